@@ -16,7 +16,7 @@ export function subjectOf({ requirements }: Terms): Person | undefined {
   return about === undefined ? undefined : personOf(about);
 }
 
-const votersBesides = (org: Organisation, ids: readonly string[]): readonly Member[] =>
+export const votersBesides = (org: Organisation, ids: readonly string[]): readonly Member[] =>
   voters(org).filter(({ name }) => !ids.includes(idOf({ org: org.name, member: name })));
 
 /** An organisation that needs all its members does without the one whom the vote is about. */
@@ -75,24 +75,6 @@ export function ignoresFreezesOf(proposal: Terms & Pick<Proposal, 'thresholds'>,
   if (requirement?.about !== idOf(freezer)) return false;
   const own = proposal.thresholds?.find(({ org }) => org === freezer.org);
   return requirement.approvals > 1 || (own?.votesRequired ?? 1) > 1;
-}
-
-/**
- * The frozen members who may approve a vote about the member who froze them. Nobody can tell whether he or they are the thief, so they have a say only
- * while their organisation lacks a ballot without them.
- */
-export function frozenVotersHeard(
-  org: Organisation,
-  proposal: Terms & Pick<Proposal, 'thresholds' | 'votes'>,
-): readonly Member[] {
-  const subject = subjectOf(proposal);
-  if (subject === undefined || !ignoresFreezesOf(proposal, subject)) return [];
-  const hasVoted = ({ name }: Member): boolean =>
-    proposal.votes.some((vote) => vote.org === org.name && vote.member === name && vote.frozen !== true);
-  const colleagues = votersBesides(org, [idOf(subject)]);
-  const counted = colleagues.filter((member) => member.frozen !== true || hasVoted(member));
-  if (counted.length >= ballotsAbout(org, subject)) return [];
-  return frozenBy(org, subject).filter((member) => colleagues.includes(member) && !hasVoted(member));
 }
 
 /** Whether the colleagues of this member can decide about him without his ballot. */

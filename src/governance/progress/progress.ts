@@ -5,7 +5,7 @@ import type { Progress, VoterGroup } from '../../types/progress.ts';
 import { groupName } from '../approvers.ts';
 import { ballotsNeeded, consentingAuthors, isBallotExcluded, isSamePerson, mayVote, type Person } from '../author.ts';
 import { voters } from '../electors.ts';
-import { frozenVotersHeard } from '../members/recusal.ts';
+import { frozenVotersHeard } from '../members/frozen-voters.ts';
 import { idOf } from '../teams/roster.ts';
 import { countRequirement, type TallyInput } from '../tally.ts';
 

@@ -1,18 +1,16 @@
 /** A vote about one member, which that member cannot obstruct. From app version 9 on. */
-import { ChainError } from '../../errors/chain-error.ts';
-import { memberOf, organisation, organisations } from '../../execution/active-config.ts';
+import { organisation, organisations } from '../../execution/active-config.ts';
 import type { Execution } from '../../execution/execution.ts';
-import type { SignerRule } from '../../execution/kind.ts';
-import { byMember } from '../../execution/signers.ts';
 import { orgKey } from '../../execution/state-keys.ts';
 import type { Person } from '../../governance/author.ts';
-import { canDecideWithout, frozenBy, frozenVotersHeard } from '../../governance/members/recusal.ts';
+import { awaitsObjections } from '../../governance/members/frozen-voters.ts';
+import { canDecideWithout, frozenBy } from '../../governance/members/recusal.ts';
 import { idOf } from '../../governance/teams/roster.ts';
 import type { Member, Organisation } from '../../types/chain.ts';
 import type { ConfigChange } from '../../types/config-change.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { readProposal } from '../proposals/proposals.ts';
-import type { BallotPayload, Requirement } from '../proposals/types.ts';
+import type { Requirement } from '../proposals/types.ts';
 import { losesVote } from './able-to-vote.ts';
 import { isAboutRoles } from './member-keys.ts';
 
@@ -52,33 +50,16 @@ export function subjectTerms(x: Execution, config: readonly ConfigChange[]): Pic
   return { about: idOf(subject), ...(canDecideWithout(org, subject) && { recused: [idOf(subject)] }) };
 }
 
-/** As `byMember`, but see `frozenVotersHeard`. A frozen key is let in only with a ballot that will count, so that a thief cannot fill the log. */
-export const byVoter: SignerRule<BallotPayload> = {
-  isMember: true,
-  find(docs, validators, ballot) {
-    const member = memberOf(docs, ballot.org, ballot.member);
-    if (member.frozen !== true) return byMember.find(docs, validators, ballot);
-    const proposal = readProposal(docs, ballot.proposal);
-    const isHeard =
-      proposal?.state === 'OPEN' &&
-      ballot.choice === 'approve' &&
-      ballot.termsHash === proposal.termsHash &&
-      frozenVotersHeard(organisation(docs, ballot.org) as Organisation, proposal).some(
-        ({ name }) => name === member.name,
-      );
-    if (!isHeard) throw new ChainError('GOVERNANCE_KEY_FROZEN', { owner: idOf(ballot) });
-    return { org: ballot.org, key: member.key, isFrozen: true };
-  },
-};
-
 /**
- * Call this after the changes of a vote about a member. If nobody could vote otherwise, the keys that he froze count again, provided that they approved.
- * A trial has no proposal yet, and assumes that they will.
+ * Call this after the changes of a vote about a member. The keys that he froze count again, provided that they approved, if nobody could vote otherwise:
+ * too few others are left, or these stayed silent and may be lost. A trial has no proposal yet, and assumes that they will approve.
  */
-export function liftFreezes(x: Execution, before: readonly Organisation[], subject: Person, proposal: number): void {
+export function liftFreezes(x: Execution, before: readonly Organisation[], subject: Person, id: number): void {
   const org = organisation(x.docs, subject.org);
-  if (org === undefined || !losesVote(x, before)) return;
-  const votes = readProposal(x.docs, proposal)?.votes.filter((vote) => vote.org === org.name && vote.frozen !== true);
+  const proposal = readProposal(x.docs, id);
+  const hasWaited = proposal !== undefined && awaitsObjections(before, proposal);
+  if (org === undefined || !(hasWaited || losesVote(x, before))) return;
+  const votes = proposal?.votes.filter((vote) => vote.org === org.name && vote.frozen !== true);
   const lifted = frozenBy(org, subject).filter(
     ({ name }) => votes?.some(({ member, choice }) => member === name && choice === 'approve') ?? true,
   );

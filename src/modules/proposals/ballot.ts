@@ -1,14 +1,16 @@
 import type { LeafIndex, OrgId } from '../../types/brand.ts';
+import type { Organisation } from '../../types/chain.ts';
 import type { Proposal, Vote, BallotPayload } from './types.ts';
 import { ChainError } from '../../errors/chain-error.ts';
 import { isRecused, mayVote } from '../../governance/author.ts';
+import { afterObjections } from '../../governance/members/frozen-voters.ts';
 import { isUntouched } from '../../governance/transitions.ts';
 import { checkRole, organisation } from '../../execution/active-config.ts';
 import { done, type Execution, type Outcome } from '../../execution/execution.ts';
 import { EMBEDDED_VALIDATORS_MAX } from '../../schema/limits.ts';
 import { demotes } from '../committee/member-keys.ts';
 import { proposalById, saveProposal } from './proposals.ts';
-import { revokeIfLost, settle } from './settle.ts';
+import { endObjectionPeriod, revokeIfLost, settle } from './settle.ts';
 import { isOnRoster, rosterAtApproval } from '../../governance/teams/roster.ts';
 
 /**
@@ -29,8 +31,9 @@ export function executeBallot(x: Execution, payload: BallotPayload, leaf: LeafIn
     ...makeRoom(x, proposal, others, org),
     { org, member, choice, sequence, reason, atMs: x.timeMs, leaf },
   ];
-  const voted = saveProposal(x, proposal, { ...proposal, votes });
-  if (voted.state === 'APPROVED') revokeIfLost(x, voted);
+  const own = organisation(x.docs, org) as Organisation;
+  const voted = saveProposal(x, proposal, afterObjections(own, { ...proposal, votes }));
+  if (voted.state === 'APPROVED') endObjectionPeriod(x, proposal, revokeIfLost(x, voted));
   else settle(x, voted);
   return done(proposal.id);
 }

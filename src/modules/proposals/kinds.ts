@@ -1,5 +1,5 @@
 import { byMember, byNode } from '../../execution/signers.ts';
-import { byVoter } from '../committee/subject.ts';
+import { byProposer, byVoter } from '../committee/frozen-signers.ts';
 import { executeProposal } from './propose.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { executeReviews } from './reviews.ts';
@@ -16,7 +16,7 @@ import { type ConfigKinds, configKindOf } from '../../execution/execution.ts';
 export const transactions = {
   proposal: {
     since: firstVersionOfProposal,
-    signer: byMember,
+    signer: byProposer,
     lane: ({ config }) => (config.length > 0 ? 'reserved' : 'normal'),
     isSentByAllNodes: false,
     naturalKey: (p) => [p.org, p.member, p.nonce],

@@ -4,6 +4,7 @@ import { SINCE_VERSION } from '../../types/rules.ts';
 import { isChainError } from '../../errors/chain-error.ts';
 import type { Person } from '../../governance/author.ts';
 import { formerSigners, frozenVoters } from '../../governance/electors.ts';
+import { awaitsObjections, OBJECTION_PERIOD_MS } from '../../governance/members/frozen-voters.ts';
 import { countRequirement, tally, type Verdict } from '../../governance/tally.ts';
 import { metaOf, organisation, organisations } from '../../execution/active-config.ts';
 import { stoppedMs } from '../emergency/brake.ts';
@@ -85,15 +86,28 @@ function approve(x: Execution, proposal: Proposal): Proposal {
 }
 
 function approveConfiguration(x: Execution, proposal: Proposal): Proposal {
-  const delayMs = delayOf(x, proposal.config);
+  const objectionMs = awaitsObjections(organisations(x.docs), proposal) ? OBJECTION_PERIOD_MS : 0;
+  const delayMs = delayOf(x, proposal.config) + objectionMs;
   // Whoever waits for the approval expects that the change is in force then. So it stays open until the epoch ends.
   if (epochOf(x.docs) !== undefined && delayMs === 0 && !isHandoverPending(x.docs))
     return executeConfiguration(x, proposal);
+  return schedule(x, proposal, delayMs);
+}
+
+function schedule(x: Execution, proposal: Proposal, delayMs: number): Proposal {
   const deadlineExecutionMs = x.timeMs + delayMs;
   const approved = saveProposal(x, proposal, { ...proposal, state: 'APPROVED', deadlineExecutionMs });
   if (delayMs === 0) return executeConfiguration(x, approved);
   addDue(x, { dueMs: deadlineExecutionMs, id: dueId(proposal.id, 'configuration') });
   return approved;
+}
+
+/** Call this after a ballot on an approved proposal: one that waited for objections waits no longer once the colleagues have approved. */
+export function endObjectionPeriod(x: Execution, before: Proposal, proposal: Proposal): void {
+  const orgs = organisations(x.docs);
+  if (proposal.state !== 'APPROVED' || !awaitsObjections(orgs, before) || awaitsObjections(orgs, proposal)) return;
+  const delayMs = delayOf(x, proposal.config);
+  if (x.timeMs + delayMs < (proposal.deadlineExecutionMs ?? 0)) schedule(x, proposal, delayMs);
 }
 
 /** An approved configuration proposal is due. */

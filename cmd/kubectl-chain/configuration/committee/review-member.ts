@@ -78,7 +78,7 @@ function freezeWarnings(orgs: readonly Organisation[], subject: Person): readonl
     .flatMap((org) => frozenBy(org, subject))
     .map(
       ({ name }) =>
-        `${subject.member} froze the key of ${name}. If too few others can vote, that key may approve this, and can be valid again afterwards. If it was stolen, replace it first`,
+        `${subject.member} froze the key of ${name}. That key may approve this, and can be valid again afterwards. If the vote needs it, it waits up to 7 days for the other colleagues. If it was stolen, reject this, and replace it first`,
     );
 }
 

@@ -1,6 +1,8 @@
 import { describe, expect, test } from 'vitest';
+import { OBJECTION_PERIOD_MS } from '../../../../src/governance/members/frozen-voters.ts';
+import { configProposal } from '../../../../src/modules/proposals/config-proposal.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
-import { changeOf, CLUSTER, type ChainOptions, type TestChain } from '../../state-machine/test-chain.ts';
+import { changeOf, CLUSTER, hashOf, type ChainOptions, type TestChain } from '../../state-machine/test-chain.ts';
 import { ALPHA, company, decideBy, newcomer, newestProposal, signers } from './company.ts';
 import { freeze, newKey, removal, votesRequired, withRoles } from './member-keys.ts';
 
@@ -56,18 +58,22 @@ describe('cat has frozen the key of bob', () => {
     expect(txs.map(({ result }) => result.decision)).toEqual(['EXPIRED']);
   });
 
-  test('it has no say where enough colleagues are left', () => {
+  test('where enough colleagues are left, they remove her at once, and the freeze stays', () => {
     const chain = frozen(FOUR);
-    expect(decideBy(chain, ['ann', 'bob'], cat(chain))).toBe('OPEN');
+    expect(decideBy(chain, ['ann', 'bob'], cat(chain))).toBe('APPROVED');
     chain.vote('alpha', 1, { member: 'dan' });
     expect([chain.state(1), signers(chain)]).toEqual(['EXECUTED', ['ann', 'dan']]);
   });
 
-  test('two keys that she froze make no majority', () => {
-    const chain = frozen(FOUR);
-    freeze(chain, 'alpha', 'dan', 'cat');
+  test('a vote that the other organisations decide does not wait because of him', () => {
+    const chain = frozen(FOUR, {
+      orgs: ['alpha', 'beta', 'gamma', 'delta', 'omega'],
+      configPolicy: { rule: 'majority' },
+    });
     chain.configure('alpha', [cat(chain)]);
-    expect(['bob', 'dan'].map((member) => chain.vote('alpha', 1, { member }))).toEqual(['DONE OK', FROZEN]);
+    chain.vote('alpha', 1, { member: 'bob' });
+    for (const org of ['beta', 'gamma', 'delta']) chain.vote(org, 1);
+    expect([chain.state(1), signers(chain)]).toEqual(['EXECUTED', ['ann', 'dan']]);
   });
 
   test('a second operator makes the freeze hold for good, and she cannot', () => {
@@ -84,6 +90,68 @@ describe('cat has frozen the key of bob', () => {
     decideBy(chain, ['ann', 'bob'], cat(chain));
     for (const org of ['beta', 'gamma']) chain.vote(org, 1);
     expect([chain.state(1), signers(chain)]).toEqual(['EXECUTED', ['ann']]);
+  });
+});
+
+describe('cat has frozen bob and dan, who may be thieves, or ann may have lost her key', () => {
+  function frozen(options?: ChainOptions): TestChain {
+    const chain = company(FOUR, options);
+    for (const who of ['bob', 'dan']) expect(freeze(chain, 'alpha', who, 'cat')).toBe('DONE OK');
+    return chain;
+  }
+  function approved(): TestChain {
+    const chain = frozen();
+    expect(decideBy(chain, ['bob', 'dan'], cat(chain))).toBe('APPROVED');
+    chain.advance(OBJECTION_PERIOD_MS - HOUR_MS).block();
+    expect(chain.state(1)).toBe('APPROVED');
+    return chain;
+  }
+
+  test('if ann stays silent for a week, cat is removed, and the two can vote without ann', () => {
+    const chain = approved();
+    chain.advance(HOUR_MS).block();
+    expect([chain.state(1), decideBy(chain, ['bob', 'dan'], newcomer('eve'))]).toEqual(['EXECUTED', 'EXECUTED']);
+  });
+
+  test('her approval ends the wait', () => {
+    const chain = approved();
+    expect([chain.vote('alpha', 1), chain.state(1)]).toEqual(['DONE OK', 'EXECUTED']);
+  });
+
+  test.each<[string, (chain: TestChain) => unknown]>([
+    ['her rejection', (chain) => chain.vote('alpha', 1, { choice: 'reject' })],
+    ['a second freeze', (chain) => freeze(chain, 'alpha', 'bob', 'ann')],
+    ['another key', (chain) => decideBy(chain, ['ann', 'cat'], newKey(chain, 'alpha', 'bob', 'next'))],
+  ])('P1 %s stops them', (_, stop) => {
+    const chain = approved();
+    stop(chain);
+    chain.advance(OBJECTION_PERIOD_MS).block();
+    expect([chain.state(1), signers(chain).includes('cat'), signers(chain).includes('dan')]).toEqual(['FAILED', true, false]); // prettier-ignore
+  });
+
+  test('after her rejection they have no ballot', () => {
+    const chain = frozen();
+    chain.configure('alpha', [cat(chain)], 'bob');
+    chain.vote('alpha', 1, { choice: 'reject' });
+    expect(chain.vote('alpha', 1, { member: 'bob' })).toBe(FROZEN);
+  });
+
+  test('P1 they propose nothing but her removal, and that once', () => {
+    const chain = frozen();
+    const others = [[cat(chain), newcomer('puppet')], [removal(chain, 'alpha', 'ann')], [newKey(chain, 'alpha', 'cat', 'stolen')]]; // prettier-ignore
+    expect([...others, [cat(chain)], [cat(chain)]].map((config) => chain.configure('alpha', config, 'bob'))).toEqual([FROZEN, FROZEN, FROZEN, 'DONE OK', FROZEN]); // prettier-ignore
+  });
+
+  test('a proposal of theirs that is refused gets no record', () => {
+    const chain = frozen();
+    const stale = { ...cat(chain), replaces: hashOf('another') } as ConfigChange;
+    const tx = chain.sign({ ...configProposal([stale], 'n'), org: ALPHA, member: 'bob' });
+    expect(chain.block(tx).txs).toEqual([]);
+  });
+
+  test('where one ballot decides, they propose nothing', () => {
+    const chain = frozen({ votesRequired: 1 });
+    expect(chain.configure('alpha', [cat(chain)], 'bob')).toBe(FROZEN);
   });
 });
 

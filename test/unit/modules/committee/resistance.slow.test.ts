@@ -2,6 +2,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { canVoteNow } from '../../../../src/governance/electors.ts';
+import { OBJECTION_PERIOD_MS } from '../../../../src/governance/members/frozen-voters.ts';
 import { configProposal } from '../../../../src/modules/proposals/config-proposal.ts';
 import { kindOf } from '../../../../src/state-machine/kinds.ts';
 import { transactionFormats } from '../../../../src/ledger/payload-schemas.ts';
@@ -147,15 +148,49 @@ test('P1 colleagues remove a member by one proposal, whatever she does and when,
   );
 });
 
+test('P1 any two colleagues remove her, and can vote afterwards, although all other keys are lost', () => {
+  const setting = fc.record({
+    lost: fc.constantFrom([], ['dan'], ['dan'], ['dan', 'eve']),
+    // She knows which keys are lost.
+    frozen: fc.subarray(['ann', 'bob']),
+    delayMs: fc.constantFrom(0, HOUR_MS),
+  });
+  fc.assert(
+    fc.property(setting, fc.array(moves, { minLength: 4, maxLength: 4 }), ({ lost, frozen, delayMs }, rounds) => {
+      const configPolicy = { delayMs };
+      const chain = company(['ann', 'bob', 'cat', ...lost], { configPolicy, policies: [POLICY] });
+      const cat = adversary(chain);
+      const resist = (round: number): void => {
+        for (const [kind, n] of rounds[round] ?? []) if (membersOf(chain).includes('cat')) cat[kind](n);
+      };
+      for (const name of frozen) freeze(chain, 'alpha', name, 'cat');
+      resist(0);
+      const proposer = signers(chain).includes('bob') ? 'bob' : 'ann';
+      expect(chain.configure('alpha', [removal(chain, 'alpha', 'cat')], proposer)).toBe('DONE OK');
+      const id = newestProposal(chain);
+      for (const [i, member] of ['ann', 'bob'].entries()) {
+        resist(i + 1);
+        expect(chain.vote('alpha', id, { member })).toBe('DONE OK');
+      }
+      resist(3);
+      chain.advance(delayMs + (lost.length > 0 ? OBJECTION_PERIOD_MS : 0)).block();
+      expect(chain.state(id)).toBe('EXECUTED');
+      expect(decideBy(chain, ['ann', 'bob'], newcomer('last'))).toMatch(/APPROVED|EXECUTED/);
+    }),
+    { numRuns: 100 },
+  );
+});
+
 test('P1 alone, she changes no member, whatever she does', () => {
   fc.assert(
-    fc.property(fc.array(moves, { minLength: 6, maxLength: 6 }), (rounds) => {
+    fc.property(fc.array(moves, { minLength: 6, maxLength: 6 }), fc.boolean(), (rounds, isFrozen) => {
       const chain = company(undefined, { policies: [POLICY] });
       const cat = adversary(chain);
       const others = () => ['ann', 'bob'].map((name) => ({ ...memberOf(chain, 'alpha', name), frozen: false }));
       const before = others();
+      if (isFrozen) freeze(chain, 'alpha', 'cat', 'ann');
       for (const [kind, n] of rounds.flat()) cat[kind](n);
-      chain.advance(48 * HOUR_MS).block();
+      chain.advance(2 * OBJECTION_PERIOD_MS).block();
       expect([others(), membersOf(chain).length, chain.app.organisation(ALPHA)?.votesRequired]).toEqual([before, 3, 2]);
     }),
     { numRuns: 25 },

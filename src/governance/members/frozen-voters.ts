@@ -1,0 +1,59 @@
+/**
+ * The say of frozen keys in a vote about the one member who froze them. From app version 9 on.
+ *
+ * An operator who froze honest colleagues looks the same as one who froze a thief. Only the colleagues whose keys are not frozen can tell, but the
+ * operator has chosen them, and their keys may be lost. So they can settle it either way at once, and their silence settles it after a week.
+ */
+import type { Proposal, Vote } from '../../modules/proposals/types.ts';
+import type { Member, Organisation } from '../../types/chain.ts';
+import { tally, type TallyInput } from '../tally.ts';
+import { idOf } from '../teams/roster.ts';
+import { frozenBy, ignoresFreezesOf, subjectOf, votersBesides } from './recusal.ts';
+
+/** Longer than a weekend or a short absence, because a thief chooses the day. */
+export const OBJECTION_PERIOD_MS = 7 * 86_400_000;
+
+/** The voters of the subject's organisation besides him. There are none in any other vote or organisation. */
+function colleaguesIn(org: Organisation, proposal: TallyInput): Record<'frozen' | 'unfrozen', readonly Member[]> {
+  const subject = subjectOf(proposal);
+  if (subject?.org !== org.name || !ignoresFreezesOf(proposal, subject)) return { frozen: [], unfrozen: [] };
+  const colleagues = votersBesides(org, [idOf(subject)]);
+  return {
+    frozen: frozenBy(org, subject).filter((member) => colleagues.includes(member)),
+    unfrozen: colleagues.filter(({ frozen }) => frozen !== true),
+  };
+}
+
+const isBy = (org: Organisation, { name }: Member, vote: Vote): boolean =>
+  vote.org === org.name && vote.member === name && vote.frozen !== true;
+
+const choiceOf = (org: Organisation, { votes }: TallyInput, member: Member): Vote['choice'] | undefined =>
+  votes.find((vote) => isBy(org, member, vote))?.choice;
+
+const isObjectedTo = (org: Organisation, proposal: TallyInput): boolean =>
+  colleaguesIn(org, proposal).unfrozen.some((member) => choiceOf(org, proposal, member) === 'reject');
+
+function withoutFrozenBallots(org: Organisation, proposal: TallyInput): readonly Vote[] {
+  const { frozen } = colleaguesIn(org, proposal);
+  return proposal.votes.map((vote) => (frozen.some((one) => isBy(org, one, vote)) ? { ...vote, frozen: true } : vote));
+}
+
+/** The frozen members who may still approve. */
+export function frozenVotersHeard(org: Organisation, proposal: TallyInput): readonly Member[] {
+  if (isObjectedTo(org, proposal)) return [];
+  return colleaguesIn(org, proposal).frozen.filter((member) => choiceOf(org, proposal, member) === undefined);
+}
+
+/** Call this after each ballot of the organisation: one colleague's rejection voids the ballots of the frozen keys. */
+export const afterObjections = (org: Organisation, proposal: Proposal): Proposal =>
+  isObjectedTo(org, proposal) ? { ...proposal, votes: withoutFrozenBallots(org, proposal) } : proposal;
+
+/** Whether an approval needs a frozen key, although a colleague whose key is not frozen has not approved. */
+export function awaitsObjections(orgs: readonly Organisation[], proposal: TallyInput): boolean {
+  return orgs.some((org) => {
+    const { frozen, unfrozen } = colleaguesIn(org, proposal);
+    if (frozen.length === 0 || unfrozen.every((one) => choiceOf(org, proposal, one) === 'approve')) return false;
+    const votes = withoutFrozenBallots(org, proposal);
+    return tally({ ...proposal, votes }, () => org.votesRequired).kind !== 'approved';
+  });
+}
