@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
-import { clientAccess } from '../../cmd/kubectl-chain/core/cluster/client-access.ts';
+import { clientBinding, clientRole } from '../../cmd/kubectl-chain/core/cluster/client-access.ts';
 import type { KubeApi } from '../../cmd/kubectl-chain/core/cluster/kube-api.ts';
 import { applyAll } from '../../cmd/kubectl-chain/core/installed-gate/writes.ts';
 import { hookPath } from '../../cmd/kubectl-chain/installation/founding/cluster-side.ts';
@@ -118,7 +118,7 @@ function localProcess({ layout, cluster }: Site, { node, hook, nodeAgents, canar
       const objects = nodeObjects({ name, namespace, values }).filter(({ kind }) => kind !== 'StatefulSet');
       // `init` grants this access only if the node has the address of a Service.
       const users = genesis.bindings.map(({ user }) => user);
-      await applyAll(kube, [...objects, ...clientAccess(namespace, users)]);
+      await applyAll(kube, [...objects, clientRole(namespace), clientBinding(namespace, users)]);
 
       const served = { ...hook, pathSecret: await hookPath(kube, namespace, hook.name) };
       writeFileSync(files.genesis, duties.genesis);

@@ -2,7 +2,12 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { admitMembers } from '../../../cmd/kubectl-chain/installation/founding/admit-members.ts';
+import { readInvitation } from '../../../cmd/kubectl-chain/installation/founding/exchange.ts';
+import { restoreClientBinding } from '../../../cmd/kubectl-chain/installation/node/client-binding.ts';
+import { CLUSTER_NAME } from '../../../tools/playground/paths.ts';
 import type { CommandResult } from '../../../tools/playground/run-command.ts';
+import { pipedTerminal } from '../../../tools/playground/run-plugin.ts';
 import { patternOf, stepsOf } from '../../transcript.ts';
 import { withCompany } from '../harness/with-playground.ts';
 
@@ -88,6 +93,34 @@ test('a leaver loses her team, her user and her access to the node', async () =>
   expect([await reachesPod('carol'), await reachesPod('bob')]).toEqual([false, true]);
 });
 
+test('neither a repeated init nor a restore readmits her, or drops the newcomer', async () => {
+  const { env, kubectl } = world.playground;
+  let shown = '';
+  const show = (text: string): void => void (shown += text);
+  const terminal = pipedTerminal(env, show, show);
+  const invitation = readInvitation(at('production.invitation.json'));
+  const repeatInit = () => admitMembers(terminal, { context: 'alice' }, invitation, 'chain');
+  const binding = (...args: string[]) => kubectl('alice', [...args, 'rolebinding/kubectl-chain-client', '-n', 'chain']);
+  const users = async () => (await binding('get', '-o', 'jsonpath={.subjects[*].name}')).stdout;
+
+  await binding('set', 'subject', '--user=pipeline');
+  await repeatInit();
+  expect(await users()).toBe('alice bob dave pipeline');
+
+  // As `node restore` does it, on a machine that has not joined the chain.
+  await binding('delete');
+  const stranger = pipedTerminal({ ...env, KUBECTL_CHAIN_HOME: at('stranger') }, show, show);
+  const restored = { genesisHash: invitation.hash, nodes: invitation.nodes, cluster: CLUSTER_NAME, namespace: 'chain' };
+  await restoreClientBinding(stranger, { context: 'bob' }, restored);
+  expect(shown).toMatch(/warning: cannot restore[^]*kubectl create rolebinding/);
+  await restoreClientBinding(stranger, { context: 'alice' }, restored);
+  expect(await users(), shown).toBe('alice bob dave');
+
+  await binding('delete');
+  await repeatInit();
+  expect(await users(), shown).toBe('alice bob dave');
+});
+
 test('two colleagues remove a third who has frozen one of them, and an administrator finishes what the proposer may not', async () => {
   await must('alice', 'keys freeze dave --yes');
   const removal = 'propose member --delete alice --apply --yes';
@@ -105,4 +138,26 @@ test('two colleagues remove a third who has frozen one of them, and an administr
   };
   const { shown } = await world.playground.chain(null, [...removal.split(' '), '--context=admin'], { env });
   expect(shown).toContain('updated: bob, dave');
+});
+
+test('two colleagues whose keys an operator froze propose her removal, which waits, and a fourth one stops it', async () => {
+  const { memberDescriptor } = world.playground.layout.org('acme');
+  for (const [id, who] of [
+    [6, 'alice'],
+    [7, 'carol'],
+  ] as const) {
+    await must('bob', `propose member -f ${memberDescriptor(who)} --role member,operator --yes`);
+    for (const voter of ['bob', 'dave']) await must(voter, `approve ${id} --yes`);
+    await must('bob', `wait ${id} --for=executed`);
+  }
+  for (const who of ['bob', 'dave']) await must('alice', `keys freeze ${who} --yes`);
+  const proposing = run('bob', 'propose member --delete alice --apply --yes');
+  await expect
+    .poll(() => must('bob', 'proposals -o json'), { timeout: 30_000 })
+    .toContain('1 of 2: bob; waiting for carol or dave');
+  await must('dave', 'approve 8 --yes');
+  expect(await must('carol', 'show proposal/8')).toMatch(/APPROVED[^]*alice froze the key of bob/);
+  await must('carol', 'reject 8 --reason stolen --yes');
+  expect((await proposing).shown).toContain('FAILED');
+  expect(await must('carol', 'members')).toContain('alice');
 });

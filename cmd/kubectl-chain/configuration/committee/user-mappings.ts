@@ -11,7 +11,7 @@ import { versionOf } from '../../core/config/comparison.ts';
 import { putIfChanged } from '../../core/config/propose-config.ts';
 
 /** Of all clusters. */
-export async function userMappings({ reader }: Session): Promise<readonly UserBinding[]> {
+export async function userMappings({ reader }: Pick<Session, 'reader'>): Promise<readonly UserBinding[]> {
   const clusters = documentOf<readonly string[]>((await reader.state([KEY.clusters])).values, KEY.clusters) ?? [];
   const ofCluster = (cluster: string): Promise<readonly UserBinding[]> =>
     listedDocuments(reader, userBindingsKey(cluster), (user) => userBindingKey(nativeBackend.sha256, cluster, user));

@@ -35,7 +35,7 @@ export interface Identity {
   readonly key: SigningKey;
 }
 
-export function organisations({ reader }: Session): Promise<readonly Organisation[]> {
+export function organisations({ reader }: Pick<Session, 'reader'>): Promise<readonly Organisation[]> {
   return listedDocuments<Organisation>(reader, KEY.orgs, orgKey);
 }
 

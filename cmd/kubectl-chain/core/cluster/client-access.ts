@@ -2,11 +2,16 @@
 export const CLIENT_ROLE = 'kubectl-chain-client';
 
 const RBAC = 'rbac.authorization.k8s.io';
+const API_VERSION = `${RBAC}/v1`;
+
+const metadataIn = (namespace: string): object => ({
+  name: CLIENT_ROLE,
+  namespace,
+  labels: { 'app.kubernetes.io/name': 'kubectl-chain' },
+});
 
 /** What `kubectl port-forward service/NAME` needs, and what tells `status` why a node is down. It covers the namespace, so that it also holds for nodes that join later. */
-export function clientAccess(namespace: string, users: readonly string[]): readonly object[] {
-  const apiVersion = `${RBAC}/v1`;
-  const metadata = { name: CLIENT_ROLE, namespace, labels: { 'app.kubernetes.io/name': 'kubectl-chain' } };
+export function clientRole(namespace: string): object {
   const rules = [
     { apiGroups: [''], resources: ['services'], verbs: ['get'] },
     { apiGroups: [''], resources: ['pods'], verbs: ['get', 'list', 'watch'] },
@@ -15,12 +20,13 @@ export function clientAccess(namespace: string, users: readonly string[]): reado
     { apiGroups: [''], resources: ['events', 'persistentvolumeclaims'], verbs: ['list'] },
     { apiGroups: ['apps'], resources: ['statefulsets'], verbs: ['list'] },
   ];
+  return { apiVersion: API_VERSION, kind: 'Role', metadata: metadataIn(namespace), rules };
+}
+
+export function clientBinding(namespace: string, users: readonly string[]): object {
   const roleRef = { apiGroup: RBAC, kind: 'Role', name: CLIENT_ROLE };
   const subjects = users.map((name) => ({ apiGroup: RBAC, kind: 'User', name }));
-  return [
-    { apiVersion, kind: 'Role', metadata, rules },
-    { apiVersion, kind: 'RoleBinding', metadata, roleRef, subjects },
-  ];
+  return { apiVersion: API_VERSION, kind: 'RoleBinding', metadata: metadataIn(namespace), roleRef, subjects };
 }
 
 export interface ClientBinding {

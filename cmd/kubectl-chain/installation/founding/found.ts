@@ -5,14 +5,13 @@ import { utf8Decode } from '../../../../src/codec/index.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import type { LoadedGenesis } from '../../../../src/ledger/index.ts';
 import { makeGenesis } from '../../../../src/operate/genesis-command.ts';
-import { clientAccess } from '../../core/cluster/client-access.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
 import { kubeContext } from '../../core/cluster/kubeconfig.ts';
 import { authoritiesOf, foundedGate, hookFlags, rememberGate } from '../gate/founded-gate.ts';
 import { installedGates } from '../../core/installed-gate/configurations.ts';
-import { applying, write } from '../../core/installed-gate/writes.ts';
 import { homeFolder, readHomeConfig, readIfExists, writePrivately } from '../../core/terminal/home.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
+import { admitMembers } from './admit-members.ts';
 import { bindObservers, createDirectHook, createHooks, hostAccess } from './cluster-side.ts';
 import {
   checkReachable,
@@ -110,8 +109,7 @@ export async function found(
     canaries,
     nodes.map(({ org }) => org),
   );
-  const users = genesis.bindings.map(({ user }) => user);
-  if (nodes.some(isInsideCluster)) await write(kube, applying(...clientAccess(namespace, users)));
+  if (nodes.some(isInsideCluster)) await admitMembers(terminal, options, { genesis, hash, nodes }, namespace);
   rememberGate(home, hash, {
     namespace,
     hook: await hookFlags(kube, namespace, hooks),

@@ -17,7 +17,7 @@ import { namedNamespaces, planGate } from './gate-plan.ts';
 import { heartbeatUrlIn } from './heartbeat.ts';
 import { accept } from './join.ts';
 import { checkedLabel, foundingFolder, namespaceOf, writePublicly } from './layout.ts';
-import { choosePeople, type PeopleOptions } from './people.ts';
+import { choosePeople, repairAdvice, type PeopleOptions } from './people.ts';
 import { planTerms } from './plan-terms.ts';
 import { kubelet, type PodRuntime } from './pod-node.ts';
 import { plannedFounder, prepareNode, requestOf, withoutOutput, type NodeOptions } from './prepare.ts';
@@ -157,5 +157,5 @@ async function initCompany(terminal: Terminal, org: string, given: Named, runtim
 ${options.mode === 'warn' ? 'The gate is installed, and only warns' : 'The cluster is guarded'}. Next, send ${file} to your colleagues. Each of them runs:
   kubectl chain join ${file}
 Pipelines, auditors and the broker use the same file: see docs/install/one-company.md.
-`);
+${repairAdvice(terms)}`);
 }

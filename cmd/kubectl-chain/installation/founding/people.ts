@@ -172,6 +172,15 @@ export function peopleWarnings({ orgs, bindings, clusters }: Terms): readonly st
   ];
 }
 
+/** For the last lines of `init`. It is no question, because that credential can skip the votes: the colleagues should decide it together. */
+export function repairAdvice({ orgs, clusters }: Pick<Terms, 'orgs' | 'clusters'>): string {
+  if (!clusters.some(({ failClosed, recoveryUsers }) => failClosed === 'governed' && !recoveryUsers?.length)) return '';
+  const [onCall = 'MEMBER'] = orgs.flatMap((org) => holders(org, 'emergency'));
+  return `While the node is down, only a cluster-admin can repair production, unless a vote allows it to a member on call:
+  kubectl chain propose cluster --may-repair ${onCall}
+`;
+}
+
 function lostKeyWarnings(company: Founder): readonly string[] {
   if (holders(company, 'member').length === company.votesRequired)
     return [

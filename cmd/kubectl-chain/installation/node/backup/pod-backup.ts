@@ -1,7 +1,7 @@
 /** What the archive of a pod says about the objects of its namespace. */
 import { createReadStream } from 'node:fs';
 import { readBackupArchive, type BackupManifest } from '../../../../../src/files/backup-archive.ts';
-import { clientAccess } from '../../../core/cluster/client-access.ts';
+import { clientRole } from '../../../core/cluster/client-access.ts';
 import type { KubeApi } from '../../../core/cluster/kube-api.ts';
 import { observerAccess } from '../../../core/installed-gate/observer-rbac.ts';
 import { getObjects } from '../installed.ts';
@@ -48,6 +48,8 @@ function mounted({ files }: Pick<PodBackup, 'files'>, mount: string, encoding: B
   return Object.fromEntries(inside.map(([name, content]) => [name.slice(prefix.length), content.toString(encoding)]));
 }
 
+export const isScheduled = ({ files }: Pick<PodBackup, 'files'>): boolean => !files.has('include/stdin');
+
 /** Undefined for the backup of a host. */
 export function clusterStateIn(backup: Pick<PodBackup, 'files'>): ClusterState | undefined {
   const added = backup.files.get('include/stdin');
@@ -56,11 +58,11 @@ export function clusterStateIn(backup: Pick<PodBackup, 'files'>): ClusterState |
   if (name === undefined || namespace === undefined) return undefined;
   const data = mounted(backup, 'config', 'utf8');
   const values = withDefaults({ ...(JSON.parse(data['values.json'] ?? '{}') as object), ...fromFiles({ data }) });
-  const { clusters = [], bindings = [] } = genesisOf(values);
-  const users = bindings.filter(({ cluster }) => cluster === values.cluster.name).map(({ user }) => user);
+  const { clusters = [] } = genesisOf(values);
   const rbac = [
     ...clusters.flatMap((record) => (record.name === values.cluster.name ? observerAccess(record, false) : [])),
-    ...clientAccess(namespace, users),
+    // Only the restored chain knows whom to bind to it.
+    clientRole(namespace),
   ] as KubeObject[];
   return { name: name.replace(/-0$/, ''), namespace, values, rbac };
 }

@@ -1,12 +1,15 @@
+import { descriptorIn } from '../../../../../src/client/config-title.ts';
 import { ChainError } from '../../../../../src/errors/chain-error.ts';
 import { describeBackup } from '../../../../../src/files/backup-archive.ts';
 import { isLossReason, LOSS_REASON_RULE } from '../../../../../src/modules/gaps/types.ts';
+import type { Hash } from '../../../../../src/types/brand.ts';
 import { KubeApi } from '../../../core/cluster/kube-api.ts';
 import { failedWith } from '../../../core/terminal/api-status.ts';
 import { confirm } from '../../../core/terminal/confirm.ts';
 import { printable } from '../../../core/terminal/printable.ts';
 import type { Terminal } from '../../../core/terminal/terminal.ts';
 import { applyNode, createIfAbsent } from '../apply.ts';
+import { restoreClientBinding } from '../client-binding.ts';
 import { isGateDown, untilGateAnswers, withGateBypassed } from '../gate-bypass.ts';
 import { findNode } from '../installed.ts';
 import { titleOf } from '../plan.ts';
@@ -16,7 +19,7 @@ import { patchOf } from '../set.ts';
 import { refuseNetworkStorage } from '../storage-class.ts';
 import { patched, type NodeSpec } from '../values.ts';
 import { fillVolume, untilStopped } from './fill-volume.ts';
-import { namespaceObjects, readPodBackup } from './pod-backup.ts';
+import { isScheduled, namespaceObjects, readPodBackup } from './pod-backup.ts';
 import {
   acceptedLoss,
   checkCluster,
@@ -92,6 +95,11 @@ export async function restore(terminal: Terminal, file: string, options: Restore
   });
   await untilReady(terminal, kube, node);
   if (manifest.validators === 1) await untilGateAnswers(terminal, kube, namespace);
+  if (isScheduled(backup)) {
+    const own = descriptorIn(backup.files.get('descriptor.json')?.toString().trim() ?? '');
+    const chain = { genesisHash: manifest.chain as Hash, nodes: own === undefined ? [] : [own] };
+    await restoreClientBinding(terminal, options, { ...chain, cluster: values.cluster.name, namespace });
+  }
   terminal.stdout(`node ${title} restored\n`);
   terminal.stderr('Next, run `kubectl chain status` and `kubectl chain check`.\n');
 }

@@ -1,0 +1,80 @@
+/** Who may reach the pods of a chain that has run. Its genesis cannot say: it still names leavers, and no newcomer. */
+import { memoryLastSeen } from '../../../../src/client/last-seen.ts';
+import { ChainReader } from '../../../../src/client/reader.ts';
+import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts';
+import type { NodeDescriptor } from '../../../../src/ledger/descriptor.ts';
+import type { Hash } from '../../../../src/types/brand.ts';
+import { userMappings } from '../../configuration/committee/user-mappings.ts';
+import { organisations } from '../../core/chain/identity.ts';
+import { CLIENT_ROLE, clientBinding } from '../../core/cluster/client-access.ts';
+import { flagsOf, KubeApi } from '../../core/cluster/kube-api.ts';
+import { applying, write } from '../../core/installed-gate/writes.ts';
+import type { KubectlOptions } from '../../core/output/options.ts';
+import { printable } from '../../core/terminal/printable.ts';
+import type { Terminal } from '../../core/terminal/terminal.ts';
+
+const REQUEST_TIMEOUT_MS = 15_000;
+const STATE_AGE_MAX_MS = 60_000;
+
+/** Enough to read a chain on a machine that has not joined it, such as that of an administrator who restores it. */
+interface Installation {
+  readonly genesisHash: Hash;
+  readonly nodes: readonly NodeDescriptor[];
+  readonly cluster: string;
+  readonly namespace: string;
+}
+
+/** Leaves an existing binding alone, and gives a missing one the users of today's members. A failure is only a warning, because the node runs without it. */
+export async function restoreClientBinding(
+  terminal: Terminal,
+  options: KubectlOptions,
+  installation: Installation,
+): Promise<void> {
+  const { namespace } = installation;
+  const kube = new KubeApi(terminal, options);
+  const path = `/apis/rbac.authorization.k8s.io/v1/namespaces/${namespace}/rolebindings/${CLIENT_ROLE}`;
+  const title = `rolebinding/${CLIENT_ROLE} in ${namespace}`;
+  try {
+    if ((await kube.get(path)) !== undefined) return;
+    const users = await usersOfMembers(terminal, options, installation);
+    await write(kube, applying(clientBinding(namespace, users)));
+    terminal.stderr(`${printable(`${title} created: ${users.join(', ') || 'nobody'}`)}\n`);
+  } catch (error) {
+    if (!isChainError(error)) throw error;
+    terminal.stderr(
+      `warning: cannot restore ${printable(`${title}: ${error.message}`)}\n` +
+        `Members reach the node only through it. For the users that \`kubectl chain bindings\` lists, an administrator runs:\n` +
+        `  kubectl create rolebinding ${CLIENT_ROLE} -n ${printable(namespace)} --role ${CLIENT_ROLE} --user USER --user USER\n`,
+    );
+  }
+}
+
+async function usersOfMembers(
+  terminal: Terminal,
+  options: KubectlOptions,
+  { genesisHash, nodes, cluster }: Installation,
+): Promise<readonly string[]> {
+  if (nodes.length === 0) throw new ChainError('CLI_NOT_FOUND', { what: "the node's descriptor" });
+  const caBundle = nodes.map(({ apiCa }) => apiCa).join('\n');
+  const reader = new ChainReader({
+    genesisHash,
+    endpoints: nodes.map(({ validator }) => validator.apiUrl),
+    transport: await terminal.transport({ caBundle, timeoutMs: REQUEST_TIMEOUT_MS }, flagsOf(options)),
+    lastSeen: memoryLastSeen(),
+    nowMs: terminal.nowMs,
+    maxAgeMs: STATE_AGE_MAX_MS,
+  });
+  try {
+    if (!(await reader.freshness()).isFresh)
+      throw new ChainError('CLI_NOT_FOUND', { what: 'the current list of members', isUnconfirmed: true });
+    const [orgs, mappings] = [await organisations({ reader }), await userMappings({ reader })];
+    // Earlier plugins removed a member, and left his mapping.
+    const members = orgs.flatMap(({ name: org, members: all }) => all.map(({ name }) => `${org}/${name}`));
+    return mappings
+      .filter((one) => one.cluster === cluster && members.includes(`${one.org}/${one.member ?? ''}`))
+      .map(({ user }) => user)
+      .toSorted();
+  } finally {
+    reader.close();
+  }
+}
