@@ -159,5 +159,5 @@ test('two colleagues whose keys an operator froze propose her removal, which wai
   expect(await must('carol', 'show proposal/8')).toMatch(/APPROVED[^]*alice froze the key of bob/);
   await must('carol', 'reject 8 --reason stolen --yes');
   expect((await proposing).shown).toContain('FAILED');
-  expect(await must('carol', 'members')).toContain('alice');
+  expect(await must('bob', 'members')).toContain('alice');
 });
