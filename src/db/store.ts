@@ -210,6 +210,7 @@ export class Store implements TreeSource {
     const record = this.table.get(numberKey('block', height));
     if (record === undefined) return undefined;
     return decodeBlock(height, record, {
+      chain: this.chain,
       leaf: (index) => this.readLeaf(index),
       certificate: (at) => this.certificate(at),
     });
@@ -326,7 +327,8 @@ export class Store implements TreeSource {
     const { height, writes: changed } = block;
     const previousCertificate = height > 1 ? this.certificate(height - 1) : undefined;
     const compact = isCompact(this.table);
-    const record = encodeBlock(height, block.blockBytes, { leaves: changed.leaves, previousCertificate }, compact);
+    const sources = { chain: this.chain, leaves: changed.leaves, previousCertificate };
+    const record = encodeBlock(height, block.blockBytes, sources, compact);
     const writes: Write[] = [
       [numberKey('block', height), record],
       [numberKey('certificate', height), block.certificateBytes],

@@ -17,7 +17,7 @@ import { digestsIn, joinDigests, SPLIT_BYTES_MAX, splitDigests } from './digests
  *
  *     0x00 pieces
  *     0x01 leaf u48, deflate of the pieces
- *     0x02 leaf u48, the pieces as digests.ts splits them, without the digests of that leaf; needs the compact schema
+ *     0x02 leaf u48, the pieces as digests.ts splits them, without the chain's hash and the digests of that leaf; needs the compact schema
  */
 const plain = 0;
 const deflated = 1;
@@ -27,8 +27,8 @@ const piecesBytesMax = 64 * 1024 * 1024;
 const settings = { level: 6, windowBits: 13, memLevel: 5 };
 /** A header with the markers of digests.ts. Part of the format. */
 const HEADER_DICTIONARY = Buffer.from(
-  '{"appHash":"\xfb","appVersion":9,"chain":"\xfb","height":1,"lastCertificateHash":"\xfb","nextValidatorsHash":"\xfe\x00",' +
-    '"paramsHash":"\xfe\x01","previous":"\xfe\x02","proposer":"","timeMs":18,"txRoot":"\xfb","v":1,"validatorsHash":"\xfe\x00"}',
+  '{"appHash":"\xfb","appVersion":9,"chain":"\xfe\x00","height":1,"lastCertificateHash":"\xfb","nextValidatorsHash":"\xfe\x01",' +
+    '"paramsHash":"\xfe\x02","previous":"\xfe\x03","proposer":"","timeMs":18,"txRoot":"\xfb","v":1,"validatorsHash":"\xfe\x01"}',
   'latin1',
 );
 const literal = 0;
@@ -41,8 +41,15 @@ const txEnd = Buffer.from(',"v":');
 const referenceBytesMin = 64;
 
 export interface BlockSources {
+  readonly chain: string;
   readonly leaves: readonly (readonly [index: number, bytes: Uint8Array])[];
   readonly previousCertificate: Uint8Array | undefined;
+}
+
+interface StoredSources {
+  readonly chain: string;
+  readonly leaf: (index: number) => Uint8Array | undefined;
+  readonly certificate: (height: number) => Uint8Array | undefined;
 }
 
 export function encodeBlock(height: number, block: Uint8Array, sources: BlockSources, isCompact = false): Uint8Array {
@@ -69,28 +76,25 @@ export function encodeBlock(height: number, block: Uint8Array, sources: BlockSou
     if (at >= 0) take(at, end - offset, () => leafReference(index, offset, end - offset));
   }
   if (done < bytes.length) pieces.push(literalHead(bytes.length - done), bytes.subarray(done));
-  return deflatedRecord(Buffer.concat(pieces), sources.leaves.at(-1), isCompact);
+  return deflatedRecord(Buffer.concat(pieces), sources, isCompact);
 }
 
-function deflatedRecord(
-  pieces: Buffer,
-  last: BlockSources['leaves'][number] | undefined,
-  isCompact: boolean,
-): Uint8Array {
+function deflatedRecord(pieces: Buffer, { chain, leaves }: BlockSources, isCompact: boolean): Uint8Array {
+  const last = leaves.at(-1);
   if (last !== undefined && last[1].length > 0) {
     const splits = isCompact && pieces.length <= SPLIT_BYTES_MAX;
     const head = Buffer.alloc(7, splits ? SPLIT : deflated);
     head.writeUIntBE(last[0], 1, 6);
     const deflate = (dictionary: Uint8Array) => (text: Buffer) => deflateRawSync(text, { ...settings, dictionary });
     const small = splits
-      ? splitDigests(pieces, deflate(HEADER_DICTIONARY), digestsIn(last[1]))
+      ? splitDigests(pieces, deflate(HEADER_DICTIONARY), [chain, ...digestsIn(last[1])])
       : deflate(last[1])(pieces);
     if (head.length + small.length < pieces.length) return Buffer.concat([head, small]);
   }
   return Buffer.concat([Buffer.from([plain]), pieces]);
 }
 
-function piecesOf(record: Buffer, leaf: (index: number) => Uint8Array | undefined): Buffer {
+function piecesOf(record: Buffer, { chain, leaf }: StoredSources): Buffer {
   if (record[0] === plain) return record.subarray(1);
   if ((record[0] !== deflated && record[0] !== SPLIT) || record.length < 7)
     throw new Error(`unknown form ${record[0]}`);
@@ -100,20 +104,18 @@ function piecesOf(record: Buffer, leaf: (index: number) => Uint8Array | undefine
   const inflate = (dictionary: Uint8Array) => (text: Buffer) =>
     inflateRawSync(text, { dictionary, maxOutputLength: piecesBytesMax });
   const rest = record.subarray(7);
-  return record[0] === SPLIT ? joinDigests(rest, inflate(HEADER_DICTIONARY), digestsIn(last)) : inflate(last)(rest);
+  return record[0] === SPLIT
+    ? joinDigests(rest, inflate(HEADER_DICTIONARY), [chain, ...digestsIn(last)])
+    : inflate(last)(rest);
 }
 
 /** Throws STORE_DAMAGED if a piece refers to missing data. */
-export function decodeBlock(
-  height: number,
-  record: Uint8Array,
-  read: { leaf: (index: number) => Uint8Array | undefined; certificate: (height: number) => Uint8Array | undefined },
-): Uint8Array {
+export function decodeBlock(height: number, record: Uint8Array, read: StoredSources): Uint8Array {
   const where = `block ${height}`;
   const damaged = (detail: string): ChainError => new ChainError('STORE_DAMAGED', { where, detail });
   let bytes: Buffer;
   try {
-    bytes = piecesOf(viewOf(record), read.leaf);
+    bytes = piecesOf(viewOf(record), read);
   } catch (error) {
     throw damaged((error as Error).message);
   }

@@ -29,7 +29,7 @@ type Convert = (text: Buffer) => Uint8Array;
  * ones.
  */
 export function splitDigests(bytes: Uint8Array, pack: Convert, known: readonly string[] = []): Buffer {
-  const seen = [...known];
+  const seen = known.slice(0, REPEATABLE_MAX);
   const digests: Buffer[] = [];
   const text = latin1(bytes).replace(DIGEST, (match) => {
     if (match.length === 1) return ESCAPE + match;
@@ -54,7 +54,7 @@ export function splitDigests(bytes: Uint8Array, pack: Convert, known: readonly s
 export function joinDigests(record: Uint8Array, unpack: Convert, known: readonly string[] = []): Buffer {
   const stored = Buffer.from(record.buffer, record.byteOffset, record.length);
   const end = LENGTH_BYTES + stored.readUIntBE(0, LENGTH_BYTES);
-  const seen = [...known];
+  const seen = known.slice(0, REPEATABLE_MAX);
   let at = LENGTH_BYTES;
   const text = latin1(unpack(stored.subarray(end))).replace(MARKER, (match) => {
     if (match.startsWith(ESCAPE)) return match.charAt(1);
@@ -70,7 +70,7 @@ export function joinDigests(record: Uint8Array, unpack: Convert, known: readonly
 
 export function digestsIn(bytes: Uint8Array): string[] {
   const matches = latin1(bytes).match(DIGEST) ?? [];
-  return [...new Set(matches.flatMap((match) => (match.length > 1 ? [match.slice(1)] : [])))].slice(0, REPEATABLE_MAX);
+  return [...new Set(matches.flatMap((match) => (match.length > 1 ? [match.slice(1)] : [])))];
 }
 
 function latin1(bytes: Uint8Array): string {

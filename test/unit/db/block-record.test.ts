@@ -3,12 +3,18 @@ import fc from 'fast-check';
 import { decodeBlock, encodeBlock } from '../../../src/db/lmdb/block-record.ts';
 import { blockOf, certificateOf } from './fixture.ts';
 
+const CHAIN = 'c4'.repeat(32);
+
 test('a block is stored without its transactions and its certificate, and assembled again', () => {
   const { blockBytes, writes } = blockOf(5);
-  const record = encodeBlock(5, blockBytes, { leaves: writes.leaves, previousCertificate: certificateOf(4) });
+  const record = encodeBlock(5, blockBytes, {
+    chain: CHAIN,
+    leaves: writes.leaves,
+    previousCertificate: certificateOf(4),
+  });
   expect(record.length).toBeLessThan(blockBytes.length / 2);
   const leaves = new Map(writes.leaves);
-  const read = { leaf: (index: number) => leaves.get(index), certificate: certificateOf };
+  const read = { chain: CHAIN, leaf: (index: number) => leaves.get(index), certificate: certificateOf };
   expect(Buffer.from(decodeBlock(5, record, read))).toEqual(Buffer.from(blockBytes));
 });
 
@@ -28,8 +34,8 @@ test('whatever the bytes of blocks, leaves and certificates, they are read as th
         );
         const block = Buffer.concat(parts);
         const leaves = leafBytes.map((leaf, i) => [i + 10, leaf] as const);
-        const record = encodeBlock(3, block, { leaves, previousCertificate: certificate });
-        const read = { leaf: (index: number) => leafBytes[index - 10], certificate: () => certificate };
+        const record = encodeBlock(3, block, { chain: CHAIN, leaves, previousCertificate: certificate });
+        const read = { chain: CHAIN, leaf: (index: number) => leafBytes[index - 10], certificate: () => certificate };
         expect(Buffer.from(decodeBlock(3, record, read))).toEqual(block);
       },
     ),
@@ -38,10 +44,10 @@ test('whatever the bytes of blocks, leaves and certificates, they are read as th
 
 test('a record that refers to something missing, or is truncated, is damage', () => {
   const { blockBytes, writes } = blockOf(5);
-  const sources = { leaves: writes.leaves, previousCertificate: certificateOf(4) };
+  const sources = { chain: CHAIN, leaves: writes.leaves, previousCertificate: certificateOf(4) };
   const record = encodeBlock(5, blockBytes, sources);
   const leaves = new Map(writes.leaves);
-  const read = { leaf: (index: number) => leaves.get(index), certificate: certificateOf };
+  const read = { chain: CHAIN, leaf: (index: number) => leaves.get(index), certificate: certificateOf };
   expect(() => decodeBlock(5, record, { ...read, leaf: () => undefined })).toThrow(/leaf 9 is missing/);
   expect(() =>
     decodeBlock(5, record, { ...read, leaf: (index) => (index === 8 ? undefined : leaves.get(index)) }),
