@@ -71,6 +71,14 @@ export function isUntouched(proposal: Counted): boolean {
 export const isUnusedApproval = (proposal: Counted): boolean =>
   proposal.state === 'APPROVED' && proposal.kind === 'change' && isUntouched(proposal);
 
+/** Its proposer may give it up. That includes what is left of a pull request's Helm release that failed, because it would be the rival of its own fix. */
+export const isRenounceable = (proposal: Counted & Pick<Proposal, 'source' | 'grants'>): boolean =>
+  isUnusedApproval(proposal) ||
+  (proposal.source !== undefined &&
+    proposal.grants?.helm !== undefined &&
+    proposal.unused === 'READY' &&
+    isLive(proposal));
+
 /** True while the digest of this change must not get another proposal. */
 export function holdsDigest(proposal: Pick<Proposal, 'state'>, change: ChangeState): boolean {
   return proposal.state === 'OPEN' || (proposal.state === 'APPROVED' && isChangePending(change));

@@ -211,24 +211,23 @@ export function takeDigests(x: Execution, { id, cluster, instance }: Proposal, l
 
 const isWaiting = (proposal: Proposal): boolean => holdsDigest(proposal, proposal.unused);
 
-/** The waiting rivals of a Helm release that have one of its changes, such as a hook. Approved ones come first. */
+/** The rivals of a Helm release whose approvals can still admit one of its changes, such as a hook. */
 export function rivalsOf(docs: ReadDocuments, proposal: Proposal): readonly Proposal[] {
   if (proposal.grants?.helm === undefined || proposal.source === undefined) return [];
   const digests = new Set(digestsOfProposal(docs, proposal.id));
   return liveProposalIds(docs)
     .flatMap((id) => readProposal(docs, id) ?? [])
-    .filter((other) => other.cluster === proposal.cluster && isWaiting(other) && areRivals(proposal, other))
-    .filter(({ id }) => digestsOfProposal(docs, id).some((digest) => digests.has(digest)))
-    .toSorted((a, b) => Number(a.state === 'OPEN') - Number(b.state === 'OPEN'));
+    .filter((other) => other.cluster === proposal.cluster && other.unused === 'READY' && areRivals(proposal, other))
+    .filter(({ id }) => digestsOfProposal(docs, id).some((digest) => digests.has(digest)));
 }
 
-/** Only one proposal holds a digest. When it ends, a rival gets the unused changes that they share. */
+/** Only one proposal holds a digest. When it ends, an approved rival gets the changes that neither has used. An open one must not, or its proposer could hold them for ever. */
 function passDigests(x: Execution, ended: Proposal): void {
   for (const rival of rivalsOf(x.docs, ended))
     digestsOfProposal(x.docs, rival.id).forEach((digest, index) => {
       const key = digestKey(rival.cluster, digest);
       const held = x.docs.get<DigestDocument>(key);
-      if (held?.proposal === ended.id && useOf(x.docs, ended.id, held.index) === undefined)
+      if (held?.proposal === ended.id && !useOf(x.docs, ended.id, held.index) && !useOf(x.docs, rival.id, index))
         x.docs.put(key, { ...held, proposal: rival.id, index } satisfies DigestDocument);
     });
 }

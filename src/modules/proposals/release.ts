@@ -88,7 +88,7 @@ export function replaceEarlierHelmRelease(x: Execution, approved: Proposal): voi
     if (isSame && digestsOfProposal(x.docs, other).some((digest) => digests.has(digest)))
       endOutdated(x, earlier, 'GOVERNANCE_RELEASE_REPLACED');
   }
-  const keeping = rivalsOf(x.docs, approved).flatMap((rival) => (rival.state === 'APPROVED' ? [rival.id] : []));
+  const keeping = rivalsOf(x.docs, approved).map((rival) => rival.id);
   const kept = [...digests].filter((digest) => keeping.includes(heldDigest(x.docs, cluster, digest)?.proposal.id ?? 0));
   takeDigests(x, approved, kept);
 }

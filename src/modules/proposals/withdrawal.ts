@@ -4,7 +4,7 @@ import type { ConfigChange } from '../../types/config-change.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { ChainError } from '../../errors/chain-error.ts';
 import { isSupported } from '../../governance/author.ts';
-import { isUnusedApproval } from '../../governance/transitions.ts';
+import { isRenounceable } from '../../governance/transitions.ts';
 import { checkRole } from '../../execution/active-config.ts';
 import { done, type Execution, type Outcome } from '../../execution/execution.ts';
 import { keepsKey } from '../committee/member-keys.ts';
@@ -29,7 +29,7 @@ export function executeWithdrawal(x: Execution, { org, member, proposal: id }: W
     new ChainError('GOVERNANCE_WITHDRAWAL_NOT_POSSIBLE', { proposal: id, reason });
   if (proposal.origin !== 'propose') throw refuse('a refusal opened it; withdraw your claim instead');
   if (proposal.requester.org !== org || proposal.requester.member !== member) throw refuse('somebody else proposed it');
-  const isGivenUp = x.appVersion >= SINCE_VERSION.pullRequests && isUnusedApproval(proposal);
+  const isGivenUp = x.appVersion >= SINCE_VERSION.pullRequests && isRenounceable(proposal);
   if (proposal.state !== 'OPEN' && !isGivenUp) throw refuse(`it is ${proposal.state}`);
   if (x.appVersion >= SINCE_VERSION.signedAuthors && isSupported(proposal)) {
     // Each push repeats most changes of a pull request. Such a proposal gives way instead: see `isReplaceableBy`.

@@ -145,7 +145,7 @@ async function proposeParts(
   const repeated = parts.flatMap((part, i) => repeatedHelmReleases(part, { ...successor, helm: matched[i]?.helm }));
   const source = askedSource(options);
   const own = { ...(source && { source }), requester: { user: `${identity.org}/${identity.member.name}` } };
-  for (const { id } of repeated.filter((one) => !areRivals(own, one)))
+  for (const { id } of repeated.filter((one) => matched.length > 1 || !areRivals(own, one)))
     terminal.stderr(`note: the approval of this release ends what is left of proposal/${id}\n`);
   const replaces = [
     ...replacedBy(

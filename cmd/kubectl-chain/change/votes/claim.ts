@@ -1,5 +1,5 @@
 import { ChainError } from '../../../../src/errors/chain-error.ts';
-import { isUnusedApproval } from '../../../../src/governance/transitions.ts';
+import { isRenounceable } from '../../../../src/governance/transitions.ts';
 import { identityOf, signAndSubmit, type Identity } from '../../core/chain/identity.ts';
 import { withSession, type Session } from '../../core/chain/session.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
@@ -91,7 +91,7 @@ export async function withdraw(terminal: Terminal, word: string, options: Signin
     // The owner of a key that is not lost can still end the vote that replaces it.
     const mayEnd =
       proposal.state === 'OPEN' ||
-      isUnusedApproval(proposal) ||
+      isRenounceable(proposal) ||
       (proposal.state === 'APPROVED' && proposal.kind === 'configuration');
     if (!mayEnd)
       throw new ChainError('GOVERNANCE_WITHDRAWAL_NOT_POSSIBLE', {

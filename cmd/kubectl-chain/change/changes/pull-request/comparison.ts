@@ -80,7 +80,7 @@ export function compare(
   });
   const holders = holdersOf({ changes });
   const rivals = distinct(holders.flatMap((one) => rivalsOf(docs, one)))
-    .filter(({ id, state }) => state === 'APPROVED' && holders.every((holder) => holder.id !== id))
+    .filter(({ id }) => holders.every((holder) => holder.id !== id))
     .map(({ id }) => id);
   return { changes, rivals, ofSource: ofSource.filter((one) => parts.some(({ cluster }) => cluster === one.cluster)) };
 }

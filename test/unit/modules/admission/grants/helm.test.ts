@@ -253,10 +253,22 @@ describe('two pull requests that share a hook', () => {
     expect(shop.migration.request(HOOK)).toMatchObject({ isAdmitted: true, proposal: second });
   });
 
-  test('P1 an open proposal that gets the hook admits nothing', () => {
-    const { shop, second } = withTwo();
+  test('P1 an open proposal neither admits the hook nor inherits it, until it is approved', () => {
+    const { shop, first, second } = withTwo();
     shop.chain.withdraw('alpha', shop.web.approve(second));
-    expect(shop.migration.request(HOOK).isAdmitted).toBe(false);
+    const refused = shop.migration.request(HOOK);
+    expect([refused.isAdmitted, refused.proposal]).toEqual([false, second + 1]);
+    shop.web.approve(first);
+    expect(shop.migration.request(HOOK)).toMatchObject({ isAdmitted: true, proposal: first });
+  });
+
+  test('what is left of a release that failed gives way to its fix', () => {
+    const { shop, first, second } = withTwo();
+    shop.web.approve(first);
+    expect(shop.ask(shop.web, V2)).toBe('apply');
+    shop.web.approve(second);
+    expect(shop.chain.withdraw('alpha', first)).toBe('DONE OK');
+    expect(shop.migration.request(HOOK)).toMatchObject({ isAdmitted: true, proposal: second });
   });
 
   test('a later proposal for the same pull request still replaces the earlier one', () => {
