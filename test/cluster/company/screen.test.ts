@@ -1,5 +1,5 @@
 /** A review fits on a screen, also for workloads that are older than their policy. */
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { succeeded } from '../../../tools/playground/run-command.ts';
 import { proposalIn } from '../harness/committee.ts';
 import { withCompany } from '../harness/with-playground.ts';
@@ -46,7 +46,10 @@ const world = withCompany(
   },
   async ({ playground }) => {
     const verified = async () => (await playground.chain('bob', ['verify', 'deployment/both', '-n=shop'])).stdout;
-    await expect.poll(verified, { timeout: 60_000, interval: 1_000 }).toContain('as adopted');
+    await vi.waitFor(async () => expect(await verified()).toContain('as adopted'), {
+      timeout: 60_000,
+      interval: 1_000,
+    });
   },
 );
 

@@ -23,7 +23,13 @@ function rest(container: JsonObject, pod: JsonObject = {}, metadata: JsonObject 
   const object = {
     apiVersion: 'apps/v1',
     kind: 'Deployment',
-    metadata: { name: 'web', namespace: 'shop', labels: LABELS, annotations: { 'meta.helm.sh/release-name': 'web' } },
+    metadata: {
+      uid: 'a1',
+      name: 'web',
+      namespace: 'shop',
+      labels: LABELS,
+      annotations: { 'meta.helm.sh/release-name': 'web' },
+    },
     spec: { replicas: 2, selector: { matchLabels: { app: 'web' } }, template },
   };
   return restOfWorkload(place, {

@@ -10,6 +10,7 @@ const PROBE = `${CONTAINER} (liveness|readiness|startup)Probe`;
 
 /** These decide neither what runs nor as whom. Any other field is shown, also one of a later Kubernetes. */
 const HARMLESS = [
+  '^metadata uid:',
   '^spec (replicas:|selector |strategy )',
   '^metadata annotations (meta\\.helm\\.sh|deployment\\.kubernetes\\.io)/',
   ' metadata annotations kubectl\\.kubernetes\\.io/restartedAt:',
