@@ -5,6 +5,7 @@ import type { SigningOptions } from '../core/output/options.ts';
 import { printOutcome } from '../core/output/outcome.ts';
 import { confirm } from '../core/terminal/confirm.ts';
 import type { Terminal } from '../core/terminal/terminal.ts';
+import { usageError } from '../core/terminal/usage-error.ts';
 
 /** Makes a stolen key worthless at once: that of the signer, or that of a colleague if the signer is an operator. */
 export async function freezeKey(terminal: Terminal, word: string | undefined, options: SigningOptions): Promise<void> {
@@ -12,8 +13,7 @@ export async function freezeKey(terminal: Terminal, word: string | undefined, op
     const identity = await identityByAnyKey(session, options);
     const { org, member, key } = identity;
     const who = word?.startsWith(`${org}/`) ? word.slice(org.length + 1) : (word ?? member.name);
-    if (who.includes('/'))
-      throw new ChainError('CLI_USAGE', { problem: `${who}: you can only freeze keys of your organisation, ${org}` });
+    if (who.includes('/')) throw usageError(`${who}: you can only freeze keys of your organisation, ${org}`);
     const owner = `${org}/${who}`;
     const own = (await organisations(session)).find(({ name }) => name === org);
     const found = own?.members.find(({ name }) => name === who);

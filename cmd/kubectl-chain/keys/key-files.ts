@@ -15,6 +15,7 @@ import { printList, type View } from '../core/output/print.ts';
 import { homeFolder, keysFolder, readHomeConfig, writeHomeConfig } from '../core/terminal/home.ts';
 import { printable } from '../core/terminal/printable.ts';
 import type { Terminal } from '../core/terminal/terminal.ts';
+import { usageError } from '../core/terminal/usage-error.ts';
 
 export interface GenerateOptions extends KeyOptions {
   readonly org: string;
@@ -43,8 +44,7 @@ export async function importKey(
   options: GenerateOptions & { readonly ssh: string },
 ): Promise<void> {
   const wanted = checkedRoles(name, options);
-  if (options.out?.endsWith('.pub') === false)
-    throw new ChainError('CLI_USAGE', { problem: `--out ${options.out}: must end with .pub` });
+  if (options.out?.endsWith('.pub') === false) throw usageError(`--out ${options.out}: must end with .pub`);
   const keyFile = unusedKeyFile(terminal, `${name}.pub`, options);
   const key = await keyOfPublicFile(terminal, options.ssh);
   const described = { org: options.org as OrgId, member: { name, key: key.publicKey, roles: wanted } };
@@ -57,17 +57,12 @@ export async function importKey(
 /** Also checks the names of the member. Throws CLI_USAGE. */
 export function checkedRoles(name: string, options: GenerateOptions): readonly MemberRole[] {
   if (!/^[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?$/.test(name))
-    throw new ChainError('CLI_USAGE', {
-      problem: `"${name}": a member name may contain only lowercase letters, digits, - and .`,
-    });
+    throw usageError(`"${name}": a member name may contain only lowercase letters, digits, - and .`);
   if (!/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/.test(options.org))
-    throw new ChainError('CLI_USAGE', { problem: `--org ${options.org}: must be an RFC 1123 label` });
+    throw usageError(`--org ${options.org}: must be an RFC 1123 label`);
   const wanted = options.role?.join() === 'none' ? [] : (options.role ?? ['member']);
   const unknown = wanted.find((role) => !roles.some((known) => known === role));
-  if (unknown !== undefined)
-    throw new ChainError('CLI_USAGE', {
-      problem: `--role ${unknown}: must be one of ${roles.join(', ')}, or only none`,
-    });
+  if (unknown !== undefined) throw usageError(`--role ${unknown}: must be one of ${roles.join(', ')}, or only none`);
   return roles.filter((role) => wanted.includes(role));
 }
 
@@ -124,12 +119,10 @@ export function writeMemberKey(
 export async function newPassphrase(terminal: Terminal, options: KeyOptions): Promise<string> {
   const file = options.passphraseFile ?? terminal.env['KUBECTL_CHAIN_PASSPHRASE_FILE'];
   if (file !== undefined && file !== '') return firstLine(file);
-  if (!terminal.isInteractive)
-    throw new ChainError('CLI_USAGE', { problem: 'a new key needs a passphrase: use --passphrase-file' });
+  if (!terminal.isInteractive) throw usageError('a new key needs a passphrase: use --passphrase-file');
   const passphrase = await terminal.ask('Passphrase for the new key: ', true);
   const again = await terminal.ask('Again: ', true);
-  if (passphrase === '' || passphrase !== again)
-    throw new ChainError('CLI_USAGE', { problem: 'the passphrases are empty or do not match' });
+  if (passphrase === '' || passphrase !== again) throw usageError('the passphrases are empty or do not match');
   return passphrase;
 }
 

@@ -19,6 +19,7 @@ import { confirm } from '../core/terminal/confirm.ts';
 import { keysFolder, readHomeConfig, writeHomeConfig } from '../core/terminal/home.ts';
 import { printable } from '../core/terminal/printable.ts';
 import type { Terminal } from '../core/terminal/terminal.ts';
+import { usageError } from '../core/terminal/usage-error.ts';
 
 interface RotateOptions extends SigningOptions {
   readonly ssh?: string;
@@ -92,9 +93,9 @@ async function inFile(
   options: SigningOptions,
 ): Promise<Successor> {
   if (!existsSync(file))
-    throw new ChainError('CLI_USAGE', {
-      problem: `${file} is not a file; to replace a key in ssh-agent, add the new one to the agent, and give --ssh NEW.pub`,
-    });
+    throw usageError(
+      `${file} is not a file; to replace a key in ssh-agent, add the new one to the agent, and give --ssh NEW.pub`,
+    );
   const nextFile = `${file}.next`;
   const existing = existsSync(nextFile)
     ? await signingKey(terminal, home, '', { ...options, key: nextFile })

@@ -20,6 +20,7 @@ import {
   type PinnedChain,
 } from '../core/terminal/home.ts';
 import type { Terminal } from '../core/terminal/terminal.ts';
+import { usageError } from '../core/terminal/usage-error.ts';
 
 export interface TrustAddOptions extends GlobalOptions {
   readonly genesis: string;
@@ -41,9 +42,8 @@ export async function addTrust(terminal: Terminal, name: string, options: TrustA
   const ofGenesis = genesis.validators.map(({ apiUrl }) => apiUrl).filter((url) => url !== '');
   const endpoints = options.endpoint ?? (known.length > 0 ? known : ofGenesis);
   const wrong = endpoints.find((endpoint) => !isEndpoint(endpoint));
-  if (wrong !== undefined) throw new ChainError('CLI_USAGE', { problem: `endpoint ${wrong}: must be an https URL` });
-  if (endpoints.length === 0)
-    throw new ChainError('CLI_USAGE', { problem: 'the genesis has no API address: use --endpoint' });
+  if (wrong !== undefined) throw usageError(`endpoint ${wrong}: must be an https URL`);
+  if (endpoints.length === 0) throw usageError('the genesis has no API address: use --endpoint');
   const invited = invitationIn(text) === undefined ? '' : caBundleIn(options.genesis, text, 'apiCa');
   const caBundle = options.caBundle === undefined ? before?.caBundle || invited : caBundleOf(resolve(options.caBundle));
   const own = entryName(config.chains, before, options) ?? name;

@@ -10,6 +10,7 @@ import { acceptsSshsig, appVersionInForce } from '../../core/chain/app-version.t
 import type { Session } from '../../core/chain/session.ts';
 import { versionOf } from '../../core/config/comparison.ts';
 import { putIfChanged } from '../../core/config/propose-config.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 import { readTeams } from '../teams/staff.ts';
 import type { StatedMember } from './member-files.ts';
 import { mapUser, unmapUsers } from './user-mappings.ts';
@@ -32,8 +33,6 @@ export const memberNamed = (orgs: readonly Organisation[], { org, member }: Pers
   orgs.find(({ name }) => name === org)?.members.find(({ name }) => name === member);
 
 export const personIn = ({ org, member }: StatedMember): Person => ({ org, member: member.name });
-
-const usage = (problem: string): ChainError => new ChainError('CLI_USAGE', { problem });
 
 /** Leaves out what is so already. */
 export async function memberChanges(
@@ -71,7 +70,7 @@ export async function memberChanges(
 
 async function checkRules(session: Session, added: readonly StatedMember[], setsThreshold: boolean): Promise<void> {
   const upgrade = (lack: string): ChainError =>
-    usage(`this chain ${lack}: run \`kubectl chain propose upgrade\` first`);
+    usageError(`this chain ${lack}: run \`kubectl chain propose upgrade\` first`);
   const isBefore = async (version: number): Promise<boolean> => (await appVersionInForce(session.reader)) < version;
   const withToken = added.find(({ isSshsig }) => isSshsig === true);
   if (withToken !== undefined && !(await acceptsSshsig(session.reader)))
@@ -87,12 +86,12 @@ async function joinTeams(
   names: readonly string[],
 ): Promise<readonly ConfigChange[]> {
   if (names.length === 0) return [];
-  if (!newcomer.member.roles.includes('member')) throw usage('--team: only the role member can be in a team');
+  if (!newcomer.member.roles.includes('member')) throw usageError('--team: only the role member can be in a team');
   const teams = await readTeams(session);
   return [...new Set(names)].flatMap((name) => {
     const before = teams.find((team) => team.name === name);
     if (before === undefined)
-      throw usage(
+      throw usageError(
         `--team ${name}: the teams are ${teams.map((team) => team.name).join(', ') || 'none yet'}; to create one, use kubectl chain propose team`,
       );
     const team = { name, members: [...new Set([...before.members, idOf(personIn(newcomer))])].sort() };
@@ -111,8 +110,7 @@ function thresholdChanges(
     if (org === undefined) throw new ChainError('CLI_NOT_FOUND', { what: `organisation ${name}` });
     const { votesRequired: from } = org;
     const [votesRequired, other] = new Set(own.map((one) => one.votesRequired).filter((count) => count !== from));
-    if (other !== undefined)
-      throw new ChainError('CLI_USAGE', { problem: `votesRequired of ${name} is both ${votesRequired} and ${other}` });
+    if (other !== undefined) throw usageError(`votesRequired of ${name} is both ${votesRequired} and ${other}`);
     return votesRequired === undefined ? [] : [{ type: 'votes-required-put', org: org.name, from, votesRequired }];
   });
 }

@@ -9,6 +9,7 @@ import { checkedRoles } from '../../keys/key-files.ts';
 import { documentsOf } from '../../core/terminal/files.ts';
 import { listed } from '../../core/terminal/flags.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 import { applyMembers, earlierRemoval } from './apply-members.ts';
 import { memberChanges, memberNamed, personIn, type MemberRequest, type RequestedThreshold } from './member-changes.ts';
 import { memberIn, type StatedMember } from './member-files.ts';
@@ -22,8 +23,6 @@ interface MemberOptions extends FileOptions {
   readonly apply?: boolean;
   readonly timeout?: string;
 }
-
-const usage = (problem: string): ChainError => new ChainError('CLI_USAGE', { problem });
 
 export async function proposeMember(terminal: Terminal, options: MemberOptions): Promise<void> {
   checkApplyFlags(options);
@@ -58,10 +57,10 @@ async function requestOf(
 ): Promise<MemberRequest> {
   const { filename = [], delete: removed = [], votesRequired = [], role, team, kubeUser } = options;
   if (filename.length + removed.length + votesRequired.length === 0)
-    throw usage('give -f DESCRIPTOR, --delete ORG/NAME or --votes-required N');
+    throw usageError('give -f DESCRIPTOR, --delete ORG/NAME or --votes-required N');
   const stated = (await documentsOf(terminal, filename, 'descriptor')).map((document) => memberIn(document, orgs));
   if ((role ?? team ?? kubeUser) !== undefined && stated.length !== 1)
-    throw usage('--role, --team and --kube-user describe one member: give exactly one with -f');
+    throw usageError('--role, --team and --kube-user describe one member: give exactly one with -f');
   return {
     added: stated.map((one) => ({ ...one, member: { ...one.member, roles: rolesOf(one, orgs, options) } })),
     removed: [...new Set(removed.map((text) => (text.includes('/') ? text : `${own}/${text}`)))].map(personOf),
@@ -87,6 +86,6 @@ function rolesOf(
 
 function thresholdIn(text: string, own: string): RequestedThreshold {
   const [, org = own, count] = /^(?:([^=]+)=)?([1-9]\d{0,5})$/.exec(text) ?? [];
-  if (count === undefined) throw usage('--votes-required needs N or ORG=N, with a whole number from 1');
+  if (count === undefined) throw usageError('--votes-required needs N or ORG=N, with a whole number from 1');
   return { org, votesRequired: Number(count) };
 }

@@ -2,7 +2,6 @@ import { descriptorIn } from '../../../../src/client/config-title.ts';
 import { openNodeDescriptor } from '../../../../src/client/descriptor.ts';
 import { canonicalText, utf8Encode } from '../../../../src/codec/index.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
-import { ChainError } from '../../../../src/errors/chain-error.ts';
 import type { FileDocument } from '../../../../src/files/documents.ts';
 import { versionHash } from '../../../../src/ledger/version-hash.ts';
 import { KEY } from '../../../../src/execution/state-keys.ts';
@@ -18,6 +17,7 @@ import type { SigningOptions } from '../../core/output/options.ts';
 import { documentsOf } from '../../core/terminal/files.ts';
 import { contentError } from '../../core/terminal/home.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 
 const { sha256 } = nativeBackend;
 
@@ -31,9 +31,7 @@ export function proposeValidator(terminal: Terminal, options: ValidatorOptions):
   return proposeConfig(terminal, options, async ({ reader }) => {
     const { filename = [], remove = [] } = options;
     if (filename.length + remove.length !== 1)
-      throw new ChainError('CLI_USAGE', {
-        problem: 'use one -f DESCRIPTOR or one --remove ORG: only one validator can change at a time',
-      });
+      throw usageError('use one -f DESCRIPTOR or one --remove ORG: only one validator can change at a time');
     const documents = await documentsOf(terminal, filename, 'descriptor');
     const { values } = await reader.state([KEY.validators, ...remove.map(joinerKey)]);
     const validators = documentOf<readonly Validator[]>(values, KEY.validators) ?? [];

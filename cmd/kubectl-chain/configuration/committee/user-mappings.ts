@@ -9,6 +9,7 @@ import { clusterNameOf, type Session } from '../../core/chain/session.ts';
 import { documentOf, listedDocuments } from '../../core/chain/state-documents.ts';
 import { versionOf } from '../../core/config/comparison.ts';
 import { putIfChanged } from '../../core/config/propose-config.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 
 /** Of all clusters. */
 export async function userMappings({ reader }: Pick<Session, 'reader'>): Promise<readonly UserBinding[]> {
@@ -23,8 +24,7 @@ const mappingsOf = (all: readonly UserBinding[], people: readonly Person[]): rea
 
 /** In the cluster of the session. Throws CLI_USAGE. */
 export async function mapUser(session: Session, person: Person, user: string): Promise<readonly ConfigChange[]> {
-  const refuse = (reason: string): ChainError =>
-    new ChainError('CLI_USAGE', { problem: `--kube-user ${user}: ${reason}` });
+  const refuse = (reason: string): ChainError => usageError(`--kube-user ${user}: ${reason}`);
   // `init` takes MEMBER=USER.
   const isName = /^\P{Cc}+$/u.test(user) && user === user.trim() && !user.startsWith(`${person.member}=`);
   if (!isName || user.length > USER_MAX) throw refuse('must be the user name that `kubectl auth whoami` shows');

@@ -5,6 +5,7 @@ import type { FailClosed } from '../../../../src/types/chain.ts';
 import { committeePlan, hookGroups, yamlName } from './genesis-plan.ts';
 import { homeFolder, keysFolder } from '../../core/terminal/home.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 
 interface PlanOptions {
   readonly dir: string;
@@ -20,8 +21,7 @@ export async function writePlan(
   { dir, failClosed = 'governed', chainNamespace }: PlanOptions,
 ): Promise<void> {
   const wrong = orgs.find((org, i) => !/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/.test(org) || orgs.indexOf(org) !== i);
-  if (wrong !== undefined)
-    throw new ChainError('CLI_USAGE', { problem: `organisation ${wrong}: must be an RFC 1123 label, and listed once` });
+  if (wrong !== undefined) throw usageError(`organisation ${wrong}: must be an RFC 1123 label, and listed once`);
   const planFile = join(dir, 'plan.yaml');
   const created = `${new Date(terminal.nowMs()).toISOString().slice(0, 19)}Z`;
   const hookOf = (org: string): string => hookGroups(orgs).find((group) => group.orgs.includes(org))?.name ?? '';

@@ -6,13 +6,13 @@ import type { KubeApi } from '../../core/cluster/kube-api.ts';
 import { applyAll } from '../../core/installed-gate/writes.ts';
 import { patched, type NodeSpec, type NodeValues } from '../node/values.ts';
 import { readText } from '../../core/terminal/files.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 
 const RECEIVER = { urlFile: '/notify/heartbeat', format: 'heartbeat' };
 
 /** Throws CLI_USAGE, CLI_FILE; neither shows the URL. */
 export function heartbeatUrlIn(file: string): string {
-  if (/^https?:\/\//i.test(file))
-    throw new ChainError('CLI_USAGE', { problem: '--heartbeat-file: give a file with the URL, which is a secret' });
+  if (/^https?:\/\//i.test(file)) throw usageError('--heartbeat-file: give a file with the URL, which is a secret');
   const url = firstLineOf(readText(file)).trim();
   if (isSafeAddress(url)) return url;
   throw new ChainError('CLI_FILE', { file, reason: 'its first line must be the https:// URL for the heartbeat' });

@@ -1,5 +1,4 @@
 import { join } from 'node:path';
-import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { FAIL_CLOSED_MODES } from '../../../../src/types/chain.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
 import { kubeContext } from '../../core/cluster/kubeconfig.ts';
@@ -11,6 +10,7 @@ import { refuseNetworkStorage } from '../node/storage-class.ts';
 import { confirm } from '../../core/terminal/confirm.ts';
 import { homeFolder, writePrivately } from '../../core/terminal/home.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 import { isOnHost, readInvitation, readRequest, type Invitation } from './exchange.ts';
 import { checkCluster, found, type FoundOptions } from './found.ts';
 import { namedNamespaces, planGate } from './gate-plan.ts';
@@ -33,8 +33,6 @@ type Named = InitOptions & FoundOptions;
 
 const COMPANY_VOTES = 2;
 
-const usage = (problem: string): ChainError => new ChainError('CLI_USAGE', { problem });
-
 export async function init(
   terminal: Terminal,
   orgs: readonly string[],
@@ -43,12 +41,12 @@ export async function init(
 ): Promise<void> {
   const { request, protect, govern, me, member, role, address, storageClass, onlyProtected, image, name } = given;
   if (given.failClosed !== undefined && !FAIL_CLOSED_MODES.includes(given.failClosed))
-    throw usage(`--fail-closed ${given.failClosed}: must be ${FAIL_CLOSED_MODES.join(' or ')}`);
+    throw usageError(`--fail-closed ${given.failClosed}: must be ${FAIL_CLOSED_MODES.join(' or ')}`);
   if (
     govern === undefined &&
     (given.deployer ?? given.mode ?? given.exempt ?? given.allow ?? given.cover) !== undefined
   )
-    throw usage('--deployer, --allow, --mode, --exempt and --cover need --govern NAMESPACE');
+    throw usageError('--deployer, --allow, --mode, --exempt and --cover need --govern NAMESPACE');
   const isAboutNode = [
     me,
     member,
@@ -71,18 +69,18 @@ export async function init(
   checkGovernable(govern ?? [], [namespaceOf(options)]);
   const hasPolicy = namedNamespaces(options).length > 0;
   if (onlyProtected === true && !hasPolicy)
-    throw usage('--only-protected needs --govern NAMESPACE or --protect NAMESPACE');
+    throw usageError('--only-protected needs --govern NAMESPACE or --protect NAMESPACE');
   if (options.direct === true && (request?.length !== 1 || !request.map(readRequest).every(isOnHost)))
-    throw usage('--direct is for one node on a host: give one --request, from `prepare --address`');
+    throw usageError('--direct is for one node on a host: give one --request, from `prepare --address`');
   if (request !== undefined) {
     if (orgs.length > 0 || isAboutNode)
-      throw usage('with --request, the requests name the organisations, their members and their nodes');
+      throw usageError('with --request, the requests name the organisations, their members and their nodes');
     return initCommittee(terminal, request, options);
   }
   const [org] = orgs;
   if (org === undefined || orgs.length > 1)
-    throw usage('give the name of one company, or --request with the file from `kubectl chain prepare` of each');
-  if (!hasPolicy) throw usage('give --govern NAMESPACE: the namespace in which changes need a second person');
+    throw usageError('give the name of one company, or --request with the file from `kubectl chain prepare` of each');
+  if (!hasPolicy) throw usageError('give --govern NAMESPACE: the namespace in which changes need a second person');
   return initCompany(terminal, org, options, runtime);
 }
 

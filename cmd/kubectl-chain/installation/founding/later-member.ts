@@ -8,6 +8,7 @@ import type { GlobalOptions, KeyOptions } from '../../core/output/options.ts';
 import { homeFolder, keysFolder } from '../../core/terminal/home.ts';
 import { printable } from '../../core/terminal/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 import type { Invitation } from './exchange.ts';
 import { withoutOutput } from './prepare.ts';
 
@@ -19,7 +20,7 @@ interface LaterMember {
 
 /** `me` is NAME or ORG/NAME. Throws CLI_USAGE. */
 export function laterMember(terminal: Terminal, { nodes }: Invitation, me: string): LaterMember {
-  const refuse = (reason: string): ChainError => new ChainError('CLI_USAGE', { problem: `--me ${me}: ${reason}` });
+  const refuse = (reason: string): ChainError => usageError(`--me ${me}: ${reason}`);
   const orgs: readonly string[] = nodes.map((node) => node.org);
   const slash = me.indexOf('/');
   const [org = '', name] =

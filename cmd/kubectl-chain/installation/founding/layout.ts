@@ -8,6 +8,7 @@ import { version } from '../../../../src/version.ts';
 import type { GlobalOptions } from '../../core/output/options.ts';
 import { readText } from '../../core/terminal/files.ts';
 import { readIfExists, writePrivately } from '../../core/terminal/home.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 
 export const clusterName = 'main';
 export const defaultImage = `kubectl-chain:${version}`;
@@ -18,7 +19,7 @@ export const namespaceOf = ({ chainNamespace = 'chain' }: GlobalOptions): string
 
 export function checkedLabel(what: string, name: string): string {
   if (LABEL_PATTERN.test(name)) return name;
-  throw new ChainError('CLI_USAGE', { problem: `${what} ${name}: must be an RFC 1123 label` });
+  throw usageError(`${what} ${name}: must be an RFC 1123 label`);
 }
 
 /** What `prepare` was told about a node. */

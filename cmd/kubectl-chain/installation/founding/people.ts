@@ -2,7 +2,6 @@
  * The chain creator states each member's Kubernetes user, and who may act alone. Both go into the genesis, so every member sees them in `join`, which
  * compares the member's own user with the answer of the API server.
  */
-import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { USER_MAX } from '../../../../src/schema/limits.ts';
 import type { ClusterId } from '../../../../src/types/brand.ts';
 import type { ClusterRecord, MemberRole, UserBinding } from '../../../../src/types/chain.ts';
@@ -11,6 +10,7 @@ import { KubeApi } from '../../core/cluster/kube-api.ts';
 import { when } from '../../core/config/change-review.ts';
 import { printable } from '../../core/terminal/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 import { refuse, type Founder, type Terms } from './exchange.ts';
 import { joinedGenesis, type GatePlan, type GatePlanOptions } from './gate-plan.ts';
 import { clusterName } from './layout.ts';
@@ -43,7 +43,6 @@ const GRANTS = [
   },
 ] as const;
 
-const usage = (problem: string): ChainError => new ChainError('CLI_USAGE', { problem });
 const holders = ({ members }: Pick<Founder, 'members'>, role: MemberRole): readonly string[] =>
   members.filter(({ roles }) => roles.includes(role)).map(({ name }) => name);
 
@@ -54,7 +53,7 @@ export function grantedRoles(members: Founder['members'], options: RoleOptions):
     for (const name of new Set(options[option])) {
       const member = members.find((one) => one.name === name);
       if (member === undefined)
-        throw usage(`${flag} ${name}: must be one of the members ${members.map((one) => one.name).join(', ')}`);
+        throw usageError(`${flag} ${name}: must be one of the members ${members.map((one) => one.name).join(', ')}`);
       if (!member.roles.includes(role)) granted.set(name, [...(granted.get(name) ?? []), role]);
     }
   return granted;
@@ -86,12 +85,14 @@ export async function choosePeople(
 function bindingOf(orgs: readonly Founder[], text: string): UserBinding {
   const [, who, user = ''] = /^([^=]+)=(\P{Cc}*)$/u.exec(text) ?? [];
   if (who === undefined || user.length > USER_MAX || user !== user.trim())
-    throw usage(`--kube-user ${text}: must be MEMBER=USER, with the user name that \`kubectl auth whoami\` shows`);
+    throw usageError(`--kube-user ${text}: must be MEMBER=USER, with the user name that \`kubectl auth whoami\` shows`);
   const all = orgs.flatMap(({ name: org, members }) => members.map(({ name: member }) => ({ org, member })));
   const [found, ...others] = all.filter(({ org, member }) => [member, `${org}/${member}`].includes(who));
   if (found === undefined || others.length > 0)
-    throw usage(`--kube-user ${text}: must name one of ${all.map(({ org, member }) => `${org}/${member}`).join(', ')}`);
-  if (user === 'system:anonymous') throw usage(`--kube-user ${text}: that user is anybody without credentials`);
+    throw usageError(
+      `--kube-user ${text}: must name one of ${all.map(({ org, member }) => `${org}/${member}`).join(', ')}`,
+    );
+  if (user === 'system:anonymous') throw usageError(`--kube-user ${text}: that user is anybody without credentials`);
   return { cluster: clusterName as ClusterId, user, ...found };
 }
 
@@ -104,7 +105,7 @@ export function planBindings(
   const stated = (options.kubeUser ?? []).map((text) => bindingOf(orgs, text)).filter(({ user }) => user !== '');
   const twice = stated.find(({ user }, i) => stated.findIndex((other) => other.user === user) !== i);
   if (twice !== undefined)
-    throw usage(`the Kubernetes user ${twice.user} is given twice: a user belongs to one member (--kube-user)`);
+    throw usageError(`the Kubernetes user ${twice.user} is given twice: a user belongs to one member (--kube-user)`);
   // A repeated `init` must make the same genesis.
   const bindings = joinedGenesis(terminal, options)?.bindings ?? stated.toSorted((a, b) => (a.user < b.user ? -1 : 1));
   for (const { user, org, member } of stated)
@@ -115,7 +116,9 @@ export function planBindings(
       );
   const unbound = options.onCall?.find((name) => !bindings.some(({ member }) => member === name));
   if (unbound !== undefined)
-    throw usage(`--on-call ${unbound}: break-glass is for one Kubernetes user, so add --kube-user ${unbound}=USER`);
+    throw usageError(
+      `--on-call ${unbound}: break-glass is for one Kubernetes user, so add --kube-user ${unbound}=USER`,
+    );
   return bindings;
 }
 

@@ -15,6 +15,7 @@ import { isOpenShift } from '../node/plan.ts';
 import type { GlobalOptions, KeyOptions } from '../../core/output/options.ts';
 import { homeFolder, keysFolder } from '../../core/terminal/home.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 import { refuse, requestText, type Founder } from './exchange.ts';
 import { hostRequest, prepareHost } from './host-node.ts';
 import {
@@ -88,11 +89,11 @@ export async function prepareNode(
   }
   const isPod = options.pod === true;
   if (isPod && !/^[a-z].{0,51}$/.test(org))
-    throw usage(`organisation ${org}: for a pod, it must begin with a letter, and have at most 52 characters`);
+    throw usageError(`organisation ${org}: for a pod, it must begin with a letter, and have at most 52 characters`);
   if (!isPod && options.address === undefined)
-    throw usage('give --address HOST for a node on this host, or --pod for a node in the current cluster');
+    throw usageError('give --address HOST for a node on this host, or --pod for a node in the current cluster');
   if (!/^[1-9]\d{0,2}$/.test(options.votesRequired))
-    throw usage(`--votes-required ${options.votesRequired}: must be a whole number from 1 to 999`);
+    throw usageError(`--votes-required ${options.votesRequired}: must be a whole number from 1 to 999`);
   const namespace = namespaceOf(options);
   const address = addressOf(options.address ?? `${org}.${namespace}.svc`);
   const votesRequired = Number(options.votesRequired);
@@ -129,13 +130,11 @@ export async function prepareNode(
   return node;
 }
 
-const usage = (problem: string): ChainError => new ChainError('CLI_USAGE', { problem });
-
 function addressOf(text: string): { readonly host: string; readonly port: number } {
   const [, host, port = firstPort] =
     /^([a-z0-9](?:[a-z0-9.-]*[a-z0-9])?|\[[0-9a-f:.]+\])(?::([1-9]\d{0,4}))?$/.exec(text.toLowerCase()) ?? [];
   if (host === undefined || Number(port) > 65_532)
-    throw usage(`--address ${text}: must be HOST or HOST:PORT, such as chain.alpha.example or [2001:db8::1]:7000`);
+    throw usageError(`--address ${text}: must be HOST or HOST:PORT, such as chain.alpha.example or [2001:db8::1]:7000`);
   return { host, port: Number(port) };
 }
 
@@ -180,7 +179,7 @@ function plannedMembers(
   const all: PlannedMember[] = [...new Map(given.map((one) => [one.line, one])).values()];
   if (me !== undefined && own.length === 0) all.push({ name: me, roles: checkedRoles(me, { org, role }) });
   const twice = all.find(({ name }, i) => all.findIndex((other) => other.name === name) !== i);
-  if (twice !== undefined) throw usage(`two members have the name ${twice.name}`);
+  if (twice !== undefined) throw usageError(`two members have the name ${twice.name}`);
   const voters = all.filter(({ roles }) => roles.includes('member')).length;
   if (voters < votesRequired)
     refuse(

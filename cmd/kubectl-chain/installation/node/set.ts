@@ -6,6 +6,7 @@ import { KubeApi } from '../../core/cluster/kube-api.ts';
 import type { GlobalOptions } from '../../core/output/options.ts';
 import { documentsOf, readInput } from '../../core/terminal/files.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 import { changeNode, type ChangeOptions } from './change.ts';
 import { bytesIn } from './claim.ts';
 import { growVolume } from './grow.ts';
@@ -31,8 +32,6 @@ const FIXED = {
   votesRequired: MEMBERS,
 };
 
-const usage = (problem: string): ChainError => new ChainError('CLI_USAGE', { problem });
-
 export async function setValues(
   terminal: Terminal,
   words: readonly string[],
@@ -44,9 +43,9 @@ export async function setValues(
   patches.push(...words.map(patchOf));
   const { volumeSize: size } = options;
   if (size !== undefined && !/^\d+(\.\d+)?[MGTP]i?$/.test(size))
-    throw usage(`--volume-size ${size}: must be a number with a unit of Kubernetes, such as 50Gi or 1Ti`);
+    throw usageError(`--volume-size ${size}: must be a number with a unit of Kubernetes, such as 50Gi or 1Ti`);
   if (size !== undefined) patches.push({ storage: { size } });
-  if (patches.length === 0) throw usage('give KEY=VALUE, --set-file KEY=FILE, -f FILE or --volume-size SIZE');
+  if (patches.length === 0) throw usageError('give KEY=VALUE, --set-file KEY=FILE, -f FILE or --volume-size SIZE');
   await change(terminal, options, 'configured', (before) => {
     // The schema never sees a key that null has removed.
     for (const [path, text] of words.map(assignment))
@@ -116,7 +115,7 @@ export function patchOf(word: string): unknown {
 function assignment(word: string): readonly [path: readonly string[], value: string] {
   const [, key, value = ''] = /^([^=[\]]+)=(.*)$/s.exec(word) ?? [];
   if (key === undefined)
-    throw usage(`${word}: must be KEY=VALUE; give a list as a whole, such as 'env=[{name: A, value: b}]'`);
+    throw usageError(`${word}: must be KEY=VALUE; give a list as a whole, such as 'env=[{name: A, value: b}]'`);
   return [key.split(/(?<!\\)\./).map((step) => step.replaceAll('\\.', '.')), value];
 }
 
@@ -132,6 +131,6 @@ function yamlIn(source: string, text: string): unknown {
   try {
     return parse(text);
   } catch (error) {
-    throw usage(`${source}: ${(error as Error).message}`);
+    throw usageError(`${source}: ${(error as Error).message}`);
   }
 }
