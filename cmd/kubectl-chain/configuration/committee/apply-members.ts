@@ -7,7 +7,7 @@ import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { signAsAuthor } from '../../change/changes/author-apply/own-vote.ts';
 import type { Identity } from '../../core/chain/identity.ts';
 import { clusterNameOf, durationOption, type Session } from '../../core/chain/session.ts';
-import { documentOf } from '../../core/chain/state-documents.ts';
+import { readDocument } from '../../core/chain/state-documents.ts';
 import { tolerantReader } from '../../core/chain/tolerant-reader.ts';
 import { submitConfig, type FileOptions } from '../../core/config/propose-config.ts';
 import { ReviewContext } from '../../core/config/review-context.ts';
@@ -58,7 +58,7 @@ export async function earlierRemoval(session: Session, { org, member }: Person):
 }
 
 async function liveProposalWith({ reader }: Session, config: readonly ConfigChange[]): Promise<number | undefined> {
-  const ids = documentOf<number[]>((await reader.state([LIVE_PROPOSALS_KEY])).values, LIVE_PROPOSALS_KEY) ?? [];
+  const ids = (await readDocument<number[]>(reader, LIVE_PROPOSALS_KEY)) ?? [];
   const live = await loadProposals(reader, ids, false);
   return live.find(({ proposal }) => canonicalText(proposal.config) === canonicalText(config))?.proposal.id;
 }

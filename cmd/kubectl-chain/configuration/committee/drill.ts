@@ -2,7 +2,7 @@ import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { versionHash } from '../../../../src/ledger/version-hash.ts';
 import { KEY } from '../../../../src/execution/state-keys.ts';
 import type { ChainParams } from '../../../../src/types/chain.ts';
-import { documentOf } from '../../core/chain/state-documents.ts';
+import { readDocument } from '../../core/chain/state-documents.ts';
 import { proposeConfig } from '../../core/config/propose-config.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
@@ -11,7 +11,7 @@ import type { Terminal } from '../../core/terminal/terminal.ts';
 export function drill(terminal: Terminal, options: SigningOptions): Promise<void> {
   const reason = 'drill: this changes nothing; vote to show that your organisation can';
   return proposeConfig(terminal, { reason, ...options }, async ({ reader }) => {
-    const params = documentOf<ChainParams>((await reader.state([KEY.params])).values, KEY.params);
+    const params = await readDocument<ChainParams>(reader, KEY.params);
     if (params === undefined) return [];
     return [{ type: 'params-put', params, replaces: versionHash(nativeBackend.sha256, params) }];
   });

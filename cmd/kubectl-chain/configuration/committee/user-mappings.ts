@@ -1,22 +1,19 @@
-import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
-import { KEY, userBindingKey, userBindingsKey } from '../../../../src/execution/state-keys.ts';
+import { KEY } from '../../../../src/execution/state-keys.ts';
 import { isSamePerson, type Person } from '../../../../src/governance/author.ts';
 import { USER_MAX } from '../../../../src/schema/limits.ts';
 import type { UserBinding } from '../../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { clusterNameOf, type Session } from '../../core/chain/session.ts';
-import { documentOf, listedDocuments } from '../../core/chain/state-documents.ts';
+import { readDocument, userBindings } from '../../core/chain/state-documents.ts';
 import { versionOf } from '../../core/config/comparison.ts';
 import { putIfChanged } from '../../core/config/propose-config.ts';
 import { usageError } from '../../core/terminal/usage-error.ts';
 
 /** Of all clusters. */
 export async function userMappings({ reader }: Pick<Session, 'reader'>): Promise<readonly UserBinding[]> {
-  const clusters = documentOf<readonly string[]>((await reader.state([KEY.clusters])).values, KEY.clusters) ?? [];
-  const ofCluster = (cluster: string): Promise<readonly UserBinding[]> =>
-    listedDocuments(reader, userBindingsKey(cluster), (user) => userBindingKey(nativeBackend.sha256, cluster, user));
-  return (await Promise.all(clusters.map(ofCluster))).flat();
+  const clusters = (await readDocument<readonly string[]>(reader, KEY.clusters)) ?? [];
+  return (await Promise.all(clusters.map((cluster) => userBindings(reader, cluster)))).flat();
 }
 
 const mappingsOf = (all: readonly UserBinding[], people: readonly Person[]): readonly UserBinding[] =>

@@ -15,10 +15,10 @@ import { appVersionInForce } from '../../core/chain/app-version.ts';
 import { nodeDescriptors } from '../../core/chain/node-descriptors.ts';
 import type { SignedDescriptor } from '../../core/chain/published-nodes.ts';
 import { clusterOf, type Session } from '../../core/chain/session.ts';
-import { documentOf } from '../../core/chain/state-documents.ts';
 import { clusterPut } from '../../configuration/cluster-records/propose-cluster.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
 import { hookGroups } from '../../configuration/committee/genesis-plan.ts';
+import { readDocument } from '../../core/chain/state-documents.ts';
 import { authoritiesOf } from '../gate/founded-gate.ts';
 import { chooseGate, webhookConfigurations } from '../../core/installed-gate/configurations.ts';
 import { expectedHooks } from '../../core/installed-gate/planned-zone.ts';
@@ -114,7 +114,7 @@ async function untilCaughtUp({ terminal, reader }: Session, orgs: readonly strin
   let reported = '';
   await poll(terminal, 1_000, async ({ elapsedMs }) => {
     if (elapsedMs() >= CATCH_UP_MAX_MS) return false;
-    const joiners = documentOf<string[]>((await reader.state([JOINERS_KEY])).values, JOINERS_KEY) ?? [];
+    const joiners = (await readDocument<string[]>(reader, JOINERS_KEY)) ?? [];
     const behind = orgs.filter((org) => joiners.includes(org)).join(', ');
     if (behind === '') return true;
     if (behind !== reported) terminal.stderr(`waiting for ${behind} to catch up\n`);
@@ -125,7 +125,7 @@ async function untilCaughtUp({ terminal, reader }: Session, orgs: readonly strin
 
 /** Neither the store nor observers of earlier releases know concealed addresses. Returns the version of the rules. */
 async function checkedRules({ reader }: Session, { name }: ClusterRecord): Promise<number> {
-  if (documentOf<{ cluster: string }>((await reader.state([STORE_KEY])).values, STORE_KEY)?.cluster === name)
+  if ((await readDocument<{ cluster: string }>(reader, STORE_KEY))?.cluster === name)
     refuse(
       `cluster ${name} is in the store, where a node needs more than this command sets up`,
       'See docs/optional/store.md.',
