@@ -37,9 +37,9 @@ import {
 
 /**
  * Editions of the list, newest first. If an entry was removed or changed, every installed webhook configuration would become a finding. So each
- * edition only adds entries (the third and the fifth also write them in cheaper CEL), and an installed configuration may have any edition.
+ * edition only adds entries or writes them in cheaper CEL, and an installed configuration may have any edition.
  */
-export const EDITIONS = [5, 4, 3, 2, 1] as const;
+export const EDITIONS = [6, 5, 4, 3, 2, 1] as const;
 
 /** Additions of an installation, from its configuration and by vote, never from a request. */
 export interface ExclusionSettings {

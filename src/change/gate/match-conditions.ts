@@ -6,13 +6,18 @@ import { operatorExclusion } from '../exclusions/operator-writes.ts';
 import { isList, textAt } from '../json.ts';
 import { isPlainName, type ConditionSyntax, type MatchCondition } from './condition-syntax.ts';
 import { inlineSyntax } from './inline-syntax.ts';
+import { linesLayout, mapLayout } from './table-layouts.ts';
 import { tableSyntax } from './table-syntax.ts';
 
-const TABLES_SINCE = 5;
+const LINES_EDITION = 5;
+const [mapSyntax, linesSyntax] = [tableSyntax(mapLayout), tableSyntax(linesLayout)];
 
-export const SYNTAXES: readonly ConditionSyntax[] = [tableSyntax, inlineSyntax];
+export const SYNTAXES: readonly ConditionSyntax[] = [mapSyntax, linesSyntax, inlineSyntax];
 
-const syntaxOf = (edition: number): ConditionSyntax => (edition < TABLES_SINCE ? inlineSyntax : tableSyntax);
+function syntaxOf(edition: number): ConditionSyntax {
+  if (edition < LINES_EDITION) return inlineSyntax;
+  return edition === LINES_EDITION ? linesSyntax : mapSyntax;
+}
 
 export function gateConditions(settings: ExclusionSettings): readonly MatchCondition[] {
   const { edition = EDITIONS[0], operators = [] } = settings;

@@ -1,17 +1,17 @@
 /**
  * Since edition 5, exclusions are data. The API server compiles all conditions again every ten minutes while all writes wait, and pays for each node
- * of an expression, but little for the length of a string. So a condition is one string with two lines for each actor, and the code of each test that
- * its rows call, once:
+ * of an expression, but little for the length of a string. So a condition has one string of rows for each actor, and the code of each test that the
+ * rows call, once. These are rows of `system:node:*`:
  *
- *     by system:node:*
  *     ; /nodes/ CREATE|group=system:nodes|own-node=; /pods/ DELETE|group=system:nodes|on-own-node.spec.nodeName=|had.metadata=deletionTimestamp
  *
- * Nothing that a requester chooses is searched for as a substring: the user is compared with whole lines, and names with whole arguments. Operation
+ * Nothing that a requester chooses is searched for as a substring: the user is compared with whole actors, and names with whole arguments. Operation
  * and resource come from the API server's routes, and contain no separator.
  */
 import { celTest, type CelTest } from '../exclusions/cel-test.ts';
 import { usersOf, type Actor, type Exclusion } from '../exclusions/exclusion.ts';
 import { plainName, type ConditionSyntax, type MatchCondition } from './condition-syntax.ts';
+import { ANY, type TableLayout } from './table-layouts.ts';
 
 /** Covers a write by the actor with one of the operations on one of the resources, if all tests hold. */
 interface Row {
@@ -23,9 +23,6 @@ interface Row {
   readonly tests: readonly CelTest[];
 }
 
-const ANY = '*';
-const HEADING = 'by ';
-const USER = 'request.userInfo.username';
 const SUBRESOURCE = `request.?subResource.orValue('')`;
 const RESOURCE = `' %s/%s/%s '.format([request.resource.group, request.resource.resource, ${SUBRESOURCE}])`;
 
@@ -39,17 +36,23 @@ const REQUEST_TESTS = {
   unnamed: `!has(request.name) && has(request.namespace) && request.resource.resource != 'namespaces'`,
 };
 
-export const tableSyntax: ConditionSyntax = {
-  gate: (exclusions) => [noRow('not-excluded', exclusions.flatMap(rowsOf))],
-  record: recordConditions,
+export const tableSyntax = (layout: TableLayout): ConditionSyntax => ({
+  gate: (exclusions) => [{ name: 'not-excluded', expression: `!${anyRow(layout, exclusions.flatMap(rowsOf))}` }],
+  record: (exclusions) => recordConditions(layout, exclusions),
   anyOf: (exclusions) =>
-    anyRow(exclusions.flatMap(rowsOf).sort((a, b) => (a.actor + rowText(a) < b.actor + rowText(b) ? -1 : 1))),
-  mentions: (expression, exclusion) => rowsOf(exclusion).every((row) => hasRow(expression, row)),
-  userPattern: new RegExp(`^${HEADING}(.+)`, 'gm'),
-};
+    anyRow(
+      layout,
+      exclusions.flatMap(rowsOf).sort((a, b) => (a.actor + rowText(a) < b.actor + rowText(b) ? -1 : 1)),
+    ),
+  mentions: (expression, exclusion) =>
+    rowsOf(exclusion).every((row) =>
+      layout.read(expression, row.actor).some((rows) => rows.split(';').includes(rowText(row))),
+    ),
+  userPattern: layout.userPattern,
+});
 
 /** The record webhook classifies each write again, so its entry tests names and fields only where they tell `none` from `record`. */
-function recordConditions(exclusions: readonly Exclusion[]): readonly MatchCondition[] {
+function recordConditions(layout: TableLayout, exclusions: readonly Exclusion[]): readonly MatchCondition[] {
   const recorded = exclusions
     .filter((entry) => entry.class === 'record')
     .flatMap(rowsOf)
@@ -61,8 +64,8 @@ function recordConditions(exclusions: readonly Exclusion[]): readonly MatchCondi
     .filter(({ operations }) => !operations.includes('CONNECT'))
     .filter((row) => row.actor === ANY || recorded.some((other) => overlap(row, other)));
   return [
-    noRow('exclude-unrecorded', unrecorded),
-    { name: 'written-by-the-control-plane', expression: anyRow(recorded) },
+    { name: 'exclude-unrecorded', expression: `!${anyRow(layout, unrecorded)}` },
+    { name: 'written-by-the-control-plane', expression: anyRow(layout, recorded) },
   ];
 }
 
@@ -107,36 +110,20 @@ function rowText({ operations, resources, tests }: Row): string {
   return ` ${[...resources, ...operations].join(' ')}${calls.join('')}`;
 }
 
-function hasRow(expression: string, row: Row): boolean {
-  const [, ...sections] = expression.split(`\n${HEADING}${row.actor}\n`);
-  return sections.some((section) => section.slice(0, section.indexOf('\n')).split(';').includes(rowText(row)));
-}
-
-function noRow(name: string, rows: readonly Row[]): MatchCondition {
-  return { name, expression: `!${anyRow(rows)}` };
-}
-
 /**
- * An unknown actor gets the first line, which is empty. Splitting a line at the resource leaves a piece that begins with the rest of each matching
- * row; the first piece begins with an empty row, which has no operation. `[value].all(name, ...)` binds a variable: Kubernetes has no `cel.bind`.
+ * Splitting an actor's rows at the resource leaves a piece that begins with the rest of each matching row; the first piece begins with an empty row,
+ * which has no operation. `[value].all(name, ...)` binds a variable: Kubernetes has no `cel.bind`.
  */
-function anyRow(rows: readonly Row[]): string {
-  const byActor = Map.groupBy(rows, ({ actor }) => actor);
+function anyRow(layout: TableLayout, rows: readonly Row[]): string {
+  const groups = Map.groupBy(rows, ({ actor }) => actor);
   const hasWildcard = rows.some(({ resources }) => resources.includes(ANY));
   const split = hasWildcard ? `replace(${RESOURCE}, ' ${ANY} ').split(' ${ANY} ')` : `split(${RESOURCE})`;
-  const lookUp = (actor: string): string =>
-    [
-      `lines[lines.indexOf('${HEADING}' + ${actor}) + 1].${split}.exists(piece,`,
-      ...matchesRow(rows.flatMap(({ tests }) => tests)),
-      ')',
-    ].join('\n');
-  const actors = actorKeys([...byActor.keys()]);
-  return [
-    `['''`,
-    ...[...byActor].flatMap(([actor, own]) => [HEADING + actor, `;${[...new Set(own.map(rowText))].join(';')}`]),
-    `'''.split('\\n')].all(lines,`,
-    `${actors.length === 1 ? lookUp(USER) : `[${actors.join(', ')}].exists(actor, ${lookUp('actor')})`})`,
-  ].join('\n');
+  const matches = matchesRow(rows.flatMap(({ tests }) => tests));
+  return layout.write({
+    byActor: new Map([...groups].map(([actor, own]) => [actor, `;${[...new Set(own.map(rowText))].join(';')}`])),
+    resourcesOfAnyone: groups.get(ANY)?.flatMap(({ resources }) => resources) ?? [],
+    search: (own) => [`${own}.${split}.exists(piece,`, ...matches, ')'].join('\n'),
+  });
 }
 
 function matchesRow(tests: readonly CelTest[]): readonly string[] {
@@ -147,16 +134,6 @@ function matchesRow(tests: readonly CelTest[]): readonly string[] {
     `${row}.split('|').all(cell, !cell.contains('=') ? cell.${hasOperation} : [cell.split('=')[1].split(',')].all(args,`,
     ...dispatch(tests),
     '))',
-  ];
-}
-
-/** The headings under which a table may have rows for the requester. The `.` keeps a user without a prefix from being tried as anyone twice. */
-function actorKeys(keys: readonly string[]): readonly string[] {
-  const prefixes = keys.filter((key) => key !== ANY && key.endsWith(ANY)).map((key) => key.slice(0, -1));
-  return [
-    ...(keys.includes(ANY) ? [`'${ANY}'`] : []),
-    USER,
-    ...(prefixes.length === 0 ? [] : [`${USER}.find('^(${prefixes.join('|')}|.)') + '${ANY}'`]),
   ];
 }
 

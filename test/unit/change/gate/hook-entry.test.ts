@@ -104,7 +104,8 @@ describe('an entry that an earlier version installed (P9)', () => {
     [2, 'fbbfdaa0df625b654afb6d5801fb9de7d5446f86f668a487d40d0abead3459ff'],
     [3, '64499d81509ecc4a943878a6c49ad7abf93edb113e3d47028f06516f893f6bb2'],
     [4, '5e06db1ab03a9f77d94176853ceb96f48d60401e636a9c38ee98cc0f29ce277d'],
-  ])('of edition %i is generated as by release 0.2.0, with all additions of an installation', (edition, hash) => {
+    [5, '662bab73003abcad3a3f62eb4645b7b8986bd6b5166cf1191552082452f920d2'],
+  ])('of edition %i is generated as it was released, with all additions of an installation', (edition, hash) => {
     const configuration = webhookConfiguration({ ...options, exclusions: { ...additions, edition, operators } });
     expect(hookEntryHash(configuration, sha256)).toBe(hash);
   });
@@ -125,7 +126,7 @@ describe('an entry that an earlier version installed (P9)', () => {
     }
   });
 
-  test.each(hooks.flatMap(([hook, i]) => [3, 5].map((edition) => [hook, edition, i] as const)))('is different if anything else was changed in between (P4): %s, edition %i', (hook, edition, i) => {
+  test.each(hooks.flatMap(([hook, i]) => [3, 5, 6].map((edition) => [hook, edition, i] as const)))('is different if anything else was changed in between (P4): %s, edition %i', (hook, edition, i) => {
     const expected = hookEntryHash(installed(1)[i]!, sha256);
     const after = installed(edition)[i]!;
     const conditions = after['matchConditions'] as JsonObject[];
