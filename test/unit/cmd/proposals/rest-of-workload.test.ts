@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { foldDiffs } from '../../../../cmd/kubectl-chain/core/proposals/folding/fold.ts';
 import { restOfWorkload } from '../../../../cmd/kubectl-chain/core/proposals/folding/rest-of-workload.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 
@@ -15,7 +16,12 @@ const CONTAINER = {
 };
 
 /** The lines after the title, for a new image of the container `web`. */
-function rest(container: JsonObject, pod: JsonObject = {}, metadata: JsonObject = {}, place = PLACE) {
+function rest(
+  container: JsonObject,
+  pod: JsonObject = {},
+  metadata: JsonObject = {},
+  { place = PLACE, selector = {}, changed = IMAGE } = {},
+) {
   const template = {
     metadata: { labels: LABELS, ...metadata },
     spec: { containers: [{ ...CONTAINER, ...container }], dnsPolicy: 'ClusterFirst', securityContext: {}, ...pod },
@@ -30,11 +36,11 @@ function rest(container: JsonObject, pod: JsonObject = {}, metadata: JsonObject 
       labels: LABELS,
       annotations: { 'meta.helm.sh/release-name': 'web' },
     },
-    spec: { replicas: 2, selector: { matchLabels: { app: 'web' } }, template },
+    spec: { replicas: 2, selector: { matchLabels: { app: 'web', ...selector } }, template },
   };
   return restOfWorkload(place, {
     whole: { v: 1, operation: 'UPDATE', options: '', old: {}, new: object },
-    changes: [{ path: IMAGE, old: 'web:1', new: 'web:2' }],
+    changes: [{ path: changed, old: 'web:1', new: 'web:2' }],
   })?.slice(1);
 }
 
@@ -67,6 +73,50 @@ test.each<[string, JsonObject, JsonObject?]>([
   expect(rest({}, pod, metadata)).toEqual([`  ${line}`]);
 });
 
+test.each(["metadata.annotations['kubectl.kubernetes.io/restartedAt']", "metadata.labels['app']", 'metadata.labels'])(
+  'P1 labels and annotations are shown if the Pod reads %s',
+  (fieldPath) => {
+    const metadata = {
+      labels: { app: 'web', 'helm.sh/chart': 'evil' },
+      annotations: { 'kubectl.kubernetes.io/restartedAt': 'curl' },
+    };
+    const downwardAPI = { items: [{ path: 'x', fieldRef: { fieldPath } }] };
+    for (const lines of [
+      rest({ env: [{ name: 'X', valueFrom: { fieldRef: { fieldPath } } }] }, {}, metadata),
+      rest({}, { volumes: [{ name: 'v', downwardAPI }] }, metadata),
+      rest({}, { volumes: [{ name: 'v', projected: { sources: [{ downwardAPI }] } }] }, metadata),
+    ])
+      expect(lines?.at(-1)).toMatch(/template: .*app: web, helm.sh\/chart: evil.*restartedAt: curl/);
+  },
+);
+
+test('P1 resources are shown if a container reads them, and the target of a probe if it is another host', () => {
+  const env = [{ name: 'X', valueFrom: { resourceFieldRef: { resource: 'limits.cpu' } } }];
+  expect(rest({ env })?.[0]).toContain('resources: {limits: {cpu: "1"}}');
+  const readinessProbe = { httpGet: { host: 'db', path: '/drop', port: 80 } };
+  expect(rest({ readinessProbe })?.[0]).toContain('{host: db, path: /drop, port: 80}');
+});
+
+test.each(['azure.workload.identity/use', 'sidecar.istio.io/inject'])('P1 the selector does not hide %s', (key) => {
+  const selector = { [key]: 'true' };
+  expect(rest({}, {}, { labels: { ...LABELS, ...selector } }, { selector })).toEqual([
+    `  object: {spec: {template: {metadata: {labels: {${key}: "true"}}}}}`,
+  ]);
+});
+
+test.each(['volumes', 'initContainers'])(
+  'P1 a new image in %s does not hide that of a container of the same name',
+  (list) => {
+    expect(rest({}, {}, {}, { changed: IMAGE.with(3, list) })).toEqual(['  container web: {image: "web:2"}']);
+  },
+);
+
+test('P1 a long change of an annotation is not folded for a Pod, which may read it in a field that the diff lacks', () => {
+  const diff = ['@@ /metadata/annotations/script', `+ ${'x'.repeat(30_000)}`];
+  expect(foldDiffs([diff], false, [PLACE]).diffs).not.toEqual([diff]);
+  expect(foldDiffs([diff], false, [{ ...PLACE, group: '', resource: 'pods' }]).diffs).toEqual([diff]);
+});
+
 test('P1 nothing is known to be harmless in a custom resource', () => {
-  expect(rest({}, {}, {}, { ...PLACE, group: 'example.org' })).toBeUndefined();
+  expect(rest({}, {}, {}, { place: { ...PLACE, group: 'example.org' } })).toBeUndefined();
 });

@@ -31,7 +31,7 @@ export function foldDiffs(
   const diffs = whole.map((diff, i) => foldDefaults(diff, places[i]));
   if (rowsOf(diffs.flat()) <= ROWS_MAX) return { diffs, note: '' };
   const rowsMax = Math.max(OBJECT_ROWS_MIN, ROWS_MAX / diffs.length);
-  const folded = diffs.map((diff) => (rowsOf(diff) <= rowsMax ? diff : foldDiff(diff)));
+  const folded = diffs.map((diff, i) => (rowsOf(diff) <= rowsMax ? diff : foldDiff(diff, places[i])));
   const count = folded.filter((diff, i) => diff.some((line, at) => line !== diffs[i]?.[at])).length;
   const which = diffs.length === 1 ? 'the diff' : `${count} of ${diffs.length} diffs`;
   return { diffs: folded, note: count === 0 ? '' : `note: parts of ${which} are folded; --full shows everything\n` };
@@ -40,19 +40,20 @@ export function foldDiffs(
 const rowsOf = (lines: readonly string[]): number =>
   lines.reduce((rows, line) => rows + Math.ceil(line.length / COLUMNS), 0);
 
-function foldDiff(diff: readonly string[]): readonly string[] {
+function foldDiff(diff: readonly string[], place: Place | undefined): readonly string[] {
   const tree = diffTree(diff);
   const { lines } = tree;
-  const foldable = foldableLines(tree);
+  const foldable = foldableLines(tree, place);
   const short = lines.map((line, at) => (foldable.has(at) ? shortened(line, counterpartOf(lines, at)) : line));
   return withFolds(short, hiddenLines(tree, foldable));
 }
 
 /** Any other field may decide what runs, or as whom: a variable, a volume, a script in a ConfigMap, a field of a custom resource. */
-function foldableLines({ lines, root }: DiffTree): ReadonlySet<number> {
+function foldableLines({ lines, root }: DiffTree, place: Place | undefined): ReadonlySet<number> {
   const isDeletion = lines.every((line) => /^(- |~ |@@ options )/.test(line));
-  // A Pod can read its own annotations.
-  const readsAnnotations = lines.some((line) => /fieldPath: "?metadata\.annotations/.test(line));
+  // A Pod can read its own annotations, and the diff of an update does not show whether it does.
+  const readsAnnotations =
+    place?.resource === 'pods' || lines.some((line) => /fieldPath: "?metadata\.annotations/.test(line));
   const isInert = (path: readonly string[]): boolean => {
     const [first, second, key] = path;
     // Kubernetes reserves keys without a prefix for people. In the path of a hunk, a slash is `~1`.

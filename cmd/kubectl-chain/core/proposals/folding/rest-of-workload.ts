@@ -1,5 +1,5 @@
 import { yamlScalar, type VerifiedBody } from '../../../../../src/change/index.ts';
-import { at, isList, isObject, textAt } from '../../../../../src/change/json.ts';
+import { at, isList, isObject } from '../../../../../src/change/json.ts';
 import type { Json, JsonObject } from '../../../../../src/types/json.ts';
 import { defaultsOf, type Place } from './defaults.ts';
 
@@ -21,24 +21,41 @@ const HARMLESS = [
   ` ${PROBE} (\\w+(Seconds|Threshold)|(httpGet|tcpSocket|grpc) (path|port|scheme)):`,
 ].map((pattern) => new RegExp(pattern));
 
+/** If the JSON of the object matches the first pattern, the fields of the second are not harmless: a Pod reads them, or a probe calls another host. */
+const EXCEPTIONS = [
+  [/"fieldPath":"metadata\.(labels|annotations)/, /(^| )metadata (labels|annotations) /],
+  [/"resourceFieldRef":/, / resources /],
+  [/"host":/, /Probe (httpGet|tcpSocket) /],
+] as const;
+
 const TITLE = '@@ also approved: the rest of the object (~ harmless fields folded; see --full)';
 
 /** What an UPDATE leaves of a workload, in a line for each container and one for the Pod. Undefined for any other object. */
 export function restOfWorkload(place: Place, { whole, changes }: VerifiedBody): readonly string[] | undefined {
   const defaults = defaultsOf(place);
   if (defaults === undefined || whole.new === null) return undefined;
-  const selected = labelsIn(at(whole.new, 'spec', 'selector', 'matchLabels'));
+  const json = JSON.stringify(whole.new);
+  const exceptions = EXCEPTIONS.filter(([cause]) => cause.test(json)).map(([, paths]) => paths);
+  const app = at(whole.new, 'spec', 'selector', 'matchLabels', 'app');
   const isFolded = (path: string, value: string): boolean => {
+    if (exceptions.some((paths) => paths.test(path))) return false;
+    // No update can change a selector. Another label in it may still give the Pod an identity or a sidecar.
+    if (app !== undefined && /(^| )metadata labels app$/.test(path)) return value === yamlScalar(app);
     const field = `${path}: ${value}`;
-    const label = /(?:^| )metadata labels (.*)/.exec(path)?.[1];
-    // No update can change a selector.
-    if (label !== undefined && selected.includes(`${label}: ${value}`)) return true;
     // A quoted name or a value could contain any of the patterns.
     const tested = path.endsWith(' imagePullPolicy') ? field : `${path}:`;
     return defaults.has(field) || (!path.includes('"') && HARMLESS.some((harmless) => harmless.test(tested)));
   };
-  const hasNewImage = (container: Json): boolean =>
-    changes.some(({ path }) => path.at(-1) === 'image' && at(path.at(-2), 'name') === textAt(container, 'name'));
+  const hasNewImage = (list: string, name: Json): boolean =>
+    changes.some(
+      ({ path }) =>
+        path.at(-1) === 'image' &&
+        at(path.at(-2), 'name') === name &&
+        path
+          .slice(0, -2)
+          .map((step) => yamlScalar(step))
+          .join(' ') === list,
+    );
 
   const lines: string[] = [];
   /** In the flow style of YAML; undefined if nothing is left, or if it has a line of its own. */
@@ -73,16 +90,13 @@ export function restOfWorkload(place: Place, { whole, changes }: VerifiedBody): 
       return `${yamlScalar(name)}: ${yamlScalar(others['value'] as Json)}`;
     if (list !== 'containers' && list !== 'initContainers') return flow(value, path);
     const { image: _image, ...withoutImage } = others;
-    const text = fields(hasNewImage(value) ? withoutImage : others, path);
+    const text = fields(hasNewImage(path, name) ? withoutImage : others, path);
     if (text !== undefined) lines.push(`  ${list.slice(0, -1)} ${yamlScalar(name)}: ${text}`);
     return undefined;
   };
   const outside = fields(whole.new, '');
   return [TITLE, ...lines, ...(outside === undefined ? [] : [`  object: ${outside}`])];
 }
-
-const labelsIn = (labels: Json | undefined): readonly string[] =>
-  Object.entries(isObject(labels) ? labels : {}).map(([key, value]) => `${yamlScalar(key)}: ${yamlScalar(value)}`);
 
 function joined([open, close]: '[]' | '{}', parts: readonly (string | undefined)[]): string | undefined {
   const left = parts.filter((part) => part !== undefined);
