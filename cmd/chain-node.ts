@@ -230,11 +230,20 @@ program
   .option('--config <file>', 'NodeConfig file')
   .option('--data-dir <directory>', 'data directory; needs --genesis')
   .option('--genesis <file>', 'genesis file')
+  .option('--require-history', 'fail if the history has a gap, after which no block can be executed')
   .option('-o, --output <format>', 'text or json', 'text')
-  .action(async (options: { config?: string; dataDir?: string; genesis?: string; output: string }) => {
-    const { runFsck } = await import('../src/operate/fsck.ts');
-    process.exitCode = await runFsck(options);
-  });
+  .action(
+    async (options: {
+      config?: string;
+      dataDir?: string;
+      genesis?: string;
+      requireHistory?: boolean;
+      output: string;
+    }) => {
+      const { runFsck } = await import('../src/operate/fsck.ts');
+      process.exitCode = await runFsck(options);
+    },
+  );
 
 program
   .command('repair')

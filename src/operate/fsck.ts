@@ -19,6 +19,7 @@ export interface FsckOptions {
   readonly config?: string;
   readonly dataDir?: string;
   readonly genesis?: string;
+  readonly requireHistory?: boolean;
   readonly output: string;
 }
 
@@ -39,7 +40,8 @@ export async function runFsck(options: FsckOptions): Promise<number> {
   try {
     const findings: FsckProblem[] = [];
     const second = await checkStoreFolder(dataDir);
-    for (const finding of [second.problems, problemsOf(store, genesis)].values().flatMap((some) => some)) {
+    const gap = options.requireHistory === true ? gapProblems(store) : [];
+    for (const finding of [second.problems, gap, problemsOf(store, genesis)].values().flatMap((some) => some)) {
       findings.push(finding);
       if (options.output !== 'json') console.log(`${finding.code}  ${finding.where}: ${finding.detail}`);
       if (findings.length >= problemsMax) break;
@@ -75,6 +77,13 @@ function pathsOf({ config, dataDir, genesis }: FsckOptions): { dataDir: string; 
   }
   if (dataDir === undefined) throw new ChainError('FSCK_USAGE', {});
   return { dataDir, genesisFile: genesis ?? join(dirname(dataDir), 'genesis.json') };
+}
+
+/** Whoever forges a state could declare a gap, so that its blocks are not executed. */
+function gapProblems({ gap }: Store): readonly FsckProblem[] {
+  if (gap === null) return [];
+  const detail = 'the history has a gap here, so the later blocks cannot be executed';
+  return [{ code: 'HEIGHT_MISSING', where: `height ${gap.through + 1}`, detail }];
 }
 
 function* problemsOf(store: Store, genesis: LoadedGenesis): Generator<FsckProblem> {

@@ -1,6 +1,7 @@
 /**
  * A backup is verified as a light client verifies a chain: hashes tie each record and the state to the last block, and each validator set has signed its last
- * block, which names the next set. Unlike `fsck`, this executes no block, because the node is down for as long as it takes.
+ * block, which names the next set. Unlike `fsck`, this executes no block, because the node is down for as long as it takes. So it
+ * accepts any state that a quorum has signed, and the archive of the only validator has the key for that.
  */
 import { nativeBackend } from '../../crypto/index.ts';
 import { checkStore, openStoreForReading, type Store } from '../../db/index.ts';
@@ -17,6 +18,7 @@ import { ledgerFunctions } from '../../replica/blocks/ledger-functions.ts';
 import type { Block } from '../../types/chain.ts';
 import { quorumCheckOf, type QuorumCheck } from '../quorum-check.ts';
 import { checkStoreFolder } from '../store-folder.ts';
+import { checkValidatorsAfterGap } from './across-gap.ts';
 import type { Progress } from './progress.ts';
 
 const { sha256 } = nativeBackend;
@@ -48,14 +50,20 @@ export async function firstProblemIn(
 /** For a database in which `checkStore` has found nothing: each block names the one before, and only those of a gap are missing. */
 function firstUnsignedBlock(store: Store, genesis: LoadedGenesis, progress: Progress): Problem | undefined {
   const checkQuorum = quorumCheckOf(store, genesis);
+  let proven = validatorsHashOf(genesis.genesis.validators, sha256);
   let block = blockAt(store, 1);
-  if (block !== undefined && block.header.validatorsHash !== validatorsHashOf(genesis.genesis.validators, sha256))
+  if (block !== undefined && block.header.validatorsHash !== proven)
     return { where: 'height 1', detail: 'its validators are not those of the genesis' };
   for (let height = 1; height <= store.lastHeight(); height += 1) {
     progress('verifying signatures', height, store.lastHeight());
     const next = blockAt(store, height + 1);
     try {
-      if (block !== undefined) checkBlock(block, store.certificate(height) as Uint8Array, next, checkQuorum);
+      if (block !== undefined) {
+        // Only a gap allows that: `checkBlock` has refused it for the block before.
+        if (block.header.validatorsHash !== proven) checkValidatorsAfterGap(store, genesis, block.header, proven);
+        checkBlock(block, store.certificate(height) as Uint8Array, next, checkQuorum);
+        proven = block.header.nextValidatorsHash;
+      }
     } catch (error) {
       return { where: `height ${height}`, detail: (error as Error).message };
     }
@@ -64,8 +72,11 @@ function firstUnsignedBlock(store: Store, genesis: LoadedGenesis, progress: Prog
   return undefined;
 }
 
+/** `checkStore` skips a gap, so a block that is stored in it proves nothing. */
 function blockAt(store: Store, height: number): Block | undefined {
-  const bytes = store.block(height);
+  const isInGap =
+    store.gap !== null && height > store.gap.through && height < Math.min(store.gap.from, store.lastHeight());
+  const bytes = isInGap ? undefined : store.block(height);
   return bytes === undefined ? undefined : decodeBlock(bytes);
 }
 

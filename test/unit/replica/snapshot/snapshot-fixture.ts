@@ -188,6 +188,7 @@ export async function fetchState(
     backend: rememberingBackend,
     network,
     store: {
+      local: store.local,
       snapshotBuckets: () => store.snapshotBuckets(),
       readSnapshotBucket: (bucket) => store.readSnapshotBucket(bucket),
       writeSnapshotBuckets: async (buckets) => {
