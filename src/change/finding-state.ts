@@ -16,6 +16,9 @@ export const GATE_SUBJECT = 'gate';
 
 /** When what a finding reports may have begun. For a gate that was removed unseen, `coverage` says when an observer last saw it. */
 export function findingBeganMs({ kind, subject, openedMs, reports }: Finding): number {
+  // An observer without one was running, and saw the gate until the finding.
+  if (kind === 'webhook')
+    return Math.min(openedMs, Math.max(...reports.map(({ coverage }) => coverage?.sinceMs ?? openedMs)));
   if (kind !== 'unasked' || subject !== GATE_SUBJECT) return openedMs;
   return Math.min(openedMs, ...reports.flatMap(({ coverage }) => coverage?.sinceMs ?? []));
 }

@@ -82,7 +82,7 @@ export interface ListedObject extends FoundObject {
 
 /** What an observer had compared when it signed. */
 export interface FindingCoverage {
-  /** Since when the observer follows the cluster without a gap, by its own clock, in milliseconds. */
+  /** Since when the observer follows the cluster without a gap, by its own clock, in milliseconds. About the gate: when it last saw that, before an outage. */
   readonly sinceMs: number;
   readonly compared: number;
 }

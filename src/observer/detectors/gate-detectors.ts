@@ -54,7 +54,8 @@ export class GateDetectors {
     const certificates = new CertificateDetector(requests, exclusions.list);
     this.#deps = deps;
     this.#watches = [configurations, policies, bindings, requests];
-    this.#webhooks = webhookDetector(deps, configurations);
+    this.#webhooks = webhookDetector(deps, configurations, () => reinstalls.unseenSinceMs);
+    const reinstalls: ReinstallDetector = reinstallDetector(deps, this.#webhooks);
     this.#canary = canaryDetector(deps, configurations);
     this.#newHooks = new NewHookReporter({
       http,
@@ -63,13 +64,7 @@ export class GateDetectors {
       expectedGate: () => findings.expectedGate(),
       publish: publishHooks,
     });
-    this.detectors = [
-      this.#webhooks,
-      reinstallDetector(deps, this.#webhooks),
-      this.#canary,
-      policyDetector(deps, policies, bindings),
-      certificates,
-    ];
+    this.detectors = [this.#webhooks, reinstalls, this.#canary, policyDetector(deps, policies, bindings), certificates];
   }
 
   start(): void {
@@ -128,6 +123,7 @@ export class GateDetectors {
 function webhookDetector(
   { http, caughtUp, findings, exclusions: { settings, operators } }: Deps,
   watch: Informer,
+  unseenSinceMs: () => number | undefined,
 ): WebhookDetector {
   return new WebhookDetector({
     watch,
@@ -138,6 +134,7 @@ function webhookDetector(
     scopes: () => findings.scopes.current(),
     list: async () => ((await http.get(WEBHOOK_CONFIGURATIONS)) as { readonly items: readonly JsonObject[] }).items,
     caughtUp,
+    unseenSinceMs,
     sha256,
   });
 }

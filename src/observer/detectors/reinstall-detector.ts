@@ -81,6 +81,11 @@ export class ReinstallDetector implements Detector {
     return [{ ...problemDefaults, kind: 'unasked', subject: GATE_SUBJECT, value, detail, coverage }];
   };
 
+  /** When an earlier process last saw the gate; undefined once this one has. */
+  get unseenSinceMs(): number | undefined {
+    return this.#hasSeenGate ? undefined : this.#last?.atMs;
+  }
+
   /** Whether a finding since this sighting tells of the removal, and needs no confirmation by this observer. */
   #isOnLog({ finding }: Sighting): boolean {
     const latest = this.#deps.latest();

@@ -44,6 +44,8 @@ interface Deps {
   readonly list: () => Promise<readonly JsonObject[]>;
   /** True once everything that was decided before the call is executed here. */
   readonly caughtUp: () => Promise<boolean>;
+  /** When this observer last saw the gate, if that was before its start. */
+  readonly unseenSinceMs?: () => number | undefined;
   readonly sha256: Sha256;
 }
 
@@ -244,7 +246,9 @@ export class WebhookDetector implements Detector {
     if (wrong === undefined) return undefined;
     const [found] = wrong;
     if (found?.flaw === NARROWED && !this.#verified.includes(name)) return undefined;
-    const base = { ...problemDefaults, kind: 'webhook' as const, subject: name };
+    const sinceMs = name === RECORD_HOOK ? undefined : this.#deps.unseenSinceMs?.();
+    const coverage = sinceMs === undefined ? null : { sinceMs, compared: 0 };
+    const base = { ...problemDefaults, kind: 'webhook' as const, subject: name, coverage };
     if (found === undefined)
       return {
         ...base,

@@ -193,7 +193,7 @@ export class FindingReporter {
     if (mine?.holds === false) return;
     const key = `${kind} ${subject} ${episode}`;
     const repaired = { finding: kind, subject, episode, sequence: (mine?.sequence ?? 0) + 1, holds: false, detail: '' };
-    const coverage = detector.coverage?.() ?? null;
+    const coverage = detector.coverage?.() ?? mine?.coverage ?? null;
     if (await this.#send(key, { ...problemDefaults, ...repaired, coverage })) this.#named.delete(key);
   }
 

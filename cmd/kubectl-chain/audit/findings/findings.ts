@@ -38,7 +38,7 @@ export interface FindingJson {
 export function describeFinding(finding: Finding): FindingJson {
   const { id, cluster, kind, subject, episode, state, openedMs, closedMs, detail, reports, objects } = finding;
   // For a gate that was removed unseen, `coverage` is about the time in which nobody watched.
-  const watching = finding.kind === 'unasked' && finding.subject === GATE_SUBJECT ? [] : reports;
+  const watching = kind === 'webhook' || (kind === 'unasked' && subject === GATE_SUBJECT) ? [] : reports;
   const coverages = watching.flatMap(({ coverage }) => coverage ?? []).sort((a, b) => b.compared - a.compared);
   return {
     id,

@@ -139,7 +139,10 @@ export class Report {
     const clusters = configuration.clusters.allAt(scope.untilMs).filter(({ name }) => coversCluster(scope, name));
     // A cluster that was added after the period had no gate in it.
     const names = scope.cluster === null ? clusters.map(({ name }) => name) : [scope.cluster];
-    for (const name of names) this.#observers.set(name, new Observers(name, scope, period.from));
+    for (const name of names) {
+      const owedMs = Math.max(scope.sinceMs - MARGIN_MS, this.decisions.releasedMs(name, scope.untilMs));
+      this.#observers.set(name, new Observers(name, scope, period.from, owedMs));
+    }
     const changes = new Changes(source, scope, this.decisions, (change) => this.#keep(change));
     await changes.recallEmergencies(period.from);
     for await (const { index, block, records } of source.blocks(read)) {

@@ -9,6 +9,7 @@ import type { OpenFindings } from '../../../../src/modules/findings/finding.ts';
 import { findingKey, openFindingsKey } from '../../../../src/modules/findings/state-keys.ts';
 import type { Finding } from '../../../../src/modules/findings/types.ts';
 import type { Proposal } from '../../../../src/modules/proposals/types.ts';
+import { RELEASED_MAX } from '../../../../src/schema/limits.ts';
 import { when } from '../../core/config/change-review.ts';
 import { isOpposed } from '../../core/proposals/objections.ts';
 import { amendmentText } from '../../core/records/record.ts';
@@ -34,6 +35,10 @@ interface EmergencyUse {
 const idsBetween = (first: number, last: number): number[] =>
   Array.from({ length: last - first + 1 }, (_, i) => first + i);
 
+/** A proposal does not say whether it is part of a task, so one Job for several clusters counts as none. */
+const isRelease = ({ release, changeCount, title }: Proposal): boolean =>
+  release !== undefined && !(release.proposals.length > 1 && changeCount === 1 && /^\S+ jobs\b/.test(title));
+
 /**
  * What the committee and the observers decided. The log has ballots and reports, but only the state says what came of them. The ids of proposals and
  * findings have no gaps, so no source can hide one.
@@ -52,6 +57,7 @@ export class Decisions {
   readonly #source: Source;
   readonly #aboutConfiguration = new Map<number, Proposal>();
   readonly #findings = new Map<string, Finding>();
+  readonly #releases = new Map<number, Pick<Proposal, 'cluster' | 'openedMs'>>();
   readonly #live = new Set<number>();
   readonly #cached = new Map<number, Proposal>();
   #lastId = 0;
@@ -122,6 +128,12 @@ export class Decisions {
       .flatMap((change) => (change.type === 'amendment-put' && change.action === 'retract' ? [change.record] : []));
   }
 
+  /** Since when the cluster has had a release, as of this time; Infinity if it has none, or the chain no longer lists one. */
+  releasedMs(cluster: string, timeMs: number): number {
+    const listed = [...this.#releases.values()].filter(({ openedMs }) => openedMs <= timeMs).slice(-RELEASED_MAX);
+    return listed.find((part) => part.cluster === cluster)?.openedMs ?? Infinity;
+  }
+
   emergencyUseOf(record: Subject): EmergencyUse | undefined {
     return usesOf(record)
       .map((index) => this.emergencyUses.get(index))
@@ -153,6 +165,8 @@ export class Decisions {
         if (isLive(proposal)) this.#live.add(proposal.id);
         else this.#live.delete(proposal.id);
         if (proposal.kind === 'configuration') this.#aboutConfiguration.set(proposal.id, proposal);
+        if (isRelease(proposal))
+          this.#releases.set(proposal.id, { cluster: proposal.cluster, openedMs: proposal.openedMs });
         if (isOpposed(proposal)) this.opposed.set(proposal.id, proposal);
         const lapse = lapseOf(proposal);
         if (lapse !== undefined) this.lapses.set(proposal.id, lapse);

@@ -23,13 +23,17 @@ export class Observers {
   readonly #nodes: string[] = [];
   /** Until when the last heartbeat of each node says that it sees the cluster. */
   readonly #seesUntilMs = new Map<string, number>();
+  /** A silence that has lasted since before the log that was read, or since the first release, counts from here. */
+  readonly #firstDueMs: number;
   readonly #gaps: Row[] = [];
   #unreported: { readonly first: Row; readonly lastMs: number; readonly count: number } | undefined;
 
-  constructor(cluster: string, scope: Scope, firstRecord: number) {
+  /** `owedMs`: from then on, observers owe heartbeats, and `add` gets all of them. Only a cluster with a release has any. */
+  constructor(cluster: string, scope: Scope, firstRecord: number, owedMs: number) {
     this.#cluster = cluster;
     this.#scope = scope;
     this.#firstRecord = firstRecord;
+    this.#firstDueMs = owedMs + HEARTBEAT_VALID_MS;
   }
 
   /** Only for observations that the chain accepted. */
@@ -46,7 +50,9 @@ export class Observers {
     }
     if (sees === undefined) return;
     if (sees) this.#endBlindness(timeMs);
-    const untilMs = sees ? timeMs + HEARTBEAT_VALID_MS : Math.min(timeMs, this.#seesUntilMs.get(node) ?? timeMs);
+    const untilMs = sees
+      ? timeMs + HEARTBEAT_VALID_MS
+      : Math.min(timeMs, this.#seesUntilMs.get(node) ?? this.#firstDueMs);
     this.#seesUntilMs.set(node, untilMs);
   }
 
@@ -93,8 +99,8 @@ export class Observers {
   }
 
   #endBlindness(timeMs: number): void {
-    const fromMs = Math.max(...this.#seesUntilMs.values());
-    if (this.#seesUntilMs.size > 0 && fromMs < timeMs && overlapsPeriod(this.#scope, fromMs, timeMs))
+    const fromMs = this.#seesUntilMs.size === 0 ? this.#firstDueMs : Math.max(...this.#seesUntilMs.values());
+    if (fromMs < timeMs && overlapsPeriod(this.#scope, fromMs, timeMs))
       this.#addGap(fromMs, null, `until ${timeText(timeMs)}, no observer said that it saw the cluster`);
   }
 

@@ -18,6 +18,7 @@ import { decide } from '../../modules/committee/set-changes.ts';
 import { fix, issue, use } from '../../modules/emergency/tickets.ts';
 import { findingBy, found, ratify } from '../../modules/findings/findings.ts';
 import { reportBy, zonedGenesis, type Steps } from '../../modules/gaps/reports.ts';
+import { proposeRelease } from '../../modules/proposals/releasing.ts';
 import { keys, newChain } from '../chain-fixtures.ts';
 import { cleanUp, keyFile } from '../fake-terminal.ts';
 import { Audited, DAY_MS, gated, sightings } from './quarter.ts';
@@ -210,6 +211,42 @@ describe('no page is green, and no verdict without exceptions,', () => {
     const { summary, err } = await audited.report(...gone);
     expect(err).toMatch(/not counted above[^]*proven complete for the log only/);
     expect((await offline(audited, gone)).account?.unresolved).toEqual(summary.unresolved);
+  });
+
+  test.each([
+    ['no observer ran', true],
+    ['another observer still saw it', false],
+  ])('for the outage after which the gate was missing, if %s: %s', async (_, wasUnseen) => {
+    const audited = found8();
+    const before = during(audited);
+    const coverage = { sinceMs: audited.chain.nowMs, compared: 0 };
+    const down = during(audited);
+    audited.later(2 * HOUR_MS);
+    audited.chain.run(findingBy('beta', { coverage }));
+    audited.chain.run(findingBy('gamma', { coverage: wasUnseen ? coverage : null }));
+    await expectClean(audited, before, true);
+    await expectClean(audited, down, !wasUnseen);
+  });
+
+  test('in a silence of the observers that began long before, unlike after a restart', async () => {
+    const audited = found8();
+    const { chain } = audited;
+    let sequence = 0;
+    const says = (node: string, sees: boolean): unknown =>
+      chain.run({ kind: 'observation', node: node as ValidatorId, cluster: CLUSTER, sequence: ++sequence, results: [], sees }); // prettier-ignore
+    audited.later(DAY_MS);
+    const withoutRelease = during(audited);
+    expect(proposeRelease(chain, [audited.written('prod-web').change])).toBe('DONE OK');
+    const released = during(audited);
+    says('beta', true);
+    audited.later(3 * HOUR_MS);
+    const silent = during(audited);
+    await expectClean(audited, silent, false);
+    for (const node of ['beta', 'gamma']) says(node, false);
+    const ending = during(audited, () => says('beta', true));
+    const restart = during(audited, () => [chain.advance(20 * 60_000), says('beta', true)]);
+    for (const flags of [silent, ending]) await expectClean(audited, flags, false);
+    for (const flags of [withoutRelease, released, restart]) await expectClean(audited, flags, true);
   });
 
   test('while a policy that was enforced earlier only warns, although another one holds', async () => {

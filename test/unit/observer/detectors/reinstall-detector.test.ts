@@ -37,7 +37,15 @@ function observer() {
     return detector.problems().length > 0;
   };
   expect(sees('first')).toBe(false);
-  return { world, stored, sees, restart: () => void (detector = start()), reported: () => detector.reported() };
+  const unseenSinceMs = () => detector.unseenSinceMs;
+  return {
+    world,
+    stored,
+    sees,
+    unseenSinceMs,
+    restart: () => void (detector = start()),
+    reported: () => detector.reported(),
+  };
 }
 const finding = (id: number, state = 'CONFIRMED', openedMs = 0) => ({ id, state, openedMs }) as Finding;
 
@@ -62,6 +70,16 @@ test('an upgrade is none: an earlier release stored no uid, and its gate may be 
   expect([sees(), sees('second')]).toEqual([false, false]);
   restart();
   expect([sees(), sees('second'), sees('third')]).toEqual([false, false, true]);
+});
+
+test('a gate is unseen since its last sighting only if it was missing at a restart', () => {
+  const { sees, restart, unseenSinceMs } = observer();
+  restart();
+  sees();
+  expect(unseenSinceMs()).toBe(0);
+  sees('first');
+  sees();
+  expect(unseenSinceMs()).toBeUndefined();
 });
 
 test('a gate that moves to another configuration without a break is none', () => {

@@ -199,3 +199,16 @@ test.each([
   await detector.verifyNarrowing();
   expect(detector.problems().map(({ kind }) => kind)).toEqual(expected);
 });
+
+test('a gate that is missing at the start is reported with its last sighting', () => {
+  const detector = new WebhookDetector({
+    watch: { isSynced: true, objects: [] } as unknown as Informer,
+    hooks: () => ['east', 'record'],
+    expectedGate: () => ({ hooks: [{ name: 'east' }, { name: 'record' }] }) as unknown as ExpectedHooks,
+    exclusions: () => ({}),
+    operators: () => clusterOperators([], []),
+    ...wholeCluster,
+    unseenSinceMs: () => 7,
+  });
+  expect(detector.problems().map(({ coverage }) => coverage?.sinceMs)).toEqual([7, undefined]);
+});
