@@ -39,7 +39,6 @@ export class ValidatorHistory {
   readonly #genesis: LoadedGenesis;
   readonly #crypto: Parameters<typeof verifyHead>[2];
   #sets: readonly ProvenValidatorSet[];
-  readonly #handovers: JsonObject[] = [];
 
   constructor(genesis: LoadedGenesis, { verifyEd25519 }: Pick<CryptoBackend, 'verifyEd25519'> = nativeBackend) {
     this.#genesis = genesis;
@@ -51,11 +50,6 @@ export class ValidatorHistory {
 
   get sets(): readonly ProvenValidatorSet[] {
     return this.#sets;
-  }
-
-  /** With these, `extend` proves the same sets again. */
-  get handovers(): readonly JsonObject[] {
-    return this.#handovers.slice(0, this.newest.n);
   }
 
   get newest(): ProvenValidatorSet {
@@ -126,7 +120,6 @@ export class ValidatorHistory {
     const { height, nextValidatorsHash: hash } = head.header;
     const set = { n, fromHeight: height + 1, fromSize: size, validators: nextValidators, hash, isHandedOver };
     this.#sets = [...this.#sets, set];
-    this.#handovers[n - 1] = item;
   }
 
   #last(holds: (set: ProvenValidatorSet) => boolean): ProvenValidatorSet {

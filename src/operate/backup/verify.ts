@@ -1,7 +1,7 @@
 /**
  * A backup is verified as a light client verifies a chain: hashes tie each record and the state to the last block, and each validator set has signed its last
- * block, which names the next set. Unlike `fsck`, this executes no block, because the node is down for as long as it takes. So it
- * accepts any state that a quorum has signed, and the archive of the only validator has the key for that.
+ * block, which names the next set. Unlike `fsck`, this executes no block, because the node is down for as long as it takes. So it finds damage, but not every forgery:
+ * the archive of the only validator has the key to sign any state, and after a gap in the history only the state names the validators.
  */
 import { nativeBackend } from '../../crypto/index.ts';
 import { checkStore, openStoreForReading, type Store } from '../../db/index.ts';
@@ -18,7 +18,6 @@ import { ledgerFunctions } from '../../replica/blocks/ledger-functions.ts';
 import type { Block } from '../../types/chain.ts';
 import { quorumCheckOf, type QuorumCheck } from '../quorum-check.ts';
 import { checkStoreFolder } from '../store-folder.ts';
-import { checkValidatorsAfterGap } from './across-gap.ts';
 import type { Progress } from './progress.ts';
 
 const { sha256 } = nativeBackend;
@@ -50,20 +49,14 @@ export async function firstProblemIn(
 /** For a database in which `checkStore` has found nothing: each block names the one before, and only those of a gap are missing. */
 function firstUnsignedBlock(store: Store, genesis: LoadedGenesis, progress: Progress): Problem | undefined {
   const checkQuorum = quorumCheckOf(store, genesis);
-  let proven = validatorsHashOf(genesis.genesis.validators, sha256);
   let block = blockAt(store, 1);
-  if (block !== undefined && block.header.validatorsHash !== proven)
+  if (block !== undefined && block.header.validatorsHash !== validatorsHashOf(genesis.genesis.validators, sha256))
     return { where: 'height 1', detail: 'its validators are not those of the genesis' };
   for (let height = 1; height <= store.lastHeight(); height += 1) {
     progress('verifying signatures', height, store.lastHeight());
     const next = blockAt(store, height + 1);
     try {
-      if (block !== undefined) {
-        // Only a gap allows that: `checkBlock` has refused it for the block before.
-        if (block.header.validatorsHash !== proven) checkValidatorsAfterGap(store, genesis, block.header, proven);
-        checkBlock(block, store.certificate(height) as Uint8Array, next, checkQuorum);
-        proven = block.header.nextValidatorsHash;
-      }
+      if (block !== undefined) checkBlock(block, store.certificate(height) as Uint8Array, next, checkQuorum);
     } catch (error) {
       return { where: `height ${height}`, detail: (error as Error).message };
     }
@@ -72,11 +65,8 @@ function firstUnsignedBlock(store: Store, genesis: LoadedGenesis, progress: Prog
   return undefined;
 }
 
-/** `checkStore` skips a gap, so a block that is stored in it proves nothing. */
 function blockAt(store: Store, height: number): Block | undefined {
-  const isInGap =
-    store.gap !== null && height > store.gap.through && height < Math.min(store.gap.from, store.lastHeight());
-  const bytes = isInGap ? undefined : store.block(height);
+  const bytes = store.block(height);
   return bytes === undefined ? undefined : decodeBlock(bytes);
 }
 

@@ -3,9 +3,6 @@ import { encodeHeadJson } from '../../ledger/index.ts';
 import type { HandoverProof } from '../../ports/api-backend.ts';
 import type { Json, JsonObject } from '../../types/json.ts';
 
-/** The handovers that prove the validators of a snapshot, as JSON. Until the gap is closed, a restore has no blocks for that. */
-export const snapshotHandoversKey = 'snapshot-handovers';
-
 /** Asks a peer for the changes of the validator set from number `from` on. The answer contains its own proof (client/validator-history.ts). */
 export function encodeSetsRequest(from: number): Uint8Array {
   return new ByteWriter().u32(from).finish();

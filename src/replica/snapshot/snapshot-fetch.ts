@@ -1,5 +1,5 @@
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
-import { bytesEqual, utf8Encode } from '../../codec/index.ts';
+import { bytesEqual } from '../../codec/index.ts';
 import { signBytes } from '../../vote-formats.ts';
 import { ValidatorHistory } from '../../client/validator-history.ts';
 import { ChainError, isChainError } from '../../errors/chain-error.ts';
@@ -20,7 +20,7 @@ import type { PeerNetwork } from '../../ports/network.ts';
 import type { CommittedBlock, Store } from '../../db/index.ts';
 import type { ValidatorId } from '../../types/brand.ts';
 import { bucketsAskedMax, decodeBuckets, encodeBucketsRequest } from './snapshot-server.ts';
-import { decodeSets, encodeSetsRequest, snapshotHandoversKey } from '../blocks/validator-sets.ts';
+import { decodeSets, encodeSetsRequest } from '../blocks/validator-sets.ts';
 
 const requestTimeoutMs = 20_000;
 /** Pause after an attempt in which no peer showed a useful state. */
@@ -53,7 +53,7 @@ interface Deps {
   readonly genesis: LoadedGenesis;
   readonly backend: Pick<CryptoBackend, 'sha256' | 'verifyEd25519' | 'verifyZip215'>;
   readonly network: Pick<PeerNetwork, 'connected' | 'request' | 'drop'>;
-  readonly store: Pick<Store, 'snapshotBuckets' | 'readSnapshotBucket' | 'writeSnapshotBuckets' | 'local'>;
+  readonly store: Pick<Store, 'snapshotBuckets' | 'readSnapshotBucket' | 'writeSnapshotBuckets'>;
   /** Last committed height here. */
   readonly height: () => number;
   /** Fetch a state if this node is at least this many blocks behind. */
@@ -139,7 +139,7 @@ export class SnapshotFetch {
   }
 
   async #run(): Promise<void> {
-    const { info, height, nowMs, onReady, store } = this.#deps;
+    const { info, height, nowMs, onReady } = this.#deps;
     let leastMissing = Infinity;
     for (let stalled = 0; !this.#stopped && stalled < stalledAttemptsMax;) {
       const sources = await this.#sources();
@@ -150,7 +150,6 @@ export class SnapshotFetch {
         this.#setTarget(newest);
         await this.#fetch(newest, sources);
         if (!this.#stopped && this.#here === this.#of && (await this.#wanted(newest.head)).length === 0) {
-          await store.local.put(snapshotHandoversKey, utf8Encode(JSON.stringify(this.#validatorHistory.handovers)));
           this.#ready = committedBlockOf(newest);
           info('fetched and verified the state', { height: newest.head.block.header.height, buckets: this.#of });
           return onReady();

@@ -11,12 +11,11 @@ import { firstProblemIn } from '../../../src/operate/backup/verify.ts';
 import { runFsck } from '../../../src/operate/fsck.ts';
 import type { ExecutedBlock } from '../../../src/ports/application.ts';
 import { committedBlock } from '../../../src/replica/blocks/commit-pipeline.ts';
-import { snapshotHandoversKey } from '../../../src/replica/blocks/validator-sets.ts';
 import type { BlockHeader, Certificate } from '../../../src/types/chain.ts';
 import type { Json } from '../../../src/types/json.ts';
 import { decide, descriptorOf, of as validatorIn, rotation, settled } from '../modules/committee/set-changes.ts';
 import { DecidedChain, FakePeers, fetchState, Node, temporaryFolder } from '../replica/snapshot/snapshot-fixture.ts';
-import { alone, genesisOf, hashOf, sha256, signerByKey, signerOf } from '../state-machine/test-chain.ts';
+import { alone, hashOf, sha256, signerByKey, signerOf } from '../state-machine/test-chain.ts';
 
 type Stored = readonly [ExecutedBlock, Certificate];
 
@@ -99,35 +98,18 @@ test('P3: a backup is refused if a block has other transactions than its header 
   expect(await problemIn(rewritten(all.length, { appVersion: APP_VERSION_NEWEST + 1 }))).toContain('a newer release');
 });
 
-/** The data of a node that began with a snapshot of the last block. Earlier releases kept no handovers. */
-async function backupWithGap(of: DecidedChain, { keepsHandovers = true, through = 0 } = {}): Promise<string> {
-  const [source, node] = [await Node.of(of), await Node.of(of, through)];
+/** The data of a node that began with a snapshot of the last block. */
+async function backupWithGap(of: DecidedChain): Promise<string> {
+  const [source, node] = [await Node.of(of), await Node.of(of, 0)];
   const peers = new FakePeers().add('a', (method, request) => source.answer(method, request));
   const { ready } = await fetchState(node, peers, { fromBlocks: 2 });
   await node.store.adoptSnapshot(ready as NonNullable<typeof ready>);
-  if (!keepsHandovers) await node.store.local.delete(snapshotHandoversKey);
   const copy = join(temporaryFolder(), 'data');
   await copyStore(node.dir, copy);
   return copy;
 }
 
-/** As if the chain had begun with these validators, of whom the signers of the backup know nothing. */
-const beganWith = (orgs: readonly string[]) => ({
-  ...genesis,
-  genesis: { ...genesis.genesis, validators: genesisOf({ orgs }).validators },
-});
-
-test.each([true, false])(
-  'P3: after a gap, only validators that follow from the genesis count (handovers: %s)',
-  async (keepsHandovers) => {
-    const dir = await backupWithGap(grown, { keepsHandovers });
-    expect(await firstProblemIn(dir, genesis, () => undefined)).toBeUndefined();
-    for (const orgs of [['mallory'], ['alpha', 'beta', 'trudy', 'oscar']])
-      expect(await firstProblemIn(dir, beganWith(orgs), () => undefined)).toContain(`height ${all.length}: `);
-  },
-);
-
-test('P3: the handovers that came with a snapshot prove validators who share too few keys with those before the gap', async () => {
+test('P9: the backup of a node that began with a snapshot is sound, also if the validators changed in its gap', async () => {
   const replaced = alone().ready();
   for (const org of ['gamma', 'delta']) {
     const before = validatorIn(replaced, org);
@@ -136,11 +118,7 @@ test('P3: the handovers that came with a snapshot prove validators who share too
     settled(replaced).block();
   }
   const other = new DecidedChain(replaced).grow(2);
-  const problem = async (more: Parameters<typeof backupWithGap>[1]) =>
-    firstProblemIn(await backupWithGap(other, more), other.genesis, () => undefined);
-  expect(await problem({})).toBeUndefined();
-  expect(await problem({ through: 1 })).toBeUndefined();
-  expect(await problem({ keepsHandovers: false })).toContain('nothing proves');
+  expect(await firstProblemIn(await backupWithGap(other), other.genesis, () => undefined)).toBeUndefined();
 });
 
 test('P3: fsck refuses a state that the validators have changed and signed again, also behind a gap', async () => {

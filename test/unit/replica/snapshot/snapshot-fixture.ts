@@ -188,7 +188,6 @@ export async function fetchState(
     backend: rememberingBackend,
     network,
     store: {
-      local: store.local,
       snapshotBuckets: () => store.snapshotBuckets(),
       readSnapshotBucket: (bucket) => store.readSnapshotBucket(bucket),
       writeSnapshotBuckets: async (buckets) => {

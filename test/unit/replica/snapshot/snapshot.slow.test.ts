@@ -244,7 +244,7 @@ function contentsOf({ store }: Node): Map<string, string> {
   for (const [key, value] of store.table.entries({ from: Buffer.from([0]), to: Buffer.from([255]) })) {
     const isState = key[0] === live;
     // Ignores the unused places of the state, the number of the used one, and node-local values, because these may differ.
-    if (!isState && [1, 7, 13, 14, 15].includes(key[0] ?? 0)) continue;
+    if (!isState && [1, 7, 14, 15].includes(key[0] ?? 0)) continue;
     found.set(isState ? `state ${key.toString('hex', 1)}` : key.toString('hex'), Buffer.from(value).toString('hex'));
   }
   return found;
