@@ -107,6 +107,7 @@ function aboutProposal(
   const what = {
     waiting: `waits for the vote of ${org} until ${deadline}`,
     lapsing: `is not decided, and its vote ends at ${deadline}`,
+    unopposed: `is approved only with frozen keys. If one was stolen, reject it by ${deadline}, or that key can count again`,
     unused: `is approved but not applied, and expires at ${deadline}`,
   }[eventType ?? ''];
   const terms = describeRestriction(proposal.grants, time, escapeForChat);
@@ -146,6 +147,7 @@ function eventTypeOf(reader: NoticeReader, proposal: Proposal, org: OrgId, nowMs
     return isAsked(proposal, org, (name) => reader.organisation(name)?.votesRequired ?? 1) ? 'waiting' : undefined;
   }
   if (state !== 'APPROVED' && state !== 'EXECUTED') return state.toLowerCase();
+  if (state === 'APPROVED' && proposal.hasObjectionPeriod === true) return 'unopposed';
   if (unusedCount(proposal) === 0) return 'approved';
   // Lapsed, revoked or stale: the approval cannot be used any more.
   if (unused !== 'READY') return unused.toLowerCase();

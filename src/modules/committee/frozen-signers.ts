@@ -1,11 +1,13 @@
-/** What a frozen key may still sign: the removal of the one member who froze it. Each case is bounded, so that a thief cannot fill the log. */
+/** What a frozen key may still sign: the removal of the one member who froze it, and an objection to another's. Each case is bounded, so that a thief cannot fill the log. */
 import { ChainError } from '../../errors/chain-error.ts';
-import { memberOf, organisation } from '../../execution/active-config.ts';
+import { memberOf, organisation, userBindingOf } from '../../execution/active-config.ts';
 import type { ReadDocuments } from '../../execution/documents.ts';
+import type { Execution } from '../../execution/execution.ts';
 import type { SignerRule } from '../../execution/kind.ts';
 import { byMember } from '../../execution/signers.ts';
+import { isSamePerson } from '../../governance/author.ts';
 import { voters } from '../../governance/electors.ts';
-import { frozenVotersHeard } from '../../governance/members/frozen-voters.ts';
+import { frozenVotersHeard, mayObject } from '../../governance/members/frozen-voters.ts';
 import { ballotsAbout, frozenBy } from '../../governance/members/recusal.ts';
 import { idOf } from '../../governance/teams/roster.ts';
 import type { Organisation } from '../../types/chain.ts';
@@ -28,13 +30,14 @@ function byMemberOrHeard<P extends MemberPayload>(
   };
 }
 
-/** A frozen key signs only an approval that will count. */
+/** A frozen key signs only an approval that will count, or a rejection that ends the proposal. */
 export const byVoter = byMemberOrHeard<BallotPayload>((docs, org, ballot) => {
   const proposal = readProposal(docs, ballot.proposal);
+  if (proposal?.termsHash !== ballot.termsHash) return false;
+  if (ballot.choice === 'reject') return proposal.state === 'APPROVED' && mayObject(org, proposal, ballot.member);
   return (
-    proposal?.state === 'OPEN' &&
+    proposal.state === 'OPEN' &&
     ballot.choice === 'approve' &&
-    ballot.termsHash === proposal.termsHash &&
     frozenVotersHeard(org, proposal).some(({ name }) => name === ballot.member)
   );
 });
@@ -57,3 +60,16 @@ export const byProposer = byMemberOrHeard<ProposalPayload>((docs, org, { member,
     !liveProposalIds(docs).some(isRepeated)
   );
 });
+
+/** The part of `byProposer` that needs the chain's hash function: a frozen key deletes only the user mappings of the member whom it removes. */
+export function checkFrozenProposer(x: Execution, payload: ProposalPayload): void {
+  const { org, member, config } = payload;
+  if (memberOf(x.docs, org, member).frozen !== true) return;
+  const removal = config.find((change) => change.type === 'member-delete');
+  for (const change of config) {
+    if (change.type !== 'binding-delete') continue;
+    const binding = userBindingOf(x.docs, x.chain, change.cluster, change.user);
+    if (binding === undefined || removal === undefined || !isSamePerson(binding, { org, member: removal.name }))
+      throw new ChainError('GOVERNANCE_KEY_FROZEN', { owner: idOf(payload) });
+  }
+}

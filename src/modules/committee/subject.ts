@@ -3,14 +3,15 @@ import { organisation, organisations } from '../../execution/active-config.ts';
 import type { Execution } from '../../execution/execution.ts';
 import { orgKey } from '../../execution/state-keys.ts';
 import type { Person } from '../../governance/author.ts';
-import { awaitsObjections } from '../../governance/members/frozen-voters.ts';
+import { voters } from '../../governance/electors.ts';
+import { haveTooFewAnswered } from '../../governance/members/frozen-voters.ts';
 import { canDecideWithout, frozenBy } from '../../governance/members/recusal.ts';
 import { idOf } from '../../governance/teams/roster.ts';
 import type { Member, Organisation } from '../../types/chain.ts';
 import type { ConfigChange } from '../../types/config-change.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { readProposal } from '../proposals/proposals.ts';
-import type { Requirement } from '../proposals/types.ts';
+import type { Proposal, Requirement } from '../proposals/types.ts';
 import { losesVote } from './able-to-vote.ts';
 import { isAboutRoles } from './member-keys.ts';
 
@@ -50,6 +51,13 @@ export function subjectTerms(x: Execution, config: readonly ConfigChange[]): Pic
   return { about: idOf(subject), ...(canDecideWithout(org, subject) && { recused: [idOf(subject)] }) };
 }
 
+/** The vote has taken the subject's ballot, and so many colleagues stayed silent for the whole objection period that their keys may be lost. */
+const mayHaveLostVote = (x: Execution, org: Organisation, subject: Person, proposal: Proposal): boolean =>
+  proposal.hasObjectionPeriod === true &&
+  x.timeMs >= (proposal.deadlineExecutionMs ?? Infinity) &&
+  !voters(org).some(({ name }) => name === subject.member) &&
+  haveTooFewAnswered(org, proposal);
+
 /**
  * Call this after the changes of a vote about a member. The keys that he froze count again, provided that they approved, if nobody could vote otherwise:
  * too few others are left, or these stayed silent and may be lost. A trial has no proposal yet, and assumes that they will approve.
@@ -57,8 +65,8 @@ export function subjectTerms(x: Execution, config: readonly ConfigChange[]): Pic
 export function liftFreezes(x: Execution, before: readonly Organisation[], subject: Person, id: number): void {
   const org = organisation(x.docs, subject.org);
   const proposal = readProposal(x.docs, id);
-  const hasWaited = proposal !== undefined && awaitsObjections(before, proposal);
-  if (org === undefined || !(hasWaited || losesVote(x, before))) return;
+  if (org === undefined) return;
+  if (!losesVote(x, before) && !(proposal !== undefined && mayHaveLostVote(x, org, subject, proposal))) return;
   const votes = proposal?.votes.filter((vote) => vote.org === org.name && vote.frozen !== true);
   const lifted = frozenBy(org, subject).filter(
     ({ name }) => votes?.some(({ member, choice }) => member === name && choice === 'approve') ?? true,

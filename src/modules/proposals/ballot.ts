@@ -10,7 +10,7 @@ import { done, type Execution, type Outcome } from '../../execution/execution.ts
 import { EMBEDDED_VALIDATORS_MAX } from '../../schema/limits.ts';
 import { demotes } from '../committee/member-keys.ts';
 import { proposalById, saveProposal } from './proposals.ts';
-import { endObjectionPeriod, revokeIfLost, settle } from './settle.ts';
+import { revokeIfLost, settle, updateObjectionPeriod } from './settle.ts';
 import { isOnRoster, rosterAtApproval } from '../../governance/teams/roster.ts';
 
 /**
@@ -33,7 +33,7 @@ export function executeBallot(x: Execution, payload: BallotPayload, leaf: LeafIn
   ];
   const own = organisation(x.docs, org) as Organisation;
   const voted = saveProposal(x, proposal, afterObjections(own, { ...proposal, votes }));
-  if (voted.state === 'APPROVED') endObjectionPeriod(x, proposal, revokeIfLost(x, voted));
+  if (voted.state === 'APPROVED') updateObjectionPeriod(x, revokeIfLost(x, voted));
   else settle(x, voted);
   return done(proposal.id);
 }

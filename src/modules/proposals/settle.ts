@@ -16,10 +16,18 @@ import {
   waitsForHandover,
   withFailureDetails,
 } from './configuration.ts';
-import { addDue } from '../../execution/due.ts';
+import { addDue, removeDue } from '../../execution/due.ts';
 import { epochOf, postpone } from '../receipts/epoch.ts';
 import { attempt, type Execution } from '../../execution/execution.ts';
-import { closeProposal, dueId, othersOfRelease, proposalById, saveProposal, withUnused } from './proposals.ts';
+import {
+  closeProposal,
+  dueId,
+  liveProposalIds,
+  othersOfRelease,
+  proposalById,
+  saveProposal,
+  withUnused,
+} from './proposals.ts';
 import { closeExempted, reconcileProposals } from './reconcile.ts';
 import { replaceEarlier, replaceEarlierHelmRelease } from './release.ts';
 import { revoke } from './revoke.ts';
@@ -86,8 +94,8 @@ function approve(x: Execution, proposal: Proposal): Proposal {
 }
 
 function approveConfiguration(x: Execution, proposal: Proposal): Proposal {
-  const objectionMs = awaitsObjections(organisations(x.docs), proposal) ? OBJECTION_PERIOD_MS : 0;
-  const delayMs = delayOf(x, proposal.config) + objectionMs;
+  if (awaitsObjections(organisations(x.docs), proposal)) return beginObjectionPeriod(x, proposal);
+  const delayMs = delayOf(x, proposal.config);
   // Whoever waits for the approval expects that the change is in force then. So it stays open until the epoch ends.
   if (epochOf(x.docs) !== undefined && delayMs === 0 && !isHandoverPending(x.docs))
     return executeConfiguration(x, proposal);
@@ -102,12 +110,26 @@ function schedule(x: Execution, proposal: Proposal, delayMs: number): Proposal {
   return approved;
 }
 
-/** Call this after a ballot on an approved proposal: one that waited for objections waits no longer once the colleagues have approved. */
-export function endObjectionPeriod(x: Execution, before: Proposal, proposal: Proposal): void {
-  const orgs = organisations(x.docs);
-  if (proposal.state !== 'APPROVED' || !awaitsObjections(orgs, before) || awaitsObjections(orgs, proposal)) return;
+function beginObjectionPeriod(x: Execution, proposal: Proposal): Proposal {
+  removeDue(x, new Set([dueId(proposal.id, 'configuration')]));
+  const marked = saveProposal(x, proposal, { ...proposal, hasObjectionPeriod: true });
+  return schedule(x, marked, delayOf(x, proposal.config) + OBJECTION_PERIOD_MS);
+}
+
+/** A freeze or a changed ballot can make an approval depend on a frozen key afterwards. */
+const lacksObjectionPeriod = (x: Execution, proposal: Proposal): boolean =>
+  proposal.state === 'APPROVED' &&
+  proposal.hasObjectionPeriod !== true &&
+  awaitsObjections(organisations(x.docs), proposal);
+
+/** Call this after a ballot on an approved proposal: it waits for objections only as long as it needs a frozen key and a colleague has not approved. */
+export function updateObjectionPeriod(x: Execution, proposal: Proposal): void {
+  if (lacksObjectionPeriod(x, proposal)) beginObjectionPeriod(x, proposal);
+  const { hasObjectionPeriod, ...unmarked } = proposal;
+  if (proposal.state !== 'APPROVED' || !hasObjectionPeriod || awaitsObjections(organisations(x.docs), proposal)) return;
   const delayMs = delayOf(x, proposal.config);
-  if (x.timeMs + delayMs < (proposal.deadlineExecutionMs ?? 0)) schedule(x, proposal, delayMs);
+  const saved = saveProposal(x, proposal, unmarked);
+  if (x.timeMs + delayMs < (proposal.deadlineExecutionMs ?? 0)) schedule(x, saved, delayMs);
 }
 
 /** An approved configuration proposal is due. */
@@ -143,6 +165,11 @@ export function recount(x: Execution, gone: readonly Person[], freezer?: Person)
     const proposal = proposalById(x, id);
     if (proposal.state === 'APPROVED') revokeIfLost(x, proposal);
     else settle(x, proposal);
+  }
+  if (freezer === undefined) return;
+  for (const id of liveProposalIds(x.docs)) {
+    const proposal = proposalById(x, id);
+    if (lacksObjectionPeriod(x, proposal)) beginObjectionPeriod(x, proposal);
   }
 }
 

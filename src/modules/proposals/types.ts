@@ -271,6 +271,8 @@ export interface Proposal {
   readonly executed: number;
   readonly uncertain: number;
   readonly config: readonly ConfigChange[];
+  /** Its approval needs a frozen key, so colleagues can object until `deadlineExecutionMs`. From app version 9 on. */
+  readonly hasObjectionPeriod?: true;
   /** Absent unless it is the part of a release in one cluster. */
   readonly release?: Release;
   /** Organisations whose nodes have the bodies. The vote starts when there are enough. */

@@ -6,6 +6,7 @@ import type { Person } from '../../../../src/governance/author.ts';
 import { frozenBy } from '../../../../src/governance/members/recusal.ts';
 import type { FormerKeys } from '../../../../src/modules/committee/member-keys.ts';
 import { formerKeysKey } from '../../../../src/modules/committee/state-keys.ts';
+import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import type { Member, MemberRole, Organisation } from '../../../../src/types/chain.ts';
 import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import { appVersionInForce } from '../../core/chain/app-version.ts';
@@ -57,7 +58,7 @@ export async function reviewMember(
   const isAbout = after?.key !== inForce?.key || missingIn(after?.roles ?? [], inForce?.roles ?? []).length > 0;
   const warnings = [
     ...missingIn(staffingWarnings(staff), staffingWarnings({ ...staff, orgs })),
-    ...(isAbout ? freezeWarnings(staff.orgs, { org, member: name }) : []),
+    ...(isAbout ? freezeWarnings(staff.orgs, { org, member: name }, context.proposal) : []),
   ];
   return compare<Member>(context, {
     subject: `member ${org}/${name}`,
@@ -73,12 +74,13 @@ export async function reviewMember(
 }
 
 /** Voters must know whose word the freeze is: only they can tell who the thief is. */
-function freezeWarnings(orgs: readonly Organisation[], subject: Person): readonly string[] {
+function freezeWarnings(orgs: readonly Organisation[], subject: Person, proposal?: Proposal): readonly string[] {
+  const by = proposal?.hasObjectionPeriod ? ` by ${new Date(proposal.deadlineExecutionMs ?? 0).toISOString()}` : '';
   return orgs
     .flatMap((org) => frozenBy(org, subject))
     .map(
       ({ name }) =>
-        `${subject.member} froze the key of ${name}. That key may approve this, and can be valid again afterwards. If the vote needs it, it waits up to 7 days for the other colleagues. If it was stolen, reject this, and replace it first`,
+        `${subject.member} froze the key of ${name}. That key may approve this, and can be valid again afterwards. If the vote needs it, it waits up to 7 days for the other colleagues. If it was stolen, reject this${by}, and replace it first`,
     );
 }
 

@@ -155,7 +155,8 @@ export function checkedTerms(chain: Hash, proposal: Proposal, details: ProposalD
 /** True if this member may vote and has not. */
 export function awaitsVoteOf(proposal: Proposal, who: { readonly org: string; readonly member: string }): boolean {
   const org = proposal.electors.find((elector) => elector === who.org);
-  if (proposal.state !== 'OPEN' || org === undefined) return false;
+  const isAsking = proposal.state === 'OPEN' || (proposal.state === 'APPROVED' && proposal.hasObjectionPeriod === true);
+  if (!isAsking || org === undefined) return false;
   return (
     mayVote(proposal, { org, member: who.member }) &&
     !proposal.votes.some((vote) => vote.org === who.org && vote.member === who.member && vote.frozen !== true)
