@@ -67,7 +67,7 @@ const SOAK_SHARDS = {
   'soak-network': [soak('network')],
   'soak-snapshot': [soak('snapshot')],
   'soak-upgrade': [soak('upgrade')],
-  'soak-installer': [soak('installer')],
+  'soak-installer': [soak('installer'), soak('default-upgrade')],
   'soak-backup': [soak('backup'), soak('growth')],
   'soak-repair': [soak('repair')],
   'soak-year': [soak('year', { SOAK_YEAR_CLUSTERS: 'governed,all' })],

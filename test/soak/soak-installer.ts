@@ -1,17 +1,15 @@
-import { chmodSync, copyFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { version } from '../../src/version.ts';
 import { ensureBinaries } from '../../tools/control-plane/build.ts';
-import { NODE, ROOT } from '../../tools/playground/paths.ts';
-import { mustRun } from '../../tools/playground/run-command.ts';
-import { imageArchive, makeImage } from '../../tools/release/image.ts';
+import { ROOT } from '../../tools/playground/paths.ts';
+import { buildRelease } from '../install/earlier-release.ts';
 import { Machine } from '../install/machine/machine.ts';
 import { localVolumes } from '../install/machine/volumes.ts';
 import { People } from '../install/people.ts';
 import { compiledPrograms } from '../install/programs.ts';
-import { checkOut } from '../released/check-out.ts';
 
 const RELEASE = { commit: '2611a59', version: '0.2.0' };
 const CHART = join(ROOT, 'manifests', 'chart');
@@ -26,7 +24,7 @@ const DIAGNOSIS = 'kubectl get pods,events -A; kubectl logs acme-0 -n chain --al
 export async function soak(): Promise<Readonly<Record<string, number>>> {
   const dir = mkdtempSync(join(tmpdir(), 'kubectl-chain-installer-'));
   const { bin, image } = await compiledPrograms(dir);
-  const machine = await Machine.start(dir, [image, await buildRelease(join(dir, 'release'), bin)], [bin]);
+  const machine = await Machine.start(dir, [image, await buildRelease(RELEASE, join(dir, 'release'), bin)], [bin]);
   const people = new People(machine, dir, 'people');
   const figures: Record<string, number> = {};
   try {
@@ -58,19 +56,6 @@ export async function soak(): Promise<Readonly<Record<string, number>>> {
     await machine.kill();
     rmSync(dir, { recursive: true, force: true });
   }
-}
-
-/** Puts its plugin into `bin` as `old-plugin`, and returns the archive of its image. */
-async function buildRelease(dir: string, bin: string): Promise<string> {
-  const [programs, image, plugin] = [join(dir, 'programs'), join(dir, 'image.tar'), join(bin, 'old-plugin')];
-  await checkOut(RELEASE.commit, dir);
-  await mustRun(NODE, ['cmd/compile.mjs', programs], { cwd: dir, timeoutMs: 600_000 });
-  // Today's image lists the bundled packages, which that build did not record.
-  for (const name of ['chain-node', 'kubectl-chain']) writeFileSync(join(programs, name, 'packages.json'), '[]');
-  writeFileSync(plugin, `#!/bin/sh\nexec ${NODE} ${programs}/kubectl-chain/kubectl-chain.mjs "$@"\n`);
-  chmodSync(plugin, 0o755);
-  writeFileSync(image, imageArchive(await makeImage({ programs, version: RELEASE.version, arch: process.arch })));
-  return image;
 }
 
 const podId = (people: People) => people.must('new', 'kubectl get pod/acme-0 -n chain -o jsonpath={.metadata.uid}');

@@ -1,0 +1,89 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect } from 'vitest';
+import { version } from '../../src/version.ts';
+import { prepareCompany } from '../install/default/site.ts';
+import { buildRelease } from '../install/earlier-release.ts';
+import { Machine } from '../install/machine/machine.ts';
+import type { People } from '../install/people.ts';
+import { compiledPrograms } from '../install/programs.ts';
+
+const RELEASE = { commit: 'f18d2348', version: '0.3.0' };
+const MEMBERS = ['alice', 'bob', 'carol'];
+
+/** P9: the README's installation of release 0.3.0 is upgraded by docs/operate/upgrade.md, on a real node, while a proposal waits for its second vote. */
+export async function soak(): Promise<Readonly<Record<string, number>>> {
+  const dir = mkdtempSync(join(tmpdir(), 'kubectl-chain-default-upgrade-'));
+  const { bin, image } = await compiledPrograms(dir);
+  const machine = await Machine.start(dir, [image, await buildRelease(RELEASE, join(dir, 'release'), bin)], [bin]);
+  try {
+    const { people } = await prepareCompany(machine, dir);
+    const open = await installAndPropose(people);
+    const startedMs = performance.now();
+    await upgradeNode(people);
+    await upgradeRules(people);
+    await finish(people, open);
+    await updatePolicy(people);
+    await expectNothingLeft(people);
+    return { upgradeMs: Math.round(performance.now() - startedMs) };
+  } finally {
+    await machine.kill();
+    rmSync(dir, { recursive: true, force: true });
+  }
+}
+
+const proposalIn = (screen: string): string => /proposal\/(\d+)/.exec(screen)?.[1] ?? '';
+
+/** Returns the proposal, which Alice has signed. */
+async function installAndPropose(people: People): Promise<string> {
+  for (const who of ['bob', 'carol']) await people.must(who, `old-plugin keys generate ${who} --org acme`);
+  const users = MEMBERS.map((who) => `${who}=${who}@acme.example`).join(' ');
+  const colleagues = '--member bob.descriptor.json carol.descriptor.json';
+  await people.must('alice', `old-plugin init acme --me alice --govern shop ${colleagues} --kube-user ${users} --yes`);
+  for (const who of ['bob', 'carol']) await people.must(who, 'old-plugin join production.invitation.json --yes');
+  await people.must('alice', 'kubectl create configmap menu -n shop --dry-run=client -o yaml > menu.yaml');
+  const id = proposalIn(await people.must('alice', 'old-plugin propose change -f menu.yaml --yes -o name 2>/dev/null'));
+  await people.must('alice', `old-plugin vote ${id} --approve --yes`);
+  return id;
+}
+
+async function upgradeNode(people: People): Promise<void> {
+  expect(await people.type('alice', 'kubectl chain node upgrade')).not.toContain('warning');
+  const running = 'kubectl exec acme-0 -n chain -c node -- chain-node --version';
+  expect(await people.must('alice', running)).toContain(version);
+  await people.type('alice', 'kubectl chain install');
+  // Carol has not upgraded her plugin yet.
+  expect(await people.must('carol', 'old-plugin proposals')).toMatch(/OPEN.*shop\/menu/);
+}
+
+async function decide(people: People, command: string): Promise<void> {
+  const screen = await people.type('alice', command);
+  expect(screen).toContain('1 of 2: alice; waiting for bob or carol');
+  await people.type('bob', `kubectl chain approve ${proposalIn(screen.slice(screen.lastIndexOf('proposal/')))}`);
+}
+
+async function upgradeRules(people: People): Promise<void> {
+  await decide(people, 'kubectl chain propose upgrade');
+  expect(await people.must('carol', 'kubectl chain status -o json')).toMatch(/"appVersion": 9/);
+}
+
+async function finish(people: People, id: string): Promise<void> {
+  expect(await people.type('alice', '! kubectl create -f menu.yaml')).toContain('needs 1 more approval');
+  expect(await people.type('carol', `kubectl chain approve ${id}`)).toContain('2 of 2: alice, carol');
+  await people.type('alice', `kubectl chain apply ${id}`);
+  expect(await people.must('bob', 'kubectl chain audit configmap/menu -n shop')).toContain('ADMITTED');
+}
+
+async function updatePolicy(people: People): Promise<void> {
+  await decide(people, 'kubectl chain propose govern shop');
+  await people.type('alice', 'kubectl chain install');
+  const write = 'kubectl create secret generic sh.helm.release.v1.web.v1 --type=helm.sh/release.v1 -n shop';
+  expect(await people.type('carol', `! ${write}`)).toContain('--deployer');
+}
+
+async function expectNothingLeft(people: People): Promise<void> {
+  await people.must('alice', 'kubectl chain status --wait-for=healthy --timeout=120s');
+  await people.must('alice', 'kubectl chain check');
+  expect(await people.must('bob', 'kubectl chain audit --findings')).toContain('No resources found');
+}
