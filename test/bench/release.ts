@@ -5,11 +5,12 @@ import { parseArgs } from 'node:util';
 import type { Playground } from '../../tools/playground/playground.ts';
 import { startGate, type Subject } from './admission/subjects.ts';
 import { print, quantile } from './figure.ts';
+import { cpuMs, endedChildrenCpuMs } from './process-usage.ts';
 
 const NAMESPACE = 'shop';
-const PHASES = ['propose', 'vote', 'apply'] as const;
 
-type Times = Record<(typeof PHASES)[number], number>;
+/** In ms, by metric. */
+type Times = Record<string, number>;
 
 /** Whole commands, in turns with an earlier commit. The first round creates the objects, and later ones update them. */
 export async function benchRelease(args: readonly string[]): Promise<void> {
@@ -79,23 +80,34 @@ function manifest(count: number, round: number): string {
 }
 
 async function release(playground: Playground, objects: string): Promise<Times> {
-  const startedMs = performance.now();
-  const id = await signed(playground, 'alice', ['propose', 'change', '--filename=-'], objects);
-  const proposedMs = performance.now();
-  for (const voter of ['bob', 'carol']) await signed(playground, voter, ['vote', id, '--approve']);
-  await kubectl(playground, 'alice', ['chain', 'wait', id, '--for=approved', '--timeout=5m']);
-  const approvedMs = performance.now();
-  await kubectl(playground, 'alice', ['apply', '--filename=-'], objects);
-  return { propose: proposedMs - startedMs, vote: approvedMs - proposedMs, apply: performance.now() - approvedMs };
+  const nodes = playground.state.nodes.flatMap((node) => node.process?.pid ?? []);
+  const times: Times = {};
+  const timed = async <Result>(phase: string, work: () => Promise<Result>): Promise<Result> => {
+    const [startedMs, nodesMs, commandsMs] = [performance.now(), cpuMs(nodes), endedChildrenCpuMs()];
+    const result = await work();
+    times[phase] = performance.now() - startedMs;
+    times[`${phase}, CPU time of the nodes`] = cpuMs(nodes) - nodesMs;
+    times[`${phase}, CPU time of the commands`] = endedChildrenCpuMs() - commandsMs;
+    return result;
+  };
+  const id = await timed('propose', () => signed(playground, 'alice', ['propose', 'change', '--filename=-'], objects));
+  await timed('vote', async () => {
+    for (const voter of ['bob', 'carol']) await signed(playground, voter, ['vote', id, '--approve']);
+    await kubectl(playground, 'alice', ['chain', 'wait', id, '--for=approved', '--timeout=5m']);
+  });
+  await timed('apply', () => kubectl(playground, 'alice', ['apply', '--filename=-'], objects));
+  process.stderr.write(`${JSON.stringify(times)}\n`);
+  return times;
 }
 
 function report(subjects: ReadonlyMap<Subject, readonly Times[]>): void {
   const bench = 'release';
-  for (const metric of PHASES) {
+  const [[first = {}] = []] = subjects.values();
+  for (const metric of Object.keys(first)) {
     const [peer, ours] = [...subjects].map(([{ name }, times]) => ({
       subject: name,
       value: quantile(
-        times.map((one) => one[metric]),
+        times.map((one) => one[metric] ?? Number.NaN),
         0.5,
       ),
     }));
