@@ -49,7 +49,7 @@ const ON_COMETBFT = without(
     'cluster/{histories,match-conditions,metering,mutations,year}/*',
   ),
 );
-const COMETBFT_SHARDS = 2;
+const COMETBFT_SHARDS = 3;
 
 const onCometbft = (index: number): readonly Job[] =>
   batchesOf(
