@@ -10,7 +10,7 @@ const clients = 6;
 /** The chain must have advanced this far between two faults. */
 const progress = 10;
 const progressTimeoutMs = 120_000;
-/** After this many cycles everything is compared: every node block by block, every allowed change with every log. */
+/** After this many cycles the new blocks of all nodes are compared, and each allowed change with every log. At the end, all blocks are. */
 const checkEvery = 25;
 
 /**
@@ -22,6 +22,7 @@ export async function soak(): Promise<Readonly<Record<string, number | string>>>
   const recoveryMs: number[] = [];
   const counts = { kill: 0, killAll: 0, pause: 0, stop: 0 };
   let allowed = 0;
+  let checkedHeight = 1;
   const changes: Change[] = [];
   try {
     await committee.start();
@@ -39,8 +40,10 @@ export async function soak(): Promise<Readonly<Record<string, number | string>>>
       }
       allowed += load.allowed.length;
       changes.push(...load.changes);
-      await expectOneLogWith(committee, changes);
+      const log = await expectOneLogWith(committee, load.changes, checkedHeight);
+      checkedHeight = log.at(-1)?.height ?? checkedHeight;
     }
+    await expectOneLogWith(committee, changes);
     await committee.agreed();
     await expectSoundFolders(committee);
   } finally {

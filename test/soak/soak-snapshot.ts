@@ -30,6 +30,7 @@ export async function soak(): Promise<Readonly<Record<string, number | string>>>
   const backMs: number[] = [];
   let kills = 0;
   let states = 0;
+  let checkedHeight = 1;
   let isMember = false;
   try {
     const late = committee.node('delta');
@@ -75,9 +76,12 @@ export async function soak(): Promise<Readonly<Record<string, number | string>>>
         await load.stop();
       }
       changes.push(...load.changes);
-      states += late.run.logText.includes('switched to the fetched state of a certified block') ? 1 : 0;
-      await expectOneLogWith(committee, changes);
+      const log = await expectOneLogWith(committee, load.changes, checkedHeight);
+      checkedHeight = log.at(-1)?.height ?? checkedHeight;
     }
+    // All runs of a node append to one file.
+    states = late.run.logText.split('switched to the fetched state of a certified block').length - 1;
+    await expectOneLogWith(committee, changes);
     await committee.agreed();
     await expectSoundFolders(committee);
   } finally {

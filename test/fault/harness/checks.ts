@@ -5,16 +5,20 @@ import type { LogRecord } from './node-reader.ts';
 /**
  * Checks that no acknowledged change is lost and all nodes agree, with a verifying reader for every running node: one block at each height, one log,
  * and each allowed answer's decision at exactly the position that the answer named. Returns the records of the log.
+ * With `from`, only that block and later ones are read, so `changes` must be in those.
  */
 export async function expectOneLogWith(
   committee: Committee,
   changes: readonly Change[],
+  from = 1,
 ): Promise<readonly LogRecord[]> {
   const { height } = await committee.agreed();
   const running = committee.nodes.filter(({ isRunning }) => isRunning);
-  const outcomes = await Promise.all(running.map(async ({ reader }) => (await reader.blocks()).slice(0, height)));
+  const outcomes = await Promise.all(
+    running.map(async ({ reader }) => (await reader.blocks(from)).slice(0, height - from + 1)),
+  );
   const logs = await Promise.all(
-    running.map(async ({ reader }) => (await reader.records()).filter((record) => record.height <= height)),
+    running.map(async ({ reader }) => (await reader.records({}, from)).filter((record) => record.height <= height)),
   );
   for (const [i, { org, reader }] of running.entries()) {
     expect(outcomes[i], `blocks of ${org}`).toEqual(outcomes[0]);

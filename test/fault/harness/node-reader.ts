@@ -89,8 +89,8 @@ export class NodeReader {
     );
   }
 
-  /** All records, or those of a filter; oldest first. */
-  async records(filter: Readonly<Record<string, string>> = {}): Promise<readonly LogRecord[]> {
+  /** All records, or those of a filter, from the block `from` on; oldest first. */
+  async records(filter: Readonly<Record<string, string>> = {}, from = 0): Promise<readonly LogRecord[]> {
     const found: LogRecord[] = [];
     let before: number | null = null;
     do {
@@ -99,8 +99,9 @@ export class NodeReader {
         limit: String(PAGE),
         ...(before === null ? {} : { before: String(before) }),
       });
-      found.push(...page.records.map(logRecordOf));
-      before = page.next;
+      const wanted = page.records.filter(({ leaf }) => leaf.height >= from);
+      found.push(...wanted.map(logRecordOf));
+      before = wanted.length < page.records.length ? null : page.next;
     } while (before !== null);
     return found.reverse();
   }
