@@ -1,10 +1,12 @@
 import { SSH_KEY_TYPES } from '../../../../src/codec/ssh-key.ts';
 import { toBase64 } from '../../../../src/codec/index.ts';
 import { signBytes } from '../../../../src/consensus/sign-bytes.ts';
+import { OBJECTION_PERIOD_MS } from '../../../../src/governance/members/frozen-voters.ts';
 import type { ClusterId, Hash, Height, OrgId, Round } from '../../../../src/types/brand.ts';
 import type { ClusterRecord, ConfigPolicy } from '../../../../src/types/chain.ts';
 import {
   freeze,
+  memberOf,
   newKey,
   removal,
   rotate,
@@ -53,6 +55,32 @@ function frozenKeys(chain: Recorder): void {
   chain.vote('beta', proposal, { member: name, sequence: 2 });
   chain.request(change, 'REFUSED');
   chain.decide(newKey(chain, 'beta', name, chain.fresh('key')));
+}
+
+/** A key that an operator froze is needed to remove him. A colleague's rejection ends the first vote. The second meets only silence, and thaws the key. */
+function objections(chain: Recorder): void {
+  const [operator, frozen] = [addMember(chain), addMember(chain)];
+  chain.decide(withRoles(chain, 'beta', operator, ['member', 'operator']));
+  chain.must(freeze(chain, 'beta', frozen, operator));
+  const approveRemoval = (): number => {
+    chain.must(chain.configure('alpha', [removal(chain, 'beta', operator)]));
+    const id = chain.newest;
+    chain.send(chain.ballot('alpha', id), chain.ballot('gamma', id), chain.ballot('beta', id, { member: frozen }));
+    chain.must(chain.proposal(id).hasObjectionPeriod, true);
+    return id;
+  };
+  const opposed = approveRemoval();
+  chain.must(chain.vote('beta', opposed, { choice: 'reject' }));
+  chain.must(chain.state(opposed), 'FAILED');
+
+  const unopposed = approveRemoval();
+  chain.pass(OBJECTION_PERIOD_MS - MINUTE_MS);
+  chain.block();
+  chain.must(chain.state(unopposed), 'APPROVED');
+  chain.pass(MINUTE_MS);
+  chain.must(chain.state(unopposed), 'EXECUTED');
+  chain.must(memberOf(chain, 'beta', frozen).frozen ?? 'thawed', 'thawed');
+  chain.decide(removal(chain, 'beta', frozen));
 }
 
 function tokens(chain: Recorder): void {
@@ -209,6 +237,7 @@ export const COMMITTEE: readonly Scene[] = [
   { name: 'validators', since: 1, play: validators },
   { name: 'equivocation', since: 1, play: equivocation },
   { name: 'frozen keys', since: 4, play: frozenKeys },
+  { name: 'objections to a frozen key', since: 9, play: objections },
   { name: 'tokens', since: 8, play: tokens },
   { name: 'votes of an organisation', since: 7, play: thresholds },
   { name: 'the scope of a gate', since: 8, play: gateScope },
