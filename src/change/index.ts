@@ -26,6 +26,7 @@ export { isTerminating, versionOf } from './metadata.ts';
 export { mayScale, type Scaling } from './workloads/autoscalers.ts';
 export { keepsWorkload } from './workloads/keeps-workload.ts';
 export { CustomResource, DEFINITION_LAG_MS, DEFINITIONS } from './compare/custom-resource.ts';
+export { defaulted, pruned } from './compare/structural-schema.ts';
 export { BOOTSTRAP_WRITES } from './exclusions/bootstrap-writes.ts';
 export { CONTROLLER_ACCOUNTS, mayRequestToken } from './exclusions/controller-accounts.ts';
 export { difference, type Change, type ElementKey, type Segment } from './diff/difference.ts';

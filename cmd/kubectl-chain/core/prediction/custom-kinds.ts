@@ -1,4 +1,5 @@
-import { at, isList, isObject, member, newObject, textAt, without } from '../../../../src/change/json.ts';
+import { defaulted, pruned } from '../../../../src/change/index.ts';
+import { at, isList, isObject, member, newObject, textAt } from '../../../../src/change/json.ts';
 import { parseJson, utf8Encode } from '../../../../src/codec/index.ts';
 import type { Json, JsonObject } from '../../../../src/types/json.ts';
 import type { ServedResource } from '../cluster/kube-api.ts';
@@ -34,37 +35,7 @@ export function customKinds(source: readonly JsonObject[]): ReadonlyMap<string, 
 
 /** An object whose schema is not served yet, as the API server will store it: with its defaults, and without unknown fields. */
 export function withDefaults(object: JsonObject, { schema }: CustomKind): JsonObject {
-  const metadata = object['metadata'] as JsonObject;
-  // The API server removes empty maps from metadata.
-  const empty = Object.keys(metadata).filter((key) => {
-    const value = metadata[key];
-    return value === null || (isObject(value) && Object.keys(value).length === 0);
-  });
-  return { ...(defaulted(object, schema, true) as JsonObject), metadata: without(metadata, empty) };
-}
-
-/**
- * `Default` of k8s.io/apiextensions-apiserver/pkg/apiserver/schema/defaulting, and its handling of a null that is not
- * allowed, and `Prune` of its package pruning.
- */
-function defaulted(value: Json, schema: Json | undefined, isRoot = false): Json {
-  if (isList(value)) return value.map((one) => defaulted(one, member(schema, 'items')));
-  if (!isObject(value)) return value;
-  const properties = member(schema, 'properties');
-  const schemaOf = (key: string): Json | undefined => member(properties, key) ?? member(schema, 'additionalProperties');
-  const keepsUnknown = !isObject(schema) || schema['x-kubernetes-preserve-unknown-fields'] === true;
-  const isResource = isRoot || member(schema, 'x-kubernetes-embedded-resource') === true;
-  const result = newObject();
-  for (const key of new Set([...Object.keys(value), ...Object.keys(properties ?? {})])) {
-    const isMeta = isResource && ['apiVersion', 'kind', 'metadata'].includes(key);
-    const own = isMeta ? undefined : schemaOf(key);
-    if (own === undefined && !keepsUnknown && !isMeta) continue;
-    const given = member(value, key);
-    const isNone = given === undefined || (given === null && own !== undefined && member(own, 'nullable') !== true);
-    const kept = isNone ? member(own, 'default') : given;
-    if (kept !== undefined) result[key] = defaulted(kept, own);
-  }
-  return result;
+  return schema === undefined ? object : (defaulted(pruned(object, schema, { isRoot: true }), schema) as JsonObject);
 }
 
 /** A custom resource after `kubectl apply` with these flags: fields that the tool set last time, and sets no longer, are removed. */
