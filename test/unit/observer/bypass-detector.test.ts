@@ -63,14 +63,20 @@ let isLost = false;
 let isComplete = true;
 let configurations: JsonObject[];
 let tellConfigurations: (event: Json) => void;
+/** What the node has stored, by name. */
+let saved: Record<string, Json>;
 let bypass: BypassDetector;
 let health: DetectorHealth;
 
 beforeEach(() => {
   vi.useFakeTimers({ now: 1_800_000_000_000 });
-  delays = [];
+  [delays, saved] = [[], {}];
   [said, isLost, isComplete, configurations] = [[], false, true, [configuration]];
   state = new Map([[expectedHooksKey(cluster), { v: 1, cluster, hooks: [{ name: 'a', hash: hookEntryHash(entry, sha256), announced: [] }], throughVersion: '10', sinceMs: 0, seen: [] }]]); // prettier-ignore
+  startObserver();
+});
+
+function startObserver(): void {
   const http = {
     get: async () => ({ metadata: { resourceVersion: '10' }, items: configurations }),
     watch: (path: string, { onEvent }: { onEvent: (event: Json) => void }) => {
@@ -120,7 +126,7 @@ beforeEach(() => {
     local: {
       names: () => [],
       text: () => undefined,
-      json: () => undefined,
+      json: (name: string) => saved[name],
       save: () => undefined,
     } as unknown as Store['local'],
     findings: new ClusterFindings(log.reader, cluster),
@@ -159,7 +165,7 @@ beforeEach(() => {
     delayed: (name, delay) => delays.push([name, delay.judgeMs + delay.reportMs, delay.logMs, delay.commitMs]),
   });
   bypass.start();
-});
+}
 
 afterEach(() => {
   bypass.stop();
@@ -243,6 +249,15 @@ describe('a bypass of the log is reported in the log within five seconds after i
     expect(about('unattributed')[0]?.report.episode).toBe(2);
   });
 }); // prettier-ignore
+
+test('P4 a gate that is missing at a restart is reported from its last sighting', async () => {
+  const atMs = Date.now() - 86_400_000;
+  bypass.stop();
+  [configurations, saved] = [[], { 'gate/last-seen': { uids: ['first'], atMs, finding: 0 } }];
+  startObserver();
+  await vi.advanceTimersByTimeAsync(foundWithinMs);
+  expect(about('webhook')).toMatchObject([{ report: { subject: 'a', holds: true, coverage: { sinceMs: atMs } } }]);
+});
 
 describe('only an observer that has checked everything reports a repair (P4)', () => {
   const repaired = (): number => about('unattributed').filter(({ report }) => !report.holds).length;
