@@ -1,7 +1,7 @@
 /** What the archive of a pod says about the objects of its namespace. */
 import { createReadStream } from 'node:fs';
 import { readBackupArchive, type BackupManifest } from '../../../../../src/files/backup-archive.ts';
-import { clientRole } from '../../../core/cluster/client-access.ts';
+import { CLIENT_ROLE, clientRole } from '../../../core/cluster/client-access.ts';
 import type { KubeApi } from '../../../core/cluster/kube-api.ts';
 import { observerAccess } from '../../../core/installed-gate/observer-rbac.ts';
 import { getObjects } from '../installed.ts';
@@ -48,7 +48,19 @@ function mounted({ files }: Pick<PodBackup, 'files'>, mount: string, encoding: B
   return Object.fromEntries(inside.map(([name, content]) => [name.slice(prefix.length), content.toString(encoding)]));
 }
 
-export const isScheduled = ({ files }: Pick<PodBackup, 'files'>): boolean => !files.has('include/stdin');
+const isClientBinding = ({ kind, metadata }: KubeObject): boolean =>
+  kind === 'RoleBinding' && metadata.name === CLIENT_ROLE;
+
+/**
+ * Whether the restored chain must say who may reach the pod. A scheduled backup does not know. And a node with peers catches up with the members of
+ * today, so the binding in its backup may name a leaver.
+ */
+export function needsUsersOfChain(backup: PodBackup): boolean {
+  if (!backup.files.has('include/stdin')) return true;
+  const { values, rbac } = clusterStateIn(backup) as ClusterState;
+  // Users are mapped for a cluster, and a node that joined later may have none.
+  return backup.manifest.validators > 1 && values.cluster.name !== '' && rbac.some(isClientBinding);
+}
 
 /** Undefined for the backup of a host. */
 export function clusterStateIn(backup: Pick<PodBackup, 'files'>): ClusterState | undefined {
@@ -76,7 +88,9 @@ export function namespaceObjects(backup: PodBackup, { namespace, values }: NodeS
     const isSaved = name !== '' && Object.keys(data).length > 0;
     return isSaved ? [{ apiVersion: 'v1', kind: 'Secret', metadata: { name, namespace }, data }] : [];
   });
-  const rbac = clusterStateIn(backup)?.rbac ?? [];
+  const rbac = (clusterStateIn(backup)?.rbac ?? []).filter(
+    (one) => !(isClientBinding(one) && needsUsersOfChain(backup)),
+  );
   return [
     ...(path === undefined || values.cluster.hook === '' ? [] : hookObjects(namespace, values.cluster.hook, path)),
     ...secrets,

@@ -19,7 +19,7 @@ import { patchOf } from '../set.ts';
 import { refuseNetworkStorage } from '../storage-class.ts';
 import { patched, type NodeSpec } from '../values.ts';
 import { fillVolume, untilStopped } from './fill-volume.ts';
-import { isScheduled, namespaceObjects, readPodBackup } from './pod-backup.ts';
+import { namespaceObjects, needsUsersOfChain, readPodBackup } from './pod-backup.ts';
 import {
   acceptedLoss,
   checkCluster,
@@ -95,7 +95,7 @@ export async function restore(terminal: Terminal, file: string, options: Restore
   });
   await untilReady(terminal, kube, node);
   if (manifest.validators === 1) await untilGateAnswers(terminal, kube, namespace);
-  if (isScheduled(backup)) {
+  if (needsUsersOfChain(backup)) {
     const own = descriptorIn(backup.files.get('descriptor.json')?.toString().trim() ?? '');
     const chain = { genesisHash: manifest.chain as Hash, nodes: own === undefined ? [] : [own] };
     await restoreClientBinding(terminal, options, { ...chain, cluster: values.cluster.name, namespace });
