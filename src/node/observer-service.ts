@@ -6,6 +6,7 @@ import { ONLY_DRAINS } from '../governance/free-writes.ts';
 import { nativeBackend } from '../crypto/index.ts';
 import { observerKey } from '../modules/admission/state-keys.ts';
 import { OBSERVER_HEARTBEAT_MS, type ObserverDocument } from '../modules/admission/observation.ts';
+import { expectedHooksKey } from '../modules/findings/state-keys.ts';
 import type { Released } from '../modules/proposals/release.ts';
 import type { AdmissionLedger } from '../ports/admission-ledger.ts';
 import type { ClusterId } from '../types/brand.ts';
@@ -13,6 +14,7 @@ import type { Validator } from '../types/chain.ts';
 import { FINDING_KINDS, type Finding } from '../modules/findings/types.ts';
 import type { CheckName, ObserverStatus } from '../types/observing.ts';
 import type { ObservationPayload, ObservedResult } from '../modules/admission/types.ts';
+import { SINCE_VERSION } from '../types/rules.ts';
 import type { Store } from '../db/index.ts';
 import { ObservedApprovals } from '../observer/drift/observed-approvals.ts';
 import { policiesOf } from '../views/current-policies.ts';
@@ -118,14 +120,15 @@ export class ObserverService {
   }
 
   /**
-   * Reports on the log whether this observer sees the cluster, when this changes and as a heartbeat. Only while the cluster has a release: others then
-   * want to know whether its state is current.
+   * Reports on the log whether this observer sees the cluster, when this changes and as a heartbeat. While the cluster has a release, others want
+   * to know whether its state is current. Otherwise only a blindness and its end are news.
    */
   async #reportSight(cluster: ClusterId): Promise<void> {
     const { host, self } = this.#deps;
     const status = this.status();
     const parts = stateDocument<readonly Released[]>(host.app, RELEASES_KEY) ?? [];
-    if (status === null || !parts.some((part) => part.cluster === cluster)) return;
+    const hasRelease = parts.some((part) => part.cluster === cluster);
+    if (status === null) return;
     const looks = status.looks.filter(({ name }) => NEEDED_CHECKS.includes(name));
     const isBlind = looks.some(
       ({ late, reason, secondsAgo }) => late || (reason !== '' && (secondsAgo ?? 0) >= blindAfterSeconds),
@@ -133,10 +136,22 @@ export class ObserverService {
     // It has just started.
     if (!isBlind && looks.some(({ secondsAgo }) => secondsAgo === null)) return;
     const reported = stateDocument<ObserverDocument>(host.app, observerKey(cluster, self.id))?.sight;
+    const isNews = isBlind ? this.#mustTellBlindness(cluster) : reported?.sees === false;
+    if (!hasRelease && !isNews) return;
     const isCurrent = reported?.sees === !isBlind && Date.now() - reported.atMs < OBSERVER_HEARTBEAT_MS;
     if (this.#isReportingSight || isCurrent) return;
     this.#isReportingSight = true;
     await this.#publish(cluster, [], { sees: !isBlind }).finally(() => (this.#isReportingSight = false));
+  }
+
+  /** A gate could be removed unnoticed now. Reports show that time anyway if it is before the first gate, or a gap of an open zone. */
+  #mustTellBlindness(cluster: ClusterId): boolean {
+    const { app } = this.#deps.host;
+    return (
+      app.info().appVersion >= SINCE_VERSION.blindObservers &&
+      app.cluster(cluster)?.failClosed !== 'governed' &&
+      app.stateGet(expectedHooksKey(cluster)) !== undefined
+    );
   }
 
   /** A block was committed: there may be something new to look for. */

@@ -86,4 +86,6 @@ export const SINCE_VERSION = {
   recusal: 9,
   /** The recovery set can include the writes of members who are on call. */
   recoveryUsers: 9,
+  /** Observers say that they are blind also without a release. Earlier plugins would expect heartbeats afterwards. */
+  blindObservers: 9,
 } as const;

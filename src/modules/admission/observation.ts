@@ -17,7 +17,7 @@ export const OBSERVER_HEARTBEAT_MS = 600_000;
 /** Stored under `observer/<cluster>/<node>`. */
 export interface ObserverDocument {
   readonly sequence: number;
-  /** Whether it saw the cluster, and when it said so. Absent unless the cluster has a release. */
+  /** Whether it saw the cluster, and when it said so. Absent unless the cluster has a release, or the observer was blind. */
   readonly sight?: { readonly sees: boolean; readonly atMs: number };
 }
 

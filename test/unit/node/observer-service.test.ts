@@ -4,10 +4,12 @@ import { join } from 'node:path';
 import pino from 'pino';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { ONLY_DRAINS } from '../../../src/governance/free-writes.ts';
+import { expectedHooksKey } from '../../../src/modules/findings/state-keys.ts';
 import { createMetrics } from '../../../src/replica/metrics.ts';
 import { registerObserverGauges } from '../../../src/node/metrics/observer-gauges.ts';
 import { ObserverService } from '../../../src/node/observer-service.ts';
 import { realPorts } from '../../../src/node/ports.ts';
+import type { ClusterId } from '../../../src/types/brand.ts';
 import { changeOf } from '../state-machine/test-chain.ts';
 
 const kubeconfig = (server: string): string =>
@@ -16,6 +18,7 @@ const kubeconfig = (server: string): string =>
 let folder = '';
 let observers: readonly string[] = [];
 let failClosed: 'all' | 'governed' = 'all';
+let appVersion = 9;
 let metrics = createMetrics();
 let service: ObserverService;
 /** Documents of the state, by key. */
@@ -26,10 +29,11 @@ beforeEach(() => {
   [state, said] = [{}, []];
   folder = mkdtempSync(join(tmpdir(), 'kubectl-chain-observer-'));
   observers = ['alpha'];
+  [failClosed, appVersion] = ['all', 9];
   metrics = createMetrics();
   const app = {
     cluster: () => ({ name: 'main', hooks: [], observers, failClosed }),
-    info: () => ({ state: { logSize: 0 } }),
+    info: () => ({ appVersion, state: { logSize: 0 } }),
     liveProposals: () => [],
     stateGet: (key: string) => (state[key] === undefined ? undefined : Buffer.from(JSON.stringify(state[key]))),
     observationSequence: () => 4,
@@ -99,12 +103,17 @@ test.each([
   },
 );
 
-test('while the cluster has a release, the log says whether this observer sees it', async () => {
+/** Without its kubeconfig, so that it is blind. */
+async function startWithFakeClock(): Promise<void> {
   const createdMs = performance.now();
   vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval', 'performance'] });
   // The false clock begins at 0.
   vi.advanceTimersByTime(createdMs);
   await service.start();
+}
+
+test('while the cluster has a release, the log says whether this observer sees it', async () => {
+  await startWithFakeClock();
   await vi.advanceTimersByTimeAsync(30_000);
   expect(said).toEqual([]);
   state['releases'] = [{ proposal: 1, cluster: 'main' }];
@@ -121,4 +130,30 @@ test('while the cluster has a release, the log says whether this observer sees i
   state['observer/main/alpha'] = { sequence: 5, sight: { sees: false, atMs: Date.now() - 600_001 } };
   await vi.advanceTimersByTimeAsync(10_000);
   await vi.waitFor(() => expect(said).toHaveLength(2), soon);
+});
+
+test.each([
+  ['all', 9, [{ sees: false }]],
+  ['all', 8, []],
+  ['governed', 9, []],
+] as const)(
+  'P4 without a release, a blind observer with failClosed %s under rules %i says %j',
+  async (mode, rules, says) => {
+    [failClosed, appVersion] = [mode, rules];
+    state[expectedHooksKey('main' as ClusterId)] = { hooks: [] };
+    await startWithFakeClock();
+    await vi.advanceTimersByTimeAsync(30_000);
+    expect(said.slice(0, 1)).toMatchObject(says);
+  },
+);
+
+test('without a release, an observer says once that it sees the cluster again', async () => {
+  vi.spyOn(service, 'status').mockReturnValue({ ...service.status()!, looks: [] });
+  state['observer/main/alpha'] = { sequence: 4, sight: { sees: false, atMs: Date.now() } };
+  await startWithFakeClock();
+  await vi.advanceTimersByTimeAsync(10_000);
+  expect(said).toMatchObject([{ sees: true }]);
+  state['observer/main/alpha'] = { sequence: 5, sight: { sees: true, atMs: 0 } };
+  await vi.advanceTimersByTimeAsync(60_000);
+  expect(said).toHaveLength(1);
 });

@@ -140,8 +140,12 @@ export class Report {
     // A cluster that was added after the period had no gate in it.
     const names = scope.cluster === null ? clusters.map(({ name }) => name) : [scope.cluster];
     for (const name of names) {
-      const owedMs = Math.max(scope.sinceMs - MARGIN_MS, this.decisions.releasedMs(name, scope.untilMs));
-      this.#observers.set(name, new Observers(name, scope, period.from, owedMs));
+      const duty = {
+        sinceMs: Math.max(scope.sinceMs - MARGIN_MS, this.decisions.releasedMs(name, scope.untilMs)),
+        hasRelease: (timeMs: number) => this.decisions.releasedMs(name, timeMs) < Infinity,
+        needed: configuration.observersAt(name, scope.untilMs).needed,
+      };
+      this.#observers.set(name, new Observers(name, scope, period.from, duty));
     }
     const changes = new Changes(source, scope, this.decisions, (change) => this.#keep(change));
     await changes.recallEmergencies(period.from);

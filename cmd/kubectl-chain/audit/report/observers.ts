@@ -13,6 +13,14 @@ const REPORT_BYTES = 8;
 
 const recordsOf = ({ record, retries = [] }: Row): readonly number[] => [record ?? 0, ...retries];
 
+/** Only a cluster with a release has heartbeats. Otherwise its observers are presumed to see it, unless enough of them deny that. */
+interface HeartbeatDuty {
+  /** From then on, observers owe heartbeats, and `add` gets all of them. */
+  readonly sinceMs: number;
+  readonly hasRelease: (timeMs: number) => boolean;
+  readonly needed: number;
+}
+
 /** What the observers of one cluster reported: which changes were stored, and when they did not see the cluster. */
 export class Observers {
   readonly #cluster: string;
@@ -25,15 +33,16 @@ export class Observers {
   readonly #seesUntilMs = new Map<string, number>();
   /** A silence that has lasted since before the log that was read, or since the first release, counts from here. */
   readonly #firstDueMs: number;
+  readonly #duty: HeartbeatDuty;
   readonly #gaps: Row[] = [];
   #unreported: { readonly first: Row; readonly lastMs: number; readonly count: number } | undefined;
 
-  /** `owedMs`: from then on, observers owe heartbeats, and `add` gets all of them. Only a cluster with a release has any. */
-  constructor(cluster: string, scope: Scope, firstRecord: number, owedMs: number) {
+  constructor(cluster: string, scope: Scope, firstRecord: number, duty: HeartbeatDuty) {
+    this.#duty = duty;
     this.#cluster = cluster;
     this.#scope = scope;
     this.#firstRecord = firstRecord;
-    this.#firstDueMs = owedMs + HEARTBEAT_VALID_MS;
+    this.#firstDueMs = duty.sinceMs + HEARTBEAT_VALID_MS;
   }
 
   /** Only for observations that the chain accepted. */
@@ -51,7 +60,7 @@ export class Observers {
     if (sees === undefined) return;
     if (sees) this.#endBlindness(timeMs);
     const untilMs = sees
-      ? timeMs + HEARTBEAT_VALID_MS
+      ? this.#believedUntilMs(timeMs)
       : Math.min(timeMs, this.#seesUntilMs.get(node) ?? this.#firstDueMs);
     this.#seesUntilMs.set(node, untilMs);
   }
@@ -98,8 +107,14 @@ export class Observers {
     return [size(yes), size(no & ~yes)];
   }
 
+  #believedUntilMs(saidMs: number): number {
+    const dueMs = saidMs + HEARTBEAT_VALID_MS;
+    return dueMs >= this.#firstDueMs || this.#duty.hasRelease(saidMs) ? dueMs : this.#firstDueMs;
+  }
+
   #endBlindness(timeMs: number): void {
-    const fromMs = this.#seesUntilMs.size === 0 ? this.#firstDueMs : Math.max(...this.#seesUntilMs.values());
+    const presumedMs = this.#seesUntilMs.size < Math.max(1, this.#duty.needed) ? this.#firstDueMs : 0;
+    const fromMs = Math.max(presumedMs, ...this.#seesUntilMs.values());
     if (fromMs < timeMs && overlapsPeriod(this.#scope, fromMs, timeMs))
       this.#addGap(fromMs, null, `until ${timeText(timeMs)}, no observer said that it saw the cluster`);
   }

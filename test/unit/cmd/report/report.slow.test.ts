@@ -154,6 +154,25 @@ describe('the period', () => {
     expect((await audited.report()).rows).toMatchObject([{ exception: 'unobserved', time: iso(blindMs) }]);
   });
 
+  test('P4 without a release, shows how long enough observers were blind, and expects no heartbeats afterwards', async () => {
+    const audited = Audited.found();
+    const { chain } = audited;
+    const say = (sees: boolean, ...nodes: readonly string[]): number => {
+      chain.advance(DAY_MS);
+      for (const node of nodes) {
+        const sequence = chain.app.observationSequence(CLUSTER, node) + 1;
+        chain.run({ kind: 'observation', node: node as ValidatorId, cluster: CLUSTER, sequence, results: [], sees });
+      }
+      return chain.nowMs;
+    };
+    say(false, 'beta');
+    say(true, 'beta');
+    const blindMs = say(false, 'beta', 'gamma');
+    say(true, 'beta', 'gamma');
+    audited.later(DAY_MS);
+    expect((await audited.report()).rows).toMatchObject([{ exception: 'unobserved', time: iso(blindMs) }]);
+  });
+
   test('shows a gap in the records of the control plane by when it was, not by when it was recorded', async () => {
     const audited = Audited.found();
     const { chain } = audited;
