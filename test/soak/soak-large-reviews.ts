@@ -11,7 +11,7 @@ import { tally } from './measure/tally.ts';
 
 /** Takes some seconds to parse on a fast core: the maximum size for the webhook, in small values, which no API server would store. */
 const KEYS = 700_000;
-/** At the same time at alpha: as many as fit into its limit for all bodies together. One is parsed at a time. */
+/** At the same time at alpha: one more than fit into its limit for large bodies. One is parsed at a time. */
 const LARGE = 4;
 const CHANGES = Number(process.env['SOAK_LARGE_CHANGES'] ?? 200);
 /** As in docs/internals/admission.md. */

@@ -37,9 +37,14 @@ export function answerErrors(app: Server, { metrics, logger }: Deps): void {
     const shown = coded ?? new ChainError('WEBHOOK_INTERNAL', {});
     const rejected = refusalOf(shown.code);
     if (rejected !== undefined) metrics.rejected(rejected);
-    // The unread rest of a body would be parsed as the next request, and an unauthenticated caller must not continue: close the connection.
-    if (shown.code === 'WEBHOOK_CALLER' || !request.raw.complete) void reply.header('connection', 'close');
-    if (shown.httpStatus === 429) void reply.header('retry-after', String(RETRY_AFTER_SECONDS));
+    if (shown.httpStatus === 429) {
+      // Closing with unread bytes resets the connection, and the API server would fail the write instead of repeating the call.
+      request.raw.resume();
+      void reply.header('retry-after', String(RETRY_AFTER_SECONDS));
+    } else if (shown.code === 'WEBHOOK_CALLER' || !request.raw.complete) {
+      // An unauthenticated caller must not continue, and the rest of a bad body is not worth reading.
+      void reply.header('connection', 'close');
+    }
     return reply.code(shown.httpStatus).send({ code: shown.code, message: shown.message, remedy: shown.remedy });
   });
 }

@@ -32,10 +32,13 @@ function connectByHand(port: number): TLSSocket {
   return tlsConnect({ host: '127.0.0.1', port, key, cert, rejectUnauthorized: false, ALPNProtocols: ['http/1.1'] });
 }
 
+const headersFor = (bytes: number): string =>
+  `POST /admit HTTP/1.1\r\nhost: x\r\ncontent-type: application/json\r\ncontent-length: ${bytes}\r\n\r\n`;
+
 /** The first line of the answer to headers without a body. */
 function announce(port: number, bytes: number): Promise<string> {
   const socket = connectByHand(port);
-  socket.write(`POST /admit HTTP/1.1\r\nhost: x\r\ncontent-type: application/json\r\ncontent-length: ${bytes}\r\n\r\n`);
+  socket.write(headersFor(bytes));
   return new Promise((resolve, reject) => {
     socket.once('error', reject);
     socket.once('data', (data: Buffer) => {
@@ -198,11 +201,18 @@ describe('the wire', () => {
     // The size in the headers counts before the body arrives: this caller never sends it.
     const announced = await announce(port, 40_000);
     expect(announced).toContain('429');
+    // This one sends it after the refusal, and is not cut off: a reset could destroy the answer before it is read.
+    const late = connectByHand(port);
+    late.write(headersFor(40_000));
+    expect(String(await once(late, 'data'))).toContain('Connection: keep-alive');
+    late.write(`${'x'.repeat(40_000)}GET /livez HTTP/1.1\r\nhost: x\r\n\r\n`);
+    expect(String(await once(late, 'data'))).toContain('200 OK');
+    late.destroy();
     finish();
     expect((await first).json.response.allowed).toBe(true);
     // The memory was released, or this body would not fit.
     expect((await send(port, large, { client: certificates.apiServer })).json.response.allowed).toBe(true);
-    expect(recorder.refusals).toEqual(['bodies-full', 'bodies-full']);
+    expect(recorder.refusals).toEqual(['bodies-full', 'bodies-full', 'bodies-full']);
   });
 
   it('a caller that sends its body very slowly is disconnected, and its share is released', async () => {
