@@ -10,6 +10,7 @@ import type { ChangeAttributes } from '../../types/change.ts';
 import type { Json, JsonObject } from '../../types/json.ts';
 import type { ObservedResult } from '../../modules/admission/types.ts';
 import type { LeafIndex } from '../../types/brand.ts';
+import { TokenBucket } from '../../math/token-bucket.ts';
 import { readObject } from '../../kube/consistent-read.ts';
 import { unlessForbidden } from '../drift/deletion.ts';
 import { GovernedWatches, type WatchesDeps } from '../watch/governed-watches.ts';
@@ -29,6 +30,8 @@ export const clockSlackMs = 500;
 const evaluateIntervalMs = 500;
 /** A report that did not reach the log is sent again after this long. */
 const retryMs = 5_000;
+/** Each report is a record, and often a block. A large release is therefore reported in batches, and a single change at once. */
+const REPORT_RATE = { atOnce: 20, perSecond: 1 };
 
 /** An admitted change whose reservation waits for what observers saw. */
 export interface PendingDecision {
@@ -65,6 +68,7 @@ export class PersistenceTracker {
   readonly #reported = new Set<number>();
   /** When each pending decision was first seen, by a clock that never jumps. */
   readonly #firstSeenMs = new Map<number, number>();
+  readonly #reports = new TokenBucket(REPORT_RATE, performance.now());
   #timer: NodeJS.Timeout | undefined;
   #soon: NodeJS.Timeout | undefined;
   #working = false;
@@ -88,7 +92,7 @@ export class PersistenceTracker {
   }
 
   async evaluate(): Promise<void> {
-    if (this.#working || this.#stopped) return;
+    if (this.#working || this.#stopped || this.#reports.left(performance.now()) < 1) return;
     this.#working = true;
     try {
       const pending = this.#deps.pending();
@@ -108,6 +112,7 @@ export class PersistenceTracker {
         if (!pending.some(({ decision }) => decision === known)) this.#reported.delete(known);
       if (results.length > 0) {
         for (const { decision } of results) this.#reported.add(decision);
+        this.#reports.take(1, performance.now());
         await this.#deps.publish(results);
         setTimeout(() => results.forEach(({ decision }) => this.#reported.delete(decision)), retryMs).unref();
       }

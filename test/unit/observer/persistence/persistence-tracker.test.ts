@@ -51,14 +51,18 @@ class FakeApi {
 function observe(
   api: FakeApi,
   pending: () => readonly PendingDecision[],
-): { said: ObservedResult[]; stop: () => void; isComplete: () => boolean } {
+): { said: ObservedResult[]; reports: () => number; stop: () => void; isComplete: () => boolean } {
+  const batches: (readonly ObservedResult[])[] = [];
   const said: ObservedResult[] = [];
   const observer = new PersistenceTracker({
     http: api as unknown as KubeHttp,
     attestContext: () => context,
     governing: () => () => ['*'],
     pending,
-    publish: async (results) => void said.push(...results),
+    publish: async (results) => {
+      batches.push(results);
+      said.push(...results);
+    },
     health: new DetectorHealth(['approvals'], { now: () => performance.now(), warn: () => undefined }),
     now: () => Date.now(),
     warn: () => undefined,
@@ -66,7 +70,7 @@ function observe(
   const isComplete = (): boolean => observer.watches.coverage.isComplete;
   expect(isComplete()).toBe(false);
   observer.start();
-  return { said, stop: () => observer.stop(), isComplete };
+  return { said, reports: () => batches.length, stop: () => observer.stop(), isComplete };
 }
 
 function review(operation: string, resource: string, kind: string, object: JsonObject, old: JsonObject | null): Json {
@@ -372,6 +376,33 @@ describe('P1 the approval of an eviction, which names no uid,', () => {
     api.announce({ type: 'MODIFIED', object: pod('u-1', '12', going) });
     await vi.advanceTimersByTimeAsync(80_000);
     expect(said).toEqual([]);
+    stop();
+  });
+});
+
+describe('a large release', () => {
+  beforeEach(() => void vi.useFakeTimers({ now: startMs }));
+  afterEach(() => void vi.useRealTimers());
+
+  it('is reported in batches after its first changes, and completely', async () => {
+    const api = new FakeApi('configmaps', 'ConfigMap');
+    const admitted: PendingDecision[] = [];
+    const isReported = (one: PendingDecision): boolean => said.some(({ decision }) => decision === one.decision);
+    const { said, reports, stop } = observe(api, () => admitted.filter((one) => !isReported(one)));
+    await vi.advanceTimersByTimeAsync(1_000);
+    for (let i = 0; i < 200; i += 1) {
+      const names = { name: `n-${i}`, uid: `u-${i}` };
+      const request = review('CREATE', 'configmaps', 'ConfigMap', configMap(names), null) as JsonObject;
+      const create = decided({ ...request, name: names.name }, Date.now());
+      admitted.push({ ...create, decision: i as LeafIndex });
+      api.announce({ type: 'ADDED', object: configMap({ ...names, resourceVersion: String(11 + i) }) });
+      await vi.advanceTimersByTimeAsync(50);
+      if (i < 20) expect(said).toHaveLength(i + 1);
+    }
+    await vi.advanceTimersByTimeAsync(1_500);
+    expect(said.map(({ decision, persisted }) => [decision, persisted])).toEqual(admitted.map((_, i) => [i, true]));
+    // Twenty at once, and one for each second.
+    expect(reports()).toBeLessThanOrEqual(20 + 12);
     stop();
   });
 });
