@@ -196,8 +196,14 @@ export function httpsTransport(options: TransportOptions): Transport {
       endIfSilent(sent, options.timeoutMs);
       sent.on('error', fail).end();
     });
+  /** A release signs a request for each object, several at a time. They share the question. */
+  const asking = new Map<string, Promise<Hash>>();
   return {
-    certificate,
+    certificate: (endpoint) => {
+      const answer = asking.get(endpoint) ?? certificate(endpoint).finally(() => asking.delete(endpoint));
+      asking.set(endpoint, answer);
+      return answer;
+    },
     get: (endpoint, path) => withRetryAfter('GET', endpoint, path),
     post: (endpoint, path, body) => withRetryAfter('POST', endpoint, path, body),
     close: () => {

@@ -47,10 +47,12 @@ test('it is also invalid later, for another purpose, and without its signature',
 });
 
 test('the request names the certificate that the node presented, and each endpoint is verified by its own authority', async () => {
+  let asked = 0;
   const nodes = await Promise.all(
     ['alpha', 'beta'].map(async (commonName) => {
       const made = await makeServerCertificates({ dnsNames: [], ipAddresses: ['127.0.0.1'], commonName, days: 1 });
       const server = createServer({ key: made.privateKeyPem, cert: made.certificatePem }, (_request, response) => {
+        asked += 1;
         response.end('{}');
       });
       await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
@@ -69,6 +71,9 @@ test('the request names the certificate that the node presented, and each endpoi
   onTestFinished(() => transport.close());
   for (const { endpoint, certificatePem } of nodes)
     expect(await transport.certificate(endpoint)).toBe(hashOfPem(certificatePem));
+  // Simultaneous requests share one question, and no answer is kept: the node may change its certificate.
+  await Promise.all([1, 2, 3].map(() => transport.certificate(alpha.endpoint)));
+  expect(asked).toBe(3);
   // The authority of one node must not be valid for another one.
   const swapped = httpsTransport({ caBundle: '', caBundles: new Map([[alpha.endpoint, beta.caBundlePem]]), timeoutMs: 30_000 }); // prettier-ignore
   onTestFinished(() => swapped.close());
