@@ -38,6 +38,7 @@ export function nodeStatus(sources: StatusSources): NodeStatus {
   const ofClock = sources.clock.conditions().map(({ text, remedy }) => `${text}. ${remedy}`);
   const warnings = [
     host.fenceReason,
+    host.receiptsReason,
     host.clockReason,
     missingHistory(host.store.gap),
     sources.reserve.warning(),

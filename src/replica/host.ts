@@ -203,6 +203,13 @@ export class ConsensusHost {
     return this.#components.lostHistoryReason;
   }
 
+  /** Why the others cannot count on this node for receipts; empty if they can. */
+  get receiptsReason(): string {
+    return this.#components.receipts.hasForgotten
+      ? 'it has forgotten its receipts, and counts as faulty until a new receipt epoch begins: keep the other nodes running'
+      : '';
+  }
+
   /** Why this node signs nothing more until an operator acts; null if nothing is wrong. */
   get halted(): string | null {
     return this.#components.halted;

@@ -100,6 +100,13 @@ export class Receipts {
     return this.#deps.list.changes.length + this.#counter.size;
   }
 
+  /** Whether this node is a validator of the epoch, and has forgotten its receipts. */
+  get hasForgotten(): boolean {
+    const { app, self, isParticipating } = this.#deps;
+    const epoch = app.epoch();
+    return epoch !== null && epoch.validators.includes(self) && isParticipating() && !this.#canVouchFor(epoch.from);
+  }
+
   /** A transaction came into the mempool. */
   onTransaction(hash: Hash): void {
     if (this.#isStopped || this.#deps.app.epoch() === null) return;
