@@ -88,4 +88,6 @@ export const SINCE_VERSION = {
   recoveryUsers: 9,
   /** Observers say that they are blind also without a release. Earlier plugins would expect heartbeats afterwards. */
   blindObservers: 9,
+  /** A validator may ask for a new receipt epoch each minute. The last one to join a new chain asks, and a restore soon after must ask again. */
+  quickRenewals: 9,
 } as const;

@@ -178,23 +178,25 @@ it('P8: with receipts, nodes that are all restored need not wait for the end of 
   expect((await four.agreed()).height).toBeLessThan(INCLUSION_WINDOW_BLOCKS);
 });
 
-it('a restored node says that it counts as faulty, until its new receipt epoch begins', async () => {
-  const four = await Committee.found(4, { profile: 'single', plan: { receipts: true } });
+it('a node without its data says that it counts as faulty, until its new receipt epoch begins', async () => {
+  const four = await Committee.found(4, { profile: 'single', plan: { appVersion: 8, receipts: true } });
   onTestFinished(() => four.close());
-  await four.start();
-  await four.mustChange('before');
   const delta = four.node('delta');
   let count = 0;
-  const restoreUntil = async (what: string, isReached: (warnings: string) => boolean): Promise<void> => {
-    await delta.stop();
-    expect(await delta.command('restore')).toMatchObject(succeeded);
+  const startUntil = async (isReached: (warnings: string) => boolean): Promise<void> => {
     await start(delta);
-    await waitFor(what, async () => {
+    await waitFor('the warnings of delta', async () => {
       await four.mustChange(`after-${(count += 1)}`);
       return isReached((await delta.reader.status()).notReady.join()) || undefined;
     });
   };
-  await restoreUntil('the warnings end', (warnings) => warnings === '');
-  // It gets no second epoch within an hour, so the warning stays.
-  await restoreUntil('the warning', (warnings) => warnings.includes('has forgotten its receipts'));
+  await four.freePorts();
+  await Promise.all(four.nodes.filter((one) => one !== delta).map(start));
+  await four.mustChange('before');
+  await startUntil((warnings) => warnings === '');
+
+  // Under rules 8 it gets no second epoch within an hour, so the warning stays.
+  await delta.stop();
+  expect(await delta.command('restore')).toMatchObject(succeeded);
+  await startUntil((warnings) => warnings.startsWith('it has forgotten its receipts'));
 });

@@ -16,7 +16,8 @@ export const INCLUSION_WINDOW_BLOCKS = 1_000;
 /** A node may be this many blocks ahead of another one. */
 export const BLOCKS_AHEAD_MAX = 50;
 /** A validator whose list was lost asks for a new epoch; no more often than this, so that it cannot keep the rules closing. */
-const RENEWAL_INTERVAL_MS = 3_600_000;
+const renewalIntervalMs = (appVersion: number): number =>
+  appVersion >= SINCE_VERSION.quickRenewals ? 60_000 : 3_600_000;
 /** Validators without uncommitted receipts close an epoch within some blocks, which their own transactions cause. After this time, ticks ask for blocks. */
 const CLOSING_TICK_DELAY_MS = 1_000;
 /** This scheduled transition has no effect of its own: it only allows ticks. */
@@ -74,7 +75,7 @@ export function executeEpoch(x: Execution, { node, epoch: from, act }: EpochPayl
   if (epoch?.from !== from) throw refuse('it is over, or has not begun');
   if (act === 'renew') {
     const lastMs = x.docs.get<{ readonly atMs: number }>(renewedKey(node))?.atMs ?? -Infinity;
-    if (x.timeMs < lastMs + RENEWAL_INTERVAL_MS) throw refuse('it asked for a new one less than an hour ago');
+    if (x.timeMs < lastMs + renewalIntervalMs(x.appVersion)) throw refuse('it asked for a new one too recently');
     x.docs.put(renewedKey(node), { atMs: x.timeMs });
     beginClosing(x);
     return done();

@@ -102,9 +102,9 @@ export class Receipts {
 
   /** Whether this node is a validator of the epoch, and has forgotten its receipts. */
   get hasForgotten(): boolean {
-    const { app, self, isParticipating } = this.#deps;
+    const { app, self } = this.#deps;
     const epoch = app.epoch();
-    return epoch !== null && epoch.validators.includes(self) && isParticipating() && !this.#canVouchFor(epoch.from);
+    return epoch !== null && epoch.validators.includes(self) && !this.#canVouchFor(epoch.from);
   }
 
   /** A transaction came into the mempool. */

@@ -97,14 +97,17 @@ describe('P2: rules are frozen until a quorum has committed its receipts of the 
     expect(chain.app.nextDue()?.id).not.toBe('epoch');
   });
 
-  test('a node that has lost its list asks for a new epoch, once an hour', () => {
-    const chain = begun();
+  test.each([
+    [8, 3_600_000],
+    [9, 60_000],
+  ])('under rules %i, a node that has lost its list asks for a new epoch once in %i ms', (appVersion, intervalMs) => {
+    const chain = begun({ appVersion });
     expect(say(chain, 'alpha', 'renew')).toBe('DONE OK');
     expect(epoch(chain).closing).not.toBeNull();
     for (const org of ['beta', 'gamma', 'delta']) say(chain, org);
     expect(epoch(chain).closing).toBeNull();
-    expect(say(chain, 'alpha', 'renew')).toBe('LEDGER_EPOCH');
-    expect(say(chain.advance(3_600_000), 'alpha', 'renew')).toBe('DONE OK');
+    expect(say(chain.advance(intervalMs - 10_000), 'alpha', 'renew')).toBe('LEDGER_EPOCH');
+    expect(say(chain.advance(10_000), 'alpha', 'renew')).toBe('DONE OK');
   });
 });
 
