@@ -10,6 +10,7 @@ import type { ConfigChange } from '../../../src/types/config-change.ts';
 import { freePorts } from '../../../tools/control-plane/ports.ts';
 import { terminate } from '../../../tools/control-plane/process.ts';
 import { makeKeys } from '../../../tools/playground/founding.ts';
+import { nodeAgents } from '../../../tools/playground/full-control-plane.ts';
 import { committeeValues, writeNodeConfig } from '../../../tools/playground/node-config.ts';
 import { nodeArguments, startProgram } from '../../../tools/playground/node-process.ts';
 import { CLUSTER_NAME } from '../../../tools/playground/paths.ts';
@@ -99,7 +100,7 @@ async function prepareJoiner({ playground }: Year): Promise<NodeState> {
     joining: true,
     // The joiner only observes: it belongs to no hook.
     webhook: null,
-    cluster: { auditLog: cluster.auditLog },
+    cluster: { auditLog: cluster.auditLog, nodeAgents: nodeAgents('full') },
     ...storeOf(joiner),
   });
   await setUpStore(layout, joiner);
