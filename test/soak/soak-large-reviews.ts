@@ -2,6 +2,7 @@
  * P6: a node that always receives reviews of 28 MB still votes and answers, and its memory is limited. Each change has its normal limit of 8 s, so
  * this test needs a machine without much other work.
  */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { anonymousBytes } from '../bench/process-usage.ts';
 import { quantile } from '../bench/figure.ts';
 import { Committee } from '../fault/harness/committee.ts';
@@ -42,21 +43,27 @@ export async function soak(): Promise<Readonly<Record<string, number | string>>>
     const alpha = committee.node('alpha');
     const review = largeReview();
     const answers: HookAnswer[] = [];
+    let readings = 0;
     let stopped = false;
     const large = Array.from({ length: LARGE }, async (_, client) => {
-      for (let i = 0; !stopped; i += 1)
-        answers.push(await alpha.ask(review.replace('"uid":"', `"uid":"${client}-${i}-`), ANSWER_TIMEOUT_MS));
+      for (let i = 0; !stopped; i += 1) {
+        const answer = await alpha.ask(review.replace('"uid":"', `"uid":"${client}-${i}-`), ANSWER_TIMEOUT_MS);
+        answers.push(answer);
+        // That body was not parsed. An API server sends it again after a second.
+        if (answer.code === 'WEBHOOK_BODIES_FULL') await sleep(1_000);
+        else readings += 1;
+      }
     });
     let bytes = 0;
     let within = 0;
     const allowedMs: number[] = [];
     try {
       for (let i = 0; i < CHANGES; i += 1) {
-        const before = answers.length;
+        const before = readings;
         // Once through the hook of the busy node, once through its partner.
         const change = await committee.change(`beside-${i}`, [i % 2 === 0 ? 'alpha' : 'beta', 'gamma']);
         if (change.isAllowed) allowedMs.push(Math.max(...change.answers.map(({ ms }) => ms)));
-        if (change.isAllowed && answers.length === before) within += 1;
+        if (change.isAllowed && readings === before) within += 1;
         bytes = Math.max(bytes, anonymousBytes(alpha.run.pid));
       }
     } finally {
