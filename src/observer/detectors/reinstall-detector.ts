@@ -51,6 +51,8 @@ export class ReinstallDetector implements Detector {
   /** The newest finding at the first look of this process, until it has seen the stored gate. Later ones do not cover the time before its start. */
   #findingAtStart: number | undefined;
   #hasSeenGate = false;
+  /** A confirmed finding was open while this observer saw no gate. It can be older than the last sighting, if this watch lags behind those of the others. */
+  #isRemovalConfirmed = false;
   #noticedMs: number | undefined;
 
   constructor(deps: Deps) {
@@ -67,7 +69,10 @@ export class ReinstallDetector implements Detector {
     const { now, sha256 } = this.#deps;
     const [uids, last] = [this.#deps.uids(), this.#last];
     this.#findingAtStart ??= this.#newestFinding();
-    if (uids.length === 0) return [];
+    if (uids.length === 0) {
+      this.#isRemovalConfirmed ||= this.#deps.webhookFindings().some(({ state }) => state === 'CONFIRMED');
+      return [];
+    }
     if (last === undefined || uids.some((uid) => last.uids.includes(uid)) || this.#isOnLog(last)) {
       this.#remember(uids);
       return [];
@@ -90,7 +95,7 @@ export class ReinstallDetector implements Detector {
   #isOnLog({ finding }: Sighting): boolean {
     const latest = this.#deps.latest();
     if (latest?.state === 'SEEN' && latest.id > finding) return false;
-    if (this.#hasSeenGate) return this.#newestFinding() > finding;
+    if (this.#hasSeenGate) return this.#isRemovalConfirmed || this.#newestFinding() > finding;
     // A node that was down or restored fetches earlier findings only after its first look.
     return Math.max(this.#findingAtStart ?? 0, this.#newestFinding(this.#startedMs)) > finding;
   }
@@ -102,7 +107,7 @@ export class ReinstallDetector implements Detector {
 
   #remember(uids: readonly string[]): void {
     if (uids.length === 0) return;
-    [this.#hasSeenGate, this.#noticedMs] = [true, undefined];
+    [this.#hasSeenGate, this.#isRemovalConfirmed, this.#noticedMs] = [true, false, undefined];
     const [last, seen] = [this.#last, { uids, atMs: this.#deps.wallClock(), finding: this.#newestFinding() }];
     const isSame = last?.finding === seen.finding && last.uids.join() === uids.join();
     if (isSame && Math.abs(seen.atMs - last.atMs) < REFRESH_MS) return;

@@ -96,6 +96,20 @@ test.each([false, true])('a removal that observers saw has its finding already (
   expect(sees('third')).toBe(true);
 });
 
+test('an observer whose watch lags behind the finding of the others reports no second removal', () => {
+  const { world, sees } = observer();
+  world.webhook = [finding(1)];
+  expect([sees('first'), sees()]).toEqual([false, false]);
+  world.webhook = [finding(1, 'REPAIRED')];
+  expect([sees('second'), sees('third')]).toEqual([false, true]);
+});
+
+test('P4: an earlier finding that nobody has confirmed covers no removal', () => {
+  const { world, sees } = observer();
+  world.webhook = [finding(1, 'SEEN')];
+  expect([sees('first'), sees(), sees('second')]).toEqual([false, false, true]);
+});
+
 test('P4: a finding that began after the restart does not cover the time before it', () => {
   const { world, sees, restart } = observer();
   restart();
