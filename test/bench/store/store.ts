@@ -107,7 +107,7 @@ async function list(target: Target, keys: number): Promise<Values> {
   };
 }
 
-/** The median of each value over the rounds; the first target is the peer of the second. */
+/** The median of each value over the rounds; the first target is the peer of the others. */
 async function compare(
   title: string,
   targets: readonly Target[],
@@ -139,24 +139,30 @@ export async function benchStore(args: readonly string[]): Promise<void> {
     rounds: { type: 'string', default: '3' },
     keys: { type: 'string', default: '100000' },
     scale: { type: 'string', default: '1' },
+    commit: { type: 'string', multiple: true },
+    scenario: { type: 'string', multiple: true },
   } as const;
   const { values } = parseArgs({ args: [...args], options });
   const [rounds, keys, scale] = [Number(values.rounds), Number(values.keys), Number(values.scale)];
   if (![rounds, keys].every((value) => Number.isInteger(value) && value > 0) || !(scale > 0))
     throw new Error('--rounds and --keys must be positive whole numbers, and --scale a positive number');
+  const scenarios = Object.entries(scenariosOf(scale));
+  const titles = [...scenarios.map(([title]) => title), 'list'];
+  const { commit: commits = [], scenario: chosen = titles } = values;
+  if (!chosen.every((title) => titles.includes(title)))
+    throw new Error(`--scenario must be one of: ${titles.join('; ')}`);
   const dir = mkdtempSync(join(tmpdir(), 'kubectl-chain-bench-'));
   const targets: Target[] = [];
+  const add = (subject: Subject) => targets.push({ ...subject, client: new EtcdClient(subject.cluster.etcd) });
   try {
-    for (const start of [startEtcd, startStore]) {
-      const subject = await start(join(dir, start.name));
-      targets.push({ ...subject, client: new EtcdClient(subject.cluster.etcd) });
-    }
-    const scenarios = Object.entries(scenariosOf(scale));
+    add(await startEtcd(join(dir, 'etcd')));
+    for (const [i, commit] of [...commits, undefined].entries()) add(await startStore(join(dir, `store-${i}`), commit));
     process.stderr.write('warming up\n');
     for (const target of targets) await scenarios[0]?.[1](target, 'warm-up');
     for (const [i, [title, scenario]] of scenarios.entries())
-      await compare(title, targets, rounds, (target, round) => scenario(target, `s${i}-r${round}`));
-    await compare(`list of ${keys} keys`, targets, 1, (target) => list(target, keys));
+      if (chosen.includes(title))
+        await compare(title, targets, rounds, (target, round) => scenario(target, `s${i}-r${round}`));
+    if (chosen.includes('list')) await compare(`list of ${keys} keys`, targets, 1, (target) => list(target, keys));
   } finally {
     for (const { client } of targets) client.close();
     await Promise.all(targets.map(({ stop }) => stop()));

@@ -1,7 +1,7 @@
 /** What the benchmark compares: each has an API server without hooks, and is reached through one of its members. */
 import { join } from 'node:path';
 import { JSON_STORAGE } from '../../../src/etcd/transfer/setup.ts';
-import { ensureBinaries } from '../../../tools/control-plane/build.ts';
+import { cacheDir, ensureBinaries } from '../../../tools/control-plane/build.ts';
 import { startCluster, type Cluster } from '../../../tools/control-plane/cluster.ts';
 import { etcdArguments, ownEtcd, SERVICE_IP } from '../../../tools/control-plane/components.ts';
 import { createCredentials } from '../../../tools/control-plane/credentials.ts';
@@ -9,6 +9,7 @@ import { layoutOf } from '../../../tools/control-plane/layout.ts';
 import { freePorts } from '../../../tools/control-plane/ports.ts';
 import { startProcess, terminate } from '../../../tools/control-plane/process.ts';
 import { startNodesFirst } from '../../../tools/playground/playground.ts';
+import { checkOut } from '../../released/check-out.ts';
 
 export interface Subject {
   readonly name: string;
@@ -52,7 +53,19 @@ export async function startEtcd(dir: string): Promise<Subject> {
   return { name: 'etcd', cluster, pids: members.map(({ pid }) => pid), stop };
 }
 
-export async function startStore(dir: string): Promise<Subject> {
-  const { cluster, state, stop } = await (await startNodesFirst({ dir, store: 'chain' })).whole;
-  return { name: 'kubectl-chain', cluster, pids: state.nodes.flatMap(({ process }) => process?.pid ?? []), stop };
+/** Without a commit, of the working tree. */
+export async function startStore(dir: string, commit?: string): Promise<Subject> {
+  const start = commit === undefined ? startNodesFirst : await starterAt(commit, `${dir}-sources`);
+  const { cluster, state, stop } = await (await start({ dir, store: 'chain' })).whole;
+  const name = commit === undefined ? 'kubectl-chain' : `kubectl-chain at ${commit}`;
+  return { name, cluster, pids: state.nodes.flatMap(({ process }) => process?.pid ?? []), stop };
+}
+
+/** Imported, because the commit's `playground up` would install the webhooks. */
+async function starterAt(commit: string, dir: string): Promise<typeof startNodesFirst> {
+  await checkOut(commit, dir);
+  // Earlier commits would compile Kubernetes into their own checkout.
+  process.env['KUBECTL_CHAIN_BINARIES'] = cacheDir();
+  const path = join(dir, 'tools', 'playground', 'playground.ts');
+  return ((await import(path)) as { startNodesFirst: typeof startNodesFirst }).startNodesFirst;
 }
