@@ -59,6 +59,10 @@ const onCometbft = (index: number): readonly Job[] =>
 
 const soak = (name: string, env?: Environment): Soak => ({ kind: 'soak', name, env });
 
+/** Its 10,000 acts are five rounds. */
+const histories = (store: 'etcd' | 'chain', rounds: string): Soak =>
+  soak('histories', { SOAK_HISTORIES_STORES: store, SOAK_HISTORIES_ROUNDS: rounds });
+
 const SOAK_SHARDS = {
   'soak-approvals': [soak('baseline'), soak('bundle'), soak('gitops')],
   'soak-webhook': [soak('flood'), soak('fuzz'), soak('large-reviews')],
@@ -72,8 +76,11 @@ const SOAK_SHARDS = {
   'soak-repair': [soak('repair')],
   'soak-year': [soak('year', { SOAK_YEAR_CLUSTERS: 'governed,all' })],
   'soak-releases': [soak('year', { SOAK_YEAR_CLUSTERS: 'releases' })],
-  'soak-histories': [soak('histories', { SOAK_HISTORIES_STORES: 'etcd' })],
-  'soak-store-histories': [soak('histories', { SOAK_HISTORIES_STORES: 'chain' })],
+  'soak-histories-1': [histories('etcd', '0,1,2')],
+  'soak-histories-2': [histories('etcd', '3,4')],
+  'soak-store-histories-1': [histories('chain', '0,1')],
+  'soak-store-histories-2': [histories('chain', '2,3')],
+  'soak-store-histories-3': [histories('chain', '4')],
   'soak-store': [soak('store'), soak('store-history')],
   'soak-store-year': [soak('store-storage'), soak('store-year')],
   'soak-engines': [soak('engines'), soak('cometbft-crashes')],

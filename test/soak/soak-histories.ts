@@ -9,6 +9,11 @@ const settings = z.object({
     .number()
     .pipe(z.literal([1, 4]))
     .default(4),
+  SOAK_HISTORIES_ROUNDS: z
+    .string()
+    .regex(/^\d+(?:,\d+)*$/, 'give numbers of rounds, such as 0,1')
+    .transform((list) => list.split(',').map(Number))
+    .optional(),
   SOAK_HISTORIES_STORES: z
     .string()
     .default('etcd,chain')
@@ -20,13 +25,15 @@ export async function soak(): Promise<Readonly<Record<string, number>>> {
   const {
     SOAK_HISTORIES_ACTS: acts,
     SOAK_HISTORIES_ORGS: orgs,
+    SOAK_HISTORIES_ROUNDS: rounds,
     SOAK_HISTORIES_STORES: stores,
   } = settings.parse(process.env);
   const figures: Record<string, number> = { seed: SEED, orgs };
   const failed: string[] = [];
   for (const store of stores) {
     try {
-      const counts = await playHistory({ store, seed: SEED, acts, orgs }, (line) => console.error(`${store}, ${line}`));
+      const history = { store, seed: SEED, acts, orgs, rounds };
+      const counts = await playHistory(history, (line) => console.error(`${store}, ${line}`));
       for (const [name, count] of Object.entries(counts)) figures[`${store} ${name}`] = count;
     } catch (error) {
       console.error((error as Error).message);

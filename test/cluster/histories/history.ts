@@ -10,7 +10,7 @@ import { checkCoverage, checkStoreRefusals } from './checks.ts';
 import { untilAnswered } from './client.ts';
 import { FindingsCheck } from './findings.ts';
 import { Journal } from './journal.ts';
-import { planHistory } from './plan.ts';
+import { planHistory, type Round } from './plan.ts';
 import { playRound } from './round.ts';
 import { AUTHOR, EXEMPT_USER, type Run } from './run.ts';
 
@@ -22,6 +22,8 @@ export interface History {
   readonly orgs: 1 | 4;
   /** Only these, with one object each. Default: all. */
   readonly kinds?: readonly string[];
+  /** Only these, counted from 0. Default: all. */
+  readonly rounds?: readonly number[] | undefined;
 }
 
 /**
@@ -32,7 +34,8 @@ export async function playHistory(
   history: History,
   log: (line: string) => void = () => {},
 ): Promise<Journal['counts']> {
-  const { store, seed, acts, orgs, kinds } = history;
+  const { store, orgs, kinds } = history;
+  const rounds = roundsOf(history);
   const dir = mkdtempSync(join(tmpdir(), 'kubectl-chain-history-'));
   const cluster = { extraControllerArgs: ['--horizontal-pod-autoscaler-sync-period=2s'] };
   const playground = await startPlayground({ dir, store, orgs, controlPlane: 'full', cluster });
@@ -62,7 +65,7 @@ export async function playHistory(
     const binding = { cluster: CLUSTER_NAME as ClusterId, user: EXEMPT_USER, org, member: null };
     await committee.decide([{ type: 'binding-put', binding, replaces: null }]);
     const findings = new FindingsCheck(run);
-    for (const round of planHistory(seed, acts, kinds)) await playRound(run, round, findings);
+    for (const round of rounds) await playRound(run, round, findings);
     if (kinds === undefined) await checkCoverage(run);
   } catch (error) {
     journal.fail('the history ended early', '', (error as Error).stack ?? '');
@@ -79,8 +82,16 @@ export async function playHistory(
   return journal.counts;
 }
 
-function reportOf({ store, seed, acts, orgs, kinds }: History, { failures, counts }: Journal): string {
-  const soak = `TEST_SEED=${seed} SOAK_HISTORIES_ACTS=${acts} SOAK_HISTORIES_STORES=${store} SOAK_HISTORIES_ORGS=${orgs} npm run soak -- histories`;
+function roundsOf({ seed, acts, kinds, rounds }: History): readonly Round[] {
+  const all = planHistory(seed, acts, kinds);
+  if (rounds?.some((index) => index >= all.length))
+    throw new Error(`a history of ${acts} acts has only the rounds 0 to ${all.length - 1}`);
+  return all.filter((_, index) => rounds?.includes(index) ?? true);
+}
+
+function reportOf({ store, seed, acts, orgs, kinds, rounds }: History, { failures, counts }: Journal): string {
+  const selection = rounds === undefined ? '' : ` SOAK_HISTORIES_ROUNDS=${rounds.join(',')}`;
+  const soak = `TEST_SEED=${seed} SOAK_HISTORIES_ACTS=${acts} SOAK_HISTORIES_STORES=${store} SOAK_HISTORIES_ORGS=${orgs}${selection} npm run soak -- histories`;
   return [
     `seed ${seed} on ${store}: ${failures.map(({ title }) => title).join('; ')}`,
     ...failures.map(({ title, count, examples }) => [`${title} (objects: ${count})`, ...examples].join('\n  ')),
