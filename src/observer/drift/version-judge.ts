@@ -15,6 +15,8 @@ import type { ObjectName, ObjectVersion, TrackedObject } from './tracked-object.
 const graceMs = 1_000;
 /** How long an approved version waits for its record after another one has replaced it. */
 const replacedMs = 30_000;
+/** How long an object that is missing from a list waits for the watches of other served versions. */
+const vanishedMs = 15_000;
 
 export interface VersionDeps extends Omit<JudgeDeps, 'operators' | 'progress'> {
   /** Data for kinds for which the API server calls no webhook. */
@@ -62,8 +64,7 @@ export class VersionJudge {
   async verdict(tracked: TrackedObject, version: ObjectVersion): Promise<'wait' | Settled> {
     // Its record comes with the next block: until then, judging it would only cost time.
     if (this.#deps.now() - version.seenMs < (this.#deps.recordedAfterMs?.() ?? 0)) return 'wait';
-    // Another served version may still show a difference.
-    if (!this.#progress.isReadTo(tracked.name, version.resourceVersion)) return 'wait';
+    if (this.#awaitsOtherWatches(tracked, version)) return 'wait';
     const isFirstSight = tracked.base === undefined && !version.isDeleted;
     if (isFirstSight && this.#deps.contents?.matches(tracked.uid, version, this.#deps.acceptedThrough(tracked.uid)))
       return 'derived';
@@ -109,6 +110,12 @@ export class VersionJudge {
     // What explains it now may be gone after a restart.
     this.accept(tracked, version);
     return again;
+  }
+
+  /** Another served version may still show a difference. But a vanished object has the version of its list, which no event may ever reach. */
+  #awaitsOtherWatches({ name, last }: TrackedObject, { resourceVersion, seenMs }: ObjectVersion): boolean {
+    const isOverdue = resourceVersion > last && this.#deps.now() - seenMs > vanishedMs;
+    return !this.#progress.isReadTo(name, isOverdue ? last : resourceVersion);
   }
 
   /** For a version that needs no record. */

@@ -537,6 +537,19 @@ describe('an honest cluster causes no finding, however slow its parts are (P4)',
     expect(await check()).toEqual(['smuggled no-record 13']);
   });
 
+  test('P4: a deletion that only a list shows is found, although another served version was listed earlier', async () => {
+    const beta = { ...configMaps, version: 'v1beta1' };
+    admit('CREATE', configMap(0), null);
+    listed([configMap(11)], 12);
+    attribution.listed(beta, [{ ...configMap(11), apiVersion: 'v1beta1' }], 12n);
+    expect(await check()).toEqual([]);
+    listed([], 60);
+    attribution.listed(beta, [], 59n);
+    expect(await check()).toEqual([]);
+    expect(await check(15_000)).toEqual(['x deleted 11']);
+    expect(attribution.isComplete).toBe(true);
+  });
+
   test("a controller's write beside an admitted change during an absence is accepted", async () => {
     const deployment = (resourceVersion: number, image: string, revision?: string): JsonObject => ({
       apiVersion: 'apps/v1',
