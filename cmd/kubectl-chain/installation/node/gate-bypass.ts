@@ -1,9 +1,11 @@
 /** With `failClosed: all`, the gate refuses the repair of a node that it needs. Kubernetes never sends changes of a webhook configuration to webhooks. */
+import { REPLACES_ANNOTATION } from '../../../../src/change/index.ts';
 import { listAt, textAt } from '../../../../src/change/json.ts';
 import { canonicalText } from '../../../../src/codec/index.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
 import { entriesOf, isGate, webhookConfigurations } from '../../core/installed-gate/configurations.ts';
+import { metadataMap } from '../../core/installed-gate/gate-update.ts';
 import { failedWith } from '../../core/terminal/api-status.ts';
 import { pollUntil } from '../../core/terminal/poll.ts';
 import { printable } from '../../core/terminal/printable.ts';
@@ -66,7 +68,11 @@ async function setConditions(kube: KubeApi, added: readonly JsonObject[]): Promi
       const others = listAt(entry, 'matchConditions').filter((condition) => textAt(condition, 'name') !== CONDITION);
       return entry['failurePolicy'] === 'Fail' ? { ...entry, matchConditions: [...others, ...added] } : entry;
     });
+    // The guard refuses an update of the entries that is not announced.
+    const replaces = textAt(gate, 'metadata', 'resourceVersion');
+    const annotations = { ...metadataMap(gate, 'annotations'), [REPLACES_ANNOTATION]: replaces };
+    const metadata = { ...(gate['metadata'] as JsonObject), annotations };
     const type = { apiVersion: 'admissionregistration.k8s.io/v1', kind: 'ValidatingWebhookConfiguration' };
-    await kube.run(['replace', '--filename=-'], canonicalText({ ...type, ...gate, webhooks }));
+    await kube.run(['replace', '--filename=-'], canonicalText({ ...type, ...gate, metadata, webhooks }));
   }
 }
