@@ -6,12 +6,12 @@ import { proposerOf } from './change-counter.ts';
 import { checkApplyFlags, proposeSource, type Source } from './author-apply/propose-and-apply.ts';
 import { objectsOfFile, predictionOf, type ProposeChangeOptions } from './predict-source.ts';
 import { filesOf, isSource, stdinFor } from './source.ts';
-import { undoRequest } from './undo.ts';
+import { changesToUndo, undoRequest } from './undo.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
 import { helmReleaseOf, type HelmRelease } from '../../core/prediction/applied-by.ts';
 import type { PredictedRequest } from '../../core/prediction/canonical.ts';
 import { definitionsIn, previousManifest, type Chart } from '../../core/prediction/helm-release.ts';
-import { recordByIndex, recordIndex } from '../../core/records/record-reference.ts';
+import { recordIndex } from '../../core/records/record-reference.ts';
 import { localTexts } from '../../core/terminal/files.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 
@@ -45,10 +45,10 @@ export async function proposeChange(terminal: Terminal, options: ProposeChangeOp
   });
 }
 
-/** Throws CLI_USAGE. */
 /** Observers read the result from the finished Pod. */
 const TASK_TTL_MIN_SECONDS = 60;
 
+/** Throws CLI_USAGE. */
 function checkJob(terminal: Terminal, cluster: string, [job, ...others]: readonly PredictedRequest[]): void {
   const isJob = job?.resource.group === 'batch' && job.resource.resource === 'jobs';
   const { completions, ttlSecondsAfterFinished: ttl } = (job?.object?.['spec'] ?? {}) as JsonObject;
@@ -86,7 +86,6 @@ async function readSource(
   return predictionOf(session, kube, options, { source, again, previous, chart });
 }
 
-/** The newest change is undone first. */
 async function proposeUndo(
   terminal: Terminal,
   records: readonly number[],
@@ -96,11 +95,11 @@ async function proposeUndo(
     const identity = (await proposerOf(session, options)) ?? (await identityOf(session, options));
     const kube = new KubeApi(terminal, session.options);
     const by = { kube, user: await kube.whoAmI() };
+    const changes = await changesToUndo(session, records);
     const predict = async () => {
       const requests: PredictedRequest[] = [];
-      for (const index of records.toSorted((a, b) => b - a)) {
-        const { transaction } = await recordByIndex(session, index);
-        const found = await undoRequest(session, identity, by, transaction.payload);
+      for (const change of changes) {
+        const found = await undoRequest(session, identity, by, change);
         if (found !== undefined) requests.push(found);
       }
       if (requests.length === 0 && options.apply !== true)

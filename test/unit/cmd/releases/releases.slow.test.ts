@@ -98,6 +98,13 @@ async function releases(): Promise<readonly ReleaseJson[]> {
 const states = async (): Promise<readonly string[]> =>
   (await releases()).map(({ release, cluster, state }) => `${release} ${cluster} ${state}`);
 
+test('a change is not undone in another cluster than its own', async () => {
+  const record = apply(SHOP, 'v1', 'v2', 'admin');
+  const flags = [`--cluster-name=${CLUSTER}`, '--yes', '--key', keyFile(world, 'bob of alpha')];
+  const { code, err } = await world.run('propose', 'change', `--undo=${record}`, ...flags);
+  expect([code, err]).toEqual([1, expect.stringContaining(`use --cluster-name ${SHOP}`)]);
+});
+
 describe('a release for two clusters', () => {
   test('is one review and one vote', async () => {
     const { out, err } = await propose('v2');
