@@ -3,17 +3,20 @@ import { canonicalText } from '../../../../src/codec/index.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import type { Person } from '../../../../src/governance/author.ts';
 import { LIVE_PROPOSALS_KEY } from '../../../../src/modules/proposals/state-keys.ts';
+import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
-import { signAsAuthor } from '../../change/changes/author-apply/own-vote.ts';
+import { proposalsToSign, signAsAuthor } from '../../change/changes/author-apply/own-vote.ts';
+import { showReviews } from '../../change/votes/vote.ts';
 import type { Identity } from '../../core/chain/identity.ts';
 import { clusterNameOf, durationOption, type Session } from '../../core/chain/session.ts';
 import { readDocument } from '../../core/chain/state-documents.ts';
 import { tolerantReader } from '../../core/chain/tolerant-reader.ts';
-import { submitConfig, type FileOptions } from '../../core/config/propose-config.ts';
+import { submitConfig, type ConfigOptions } from '../../core/config/propose-config.ts';
 import { ReviewContext } from '../../core/config/review-context.ts';
 import { describeProposal } from '../../core/proposals/proposal-json.ts';
-import { checkedTerms, loadProposal, loadProposals } from '../../core/proposals/proposal.ts';
+import { loadProposal, loadProposals } from '../../core/proposals/proposal.ts';
 import { endedError } from '../../core/proposals/rejections.ts';
+import { confirm } from '../../core/terminal/confirm.ts';
 import { poll } from '../../core/terminal/poll.ts';
 import { printable } from '../../core/terminal/printable.ts';
 import type { MemberRequest } from './member-changes.ts';
@@ -27,12 +30,12 @@ export async function applyMembers(
   identity: Identity,
   { removed, kubeUser }: MemberRequest,
   config: readonly ConfigChange[],
-  options: FileOptions & { readonly timeout?: string },
+  options: ConfigOptions & { readonly timeout?: string },
 ): Promise<void> {
   const cluster = await clusterNameOf(session);
   if (config.length === 0) session.terminal.stderr('note: the chain already has these members\n');
   else {
-    const id = (await liveProposalWith(session, config)) ?? (await proposeAndVote(session, identity, config, options));
+    const id = await proposeAndVote(session, identity, config, options);
     await awaitExecution(session, id, durationOption('--timeout', options.timeout, Infinity));
   }
   const mappings = (await userMappings(session)).filter((one) => one.cluster === cluster);
@@ -57,25 +60,28 @@ export async function earlierRemoval(session: Session, { org, member }: Person):
   return [];
 }
 
-async function liveProposalWith({ reader }: Session, config: readonly ConfigChange[]): Promise<number | undefined> {
+async function liveProposalWith({ reader }: Session, config: readonly ConfigChange[]): Promise<Proposal | undefined> {
   const ids = (await readDocument<number[]>(reader, LIVE_PROPOSALS_KEY)) ?? [];
   const live = await loadProposals(reader, ids, false);
-  return live.find(({ proposal }) => canonicalText(proposal.config) === canonicalText(config))?.proposal.id;
+  return live.find(({ proposal }) => canonicalText(proposal.config) === canonicalText(config))?.proposal;
 }
 
 async function proposeAndVote(
   session: Session,
   identity: Identity,
   config: readonly ConfigChange[],
-  options: FileOptions,
+  options: ConfigOptions,
 ): Promise<number> {
   const asked = { ...options, offersVote: false } as const;
-  const id = (await submitConfig(session, identity, config, asked, ', and add your vote')) as number;
-  const { proposal } = await loadProposal(session.reader, id, false);
-  await signAsAuthor(session, identity, {
-    proposal,
-    termsHash: checkedTerms(session.chain.genesisHash, proposal, undefined),
-  });
+  const earlier = await liveProposalWith(session, config);
+  const id = earlier?.id ?? ((await submitConfig(session, identity, config, asked, ', and add your vote')) as number);
+  const holder = { id, isNew: earlier === undefined, changes: earlier?.changeCount ?? 0 };
+  const { toSign, unseen } = await proposalsToSign(session, identity, [holder], options.full === true);
+  if (unseen.length > 0) {
+    await showReviews(session.terminal, unseen, options);
+    await confirm(session.terminal, options, `approve proposal/${id} as ${identity.org}/${identity.member.name}`);
+  }
+  for (const terms of toSign) await signAsAuthor(session, identity, terms);
   return id;
 }
 

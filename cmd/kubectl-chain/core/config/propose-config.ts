@@ -27,7 +27,7 @@ export interface FileOptions extends SigningOptions {
 export const metadata = z.strictObject({ name: z.string().min(1) });
 export const documentHeader = { apiVersion: z.literal(apiVersion), metadata: metadata.optional() };
 
-interface ConfigOptions extends FileOptions, PagerOptions {
+export interface ConfigOptions extends FileOptions, PagerOptions {
   readonly full?: boolean;
   /** False if the command has steps that must come before the deciding vote. */
   readonly offersVote?: false;
