@@ -109,35 +109,13 @@ function policyIn(document: FileDocument, appVersion: number): Put {
       throw refused('/name', `the name is "${name}" here, but "${metadata.name}" in metadata`);
     checkPolicyName(name);
     const parsed = specIn(name, spec);
-    if (parsed.mode !== undefined && appVersion < SINCE_VERSION.policiesThatWarn)
-      throw refused(
-        '/spec/mode',
-        'this chain supports only enforce; for warn, run `kubectl chain propose upgrade` first',
-      );
-    if (parsed.binding === 'result' && appVersion < SINCE_VERSION.results)
-      throw refused(
-        '/spec/binding',
-        'this chain supports only diff and strict; for result, run `kubectl chain propose upgrade` first',
-      );
-    if (parsed.when !== undefined && appVersion < SINCE_VERSION.conditions)
-      throw refused('/spec/when', 'this chain has no conditions: run `kubectl chain propose upgrade` first');
-    if (parsed.baseline !== undefined && appVersion < SINCE_VERSION.governedNamespaces)
-      throw refused('/spec/baseline', 'this chain has no baselines: run `kubectl chain propose upgrade` first');
-    if (parsed.templates !== undefined && appVersion < SINCE_VERSION.enforcedTemplates)
-      throw refused(
-        '/spec/templates',
-        'this chain cannot enforce templates: run `kubectl chain propose upgrade` first',
-      );
-    if (parsed.require.approvers !== undefined && appVersion < SINCE_VERSION.namedApprovers)
-      throw refused(
-        '/spec/require/approvers',
-        'this chain cannot name approvers: run `kubectl chain propose upgrade` first',
-      );
-    if (parsed.require.signedAuthor === true && appVersion < SINCE_VERSION.signedAuthors)
-      throw refused(
-        '/spec/require/signedAuthor',
-        'this chain cannot demand a signed author: run `kubectl chain propose upgrade` first',
-      );
+    try {
+      parsePolicySpec(groupedSpec(parsed), appVersion);
+    } catch (error) {
+      if (!isChainError(error)) throw error;
+      const { path } = error.payload as { readonly path: string };
+      throw refused(path, "this chain's rules do not support it: run `kubectl chain propose upgrade` first");
+    }
     const isBound = (spec as { readonly binding?: unknown }).binding !== undefined;
     return { document, name, digest, spec: parsed, isBound };
   });

@@ -144,6 +144,18 @@ test('so is a condition that cannot be evaluated, or that the rules in force do 
   expect(await propose('-f', when('object.spec.price > 9'))).toMatchObject({ code: 0 });
 });
 
+test.each([
+  ['deadlines: {rollback: 2h}', 9],
+  ['exclude: [{traits: [drain]}]', 9],
+  ['exclude: [{traits: [replaced-pod]}]', 8],
+])('a dry run refuses %s before rules %i, and names the upgrade', async (field, since) => {
+  const dryRun = () => propose('--dry-run', '-f', write('p.yaml', `${policy('{}')}  ${field}\n`));
+  begin(since - 1);
+  expect((await dryRun()).err).toMatch(/p\.yaml:9:\d+: .*propose upgrade/);
+  begin(since);
+  expect(await dryRun()).toMatchObject({ code: 0 });
+});
+
 test('propose policy accepts the output of policies -o yaml: unchanged it does nothing, changed it replaces that version', async () => {
   const printed = (await world.run('policies', 'production', '-o', 'yaml')).out;
   expect((await propose('-f', write('p.yaml', printed))).err).toContain('[CLI_NOTHING]');
