@@ -1,4 +1,5 @@
 import { OPERATORS_NOT_INSTALLED } from '../../../../src/change/index.ts';
+import { at, listAt } from '../../../../src/change/json.ts';
 import type { NodeAnswer } from '../../../../src/client/reader.ts';
 import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
 import { SINCE_VERSION } from '../../../../src/types/rules.ts';
@@ -63,22 +64,23 @@ export function nodeJson({ endpoint, status: reported, error }: NodeAnswer): Nod
   }
   const report = ownClusterReport(reported);
   const cluster = reported['cluster'] as JsonObject | null | undefined;
-  const peers = (Array.isArray(reported['peers']) ? reported['peers'] : []) as JsonObject[];
+  const peers = listAt(reported, 'peers');
   const text = (value: unknown): string => (typeof value === 'string' ? value : '');
+  // Nodes from before the first upgrade report no rules.
+  const rules = (value: unknown): number => (typeof value === 'number' ? value : 1);
   return {
     endpoint,
     org: text(reported['org']),
     version: text(reported['version']),
-    // Nodes from before the first upgrade do not report these.
-    rules: { inForce: Number(reported['appVersion'] ?? 1), newest: Number(reported['appVersionNewest'] ?? 1) },
+    rules: { inForce: rules(reported['appVersion']), newest: rules(reported['appVersionNewest']) },
     reachable: true,
     ready: reported['ready'] === true,
     notReady: [
-      ...((Array.isArray(reported['notReady']) ? reported['notReady'] : []) as unknown[]).map(text),
+      ...listAt(reported, 'notReady').map(text),
       ...(typeof reported['halted'] === 'string' ? [reported['halted']] : []),
     ],
     height: typeof reported['height'] === 'number' ? reported['height'] : null,
-    peers: `${peers.filter((peer) => peer['connected'] === true).length}/${peers.length}`,
+    peers: `${peers.filter((peer) => at(peer, 'connected') === true).length}/${peers.length}`,
     quorumReachable: reported['quorumReachable'] === true,
     hook: text(cluster?.['hook']),
     observer: text(cluster?.['observer']),
@@ -92,7 +94,8 @@ export function nodeJson({ endpoint, status: reported, error }: NodeAnswer): Nod
 
 function spoolJson(reported: JsonObject | null | undefined): NodeJson['spool'] {
   if (reported === null || reported === undefined) return null;
-  const time = (value: unknown): string | null => (typeof value === 'number' ? new Date(value).toISOString() : null);
+  // Unlike `toISOString`, `toJSON` returns null for a time that is out of range.
+  const time = (value: unknown): string | null => (typeof value === 'number' ? new Date(value).toJSON() : null);
   const count = (value: unknown): number => (typeof value === 'number' ? value : 0);
   return {
     pending: count(reported['pending']),

@@ -1,6 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
+import { nodeJson } from '../../../../cmd/kubectl-chain/installation/status/node-json.ts';
 import { KEY } from '../../../../src/execution/state-keys.ts';
 import type { NodeStatus } from '../../../../src/ports/api-backend.ts';
 import type { Hash, ValidatorId } from '../../../../src/types/brand.ts';
@@ -28,6 +29,15 @@ beforeEach(() => {
 
 const json = async (): Promise<Record<string, unknown>> =>
   JSON.parse((await world.run('status', '-o=json')).out) as Record<string, unknown>;
+
+test('a node that reports nonsense about itself is still listed', () => {
+  const status = { org: 'beta', peers: [null], appVersion: { toString: 1 }, cluster: { spool: { oldestMs: 9e15 } } };
+  expect(nodeJson({ endpoint, status, error: '' })).toMatchObject({
+    org: 'beta',
+    peers: '0/1',
+    spool: { oldest: null },
+  });
+});
 
 describe('P4 status of a cluster', () => {
   test('is healthy without findings, and with findings about past changes', async () => {
