@@ -2,8 +2,8 @@ import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { jsonText } from './json.ts';
 
 type Step =
-  | { readonly kind: 'field' | 'quoted' | 'descend'; readonly name: string }
-  | { readonly kind: 'all' }
+  | { readonly kind: 'field' | 'quoted'; readonly name: string }
+  | { readonly kind: 'all' | 'descend' }
   | {
       readonly kind: 'slice';
       readonly from: number | undefined;
@@ -70,10 +70,7 @@ function follow(step: Exclude<Step, { kind: 'union' }>, value: unknown): readonl
       );
     }
     case 'descend':
-      return [
-        ...follow({ kind: 'field', name: step.name }, value),
-        ...children(value).flatMap((child) => follow(step, child)),
-      ];
+      return [value, ...children(value).flatMap((child) => follow(step, child))];
     case 'all':
       return children(value);
     case 'slice':
@@ -155,8 +152,8 @@ class Parser {
       const step = /^(\.\.?)(\*|(?:[^.[\]\\*]|\\.)+)/.exec(rest);
       if (step !== null) {
         const name = (step[2] ?? '').replaceAll(/\\(.)/g, '$1');
-        if (name !== '*') steps.push({ kind: step[1] === '..' ? 'descend' : 'field', name });
-        else steps.push({ kind: 'all' });
+        if (step[1] === '..') steps.push({ kind: 'descend' });
+        steps.push(name === '*' ? { kind: 'all' } : { kind: 'field', name });
         rest = rest.slice(step[0].length);
         continue;
       }

@@ -77,6 +77,7 @@ describe('a JSONPath template', () => {
     ['{.items[?(@.name=="a")].id}', '1'],
     ['{.items[?(@.nested)].id}', '2'],
     ['{..id}', '1 2 3'],
+    ['{.items[1]..*}', '2 b [] {"id":3} 3'],
     ["{.items[0]['odd.key']}", '5'],
     ['{.items[0].odd\\.key}', '5'],
     ['{.items[0].tags}', '["x","y"]'],
