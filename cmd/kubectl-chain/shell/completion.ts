@@ -40,6 +40,7 @@ export async function completion(terminal: Terminal, shell: string): Promise<voi
   terminal.stdout(script);
 }
 
+/** By flag, or by command and flag if other commands give it another meaning. */
 const choices: Readonly<Record<string, readonly string[]>> = {
   '--output': ['table', 'wide', 'json', 'yaml', 'name', 'jsonpath=', 'custom-columns='],
   '-o': ['table', 'wide', 'json', 'yaml', 'name', 'jsonpath=', 'custom-columns='],
@@ -56,9 +57,9 @@ const choices: Readonly<Record<string, readonly string[]>> = {
     'EXECUTED',
     'FAILED',
   ],
-  '--for': ['approved', 'executed', 'rejected'],
+  'wait --for': ['approved', 'executed', 'rejected'],
   '--wait-for': ['healthy'],
-  '--allow': ['exec', 'port-forward', 'delete-pod', 'restart', 'scale'],
+  'propose access --allow': ['exec', 'port-forward', 'delete-pod', 'restart', 'scale'],
   '--role': ['member', 'proposer', 'operator', 'auditor', 'emergency'],
 };
 const shells = Object.keys(scripts);
@@ -77,7 +78,8 @@ export async function complete(terminal: Terminal, program: Command, words: read
   const path = [command.parent?.parent ? command.parent.name() : [], command.name()].flat().join(' ');
   const names = async (place: string): Promise<readonly string[]> =>
     (await import('./completion-names.ts')).namesAt(terminal, place, before, typed);
-  if (pending !== undefined) candidates = choices[last] ?? (await names(`${path} ${pending.long}`));
+  if (pending !== undefined)
+    candidates = choices[`${path} ${last}`] ?? choices[last] ?? (await names(`${path} ${pending.long}`));
   else if (typed.startsWith('-')) candidates = options.flatMap(({ long, short }) => long ?? short ?? []);
   else if (command.name() === 'completion') candidates = shells;
   else if (command.registeredArguments.length > 0) candidates = await names(path);
