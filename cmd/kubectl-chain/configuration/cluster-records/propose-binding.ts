@@ -30,6 +30,8 @@ interface BindingOptions extends FileOptions {
 }
 
 export function proposeBinding(terminal: Terminal, options: BindingOptions): Promise<void> {
+  if (options.kubeUser !== undefined && options.filename !== undefined)
+    throw usageError('use either -f or --kube-user');
   const spec = z.strictObject({
     cluster: z.string(),
     user: z.string().min(1),

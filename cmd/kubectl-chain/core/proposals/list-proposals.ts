@@ -41,8 +41,10 @@ export async function proposals(
     const inFull = !isTable(options);
     if (word !== undefined) {
       const id = Number(proposalNumber(word));
-      await printOne(terminal, options, proposalView, describeProposal(await loadProposal(session.reader, id)));
-      if (options.watch === true) await watch(session, options, () => loadProposals(session.reader, [id], inFull));
+      const loaded = await loadProposal(session.reader, id, inFull);
+      await printOne(terminal, options, proposalView, describeProposal(loaded));
+      if (options.watch === true)
+        await watch(session, options, [loaded], () => loadProposals(session.reader, [id], inFull));
       return;
     }
     const limit = limitOf(options.limit);
@@ -55,7 +57,7 @@ export async function proposals(
       terminal.stderr(
         `warning: this list lacks ended proposals that no answering node has in its archive: ${unavailable.join(', ')}\n`,
       );
-    if (options.watch === true) await watch(session, options, async () => (await load()).found);
+    if (options.watch === true) await watch(session, options, found, async () => (await load()).found);
   });
 }
 
@@ -132,18 +134,16 @@ function isMine({ requester, claims }: LoadedProposal['proposal'], { org, member
 async function watch(
   session: Session,
   options: ProposalsOptions,
+  printed: readonly LoadedProposal[],
   load: () => Promise<readonly LoadedProposal[]>,
 ): Promise<never> {
-  const shown = new Map<number, string>();
+  const shown = new Map(printed.map(describeProposal).map((item) => [item.id, JSON.stringify(item)]));
   const tryRead = tolerantReader(session);
-  let isFirst = true;
   return poll<never>(session.terminal, WATCH_EVERY_MS, async () => {
     const loaded = await tryRead(load);
     const changed = (loaded ?? []).map(describeProposal).filter((item) => shown.get(item.id) !== JSON.stringify(item));
     for (const item of changed) shown.set(item.id, JSON.stringify(item));
-    if (!isFirst && changed.length > 0)
-      await printList(session.terminal, { ...options, isContinued: true }, proposalView, changed);
-    if (loaded !== undefined) isFirst = false;
+    if (changed.length > 0) await printList(session.terminal, { ...options, isContinued: true }, proposalView, changed);
   });
 }
 

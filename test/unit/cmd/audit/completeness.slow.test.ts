@@ -1,6 +1,7 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { ProposalJson } from '../../../../cmd/kubectl-chain/core/proposals/proposal-json.ts';
 import type { RecordJson } from '../../../../cmd/kubectl-chain/core/records/record.ts';
+import { main } from '../../../../cmd/kubectl-chain/main.ts';
 import { clusterKey } from '../../../../src/execution/state-keys.ts';
 import { encodeDetails } from '../../../../src/modules/proposals/details.ts';
 import { versionHash } from '../../../../src/ledger/version-hash.ts';
@@ -9,7 +10,7 @@ import type { ProposedChange } from '../../../../src/modules/proposals/types.ts'
 import { FakeTransport, tampering, type Tamper } from '../../client/fake-node.ts';
 import { decide } from '../../modules/committee/set-changes.ts';
 import { notPersisted, persisted, sha256, type ChainOptions, type TestChain } from '../../state-machine/test-chain.ts';
-import { cleanUp, keyFile, newWorld, pin, type World } from '../fake-terminal.ts';
+import { cleanUp, keyFile, newWorld, pin, terminalOf, type World } from '../fake-terminal.ts';
 import { attested, newChain, updateRequest } from '../chain-fixtures.ts';
 
 const endpoint = 'https://a.example';
@@ -82,6 +83,18 @@ describe('a list of audit', () => {
   });
 });
 
+test('proposals --watch prints a proposal that is opened right after the list, and repeats none', async () => {
+  const propose = (to: string) => chain.propose('alpha', [update('ann@alpha', 'prod-web', to)]);
+  propose('v2');
+  const printed: string[] = [];
+  const stdout = (text: string): void => {
+    if (printed.push(text) === 1) propose('v3');
+  };
+  const sleep = () => Promise.reject(new Error('interrupted'));
+  await main({ ...terminalOf(world), stdout, sleep }, ['proposals', '--watch', '-o=name']);
+  expect(printed.join('')).toBe('proposal/1\nproposal/2\n');
+});
+
 describe('a typing mistake', () => {
   beforeEach(() => {
     chain.review(update('ann@alpha'));
@@ -106,6 +119,7 @@ describe('a typing mistake', () => {
     ['audit --cluster-name prd', 'cluster prd is not registered'],
     ['proposals --cluster-name prd', 'cluster prd is not registered'],
     ['proposals --state done', 'must be OPEN'],
+    ['propose binding -f ann.yaml --kube-user ann', 'either -f or --kube-user'],
     ['policies prodution', 'was not found'],
     ['verify deploy/web -n Dev', 'only lowercase letters'],
   ])('is an error: %s', async (line, message) => {
