@@ -14,6 +14,12 @@ import { planHistory, type Round } from './plan.ts';
 import { playRound } from './round.ts';
 import { AUTHOR, EXEMPT_USER, type Run } from './run.ts';
 
+const CONTROLLER_ARGS = [
+  '--horizontal-pod-autoscaler-sync-period=2s',
+  // kwok 0.8.0 can stop renewing all Leases after a Node was recreated. Its nodes would then be lost each minute, which no act accounts for.
+  '--node-monitor-grace-period=24h',
+];
+
 export interface History {
   readonly store: Store;
   readonly seed: number;
@@ -37,7 +43,7 @@ export async function playHistory(
   const { store, orgs, kinds } = history;
   const rounds = roundsOf(history);
   const dir = mkdtempSync(join(tmpdir(), 'kubectl-chain-history-'));
-  const cluster = { extraControllerArgs: ['--horizontal-pod-autoscaler-sync-period=2s'] };
+  const cluster = { extraControllerArgs: CONTROLLER_ARGS };
   const playground = await startPlayground({ dir, store, orgs, controlPlane: 'full', cluster });
   const trace = (line: string) => appendFileSync(join(dir, 'acts.log'), `${new Date().toISOString()} ${line}\n`);
   const journal = new Journal(trace, log);
