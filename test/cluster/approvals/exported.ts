@@ -9,6 +9,8 @@ import { twoApprovals } from '../harness/policies.ts';
 import { world } from './shared-playground.ts';
 
 const NS = 'exported';
+/** Built before the playground starts: beside it, a first compilation can take longer than the test may. */
+const VERIFIER = verifier();
 
 test(
   'P9: the verifier that was written from docs/reference/evidence.md verifies approved changes of the newest rules',
@@ -37,7 +39,7 @@ test(
     for (const index of indexes) {
       const out = join(folder, index);
       expect(await playground.chain('alice', ['export', index, `--out=${out}`])).toMatchObject({ code: 0 });
-      const verdict: unknown = JSON.parse(execFileSync(verifier(), [playground.state.genesisHash, out]).toString());
+      const verdict: unknown = JSON.parse(execFileSync(VERIFIER, [playground.state.genesisHash, out]).toString());
       expect(verdict).toMatchObject({ outcome: 'MATCH', decision: 'ADMITTED', dsse: 'valid', index: Number(index) });
     }
 
@@ -48,7 +50,7 @@ test(
       expect(verified.stdout).toMatch(
         new RegExp(`^record/${index} .*: approved by \\S+ and \\S+, as policy ${NS} required`, 'm'),
       );
-    const verdict: unknown = JSON.parse(execFileSync(verifier(), [playground.state.genesisHash, period]).toString());
+    const verdict: unknown = JSON.parse(execFileSync(VERIFIER, [playground.state.genesisHash, period]).toString());
     expect([verified.code, verdict]).toMatchObject([0, { outcome: 'MATCH' }]);
   },
 );
