@@ -37,16 +37,16 @@ export async function proposals(
   await withReadSession(terminal, options, async (session) => {
     const [word] = words;
     if (options.clusterName !== undefined) await clusterNameOf(session);
-    // A table needs neither bodies nor the use of each change.
-    const inFull = !isTable(options);
     if (word !== undefined) {
       const id = Number(proposalNumber(word));
-      const loaded = await loadProposal(session.reader, id, inFull);
+      const loaded = await loadProposal(session.reader, id);
       await printOne(terminal, options, proposalView, describeProposal(loaded));
       if (options.watch === true)
-        await watch(session, options, [loaded], () => loadProposals(session.reader, [id], inFull));
+        await watch(session, options, [loaded], () => loadProposals(session.reader, [id], true));
       return;
     }
+    // A table needs neither bodies nor the use of each change.
+    const inFull = !isTable(options);
     const limit = limitOf(options.limit);
     const fits = await filterOf(session, options);
     const load = (): Promise<Found> => find(session, limit, inFull, options.awaitingMe === true, fits);
