@@ -427,6 +427,17 @@ describe('P4 no silent bypass', () => {
     await closed(finding, 'REPAIRED');
   }); // prettier-ignore
 
+  test('a deleted object that is written back into etcd is found', { timeout: 300_000 }, async () => {
+    const { playground } = world;
+    const { object } = await createConfigMap(playground, 'alice', FREE_NS, 'revived', { data: { key: 'approved' } });
+    expect((await deleteConfigMap(playground, 'alice', FREE_NS, 'revived')).status).toBe(200);
+    await putConfigMapIntoEtcd(playground.cluster, object as never);
+    const finding = await confirmed('unattributed', ({ objects }) => objects.some(({ name }) => name === 'revived'));
+    expect(finding.objects.map(({ name, reason }) => `${name} ${reason}`)).toEqual(['revived no-record']);
+    expect((await deleteConfigMap(playground, 'alice', FREE_NS, 'revived')).status).toBe(200);
+    await closed(finding, 'REPAIRED');
+  }); // prettier-ignore
+
   test('an object that is deleted directly in etcd is found', { timeout: 300_000 }, async () => {
     const { playground } = world;
     expect((await createConfigMap(playground, 'alice', FREE_NS, 'lost')).status).toBe(201);

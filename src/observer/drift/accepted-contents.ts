@@ -31,20 +31,20 @@ export class AcceptedContents {
     this.#deps = deps;
   }
 
-  /** Whether this version was accepted before. A revision that was judged stays so, however the API server reads it today. */
+  /** Whether this version was accepted before. A revision that was judged stays so, however the API server reads it today. One that appears anew was written back. */
   matches(uid: string, version: ObjectVersion, acceptedThrough = 0n): boolean {
     const judged = this.#accepted(uid, acceptedThrough);
     if (judged === undefined) return false;
     return (
       version.resourceVersion <= BigInt(judged.revision) ||
-      this.#hashesOf(version).some((hash) => judged.hashes.includes(hash))
+      (!version.isNew && this.#hashesOf(version).some((hash) => judged.hashes.includes(hash)))
     );
   }
 
   /** Whether only status reports have changed it since. */
   matchesIntent(uid: string, version: ObjectVersion, acceptedThrough = 0n): boolean {
     const intents = this.#accepted(uid, acceptedThrough)?.intents ?? [];
-    return this.#hashesOf(version, withoutReports).some((hash) => intents.includes(hash));
+    return !version.isNew && this.#hashesOf(version, withoutReports).some((hash) => intents.includes(hash));
   }
 
   save(uid: string, version: ObjectVersion, foundAt?: bigint): void {

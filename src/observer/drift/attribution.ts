@@ -46,8 +46,8 @@ interface Deps extends Omit<VersionDeps, 'known' | 'lastJudged'> {
 export class Attribution implements ObjectSink {
   readonly #deps: Deps;
   readonly #judge: VersionJudge;
-  /** Uids of objects that were judged and have gone. */
-  readonly #gone = new RecentKeys(rememberedMs);
+  /** Uids of objects that were judged and have gone, with the version up to which they were followed. */
+  readonly #gone = new RecentKeys<bigint>(rememberedMs);
   readonly #uids = new Map<string, TrackedObject>();
   readonly #objects = new Map<string, TrackedObject>();
   /** Objects with versions that still wait to be judged. */
@@ -231,9 +231,16 @@ export class Attribution implements ObjectSink {
     const { group, resource: plural } = resource;
     const namespace = textAt(object, 'metadata', 'namespace');
     if (!isGated(this.#deps.namespaces(), { group, resource: plural, namespace })) return;
+    // The watch of another served version can lag: what it shows of an object that has gone is no creation.
+    const isPast = !this.#uids.has(uid) && resourceVersion <= (this.#gone.get(uid) ?? -1n);
+    const isComplete = state.isComplete && !isPast;
     const tracked = this.#track(resource, object);
     const isOnlyVersion = (this.#progress.versionsOf(resource) ?? 0) <= 1;
-    tracked.saw(resourceVersion, { resource, object }, { ...state, isOnlyVersion, nowMs: this.#deps.now() });
+    tracked.saw(
+      resourceVersion,
+      { resource, object },
+      { ...state, isComplete, isOnlyVersion, nowMs: this.#deps.now() },
+    );
     if (tracked.waiting.length > 0) this.#busy.set(keyOf(resource, uid), tracked);
   }
 
@@ -320,16 +327,20 @@ export class Attribution implements ObjectSink {
     tracked.base = new Map([...(tracked.base ?? []), ...version.objects]);
     if (isObservedOnly(tracked.name.group) && found === undefined) this.#saveBaseline(tracked, version);
     if (!version.isDeleted) return;
-    this.#forget(key, tracked);
+    this.#forget(key, tracked, version.resourceVersion);
+    // Only a write around the gate brings a uid back. It is judged as a new object.
+    for (const { resourceVersion, objects, isDeleted } of tracked.waiting.splice(0))
+      if (resourceVersion <= tracked.last)
+        for (const { resource, object } of objects.values()) this.changed(resource, object, isDeleted, null);
   }
 
-  #forget(key: string, tracked: TrackedObject): void {
+  #forget(key: string, tracked: TrackedObject, through = tracked.last): void {
     if (tracked.problem !== undefined) this.#found.keepPast(tracked.problem);
     this.#objects.delete(key);
     this.#busy.delete(key);
     this.#found.setPresent(key, undefined);
     this.#uids.delete(tracked.uid);
-    if (tracked.base !== undefined) this.#gone.add(tracked.uid, this.#deps.now());
+    if (tracked.base !== undefined) this.#gone.add(tracked.uid, this.#deps.now(), through);
   }
 
   #saveBaseline(tracked: TrackedObject, version: ObjectVersion): void {

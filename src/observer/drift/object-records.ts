@@ -65,6 +65,8 @@ export async function searchRecords(
     if (isBefore(record, created)) break;
     const { attributes } = record.attestation;
     const { uid, operation, subresource } = attributes;
+    // The object appeared after its own deletion, so no earlier record admits it.
+    if (version.isNew && uid === tracked.uid && operation === 'DELETE' && !isLater(attributes, version)) break;
     // A Binding need not name the uid.
     const isOfIt = uid === tracked.uid || (uid === '' && subresource === 'binding');
     if (!isOfIt || (operation === 'DELETE' ? !known.isDeleting : ![...WHOLE, ...PARTIAL].includes(subresource)))

@@ -98,13 +98,15 @@ export class TrackedObject {
     const isNew = state.isComplete && this.last < 0n;
     this.last = resourceVersion;
     const isSame = state.content !== null && this.#content.get(version) === state.content;
-    if (state.content === null) this.#content.delete(version);
+    if (state.content === null || state.isDeleted) this.#content.delete(version);
     else this.#content.set(version, state.content);
     // Status is written often, and many times while one change waits for its record.
     if (isSame && state.isOnlyVersion && !state.isDeleted) return;
     const { isDeleted, isOld, nowMs: seenMs } = state;
     const objects = new Map([[version, shown]]);
     this.waiting.push({ resourceVersion, previous, isNew, seenMs, isDeleted, isOld, objects });
+    // A later list of another served version may already lack the object.
+    this.waiting.sort((a, b) => Number(a.resourceVersion - b.resourceVersion));
     if (this.waiting.length > waitingMax)
       this.waiting = this.waiting.slice(-1).map((latest) => ({ ...latest, previous: null }));
   }

@@ -197,6 +197,17 @@ test('P4 an object that was accepted without a record stays accepted after a res
   expect(await afterRestart(configMap(15, { data: { key: 'a', newDefault: '' } })), 'same revision').toEqual([]);
 });
 
+test('P4 an object that was accepted without a record is found if it is written back after its deletion', async () => {
+  const { local } = await opened(temporaryFolder());
+  attribution = withCaughtUp(async () => true, new AcceptedContents(local, { context: () => context }));
+  listed([configMap(9)], 10);
+  admit('DELETE', null, configMap(9));
+  changed(configMap(12), true);
+  expect(await check()).toEqual([]);
+  changed(configMap(13));
+  expect(await check()).toEqual(['x no-record 13']);
+});
+
 test('P4 an object that is older than the gate needs no record, but only when its namespace is first compared', async () => {
   const { local } = await opened(temporaryFolder());
   const [before, gate, time] = ['2020-01-01T00:00:00Z', '2021-01-01T00:00:00Z', '2022-01-01T00:00:00Z'];
@@ -548,6 +559,47 @@ describe('an honest cluster causes no finding, however slow its parts are (P4)',
     expect(await check()).toEqual([]);
     expect(await check(15_000)).toEqual(['x deleted 11']);
     expect(attribution.isComplete).toBe(true);
+  });
+
+  test('P4: an edit that one served version shows is found, although the list of another one already lacks the object', async () => {
+    admit('CREATE', configMap(0), null);
+    listed([configMap(11)], 12);
+    expect(await check()).toEqual([]);
+    const edited = (version: number) => configMap(version, { data: { key: 'b' } });
+    admit('DELETE', null, edited(30));
+    attribution.listed({ ...configMaps, version: 'v1beta1' }, [], 60n);
+    changed(edited(30));
+    changed(edited(40), true);
+    expect(await check(20_000)).toEqual(['x other-content 30']);
+    expect(attribution.counts.followed).toBe(0);
+  });
+
+  test.each(['before', 'after'])(
+    'P4: a deleted object is found if it is written back %s its deletion is judged',
+    async (when) => {
+      admit('CREATE', configMap(0), null);
+      changed(configMap(11), false, 'a');
+      expect(await check()).toEqual([]);
+      admit('DELETE', null, configMap(11));
+      changed(configMap(12), true, 'a');
+      if (when === 'after') await check();
+      changed(configMap(13), false, 'a');
+      await check();
+      expect(await check()).toEqual(['x no-record 13']);
+    },
+  );
+
+  test('a lagging served version that shows a deleted object again causes no finding', async () => {
+    admit('CREATE', configMap(0), null);
+    changed(configMap(11));
+    // This one was never stored.
+    admit('DELETE', null, configMap(11));
+    admit('DELETE', null, configMap(12));
+    attribution.listed({ ...configMaps, version: 'v1beta1' }, [], 60n);
+    expect([await check(20_000), attribution.counts.followed]).toEqual([[], 0]);
+    changed(configMap(12));
+    changed(configMap(13), true);
+    expect([await check(), attribution.counts.followed]).toEqual([[], 0]);
   });
 
   test("a controller's write beside an admitted change during an absence is accepted", async () => {
