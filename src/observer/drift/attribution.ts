@@ -168,6 +168,7 @@ export class Attribution implements ObjectSink {
   }
 
   changed(resource: ApiResource, object: JsonObject, isDeleted: boolean, content: string | null): void {
+    this.#progress.readTo(resource, revisionOf(textAt(object, 'metadata', 'resourceVersion')) ?? -1n);
     this.#saw(resource, object, { content, isDeleted, isComplete: true, isOld: false });
   }
 
@@ -227,7 +228,6 @@ export class Attribution implements ObjectSink {
     const uid = uidOf(object);
     const resourceVersion = revisionOf(textAt(object, 'metadata', 'resourceVersion'));
     if (uid === '' || resourceVersion === undefined) return;
-    this.#progress.readTo(resource, resourceVersion);
     const { group, resource: plural } = resource;
     const namespace = textAt(object, 'metadata', 'namespace');
     if (!isGated(this.#deps.namespaces(), { group, resource: plural, namespace })) return;
@@ -331,7 +331,8 @@ export class Attribution implements ObjectSink {
     // Only a write around the gate brings a uid back. It is judged as a new object.
     for (const { resourceVersion, objects, isDeleted } of tracked.waiting.splice(0))
       if (resourceVersion <= tracked.last)
-        for (const { resource, object } of objects.values()) this.changed(resource, object, isDeleted, null);
+        for (const { resource, object } of objects.values())
+          this.#saw(resource, object, { content: null, isDeleted, isComplete: true, isOld: false });
   }
 
   #forget(key: string, tracked: TrackedObject, through = tracked.last): void {

@@ -65,8 +65,7 @@ export async function searchRecords(
     if (isBefore(record, created)) break;
     const { attributes } = record.attestation;
     const { uid, operation, subresource } = attributes;
-    // The object appeared after its own deletion, so no earlier record admits it.
-    if (version.isNew && uid === tracked.uid && operation === 'DELETE' && !isLater(attributes, version)) break;
+    if (uid === tracked.uid && isWrittenBack(attributes, version, known.isDeleting)) break;
     // A Binding need not name the uid.
     const isOfIt = uid === tracked.uid || (uid === '' && subresource === 'binding');
     if (!isOfIt || (operation === 'DELETE' ? !known.isDeleting : ![...WHOLE, ...PARTIAL].includes(subresource)))
@@ -82,6 +81,16 @@ export async function searchRecords(
     created = record;
   }
   return search;
+}
+
+/**
+ * Whether the object appeared after this record of its deletion, so that neither it nor an earlier one admits the version. The removal of a finalizer
+ * is part of a deletion.
+ */
+export function isWrittenBack(attributes: ChangeAttributes, version: ObjectVersion, isDeleting: boolean): boolean {
+  const { operation } = attributes;
+  const isOfDeletion = operation === 'DELETE' || (isDeleting && operation === 'UPDATE');
+  return version.isNew && isOfDeletion && !isLater(attributes, version);
 }
 
 /** A later record shows what its admission request found in the cluster, not that this was admitted. */

@@ -20,6 +20,7 @@ import type { ProposedChange } from '../../modules/proposals/types.ts';
 import { deletionOf } from './deletion.ts';
 import type { AdmittedRecord } from './admitted-record.ts';
 import type { JudgeDeps, Judgement } from './judge.ts';
+import { isWrittenBack } from './object-records.ts';
 import { normalisedOrNull, requestOf, objectPairOf } from '../watch/normalised-object.ts';
 import { revisionOf } from '../../kube/resource-version.ts';
 import type { ApiResource } from '../../kube/discovery.ts';
@@ -103,7 +104,9 @@ export async function judgeObserved(
   const history: Recorded[] = [];
   for await (const record of deps.records(tracked.name)) {
     if (record === null) return 'uncompared';
-    const { uid, operation, subresource } = record.attestation.attributes;
+    const { attributes } = record.attestation;
+    const { uid, operation, subresource } = attributes;
+    if (uid === tracked.uid && isWrittenBack(attributes, version, isDeleting)) break;
     const isWrite = subresource === '' && (operation === 'CREATE' || operation === 'UPDATE');
     if (uid !== tracked.uid || !isWrite || isLater(record, version)) continue;
     const body = await deps.body(record);

@@ -589,6 +589,15 @@ describe('an honest cluster causes no finding, however slow its parts are (P4)',
     },
   );
 
+  test('P4: so is one that is written back as the removal of its last finalizer left it', async () => {
+    const ending = (version: number, more = {}) =>
+      configMap(version, { metadata: { deletionTimestamp: '2020-01-01T00:00:00Z', ...more } });
+    admit('DELETE', null, configMap(11));
+    admit('UPDATE', ending(12), ending(12, { finalizers: ['example.com/hold'] }));
+    changed(ending(14));
+    expect(await check()).toEqual(['x no-record 14']);
+  });
+
   test('a lagging served version that shows a deleted object again causes no finding', async () => {
     admit('CREATE', configMap(0), null);
     changed(configMap(11));

@@ -202,6 +202,18 @@ describe('anything else is a finding (P4)', () => {
     expect(attested).toEqual([]);
   });
 
+  test('an object that is written back after its approved deletion', async () => {
+    approve('CREATE', configuration(0), null);
+    await carryOut(configuration(20));
+    approve('DELETE', null, configuration(20));
+    deleted(configuration(30));
+    await check();
+    admit();
+    expect(await check()).toEqual([]);
+    stored(configuration(40));
+    expect(await check()).toEqual(['no-record 40']);
+  });
+
   test('an approved change with another base', async () => {
     approve('CREATE', configuration(0), null);
     await carryOut(configuration(20));
