@@ -13,7 +13,7 @@ import { BUNDLE } from '../../../../src/client/bundle.ts';
 import { statedRules } from '../../../../src/client/bundle-rules.ts';
 import { proofFile, type Checkpointed } from '../../../../src/client/evidence.ts';
 import { blocksIn, type LoggedBlock } from '../../../../src/client/log-range.ts';
-import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts';
+import { isChainError } from '../../../../src/errors/chain-error.ts';
 import type { CertifiedHead } from '../../../../src/ledger/index.ts';
 import { periodOf } from '../history/audit-filters.ts';
 import type { Session } from '../../core/chain/session.ts';
@@ -24,6 +24,7 @@ import { timeOf } from '../report/row.ts';
 import { ALL_CHANGES } from '../report/scope.ts';
 import { RecordingSource } from '../report/source/recording-source.ts';
 import { writeFolder } from '../../core/terminal/files.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 import { ACCOUNT_SINCE_VERSION, SINCE_LAYOUT, type Layout } from './layout.ts';
 
 export interface PeriodOptions {
@@ -47,7 +48,7 @@ export async function exportPeriod(
   const asked = periodOf(options, terminal.nowMs());
   const { timeMs: confirmedMs } = await freshness();
   const head = await reader.head();
-  if (head === undefined) throw new ChainError('CLI_USAGE', { problem: 'the chain has no block yet' });
+  if (head === undefined) throw usageError('the chain has no block yet');
   const untilMs = Math.min(asked.untilMs ?? Number.POSITIVE_INFINITY, Math.max(confirmedMs ?? 0, head.header.timeMs));
   // It begins with the end of the block before, which proves that nothing is missing at the start.
   const before = await reader.blockAt(head, (asked.sinceMs ?? 0) - 1);

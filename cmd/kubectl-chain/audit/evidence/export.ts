@@ -5,7 +5,7 @@ import { APPROVALS_FOLDER, approvalFileOf, openApprovalFile } from '../../../../
 import { BUNDLE, proofsIn } from '../../../../src/client/bundle.ts';
 import { statedRules } from '../../../../src/client/bundle-rules.ts';
 import type { Exported } from '../../../../src/client/evidence.ts';
-import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts';
+import { isChainError } from '../../../../src/errors/chain-error.ts';
 import { fileKey } from '../../../../src/modules/notary/state-keys.ts';
 import { identityIfAny } from '../../core/chain/identity.ts';
 import { withSession, type Session } from '../../core/chain/session.ts';
@@ -17,6 +17,7 @@ import { parseReference, recordByIndex } from '../../core/records/record-referen
 import { checkEmptyFolder, digestOf, writeFolder } from '../../core/terminal/files.ts';
 import { printable } from '../../core/terminal/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 import { exportPeriod, type PeriodOptions } from './export-period.ts';
 import { Layout, SINCE_LAYOUT } from './layout.ts';
 
@@ -46,9 +47,7 @@ export async function exportBundle(
     [word !== undefined, file !== undefined, isPeriod].filter(Boolean).length !== 1 ||
     (word !== undefined && reference === null)
   )
-    throw new ChainError('CLI_USAGE', {
-      problem: 'specify the INDEX of a record, or --file FILE, or a period with --since and --until',
-    });
+    throw usageError('specify the INDEX of a record, or --file FILE, or a period with --since and --until');
   const layout = new Layout(options.layout);
   if (isPeriod) layout.need(SINCE_LAYOUT.periods, 'a period');
   if (options.approvals === true) layout.need(SINCE_LAYOUT.approvals, 'approvals');

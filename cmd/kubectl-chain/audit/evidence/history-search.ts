@@ -42,12 +42,6 @@ export async function deletionOf(session: Session, object: ObjectName): Promise<
   const { cluster, group, resource } = object;
   const { found } = await searchHistory(session, object, deletionIn);
   if (found !== undefined || !group.includes('.')) return found;
-  const definition = {
-    cluster,
-    group: DEFINITIONS.group,
-    resource: DEFINITIONS.resource,
-    namespace: '',
-    name: `${resource}.${group}`,
-  };
+  const definition = { cluster, ...DEFINITIONS, namespace: '', name: `${resource}.${group}` };
   return (await searchHistory(session, definition, deletionIn)).found;
 }

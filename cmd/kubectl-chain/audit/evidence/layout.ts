@@ -6,6 +6,7 @@ import { decodeLeaf, parseTlogProof } from '../../../../src/ledger/index.ts';
 import { amendmentKey } from '../../../../src/modules/amendments/state-keys.ts';
 import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import { version } from '../../../../src/version.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 
 /** The layout with which each part of the format began. docs/reference/evidence.md says when a change needs a new one. */
 export const SINCE_LAYOUT = {
@@ -39,7 +40,7 @@ export class Layout {
 
   constructor(flag: string | undefined) {
     if (flag !== undefined && (!/^[1-9]\d*$/.test(flag) || Number(flag) > LAYOUT_NEWEST))
-      throw new ChainError('CLI_USAGE', { problem: `--layout ${flag}: must be a number from 1 to ${LAYOUT_NEWEST}` });
+      throw usageError(`--layout ${flag}: must be a number from 1 to ${LAYOUT_NEWEST}`);
     this.#asked = flag === undefined ? undefined : Number(flag);
   }
 

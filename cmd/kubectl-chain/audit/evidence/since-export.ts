@@ -5,7 +5,7 @@ import { BUNDLE, wrong, type Proven, type ProvenRecord } from '../../../../src/c
 import { isChainError } from '../../../../src/errors/chain-error.ts';
 import { AMENDED_KEY, amendmentKey } from '../../../../src/modules/amendments/state-keys.ts';
 import { withSession, type Session } from '../../core/chain/session.ts';
-import { documentOf } from '../../core/chain/state-documents.ts';
+import { readDocument } from '../../core/chain/state-documents.ts';
 import type { GlobalOptions } from '../../core/output/options.ts';
 import { printable } from '../../core/terminal/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
@@ -42,7 +42,7 @@ export async function currentAmendment(
 }
 
 export async function retractedIn({ reader }: Session, { first, last }: Period): Promise<readonly number[]> {
-  const amended = documentOf<number[]>((await reader.state([AMENDED_KEY])).values, AMENDED_KEY) ?? [];
+  const amended = (await readDocument<number[]>(reader, AMENDED_KEY)) ?? [];
   const exported = amended.filter((index) => index >= first.index && index <= last.index);
   return [...(await amendmentsOf(reader, exported))].flatMap(([index, { action }]) =>
     action === 'retract' ? [index] : [],

@@ -49,6 +49,7 @@ import { canonicaliseLocally, equalIgnoringRedacted } from '../../core/predictio
 import { digestOf, filesIn, filesNamed, readText } from '../../core/terminal/files.ts';
 import { contentError, homeFolder, readHomeConfig, type PinnedChain } from '../../core/terminal/home.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 
 export interface BundleOptions extends GlobalOptions, PeriodOptions {
   readonly lines?: boolean;
@@ -82,7 +83,7 @@ export async function verifyBundleIn(
   const proofs = filesNamed(bundle, (name) => name === BUNDLE.genesis || name.endsWith('.tlog-proof'));
   checkRulesKnown(proofs, () => trustedHash(proofs, pinned, options));
   if (isPeriod(folder)) {
-    if (options.file !== undefined) throw new ChainError('CLI_USAGE', { problem: '--file: a period is about no file' });
+    if (options.file !== undefined) throw usageError('--file: a period is about no file');
     if (!existsSync(join(folder, PERIOD.log))) throw wrong(PERIOD.log, 'it is missing');
     if (existsSync(join(folder, UNFINISHED_FOLDER)))
       throw new ChainError('CLI_FILE', { file: folder, reason: 'its export was interrupted: export it again' });
@@ -140,18 +141,16 @@ export async function verifyBundleIn(
 /** The hash that --genesis names, as 64 digits or as a file, or that of a trusted chain. Throws CLI_BUNDLE_TRUST, CLIENT_BUNDLE, CLI_USAGE. */
 function trustedHash(files: BundleFiles, pinned: readonly PinnedChain[], options: BundleOptions): Hash {
   const [given, ...more] = options.genesis ?? [];
-  if (more.length > 0)
-    throw new ChainError('CLI_USAGE', { problem: '--genesis: a bundle belongs to one chain, so give one genesis' });
+  if (more.length > 0) throw usageError('--genesis: a bundle belongs to one chain, so give one genesis');
   if (given !== undefined)
     return /^[0-9a-f]{64}$/i.test(given)
       ? (given.toLowerCase() as Hash)
       : hashOfGenesis(given, new TextEncoder().encode(genesisIn(readText(given))));
   const bytes = files.get(BUNDLE.genesis);
-  if (bytes === undefined) throw new ChainError('CLIENT_BUNDLE', { file: BUNDLE.genesis, problem: 'it is missing' });
+  if (bytes === undefined) throw wrong(BUNDLE.genesis, 'it is missing');
   const chains = pinned.filter(({ name }) => options.chain === undefined || options.chain === name);
   const [first] = chains;
-  const found = first === undefined ? hashOfGenesis(BUNDLE.genesis, bytes) : undefined;
-  if (first === undefined) throw new ChainError('CLI_BUNDLE_TRUST', { found: found ?? '' });
+  if (first === undefined) throw new ChainError('CLI_BUNDLE_TRUST', { found: hashOfGenesis(BUNDLE.genesis, bytes) });
   return chains.find(({ genesisHash }) => isGenesisOf(bytes, genesisHash))?.genesisHash ?? first.genesisHash;
 }
 
@@ -188,10 +187,7 @@ async function verifyPresence(proven: Proven, record: ProvenRecord, { file }: Bu
   if (payload.kind === 'mutation') return verifyMutation(proven, record, payload, file);
   const by = `${actorOf(payload)} on ${timeOf(timeMs)}`;
   if (payload.kind !== 'notarisation') {
-    if (file !== undefined)
-      throw new ChainError('CLI_USAGE', {
-        problem: `--file: this record is a ${payload.kind}, which is about no file`,
-      });
+    if (file !== undefined) throw usageError(`--file: this record is a ${payload.kind}, which is about no file`);
     return { outcome: 'MATCH', reason: `${actText(payload)} by ${by}: ${decisionText(record)}` };
   }
   const { name, sha256 } = payload.file;
@@ -256,7 +252,7 @@ function isAsRecorded(file: string, { attributes }: MutationPayload['attestation
 }
 
 function settled({ values, atMs }: Proven, statement: Statement, { file }: BundleOptions): Verdict {
-  if (file !== undefined) throw new ChainError('CLI_USAGE', { problem: '--file: a statement is about no file' });
+  if (file !== undefined) throw usageError('--file: a statement is about no file');
   const { cluster, period, transfers, tariff } = statement;
   const { disputes, corrections } = documentOf<Remarks>(values, remarksKey(cluster, period)) ?? NO_REMARKS;
   const payments = transfers.map(({ from, to, amount }) => `${from} pays ${to} ${amount} ${tariff.currency}`);

@@ -11,7 +11,7 @@ import type { Hash } from '../../../../src/types/brand.ts';
 import type { Validator } from '../../../../src/types/chain.ts';
 import { mapConcurrently } from '../../core/chain/concurrency.ts';
 import { openSession } from '../../core/chain/session.ts';
-import { documentOf } from '../../core/chain/state-documents.ts';
+import { readDocument } from '../../core/chain/state-documents.ts';
 import { counted } from '../../core/config/change-review.ts';
 import type { GlobalOptions } from '../../core/output/options.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
@@ -122,7 +122,7 @@ async function missingFrom(
 
 /** A restore explains a loss, but does not excuse it: whoever runs the node states it. */
 async function lossesAt(reader: ChainReader, missing: readonly Signed[]): Promise<readonly string[]> {
-  const losses = documentOf<DataLoss[]>((await reader.state([LOSSES_KEY])).values, LOSSES_KEY) ?? [];
+  const losses = (await readDocument<DataLoss[]>(reader, LOSSES_KEY)) ?? [];
   return losses
     .filter(({ sinceMs, untilMs }) => missing.some(({ timeMs }) => timeMs + 1_000 > sinceMs && timeMs <= untilMs))
     .map((loss) => `the log says that ${describeLoss(loss)}`);

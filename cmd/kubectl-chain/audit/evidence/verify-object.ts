@@ -1,7 +1,7 @@
 /** `verify TYPE/NAME`: whether an object in the cluster is what the log says. */
 import { generatedPlaces } from '../../../../src/change/index.ts';
 import { pathOf } from '../../../../src/codec/object-path.ts';
-import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts';
+import { isChainError } from '../../../../src/errors/chain-error.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import { clusterNameOf, type Session } from '../../core/chain/session.ts';
@@ -10,6 +10,7 @@ import { checkNamespace, resourceType, typeAndName, withScope } from '../../core
 import type { KeyOptions, ListOptions } from '../../core/output/options.ts';
 import { afterDeletion, latestChange, undecidedSince, type ObjectName } from '../../core/records/latest-change.ts';
 import { exitCode } from '../../core/terminal/exit-code.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 import { isAutoRegistered, lossOf } from './lost-writes.ts';
 import { outcomeCode, type Verification } from './verification.ts';
 import { isAdoptedSince, verifyBaseline } from './verify-baseline.ts';
@@ -121,7 +122,7 @@ async function liveObject(kube: KubeApi, attributes: ChangeAttributes): Promise<
 
 async function objectNamed(session: Session, words: readonly string[], options: Options): Promise<ObjectName> {
   const { type, name } = typeAndName(words);
-  if (name === null) throw new ChainError('CLI_USAGE', { problem: 'specify the object as TYPE/NAME' });
+  if (name === null) throw usageError('specify the object as TYPE/NAME');
   checkNamespace(options.namespace);
   const cluster = await clusterNameOf(session);
   const given = resourceType(type);

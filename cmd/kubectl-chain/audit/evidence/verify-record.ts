@@ -7,7 +7,7 @@ import { KEY, orgKey } from '../../../../src/execution/state-keys.ts';
 import type { PublicKeyHex } from '../../../../src/types/brand.ts';
 import type { Organisation, Validator } from '../../../../src/types/chain.ts';
 import type { Session } from '../../core/chain/session.ts';
-import { documentOf } from '../../core/chain/state-documents.ts';
+import { readDocument } from '../../core/chain/state-documents.ts';
 import { recordByIndex } from '../../core/records/record-reference.ts';
 import type { Verification } from './verification.ts';
 
@@ -49,12 +49,10 @@ async function checkSignature(session: Session, { index, transaction }: Verified
 }
 
 async function nodeKey({ reader }: Session, node: string): Promise<PublicKeyHex | undefined> {
-  const { values } = await reader.state([KEY.validators]);
-  const validators = documentOf<readonly Validator[]>(values, KEY.validators) ?? [];
+  const validators = (await readDocument<readonly Validator[]>(reader, KEY.validators)) ?? [];
   return validators.find(({ id }) => (id as string) === node)?.txKey;
 }
 
 async function memberKey({ reader }: Session, org: string, member: string): Promise<PublicKeyHex | undefined> {
-  const { values } = await reader.state([orgKey(org)]);
-  return documentOf<Organisation>(values, orgKey(org))?.members.find(({ name }) => name === member)?.key;
+  return (await readDocument<Organisation>(reader, orgKey(org)))?.members.find(({ name }) => name === member)?.key;
 }

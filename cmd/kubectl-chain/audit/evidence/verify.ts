@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
 import { amendmentsOf } from '../../../../src/client/amendments.ts';
-import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts';
+import { isChainError } from '../../../../src/errors/chain-error.ts';
 import { withClusterContext, withSession, type Session } from '../../core/chain/session.ts';
 import { jsonText } from '../../core/output/json.ts';
 import type { KeyOptions, ListOptions } from '../../core/output/options.ts';
@@ -9,6 +9,7 @@ import { exitCode } from '../../core/terminal/exit-code.ts';
 import { exitCodeOf, reportFailure } from '../../core/terminal/failure.ts';
 import { digestOf } from '../../core/terminal/files.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 import { outcomeCode, verificationView, verifyFile, withAmendment, type Verification } from './verification.ts';
 import { isPeriod, verifyBundleIn, type BundleOptions } from './verify-bundle.ts';
 import { verifyHeartbeats } from './verify-heartbeats.ts';
@@ -60,22 +61,17 @@ async function verificationOf(
   // With a bundle, --file is the file to compare.
   const given = [words.length > 0, record !== undefined, bundle !== undefined || file !== undefined];
   if ([...given, heartbeats].filter(Boolean).length !== 1)
-    throw new ChainError('CLI_USAGE', {
-      problem: 'specify one of TYPE/NAME, --record INDEX, --file FILE, --bundle DIR and --heartbeats FILE',
-    });
+    throw usageError('specify one of TYPE/NAME, --record INDEX, --file FILE, --bundle DIR and --heartbeats FILE');
   if (
     (options.since ?? options.until ?? options.lines ?? options.rows) !== undefined &&
     (bundle === undefined || !isPeriod(bundle))
   )
-    throw new ChainError('CLI_USAGE', {
-      problem: '--rows, --since, --until and --lines are for --bundle DIR with the export of a period',
-    });
+    throw usageError('--rows, --since, --until and --lines are for --bundle DIR with the export of a period');
   if (bundle !== undefined) return verifyBundleIn(terminal, bundle, options);
   if (options.offline === true || options.genesis !== undefined)
-    throw new ChainError('CLI_USAGE', { problem: '--offline and --genesis are for a bundle: add --bundle DIR' });
+    throw usageError('--offline and --genesis are for a bundle: add --bundle DIR');
   if (heartbeats !== undefined) return verifyHeartbeats(terminal, heartbeats, options);
-  if (record !== undefined && !/^\d{1,15}$/.test(record))
-    throw new ChainError('CLI_USAGE', { problem: `--record ${record}: must be an index` });
+  if (record !== undefined && !/^\d{1,15}$/.test(record)) throw usageError(`--record ${record}: must be an index`);
   const content = file === undefined ? undefined : await digestOf(file);
   const check = (session: Session): Promise<Verification> => {
     if (content !== undefined) return verifyFile(session, content);

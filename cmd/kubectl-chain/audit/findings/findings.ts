@@ -13,9 +13,6 @@ import type { RecordJson } from '../../core/records/record.ts';
 import { printable } from '../../core/terminal/printable.ts';
 import { usageError } from '../../core/terminal/usage-error.ts';
 
-/** Findings read at once: a node answers at most this many keys. */
-const pageMax = 50;
-
 /** A finding in JSON for scripts; fields may be added, never removed. */
 export interface FindingJson {
   readonly id: number;
@@ -71,13 +68,9 @@ export async function openFindings(
     const also = Array.from({ length: Math.min(newest, last) }, (_, i) => last - i);
     return [...new Set([...open, ...also])].map((id) => findingKey(cluster, id));
   });
-  const found: Finding[] = [];
-  for (let from = 0; from < keys.length; from += pageMax) {
-    const page = keys.slice(from, from + pageMax);
-    const state = await reader.state(page);
-    found.push(...page.flatMap((key) => documentOf<Finding>(state.values, key) ?? []));
-  }
-  return found;
+  if (keys.length === 0) return [];
+  const state = await reader.state(keys);
+  return keys.flatMap((key) => documentOf<Finding>(state.values, key) ?? []);
 }
 
 /** The observers' findings about the real author of a recorded change, from the API server's audit log; undefined if there are none. */

@@ -18,6 +18,7 @@ import {
 } from './audit-filters.ts';
 import { auditTargetOf } from './audit-target.ts';
 import { clusterNameOf, type Session } from '../../core/chain/session.ts';
+import { qualifiedResource } from '../../core/cluster/objects.ts';
 import { checkNamespace, withScope, type ResourceType } from '../../core/cluster/resource-types.ts';
 import type { ListOptions } from '../../core/output/options.ts';
 import { isTable } from '../../core/output/print.ts';
@@ -227,7 +228,7 @@ export async function whyEmpty(
   // Checked only now, because the names of roles and users may contain an asterisk.
   const pattern = [name, actor].find((text) => text?.includes('*') === true);
   if (typeof pattern === 'string') throw usageError(`"${pattern}": audit takes exact names, not patterns`);
-  const type = resource === null ? '' : [resource.resource, resource.group].filter((part) => part !== '').join('.');
+  const type = resource === null ? '' : qualifiedResource(resource);
   // The group of a custom resource has a dot.
   if (resource?.isCustom === true && !resource.group.includes('.')) throw new ChainError('CLI_RESOURCE_TYPE', { type });
   const notes = resource?.isCustom === true ? [`the type ${type} is not checked: it must be PLURAL.GROUP`] : [];

@@ -7,8 +7,8 @@ import type {
   FoundReason,
 } from '../../../../src/modules/findings/types.ts';
 import { FINDING_OBJECTS_MAX } from '../../../../src/schema/limits.ts';
+import { qualifiedResource } from '../../core/cluster/objects.ts';
 import { when } from '../../core/config/change-review.ts';
-import { resourceCell } from '../../core/records/record.ts';
 import { newRow, timeOf, timeText, UNKNOWN_AUTHOR, type Row } from './row.ts';
 import { coversCluster, overlapsPeriod, type Scope } from './scope.ts';
 import type { Source } from './source/source.ts';
@@ -26,7 +26,7 @@ const REASONS: Readonly<Record<FoundReason, string>> = {
 const OPEN_GATE: readonly FindingKind[] = ['webhook', 'canary'];
 
 export function foundText({ group, resource, namespace, name, reason }: FoundObject): string {
-  const object = `${resourceCell({ group, resource, subresource: '' })}/${name}`;
+  const object = `${qualifiedResource({ group, resource })}/${name}`;
   return `${object}${namespace === '' ? '' : ` in ${namespace}`}: ${REASONS[reason]}`;
 }
 

@@ -1,10 +1,10 @@
-import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { identityIfAny, type Identity } from '../../core/chain/identity.ts';
 import { followCommittee, withSession, type Session } from '../../core/chain/session.ts';
 import { counted } from '../../core/config/change-review.ts';
 import type { KeyOptions } from '../../core/output/options.ts';
 import { exitCode } from '../../core/terminal/exit-code.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 import { Report } from './collect.ts';
 import { diffsOf, hasContent } from './diffs.ts';
 import { headline } from './headline.ts';
@@ -36,12 +36,11 @@ const PIECES_PER_WRITE = 100;
 /** Returns 2 for a report that is not proven complete or a file that could not be checked, and 1 for a file that differs from it. */
 export async function report(terminal: Terminal, options: ReportOptions): Promise<number> {
   const { output = 'table', maxDiffs = String(DIFFS_DEFAULT_MAX), verify: file } = options;
-  const usage = (problem: string): ChainError => new ChainError('CLI_USAGE', { problem });
   const format = Object.hasOwn(FORMATS, output) ? FORMATS[output] : undefined;
-  if (format === undefined) throw usage(`unknown output format "${output}": use table, csv, html or jsonl`);
-  if (!/^\d{1,9}$/.test(maxDiffs)) throw usage(`--max-diffs ${maxDiffs}: must be a whole number, or 0 for none`);
+  if (format === undefined) throw usageError(`unknown output format "${output}": use table, csv, html or jsonl`);
+  if (!/^\d{1,9}$/.test(maxDiffs)) throw usageError(`--max-diffs ${maxDiffs}: must be a whole number, or 0 for none`);
   if (file !== undefined && options.asOf === undefined)
-    throw usage('--verify needs the flags that were printed with the report, among them --as-of');
+    throw usageError('--verify needs the flags that were printed with the report, among them --as-of');
   await terminal.limitHeapGrowth?.();
   return withSession(terminal, options, async (session) => {
     const scope = await scopeOf(session, options);

@@ -1,12 +1,12 @@
-import { ChainError } from '../../../../src/errors/chain-error.ts';
 import type { CertifiedHead } from '../../../../src/ledger/index.ts';
 import { KEY } from '../../../../src/execution/state-keys.ts';
 import { auditKey } from '../../../../src/schema/audit-keys.ts';
 import { periodOf, spanOf } from '../history/audit-filters.ts';
 import { clusterNameOf, type Session } from '../../core/chain/session.ts';
-import { documentOf } from '../../core/chain/state-documents.ts';
+import { readDocument } from '../../core/chain/state-documents.ts';
 import { checkNamespace } from '../../core/cluster/resource-types.ts';
 import type { ListOptions } from '../../core/output/options.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 import { timeOf } from './row.ts';
 
 /** A block that a quorum is still deciding may have a time shortly before its confirmation of the previous one. */
@@ -48,24 +48,24 @@ export async function scopeOf(
   options: ScopeOptions,
 ): Promise<Scope & { readonly head: CertifiedHead }> {
   const { reader, terminal } = session;
-  const usage = (problem: string): ChainError => new ChainError('CLI_USAGE', { problem });
   const nowMs = terminal.nowMs();
   const asked = periodOf(options, nowMs);
   checkNamespace(options.namespace);
   const { genesis } = await reader.genesis();
   const { isFresh, timeMs: confirmedMs } = await session.freshness();
-  if ((await reader.head()) === undefined) throw usage('the chain has no block yet, so there is nothing to report');
+  if ((await reader.head()) === undefined)
+    throw usageError('the chain has no block yet, so there is nothing to report');
   // This request waits for changes that the node has just admitted.
   const { head: newest } = await reader.records({ limit: '1' });
   const provenMs = Math.max(newest.header.timeMs, isFresh ? (confirmedMs ?? 0) - UNDECIDED_MS : 0);
   const asOfMs = options.asOf === undefined ? provenMs : spanOf('--as-of', options.asOf, nowMs).lastMs;
   // Two confirmations of the same log may differ by some seconds, in either direction.
   if (asOfMs > Math.max(provenMs, isFresh ? (confirmedMs ?? 0) : 0))
-    throw usage(`--as-of ${options.asOf}: the nodes prove the log only until ${timeOf(provenMs)}`);
+    throw usageError(`--as-of ${options.asOf}: the nodes prove the log only until ${timeOf(provenMs)}`);
   const head = await reader.blockAt(newest, asOfMs);
-  if (head === undefined) throw usage(`--as-of ${options.asOf}: the chain had no block yet`);
+  if (head === undefined) throw usageError(`--as-of ${options.asOf}: the chain had no block yet`);
   const sinceMs = Math.max(0, asked.sinceMs ?? Math.min(genesis.createdMs, asked.untilMs ?? Infinity, asOfMs));
-  if (sinceMs > Math.max(nowMs, asOfMs)) throw usage(`--since ${options.since}: this is in the future`);
+  if (sinceMs > Math.max(nowMs, asOfMs)) throw usageError(`--since ${options.since}: this is in the future`);
   const isCurrent = isFresh && options.asOf === undefined && sinceMs <= asOfMs;
   const untilMs = asked.untilMs ?? Math.max(sinceMs, asOfMs, options.asOf === undefined ? nowMs : 0);
   if (isCurrent && asked.untilMs !== null && untilMs > asOfMs)
@@ -91,8 +91,7 @@ async function hasRecordIn(
   only: string | null,
   namespace: string,
 ): Promise<boolean> {
-  const clusters =
-    only === null ? documentOf<string[]>((await reader.state([KEY.clusters])).values, KEY.clusters) : [only];
+  const clusters = only === null ? await readDocument<string[]>(reader, KEY.clusters) : [only];
   const { logSize } = head.state;
   for (const cluster of clusters ?? []) {
     const { records } = await reader.records({

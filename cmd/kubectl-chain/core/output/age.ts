@@ -1,7 +1,6 @@
-const second = 1_000;
-const minute = 60 * second;
-const hour = 60 * minute;
-const day = 24 * hour;
+import { UNIT_MS } from '../../../../src/files/duration.ts';
+
+const { s: second, m: minute, h: hour, d: day } = UNIT_MS;
 const year = 365 * day;
 
 /** The largest unit, with the next smaller one while it is significant: `90s`, `5m30s`, `3h`, `2d4h` (k8s.io/apimachinery duration.HumanDuration). */
@@ -29,12 +28,10 @@ export function ageOf(time: string | null, nowMs: number): string {
   return time === null || time === '' ? '<unknown>' : humanDuration(Math.max(0, nowMs - Date.parse(time)));
 }
 
-const units: Readonly<Record<string, number>> = { ms: 1, s: second, m: minute, h: hour, d: day };
-
 /** Without rounding: `1d`, `1h30m`, `1s500ms`. */
 export function exactDuration(ms: number): string {
   let rest = ms;
-  const parts = Object.entries(units)
+  const parts = Object.entries(UNIT_MS)
     .toReversed()
     .map(([name, unit]) => {
       const count = Math.floor(rest / unit);

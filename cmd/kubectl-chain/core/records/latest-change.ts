@@ -1,4 +1,5 @@
 import { LAST_APPLIED_PATH } from '../../../../src/change/index.ts';
+import { at } from '../../../../src/change/json.ts';
 import type { VerifiedRecord } from '../../../../src/client/answer.ts';
 import { auditKey } from '../../../../src/schema/audit-keys.ts';
 import type { ChangeAttestation, ChangeAttributes } from '../../../../src/types/change.ts';
@@ -92,7 +93,7 @@ export function afterDeletion(
   { user }: Pick<ChangeAttributes, 'user'>,
 ): readonly ['MATCH' | 'DRIFT', string] {
   if (live === undefined) return ['MATCH', `deleted by ${user}, as recorded`];
-  if (metadataOf(live)['deletionTimestamp'] !== undefined)
+  if (at(live, 'metadata', 'deletionTimestamp') !== undefined)
     return ['MATCH', `being deleted by ${user}, as recorded; waiting for the grace period or finalizers`];
   return ['DRIFT', 'the deletion is recorded, but the object exists'];
 }
@@ -102,11 +103,7 @@ export function madeByControlPlane(
   live: JsonObject,
   { uid, user }: Pick<ChangeAttributes, 'uid' | 'user'>,
 ): readonly ['DRIFT' | 'BODY_UNAVAILABLE', string] {
-  const { uid: liveUid } = metadataOf(live);
-  if (uid !== '' && liveUid !== uid) return ['DRIFT', 'this is not the recorded object: it has another uid'];
+  if (uid !== '' && at(live, 'metadata', 'uid') !== uid)
+    return ['DRIFT', 'this is not the recorded object: it has another uid'];
   return ['BODY_UNAVAILABLE', `made by ${user}: for the control plane, the log stores only digests`];
-}
-
-function metadataOf(object: JsonObject): JsonObject {
-  return (object['metadata'] ?? {}) as JsonObject;
 }

@@ -3,10 +3,11 @@ import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { TASKS_MAX } from '../../../../src/schema/limits.ts';
 import type { Hash } from '../../../../src/types/brand.ts';
-import { identityOf, signedRequest } from '../../core/chain/identity.ts';
+import { identityOf } from '../../core/chain/identity.ts';
 import { withReadSession, type Session } from '../../core/chain/session.ts';
 import type { KeyOptions, ListOptions } from '../../core/output/options.ts';
 import { printList } from '../../core/output/print.ts';
+import { requestBody } from '../../core/records/bodies.ts';
 import { newestTasks, NO_RESULT, taskView } from './tasks.ts';
 import { printable } from '../../core/terminal/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
@@ -35,10 +36,7 @@ export async function tasks(terminal: Terminal, word: string | undefined, option
 
 /** Asks the nodes for the text, and accepts only the one with this hash. */
 async function valueOf(session: Session, hash: Hash, options: KeyOptions): Promise<string> {
-  const identity = await identityOf(session, options);
-  const sign = (audience: Hash): Promise<Uint8Array> =>
-    signedRequest(session, identity, { kind: 'body-request', hash }, audience);
-  return session.reader.signed('/v1/bodies', sign, (bytes) => {
+  return requestBody(session, await identityOf(session, options), hash, (bytes) => {
     if (toHex(nativeBackend.sha256(bytes)) !== hash) throw new ChainError('CHANGE_BODY_MISMATCH', { part: 'hash' });
     return utf8Decode(bytes);
   });

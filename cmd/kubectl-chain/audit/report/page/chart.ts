@@ -1,8 +1,9 @@
+import { UNIT_MS } from '../../../../../src/files/duration.ts';
 import { numberText } from '../progress.ts';
 import { timeOf, type Row } from '../row.ts';
 import type { Scope } from '../scope.ts';
 
-const [MINUTE_MS, HOUR_MS, DAY_MS] = [60_000, 3_600_000, 86_400_000];
+const { m: MINUTE_MS, h: HOUR_MS, d: DAY_MS } = UNIT_MS;
 const STEPS = [
   [MINUTE_MS, 'minute'],
   [10 * MINUTE_MS, '10 minutes'],
