@@ -6,18 +6,16 @@ import {
   withoutReports,
 } from '../../../../src/change/index.ts';
 import { pathOf } from '../../../../src/codec/object-path.ts';
-import { nativeBackend } from '../../../../src/crypto/index.ts';
-import { isChainError } from '../../../../src/errors/chain-error.ts';
-import { objectKey } from '../../../../src/modules/admission/state-keys.ts';
-import { auditKey } from '../../../../src/schema/audit-keys.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import type { Identity } from '../../core/chain/identity.ts';
 import type { Session } from '../../core/chain/session.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
 import { fetchBody } from '../../core/records/bodies.ts';
-import type { LatestChange } from '../../core/records/latest-change.ts';
+import { objectHistory } from '../../core/records/history.ts';
+import { admittedIn, type LatestChange } from '../../core/records/latest-change.ts';
 import { ifPermitted } from '../../core/terminal/api-status.ts';
+import { orUndefined } from '../../core/terminal/or-undefined.ts';
 import { comparedForm } from './as-recorded.ts';
 import { hasFreeReports } from './harmless-change.ts';
 
@@ -54,15 +52,12 @@ async function replacedSince(
   place: ChangeAttributes,
   since: number,
 ): Promise<readonly JsonObject[]> {
-  const key = objectKey(nativeBackend.sha256, place);
-  const { records } = await session.reader.history('object', auditKey.object(place), key, DEFINITION_RECORDS_MAX);
+  const { records } = await objectHistory(session.reader, place, DEFINITION_RECORDS_MAX);
   const replaced: JsonObject[] = [];
-  for (const { index, leaf, transaction } of records) {
-    const { payload } = transaction;
-    if (index < since || payload.kind !== 'mutation' || leaf.result.decision !== 'ADMITTED') continue;
-    const body = await fetchBody(session, identity, payload.attestation).catch((error: unknown) => {
-      if (!isChainError(error)) throw error;
-    });
+  for (const record of records) {
+    const attestation = admittedIn(record);
+    if (record.index < since || attestation === undefined) continue;
+    const body = await fetchBody(session, identity, attestation).catch(orUndefined);
     if (body?.whole.old) replaced.push(body.whole.old);
   }
   return replaced;

@@ -1,10 +1,9 @@
 import { difference, isRedacted, pathsOfChanges } from '../../../../src/change/index.ts';
 import { isList, isObject, member } from '../../../../src/change/json.ts';
 import type { VerifiedRecord } from '../../../../src/client/answer.ts';
-import { auditKey } from '../../../../src/schema/audit-keys.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
 import type { Json, JsonObject } from '../../../../src/types/json.ts';
-import { controlPlaneWrites } from '../../core/records/latest-change.ts';
+import { controlPlaneWrites, isWriteTo } from '../../core/records/latest-change.ts';
 
 /** The API server copies the node and its topology into a pod that the scheduler binds. No webhook records that. */
 const BINDING_PATHS = [
@@ -21,11 +20,10 @@ export function writesAfter(
   index: number,
   object: ChangeAttributes,
 ): readonly Write[] {
-  const key = auditKey.object(object);
   return records
     .filter((record) => record.index > index)
-    .flatMap(({ transaction: { payload } }) => controlPlaneWrites(payload))
-    .filter((attributes) => auditKey.object(attributes) === key)
+    .flatMap(controlPlaneWrites)
+    .filter(isWriteTo(object))
     .filter(({ operation, paths }) => operation === 'UPDATE' && !paths.includes(''));
 }
 

@@ -1,11 +1,9 @@
 import type { VerifiedRecord } from '../../../../src/client/answer.ts';
-import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { clusterKey, KEY } from '../../../../src/execution/state-keys.ts';
-import { objectKey } from '../../../../src/modules/admission/state-keys.ts';
-import { auditKey } from '../../../../src/schema/audit-keys.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
 import { DEFINITIONS } from '../../../../src/change/index.ts';
 import type { Session } from '../../core/chain/session.ts';
+import { objectHistory } from '../../core/records/history.ts';
 import { deletionIn, type ObjectName } from '../../core/records/latest-change.ts';
 import { decisionRecords, isNeverStored } from '../../core/records/record.ts';
 
@@ -26,10 +24,9 @@ export async function searchHistory<T>(
   readonly isComplete: boolean;
   readonly records: readonly VerifiedRecord[];
 }> {
-  const key = objectKey(nativeBackend.sha256, object as ChangeAttributes);
   const { values } = await reader.state([KEY.validators, clusterKey(object.cluster)]);
   for (let length = HISTORY_MIN; ; length = Math.min(HISTORY_MAX, 4 * length)) {
-    const { records, isProvenComplete } = await reader.history('object', auditKey.object(object), key, length);
+    const { records, isProvenComplete } = await objectHistory(reader, object, length);
     const stored = decisionRecords(records).filter((record) => !isNeverStored(record, values));
     const found = find(stored, object);
     if (found !== undefined || isProvenComplete || length === HISTORY_MAX)

@@ -1,7 +1,7 @@
 import { at, textAt } from '../../../../src/change/json.ts';
 import type { VerifiedRecord } from '../../../../src/client/answer.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
-import { controlPlaneWrites, type LatestChange } from '../../core/records/latest-change.ts';
+import { writesIn, type LatestChange } from '../../core/records/latest-change.ts';
 
 /** Their status changes without a record, so the log may not show the write that won a conflict. */
 const UNRECORDED_STATUS = ['pods', 'nodes', 'customresourcedefinitions', 'apiservices'];
@@ -22,11 +22,7 @@ export function lossOf(
   if (resourceVersion === textAt(live, 'metadata', 'resourceVersion')) return 'certain';
   const hasRival = records
     .filter(({ index }) => index !== record.index)
-    .flatMap(({ leaf, transaction: { payload } }) =>
-      payload.kind === 'mutation' && leaf.result.decision === 'ADMITTED'
-        ? [payload.attestation.attributes]
-        : controlPlaneWrites(payload),
-    )
+    .flatMap(writesIn)
     .some((other) => other.uid === uid && other.resourceVersion === resourceVersion);
   return hasRival || UNRECORDED_STATUS.includes(resource) ? 'possible' : undefined;
 }

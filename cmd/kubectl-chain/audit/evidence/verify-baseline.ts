@@ -5,7 +5,6 @@ import { isChainError } from '../../../../src/errors/chain-error.ts';
 import { baselineOf, isFormOf, type ApprovedResult } from '../../../../src/modules/admission/results/history.ts';
 import { adoptionKey } from '../../../../src/modules/baselines/state-keys.ts';
 import type { Adoption } from '../../../../src/modules/baselines/types.ts';
-import { auditKey } from '../../../../src/schema/audit-keys.ts';
 import type { ChangeAttestation } from '../../../../src/types/change.ts';
 import { identityIfAny } from '../../core/chain/identity.ts';
 import { attestRulesInForce } from '../../core/chain/policies-in-force.ts';
@@ -15,7 +14,7 @@ import { KubeApi } from '../../core/cluster/kube-api.ts';
 import type { KeyOptions } from '../../core/output/options.ts';
 import { canonicalise, reviewRequest } from '../../core/prediction/canonical.ts';
 import { writeRequest } from '../../core/prediction/predict-request.ts';
-import { controlPlaneWrites, type ObjectName } from '../../core/records/latest-change.ts';
+import { controlPlaneWrites, isWriteTo, type ObjectName } from '../../core/records/latest-change.ts';
 import { openFindings } from '../findings/findings.ts';
 import { mayChangeUnrecorded } from './harmless-change.ts';
 import type { Verdict } from './verification.ts';
@@ -69,9 +68,7 @@ export async function verifyBaseline(
   });
   if (typeof now === 'string') return unknown(now);
   const { base, exact, replicas } = now.change.commitment;
-  const writes = records
-    .flatMap(({ transaction }) => controlPlaneWrites(transaction.payload))
-    .filter((write) => auditKey.object(write) === auditKey.object(object));
+  const writes = records.flatMap(controlPlaneWrites).filter(isWriteTo(object));
   const writerOf = (subresource: string): string | undefined =>
     writes.find((write) => write.subresource === subresource)?.user;
   if (baseline.replicas !== null && replicas?.asked !== baseline.replicas && writerOf('scale') === undefined)

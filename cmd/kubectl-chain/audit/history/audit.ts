@@ -4,6 +4,7 @@ import { isFiltered, queryOf, whyEmpty, type AuditOptions, type Query } from './
 import { tolerantReader } from '../../core/chain/tolerant-reader.ts';
 import { withReadSession, type Session } from '../../core/chain/session.ts';
 import { printList, printOne } from '../../core/output/print.ts';
+import { recordPages } from '../../core/records/history.ts';
 import { linesAt, parseReference, recordByIndex, type RecordReference } from '../../core/records/record-reference.ts';
 import {
   amendmentText,
@@ -121,22 +122,17 @@ async function findInIndex(
 ): Promise<SearchResult> {
   const lines: RecordJson[] = [];
   const witnesses = new Set<number>();
-  let [leftOut, newest] = [0, -1];
-  let before: number | null = null;
-  do {
-    const page = await reader.records({
-      ...api,
-      blocks: '1',
-      limit: String(Math.min(pageMax, recordsFor(limit))),
-      ...(before === null ? {} : { before: String(before) }),
-    });
+  let [leftOut, newest, hasMore] = [0, -1, false];
+  const pageSize = Math.min(pageMax, recordsFor(limit));
+  for await (const page of recordPages(reader, { ...api, blocks: '1', limit: String(pageSize) })) {
     if (newest < 0) newest = page.records[0]?.index ?? -1;
     const selected = select(query, await describe(reader, page.records, options, witnesses));
     lines.push(...selected.lines);
     leftOut += selected.leftOut;
-    before = page.next;
-  } while (before !== null && lines.length < limit);
-  return { lines, leftOut, isChained: false, hasMore: before !== null, newest };
+    hasMore = page.next !== null;
+    if (lines.length >= limit) break;
+  }
+  return { lines, leftOut, isChained: false, hasMore, newest };
 }
 
 function chainLength(limit: number, options: AuditOptions): number {

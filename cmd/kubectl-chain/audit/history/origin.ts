@@ -1,10 +1,8 @@
 import type { ChainReader } from '../../../../src/client/reader.ts';
-import { nativeBackend } from '../../../../src/crypto/index.ts';
-import { objectKey } from '../../../../src/modules/admission/state-keys.ts';
 import type { Owner } from '../../../../src/modules/admission/types.ts';
-import { auditKey } from '../../../../src/schema/audit-keys.ts';
-import type { ChangeAttributes } from '../../../../src/types/change.ts';
 import { resourceOfKind, withScope } from '../../core/cluster/resource-types.ts';
+import { objectHistory } from '../../core/records/history.ts';
+import type { ObjectName } from '../../core/records/latest-change.ts';
 import { describeRecords, referenceText, shownDecision, type RecordJson } from '../../core/records/record.ts';
 import { printable } from '../../core/terminal/printable.ts';
 
@@ -75,8 +73,7 @@ async function recordOfOwner(reader: ChainReader, before: RecordJson, owner: Own
   const { resource, isNamespaced } = await withScope(reader, before.cluster, kind, owner.name);
   const namespace = isNamespaced ? before.namespace : '';
   const object = { cluster: before.cluster, group: owner.group, resource, namespace, name: owner.name };
-  const key = objectKey(nativeBackend.sha256, object as ChangeAttributes);
-  const { records } = await reader.history('object', auditKey.object(object as ChangeAttributes), key, historyMax);
+  const { records } = await objectHistory(reader, object as ObjectName, historyMax);
   const older = records.filter(({ index }) => index <= before.index);
   const lines = (await describeRecords(reader, older, records)).filter(
     (line) =>

@@ -5,7 +5,6 @@ import { basisOfResult, reviewedAs } from '../../../../src/governance/basis.ts';
 import type { Owner } from '../../../../src/modules/admission/types.ts';
 import { reviewedRequests } from '../../../../src/modules/proposals/details.ts';
 import type { ProposedChange } from '../../../../src/modules/proposals/types.ts';
-import { auditKey } from '../../../../src/schema/audit-keys.ts';
 import { emergencyUseOf, type EmergencyUse } from './emergency-use.ts';
 import { originOf, originText } from './origin.ts';
 import { mapConcurrently } from '../../core/chain/concurrency.ts';
@@ -37,6 +36,7 @@ import { sourceText } from '../../core/proposals/source.ts';
 import { checkedBases } from '../../core/proposals/stated-base.ts';
 import { proposalHighlights } from '../../core/proposals/summary/summary.ts';
 import { diffOrReason, fetchBody } from '../../core/records/bodies.ts';
+import { isWriteTo } from '../../core/records/latest-change.ts';
 import { linesAt, parseReference, recordByIndex, type RecordReference } from '../../core/records/record-reference.ts';
 import {
   amendmentText,
@@ -205,7 +205,7 @@ async function otherAppliers(
       : [],
   );
   return changes.map(({ attributes }) => {
-    const own = admitted.filter((one) => auditKey.object(one) === auditKey.object(attributes));
+    const own = admitted.filter(isWriteTo(attributes));
     return [...new Set(own.map(({ user }) => user))].filter((user) => user !== attributes.user);
   });
 }

@@ -4,7 +4,6 @@ import type { VerifiedRecord } from '../../../../src/client/answer.ts';
 import { auditKey } from '../../../../src/schema/audit-keys.ts';
 import type { ChangeAttestation, ChangeAttributes } from '../../../../src/types/change.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
-import type { Payload } from '../../../../src/types/transaction.ts';
 
 export type ObjectName = Pick<ChangeAttributes, 'cluster' | 'group' | 'resource' | 'namespace' | 'name'>;
 
@@ -21,25 +20,35 @@ export interface LatestChange {
  * annotations of its controllers) do not replace the admitted change. `records`: newest first.
  */
 export function latestChange(records: readonly VerifiedRecord[], object: ObjectName): LatestChange | undefined {
-  const key = auditKey.object(object);
   for (const record of records) {
-    const { payload } = record.transaction;
-    if (
-      payload.kind === 'mutation' &&
-      record.leaf.result.decision === 'ADMITTED' &&
-      changesObject(payload.attestation.attributes)
-    )
-      return { record, attributes: payload.attestation.attributes, attestation: payload.attestation };
-    for (const attributes of controlPlaneWrites(payload).toReversed()) {
-      if (attributes.subresource !== '' || auditKey.object(attributes) !== key) continue;
-      if (attributes.operation !== 'UPDATE') return { record, attributes, attestation: undefined };
-    }
+    const attestation = admittedIn(record);
+    if (attestation !== undefined && changesObject(attestation.attributes))
+      return { record, attributes: attestation.attributes, attestation };
+    const attributes = controlPlaneWrites(record)
+      .filter(isWriteTo(object))
+      .findLast(({ subresource, operation }) => subresource === '' && operation !== 'UPDATE');
+    if (attributes !== undefined) return { record, attributes, attestation: undefined };
   }
   return undefined;
 }
 
+export const isWriteTo =
+  (object: ObjectName) =>
+  (write: ChangeAttributes): boolean =>
+    auditKey.object(write) === auditKey.object(object);
+
+export function admittedIn({ leaf, transaction: { payload } }: VerifiedRecord): ChangeAttestation | undefined {
+  return payload.kind === 'mutation' && leaf.result.decision === 'ADMITTED' ? payload.attestation : undefined;
+}
+
+/** The admitted change of a record, or its writes of the control plane, newest first. */
+export function writesIn(record: VerifiedRecord): readonly ChangeAttributes[] {
+  const attestation = admittedIn(record);
+  return attestation === undefined ? controlPlaneWrites(record).toReversed() : [attestation.attributes];
+}
+
 /** Without the writes that a node admitted without a quorum, and those of kubectl's annotation, which anybody may make: these explain nothing about an object. */
-export function controlPlaneWrites(payload: Payload): readonly ChangeAttributes[] {
+export function controlPlaneWrites({ transaction: { payload } }: VerifiedRecord): readonly ChangeAttributes[] {
   if (payload.kind !== 'spooled-record') return [];
   return payload.entries
     .flatMap((entry) => ('gap' in entry || 'undecided' in entry ? [] : [entry.attributes]))
@@ -71,18 +80,10 @@ function changesObject({ operation, subresource }: ChangeAttributes): boolean {
  * deleted it without a DELETE. `records`: newest first.
  */
 export function deletionIn(records: readonly VerifiedRecord[], object: ObjectName): ChangeAttributes | undefined {
-  const key = auditKey.object(object);
-  for (const { leaf, transaction } of records) {
-    const { payload } = transaction;
-    const all =
-      payload.kind === 'mutation' && leaf.result.decision === 'ADMITTED'
-        ? [payload.attestation.attributes]
-        : controlPlaneWrites(payload).toReversed();
-    for (const attributes of all.filter((one) => auditKey.object(one) === key)) {
-      const { operation, subresource } = attributes;
-      if ((operation === 'DELETE' && subresource === '') || subresource === 'eviction') return attributes;
-      if (operation === 'CREATE' && subresource === '') return undefined;
-    }
+  for (const attributes of records.flatMap(writesIn).filter(isWriteTo(object))) {
+    const { operation, subresource } = attributes;
+    if ((operation === 'DELETE' && subresource === '') || subresource === 'eviction') return attributes;
+    if (operation === 'CREATE' && subresource === '') return undefined;
   }
   return undefined;
 }

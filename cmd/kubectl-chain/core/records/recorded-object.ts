@@ -1,15 +1,13 @@
 import type { VerifiedRecord } from '../../../../src/client/answer.ts';
-import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { clusterKey, KEY } from '../../../../src/execution/state-keys.ts';
 import { REPORTED_MS } from '../../../../src/modules/admission/results/history.ts';
-import { objectKey } from '../../../../src/modules/admission/state-keys.ts';
-import { auditKey } from '../../../../src/schema/audit-keys.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import type { Identity } from '../chain/identity.ts';
 import type { Session } from '../chain/session.ts';
 import { orUndefined } from '../terminal/or-undefined.ts';
 import { fetchBody } from './bodies.ts';
+import { objectHistory } from './history.ts';
 import { latestChange } from './latest-change.ts';
 import { decisionRecords, isNeverStored, isSeenStored } from './record.ts';
 
@@ -37,8 +35,7 @@ export async function recordedObjects(
   const isSettled = ({ transaction: { payload } }: VerifiedRecord): boolean =>
     'notAfterMs' in payload && payload.notAfterMs + REPORTED_MS < terminal.nowMs();
   return async (object) => {
-    const key = objectKey(nativeBackend.sha256, object);
-    const { records } = await reader.history('object', auditKey.object(object), key, RECORDS_MAX);
+    const { records } = await objectHistory(reader, object, RECORDS_MAX);
     const whole = decisionRecords(records).filter(
       (record) => !isNeverStored(record, values) && !isOfSubresource(record),
     );

@@ -6,6 +6,7 @@ import { documentOf, type StateValues } from '../../../../../src/client/state-va
 import type { CertifiedHead, LoadedGenesis } from '../../../../../src/ledger/index.ts';
 import { proposalKey } from '../../../../../src/modules/proposals/state-keys.ts';
 import type { Proposal } from '../../../../../src/modules/proposals/types.ts';
+import { recordPages } from '../../../core/records/history.ts';
 import type { Progress } from '../progress.ts';
 import { GapCount } from './gap-count.ts';
 import { documentsOf, marksGap, type Sought, type Source } from './source.ts';
@@ -83,13 +84,9 @@ export class NodeSource implements Source {
   }
 
   async #gateSightings(): Promise<readonly LoggedRecord[]> {
-    const found: LoggedRecord[] = [];
-    for (let before: number | null = this.head.state.logSize; before !== null;) {
-      const page = await this.reader.records({ kind: 'guard-seen', before: String(before) });
-      found.push(...page.records);
-      before = page.next;
-    }
-    return found.toReversed();
+    const query = { kind: 'guard-seen', before: String(this.head.state.logSize) };
+    const pages = await Array.fromAsync(recordPages(this.reader, query));
+    return pages.flatMap(({ records }) => records).toReversed();
   }
 
   /** No index has them, so this reads the log up to the last one that the state counts. */
