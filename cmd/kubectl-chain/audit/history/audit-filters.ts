@@ -6,7 +6,6 @@ import type { Organisation } from '../../../../src/types/chain.ts';
 import type { Session } from '../../core/chain/session.ts';
 import { documentOf, userBindings } from '../../core/chain/state-documents.ts';
 import { proposalIds } from '../../core/proposals/proposal.ts';
-import { decisions } from '../../core/records/decisions.ts';
 import { HOUSEKEEPING_OPERATIONS, OPERATIONS } from '../../core/records/transaction-views.ts';
 import { printable } from '../../core/terminal/printable.ts';
 import { usageError } from '../../core/terminal/usage-error.ts';
@@ -14,13 +13,11 @@ import { usageError } from '../../core/terminal/usage-error.ts';
 // The filters of `audit`. A mistyped one would find nothing, as if there were no such records, so each is checked.
 
 /** The value in the spelling of `known`. Throws CLI_USAGE. */
-export function oneOf(flag: string, text: string | undefined, known: readonly string[]): string | undefined {
+export function oneOf<T extends string>(flag: string, text: string | undefined, known: readonly T[]): T | undefined {
   const found = known.find((word) => word.toUpperCase() === text?.toUpperCase());
   if (text === undefined || found !== undefined) return found;
   throw usageError(`${flag} ${text}: must be one of ${known.join(', ')}`);
 }
-
-export const decisionOf = (text: string | undefined): string | undefined => oneOf('--decision', text, decisions);
 
 /** Throws CLI_USAGE. */
 export function operationOf(text: string | undefined, isRaw: boolean): string | undefined {

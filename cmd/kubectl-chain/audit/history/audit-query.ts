@@ -6,16 +6,7 @@ import { namespaceKey, objectKey } from '../../../../src/modules/admission/state
 import { auditKey } from '../../../../src/schema/audit-keys.ts';
 import type { ClusterId } from '../../../../src/types/brand.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
-import {
-  actorsOf,
-  checkProposal,
-  decisionOf,
-  hasActed,
-  oneOf,
-  operationOf,
-  periodOf,
-  type Actor,
-} from './audit-filters.ts';
+import { actorsOf, checkProposal, hasActed, oneOf, operationOf, periodOf, type Actor } from './audit-filters.ts';
 import { auditTargetOf } from './audit-target.ts';
 import { clusterNameOf, type Session } from '../../core/chain/session.ts';
 import { qualifiedResource } from '../../core/cluster/objects.ts';
@@ -23,16 +14,8 @@ import { checkNamespace, withScope, type ResourceType } from '../../core/cluster
 import type { ListOptions } from '../../core/output/options.ts';
 import { isTable } from '../../core/output/print.ts';
 import { proposalNumber } from '../../core/proposals/proposal.ts';
-import {
-  ACCESS,
-  ADOPTED,
-  BREAK_GLASS,
-  isBookkeeping,
-  NO_QUORUM,
-  shownDecision,
-  WARNED,
-  type RecordJson,
-} from '../../core/records/record.ts';
+import { decisions, RECORDED_AS } from '../../core/records/decisions.ts';
+import { isBookkeeping, shownDecision, type RecordJson } from '../../core/records/record.ts';
 import { usageError } from '../../core/terminal/usage-error.ts';
 
 export interface AuditOptions extends ListOptions {
@@ -78,7 +61,7 @@ export interface Query {
 export async function queryOf(session: Session, words: readonly string[], options: AuditOptions): Promise<Query> {
   const { sinceMs, untilMs } = periodOf(options, session.terminal.nowMs());
   const operation = operationOf(options.operation, options.raw === true);
-  const decision = decisionOf(options.decision);
+  const decision = oneOf('--decision', options.decision, decisions);
   const persisted = oneOf('--persisted', options.persisted, ['yes', 'no', 'unknown']) ?? null;
   checkNamespace(options.namespace);
   const cluster = options.clusterName === undefined ? undefined : await clusterNameOf(session);
@@ -107,7 +90,7 @@ export async function queryOf(session: Session, words: readonly string[], option
     ...(sinceMs === null ? {} : { since: String(sinceMs) }),
     ...(untilMs === null ? {} : { until: String(untilMs) }),
   };
-  const recorded = recordedDecision(decision);
+  const recorded = decision && RECORDED_AS[decision];
   const indexes =
     isOfChain && given?.resource === 'files' ? [filesIndex(name)] : indexesFor(options, actors, operation, recorded);
   return {
@@ -120,12 +103,6 @@ export async function queryOf(session: Session, words: readonly string[], option
     fits,
     isLeftOut: (record) => isShortened && isBookkeeping(record),
   };
-}
-
-/** The decision that the log has for one that `audit` shows. */
-function recordedDecision(shown: string | undefined): string | undefined {
-  if (shown === NO_QUORUM) return 'RECORDED';
-  return shown === ACCESS || shown === ADOPTED || shown === WARNED || shown === BREAK_GLASS ? 'ADMITTED' : shown;
 }
 
 const isBy = (record: RecordJson, { name, cluster = record.cluster }: Actor): boolean =>

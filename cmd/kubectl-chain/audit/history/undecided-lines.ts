@@ -1,8 +1,8 @@
 import type { VerifiedRecord } from '../../../../src/client/answer.ts';
-import { NO_QUORUM, referenceText, shownDecision, type RecordJson } from '../../core/records/record.ts';
+import { referenceText, shownDecision, type RecordJson } from '../../core/records/record.ts';
 import { UndecidedWrites } from '../../core/records/undecided-writes.ts';
 
-const isUndecided = (line: RecordJson): boolean => shownDecision(line) === NO_QUORUM;
+const isUndecided = (line: RecordJson): boolean => shownDecision(line) === 'NO-QUORUM';
 
 /** One line for a write that several nodes have spooled in these records, with all of them as witnesses. */
 export function mergeUndecided(
@@ -22,5 +22,5 @@ export function mergeUndecided(
 
 export function undecidedNote(lines: readonly RecordJson[]): string {
   if (!lines.some(isUndecided)) return '';
-  return `note: ${NO_QUORUM}: admitted while the chain could not decide, on the word of its witnesses alone. Another line with its digest (-o wide) may be the same write\n`;
+  return 'note: NO-QUORUM: admitted while the chain could not decide, on the word of its witnesses alone. Another line with its digest (-o wide) may be the same write\n';
 }

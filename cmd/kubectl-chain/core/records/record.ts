@@ -13,6 +13,7 @@ import { documentOf } from '../chain/state-documents.ts';
 import { qualifiedResource } from '../cluster/objects.ts';
 import { ageOf } from '../output/age.ts';
 import type { View } from '../output/print.ts';
+import type { ShownDecision } from './decisions.ts';
 import { proposalFields, type ProposalFields } from './proposal-fields.ts';
 import { bindingKeyOf, isHousekeeping, subjectOf, type State, type Subject } from './transaction-views.ts';
 
@@ -101,8 +102,6 @@ export async function describeRecords(
 }
 
 type Persistence = Pick<RecordJson, 'persisted' | 'persistedBy' | 'notPersistedBy'>;
-type EntryFields = Pick<RecordJson, 'entry' | 'received' | 'actor' | 'amendment'>;
-const notObserved: Persistence = { persisted: null, persistedBy: [], notPersistedBy: [] };
 
 function describe(
   record: VerifiedRecord,
@@ -110,45 +109,18 @@ function describe(
   present: ReadonlyMap<number, VerifiedRecord>,
   state: State,
 ): readonly RecordJson[] {
-  const { payload } = record.transaction;
-  const amendment = documentOf<Amendment>(state, amendmentKey(record.index)) ?? null;
-  const subjectAt = (entry: number): Subject => subjectOf(payload, { result: record.leaf.result, state, entry });
-  if (payload.kind !== 'spooled-record') {
-    const own = { entry: null, received: '', actor: actorOf(payload), amendment, ...persistedOf(record, state) };
-    return [describeOne(record, timeMs, present, { ...own, ...subjectAt(0) })];
-  }
-  return payload.entries
-    .map((entry, at): RecordJson => {
-      const actor = 'gap' in entry ? payload.node : entry.attributes.user;
-      const received = new Date('gap' in entry ? entry.atMs : entry.receivedMs).toISOString();
-      const subject = subjectAt(at);
-      return describeOne(record, timeMs, present, {
-        entry: at,
-        received,
-        actor,
-        amendment,
-        ...notObserved,
-        ...subject,
-      });
-    })
-    .toReversed();
-}
-
-function describeOne(
-  record: VerifiedRecord,
-  timeMs: number,
-  present: ReadonlyMap<number, VerifiedRecord>,
-  subject: Subject & Persistence & EntryFields,
-): RecordJson {
   const { index, leaf, transaction, proof, tree } = record;
-  const { payload } = transaction;
-  const { result } = leaf;
-  return {
+  const [{ payload }, { result }] = [transaction, leaf];
+  const amendment = documentOf<Amendment>(state, amendmentKey(index)) ?? null;
+  const lines = entriesOf(payload).map((fields, entry) => ({
     index,
     height: leaf.height,
     time: new Date(timeMs).toISOString(),
     type: payload.kind,
-    ...subject,
+    ...fields,
+    amendment,
+    ...persistedOf(record, state),
+    ...subjectOf(payload, { result, state, entry }),
     decision: result.decision,
     code: result.code,
     proposal: result.proposal ?? ('proposal' in payload ? payload.proposal : null),
@@ -156,7 +128,18 @@ function describeOne(
     witnesses: witnessesOf(record, present),
     transaction: transaction.hash,
     proof: { height: tree.height, logSize: tree.size, logRoot: tree.root, path: proof },
-  };
+  }));
+  return lines.toReversed();
+}
+
+/** One for each line of a record, oldest first. */
+function entriesOf(payload: Payload): readonly Pick<RecordJson, 'entry' | 'received' | 'actor'>[] {
+  if (payload.kind !== 'spooled-record') return [{ entry: null, received: '', actor: actorOf(payload) }];
+  return payload.entries.map((one, entry) => ({
+    entry,
+    received: new Date('gap' in one ? one.atMs : one.receivedMs).toISOString(),
+    actor: 'gap' in one ? payload.node : one.attributes.user,
+  }));
 }
 
 /** The node that signed the record of the decision, and those of the other records that it names. */
@@ -177,7 +160,7 @@ export function persistedOf(
   { index, observations, transaction: { payload: about } }: VerifiedRecord,
   state: State,
 ): Persistence {
-  if (about.kind !== 'mutation') return notObserved;
+  if (about.kind !== 'mutation') return { persisted: null, persistedBy: [], notPersistedBy: [] };
   const reported = new Map<string, boolean>();
   for (const { transaction, leaf } of observations.toSorted((a, b) => a.index - b.index)) {
     const { payload } = transaction;
@@ -227,38 +210,23 @@ export function isBookkeeping(record: RecordJson): boolean {
   const { operation, decision, subresource, actor, paths, proposal } = record;
   const isOfController =
     shownDecision(record) === 'RECORDED' ||
-    (decision === 'ADMITTED' && shownDecision(record) !== ADOPTED && actor.startsWith('system:serviceaccount:'));
+    (decision === 'ADMITTED' && shownDecision(record) !== 'ADOPTED' && actor.startsWith('system:serviceaccount:'));
   if (operation !== 'UPDATE' || proposal !== null || !isOfController) return false;
   return subresource === 'status' || (paths.length > 0 && paths.every((path) => /^\/(metadata|status)\//.test(path)));
 }
 
-/** Decision of an admitted change that a policy in mode `warn` would have refused if it were enforced. */
-export const WARNED = 'WARNED';
-
-/** Decision of a change that needed votes, and was admitted without them by break-glass. */
-export const BREAK_GLASS = 'BREAK-GLASS';
-
-/** Decision of a write of the open zone that a node admitted because the chain could not decide. */
-export const NO_QUORUM = 'NO-QUORUM';
-
-/** Decision of a change that was admitted without votes because it leads to a baseline. */
-export const ADOPTED = 'ADOPTED';
-
-/** Decision of a request that an access for an incident admitted. */
-export const ACCESS = 'ACCESS';
-
-export function shownDecision(record: RecordJson): string {
+export function shownDecision(record: RecordJson): ShownDecision {
   const { decision, undecided } = record;
   switch (basisOfResult(record).kind) {
     case 'none':
-      return decision === 'RECORDED' && undecided !== undefined ? NO_QUORUM : decision;
+      return decision === 'RECORDED' && undecided !== undefined ? 'NO-QUORUM' : decision;
     case 'access':
-      return ACCESS;
+      return 'ACCESS';
     case 'baseline':
-      return ADOPTED;
+      return 'ADOPTED';
     case 'break-glass':
     case 'ticket':
-      return BREAK_GLASS;
+      return 'BREAK-GLASS';
     case 'free':
     case 'approval':
     case 'repetition':
@@ -266,7 +234,7 @@ export function shownDecision(record: RecordJson): string {
     case 'reversal':
     case 'hook':
     case 'helm-storage':
-      return isWarned(record) ? WARNED : decision;
+      return isWarned(record) ? 'WARNED' : decision;
   }
 }
 
