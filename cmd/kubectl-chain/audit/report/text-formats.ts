@@ -1,6 +1,7 @@
 import { visibleLines } from '../../../../src/codec/visible-text.ts';
 import { jsonText } from '../../core/output/json.ts';
 import { apiVersion } from '../../core/output/print.ts';
+import { tableLine } from '../../core/output/table.ts';
 import { sourceText } from '../../core/proposals/source.ts';
 import { printable } from '../../core/terminal/printable.ts';
 import type { Report } from './collect.ts';
@@ -53,14 +54,9 @@ export function* tableLines(report: Report, withHeaders: boolean): Generator<str
     widths = cellsOf(row).map(({ length }, i) => Math.max(widths[i] ?? 0, Math.min(length, COLUMN_WIDTH_MAX)));
     isEmpty = false;
   }
-  const line = (cells: readonly string[]): string =>
-    `${cells
-      .map((cell, i) => cell.padEnd(widths[i] ?? 0))
-      .join('   ')
-      .trimEnd()}\n`;
   if (withHeaders) yield `${headline(report.summary).join('\n')}\n`;
-  if (withHeaders && !isEmpty) yield `\n${line(headers)}`;
-  for (const row of report.rows()) yield line(cellsOf(row));
+  if (withHeaders && !isEmpty) yield `\n${tableLine(headers, widths)}`;
+  for (const row of report.rows()) yield tableLine(cellsOf(row), widths);
 }
 
 /** Where a spreadsheet would begin a formula. It may also split cells at semicolons and line breaks, depending on its language. */

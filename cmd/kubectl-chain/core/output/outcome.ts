@@ -1,4 +1,4 @@
-import { apiVersion, formatOf, printDocument } from './print.ts';
+import { apiVersion, formatOf, hasRows, printDocument } from './print.ts';
 import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 
@@ -16,15 +16,8 @@ export async function printOutcome(
   const format = formatOf(options.output);
   const names = [named].flat();
   const [name] = names;
-  const document = { apiVersion, kind: 'Outcome', name, outcome, ...fields };
-  switch (format.kind) {
-    case 'name':
-      return terminal.stdout(names.map((one) => `${printable(one)}\n`).join(''));
-    case 'json':
-    case 'yaml':
-    case 'jsonpath':
-      return printDocument(terminal, format, document);
-    default:
-      return terminal.stdout(names.map((one) => `${printable(one)} ${outcome}\n`).join(''));
-  }
+  if (!hasRows(format))
+    return printDocument(terminal, format, { apiVersion, kind: 'Outcome', name, outcome, ...fields });
+  const suffix = format.kind === 'name' ? '' : ` ${outcome}`;
+  terminal.stdout(names.map((one) => `${printable(one)}${suffix}\n`).join(''));
 }

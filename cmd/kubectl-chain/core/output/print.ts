@@ -70,6 +70,9 @@ export function isTable(options: OutputOptions): boolean {
   return kind === 'table' || kind === 'wide';
 }
 
+/** False for the formats of `printDocument`. */
+export const hasRows = ({ kind }: Format): boolean => kind !== 'json' && kind !== 'yaml' && kind !== 'jsonpath';
+
 /** A list: `{apiVersion, kind: "<Kind>List", items}`. An empty one says so on stderr. */
 export async function printList<T extends object>(
   terminal: Terminal,
@@ -80,11 +83,7 @@ export async function printList<T extends object>(
 ): Promise<void> {
   const format = formatOf(options.output);
   const items = options.sortBy === undefined ? objects : sorted(objects, options.sortBy);
-  if (items.length === 0 && (isTable(options) || format.kind === 'name' || format.kind === 'custom-columns')) {
-    terminal.stderr('No resources found\n');
-    return;
-  }
-  if (await printRows(terminal, format, options, view, items)) return;
+  if (hasRows(format)) return printRows(terminal, format, options, view, items);
   const list = { apiVersion, kind: `${view.kind}List`, ...extra, items: items.map((item) => typed(view, item)) };
   await printDocument(terminal, format, list);
 }
@@ -97,7 +96,7 @@ export async function printOne<T extends object>(
   object: T,
 ): Promise<void> {
   const format = formatOf(options.output);
-  if (await printRows(terminal, format, options, view, [object])) return;
+  if (hasRows(format)) return printRows(terminal, format, options, view, [object]);
   await printDocument(terminal, format, typed(view, object));
 }
 
@@ -105,47 +104,30 @@ function typed<T extends object>(view: View<T>, object: T): object {
   return { apiVersion, kind: view.kind, ...object };
 }
 
-async function printRows<T extends object>(
+function printRows<T extends object>(
   terminal: Terminal,
   format: Format,
   options: OutputOptions,
   view: View<T>,
   items: readonly T[],
-): Promise<boolean> {
-  const show = (
-    columns: readonly Pick<Column<T>, 'header' | 'watchWidth'>[],
-    rows: readonly (readonly string[])[],
-  ): true => {
-    const headers = columns.map(({ header }) => header);
-    const hasHeaders = options.headers !== false;
-    const before = options.isContinued === true ? lastWidths.get(terminal) : undefined;
-    const least = before ?? columns.map(({ watchWidth = 0 }) => (options.watch === true ? watchWidth : 0));
-    const widths = columnWidths(headers, rows, hasHeaders).map((width, i) => Math.max(width, least[i] ?? 0));
-    // If a row does not fit, a person gets the headers again. A script gets them once.
-    const hasMoved = terminal.isStdoutTerminal && widths.slice(0, -1).some((width, i) => width !== least[i]);
-    lastWidths.set(terminal, widths);
-    terminal.stdout(table(headers, rows, hasHeaders && (before === undefined || hasMoved), widths));
-    return true;
-  };
-  switch (format.kind) {
-    case 'table':
-    case 'wide': {
-      const columns = view.columns.filter((column) => format.kind === 'wide' || column.isWide !== true);
-      const nowMs = terminal.nowMs();
-      const rows = items.map((item) => columns.map(({ cell }) => cell(item, nowMs)));
-      return show(columns, rows);
-    }
-    case 'name':
-      terminal.stdout(items.map((item) => `${printable(view.name(item))}\n`).join(''));
-      return true;
-    case 'custom-columns': {
-      const columns = customColumns(format.template);
-      const rows = items.map((item) => columns.map(({ values }) => values(item).map(textOf).join(',')));
-      return show(columns, rows);
-    }
-    default:
-      return false;
-  }
+): void {
+  if (items.length === 0) return terminal.stderr('No resources found\n');
+  if (format.kind === 'name') return terminal.stdout(items.map((item) => `${printable(view.name(item))}\n`).join(''));
+  const columns: readonly Column<T>[] =
+    format.kind === 'custom-columns'
+      ? customColumns(format.template)
+      : view.columns.filter((column) => format.kind === 'wide' || column.isWide !== true);
+  const nowMs = terminal.nowMs();
+  const rows = items.map((item) => columns.map(({ cell }) => cell(item, nowMs)));
+  const headers = columns.map(({ header }) => header);
+  const hasHeaders = options.headers !== false;
+  const before = options.isContinued === true ? lastWidths.get(terminal) : undefined;
+  const least = before ?? columns.map(({ watchWidth = 0 }) => (options.watch === true ? watchWidth : 0));
+  const widths = columnWidths(headers, rows, hasHeaders).map((width, i) => Math.max(width, least[i] ?? 0));
+  // If a row does not fit, a person gets the headers again. A script gets them once.
+  const hasMoved = terminal.isStdoutTerminal && widths.slice(0, -1).some((width, i) => width !== least[i]);
+  lastWidths.set(terminal, widths);
+  terminal.stdout(table(headers, rows, hasHeaders && (before === undefined || hasMoved), widths));
 }
 
 /** In JSON, unless the format is YAML or a template. */
@@ -162,11 +144,12 @@ export async function printDocument(terminal: Terminal, format: Format, document
   }
 }
 
-function customColumns(spec: string): readonly { header: string; values: (data: unknown) => readonly unknown[] }[] {
+function customColumns(spec: string): readonly Column<unknown>[] {
   return spec.split(',').map((column) => {
     const colon = column.indexOf(':');
     if (colon < 1) throw new ChainError('CLI_TEMPLATE', { template: spec, problem: `"${column}" is not HEADER:.path` });
-    return { header: column.slice(0, colon), values: valuesAt(column.slice(colon + 1)) };
+    const values = valuesAt(column.slice(colon + 1));
+    return { header: column.slice(0, colon), cell: (object) => values(object).map(textOf).join(',') };
   });
 }
 

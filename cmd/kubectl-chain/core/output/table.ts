@@ -22,14 +22,13 @@ export function table(
   widths = columnWidths(headers, rows, withHeaders),
 ): string {
   return cellsOf(headers, rows, withHeaders)
-    .map(
-      (row) =>
-        `${row
-          .map((cell, i) => cell.padEnd(widths[i] ?? 0))
-          .join(gap)
-          .trimEnd()}\n`,
-    )
+    .map((row) => tableLine(row, widths))
     .join('');
+}
+
+export function tableLine(cells: readonly string[], widths: readonly number[]): string {
+  const padded = cells.map((cell, i) => cell.padEnd(widths[i] ?? 0));
+  return `${padded.join(gap).trimEnd()}\n`;
 }
 
 const paragraphWidth = 100;
