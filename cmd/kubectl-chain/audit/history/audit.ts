@@ -90,12 +90,6 @@ async function find({ reader }: Session, query: Query, limit: number, options: A
   };
 }
 
-function select(query: Query, described: readonly RecordJson[]): Pick<SearchResult, 'lines' | 'leftOut'> {
-  const fitting = described.filter((record) => query.fits(record, described));
-  const lines = fitting.filter((record) => !query.isLeftOut(record));
-  return { lines, leftOut: fitting.length - lines.length };
-}
-
 async function findInHistory(
   reader: Session['reader'],
   query: Query,
@@ -106,7 +100,7 @@ async function findInHistory(
   // A line may need one record per witness. Requests all of them at once, because a longer page of the same chain starts at the newest record again.
   for (let length = chainLength(limit, options); ; length = Math.min(limitMax, 4 * length)) {
     const { records, isProvenComplete } = await reader.history(by, key, latestKey, length);
-    const { lines, leftOut } = select(query, await describe(reader, records, options));
+    const { lines, leftOut } = await select(reader, query, records, options);
     if (lines.length <= limit && !isProvenComplete && length < limitMax) continue;
     const hasMore = lines.length > limit || !isProvenComplete;
     return { lines: lines.slice(0, limit), leftOut, isChained: true, hasMore, newest: records[0]?.index ?? -1 };
@@ -126,7 +120,7 @@ async function findInIndex(
   const pageSize = Math.min(pageMax, recordsFor(limit));
   for await (const page of recordPages(reader, { ...api, blocks: '1', limit: String(pageSize) })) {
     if (newest < 0) newest = page.records[0]?.index ?? -1;
-    const selected = select(query, await describe(reader, page.records, options, witnesses));
+    const selected = await select(reader, query, page.records, options, witnesses);
     lines.push(...selected.lines);
     leftOut += selected.leftOut;
     hasMore = page.next !== null;
@@ -145,15 +139,20 @@ function recordsFor(lines: number): number {
   return 2 * lines + 16;
 }
 
-async function describe(
+async function select(
   reader: Session['reader'],
+  query: Query,
   records: readonly VerifiedRecord[],
   options: AuditOptions,
   witnesses?: Set<number>,
-): Promise<readonly RecordJson[]> {
-  const shown = options.raw === true ? records : decisionRecords(records, witnesses);
-  const lines = asRecorded(await describeRecords(reader, shown, records), options);
-  return options.raw === true ? lines : mergeUndecided(lines, records);
+): Promise<Pick<SearchResult, 'lines' | 'leftOut'>> {
+  const described =
+    options.raw === true
+      ? asRecorded(await describeRecords(reader, records), options)
+      : mergeUndecided(await describeRecords(reader, decisionRecords(records, witnesses), records), records);
+  const fitting = described.filter((record) => query.fits(record, described));
+  const lines = fitting.filter((record) => !query.isLeftOut(record));
+  return { lines, leftOut: fitting.length - lines.length };
 }
 
 async function show(session: Session, found: SearchResult, options: AuditOptions, isFresh: boolean): Promise<void> {

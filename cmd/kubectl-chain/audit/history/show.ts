@@ -68,13 +68,12 @@ export async function show(terminal: Terminal, word: string, options: ShowOption
   const reference = parseReference(word.replace(/^records?\//, ''));
   if (/^findings?\//.test(word))
     return withReadSession(terminal, options, (session) => showFinding(session, findingNumber(word), options));
-  if (reference === null && !isProposal)
-    throw usageError(`"${word}": must be the INDEX of a record, proposal/ID or finding/ID`);
-  await withReadSession(terminal, options, (session) =>
-    reference === null
-      ? showProposal(session, Number(proposalNumber(word)), options)
-      : showRecord(session, reference, options),
-  );
+  if (isProposal)
+    return withReadSession(terminal, options, (session) =>
+      showProposal(session, Number(proposalNumber(word)), options),
+    );
+  if (reference === null) throw usageError(`"${word}": must be the INDEX of a record, proposal/ID or finding/ID`);
+  return withReadSession(terminal, options, (session) => showRecord(session, reference, options));
 }
 
 async function showFinding(session: Session, id: number, options: ShowOptions): Promise<void> {

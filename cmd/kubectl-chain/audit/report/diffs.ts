@@ -12,9 +12,10 @@ export const hasContent = ({ bodyHash, erased }: Row): boolean => bodyHash !== '
 /** The diff of each row, verified against its record; null if no node gives it to this member. Without the command line of a `kubectl exec`, which only voters may read. */
 export async function diffsOf(
   session: Session,
-  identity: Identity,
+  identity: Identity | undefined,
   rows: readonly Row[],
 ): Promise<readonly (readonly string[] | null)[]> {
+  if (identity === undefined) return rows.map(() => null);
   const leaves = await session.reader.leaves(rows.map(({ record }) => record ?? 0));
   return mapConcurrently(leaves, BODIES_AT_ONCE, async (leaf) => {
     const { payload } = recordOf(leaf).transaction;

@@ -110,7 +110,7 @@ async function print(
   const write = async (): Promise<void> => {
     const isWanted = (row: Row): boolean => hasContent(row) && withDiff.has(row.record);
     const rows = batch.flatMap((piece) => (typeof piece !== 'string' && isWanted(piece.row) ? [piece.row] : []));
-    const diffs = identity === undefined ? [] : await diffsOf(session, identity, rows);
+    const diffs = await diffsOf(session, identity, rows);
     const textOf = (piece: Piece): string => {
       if (typeof piece === 'string') return piece;
       const diff = diffs[rows.indexOf(piece.row)] ?? null;

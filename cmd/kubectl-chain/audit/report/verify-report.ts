@@ -97,16 +97,10 @@ async function compareReport(
   const stated: { readonly row: Row; readonly diff: readonly string[]; readonly number: number }[] = [];
   const checkDiffs = async (): Promise<Comparison | undefined> => {
     const batch = stated.splice(0);
-    const real =
-      identity === undefined
-        ? []
-        : await diffsOf(
-            session,
-            identity,
-            batch.map(({ row }) => row),
-          );
-    uncheckedDiffs += batch.length - real.filter((diff) => diff !== null).length;
-    const at = batch.findIndex(({ diff }, i) => (real[i] ?? null) !== null && !isDeepStrictEqual(diff, real[i]));
+    const rows = batch.map(({ row }) => row);
+    const real = await diffsOf(session, identity, rows);
+    uncheckedDiffs += real.filter((diff) => diff === null).length;
+    const at = batch.findIndex(({ diff }, i) => real[i] !== null && !isDeepStrictEqual(diff, real[i]));
     const wrong = batch[at];
     return wrong && { differsAt: wrong.number, expected: real[at]?.join('\n') ?? '', found: wrong.diff.join('\n') };
   };

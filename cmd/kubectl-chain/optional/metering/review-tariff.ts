@@ -42,11 +42,7 @@ export async function reviewTariff(
 export function tariffWeakenings(before: Tariff | undefined, after: Tariff | null): readonly string[] {
   if (after === null) return ['after the current period nothing is measured, and no provider is paid'];
   if (before === undefined) return [];
-  const now = pricesOf(after);
-  const reductions = [...pricesOf(before)].flatMap(([what, old]) => {
-    const price = now.get(what) ?? '0';
-    return when(millionths(price) < millionths(old), `${what} falls: ${old} -> ${price}`);
-  });
+  const reductions = dearerIn(before, after).map(({ what, price, other }) => `${what} falls: ${price} -> ${other}`);
   return [...when(before.currency !== after.currency, `prices were in ${before.currency}`), ...reductions];
 }
 
@@ -63,24 +59,24 @@ const pricesOf = ({ pools }: Tariff): ReadonlyMap<string, string> =>
 
 function notesOn(before: Tariff | undefined, tariff: Tariff): readonly string[] {
   const { currency, operatorFee, windowMs, periodMs, basis } = tariff;
+  const rises = before === undefined ? [] : dearerIn(tariff, before);
   const monthlyFee = shortest(decimalOf((millionths(operatorFee) * BigInt(30 * DAY_MS)) / BigInt(windowMs), 6));
   return [
     `it counts from the next period on, and needs the approval of each of ${payersOf(tariff).join(', ')}`,
     `prices are ${currency} for a core-hour, GiB-hour or device-hour`,
-    ...priceRises(before, tariff),
+    ...rises.map(({ what, price, other }) => `${what} rises: ${other} -> ${price}`),
     ...when(monthlyFee !== '0', `the payers pay each observer up to ${monthlyFee} ${currency} in 30 days`),
     ...when(basis === 'usage', "usage above a Pod's requests is billed as the provider's kubelets report it"),
     ...when(periodMs !== undefined, 'periods are shorter than a month, and each statement stays in the state for ever'),
   ];
 }
 
-function priceRises(before: Tariff | undefined, after: Tariff): readonly string[] {
-  if (before === undefined) return [];
-  const earlier = pricesOf(before);
-  return [...pricesOf(after)].flatMap(([what, price]) => {
-    const old = earlier.get(what) ?? '0';
-    return when(millionths(price) > millionths(old), `${what} rises: ${old} -> ${price}`);
-  });
+/** The prices of `tariff` that are higher than in `compared`, where a missing one counts as 0. */
+function dearerIn(tariff: Tariff, compared: Tariff): readonly Record<'what' | 'price' | 'other', string>[] {
+  const others = pricesOf(compared);
+  return [...pricesOf(tariff)]
+    .map(([what, price]) => ({ what, price, other: others.get(what) ?? '0' }))
+    .filter(({ price, other }) => millionths(price) > millionths(other));
 }
 
 async function fewObservers(context: ReviewContext, cluster: string): Promise<readonly string[]> {
