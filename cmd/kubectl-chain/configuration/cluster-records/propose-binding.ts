@@ -30,8 +30,9 @@ interface BindingOptions extends FileOptions {
 }
 
 export function proposeBinding(terminal: Terminal, options: BindingOptions): Promise<void> {
+  // No error: released versions accept both, and scripts must keep working.
   if (options.kubeUser !== undefined && options.filename !== undefined)
-    throw usageError('use either -f or --kube-user');
+    terminal.stderr('warning: -f is ignored, because --kube-user is given\n');
   const spec = z.strictObject({
     cluster: z.string(),
     user: z.string().min(1),

@@ -119,12 +119,20 @@ describe('a typing mistake', () => {
     ['audit --cluster-name prd', 'cluster prd is not registered'],
     ['proposals --cluster-name prd', 'cluster prd is not registered'],
     ['proposals --state done', 'must be OPEN'],
-    ['propose binding -f ann.yaml --kube-user ann', 'either -f or --kube-user'],
     ['policies prodution', 'was not found'],
     ['verify deploy/web -n Dev', 'only lowercase letters'],
   ])('is an error: %s', async (line, message) => {
     const { code, out, err } = await world.run(...line.split(' '));
     expect([code > 0, out, err]).toEqual([true, '', expect.stringContaining(message)]);
+  });
+
+  test('gets a warning if it is a file that --kube-user overrides', async () => {
+    const line = 'propose binding -f absent.yaml --kube-user zoe --member alpha --yes';
+    expect(await world.run(...line.split(' '), '--key', keyFile(world, 'ann of alpha'))).toMatchObject({
+      code: 0,
+      out: expect.stringMatching(/^proposal\/\d+ proposed/) as string,
+      err: expect.stringMatching(/^warning: -f is ignored.*Kubernetes user zoe/s) as string,
+    });
   });
 
   test('is refused for a brake that would match nothing', async () => {
