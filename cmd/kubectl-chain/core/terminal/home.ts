@@ -1,7 +1,9 @@
 import { mkdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { stringify } from 'yaml';
-import { ChainError } from '../../../../src/errors/chain-error.ts';
+import * as z from 'zod';
+import { decodeWith } from '../../../../src/codec/index.ts';
+import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts';
 import { onlyDocumentIn, type FilePlace } from '../../../../src/files/documents.ts';
 import { replaceDurableFile } from '../../../../src/files/durable-file.ts';
 import { readLimited } from '../../../../src/files/limits.ts';
@@ -58,8 +60,7 @@ export function contentError(place: FilePlace, problem: string): ChainError {
 /** Without a file, no chain is trusted. Throws CLI_CONFIG with line and column of the first error. */
 export function readHomeConfig(home: string): HomeConfig {
   const file = configFile(home);
-  const text = readIfExists(file);
-  return text === undefined ? { chains: [], defaultKey: '' } : parseHomeConfig(file, text);
+  return parseHomeConfig(file, readIfExists(file) ?? '');
 }
 
 /** Writes a complete temporary file, and then renames it. */
@@ -91,81 +92,56 @@ export function writePrivately(file: string, content: string | Uint8Array): void
   }
 }
 
-type Path = readonly (string | number)[];
-type Fail = (path: Path, problem: string) => never;
-
-export function parseHomeConfig(file: string, text: string): HomeConfig {
-  const document = onlyDocumentIn(file, text, contentError);
-  if (document === undefined) return { chains: [], defaultKey: '' };
-  const fail: Fail = (path, problem) => {
-    throw new ChainError('CLI_CONFIG', { ...document.placeOf(path), problem: `${nameOf(path)}${problem}` });
-  };
-  const top = fieldsOf(document.value, [], ['chains', 'defaultKey'], fail);
-  const chains = listOf(top['chains'] ?? [], ['chains'], fail).map((chain, i) => chainOf(chain, ['chains', i], fail));
-  const twice = chains.findIndex(({ name }, i) => chains.some((other, j) => j < i && other.name === name));
-  if (twice >= 0) fail(['chains', twice, 'name'], 'another chain already has this name');
-  return { chains, defaultKey: textOf(top['defaultKey'] ?? '', ['defaultKey'], fail) };
-}
-
-function chainOf(value: unknown, path: Path, fail: Fail): PinnedChain {
-  const known = ['name', 'genesisHash', 'endpoints', 'caBundle', 'kubeContexts', 'cluster'];
-  const fields = fieldsOf(value, path, known, fail);
-  const text = (key: string, fallback?: string): string => {
-    const found = fields[key] ?? fallback;
-    if (found === undefined) return fail(path, `${key} is missing`);
-    return textOf(found, [...path, key], fail);
-  };
-  const texts = (key: string): readonly string[] => {
-    const at = [...path, key];
-    return listOf(fields[key] ?? [], at, fail).map((item, i) => textOf(item, [...at, i], fail));
-  };
-  const genesisHash = text('genesisHash');
-  if (!/^[0-9a-f]{64}$/.test(genesisHash)) fail([...path, 'genesisHash'], 'must be 64 lowercase hexadecimal digits');
-  const caBundles: Record<string, string> = {};
-  const endpoints = listOf(fields['endpoints'] ?? [], [...path, 'endpoints'], fail).map((item, i) => {
-    const at = [...path, 'endpoints', i];
-    if (typeof item === 'string') return item;
-    const own = fieldsOf(item, at, ['url', 'caBundle'], fail);
-    const url = textOf(own['url'] ?? '', [...at, 'url'], fail);
-    caBundles[url] = textOf(own['caBundle'] ?? '', [...at, 'caBundle'], fail);
-    return url;
-  });
-  for (const [i, endpoint] of endpoints.entries()) {
-    if (!isEndpoint(endpoint)) fail([...path, 'endpoints', i], 'must be an https URL');
-  }
-  const cluster = text('cluster', '');
-  return {
-    name: text('name'),
-    genesisHash: genesisHash as Hash,
-    endpoints,
-    ...(Object.keys(caBundles).length === 0 ? {} : { caBundles }),
-    caBundle: text('caBundle', ''),
-    kubeContexts: texts('kubeContexts'),
-    ...(cluster === '' ? {} : { cluster }),
-  };
-}
-
 export function isEndpoint(text: string): boolean {
   return URL.canParse(text) && new URL(text).protocol === 'https:';
 }
 
-function fieldsOf(value: unknown, path: Path, known: readonly string[], fail: Fail): Readonly<Record<string, unknown>> {
-  if (value === null || typeof value !== 'object' || Array.isArray(value)) return fail(path, 'must be a mapping');
-  const unknown = Object.keys(value).find((key) => !known.includes(key));
-  if (unknown !== undefined) fail([...path, unknown], 'unknown field');
-  return value as Readonly<Record<string, unknown>>;
+/** YAML reads a key without a value as null. */
+const orElse = <T>(schema: z.ZodType<T>, fallback: T) => schema.nullish().transform((value) => value ?? fallback);
+
+const optionalText = orElse(z.string(), '');
+const urlSchema = z.string().refine(isEndpoint, 'must be an https URL');
+const endpointSchema = z.union([z.strictObject({ url: urlSchema, caBundle: optionalText }), urlSchema]);
+
+const chainSchema = z.strictObject({
+  name: z.string(),
+  genesisHash: z.string().regex(/^[0-9a-f]{64}$/, 'must be 64 lowercase hexadecimal digits'),
+  endpoints: orElse(z.array(endpointSchema), []),
+  caBundle: optionalText,
+  kubeContexts: orElse(z.array(z.string()), []),
+  cluster: optionalText,
+});
+
+const configSchema = z.strictObject({ chains: orElse(z.array(chainSchema), []), defaultKey: optionalText });
+
+export function parseHomeConfig(file: string, text: string): HomeConfig {
+  const document = onlyDocumentIn(file, text, contentError);
+  if (document === undefined) return { chains: [], defaultKey: '' };
+  const refuse = (pointer: string, problem: string): ChainError => {
+    const field = pointer
+      .replaceAll(/\/(\d+)\b/g, '[$1]')
+      .replace(/^\//, '')
+      .replaceAll('/', '.');
+    return contentError(document.placeOf(pointer), field === '' ? problem : `${field}: ${problem}`);
+  };
+  try {
+    const { chains, defaultKey } = decodeWith(configSchema, document.value, file);
+    const twice = chains.findIndex(({ name }, i) => chains.some((other, j) => j < i && other.name === name));
+    if (twice >= 0) throw refuse(`/chains/${twice}/name`, 'another chain already has this name');
+    return { chains: chains.map(pinned), defaultKey };
+  } catch (error) {
+    throw isChainError(error, 'CODEC_SCHEMA') ? refuse(error.payload.path, error.payload.problem) : error;
+  }
 }
 
-function listOf(value: unknown, path: Path, fail: Fail): readonly unknown[] {
-  return Array.isArray(value) ? value : fail(path, 'must be a list');
-}
-
-function textOf(value: unknown, path: Path, fail: Fail): string {
-  return typeof value === 'string' ? value : fail(path, 'must be text');
-}
-
-function nameOf(path: Path): string {
-  return path.length === 0
-    ? ''
-    : `${path.map((step, i) => (typeof step === 'number' ? `[${step}]` : `${i === 0 ? '' : '.'}${step}`)).join('')}: `;
+function pinned({ name, genesisHash, endpoints, cluster, ...rest }: z.infer<typeof chainSchema>): PinnedChain {
+  const own = endpoints.filter((endpoint) => typeof endpoint !== 'string');
+  return {
+    name,
+    genesisHash: genesisHash as Hash,
+    endpoints: endpoints.map((endpoint) => (typeof endpoint === 'string' ? endpoint : endpoint.url)),
+    ...(own.length > 0 && { caBundles: Object.fromEntries(own.map(({ url, caBundle }) => [url, caBundle])) }),
+    ...rest,
+    ...(cluster !== '' && { cluster }),
+  };
 }
