@@ -4,8 +4,8 @@ import type { ProposalState } from '../../../src/modules/proposals/types.ts';
 import { openSession, type Session } from '../core/chain/session.ts';
 import { keyNames } from '../core/chain/signing-key.ts';
 import { readDocument } from '../core/chain/state-documents.ts';
+import { liveProposals } from '../core/config/live-proposals.ts';
 import type { GlobalOptions } from '../core/output/options.ts';
-import { loadProposals, proposalIds } from '../core/proposals/proposal.ts';
 import { homeFolder, readHomeConfig } from '../core/terminal/home.ts';
 import type { Terminal } from '../core/terminal/terminal.ts';
 
@@ -23,11 +23,9 @@ const listed =
 const proposals =
   (state?: ProposalState, isPrefixed = false): Source =>
   async ({ reader }, typed) => {
-    const loaded = await loadProposals(reader, (await proposalIds(reader)).live, false);
+    const live = await liveProposals(reader);
     const prefix = isPrefixed || typed.startsWith('p') ? 'proposal/' : '';
-    return loaded.flatMap(({ proposal }) =>
-      state === undefined || proposal.state === state ? `${prefix}${proposal.id}` : [],
-    );
+    return live.filter((one) => state === undefined || one.state === state).map(({ id }) => `${prefix}${id}`);
   };
 
 /** By the command, followed by the flag if the word is its value. */

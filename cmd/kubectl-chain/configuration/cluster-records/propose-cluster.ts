@@ -12,7 +12,7 @@ import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import { appVersionInForce } from '../../core/chain/app-version.ts';
 import { clusterOf, type Session } from '../../core/chain/session.ts';
-import { documentOf } from '../../core/chain/state-documents.ts';
+import { documentsBy } from '../../core/chain/state-documents.ts';
 import { choosePlatform, missingExemptions } from './choose-platform.ts';
 import { checkOperators } from './operator-exemptions.ts';
 import { chosenRecoveryUsers, type RepairOptions } from './recovery-users.ts';
@@ -22,7 +22,6 @@ import {
   proposeConfig,
   putIfChanged,
   requiredFiles,
-  stateOf,
   type FileOptions,
 } from '../../core/config/propose-config.ts';
 import { documentsOf } from '../../core/terminal/files.ts';
@@ -48,14 +47,12 @@ function proposeFiles(terminal: Terminal, options: FileOptions): Promise<void> {
       document,
       put: document.check(() => decodeWith(schema, document.value, 'Cluster')),
     }));
-    const { values } = await stateOf(
-      session,
-      puts.map(({ put }) => clusterKey(put.metadata.name)),
-    );
+    const names = puts.map(({ put }) => put.metadata.name);
+    const inForce = await documentsBy<ClusterRecord>(session.reader, names, clusterKey);
     const appVersion = await appVersionInForce(session.reader);
     return puts.flatMap(({ document, put }): ConfigChange[] => {
       const { name } = put.metadata;
-      const before = documentOf<ClusterRecord>(values, clusterKey(name));
+      const before = inForce.get(name);
       if (before === undefined && (put.spec.hooks === undefined || put.spec.observers === undefined))
         throw usageError(`cluster ${name} is not registered, and a new cluster needs webhooks and observers`);
       put.spec.operators?.forEach((writes, i) =>

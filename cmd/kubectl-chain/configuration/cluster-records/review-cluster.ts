@@ -3,9 +3,10 @@ import { canaryNamespace } from '../../../../src/change/index.ts';
 import { canonicalText } from '../../../../src/codec/index.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { recoveryNamespaces, requiredScope } from '../../../../src/governance/zone.ts';
-import { clusterKey, KEY, userBindingKey } from '../../../../src/execution/state-keys.ts';
+import { clusterKey, userBindingKey } from '../../../../src/execution/state-keys.ts';
 import { votedCluster } from '../../../../src/modules/committee/clusters.ts';
 import type { ClusterRecord, OperatorWrites, UserBinding } from '../../../../src/types/chain.ts';
+import { clusterRecords } from '../../core/chain/state-documents.ts';
 import { qualifiedResource } from '../../core/cluster/objects.ts';
 import { counted, missingIn, when, type ChangeOf, type PartialReview } from '../../core/config/change-review.ts';
 import { compare, versionOf } from '../../core/config/comparison.ts';
@@ -75,10 +76,10 @@ async function movedNodes(
   after: ClusterRecord,
 ): Promise<readonly string[]> {
   const added = missingIn(before === undefined ? [] : serving(before), serving(after));
-  const names = added.length === 0 ? [] : ((await context.document<readonly string[]>(KEY.clusters)) ?? []);
+  const clusters = added.length === 0 ? [] : await clusterRecords(context.session.reader);
   const warnings: string[] = [];
-  for (const name of names.filter((one) => one !== after.name))
-    for (const hook of (await context.document<ClusterRecord>(clusterKey(name)))?.hooks ?? []) {
+  for (const { name, hooks } of clusters.filter((one) => one.name !== after.name))
+    for (const hook of hooks) {
       const moved = hook.orgs.filter((org) => added.includes(org));
       const effect =
         moved.length === hook.orgs.length ? `governed changes in ${name} stop` : 'that webhook has fewer nodes';

@@ -1,20 +1,17 @@
 /** `propose member --apply`: proposes, votes, waits for the others, and then lets the cluster's RBAC follow. Each step is skipped if it is done. */
-import { canonicalText } from '../../../../src/codec/index.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import type { Person } from '../../../../src/governance/author.ts';
-import { LIVE_PROPOSALS_KEY } from '../../../../src/modules/proposals/state-keys.ts';
-import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { proposalsToSign, signAsAuthor } from '../../change/changes/author-apply/own-vote.ts';
 import { showReviews } from '../../change/votes/vote.ts';
 import type { Identity } from '../../core/chain/identity.ts';
 import { clusterNameOf, durationOption, type Session } from '../../core/chain/session.ts';
-import { readDocument } from '../../core/chain/state-documents.ts';
 import { tolerantReader } from '../../core/chain/tolerant-reader.ts';
+import { liveProposalWith } from '../../core/config/live-proposals.ts';
 import { submitConfig, type ConfigOptions } from '../../core/config/propose-config.ts';
 import { ReviewContext } from '../../core/config/review-context.ts';
 import { describeProposal } from '../../core/proposals/proposal-json.ts';
-import { loadProposal, loadProposals } from '../../core/proposals/proposal.ts';
+import { loadProposal } from '../../core/proposals/proposal.ts';
 import { endedError } from '../../core/proposals/rejections.ts';
 import { confirm } from '../../core/terminal/confirm.ts';
 import { poll } from '../../core/terminal/poll.ts';
@@ -60,12 +57,6 @@ export async function earlierRemoval(session: Session, { org, member }: Person):
   return [];
 }
 
-async function liveProposalWith({ reader }: Session, config: readonly ConfigChange[]): Promise<Proposal | undefined> {
-  const ids = (await readDocument<number[]>(reader, LIVE_PROPOSALS_KEY)) ?? [];
-  const live = await loadProposals(reader, ids, false);
-  return live.find(({ proposal }) => canonicalText(proposal.config) === canonicalText(config))?.proposal;
-}
-
 async function proposeAndVote(
   session: Session,
   identity: Identity,
@@ -73,7 +64,7 @@ async function proposeAndVote(
   options: ConfigOptions,
 ): Promise<number> {
   const asked = { ...options, offersVote: false } as const;
-  const earlier = await liveProposalWith(session, config);
+  const earlier = await liveProposalWith(session.reader, config);
   const id = earlier?.id ?? ((await submitConfig(session, identity, config, asked, ', and add your vote')) as number);
   const holder = { id, isNew: earlier === undefined, changes: earlier?.changeCount ?? 0 };
   const { toSign, unseen } = await proposalsToSign(session, identity, [holder], options.full === true);

@@ -4,7 +4,7 @@ import { joinerKey, JOINERS_KEY } from '../../../../src/modules/committee/state-
 import type { Joiner, Validator } from '../../../../src/types/chain.ts';
 import { organisations } from '../../core/chain/identity.ts';
 import { withReadSession } from '../../core/chain/session.ts';
-import { documentOf } from '../../core/chain/state-documents.ts';
+import { documentOf, documentsBy } from '../../core/chain/state-documents.ts';
 import type { ListOptions } from '../../core/output/options.ts';
 import { printList, type View } from '../../core/output/print.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
@@ -101,11 +101,10 @@ export async function validators(
     const { values } = await reader.state([KEY.validators, JOINERS_KEY]);
     const found = documentOf<Validator[]>(values, KEY.validators) ?? [];
     const names = documentOf<string[]>(values, JOINERS_KEY) ?? [];
-    const joiners = names.length === 0 ? values : (await reader.state(names.map(joinerKey))).values;
-    const joining = names.flatMap((name) => documentOf<Joiner>(joiners, joinerKey(name))?.validator ?? []);
+    const joiners = await documentsBy<Joiner>(reader, names, joinerKey);
     const items = [
       ...found.map((validator) => ({ ...validator, state: 'validator' })),
-      ...joining.map((validator) => ({ ...validator, state: 'joining' })),
+      ...joiners.values().map(({ validator }) => ({ ...validator, state: 'joining' })),
     ];
     await printList(terminal, options, validatorView, items);
   });

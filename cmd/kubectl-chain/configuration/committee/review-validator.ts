@@ -4,6 +4,7 @@ import { KEY, orgKey } from '../../../../src/execution/state-keys.ts';
 import { faultyMax, quorumOf } from '../../../../src/math/quorum.ts';
 import { joinerKey } from '../../../../src/modules/committee/state-keys.ts';
 import type { Joiner, Organisation, Validator } from '../../../../src/types/chain.ts';
+import { liveProposals } from '../../core/config/live-proposals.ts';
 import { memberDocument } from './review-member.ts';
 import { authoritiesIn } from '../../core/config/ca-certificates.ts';
 import {
@@ -16,7 +17,6 @@ import {
 } from '../../core/config/change-review.ts';
 import { compare, staleWarning, versionOf } from '../../core/config/comparison.ts';
 import type { ReviewContext } from '../../core/config/review-context.ts';
-import { loadProposals, proposalIds } from '../../core/proposals/proposal.ts';
 
 const SUPERSEDES = 'when the committee changes, open proposals end and must be proposed again';
 
@@ -26,10 +26,9 @@ const validatorsOf = async (context: ReviewContext): Promise<readonly Validator[
 /** Names the proposals that a change of the committee would end if it happened now. */
 async function supersededWarnings(context: ReviewContext): Promise<readonly string[]> {
   if (!context.isPending) return [];
-  const { reader } = context.session;
-  const others = (await proposalIds(reader)).live.filter((id) => id !== context.proposal?.id);
-  const open = (await loadProposals(reader, others, false)).filter(({ proposal }) => proposal.state === 'OPEN');
-  const names = open.map(({ proposal }) => `proposal/${proposal.id}`).join(', ');
+  const live = await liveProposals(context.session.reader);
+  const open = live.filter(({ id, state }) => state === 'OPEN' && id !== context.proposal?.id);
+  const names = open.map(({ id }) => `proposal/${id}`).join(', ');
   return when(open.length > 0, `these open proposals lose their votes and end as SUPERSEDED: ${names}`);
 }
 

@@ -1,18 +1,17 @@
 import { ChainError } from '../../../../src/errors/chain-error.ts';
-import { KEY } from '../../../../src/execution/state-keys.ts';
 import { isSamePerson, type Person } from '../../../../src/governance/author.ts';
 import { USER_MAX } from '../../../../src/schema/limits.ts';
 import type { UserBinding } from '../../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { clusterNameOf, type Session } from '../../core/chain/session.ts';
-import { readDocument, userBindings } from '../../core/chain/state-documents.ts';
+import { registeredClusters, userBindings } from '../../core/chain/state-documents.ts';
 import { versionOf } from '../../core/config/comparison.ts';
 import { putIfChanged } from '../../core/config/propose-config.ts';
 import { usageError } from '../../core/terminal/usage-error.ts';
 
 /** Of all clusters. */
 export async function userMappings({ reader }: Pick<Session, 'reader'>): Promise<readonly UserBinding[]> {
-  const clusters = (await readDocument<readonly string[]>(reader, KEY.clusters)) ?? [];
+  const clusters = await registeredClusters(reader);
   return (await Promise.all(clusters.map((cluster) => userBindings(reader, cluster)))).flat();
 }
 

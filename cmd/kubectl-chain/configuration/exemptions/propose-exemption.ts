@@ -12,12 +12,12 @@ import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import { attestRulesInForce } from '../../core/chain/policies-in-force.ts';
 import { clusterOf, withClusterContext, type Session } from '../../core/chain/session.ts';
+import { liveProposalWith } from '../../core/config/live-proposals.ts';
 import { checkOperators } from '../cluster-records/operator-exemptions.ts';
 import { clusterPut } from '../cluster-records/propose-cluster.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
 import { proposeConfig } from '../../core/config/propose-config.ts';
 import { uncovered } from '../policies/policy-weakenings.ts';
-import { loadProposals, proposalIds } from '../../core/proposals/proposal.ts';
 import { didYouMean } from '../../core/terminal/nearest.ts';
 import { printable } from '../../core/terminal/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
@@ -62,21 +62,16 @@ export function proposeExemption(
       options.remove === true
         ? removal(request, configuration, options)
         : await addition(request, configuration, options);
-    await refuseDuplicate(session, changes);
+    // A controller is refused again and again, so several people may paste the same command.
+    const same = await liveProposalWith(session.reader, changes);
+    if (same !== undefined)
+      throw usageError(`proposal/${same.id} asks for this already: kubectl chain show proposal/${same.id}`);
     if (changes.some(({ type }) => type === 'policy-put'))
       terminal.stderr(
         'warning: with the rules of this chain, this vote ends the open proposals and unused approvals of the policy; to keep them, run `kubectl chain propose upgrade` first\n',
       );
     return changes;
   });
-}
-
-/** A controller is refused again and again, so several people may paste the same command. */
-async function refuseDuplicate({ reader }: Session, changes: readonly ConfigChange[]): Promise<void> {
-  const live = await loadProposals(reader, (await proposalIds(reader)).live, false);
-  const same = live.find(({ proposal }) => canonicalText(proposal.config) === canonicalText(changes))?.proposal;
-  if (same !== undefined)
-    throw usageError(`proposal/${same.id} asks for this already: kubectl chain show proposal/${same.id}`);
 }
 
 async function configurationOf(session: Session, names: readonly string[] | undefined): Promise<Configuration> {

@@ -21,15 +21,9 @@ import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import { appVersionInForce } from '../../core/chain/app-version.ts';
 import { organisations } from '../../core/chain/identity.ts';
 import type { Session } from '../../core/chain/session.ts';
-import { clusterRecords, documentOf } from '../../core/chain/state-documents.ts';
+import { clusterRecords, documentsBy } from '../../core/chain/state-documents.ts';
 import { resourceOfKind } from '../../core/cluster/resource-types.ts';
-import {
-  proposeConfig,
-  requiredFiles,
-  requireVersion,
-  stateOf,
-  type FileOptions,
-} from '../../core/config/propose-config.ts';
+import { proposeConfig, requiredFiles, requireVersion, type FileOptions } from '../../core/config/propose-config.ts';
 import { valuesAt } from '../../core/output/json-path.ts';
 import { apiVersion } from '../../core/output/print.ts';
 import { checkNames } from './served-resources.ts';
@@ -72,19 +66,18 @@ export function proposePolicy(terminal: Terminal, options: PolicyOptions): Promi
     const files = removed.length === 0 ? requiredFiles(options) : (options.filename ?? []);
     const appVersion = await appVersionInForce(session.reader);
     const read = (await documentsOf(terminal, files, 'policy')).map((document) => policyIn(document, appVersion));
-    const { values } = await stateOf(session, [...read.map(({ name }) => name), ...removed].map(policyKey));
-    const before = (name: string): Policy | undefined => documentOf<Policy>(values, policyKey(name));
+    const inForce = await documentsBy<Policy>(session.reader, [...read.map(({ name }) => name), ...removed], policyKey);
     const usual = appVersion < SINCE_VERSION.results ? 'diff' : 'result';
     const puts = read.map((put): Put => {
-      const binding = put.isBound ? put.spec.binding : (before(put.name)?.spec.binding ?? usual);
+      const binding = put.isBound ? put.spec.binding : (inForce.get(put.name)?.spec.binding ?? usual);
       return { ...put, spec: { ...put.spec, binding } };
     });
     const changed = puts.filter(
-      ({ name, spec }) => before(name)?.digest !== policyDigest(nativeBackend.sha256, name, spec),
+      ({ name, spec }) => inForce.get(name)?.digest !== policyDigest(nativeBackend.sha256, name, spec),
     );
     await checkPolicies(session, changed, appVersion);
     const changes = changed.map(({ name, spec, digest }): ConfigChange => {
-      const replaces = before(name)?.digest ?? null;
+      const replaces = inForce.get(name)?.digest ?? null;
       if (digest !== undefined && replaces !== null && digest !== replaces)
         terminal.stderr(
           `warning: policy ${name} has changed since this file was printed: compare it with kubectl chain policies ${name} -o yaml\n`,
@@ -92,7 +85,7 @@ export function proposePolicy(terminal: Terminal, options: PolicyOptions): Promi
       return { type: 'policy-put', name, spec: groupedSpec(spec), replaces };
     });
     const deletions = removed.map((name): ConfigChange => {
-      const replaces = requireVersion(before(name)?.digest ?? null, `policy/${name}`);
+      const replaces = requireVersion(inForce.get(name)?.digest ?? null, `policy/${name}`);
       return { type: 'policy-delete', name, replaces };
     });
     return [...changes, ...deletions];

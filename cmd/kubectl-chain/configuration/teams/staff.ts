@@ -1,12 +1,12 @@
 import type { Policy } from '../../../../src/governance/policy.ts';
 import { idOf, namesIn } from '../../../../src/governance/teams/roster.ts';
 import { approvableTest, frozenPolicies, possibleAuthors } from '../../../../src/governance/teams/staffing.ts';
-import { KEY, policyKey } from '../../../../src/execution/state-keys.ts';
 import { TEAMS_KEY } from '../../../../src/modules/committee/state-keys.ts';
 import type { Organisation, Team } from '../../../../src/types/chain.ts';
 import { organisations } from '../../core/chain/identity.ts';
+import { policiesInForce } from '../../core/chain/policies-in-force.ts';
 import type { Session } from '../../core/chain/session.ts';
-import { listedDocuments, readDocument } from '../../core/chain/state-documents.ts';
+import { readDocument } from '../../core/chain/state-documents.ts';
 
 /** The part of the configuration that decides who approves. */
 export interface Staff {
@@ -23,7 +23,7 @@ export async function readStaff(session: Session): Promise<Staff> {
   return {
     orgs: await organisations(session),
     teams: await readTeams(session),
-    policies: await listedDocuments<Policy>(session.reader, KEY.policies, policyKey),
+    policies: await policiesInForce(session),
   };
 }
 

@@ -22,7 +22,7 @@ import { acceptsSshsig } from './app-version.ts';
 import { sessionKeyFor } from './session-keys.ts';
 import type { Session } from './session.ts';
 import { hasKey, signedWith, signingKey, type SigningKey } from './signing-key.ts';
-import { documentOf, listedDocuments } from './state-documents.ts';
+import { documentsBy, listedDocuments } from './state-documents.ts';
 import type { KeyOptions } from '../output/options.ts';
 
 /** A transaction of a person may reach a block for an hour; the chain allows a day. */
@@ -69,10 +69,8 @@ export async function memberWithAnyKey(session: Session, key: SigningKey): Promi
   const current = people.find(({ member }) => member.key === key.publicKey);
   if (current !== undefined) return current;
   const keyOf = ({ org, member }: Identity): string => formerKeysKey(org, member.name);
-  const { values } = await session.reader.state(people.map(keyOf));
-  const former = people.find((one) =>
-    documentOf<FormerKeys>(values, keyOf(one))?.keys.some((known) => known.key === key.publicKey),
-  );
+  const replaced = await documentsBy<FormerKeys, Identity>(session.reader, people, keyOf);
+  const former = people.find((one) => replaced.get(one)?.keys.some((known) => known.key === key.publicKey));
   if (former === undefined) throw new ChainError('CLI_KEY_FOREIGN', { keyId: keyIdOf(key.publicKey) });
   return former;
 }

@@ -4,7 +4,7 @@ import { ChainReader, type Freshness } from '../../../../src/client/reader.ts';
 import { utf8Encode } from '../../../../src/codec/index.ts';
 import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts';
 import { A_DURATION, parseDurationFlag } from '../../../../src/files/duration.ts';
-import { clusterKey, KEY } from '../../../../src/execution/state-keys.ts';
+import { clusterKey } from '../../../../src/execution/state-keys.ts';
 import type { ClusterId } from '../../../../src/types/brand.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import { PublishedNodes } from './published-nodes.ts';
@@ -27,7 +27,7 @@ import { orUndefined } from '../terminal/or-undefined.ts';
 import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { usageError } from '../terminal/usage-error.ts';
-import { readDocument } from './state-documents.ts';
+import { readDocument, registeredClusters } from './state-documents.ts';
 
 const requestTimeoutDefaultMs = 15_000;
 /** A longer timer of Node.js fires at once. */
@@ -208,9 +208,7 @@ export function withClusterContext(session: Session, clusterName = session.optio
 
 /** The same for a write to this cluster. Throws CLI_USAGE instead of using a kube context that is known to be that of another cluster of the chain. */
 export async function sessionForWrite(session: Session, clusterName: string): Promise<Session> {
-  const others = ((await readDocument<ClusterId[]>(session.reader, KEY.clusters)) ?? []).filter(
-    (name) => name !== clusterName,
-  );
+  const others = (await registeredClusters(session.reader)).filter((name) => name !== clusterName);
   if (others.length === 0) return session;
   const there = withClusterContext(session, clusterName);
   const { name: context } = there.context;
@@ -227,7 +225,7 @@ export async function sessionForWrite(session: Session, clusterName: string): Pr
 
 /** Name of the registered cluster for this command. Throws CLI_CLUSTER if it is ambiguous. */
 export async function clusterNameOf(session: Session): Promise<ClusterId> {
-  const names = (await readDocument<ClusterId[]>(session.reader, KEY.clusters)) ?? [];
+  const names = await registeredClusters(session.reader);
   const asked = session.options.clusterName ?? session.chain.cluster;
   const name = asked === undefined && names.length === 1 ? names[0] : names.find((each) => each === asked);
   const clusters = names.join(', ') || 'none';

@@ -3,6 +3,7 @@ import { documentOf } from '../../../../src/client/state-values.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import type { ReadDocuments } from '../../../../src/execution/documents.ts';
 import { clusterKey, KEY, userBindingKey, userBindingsKey } from '../../../../src/execution/state-keys.ts';
+import type { ClusterId } from '../../../../src/types/brand.ts';
 import type { ClusterRecord, UserBinding } from '../../../../src/types/chain.ts';
 
 export { documentOf };
@@ -12,6 +13,22 @@ export async function readDocument<T>(reader: Pick<ChainReader, 'state'>, key: s
   return documentOf<T>((await reader.state([key])).values, key);
 }
 
+/** The proven document of each subject that has one, in their order. Without subjects, no node is asked. */
+export async function documentsBy<T, Subject = string>(
+  reader: Pick<ChainReader, 'state'>,
+  subjects: readonly Subject[],
+  keyOf: (subject: Subject) => string,
+): Promise<ReadonlyMap<Subject, T>> {
+  const found = new Map<Subject, T>();
+  if (subjects.length === 0) return found;
+  const { values } = await reader.state([...new Set(subjects.map(keyOf))]);
+  for (const subject of subjects) {
+    const document = documentOf<T>(values, keyOf(subject));
+    if (document !== undefined) found.set(subject, document);
+  }
+  return found;
+}
+
 /** All documents that a list in the state names, such as every policy in force. */
 export async function listedDocuments<T>(
   reader: Pick<ChainReader, 'state'>,
@@ -19,10 +36,11 @@ export async function listedDocuments<T>(
   keyOf: (name: string) => string,
 ): Promise<readonly T[]> {
   const names = (await readDocument<readonly string[]>(reader, list)) ?? [];
-  if (names.length === 0) return [];
-  const { values } = await reader.state(names.map(keyOf));
-  return names.flatMap((name) => documentOf<T>(values, keyOf(name)) ?? []);
+  return [...(await documentsBy<T>(reader, names, keyOf)).values()];
 }
+
+export const registeredClusters = async (reader: Pick<ChainReader, 'state'>): Promise<readonly ClusterId[]> =>
+  (await readDocument<readonly ClusterId[]>(reader, KEY.clusters)) ?? [];
 
 export const clusterRecords = (reader: Pick<ChainReader, 'state'>): Promise<readonly ClusterRecord[]> =>
   listedDocuments(reader, KEY.clusters, clusterKey);

@@ -92,13 +92,6 @@ export async function submitConfig(
   return result.proposal ?? undefined;
 }
 
-export async function stateOf(
-  { reader }: Session,
-  keys: readonly string[],
-): Promise<{ readonly values: ReadonlyMap<string, Uint8Array | undefined> }> {
-  return keys.length === 0 ? { values: new Map() } : reader.state([...new Set(keys)]);
-}
-
 /** The change with the version that it replaces; nothing if the current version is the same. */
 export function putIfChanged<T extends Parameters<typeof versionHash>[1]>(
   before: T | undefined,

@@ -1,8 +1,8 @@
 import { ACCOUNT_PREFIX, accountOf, isDeployer, shortUser } from '../../../../src/governance/accounts.ts';
 import { matchesAnyGlob } from '../../../../src/governance/pattern.ts';
 import type { Selector } from '../../../../src/governance/policy.ts';
-import { KEY } from '../../../../src/execution/state-keys.ts';
 import { clusterNameOf, withClusterContext } from '../chain/session.ts';
+import { registeredClusters } from '../chain/state-documents.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
 import { listerOf } from '../cluster/list-of.ts';
 import { Rbac } from '../cluster/rbac.ts';
@@ -29,9 +29,7 @@ export async function withStandIns(
   for (const user of users) context.describedUsers.add(user);
   const session = withClusterContext(context.session);
   const here = await clusterNameOf(session).catch(orUndefined);
-  const all = ((await context.document<readonly string[]>(KEY.clusters)) ?? []).filter((name) =>
-    matchesAnyGlob(clusters, name),
-  );
+  const all = (await registeredClusters(session.reader)).filter((name) => matchesAnyGlob(clusters, name));
   const others = all.filter((name) => name !== here);
   const canAsk = others.length < all.length && (session.options.server ?? session.context.server) !== '';
   const kube = canAsk ? new KubeApi(session.terminal, { requestTimeout: '10s', ...session.options }) : undefined;
