@@ -6,7 +6,7 @@ import { idOf } from '../../../../src/governance/teams/roster.ts';
 import type { Member, Organisation } from '../../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { SINCE_VERSION } from '../../../../src/types/rules.ts';
-import { acceptsSshsig, appVersionInForce } from '../../core/chain/app-version.ts';
+import { requireRules } from '../../core/chain/app-version.ts';
 import type { Session } from '../../core/chain/session.ts';
 import { versionOf } from '../../core/config/comparison.ts';
 import { putIfChanged } from '../../core/config/propose-config.ts';
@@ -68,16 +68,17 @@ export async function memberChanges(
   ];
 }
 
-async function checkRules(session: Session, added: readonly StatedMember[], setsThreshold: boolean): Promise<void> {
-  const upgrade = (lack: string): ChainError =>
-    usageError(`this chain ${lack}: run \`kubectl chain propose upgrade\` first`);
-  const isBefore = async (version: number): Promise<boolean> => (await appVersionInForce(session.reader)) < version;
+async function checkRules({ reader }: Session, added: readonly StatedMember[], setsThreshold: boolean): Promise<void> {
   const withToken = added.find(({ isSshsig }) => isSshsig === true);
-  if (withToken !== undefined && !(await acceptsSshsig(session.reader)))
-    throw upgrade(`cannot verify the token or card of ${withToken.member.name}`);
-  if (added.some(({ member }) => isProposer(member)) && (await isBefore(SINCE_VERSION.proposers)))
-    throw upgrade('does not have the role proposer');
-  if (setsThreshold && (await isBefore(SINCE_VERSION.signedAuthors))) throw upgrade('cannot change votesRequired');
+  if (withToken !== undefined)
+    await requireRules(
+      reader,
+      SINCE_VERSION.sshSignatures,
+      `cannot verify the token or card of ${withToken.member.name}`,
+    );
+  if (added.some(({ member }) => isProposer(member)))
+    await requireRules(reader, SINCE_VERSION.proposers, 'does not have the role proposer');
+  if (setsThreshold) await requireRules(reader, SINCE_VERSION.signedAuthors, 'cannot change votesRequired');
 }
 
 async function joinTeams(

@@ -3,7 +3,7 @@ import { voterIds } from '../../../../src/governance/teams/roster.ts';
 import { checkStaffed } from '../../../../src/governance/teams/staffing.ts';
 import { TEAM_MEMBERS_MAX } from '../../../../src/schema/limits.ts';
 import { SINCE_VERSION } from '../../../../src/types/rules.ts';
-import { appVersionInForce } from '../../core/chain/app-version.ts';
+import { requireRules } from '../../core/chain/app-version.ts';
 import { missingIn } from '../../core/config/change-review.ts';
 import { versionOf } from '../../core/config/comparison.ts';
 import { proposeConfig, putIfChanged, requireVersion } from '../../core/config/propose-config.ts';
@@ -28,8 +28,7 @@ export async function proposeTeam(terminal: Terminal, word: string, options: Tea
     throw usageError('the name of a team has up to 63 lower-case letters, digits and inner hyphens');
   if (isEdited === isDeleted) throw usageError('give --add or --remove with a member, or only --delete');
   return proposeConfig(terminal, options, async (session, { org }) => {
-    if ((await appVersionInForce(session.reader)) < SINCE_VERSION.namedApprovers)
-      throw usageError('this chain has no teams: run `kubectl chain propose upgrade` first');
+    await requireRules(session.reader, SINCE_VERSION.namedApprovers, 'has no teams');
     const { orgs, teams, policies } = await readStaff(session);
     const before = teams.find((team) => team.name === name);
     const others = teams.filter((team) => team !== before);

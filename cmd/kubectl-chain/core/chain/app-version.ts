@@ -52,11 +52,15 @@ export async function acceptsSshsig(reader: Pick<ChainReader, 'state'>): Promise
   return (await appVersionInForce(reader)) >= SINCE_VERSION.sshSignatures;
 }
 
+/** Throws CLI_USAGE if the rules in force are older than `since`. `lack` completes "this chain". */
+export async function requireRules(reader: Pick<ChainReader, 'state'>, since: number, lack: string): Promise<void> {
+  if ((await appVersionInForce(reader)) < since)
+    throw usageError(`this chain ${lack}: run \`kubectl chain propose upgrade\` first`);
+}
+
 /** Throws CLI_USAGE if the rules in force cannot register one of these keys. A node of an earlier release would only call it malformed. */
 export async function checkKeyTypes(reader: Pick<ChainReader, 'state'>, members: readonly Member[]): Promise<void> {
   const member = members.find(({ key }) => needsSshsig(key));
-  if (member !== undefined && !(await acceptsSshsig(reader)))
-    throw usageError(
-      `this chain cannot register the FIDO or P-256 key of ${member.name}: run \`kubectl chain propose upgrade\` first`,
-    );
+  if (member !== undefined)
+    await requireRules(reader, SINCE_VERSION.sshSignatures, `cannot register the FIDO or P-256 key of ${member.name}`);
 }
