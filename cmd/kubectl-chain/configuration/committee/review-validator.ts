@@ -108,6 +108,7 @@ export async function reviewRemoval(
   const inForce = joiner?.validator ?? validators.find((one) => one.org === org);
   const people = joiner?.organisation ?? (await context.document<Organisation>(orgKey(org)));
   const shrinks = context.isPending && joiner === undefined && inForce !== undefined && validators.length > 1;
+  const warnings = shrinks ? await supersededWarnings(context) : [];
   const review = await compare<Validator>(context, {
     subject: `the node of ${org}`,
     inForce,
@@ -118,11 +119,11 @@ export async function reviewRemoval(
     shown: (validator) => ({ name: org, validator, ...(context.isPending && people && peopleDocument(people)) }),
     effects: () => ({
       weakenings: removalWeakenings(org, shrinks ? validators.length : undefined),
+      warnings,
       notes: when(joiner === undefined, SUPERSEDES),
     }),
   });
-  const warnings = [...(review.warnings ?? []), ...(shrinks ? await supersededWarnings(context) : [])];
-  return { ...review, warnings, title: `remove organisation ${org}` };
+  return { ...review, title: `remove organisation ${org}` };
 }
 
 async function* earlierValidators(context: ReviewContext): AsyncGenerator<Validator> {

@@ -2,7 +2,7 @@ import { configChangeSchema } from '../../../../src/ledger/payload-schemas.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { policiesInForce } from '../../core/chain/policies-in-force.ts';
 import { clusterRecords } from '../../core/chain/state-documents.ts';
-import type { ChangeOf, PartialReview } from '../../core/config/change-review.ts';
+import { withRemarks, type ChangeOf, type PartialReview } from '../../core/config/change-review.ts';
 import type { ReviewContext } from '../../core/config/review-context.ts';
 import { reviewHoles } from '../../core/coverage/review-holes.ts';
 import { canonical, reviewPolicy } from './review-policy.ts';
@@ -25,7 +25,5 @@ export async function reviewPolicyWithHoles(
     if (one.type === 'policy-put') for (const spec of canonical(one.spec)) specs.set(one.name, spec);
   }
   const policies = [...specs].map(([name, spec]) => ({ name, spec }));
-  const holes = reviewHoles([...clusters.values()], policies, change.name, before);
-  const { warnings = [], notes = [] } = review;
-  return { ...review, warnings: [...warnings, ...holes.warnings], notes: [...notes, ...holes.notes] };
+  return withRemarks(review, reviewHoles([...clusters.values()], policies, change.name, before));
 }

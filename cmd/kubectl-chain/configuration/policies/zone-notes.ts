@@ -2,7 +2,7 @@ import type { PolicySpec } from '../../../../src/governance/policy.ts';
 import { containsRule, type ZoneRequest } from '../../../../src/governance/zone-rules.ts';
 import { isClosed, recoveryNamespaces, recoveryReach, requiredScope } from '../../../../src/governance/zone.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
-import { when, type ChangeReview } from '../../core/config/change-review.ts';
+import { when, type Remarks } from '../../core/config/change-review.ts';
 
 /** Stands for any cluster-scoped custom resource, such as an address block. */
 const DRIVER_WRITE: ZoneRequest = {
@@ -19,10 +19,7 @@ export function recoverySetText(cluster: ClusterRecord): string {
 }
 
 /** What a policy means for the recovery set of each cluster with `failClosed: governed`. */
-export function zoneNotes(
-  clusters: readonly ClusterRecord[],
-  spec: PolicySpec,
-): Pick<ChangeReview, 'warnings' | 'notes'> {
+export function zoneNotes(clusters: readonly ClusterRecord[], spec: PolicySpec): Remarks {
   const zoned = clusters.filter(({ failClosed }) => failClosed === 'governed');
   const reaches = zoned.map((cluster) => ({
     name: cluster.name,

@@ -1,5 +1,5 @@
 import type { Member, Team } from '../../../../src/types/chain.ts';
-import { missingIn, when, type ChangeOf, type PartialReview } from '../../core/config/change-review.ts';
+import { missingIn, when, withRemarks, type ChangeOf, type PartialReview } from '../../core/config/change-review.ts';
 import { compare, versionOf } from '../../core/config/comparison.ts';
 import type { ReviewContext } from '../../core/config/review-context.ts';
 import { policiesNaming, readStaff, staffingWarnings, type Staff } from './staff.ts';
@@ -82,12 +82,8 @@ export async function withApprovers(
     (name) =>
       (context.changed.get(`team ${name}`) as Team | undefined) ?? staff.teams.find((team) => team.name === name) ?? [],
   );
-  return {
-    ...review,
-    warnings: [...(review.warnings ?? []), ...staffingWarnings({ ...staff, teams, policies: [policy] })],
-    notes: [
-      ...(review.notes ?? []),
-      ...teams.map(({ name, members }) => `team ${name} has ${members.join(', ') || 'nobody'}`),
-    ],
-  };
+  return withRemarks(review, {
+    warnings: staffingWarnings({ ...staff, teams, policies: [policy] }),
+    notes: teams.map(({ name, members }) => `team ${name} has ${members.join(', ') || 'nobody'}`),
+  });
 }

@@ -30,6 +30,14 @@ export interface RecordReview {
 /** A review that leaves out what is empty. */
 export type PartialReview = Pick<ChangeReview, 'title'> & Partial<ChangeReview>;
 
+export type Remarks = Pick<ChangeReview, 'warnings' | 'notes'>;
+
+export const withRemarks = (review: PartialReview, { warnings = [], notes = [] }: Partial<Remarks>): PartialReview => ({
+  ...review,
+  warnings: [...(review.warnings ?? []), ...warnings],
+  notes: [...(review.notes ?? []), ...notes],
+});
+
 /** The sentence in a list, if the condition holds. */
 export const when = (condition: boolean, sentence: string): readonly string[] => (condition ? [sentence] : []);
 

@@ -9,13 +9,11 @@ import { Rbac } from '../cluster/rbac.ts';
 import { exemptUsersIn } from '../coverage/deployers.ts';
 import { someOf } from '../coverage/listing.ts';
 import { didYouMean } from '../terminal/nearest.ts';
-import { when, type ChangeReview, type PartialReview } from '../config/change-review.ts';
+import { when, withRemarks, type PartialReview, type Remarks } from '../config/change-review.ts';
 import type { ReviewContext } from '../config/review-context.ts';
 import { orUndefined } from '../terminal/or-undefined.ts';
 import { byRbacAlone, standInsOf } from './stand-ins.ts';
 import { SUBJECTS_MAX } from './summary.ts';
-
-type Remarks = Pick<ChangeReview, 'warnings' | 'notes'>;
 
 /** Adds who can act as the users that a change exempts in these clusters. Each voter asks the API server: the proposer states nothing of it. */
 export async function withStandIns(
@@ -35,11 +33,7 @@ export async function withStandIns(
   const kube = canAsk ? new KubeApi(session.terminal, { requestTimeout: '10s', ...session.options }) : undefined;
   const { warnings, notes } = await standInReview(kube, exempted, users);
   const elsewhere = `the exemption holds in the clusters ${others.join(', ')}, whose RBAC was not read: choose one with --cluster-name`;
-  return {
-    ...review,
-    warnings: [...(review.warnings ?? []), ...warnings],
-    notes: [...(review.notes ?? []), ...notes, ...when(others.length > 0, elsewhere)],
-  };
+  return withRemarks(review, { warnings, notes: [...notes, ...when(others.length > 0, elsewhere)] });
 }
 
 export async function standInReview(
@@ -56,10 +50,7 @@ export async function standInReview(
     const name = shortUser(user);
     if (kube !== undefined && (await isMissing(kube, user)))
       warnings.push(
-        `the ServiceAccount ${name} does not exist${didYouMean(
-          name,
-          known.filter((other) => other !== name),
-        )}: whoever creates it gets the exemption`,
+        `the ServiceAccount ${name} does not exist${didYouMean(name, known)}: whoever creates it gets the exemption`,
       );
     if (rbac !== undefined && !accountOf(user) && !user.includes('*') && !rbac.users.includes(user))
       warnings.push(
