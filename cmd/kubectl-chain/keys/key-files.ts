@@ -5,6 +5,7 @@ import { descriptorLine } from '../../../src/config/files.ts';
 import { encodePrivateKeyPem, generateSeed, keyIdOf, signerFromSeed } from '../../../src/crypto/index.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import { createDurableFile } from '../../../src/files/durable-file.ts';
+import { LABEL_PATTERN } from '../../../src/schema/scalars.ts';
 import type { OrgId, PublicKeyHex } from '../../../src/types/brand.ts';
 import type { MemberRole } from '../../../src/types/chain.ts';
 import { firstLine, keyNames, keyOfPublicFile, signedWith } from '../core/chain/signing-key.ts';
@@ -58,8 +59,7 @@ export async function importKey(
 export function checkedRoles(name: string, options: GenerateOptions): readonly MemberRole[] {
   if (!/^[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?$/.test(name))
     throw usageError(`"${name}": a member name may contain only lowercase letters, digits, - and .`);
-  if (!/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/.test(options.org))
-    throw usageError(`--org ${options.org}: must be an RFC 1123 label`);
+  if (!LABEL_PATTERN.test(options.org)) throw usageError(`--org ${options.org}: must be an RFC 1123 label`);
   const wanted = options.role?.join() === 'none' ? [] : (options.role ?? ['member']);
   const unknown = wanted.find((role) => !roles.some((known) => known === role));
   if (unknown !== undefined) throw usageError(`--role ${unknown}: must be one of ${roles.join(', ')}, or only none`);

@@ -13,8 +13,8 @@ export interface VersionOptions extends GlobalOptions {
 export async function version(terminal: Terminal, options: VersionOptions): Promise<void> {
   const own = { version: clientVersion, node: process.version, platform: `${process.platform}/${process.arch}` };
   if (options.output !== undefined && options.output !== 'json' && options.output !== 'yaml') {
-    const { ChainError } = await import('../../../src/errors/chain-error.ts');
-    throw new ChainError('CLI_USAGE', { problem: `-o ${options.output}: must be json or yaml` });
+    const { usageError } = await import('../core/terminal/usage-error.ts');
+    throw usageError(`-o ${options.output}: must be json or yaml`);
   }
   const nodes = options.client === true ? undefined : await nodeVersions(terminal, options).catch(withoutChain);
   const document = { clientVersion: own, ...(nodes === undefined ? {} : { nodes }) };

@@ -38,8 +38,6 @@ export async function clusters(terminal: Terminal, name: string | undefined, opt
   });
 }
 
-/** Settings in a format that `propose` accepts unchanged. */
-
 const bindingView: View<{ readonly spec: UserBinding }> = {
   kind: 'Binding',
   name: ({ spec }) => `binding/${spec.user}`,

@@ -1,8 +1,7 @@
-import { nativeBackend } from '../../../../src/crypto/index.ts';
-import { versionHash } from '../../../../src/ledger/version-hash.ts';
 import { KEY } from '../../../../src/execution/state-keys.ts';
 import type { ChainParams } from '../../../../src/types/chain.ts';
 import { readDocument } from '../../core/chain/state-documents.ts';
+import { versionOf } from '../../core/config/comparison.ts';
 import { proposeConfig } from '../../core/config/propose-config.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
@@ -13,6 +12,6 @@ export function drill(terminal: Terminal, options: SigningOptions): Promise<void
   return proposeConfig(terminal, { reason, ...options }, async ({ reader }) => {
     const params = await readDocument<ChainParams>(reader, KEY.params);
     if (params === undefined) return [];
-    return [{ type: 'params-put', params, replaces: versionHash(nativeBackend.sha256, params) }];
+    return [{ type: 'params-put', params, replaces: versionOf(params) }];
   });
 }

@@ -1,9 +1,7 @@
 import { descriptorIn } from '../../../../src/client/config-title.ts';
 import { openNodeDescriptor } from '../../../../src/client/descriptor.ts';
 import { canonicalText, utf8Encode } from '../../../../src/codec/index.ts';
-import { nativeBackend } from '../../../../src/crypto/index.ts';
 import type { FileDocument } from '../../../../src/files/documents.ts';
-import { versionHash } from '../../../../src/ledger/version-hash.ts';
 import { KEY } from '../../../../src/execution/state-keys.ts';
 import { joinerKey } from '../../../../src/modules/committee/state-keys.ts';
 import type { OrgId } from '../../../../src/types/brand.ts';
@@ -12,17 +10,14 @@ import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import type { Json } from '../../../../src/types/json.ts';
 import { checkKeyTypes } from '../../core/chain/app-version.ts';
 import { documentOf } from '../../core/chain/state-documents.ts';
-import { proposeConfig, requireVersion } from '../../core/config/propose-config.ts';
-import type { SigningOptions } from '../../core/output/options.ts';
+import { versionOf } from '../../core/config/comparison.ts';
+import { proposeConfig, requireVersion, type FileOptions } from '../../core/config/propose-config.ts';
 import { documentsOf } from '../../core/terminal/files.ts';
 import { contentError } from '../../core/terminal/home.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { usageError } from '../../core/terminal/usage-error.ts';
 
-const { sha256 } = nativeBackend;
-
-interface ValidatorOptions extends SigningOptions {
-  readonly filename?: readonly string[];
+interface ValidatorOptions extends FileOptions {
   readonly remove?: readonly string[];
 }
 
@@ -35,26 +30,22 @@ export function proposeValidator(terminal: Terminal, options: ValidatorOptions):
     const documents = await documentsOf(terminal, filename, 'descriptor');
     const { values } = await reader.state([KEY.validators, ...remove.map(joinerKey)]);
     const validators = documentOf<readonly Validator[]>(values, KEY.validators) ?? [];
-    const versionOf = (validator: Validator | undefined) =>
-      validator === undefined ? null : versionHash(sha256, validator);
     const of = (org: string): Validator | undefined => validators.find((validator) => validator.org === org);
     const puts = documents.flatMap((document): ConfigChange[] => {
       if (isPrinted(document, validators)) return [];
       const descriptor = canonicalText(document.value as Json);
       const { org, validator } = openNodeDescriptor(document.placeOf([]).file, utf8Encode(descriptor));
-      const replaces = versionOf(of(org));
-      if (replaces === null) return [{ type: 'validator-join', descriptor, replaces }];
+      const before = of(org);
+      if (before === undefined) return [{ type: 'validator-join', descriptor, replaces: null }];
+      const replaces = versionOf(before);
       return replaces === versionOf(validator) ? [] : [{ type: 'validator-replace', descriptor, replaces }];
     });
     for (const put of puts)
       if ('descriptor' in put) await checkKeyTypes(reader, descriptorIn(put.descriptor)?.members ?? []);
     const removals = remove.map((org): ConfigChange => {
       const leaving = of(org) ?? documentOf<Joiner>(values, joinerKey(org))?.validator;
-      return {
-        type: 'validator-remove',
-        org: org as OrgId,
-        replaces: requireVersion(versionOf(leaving), `validator/${org}`),
-      };
+      const replaces = requireVersion(leaving === undefined ? null : versionOf(leaving), `validator/${org}`);
+      return { type: 'validator-remove', org: org as OrgId, replaces };
     });
     return [...puts, ...removals];
   });

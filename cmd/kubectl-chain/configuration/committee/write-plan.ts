@@ -1,6 +1,7 @@
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
+import { LABEL_PATTERN } from '../../../../src/schema/scalars.ts';
 import type { FailClosed } from '../../../../src/types/chain.ts';
 import { committeePlan, hookGroups, yamlName } from './genesis-plan.ts';
 import { homeFolder, keysFolder } from '../../core/terminal/home.ts';
@@ -20,7 +21,7 @@ export async function writePlan(
   orgs: readonly string[],
   { dir, failClosed = 'governed', chainNamespace }: PlanOptions,
 ): Promise<void> {
-  const wrong = orgs.find((org, i) => !/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/.test(org) || orgs.indexOf(org) !== i);
+  const wrong = orgs.find((org, i) => !LABEL_PATTERN.test(org) || orgs.indexOf(org) !== i);
   if (wrong !== undefined) throw usageError(`organisation ${wrong}: must be an RFC 1123 label, and listed once`);
   const planFile = join(dir, 'plan.yaml');
   const created = `${new Date(terminal.nowMs()).toISOString().slice(0, 19)}Z`;

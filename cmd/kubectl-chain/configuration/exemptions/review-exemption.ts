@@ -1,5 +1,4 @@
 import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
-import { isChainError } from '../../../../src/errors/chain-error.ts';
 import { shortUser } from '../../../../src/governance/accounts.ts';
 import { usersIn, type ExemptionChange } from '../../../../src/governance/exemptions.ts';
 import { parseExemptions } from '../../../../src/governance/policy-parse.ts';
@@ -7,6 +6,7 @@ import type { Policy, Selector } from '../../../../src/governance/policy.ts';
 import { policyKey } from '../../../../src/execution/state-keys.ts';
 import { when, yamlDiff, type ChangeOf, type PartialReview } from '../../core/config/change-review.ts';
 import type { ReviewContext } from '../../core/config/review-context.ts';
+import { orUndefined } from '../../core/terminal/or-undefined.ts';
 import { withStandIns } from '../../core/who-can/stand-in-review.ts';
 import { uncovered } from '../policies/policy-weakenings.ts';
 import { controllerLines, inOneLine, isCopied, runsCode } from '../../core/coverage/powers.ts';
@@ -64,7 +64,6 @@ function readable(change: ChangeOf<'exemption-put'>): ExemptionChange | undefine
   try {
     return parseExemptions(change, APP_VERSION_NEWEST);
   } catch (error) {
-    if (!isChainError(error)) throw error;
-    return undefined;
+    return orUndefined(error);
   }
 }

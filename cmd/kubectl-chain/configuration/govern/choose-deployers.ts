@@ -1,12 +1,12 @@
 /** Names the users who may write Helm's release Secrets. */
 import { ACCOUNT_PREFIX, accountOf, shortUser } from '../../../../src/governance/accounts.ts';
 import { parsePolicySpec } from '../../../../src/governance/policy-parse.ts';
-import type { Policy } from '../../../../src/governance/policy.ts';
 import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import { currentUser } from '../../core/cluster/current-user.ts';
 import type { Survey } from '../../core/cluster/survey.ts';
 import { missingIn, when } from '../../core/config/change-review.ts';
 import { deployersIn, isForHelm } from '../../core/coverage/deployers.ts';
+import type { NamedSpec } from '../../core/coverage/requests.ts';
 import { candidatesIn } from '../exemptions/candidates.ts';
 import { deployerEntry, opensHelm } from '../policies/namespace-policy.ts';
 import { uncovered } from '../policies/policy-weakenings.ts';
@@ -14,11 +14,9 @@ import type { Terminal } from '../../core/terminal/terminal.ts';
 import { say, type GovernOptions } from './dialogue.ts';
 import { refuse } from './namespaces.ts';
 
-type Named = Pick<Policy, 'name' | 'spec'>;
-
 interface Plan {
-  readonly drafts: readonly Named[];
-  readonly continued?: readonly Named[];
+  readonly drafts: readonly NamedSpec[];
+  readonly continued?: readonly NamedSpec[];
   readonly appVersion: number;
 }
 
@@ -33,7 +31,7 @@ export async function withDeployers(
   terminal: Terminal,
   options: GovernOptions,
   { drafts, continued = [], appVersion }: Plan,
-): Promise<readonly Named[]> {
+): Promise<readonly NamedSpec[]> {
   checkFlags(options, appVersion);
   const undecided = drafts.filter(({ name, spec }) => {
     const before = continued.find((one) => one.name === name);
@@ -78,7 +76,7 @@ export function forControllers({ allow = [], ...options }: GovernOptions): Gover
 /** Misspelt deployers, and controllers such as that of Flux whose releases would stop. */
 export function deployerWarnings(
   survey: Survey,
-  policies: readonly Named[],
+  policies: readonly NamedSpec[],
   { deployer = [] }: GovernOptions,
 ): readonly string[] {
   const { users, unread } = survey.rbac;

@@ -3,7 +3,6 @@ import { isChainError } from '../../../../src/errors/chain-error.ts';
 import { matchesAnyGlob, matchesGlob } from '../../../../src/governance/pattern.ts';
 import type { PolicySpec, ResourcePattern, Selector } from '../../../../src/governance/policy.ts';
 import type { UnreachablePart } from '../../../../src/modules/committee/policy-reach.ts';
-import type { JsonObject } from '../../../../src/types/json.ts';
 import { clusterNameOf, withClusterContext, type Session } from '../../core/chain/session.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
 import { qualifiedResource } from '../../core/cluster/objects.ts';
@@ -82,12 +81,12 @@ async function servedIn(kube: KubeApi, group: string): Promise<readonly Served[]
   const versions =
     group === ''
       ? ['/api/v1']
-      : (((await kube.get(`/apis/${group}`))?.['versions'] ?? []) as readonly JsonObject[]).map(
+      : objectsAt(await kube.get(`/apis/${group}`), 'versions').map(
           (version) => `/apis/${textAt(version, 'groupVersion')}`,
         );
   const lists = await Promise.all(versions.map((path) => kube.get(path)));
   return lists.flatMap((list) =>
-    ((list?.['resources'] ?? []) as readonly JsonObject[]).map((one) => ({
+    objectsAt(list, 'resources').map((one) => ({
       name: textAt(one, 'name'),
       isNamespaced: one['namespaced'] === true,
       otherNames: [

@@ -3,6 +3,7 @@ import { delimiter, join } from 'node:path';
 import { parse } from 'yaml';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import type { KubectlOptions } from '../output/options.ts';
+import { readText } from '../terminal/files.ts';
 import { readIfExists } from '../terminal/home.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { userHome } from '../terminal/user-home.ts';
@@ -63,17 +64,13 @@ export function kubeContext(
 }
 
 function readFiles(env: Terminal['env'], kubeconfig: string | undefined): readonly File[] {
+  if (kubeconfig !== undefined) return kubeconfig === '' ? [] : [parseFile(kubeconfig, readText(kubeconfig))];
   const listed = env['KUBECONFIG'] ?? '';
-  const standard = join(userHome(env), '.kube', 'config');
-  const names = kubeconfig === undefined ? (listed === '' ? [standard] : listed.split(delimiter)) : [kubeconfig];
-  return names
-    .filter((file) => file !== '')
-    .flatMap((file) => {
-      const text = readIfExists(file);
-      if (text === undefined && kubeconfig !== undefined)
-        throw new ChainError('CLI_FILE', { file, reason: 'it does not exist' });
-      return text === undefined ? [] : [parseFile(file, text)];
-    });
+  const names = listed === '' ? [join(userHome(env), '.kube', 'config')] : listed.split(delimiter).filter(Boolean);
+  return names.flatMap((file) => {
+    const text = readIfExists(file);
+    return text === undefined ? [] : [parseFile(file, text)];
+  });
 }
 
 /** In a pod, the default namespace is that of its ServiceAccount, with or without a kubeconfig (client-go, `DeferredLoadingClientConfig`). */

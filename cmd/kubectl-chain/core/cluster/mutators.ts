@@ -1,14 +1,12 @@
 import { MUTATOR_GROUP, MUTATOR_RESOURCES, mutatorObject, type MutatorObject } from '../../../../src/change/index.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
-import type { JsonObject } from '../../../../src/types/json.ts';
+import type { List } from './list-of.ts';
 
 /** The version of admission policies depends on the cluster. */
 const POLICY_VERSIONS = ['v1', 'v1beta1', 'v1alpha1'];
 
 /** The objects of all mutators of a cluster; undefined if `list` may not read them. */
-export async function listMutatorObjects(
-  list: (path: string) => Promise<readonly JsonObject[] | undefined>,
-): Promise<readonly MutatorObject[] | undefined> {
+export async function listMutatorObjects(list: List): Promise<readonly MutatorObject[] | undefined> {
   const [webhooks = '', policies = '', bindings = ''] = MUTATOR_RESOURCES;
   const read = async (version: string, resource: string): Promise<readonly MutatorObject[] | undefined> =>
     (await list(`/apis/${MUTATOR_GROUP}/${version}/${resource}`))?.map((item) =>

@@ -3,6 +3,7 @@ import { listAt, textAt } from '../../../../src/change/json.ts';
 import { ACCOUNT_PREFIX, accountOf, shortUser } from '../../../../src/governance/accounts.ts';
 import type { Json, JsonObject } from '../../../../src/types/json.ts';
 import type { List } from './list-of.ts';
+import { nameOf, namespaceOf } from './objects.ts';
 
 export interface PolicyRule {
   readonly verbs?: readonly string[];
@@ -126,21 +127,17 @@ export class Rbac {
 }
 
 function grantsOf({ clusterroles = [], roles = [], clusterrolebindings = [], rolebindings = [] }: Lists): Grant[] {
-  const placeOf = (object: JsonObject): Pick<Grant, 'namespace' | 'name'> => ({
-    namespace: textAt(object, 'metadata', 'namespace'),
-    name: textAt(object, 'metadata', 'name'),
-  });
   const rules = new Map(
     [...clusterroles, ...roles].map((role) => [
-      Object.values(placeOf(role)).join('/'),
+      `${namespaceOf(role)}/${nameOf(role)}`,
       (listAt(role, 'rules') as readonly PolicyRule[]).filter((rule) => !isForCanaries(rule)),
     ]),
   );
   return [...clusterrolebindings, ...rolebindings].map((binding) => {
-    const [place, role] = [placeOf(binding), textAt(binding, 'roleRef', 'name')];
-    const home = textAt(binding, 'roleRef', 'kind') === 'Role' ? place.namespace : '';
-    const subjects = listAt(binding, 'subjects').flatMap((subject) => subjectIn(subject, place.namespace, role));
-    return { ...place, role, subjects, rules: rules.get(`${home}/${role}`) ?? [] };
+    const [namespace, role] = [namespaceOf(binding), textAt(binding, 'roleRef', 'name')];
+    const home = textAt(binding, 'roleRef', 'kind') === 'Role' ? namespace : '';
+    const subjects = listAt(binding, 'subjects').flatMap((subject) => subjectIn(subject, namespace, role));
+    return { namespace, name: nameOf(binding), role, subjects, rules: rules.get(`${home}/${role}`) ?? [] };
   });
 }
 

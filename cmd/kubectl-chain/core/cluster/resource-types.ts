@@ -3,6 +3,7 @@ import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { BUILTIN_RESOURCES } from '../../../../src/client/builtin-resources.ts';
 import { objectKey } from '../../../../src/modules/admission/state-keys.ts';
+import { LABEL_PATTERN } from '../../../../src/schema/scalars.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
 import { usageError } from '../terminal/usage-error.ts';
 
@@ -61,7 +62,7 @@ export async function withScope(
 /** Throws CLI_USAGE for a text that no namespace can be called: it would match nothing. */
 export function checkNamespace(text: string | undefined, isPattern = false): void {
   if (text === undefined) return;
-  if (/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/.test(isPattern ? text.replaceAll('*', 'x') : text)) return;
+  if (LABEL_PATTERN.test(isPattern ? text.replaceAll('*', 'x') : text)) return;
   const why =
     !isPattern && /[*?,]/.test(text)
       ? 'name one namespace; patterns and lists are not supported'

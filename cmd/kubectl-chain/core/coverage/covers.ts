@@ -15,8 +15,13 @@ const POD_SOURCES = [
 ];
 
 /** Only a literal name closes a part of the recovery set. With a wildcard, votes apply while the chain answers. */
-const unlocked = ({ cluster }: Rules, namespaces: readonly string[]): readonly string[] =>
-  [...new Set(namespaces)].map((name) => (recoveryNamespaces(cluster).includes(name) ? `${name}*` : name));
+function patternsFor({ cluster }: Rules, places: readonly Place[]): Record<'namespaces' | 'names', readonly string[]> {
+  const unlocked = (name: string): string => (recoveryNamespaces(cluster).includes(name) ? `${name}*` : name);
+  return {
+    namespaces: [...new Set(places.map(({ namespace }) => namespace))].map(unlocked),
+    names: places.map(({ name }) => name),
+  };
+}
 
 function byNames(entry: Selector, given: readonly string[]): readonly Selector[] {
   const names = [...new Set(given)].sort();
@@ -47,40 +52,25 @@ export interface Place {
 }
 
 export function accountCover(rules: Rules, accounts: readonly Place[]): readonly Selector[] {
-  const namespaces = unlocked(
-    rules,
-    accounts.map(({ namespace }) => namespace),
-  );
+  const { namespaces, names } = patternsFor(rules, accounts);
   // By name, because network drivers request tokens for their own accounts.
   const tokens: Selector = { operations: ['CREATE'], resources: inGroup('', 'serviceaccounts/token'), namespaces };
   return [
     podCover(namespaces),
     { operations: ['CREATE'], resources: inGroup('', 'secrets'), namespaces, secretTypes: [TOKEN_SECRET] },
-    ...byNames(
-      tokens,
-      accounts.map(({ name }) => name),
-    ),
+    ...byNames(tokens, names),
   ];
 }
 
 export function backendCover(rules: Rules, services: readonly Place[]): readonly Selector[] {
-  const namespaces = unlocked(
-    rules,
-    services.map(({ namespace }) => namespace),
-  );
+  const { namespaces, names } = patternsFor(rules, services);
   const entry: Selector = {
     operations: ['CREATE', 'UPDATE'],
     resources: inGroup('', 'services'),
     namespaces,
     paths: ['/spec/**'],
   };
-  return [
-    podCover(namespaces),
-    ...byNames(
-      entry,
-      services.map(({ name }) => name),
-    ),
-  ];
+  return [podCover(namespaces), ...byNames(entry, names)];
 }
 
 export const RBAC_COVER: Selector = {

@@ -1,9 +1,10 @@
 import { visibleLines } from '../../../../src/codec/visible-text.ts';
-import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts';
+import { isChainError } from '../../../../src/errors/chain-error.ts';
 import { statusIn } from './api-status.ts';
 import { UsageProblem } from './arguments.ts';
 import { exitCode } from './exit-code.ts';
 import type { Terminal } from './terminal.ts';
+import { usageError } from './usage-error.ts';
 
 const HOOK_DOWN =
   'The API server reaches no node of this webhook, so neither votes nor a ticket can admit a change. Start one, or renew its certificate: kubectl chain status names the cause, the repair, and who may change objects meanwhile.';
@@ -12,7 +13,7 @@ const isHookDown = (error: Error): boolean => statusIn(error.message).causes.inc
 
 /** Prints the error to stderr, and returns the exit code. */
 export function reportFailure(terminal: Terminal, failure: unknown, args: readonly string[]): number {
-  const error = failure instanceof UsageProblem ? new ChainError('CLI_USAGE', { problem: failure.message }) : failure;
+  const error = failure instanceof UsageProblem ? usageError(failure.message) : failure;
   const isVerbose = args.some(
     (argument, i) =>
       /^(-v|--v)=?[4-9]/.test(argument) ||

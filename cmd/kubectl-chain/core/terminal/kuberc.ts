@@ -1,8 +1,8 @@
-import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { parseAllDocuments, stringify } from 'yaml';
 import { homeFolder, readIfExists, writePrivately } from './home.ts';
 import type { Terminal } from './terminal.ts';
+import { userHome } from './user-home.ts';
 
 /**
  * Environment in which kubectl ignores the defaults in the user's `kuberc`: a default `get --output=wide` would break the output that this binary
@@ -13,7 +13,7 @@ export function withoutUserDefaults(env: Terminal['env']): Readonly<Record<strin
   const off = { KUBERC: 'off', KUBECTL_KUBERC: 'false' };
   const named = env['KUBERC'] ?? '';
   if (named === 'off' || env['KUBECTL_KUBERC']?.toLowerCase() === 'false') return off;
-  const text = readIfExists(named === '' ? join(env['HOME'] ?? homedir(), '.kube', 'kuberc') : named) ?? '';
+  const text = readIfExists(named === '' ? join(userHome(env), '.kube', 'kuberc') : named) ?? '';
   const rule = text.includes('credentialPlugin') ? ruleIn(text) : undefined;
   if (rule === undefined) return off;
   const file = join(homeFolder(env), 'cache', 'kuberc');
