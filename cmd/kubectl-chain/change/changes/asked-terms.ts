@@ -12,6 +12,7 @@ import { zonedTime } from '../../core/output/zoned-time.ts';
 import { askedSource, type SourceFlags } from '../../core/proposals/source.ts';
 import { isRestricted, restrictionText } from '../../core/proposals/window.ts';
 import { printable } from '../../core/terminal/printable.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 import type { ProposalPlan } from './submit-proposal.ts';
 
 export interface TermFlags extends SourceFlags {
@@ -21,7 +22,7 @@ export interface TermFlags extends SourceFlags {
   readonly apply?: boolean;
 }
 
-const usage = (problem: string): ChainError => new ChainError('CLI_USAGE', { problem: printable(problem) });
+const usage = (problem: string): ChainError => usageError(printable(problem));
 
 /** Throws CLI_USAGE, GOVERNANCE_WINDOW. */
 export function askedTerms({ notBefore, notAfter, applier, apply }: TermFlags, nowMs: number): Terms {

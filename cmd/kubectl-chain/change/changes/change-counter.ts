@@ -6,6 +6,7 @@ import { clusterOf, type Session } from '../../core/chain/session.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
 import type { PredictedRequest } from '../../core/prediction/canonical.ts';
 import type { ChangeCounter } from '../../core/prediction/predict-request.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 import { predictAdmissions } from './existing-proposal.ts';
 import { changesToVoteOn } from './governed-changes.ts';
 
@@ -20,9 +21,7 @@ export function proposerOf(session: Session, options: SigningOptions): Promise<I
 }
 
 export const tooManyChanges = (count: string): ChainError =>
-  new ChainError('CLI_USAGE', {
-    problem: `too many changes for one proposal: ${count}, the limit is ${CHANGES_MAX}; split them`,
-  });
+  usageError(`too many changes for one proposal: ${count}, the limit is ${CHANGES_MAX}; split them`);
 
 /**
  * Counts the changes that a new proposal must contain, as a lower bound. Only a member's node can tell whether one is already proposed or approved, so

@@ -17,6 +17,7 @@ import { isRestricted, restrictionText } from '../../core/proposals/window.ts';
 import { allBodies } from '../../core/records/bodies.ts';
 import { printable } from '../../core/terminal/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 import { checkRulesHaveTerms } from './asked-terms.ts';
 import { printTitles, shortTitle } from './governed-changes.ts';
 import { proposeChanges, type ProposeOptions } from './propose-requests.ts';
@@ -89,9 +90,7 @@ function selected(
   const known = [...new Set(changes.map(shortTitle))];
   const unknown = objects.find((object) => !known.includes(object));
   if (unknown !== undefined)
-    throw new ChainError('CLI_USAGE', {
-      problem: `proposal/${id} has no unused change of ${unknown}; it has ${known.join(', ')}`,
-    });
+    throw usageError(`proposal/${id} has no unused change of ${unknown}; it has ${known.join(', ')}`);
   return changes.filter((change) => objects.length === 0 || objects.includes(shortTitle(change)));
 }
 

@@ -14,19 +14,19 @@ import { definitionsIn, previousManifest, type Chart } from '../../core/predicti
 import { recordIndex } from '../../core/records/record-reference.ts';
 import { localTexts } from '../../core/terminal/files.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 
 /** Creates one proposal for all objects, with the result of `kubectl apply` or of the named tool. */
 export async function proposeChange(terminal: Terminal, options: ProposeChangeOptions): Promise<void> {
   checkApplyFlags(options);
   if (options.previous !== undefined && options.appliedBy === undefined)
-    throw new ChainError('CLI_USAGE', { problem: '--previous needs --applied-by' });
+    throw usageError('--previous needs --applied-by');
   if (options.trackingLabel !== undefined && options.appliedBy?.startsWith('argocd/') !== true)
-    throw new ChainError('CLI_USAGE', { problem: '--tracking-label needs --applied-by argocd/APPLICATION' });
+    throw usageError('--tracking-label needs --applied-by argocd/APPLICATION');
   if (isSource(options) === (options.undo !== undefined))
-    throw new ChainError('CLI_USAGE', { problem: 'use either -f, -k or --undo; for a chart, use --helm' });
+    throw usageError('use either -f, -k or --undo; for a chart, use --helm');
   const clusters = [...new Set(options.clusterNames)];
-  if (options.undo !== undefined && clusters.length > 1)
-    throw new ChainError('CLI_USAGE', { problem: '--undo needs exactly one --cluster-name' });
+  if (options.undo !== undefined && clusters.length > 1) throw usageError('--undo needs exactly one --cluster-name');
   if (options.undo !== undefined) return proposeUndo(terminal, options.undo.map(recordIndex), options);
   const stdin = await stdinFor(terminal, options);
   const source: Source = async (there) => {
@@ -57,9 +57,9 @@ function checkJob(terminal: Terminal, cluster: string, [job, ...others]: readonl
       `warning: cluster ${cluster} may delete the Job before its result is read: leave out ttlSecondsAfterFinished\n`,
     );
   if (isJob && job.operation === 'CREATE' && (completions ?? 1) === 1 && others.length === 0) return;
-  throw new ChainError('CLI_USAGE', {
-    problem: `a task must be one new Job with one completion, which is not so in cluster ${cluster}. To run a Job again, give it another name`,
-  });
+  throw usageError(
+    `a task must be one new Job with one completion, which is not so in cluster ${cluster}. To run a Job again, give it another name`,
+  );
 }
 
 /** Reads the files, and returns the prediction of the requests to the API server when they are applied there. */

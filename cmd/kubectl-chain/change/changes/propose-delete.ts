@@ -12,6 +12,7 @@ import { predictHelmUninstall } from '../../core/prediction/helm-release.ts';
 import { locateObjects, withLive, type ObjectWithLive } from '../../core/prediction/predict-request.ts';
 import { printable } from '../../core/terminal/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 
 export interface ProposeDeleteOptions extends ApplyOptions, SourceOptions, DeletionOptions {
   readonly namespace?: string;
@@ -29,7 +30,7 @@ export async function proposeDelete(
   checkApplyFlags(options);
   const isOfFiles = isSource(options);
   if ([isOfFiles, words.length > 0, options.appliedBy !== undefined].filter(Boolean).length !== 1)
-    throw new ChainError('CLI_USAGE', { problem: 'specify either TYPE/NAME, -f or -k, or --applied-by helm/RELEASE' });
+    throw usageError('specify either TYPE/NAME, -f or -k, or --applied-by helm/RELEASE');
   const names = typesAndNames(words);
   const stdin = await stdinFor(terminal, options);
   const source: Source = async (session) => {
@@ -39,9 +40,7 @@ export async function proposeDelete(
     if (options.appliedBy !== undefined) {
       const helm = helmReleaseOf(options.appliedBy, own);
       if (helm === undefined)
-        throw new ChainError('CLI_USAGE', {
-          problem: '--applied-by must be helm/RELEASE or helmrelease/NAMESPACE/NAME[/RELEASE]',
-        });
+        throw usageError('--applied-by must be helm/RELEASE or helmrelease/NAMESPACE/NAME[/RELEASE]');
       return {
         predict: () => predictHelmUninstall({ kube, user, namespace: own }, helm),
         helm: { terms: helmTermsOf(helm), user: options.appliedBy.startsWith('helm/') ? user : undefined },

@@ -41,6 +41,7 @@ import { isRestricted, restrictionText } from '../../core/proposals/window.ts';
 import { confirm } from '../../core/terminal/confirm.ts';
 import { printable } from '../../core/terminal/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 
 const { sha256 } = nativeBackend;
 /** Number of objects that a note lists before it only counts the others. */
@@ -221,13 +222,11 @@ async function preview(wanted: readonly ClusterRequests[], options: SigningOptio
 /** Throws CLI_USAGE. */
 function checkTask({ cluster, found, existing: [existing] }: ClusterChanges): void {
   if (found.length === 0)
-    throw new ChainError('CLI_USAGE', {
-      problem: `no policy matches this Job in cluster ${cluster}; add one for jobs.batch: kubectl chain propose policy`,
-    });
+    throw usageError(
+      `no policy matches this Job in cluster ${cluster}; add one for jobs.batch: kubectl chain propose policy`,
+    );
   if (existing !== undefined)
-    throw new ChainError('CLI_USAGE', {
-      problem: `proposal/${existing.proposal.id} already contains this Job; give the Job another name`,
-    });
+    throw usageError(`proposal/${existing.proposal.id} already contains this Job; give the Job another name`);
 }
 
 /** A voted deletion outdates every other proposal for the object, so both steps must be in one. Throws CLI_RECREATION_SPLIT. */

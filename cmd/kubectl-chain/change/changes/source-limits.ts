@@ -22,6 +22,7 @@ import type { KubeApi } from '../../core/cluster/kube-api.ts';
 import { canonicaliseLocally, reviewRequest } from '../../core/prediction/canonical.ts';
 import { locateObjects, withLive, writeRequest, type ObjectWithLive } from '../../core/prediction/predict-request.ts';
 import { localFiles, readText } from '../../core/terminal/files.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 
 const OBJECT_LIMIT = `the limit of the API server is ${sizeText(OBJECT_BYTES_MAX)}`;
 /** Even with indentation and comments, a longer document is a larger object. */
@@ -70,9 +71,9 @@ export async function checkObjects(
   }
   if (source.length <= CHANGES_MAX) return;
   if (await hasTooManyNew(session, kube, await withLive(kube, await locateObjects(kube, namespace, source))))
-    throw new ChainError('CLI_USAGE', {
-      problem: `too many changes for one proposal: of ${source.length} objects, more than the limit of ${CHANGES_MAX} are new and need votes; split them`,
-    });
+    throw usageError(
+      `too many changes for one proposal: of ${source.length} objects, more than the limit of ${CHANGES_MAX} are new and need votes; split them`,
+    );
   session.terminal.stderr(
     `note: comparing ${source.length} objects with the cluster takes a while; at most ${CHANGES_MAX} of them may need votes\n`,
   );

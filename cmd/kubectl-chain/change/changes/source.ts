@@ -1,10 +1,10 @@
 import { difference, pathsOfChanges } from '../../../../src/change/index.ts';
 import { textAt } from '../../../../src/change/json.ts';
-import { ChainError } from '../../../../src/errors/chain-error.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import { checkFiles } from './source-limits.ts';
 import type { PredictedRequest } from '../../core/prediction/canonical.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 
 /** The source of the objects, with the options of kubectl. */
 export interface SourceOptions {
@@ -15,8 +15,7 @@ export interface SourceOptions {
 
 /** Throws CLI_USAGE if both are given. */
 export function isSource({ filename = [], kustomize }: SourceOptions): boolean {
-  if (filename.length > 0 && kustomize !== undefined)
-    throw new ChainError('CLI_USAGE', { problem: 'use either -f or -k' });
+  if (filename.length > 0 && kustomize !== undefined) throw usageError('use either -f or -k');
   return filename.length > 0 || kustomize !== undefined;
 }
 

@@ -9,6 +9,7 @@ import { printOutcome } from '../../core/output/outcome.ts';
 import { loadProposal, proposalNumber } from '../../core/proposals/proposal.ts';
 import { confirm } from '../../core/terminal/confirm.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 
 export async function comment(
   terminal: Terminal,
@@ -34,11 +35,9 @@ export async function comment(
 export async function checkedComment({ reader }: Session, given: string): Promise<string> {
   const text = given.replaceAll('\r\n', '\n').trim();
   if (text === '' || text.length > COMMENT_MAX)
-    throw new ChainError('CLI_USAGE', { problem: `a comment has 1 to ${COMMENT_MAX} characters, not ${text.length}` });
+    throw usageError(`a comment has 1 to ${COMMENT_MAX} characters, not ${text.length}`);
   if ((await appVersionInForce(reader)) < SINCE_VERSION.comments)
-    throw new ChainError('CLI_USAGE', {
-      problem: 'this chain has no comments: run `kubectl chain propose upgrade` first',
-    });
+    throw usageError('this chain has no comments: run `kubectl chain propose upgrade` first');
   return text;
 }
 

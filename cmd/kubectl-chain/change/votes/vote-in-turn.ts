@@ -7,6 +7,7 @@ import { exitCode } from '../../core/terminal/exit-code.ts';
 import { exitCodeOf, reportFailure } from '../../core/terminal/failure.ts';
 import { printable } from '../../core/terminal/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 import { checkedComment, sendComment } from './comment.ts';
 import { castBallots, review, showReviews, type Reviewed, type VoteOptions } from './vote.ts';
 
@@ -21,10 +22,9 @@ const ACTIONS: Readonly<Record<Action, string>> = {
 export async function voteInTurn(terminal: Terminal, options: VoteOptions): Promise<number> {
   // Nobody may approve by one flag whatever happens to be open.
   if ([options.approve, options.reject, options.abstain, options.yes].includes(true))
-    throw new ChainError('CLI_USAGE', {
-      problem:
-        'name the proposals, as in `kubectl chain approve 7`, or run `kubectl chain vote` alone to be asked about each',
-    });
+    throw usageError(
+      'name the proposals, as in `kubectl chain approve 7`, or run `kubectl chain vote` alone to be asked about each',
+    );
   return withSession(terminal, options, async (session) => {
     const identity = await identityOf(session, options);
     const { org, member } = identity;
@@ -34,9 +34,9 @@ export async function voteInTurn(terminal: Terminal, options: VoteOptions): Prom
     let left = await stillWaiting(session, identity, (await proposalIds(session.reader)).live);
     if (left.length === 0) terminal.stderr(`No proposal waits for the vote of ${who}\n`);
     else if (!terminal.isInteractive && options.dryRun !== true)
-      throw new ChainError('CLI_USAGE', {
-        problem: `without a terminal, name the proposals and your vote. These wait for ${who}: ${left.flat().join(' ')}`,
-      });
+      throw usageError(
+        `without a terminal, name the proposals and your vote. These wait for ${who}: ${left.flat().join(' ')}`,
+      );
     let code: number = exitCode.ok;
     for (let [ids] = left; ids !== undefined; [ids] = left) {
       terminal.stderr(`\n== ${left.length} left for ${who}\n`);

@@ -26,6 +26,7 @@ import { allBodies } from '../../core/records/bodies.ts';
 import { confirm } from '../../core/terminal/confirm.ts';
 import { printable } from '../../core/terminal/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 import { ballotEffect } from './ballot-effect.ts';
 
 export interface VoteOptions extends SigningOptions, PagerOptions {
@@ -50,8 +51,7 @@ export interface Reviewed {
  */
 export async function vote(terminal: Terminal, words: readonly string[], options: VoteOptions): Promise<void> {
   const choice = choiceOf(options);
-  if ((options.reason?.length ?? 0) > REASON_MAX)
-    throw new ChainError('CLI_USAGE', { problem: `--reason: at most ${REASON_MAX} characters` });
+  if ((options.reason?.length ?? 0) > REASON_MAX) throw usageError(`--reason: at most ${REASON_MAX} characters`);
   const ids = new Set(words.map((word) => Number(proposalNumber(word))));
   await withSession(terminal, options, async (session) => {
     const identity = await identityOf(session, options);
@@ -256,6 +256,6 @@ function choiceOf({ approve, reject, abstain }: VoteOptions): BallotChoice {
   ];
   const [choice] = chosen;
   if (choice === undefined || chosen.length > 1)
-    throw new ChainError('CLI_USAGE', { problem: 'use exactly one of --approve, --reject and --abstain' });
+    throw usageError('use exactly one of --approve, --reject and --abstain');
   return choice;
 }

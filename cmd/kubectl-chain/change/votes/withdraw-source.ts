@@ -1,4 +1,3 @@
-import { ChainError } from '../../../../src/errors/chain-error.ts';
 import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import { identityOf, signAndSubmit, type Identity } from '../../core/chain/identity.ts';
 import { withSession, type Session } from '../../core/chain/session.ts';
@@ -8,6 +7,7 @@ import { isWithdrawable, proposalsOfSource } from '../../core/proposals/of-sourc
 import { askedSource, type SourceFlags } from '../../core/proposals/source.ts';
 import { confirm } from '../../core/terminal/confirm.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 
 /** For a pull request that was closed. It may have had no proposal, so that is a success too. */
 export async function withdrawSource(
@@ -16,8 +16,7 @@ export async function withdrawSource(
   options: SigningOptions & SourceFlags,
 ): Promise<void> {
   const source = askedSource(options);
-  if (source === undefined || words.length > 0)
-    throw new ChainError('CLI_USAGE', { problem: 'name either a proposal or --source' });
+  if (source === undefined || words.length > 0) throw usageError('name either a proposal or --source');
   await withSession(terminal, options, async (session) => {
     const identity = await identityOf(session, options);
     const found = (await proposalsOfSource(session.reader, identity, source.url)).filter(isWithdrawable);

@@ -1,4 +1,3 @@
-import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { identityOf, type Identity } from '../chain/identity.ts';
 import { tolerantReader } from '../chain/tolerant-reader.ts';
 import { clusterNameOf, withReadSession, type Session } from '../chain/session.ts';
@@ -18,6 +17,7 @@ import {
 } from './proposal.ts';
 import { poll } from '../terminal/poll.ts';
 import type { Terminal } from '../terminal/terminal.ts';
+import { usageError } from '../terminal/usage-error.ts';
 
 export interface ProposalsOptions extends ListOptions, KeyOptions {
   readonly state?: string;
@@ -111,9 +111,7 @@ async function filterOf(session: Session, options: ProposalsOptions): Promise<(l
   const states = options.state?.toUpperCase().split(/ *, */);
   const unknown = states?.find((state) => state !== 'OPEN' && state !== 'APPROVED' && !terminalStates.has(state));
   if (unknown !== undefined)
-    throw new ChainError('CLI_USAGE', {
-      problem: `--state ${unknown}: must be OPEN, APPROVED or one of ${[...terminalStates].join(', ')}`,
-    });
+    throw usageError(`--state ${unknown}: must be OPEN, APPROVED or one of ${[...terminalStates].join(', ')}`);
   const me = options.mine === true || options.awaitingMe === true ? await identityOf(session, options) : undefined;
   return ({ proposal }) =>
     (states === undefined ||
@@ -149,7 +147,6 @@ async function watch(
 
 function limitOf(text: string | undefined): number {
   if (text === undefined) return LIMIT_DEFAULT;
-  if (!/^[1-9]\d{0,5}$/.test(text))
-    throw new ChainError('CLI_USAGE', { problem: `--limit ${text}: must be a whole number above 0` });
+  if (!/^[1-9]\d{0,5}$/.test(text)) throw usageError(`--limit ${text}: must be a whole number above 0`);
   return Number(text);
 }

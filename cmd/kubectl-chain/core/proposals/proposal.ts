@@ -12,6 +12,7 @@ import { taskKey } from '../../../../src/modules/tasks/state-keys.ts';
 import type { Hash } from '../../../../src/types/brand.ts';
 import type { Organisation } from '../../../../src/types/chain.ts';
 import { documentOf } from '../chain/state-documents.ts';
+import { usageError } from '../terminal/usage-error.ts';
 import { archivedUses, type Use } from './archived-uses.ts';
 import { commentTexts } from './comments.ts';
 import { usableSecondSteps } from './second-steps.ts';
@@ -166,7 +167,6 @@ export function awaitsVoteOf(proposal: Proposal, who: { readonly org: string; re
 /** `7` or `proposal/7`. Throws CLI_USAGE. */
 export function proposalNumber(text: string): string {
   const number = /^(?:proposals?\/)?([1-9]\d{0,14})$/.exec(text)?.[1];
-  if (number === undefined)
-    throw new ChainError('CLI_USAGE', { problem: `"${text}" is not a proposal: write proposal/7 or 7` });
+  if (number === undefined) throw usageError(`"${text}" is not a proposal: write proposal/7 or 7`);
   return number;
 }

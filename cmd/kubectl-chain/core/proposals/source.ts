@@ -1,27 +1,25 @@
-import { ChainError } from '../../../../src/errors/chain-error.ts';
 import type { ProposalSource } from '../../../../src/modules/proposals/types.ts';
 import { SOURCE_URL_MAX } from '../../../../src/schema/limits.ts';
 import { COMMIT_PATTERN, SOURCE_URL_PATTERN } from '../../../../src/schema/source.ts';
+import { usageError } from '../terminal/usage-error.ts';
 
 export interface SourceFlags {
   readonly source?: string;
   readonly commit?: string;
 }
 
-const usage = (problem: string): ChainError => new ChainError('CLI_USAGE', { problem });
-
 /** No error repeats the URL, which may have a token. Throws CLI_USAGE. */
 export function askedSource({ source: url, commit }: SourceFlags): ProposalSource | undefined {
-  if (url === undefined && commit !== undefined) throw usage('--commit needs --source');
+  if (url === undefined && commit !== undefined) throw usageError('--commit needs --source');
   if (url === undefined) return undefined;
-  if (url.length > SOURCE_URL_MAX) throw usage(`--source: at most ${SOURCE_URL_MAX} characters`);
+  if (url.length > SOURCE_URL_MAX) throw usageError(`--source: at most ${SOURCE_URL_MAX} characters`);
   if (!SOURCE_URL_PATTERN.test(url) || !URL.canParse(url))
-    throw usage(
+    throw usageError(
       '--source must be an http or https URL without a user or password; percent-encode spaces and characters outside ASCII',
     );
   if (commit === undefined) return { url };
   if (!COMMIT_PATTERN.test(commit.toLowerCase()))
-    throw usage('--commit must be the full hash of a commit, as `git rev-parse HEAD` prints it');
+    throw usageError('--commit must be the full hash of a commit, as `git rev-parse HEAD` prints it');
   return { url, commit: commit.toLowerCase() };
 }
 

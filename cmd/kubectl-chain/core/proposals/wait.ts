@@ -10,6 +10,7 @@ import { loadProposal, proposalNumber, terminalStates } from './proposal.ts';
 import { openingText, pendingOpeningMs } from './window.ts';
 import { poll } from '../terminal/poll.ts';
 import type { Terminal } from '../terminal/terminal.ts';
+import { usageError } from '../terminal/usage-error.ts';
 
 export interface WaitOptions extends GlobalOptions {
   readonly for: string;
@@ -43,9 +44,7 @@ export async function wait(terminal: Terminal, words: readonly string[], options
   const ids = words.map((word) => Number(proposalNumber(word)));
   const wanted = options.for.replace(/^condition=/, '').toUpperCase();
   if (wanted !== 'OPEN' && wanted !== 'APPROVED' && !terminalStates.has(wanted))
-    throw new ChainError('CLI_USAGE', {
-      problem: `--for=${options.for}: must be the state of a proposal, such as approved`,
-    });
+    throw usageError(`--for=${options.for}: must be the state of a proposal, such as approved`);
   const timeoutMs = durationOption('--timeout', options.timeout, TIMEOUT_DEFAULT_MS);
   const deadline = terminal.nowMs() + timeoutMs;
   await withSession(terminal, options, async (session) => {

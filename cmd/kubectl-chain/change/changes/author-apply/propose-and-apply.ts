@@ -1,5 +1,4 @@
 import { at, textAt } from '../../../../../src/change/json.ts';
-import { ChainError } from '../../../../../src/errors/chain-error.ts';
 import type { Identity } from '../../../core/chain/identity.ts';
 import { clusterNameOf, durationOption, sessionForWrite, type Session } from '../../../core/chain/session.ts';
 import { KubeApi } from '../../../core/cluster/kube-api.ts';
@@ -9,6 +8,7 @@ import type { ClusterRequests } from '../../../core/prediction/cluster-requests.
 import { isTerminating } from '../../../core/prediction/deletion.ts';
 import { checkApplier } from '../../../core/proposals/window.ts';
 import { confirm } from '../../../core/terminal/confirm.ts';
+import { usageError } from '../../../core/terminal/usage-error.ts';
 import { showReviews } from '../../votes/vote.ts';
 import { checkRulesHaveTerms } from '../asked-terms.ts';
 import { proposerOf } from '../change-counter.ts';
@@ -31,14 +31,12 @@ export type Source = (session: Session) => Promise<Prediction>;
 /** Throws CLI_USAGE. */
 export function checkApplyFlags({ apply, appliedBy, timeout, check, dryRun }: ApplyOptions): void {
   if (check === true && (apply === true || dryRun === true))
-    throw new ChainError('CLI_USAGE', { problem: '--check changes nothing: leave out --apply and --dry-run' });
-  if (apply !== true && timeout !== undefined)
-    throw new ChainError('CLI_USAGE', { problem: '--timeout needs --apply' });
+    throw usageError('--check changes nothing: leave out --apply and --dry-run');
+  if (apply !== true && timeout !== undefined) throw usageError('--timeout needs --apply');
   if (apply === true && appliedBy !== undefined)
-    throw new ChainError('CLI_USAGE', {
-      problem:
-        '--apply applies with kubectl; with --applied-by, run `kubectl chain wait ID --for=approved` and then that tool',
-    });
+    throw usageError(
+      '--apply applies with kubectl; with --applied-by, run `kubectl chain wait ID --for=approved` and then that tool',
+    );
   durationOption('--timeout', timeout, Infinity);
 }
 
@@ -119,7 +117,7 @@ async function pinned(session: Session): Promise<Session> {
 function checkNamed({ requests }: ClusterRequests): void {
   const unnamed = requests.find(({ manifest }) => manifest && textAt(manifest.object, 'metadata', 'name') === '');
   if (unnamed !== undefined)
-    throw new ChainError('CLI_USAGE', {
-      problem: `--apply: a ${unnamed.resource.kind} has only generateName; name it, or propose it without --apply and then run kubectl chain apply ID`,
-    });
+    throw usageError(
+      `--apply: a ${unnamed.resource.kind} has only generateName; name it, or propose it without --apply and then run kubectl chain apply ID`,
+    );
 }

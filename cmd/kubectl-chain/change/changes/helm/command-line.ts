@@ -2,6 +2,7 @@ import { parseArgs } from 'node:util';
 import { ChainError } from '../../../../../src/errors/chain-error.ts';
 import type { KubectlOptions } from '../../../core/output/options.ts';
 import type { Terminal } from '../../../core/terminal/terminal.ts';
+import { usageError } from '../../../core/terminal/usage-error.ts';
 
 // Values on Helm's command line may be secret, so no message repeats them.
 
@@ -52,8 +53,7 @@ const OTHER_VERBS = new Map([
   ['test', 'run it directly: the approval of a release covers its tests'],
 ]);
 
-export const helmUsage = (problem: string): ChainError =>
-  new ChainError('CLI_USAGE', { problem: `--helm: ${problem}` });
+export const helmUsage = (problem: string): ChainError => usageError(`--helm: ${problem}`);
 
 /** Throws CLI_USAGE. */
 export function parseHelmCommand(words: readonly string[]): HelmCommand {

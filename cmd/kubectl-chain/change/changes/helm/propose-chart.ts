@@ -1,5 +1,4 @@
 import { statSync } from 'node:fs';
-import { ChainError } from '../../../../../src/errors/chain-error.ts';
 import type { JsonObject } from '../../../../../src/types/json.ts';
 import { withClusterContext, withSession, type Session } from '../../../core/chain/session.ts';
 import { KubeApi } from '../../../core/cluster/kube-api.ts';
@@ -8,6 +7,7 @@ import type { PredictedRequest } from '../../../core/prediction/canonical.ts';
 import { definitionsIn, objectsIn, previousManifest } from '../../../core/prediction/helm-release.ts';
 import { readText } from '../../../core/terminal/files.ts';
 import type { Terminal } from '../../../core/terminal/terminal.ts';
+import { usageError } from '../../../core/terminal/usage-error.ts';
 import { planSteps } from '../author-apply/plan.ts';
 import { checkApplyFlags, proposeSource, type Prediction } from '../author-apply/propose-and-apply.ts';
 import { confirmSteps, whenFree } from '../author-apply/send.ts';
@@ -53,10 +53,9 @@ export async function proposeChart(
   given: ProposeChartOptions,
 ): Promise<void> {
   if (given.helm !== true)
-    throw new ChainError('CLI_USAGE', {
-      problem:
-        'name files with -f or -k; arguments and --oci-digest need --helm, as in --helm -- upgrade --install web ./chart',
-    });
+    throw usageError(
+      'name files with -f or -k; arguments and --oci-digest need --helm, as in --helm -- upgrade --install web ./chart',
+    );
   const foreign = FOR_FILES.find((option) => given[option] !== undefined);
   if (foreign !== undefined) throw helmUsage(`leave out ${flagOf(foreign)}; Helm's own flags go after --`);
   if (new Set(given.clusterNames).size > 1) throw helmUsage('Helm works on one cluster; run the command for each');
