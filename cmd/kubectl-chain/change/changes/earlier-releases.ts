@@ -6,7 +6,7 @@ import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import { auditKey } from '../../../../src/schema/audit-keys.ts';
 import type { ClusterId } from '../../../../src/types/brand.ts';
 import { clusterNameOf } from '../../core/chain/session.ts';
-import { documentOf } from '../../core/chain/state-documents.ts';
+import { readDocument } from '../../core/chain/state-documents.ts';
 import type { ClusterRequests } from '../../core/prediction/cluster-requests.ts';
 import { loadProposals } from '../../core/proposals/proposal.ts';
 
@@ -26,8 +26,7 @@ interface EarlierReleases {
 /** Proposals of earlier releases for the same objects, if something of them can still be applied. */
 export async function earlierReleases(wanted: readonly ClusterRequests[]): Promise<EarlierReleases> {
   const { reader } = (wanted[0] as ClusterRequests).session;
-  const { values } = await reader.state([RELEASES_KEY]);
-  const listed = documentOf<readonly Released[]>(values, RELEASES_KEY) ?? [];
+  const listed = (await readDocument<readonly Released[]>(reader, RELEASES_KEY)) ?? [];
   if (listed.length === 0) return { here: [], elsewhere: [] };
   /** As the cluster in keys of objects that are compared without it. */
   const any: ClusterId = '' as ClusterId;

@@ -210,7 +210,7 @@ async function pruned(
     ...(all === true ? ['--all'] : []),
     ...pruneAllowlist.map((kind) => `--prune-allowlist=${kind}`),
   ];
-  const uidOf = (old: JsonObject | null): string => textAt(old ?? undefined, 'metadata', 'uid');
+  const uidOf = (old: JsonObject | null): string => textAt(old, 'metadata', 'uid');
   // A dry run refuses the new form of these, so it gets the old one.
   const untried = new Set(
     requests.flatMap((one) => (one.recreates !== undefined || one.isComputed ? [uidOf(one.old)] : [])),

@@ -10,6 +10,7 @@ import type { Terms } from '../../../../src/types/grant.ts';
 import type { Identity } from '../../core/chain/identity.ts';
 import { policiesInForce } from '../../core/chain/policies-in-force.ts';
 import { clusterOf, type Session } from '../../core/chain/session.ts';
+import { counted } from '../../core/config/change-review.ts';
 import { checkPlannedTerms, type TermFlags } from './asked-terms.ts';
 import { checkEarlierProposals, existingHolder, type Holder } from './author-apply/holders.ts';
 import { proposerOf, tooManyChanges } from './change-counter.ts';
@@ -183,7 +184,7 @@ async function proposeParts(
       terminal.stderr(
         `note: this also ends what cluster ${proposal.cluster} has not applied of proposal/${proposal.id}: ${firstOf(others)}; to keep it, add these objects to the release\n`,
       );
-  const what = `${changes} change${changes === 1 ? '' : 's'} of ${fresh.map(({ cluster }) => cluster).join(', ')}`;
+  const what = `${counted(changes, 'change')} of ${fresh.map(({ cluster }) => cluster).join(', ')}`;
   if (options.dryRun === true) {
     await printOutcome(terminal, options, 'proposal', `for ${what} would be created as ${org}/${member} (dry run)`, {
       changes,
@@ -215,7 +216,7 @@ async function preview(wanted: readonly ClusterRequests[], options: SigningOptio
   await showPlans((wanted[0] as ClusterRequests).session, undefined, parts, options);
   const changes = parts.flatMap(({ fresh }) => fresh).length;
   if (changes > 0) terminal.stderr('note: without a key, changes that are already proposed or approved count too\n');
-  const outcome = `for ${changes} change${changes === 1 ? '' : 's'} would be needed (dry run)`;
+  const outcome = `for ${counted(changes, 'change')} would be needed (dry run)`;
   await printOutcome(terminal, options, 'proposal', changes === 0 ? 'not needed (dry run)' : outcome, { changes });
 }
 

@@ -19,6 +19,7 @@ import { policiesInForce } from '../../core/chain/policies-in-force.ts';
 import { clusterOf, type Session } from '../../core/chain/session.ts';
 import { evaluateOnState } from '../../core/chain/state-documents.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
+import { nameOf } from '../../core/cluster/objects.ts';
 import { canonicaliseLocally, reviewRequest } from '../../core/prediction/canonical.ts';
 import { locateObjects, withLive, writeRequest, type ObjectWithLive } from '../../core/prediction/predict-request.ts';
 import { localFiles, readText } from '../../core/terminal/files.ts';
@@ -65,7 +66,7 @@ export async function checkObjects(
     const bytes = canonicalJson(object).length;
     if (bytes > OBJECT_BYTES_MAX)
       throw new ChainError('CLI_OBJECT', {
-        object: `${textAt(object, 'kind')} ${textAt(object, 'metadata', 'name')}`,
+        object: `${textAt(object, 'kind')} ${nameOf(object)}`,
         reason: `it has ${sizeText(bytes)}, and ${OBJECT_LIMIT}`,
       });
   }
@@ -82,7 +83,7 @@ export async function checkObjects(
 /** Counts a lower bound. Only a dry run shows whether an existing object changes, or whether a condition holds. */
 async function hasTooManyNew(session: Session, kube: KubeApi, objects: readonly ObjectWithLive[]): Promise<boolean> {
   const created = new Map(
-    objects.filter(isCreated).map((one) => [pathOf(one.resource, one.namespace, nameOf(one)), one]),
+    objects.filter(isCreated).map((one) => [pathOf(one.resource, one.namespace, nameOf(one.object)), one]),
   );
   if (created.size <= CHANGES_MAX) return false;
   const [{ name: cluster, namespaces }, all, user, live] = await Promise.all([
@@ -106,11 +107,12 @@ async function hasTooManyNew(session: Session, kube: KubeApi, objects: readonly 
   return false;
 }
 
-const nameOf = ({ object }: ObjectWithLive): string => textAt(object, 'metadata', 'name');
-
 /** A tool may skip hooks and definitions. */
 const isCreated = (one: ObjectWithLive): boolean =>
-  one.old === null && nameOf(one) !== '' && !isToolHook(one.object) && one.resource.kind !== 'CustomResourceDefinition';
+  one.old === null &&
+  nameOf(one.object) !== '' &&
+  !isToolHook(one.object) &&
+  one.resource.kind !== 'CustomResourceDefinition';
 
 /** An object with an approved result may come back without votes. */
 function neverApproved({ reader }: Session, objects: readonly ChangeAttributes[]): Promise<number> {

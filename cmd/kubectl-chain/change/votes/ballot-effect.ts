@@ -1,4 +1,3 @@
-import { isChainError } from '../../../../src/errors/chain-error.ts';
 import { tally } from '../../../../src/governance/tally.ts';
 import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import type { Session } from '../../core/chain/session.ts';
@@ -8,6 +7,7 @@ import { isRestricted, restrictionText } from '../../core/proposals/window.ts';
 import { poll } from '../../core/terminal/poll.ts';
 import { printable } from '../../core/terminal/printable.ts';
 import { grantOf } from '../../../../src/modules/access/coverage.ts';
+import { orUndefined } from '../../core/terminal/or-undefined.ts';
 
 const EPOCH_POLL_INTERVAL_MS = 200;
 const EPOCH_POLLS_MAX = 50;
@@ -24,10 +24,7 @@ interface BallotEffect {
 /** Where the vote stands after the ballot of this record, and what happens next. The ballot counts already, so a failed read is no error. */
 export async function ballotEffect(session: Session, before: Proposal, record: number): Promise<BallotEffect> {
   const { id } = before;
-  const loaded = await loadAfterBallot(session, id, record).catch((error: unknown) => {
-    if (!isChainError(error)) throw error;
-    return undefined;
-  });
+  const loaded = await loadAfterBallot(session, id, record).catch(orUndefined);
   if (loaded?.proposal.votes.some(({ leaf }) => leaf === record) !== true)
     return { text: `note: to see the state of the vote: kubectl chain proposals ${id}\n` };
   const { proposal } = loaded;

@@ -1,7 +1,8 @@
-import { at, isList, jsonEqual, member, textAt, withMember } from '../../../../src/change/json.ts';
+import { at, isList, jsonEqual, listAt, member, textAt, withMember } from '../../../../src/change/json.ts';
 import { RBAC_GROUP } from '../../../../src/governance/rights.ts';
 import type { Json, JsonObject } from '../../../../src/types/json.ts';
 import type { ServedResource } from '../cluster/kube-api.ts';
+import { nameOf } from '../cluster/objects.ts';
 
 /** A new object in the form that the API server stores, after the earlier objects of the source are applied. */
 export interface EarlierObject {
@@ -19,9 +20,8 @@ interface DryRunSubstitute {
 /** How the API server uses other objects to complete, or refuse, new ones: plugin/pkg/admission of Kubernetes. */
 function stepsFor({ group, resource }: ServedResource): readonly Step[] {
   if (group === '' && resource === 'pods') return [account, priority, runtime, limits];
-  const place = `${group}/${resource}`;
-  if (place !== '/persistentvolumeclaims' && place !== 'networking.k8s.io/ingresses') return [];
-  return [defaultClass(CLASS_DEFAULTS[resource] as ClassDefault)];
+  const classDefault = CLASS_DEFAULTS[`${group}/${resource}`];
+  return classDefault === undefined ? [] : [defaultClass(classDefault)];
 }
 
 export const isMutatedByPlugins = (resource: ServedResource): boolean => stepsFor(resource).length > 0;
@@ -43,7 +43,7 @@ export function dryRunSubstitute(
         one.resource.group === group &&
         one.resource.resource === plural &&
         (one.namespace === '' || one.namespace === namespace) &&
-        (typeof name === 'string' ? textAt(one.object, 'metadata', 'name') === name : name(one.object)),
+        (typeof name === 'string' ? nameOf(one.object) === name : name(one.object)),
     )?.object;
   const made: DryRunSubstitute[] = [];
   let request = object;
@@ -109,8 +109,7 @@ const priority: Step = (pod, find) => {
   const { value, preemptionPolicy } = earlier;
   return {
     request: withSpec(pod, { priorityClassName: undefined, priority: undefined, preemptionPolicy: undefined }),
-    complete: (answer) =>
-      withSpec(answer, { priorityClassName: textAt(earlier, 'metadata', 'name'), priority: value, preemptionPolicy }),
+    complete: (answer) => withSpec(answer, { priorityClassName: nameOf(earlier), priority: value, preemptionPolicy }),
   };
 };
 
@@ -120,13 +119,13 @@ const runtime: Step = (pod, find) => {
   const earlier = name === '' ? undefined : find('node.k8s.io', 'runtimeclasses', name);
   if (earlier === undefined) return undefined;
   const selector = at(earlier, 'scheduling', 'nodeSelector') as JsonObject | undefined;
-  const added = at(earlier, 'scheduling', 'tolerations');
+  const added = listAt(earlier, 'scheduling', 'tolerations');
   return {
     request: withSpec(pod, { runtimeClassName: undefined, overhead: undefined }),
     complete: (answer) => {
-      const { nodeSelector, tolerations } = specOf(answer);
-      const own = isList(tolerations) ? tolerations : [];
-      const more = isList(added) ? added.filter((one) => !own.some((other) => jsonEqual(one, other))) : [];
+      const { nodeSelector } = specOf(answer);
+      const own = listAt(answer, 'spec', 'tolerations');
+      const more = added.filter((one) => !own.some((other) => jsonEqual(one, other)));
       return withSpec(answer, {
         runtimeClassName: name,
         overhead: at(earlier, 'overhead', 'podFixed'),
@@ -139,12 +138,8 @@ const runtime: Step = (pod, find) => {
 
 /** LimitRanger: requests and limits of containers that have none, and an annotation about that. */
 const limits: Step = (pod, find) => {
-  const items = at(
-    find('', 'limitranges', () => true),
-    'spec',
-    'limits',
-  );
-  const ofContainers = isList(items) ? items.filter((item) => textAt(item, 'type') === 'Container') : [];
+  const range = find('', 'limitranges', () => true);
+  const ofContainers = listAt(range, 'spec', 'limits').filter((item) => textAt(item, 'type') === 'Container');
   if (ofContainers.length === 0) return undefined;
   const defaults = (field: string): JsonObject => Object.assign({}, ...ofContainers.map((item) => member(item, field)));
   return {
@@ -199,14 +194,14 @@ interface ClassDefault {
   readonly older: string;
 }
 const CLASS_DEFAULTS: Readonly<Record<string, ClassDefault>> = {
-  ingresses: {
+  'networking.k8s.io/ingresses': {
     field: 'ingressClassName',
     group: 'networking.k8s.io',
     classes: 'ingressclasses',
     mark: 'ingressclass.kubernetes.io/is-default-class',
     older: 'kubernetes.io/ingress.class',
   },
-  persistentvolumeclaims: {
+  '/persistentvolumeclaims': {
     field: 'storageClassName',
     group: 'storage.k8s.io',
     classes: 'storageclasses',
@@ -226,7 +221,7 @@ const defaultClass =
     if (earlier === undefined) return undefined;
     return {
       request: object,
-      complete: (answer) => withSpec(answer, { [field]: textAt(earlier, 'metadata', 'name') }),
+      complete: (answer) => withSpec(answer, { [field]: nameOf(earlier) }),
     };
   };
 
@@ -243,7 +238,7 @@ export function bindsNewRole({ object, resource, namespace }: SourceObject, all:
       one.old === null &&
       one.resource.group === RBAC_GROUP &&
       one.resource.kind === kind &&
-      textAt(one.object, 'metadata', 'name') === name &&
+      nameOf(one.object) === name &&
       (kind === 'ClusterRole' || one.namespace === namespace),
   );
 }

@@ -1,5 +1,5 @@
 import { isToolHook } from '../../../../src/change/index.ts';
-import { at, isList, textAt } from '../../../../src/change/json.ts';
+import { listAt, textAt } from '../../../../src/change/json.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import { usageError } from '../terminal/usage-error.ts';
 import type { ObjectWithLive } from './predict-request.ts';
@@ -115,8 +115,7 @@ export function lastApplierOf(objects: readonly ObjectWithLive[]): LastApplier {
 
 /** The manager that applied the whole object on the server; empty if there is none, or several. */
 function managerOf(object: JsonObject): string {
-  const entries = at(object, 'metadata', 'managedFields');
-  const managers = (isList(entries) ? entries : []).flatMap((entry) => {
+  const managers = listAt(object, 'metadata', 'managedFields').flatMap((entry) => {
     const isWhole = textAt(entry, 'operation') === 'Apply' && textAt(entry, 'subresource') === '';
     return isWhole ? [textAt(entry, 'manager')] : [];
   });

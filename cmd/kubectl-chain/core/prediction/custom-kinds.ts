@@ -1,5 +1,5 @@
 import { defaulted, pruned } from '../../../../src/change/index.ts';
-import { at, isList, isObject, member, newObject, textAt } from '../../../../src/change/json.ts';
+import { at, isObject, listAt, member, newObject, textAt } from '../../../../src/change/json.ts';
 import { parseJson, utf8Encode } from '../../../../src/codec/index.ts';
 import type { Json, JsonObject } from '../../../../src/types/json.ts';
 import type { ServedResource } from '../cluster/kube-api.ts';
@@ -18,13 +18,10 @@ export function customKinds(source: readonly JsonObject[]): ReadonlyMap<string, 
   for (const definition of source) {
     if (textAt(definition, 'kind') !== 'CustomResourceDefinition') continue;
     const group = textAt(definition, 'spec', 'group');
-    const [resource, kind] = [
-      textAt(definition, 'spec', 'names', 'plural'),
-      textAt(definition, 'spec', 'names', 'kind'),
-    ];
+    const resource = textAt(definition, 'spec', 'names', 'plural');
+    const kind = textAt(definition, 'spec', 'names', 'kind');
     const isNamespaced = textAt(definition, 'spec', 'scope') === 'Namespaced';
-    const versions = at(definition, 'spec', 'versions');
-    for (const served of isList(versions) ? versions : []) {
+    for (const served of listAt(definition, 'spec', 'versions')) {
       const version = textAt(served, 'name');
       const schema = at(served, 'schema', 'openAPIV3Schema');
       kinds.set(`${group}/${version} ${kind}`, { resource: { group, version, resource, kind, isNamespaced }, schema });
@@ -41,8 +38,7 @@ export function withDefaults(object: JsonObject, { schema }: CustomKind): JsonOb
 /** A custom resource after `kubectl apply` with these flags: fields that the tool set last time, and sets no longer, are removed. */
 export function appliedLocally(object: JsonObject, old: JsonObject, flags: readonly string[]): JsonObject {
   const manager = flags.find((flag) => flag.startsWith('--field-manager='))?.split('=')[1] ?? 'kubectl';
-  const entries = at(old, 'metadata', 'managedFields');
-  const own = (isList(entries) ? entries : []).find(
+  const own = listAt(old, 'metadata', 'managedFields').find(
     (entry) => textAt(entry, 'manager') === manager && textAt(entry, 'operation') === 'Apply',
   );
   const last = textAt(old, 'metadata', 'annotations', 'kubectl.kubernetes.io/last-applied-configuration') || '{}';

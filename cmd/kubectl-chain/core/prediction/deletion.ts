@@ -81,7 +81,7 @@ export function optionsApproved({ uid, options }: ChangeAttributes, old: JsonObj
 }
 
 export const isTerminating = (object: JsonObject | null | undefined): boolean =>
-  textAt(object ?? undefined, 'metadata', 'deletionTimestamp') !== '';
+  textAt(object, 'metadata', 'deletionTimestamp') !== '';
 
 /** A Pod that has no node yet, or whose containers have ended. */
 function hasNoContainers(object: JsonObject): boolean {

@@ -1,10 +1,11 @@
-import { at, isList, jsonEqual, textAt } from '../../../../src/change/json.ts';
+import { at, jsonEqual, listAt, textAt } from '../../../../src/change/json.ts';
 import { canonicalText } from '../../../../src/codec/index.ts';
 import { isChainError } from '../../../../src/errors/chain-error.ts';
 import { FOLLOW_UPS_MAX } from '../../../../src/schema/limits.ts';
 import type { FollowUpGrant, HelmTerms } from '../../../../src/types/grant.ts';
-import type { Json, JsonObject } from '../../../../src/types/json.ts';
+import type { JsonObject } from '../../../../src/types/json.ts';
 import type { UserInfo } from '../cluster/kube-api.ts';
+import { nameOf } from '../cluster/objects.ts';
 import { asAppliedBy, type HelmRelease } from './applied-by.ts';
 import type { PredictedRequest } from './canonical.ts';
 import { deletionRequest } from './deletion.ts';
@@ -81,8 +82,7 @@ export async function aftermathOf(
   const locate = (objects: readonly JsonObject[]) =>
     locateObjects(kube, namespace, asAppliedBy(`helm/${release.release}`, objects, namespace));
   const own = (await locate(source)).filter(
-    ({ object, resource }) =>
-      resource.kind !== 'CustomResourceDefinition' || !definitions.has(textAt(object, 'metadata', 'name')),
+    ({ object, resource }) => resource.kind !== 'CustomResourceDefinition' || !definitions.has(nameOf(object)),
   );
   const target = await rollbackTarget(kube, release, former);
   const oldHooks = await locate(target.hooks);
@@ -154,17 +154,15 @@ async function wayBack(
   return [...steps, ...untouched.filter(({ old }) => old === null).map((one) => creation('revert', one, false))];
 }
 
-const listOf = (value: Json | undefined): readonly Json[] => (isList(value) ? value : []);
-
 const isOnlyOfHelm = (object: JsonObject): boolean =>
-  listOf(at(object, 'metadata', 'managedFields')).every(
+  listAt(object, 'metadata', 'managedFields').every(
     (entry) => textAt(entry, 'manager').startsWith('helm') || textAt(entry, 'subresource') === 'status',
   );
 
 /** No approved result contains such a value, and no dry run gets it while its Service exists. */
 function choosesAddress({ resource: { group, resource }, object }: LocatedObject): boolean {
   if (group !== '' || resource !== 'services') return false;
-  const hasNodePort = listOf(at(object, 'spec', 'ports')).some((port) => Boolean(at(port, 'nodePort')));
+  const hasNodePort = listAt(object, 'spec', 'ports').some((port) => Boolean(at(port, 'nodePort')));
   return hasNodePort || !['', 'None'].includes(textAt(object, 'spec', 'clusterIP'));
 }
 
@@ -184,8 +182,7 @@ async function predictPossible(
       return found;
     }
     const [{ resource, object }] = steps as readonly [LaterStep];
-    const what =
-      steps.length > 1 ? `${steps.length} objects` : `${resource.resource}/${textAt(object, 'metadata', 'name')}`;
+    const what = steps.length > 1 ? `${steps.length} objects` : `${resource.resource}/${nameOf(object)}`;
     // The API server quotes invalid values.
     const reason = steps.some((one) => one.resource.kind === 'Secret') ? '' : `: ${error.payload.reason}`;
     warn(`the dry run of ${what} failed${reason}`);

@@ -1,12 +1,13 @@
 import { gunzipSync } from 'node:zlib';
 import { parse } from 'yaml';
-import { jsonEqual, member, textAt } from '../../../../src/change/json.ts';
+import { jsonEqual, listAt, textAt } from '../../../../src/change/json.ts';
 import { fromBase64, parseJson, utf8Decode } from '../../../../src/codec/index.ts';
 import { pathOf } from '../../../../src/codec/object-path.ts';
 import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts';
 import type { Namespace } from '../../../../src/kube/objects.ts';
 import type { Json, JsonObject } from '../../../../src/types/json.ts';
 import type { KubeApi } from '../cluster/kube-api.ts';
+import { nameOf } from '../cluster/objects.ts';
 import { asAppliedBy, type HelmRelease } from './applied-by.ts';
 import type { PredictedRequest } from './canonical.ts';
 import { withDefaults } from './custom-kinds.ts';
@@ -60,7 +61,7 @@ export async function predictHelmUpgrade(
 ): Promise<readonly PredictedRequest[]> {
   const { kube, namespace } = how;
   const isDefinition = (object: JsonObject): boolean =>
-    textAt(object, 'kind') === 'CustomResourceDefinition' && definitions.has(textAt(object, 'metadata', 'name'));
+    textAt(object, 'kind') === 'CustomResourceDefinition' && definitions.has(nameOf(object));
   // The namespace that `--create-namespace` creates.
   const own: Namespace = {
     apiVersion: 'v1',
@@ -152,14 +153,14 @@ export function crdDocuments(rendered: string): readonly string[] {
 /** The names of these definitions. */
 export function definitionsIn(rendered: string): ReadonlySet<string> {
   const documents = crdDocuments(rendered).map((text) => parse(text) as Json);
-  return new Set(documents.flatMap((one) => (one === null ? [] : [textAt(one, 'metadata', 'name')])));
+  return new Set(documents.flatMap((one) => (one === null ? [] : [nameOf(one)])));
 }
 
 /** kubectl reads a text that begins with a brace as JSON, which has no separators. */
 export const yamlStream = (documents: readonly string[]): string => documents.map((text) => `---\n${text}\n`).join('');
 
 export const hookManifests = (revision: Json): readonly string[] =>
-  ((member(revision, 'hooks') ?? []) as readonly Json[]).map((hook) => textAt(hook, 'manifest'));
+  listAt(revision, 'hooks').map((hook) => textAt(hook, 'manifest'));
 
 export function hookEvents(object: JsonObject): readonly string[] {
   const events = textAt(object, 'metadata', 'annotations', 'helm.sh/hook');

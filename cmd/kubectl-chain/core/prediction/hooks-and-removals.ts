@@ -1,5 +1,5 @@
 import { ARGO_HOOK_FINALIZER } from '../../../../src/change/index.ts';
-import { at, isList, textAt } from '../../../../src/change/json.ts';
+import { listAt, textAt } from '../../../../src/change/json.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import type { PredictedRequest } from './canonical.ts';
 import { deletionRequest } from './deletion.ts';
@@ -73,13 +73,11 @@ export async function predictArgoHooks(
     run.map((one) => ({ ...one, object: withFinalizer(one.object) })),
   );
   const warning = 'Argo CD puts the time into the name of this hook, so no approval can match it; give it a name';
-  const isGenerated = ({ object }: PredictedRequest): boolean =>
-    textAt(object ?? undefined, 'metadata', 'generateName') !== '';
+  const isGenerated = ({ object }: PredictedRequest): boolean => textAt(object, 'metadata', 'generateName') !== '';
   return requests.map((one) => (isGenerated(one) ? { ...one, warning } : one));
 }
 
 function withFinalizer(object: JsonObject): JsonObject {
-  const own = at(object, 'metadata', 'finalizers');
-  const finalizers = [...new Set([...(isList(own) ? own : []), ARGO_HOOK_FINALIZER])];
+  const finalizers = [...new Set([...listAt(object, 'metadata', 'finalizers'), ARGO_HOOK_FINALIZER])];
   return { ...object, metadata: { ...(object['metadata'] as JsonObject), finalizers } };
 }

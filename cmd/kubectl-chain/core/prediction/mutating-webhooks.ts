@@ -1,5 +1,5 @@
 import { selectsLabels } from '../../../../src/change/index.ts';
-import { at, isList, member, textAt } from '../../../../src/change/json.ts';
+import { at, listAt, member, textAt } from '../../../../src/change/json.ts';
 import type { Json, JsonObject } from '../../../../src/types/json.ts';
 import type { KubeApi } from '../cluster/kube-api.ts';
 import { ifReadable } from '../terminal/api-status.ts';
@@ -14,7 +14,6 @@ const CONFIGURATIONS = {
   isNamespaced: false,
 };
 
-const listOf = (value: Json | undefined): readonly Json[] => (isList(value) ? value : []);
 const isNamespace = ({ resource }: PredictedRequest): boolean =>
   resource.group === '' && resource.resource === 'namespaces';
 const isConfiguration = ({ resource }: PredictedRequest): boolean =>
@@ -65,9 +64,9 @@ function calledWebhooks(
   namespace: JsonObject | undefined,
 ): readonly string[] {
   const has = (rule: Json, field: string, value: string): boolean =>
-    listOf(member(rule, field)).some((one) => one === value || one === '*' || one === '*/*');
+    listAt(rule, field).some((one) => one === value || one === '*' || one === '*/*');
   const isCalled = (webhook: Json): boolean =>
-    listOf(member(webhook, 'rules')).some(
+    listAt(webhook, 'rules').some(
       (rule) =>
         has(rule, 'operations', operation) &&
         has(rule, 'apiGroups', resource.group) &&
@@ -76,7 +75,7 @@ function calledWebhooks(
     selects(member(webhook, 'objectSelector'), object) &&
     (namespace === undefined || selects(member(webhook, 'namespaceSelector'), namespace));
   return [...configurations].flatMap(([name, configuration]) =>
-    listOf(configuration?.['webhooks'])
+    listAt(configuration, 'webhooks')
       .filter(isCalled)
       .map((webhook) => `${textAt(webhook, 'name')} (${name})`),
   );

@@ -5,6 +5,7 @@ import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts'
 import type { Json, JsonObject } from '../../../../src/types/json.ts';
 import { mapConcurrently } from '../chain/concurrency.ts';
 import type { KubeApi, ServedResource, UserInfo } from '../cluster/kube-api.ts';
+import { nameOf } from '../cluster/objects.ts';
 import { failedWith } from '../terminal/api-status.ts';
 import {
   bindsNewRole,
@@ -65,7 +66,7 @@ export async function missingNamespaces(kube: KubeApi, source: readonly JsonObje
   const missing = new Set<string>();
   for (const object of source) {
     if (textAt(object, 'apiVersion') !== 'v1' || textAt(object, 'kind') !== 'Namespace') continue;
-    const name = textAt(object, 'metadata', 'name');
+    const name = nameOf(object);
     if ((await kube.get(`/api/v1/namespaces/${encodeURIComponent(name)}`)) === undefined) missing.add(name);
   }
   return missing;
@@ -101,7 +102,7 @@ export async function withLive(kube: KubeApi, objects: readonly LocatedObject[])
   const lists = new Map<string, Promise<ReadonlyMap<string, JsonObject>>>();
   return mapConcurrently(objects, requestsAtOnceMax, async (one) => {
     const { resource, namespace, kind } = one;
-    const [name, folder] = [textAt(one.object, 'metadata', 'name'), folderOf(one)];
+    const [name, folder] = [nameOf(one.object), folderOf(one)];
     if (kind !== undefined || name === '') return { ...one, old: null };
     if ((folders.get(folder)?.length ?? 0) < LISTED_FROM)
       return { ...one, old: (await kube.get(pathOf(resource, namespace, name))) ?? null };
@@ -183,7 +184,7 @@ async function results(
 }
 
 /** It only has `generateName`: `kubectl create` accepts this, `kubectl apply` does not. */
-const isUnnamed = (object: JsonObject): boolean => textAt(object, 'metadata', 'name') === '';
+const isUnnamed = (object: JsonObject): boolean => nameOf(object) === '';
 
 async function dryRun(
   { kube }: ApplyContext,
@@ -230,8 +231,8 @@ export function writeRequest(
   }: Pick<ObjectWithLive, 'resource' | 'namespace' | 'old'> & Partial<Pick<ObjectWithLive, 'kind'>>,
   object: JsonObject,
 ): PredictedRequest {
-  const name = textAt(object, 'metadata', 'name');
-  const base = textAt(old ?? undefined, 'metadata', 'resourceVersion');
+  const name = nameOf(object);
+  const base = textAt(old, 'metadata', 'resourceVersion');
   if (old !== null && textAt(object, 'metadata', 'resourceVersion') !== base)
     throw new ChainError('CLI_OBJECT', { object: `${resource.resource}/${name}`, reason: CHANGED });
   const operation = old === null ? 'CREATE' : 'UPDATE';
@@ -269,7 +270,7 @@ export async function dryRunAsNew(
 
 /** The form of the name that the API server generates. */
 function nameFor(object: JsonObject): string {
-  if (!isUnnamed(object)) return textAt(object, 'metadata', 'name');
+  if (!isUnnamed(object)) return nameOf(object);
   return `${textAt(object, 'metadata', 'generateName')}xxxxx`;
 }
 

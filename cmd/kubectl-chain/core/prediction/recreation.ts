@@ -1,7 +1,7 @@
-import { at, textAt } from '../../../../src/change/json.ts';
+import { at } from '../../../../src/change/json.ts';
 import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
-import { qualifiedResource } from '../cluster/objects.ts';
+import { nameOf, qualifiedResource } from '../cluster/objects.ts';
 import { resourceType, typesAndNames } from '../cluster/resource-types.ts';
 import { failedWith } from '../terminal/api-status.ts';
 import { usageError } from '../terminal/usage-error.ts';
@@ -10,8 +10,7 @@ import type { PredictedRequest } from './canonical.ts';
 import { deletionRequest } from './deletion.ts';
 import { dryRunAsNew, manifestOf, writeRequest, type ApplyContext, type ObjectWithLive } from './predict-request.ts';
 
-const nameOf = ({ object }: ObjectWithLive): string => textAt(object, 'metadata', 'name');
-const titleOf = (one: ObjectWithLive): string => `${qualifiedResource(one.resource)}/${nameOf(one)}`;
+const titleOf = (one: ObjectWithLive): string => `${qualifiedResource(one.resource)}/${nameOf(one.object)}`;
 
 /** The requests that `predict` finds, and a DELETE and a CREATE for each object that no UPDATE can change as wanted. Throws CLI_RECREATION. */
 export async function withRecreations(
@@ -44,7 +43,7 @@ function named(objects: readonly ObjectWithLive[], words: readonly string[]): re
         const known = resourceType(type);
         return known.group === group && known.resource === resource;
       };
-      const found = objects.filter((one) => nameOf(one) === name && isOfType(one));
+      const found = objects.filter((one) => nameOf(one.object) === name && isOfType(one));
       if (found.length === 0) throw usageError(`--recreate ${word}: the files contain no such object`);
       return found.filter(({ old }) => old !== null);
     }),
@@ -65,7 +64,7 @@ async function updates(
     const refusal = validationError(error);
     const known = reasons.size;
     // One dry run has all objects, and its error names the refused ones.
-    for (const one of others.filter((it) => it.old !== null && refusal.includes(`"${nameOf(it)}"`))) {
+    for (const one of others.filter((it) => it.old !== null && refusal.includes(`"${nameOf(it.object)}"`))) {
       const reason = await whyImmutable(context, one, predict);
       if (reason === undefined) continue;
       // A mistake in the object is the better answer.
@@ -110,9 +109,9 @@ const LOST_ON_DELETION: Readonly<Record<string, string>> = {
 
 /** What creating the object again does not bring back. Nobody should get a proposal for that without asking. */
 function lossOnDeletion({ resource: { group, resource }, old }: ObjectWithLive): string | undefined {
-  if (at(old ?? undefined, 'spec', 'persistentVolumeClaimRetentionPolicy', 'whenDeleted') === 'Delete')
+  if (at(old, 'spec', 'persistentVolumeClaimRetentionPolicy', 'whenDeleted') === 'Delete')
     return 'the data of its volumes';
   // A finalizer is how an operator removes a database or a bucket together with its object.
-  const isManaged = group.includes('.') && at(old ?? undefined, 'metadata', 'finalizers') !== undefined;
+  const isManaged = group.includes('.') && at(old, 'metadata', 'finalizers') !== undefined;
   return LOST_ON_DELETION[`${group}/${resource}`] ?? (isManaged ? 'what its operator manages' : undefined);
 }

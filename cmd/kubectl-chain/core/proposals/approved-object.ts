@@ -1,5 +1,4 @@
 import { nativeBackend } from '../../../../src/crypto/index.ts';
-import { isChainError } from '../../../../src/errors/chain-error.ts';
 import type { ApprovedResult } from '../../../../src/modules/admission/results/history.ts';
 import { changesOf } from '../../../../src/modules/proposals/details.ts';
 import type { ProposedChange } from '../../../../src/modules/proposals/types.ts';
@@ -8,6 +7,7 @@ import type { Identity } from '../chain/identity.ts';
 import type { Session } from '../chain/session.ts';
 import { loadProposals } from './proposal.ts';
 import { fetchBody } from '../records/bodies.ts';
+import { orUndefined } from '../terminal/or-undefined.ts';
 
 /** Reads approved results as their voters saw them. Undefined for a deletion, and if the content has expired or was erased. */
 export function approvedObjects(
@@ -18,13 +18,9 @@ export function approvedObjects(
   return async ({ proposal, object }) => {
     const changes = proposals.get(proposal) ?? changesIn(session, proposal);
     proposals.set(proposal, changes);
-    try {
-      const change = (await changes).find(({ commitment }) => commitment.result === object);
-      return (change && (await fetchBody(session, identity, change)).whole.new) ?? undefined;
-    } catch (error) {
-      if (!isChainError(error)) throw error;
-      return undefined;
-    }
+    const change = (await changes.catch(orUndefined))?.find(({ commitment }) => commitment.result === object);
+    const body = change && (await fetchBody(session, identity, change).catch(orUndefined));
+    return body?.whole.new ?? undefined;
   };
 }
 

@@ -1,9 +1,9 @@
 import { recordOf } from '../../../../src/client/answer.ts';
 import type { ChainReader } from '../../../../src/client/reader.ts';
-import { isChainError } from '../../../../src/errors/chain-error.ts';
 import { isSamePerson } from '../../../../src/governance/author.ts';
 import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import { wrap } from '../output/wrap.ts';
+import { orUndefined } from '../terminal/or-undefined.ts';
 import { printable } from '../terminal/printable.ts';
 
 export interface CommentJson {
@@ -21,13 +21,10 @@ export async function commentTexts(
   reader: ChainReader,
   { comments = [] }: Proposal,
 ): Promise<ReadonlyMap<number, string>> {
-  const leaves = await reader.leaves(comments.map(({ leaf }) => leaf)).catch((error: unknown) => {
-    // A node that began with a snapshot lacks older records. That must not prevent a vote.
-    if (!isChainError(error)) throw error;
-    return [];
-  });
+  // A node that began with a snapshot lacks older records. That must not prevent a vote.
+  const leaves = await reader.leaves(comments.map(({ leaf }) => leaf)).catch(orUndefined);
   return new Map(
-    leaves
+    (leaves ?? [])
       .map((leaf) => recordOf(leaf))
       .flatMap(({ index, transaction: { payload } }) =>
         payload.kind === 'comment' ? [[index, payload.text] as const] : [],

@@ -1,3 +1,4 @@
+import { isSamePerson } from '../../../../src/governance/author.ts';
 import { identityOf, type Identity } from '../chain/identity.ts';
 import { tolerantReader } from '../chain/tolerant-reader.ts';
 import { clusterNameOf, withReadSession, type Session } from '../chain/session.ts';
@@ -91,20 +92,14 @@ async function find(
     fitting.push(...loaded.filter(fits));
   }
   const shown = fitting.slice(0, limit);
+  const truncated = fitting.length > limit;
+  if (!inFull) return { found: shown, truncated, unavailable };
   const found: LoadedProposal[] = [];
   for (let at = 0; at < shown.length; at += LIMIT_DEFAULT) {
-    const page = shown.slice(at, at + LIMIT_DEFAULT);
-    found.push(
-      ...(inFull
-        ? await loadProposals(
-            reader,
-            page.map(({ proposal }) => proposal.id),
-            true,
-          )
-        : page),
-    );
+    const page = shown.slice(at, at + LIMIT_DEFAULT).map(({ proposal }) => proposal.id);
+    found.push(...(await loadProposals(reader, page, true)));
   }
-  return { found, truncated: fitting.length > limit, unavailable };
+  return { found, truncated, unavailable };
 }
 
 async function filterOf(session: Session, options: ProposalsOptions): Promise<(loaded: LoadedProposal) => boolean> {
@@ -124,9 +119,7 @@ async function filterOf(session: Session, options: ProposalsOptions): Promise<(l
 }
 
 function isMine({ requester, claims }: LoadedProposal['proposal'], { org, member }: Identity): boolean {
-  const isMe = (person: { readonly org: string | null; readonly member: string | null }): boolean =>
-    person.org === org && person.member === member.name;
-  return isMe(requester) || claims.some(isMe);
+  return [requester, ...claims].some((author) => isSamePerson(author, { org, member: member.name }));
 }
 
 async function watch(

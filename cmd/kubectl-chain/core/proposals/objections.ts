@@ -4,10 +4,10 @@ import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { previousLeaf } from '../../../../src/ledger/audit-index.ts';
 import { partsOf } from '../../../../src/modules/proposals/release.ts';
 import { objectHash } from '../../../../src/modules/proposals/review-hashes.ts';
-import type { Proposal, Vote } from '../../../../src/modules/proposals/types.ts';
+import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import { auditKey } from '../../../../src/schema/audit-keys.ts';
 import type { ChangeAttestation } from '../../../../src/types/change.ts';
-import { describeRejection, rejectionLines } from './rejections.ts';
+import { describeRejection, isObjection, rejectionLines } from './rejections.ts';
 
 /** As long as a rejection stands in the chain. */
 export const OBJECTION_MS = 7 * 86_400_000;
@@ -22,8 +22,6 @@ interface Records {
 }
 
 type Overlap = 'this change' | 'a change of this object';
-
-const isObjection = ({ choice, frozen }: Vote): boolean => choice === 'reject' && frozen !== true;
 
 export const isOpposed = ({ kind, votes }: Proposal): boolean => kind === 'change' && votes.some(isObjection);
 

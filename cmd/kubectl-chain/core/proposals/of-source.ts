@@ -9,7 +9,6 @@ import { proposalIds } from './proposal.ts';
 
 /** Ended proposals only explain why there is no approval, so it does no harm to miss an older one. */
 const RECENT_MAX = 100;
-const PAGE_MAX = 50;
 
 export const isOwn = ({ origin, requester }: Proposal, { org, member }: Identity): boolean =>
   origin === 'propose' && isSamePerson(requester, { org, member: member.name });
@@ -23,13 +22,10 @@ export async function proposalsOfSource(
   url: string,
 ): Promise<readonly Proposal[]> {
   const { last, live } = await proposalIds(reader);
+  if (last === 0) return [];
   const recent = Array.from({ length: Math.min(last, RECENT_MAX) }, (_, i) => last - i);
   const keys = [...new Set([...recent, ...live.toReversed()])].map(proposalKey);
-  const found: Proposal[] = [];
-  for (let at = 0; at < keys.length; at += PAGE_MAX) {
-    const page = keys.slice(at, at + PAGE_MAX);
-    const { values } = await reader.state(page);
-    found.push(...page.flatMap((key) => documentOf<Proposal>(values, key) ?? []));
-  }
+  const { values } = await reader.state(keys);
+  const found = keys.flatMap((key) => documentOf<Proposal>(values, key) ?? []);
   return found.filter((one) => one.source?.url === url && isOwn(one, identity));
 }

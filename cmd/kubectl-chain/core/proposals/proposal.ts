@@ -11,7 +11,7 @@ import type { ChangeUse, Proposal, ProposalDetails } from '../../../../src/modul
 import { taskKey } from '../../../../src/modules/tasks/state-keys.ts';
 import type { Hash } from '../../../../src/types/brand.ts';
 import type { Organisation } from '../../../../src/types/chain.ts';
-import { documentOf } from '../chain/state-documents.ts';
+import { documentOf, readDocument } from '../chain/state-documents.ts';
 import { usageError } from '../terminal/usage-error.ts';
 import { archivedUses, type Use } from './archived-uses.ts';
 import { commentTexts } from './comments.ts';
@@ -108,7 +108,7 @@ export async function loadProposals(
 
 async function isTask(reader: ChainReader, { release }: Proposal): Promise<boolean> {
   const key = release && taskKey(release.proposals[0] ?? 0);
-  return key !== undefined && (await reader.state([key])).values.get(key) !== undefined;
+  return key !== undefined && (await readDocument(reader, key)) !== undefined;
 }
 
 async function organisationsOf(

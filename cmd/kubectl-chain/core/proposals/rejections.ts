@@ -1,6 +1,6 @@
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { printable } from '../terminal/printable.ts';
-import type { Proposal } from '../../../../src/modules/proposals/types.ts';
+import type { Proposal, Vote } from '../../../../src/modules/proposals/types.ts';
 
 /** An earlier proposal that voters rejected. `votes` is empty if it was not read. */
 export interface RejectionJson {
@@ -8,8 +8,10 @@ export interface RejectionJson {
   readonly votes: readonly { readonly org: string; readonly member: string; readonly reason: string }[];
 }
 
+export const isObjection = ({ choice, frozen }: Vote): boolean => choice === 'reject' && frozen !== true;
+
 export function describeRejection({ id, votes }: Pick<Proposal, 'id' | 'votes'>): RejectionJson {
-  const against = votes.filter(({ choice, frozen }) => choice === 'reject' && frozen !== true);
+  const against = votes.filter(isObjection);
   return { proposal: id, votes: against.map(({ org, member, reason }) => ({ org, member, reason })) };
 }
 

@@ -103,7 +103,7 @@ async function proposeAndApply(given: readonly Target[], options: ApplyOptions):
 /** A deletion that an earlier run has begun needs no second vote, unless the author now shortens its grace period. */
 function isUnderWay({ operation, old }: PredictedRequest, { apply, gracePeriod }: ApplyOptions): boolean {
   if (apply !== true || operation !== 'DELETE' || !isTerminating(old)) return false;
-  return Number(gracePeriod ?? Infinity) >= Number(at(old ?? undefined, 'metadata', 'deletionGracePeriodSeconds') ?? 0);
+  return Number(gracePeriod ?? Infinity) >= Number(at(old, 'metadata', 'deletionGracePeriodSeconds') ?? 0);
 }
 
 /** A vote takes hours, in which the author may switch the current context in another terminal. */

@@ -1,9 +1,9 @@
+import { listAt, textAt } from '../../../../../src/change/json.ts';
 import { changeTitle } from '../../../../../src/codec/change-title.ts';
 import { canonicalText } from '../../../../../src/codec/index.ts';
 import { pathOf } from '../../../../../src/codec/object-path.ts';
 import { ChainError } from '../../../../../src/errors/chain-error.ts';
 import type { Proposal } from '../../../../../src/modules/proposals/types.ts';
-import type { JsonObject } from '../../../../../src/types/json.ts';
 import type { Identity } from '../../../core/chain/identity.ts';
 import type { Session } from '../../../core/chain/session.ts';
 import { KubeApi } from '../../../core/cluster/kube-api.ts';
@@ -142,6 +142,6 @@ async function send(terminal: Terminal, kube: KubeApi, step: Step): Promise<void
 
 /** Not by `kubectl wait`, which fails while the conditions of a new CustomResourceDefinition are null. */
 async function isEstablished(kube: KubeApi, path: string): Promise<boolean> {
-  const status = (await kube.get(path))?.['status'] as { readonly conditions?: JsonObject[] | null } | undefined;
-  return status?.conditions?.some((one) => one['type'] === 'Established' && one['status'] === 'True') === true;
+  const conditions = listAt(await kube.get(path), 'status', 'conditions');
+  return conditions.some((one) => textAt(one, 'type') === 'Established' && textAt(one, 'status') === 'True');
 }

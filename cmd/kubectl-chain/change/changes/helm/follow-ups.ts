@@ -136,7 +136,7 @@ async function restorableResults(
     if (previous === undefined || !matched.every((policy) => isMet(policy, previous.requirements))) continue;
     if (previous.adopted !== undefined && !hasBaseline(attributes, matched)) continue;
     const undo = request.object === null || replacesUnvoted(witnessed, change) ? undefined : commitment.undo;
-    const [was, asked] = [request.old, request.object].map((object) => at(object ?? undefined, 'spec', 'replicas'));
+    const [was, asked] = [request.old, request.object].map((object) => at(object, 'spec', 'replicas'));
     const hasReplicas = was === asked || was === previous.replicas;
     const isLive = hasReplicas && (undo !== undefined || isFormOf(previous, commitment.base));
     found.set(requestKey(request), { previous, undo, isLive });
