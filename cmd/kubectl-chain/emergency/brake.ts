@@ -2,9 +2,10 @@ import { ChainError } from '../../../src/errors/chain-error.ts';
 import { BRAKES_KEY } from '../../../src/modules/emergency/state-keys.ts';
 import type { Brake } from '../../../src/modules/emergency/types.ts';
 import type { ConfigChange } from '../../../src/types/config-change.ts';
-import { freshNonce, identityOf, signAndSubmit } from '../core/chain/identity.ts';
+import { freshNonce, identityOf } from '../core/chain/identity.ts';
 import { clusterNameOf, durationOption, withSession } from '../core/chain/session.ts';
 import { readDocument } from '../core/chain/state-documents.ts';
+import { submitAndPrint } from '../core/chain/submit-and-print.ts';
 import { scopesOf, scopeText } from '../core/cluster/scope.ts';
 import { versionOf } from '../core/config/comparison.ts';
 import { proposeConfig } from '../core/config/propose-config.ts';
@@ -44,12 +45,7 @@ export async function brake(terminal: Terminal, words: readonly string[], option
       return printOutcome(terminal, options, 'brake', `would stop ${what} as ${who} (dry run)`);
     await confirm(terminal, options, `stop ${what} as ${who}`);
     const content = { kind: 'brake', nonce: freshNonce(), clusters, match, reason, forMs } as const;
-    const { index } = await signAndSubmit(session, identity, content);
-    await printOutcome(terminal, options, `brake/${identity.org}`, 'engaged', {
-      org: identity.org,
-      member: identity.member.name,
-      record: index,
-    });
+    await submitAndPrint(session, identity, options, content, `brake/${identity.org}`, 'engaged');
   });
 }
 

@@ -1,6 +1,7 @@
 import { scopeProblem } from '../../../src/governance/emergency.ts';
 import { freshNonce, identityOf, signAndSubmit } from '../core/chain/identity.ts';
 import { clusterNameOf, durationOption, withSession } from '../core/chain/session.ts';
+import { submitAndPrint } from '../core/chain/submit-and-print.ts';
 import { scopesOf, scopeText } from '../core/cluster/scope.ts';
 import { humanDuration } from '../core/output/age.ts';
 import type { SigningOptions } from '../core/output/options.ts';
@@ -68,7 +69,7 @@ export async function closeBreakGlass(terminal: Terminal, options: SigningOption
     if (options.dryRun === true)
       return printOutcome(terminal, options, `breakglass/${org}`, `would be closed as ${org}/${member.name} (dry run)`);
     await confirm(terminal, options, `close the break-glass of ${org} as ${org}/${member.name}`);
-    const { index } = await signAndSubmit(session, identity, { kind: 'breakglass', nonce: freshNonce(), open: null });
-    await printOutcome(terminal, options, `breakglass/${org}`, 'closed', { org, member: member.name, record: index });
+    const content = { kind: 'breakglass', nonce: freshNonce(), open: null } as const;
+    await submitAndPrint(session, identity, options, content, `breakglass/${org}`, 'closed');
   });
 }

@@ -13,8 +13,7 @@ import { scopeProblem } from '../../../src/governance/emergency.ts';
 import { ticketBytes } from '../../../src/modules/emergency/tickets.ts';
 import type { OrgId } from '../../../src/types/brand.ts';
 import type { ClusterRecord } from '../../../src/types/chain.ts';
-import type { ConfigChange } from '../../../src/types/config-change.ts';
-import { identityOf, organisations } from '../core/chain/identity.ts';
+import { organisations } from '../core/chain/identity.ts';
 import { clusterOf, durationOption, withUnconfirmedSession } from '../core/chain/session.ts';
 import { signingKey, type SigningKey } from '../core/chain/signing-key.ts';
 import { KubeApi } from '../core/cluster/kube-api.ts';
@@ -53,10 +52,9 @@ export function issueTickets(terminal: Terminal, words: readonly string[], optio
   const [, org, member] = /^([^/]+)\/(.+)$/.exec(options.member ?? '') ?? [];
   if (options.member !== undefined && org === undefined)
     throw usageError(`--member ${options.member}: must be ORG/NAME`);
-  return proposeConfig(terminal, options, async (session): Promise<readonly ConfigChange[]> => {
+  return proposeConfig(terminal, options, async (session, identity) => {
     if ((await session.reader.validatorSets()).at(-1)?.validators.length === 1) throw usageError(NO_TICKETS);
-    const own = org === undefined ? await identityOf(session, options) : undefined;
-    const owner = { org: own?.org ?? (org as OrgId), member: own?.member.name ?? (member as string) };
+    const owner = { org: (org ?? identity.org) as OrgId, member: member ?? identity.member.name };
     const { name: cluster, hooks } = await clusterOf(session);
     const nodes = hooks[0]?.orgs.length ?? 1;
     const count = asked ?? Math.min(countMax, Math.max(countDefault, nodes * countForEach));

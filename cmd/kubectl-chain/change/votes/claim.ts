@@ -1,6 +1,6 @@
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { isRenounceable } from '../../../../src/governance/transitions.ts';
-import { identityOf, signAndSubmit, type Identity } from '../../core/chain/identity.ts';
+import { identityOf, type Identity } from '../../core/chain/identity.ts';
 import { withSession, type Session } from '../../core/chain/session.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
 import { printOutcome } from '../../core/output/outcome.ts';
@@ -12,6 +12,7 @@ import { confirm } from '../../core/terminal/confirm.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { review } from './vote.ts';
 import { grantOf } from '../../../../src/modules/access/coverage.ts';
+import { submitAndPrint } from '../../core/chain/submit-and-print.ts';
 import { closeAccess } from '../../emergency/close-access.ts';
 
 export interface ClaimOptions extends SigningOptions, PagerOptions {
@@ -40,7 +41,8 @@ async function claimOne(session: Session, identity: Identity, id: number, option
   if (loaded.details !== undefined) checkedTerms(session.chain.genesisHash, proposal, loaded.details);
   const { org, member } = identity;
   const isClaim = options.withdraw !== true;
-  const what = `${isClaim ? 'claim' : 'withdraw the claim on'} proposal/${id} as ${org}/${member.name}`;
+  const name = `proposal/${id}`;
+  const outcome = isClaim ? 'claimed' : 'unclaimed';
   // Then the claim is consent, so the member must see what a voter sees.
   const isConsent =
     isClaim &&
@@ -52,32 +54,16 @@ async function claimOne(session: Session, identity: Identity, id: number, option
     terminal.stderr(`${reviewed.note}note: a policy requires ${org}, so this claim counts as your consent\n`);
   } else if (isClaim) terminal.stderr(`${proposalReview(terminal, describeProposal(loaded), [])}\n`);
   if (options.dryRun === true)
-    return printOutcome(
-      terminal,
-      options,
-      `proposal/${id}`,
-      `would be ${isClaim ? 'claimed' : 'unclaimed'} as ${org}/${member.name} (dry run)`,
-    );
-  await confirm(terminal, options, what);
+    return printOutcome(terminal, options, name, `would be ${outcome} as ${org}/${member.name} (dry run)`);
+  await confirm(terminal, options, `${isClaim ? 'claim' : 'withdraw the claim on'} ${name} as ${org}/${member.name}`);
   const own = [...proposal.claims, ...proposal.withdrawnClaims].filter(
     (mark) => mark.org === org && mark.member === member.name,
   );
   // Marks of a frozen key are gone, but their numbers cannot be used again for a day.
   const sequence = Math.max(terminal.nowMs(), ...own.map((mark) => mark.sequence + 1));
   const terms = reviewed === undefined || proposal.thresholds === undefined ? {} : { termsHash: reviewed.termsHash };
-  const { index } = await signAndSubmit(session, identity, {
-    kind: 'claim',
-    proposal: id,
-    sequence,
-    claim: isClaim,
-    ...terms,
-  });
-  await printOutcome(terminal, options, `proposal/${id}`, isClaim ? 'claimed' : 'unclaimed', {
-    proposal: id,
-    org,
-    member: member.name,
-    record: index,
-  });
+  const content = { kind: 'claim', proposal: id, sequence, claim: isClaim, ...terms } as const;
+  await submitAndPrint(session, identity, options, content, name, outcome);
 }
 
 export async function withdraw(terminal: Terminal, word: string, options: SigningOptions): Promise<void> {
@@ -102,12 +88,7 @@ export async function withdraw(terminal: Terminal, word: string, options: Signin
     if (options.dryRun === true)
       return printOutcome(terminal, options, `proposal/${id}`, `would be withdrawn as ${org}/${member.name} (dry run)`);
     await confirm(terminal, options, `withdraw proposal/${id} as ${org}/${member.name}`);
-    const { index } = await signAndSubmit(session, identity, { kind: 'withdrawal', proposal: id });
-    await printOutcome(terminal, options, `proposal/${id}`, 'withdrawn', {
-      proposal: id,
-      org,
-      member: member.name,
-      record: index,
-    });
+    const content = { kind: 'withdrawal', proposal: id } as const;
+    await submitAndPrint(session, identity, options, content, `proposal/${id}`, 'withdrawn');
   });
 }

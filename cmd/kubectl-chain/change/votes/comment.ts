@@ -2,8 +2,9 @@ import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { COMMENT_MAX } from '../../../../src/schema/limits.ts';
 import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import { appVersionInForce } from '../../core/chain/app-version.ts';
-import { freshNonce, identityOf, signAndSubmit, type Identity } from '../../core/chain/identity.ts';
+import { freshNonce, identityOf, type Identity } from '../../core/chain/identity.ts';
 import { withSession, type Session } from '../../core/chain/session.ts';
+import { submitAndPrint } from '../../core/chain/submit-and-print.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
 import { printOutcome } from '../../core/output/outcome.ts';
 import { loadProposal, proposalNumber } from '../../core/proposals/proposal.ts';
@@ -48,11 +49,6 @@ export async function sendComment(
   text: string,
   options: SigningOptions,
 ): Promise<void> {
-  const { index } = await signAndSubmit(session, identity, { kind: 'comment', nonce: freshNonce(), proposal, text });
-  await printOutcome(session.terminal, options, `proposal/${proposal}`, 'commented', {
-    proposal,
-    org: identity.org,
-    member: identity.member.name,
-    record: index,
-  });
+  const content = { kind: 'comment', nonce: freshNonce(), proposal, text } as const;
+  await submitAndPrint(session, identity, options, content, `proposal/${proposal}`, 'commented');
 }
