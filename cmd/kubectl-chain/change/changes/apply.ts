@@ -14,7 +14,7 @@ import type { SigningOptions } from '../../core/output/options.ts';
 import { counted } from '../../core/config/change-review.ts';
 import { printOutcome } from '../../core/output/outcome.ts';
 import { optionsApproved } from '../../core/prediction/deletion.ts';
-import { checkedTerms, loadProposal, proposalNumber } from '../../core/proposals/proposal.ts';
+import { checkedTerms, loadProposal, missingBody, proposalNumber } from '../../core/proposals/proposal.ts';
 import { otherRecreationStep } from '../../core/proposals/recreation-steps.ts';
 import { checkApplier, checkWindowOpen, isRestricted, restrictionText } from '../../core/proposals/window.ts';
 import { fetchBody } from '../../core/records/bodies.ts';
@@ -55,12 +55,7 @@ export async function apply(terminal: Terminal, word: string, options: SigningOp
       throw new ChainError('GOVERNANCE_VOTES_MISSING', { proposal: id });
     if (proposal.kind !== 'change' || proposal.state !== 'APPROVED')
       throw new ChainError('CLI_APPLY', { what: `proposal/${id}`, reason: `it is ${proposal.state}` });
-    if (details === undefined)
-      throw new ChainError('CLI_BODY', {
-        proposal: id,
-        object: proposal.title,
-        reason: 'no node has the body of the proposal',
-      });
+    if (details === undefined) throw missingBody(proposal);
     checkedTerms(session.chain.genesisHash, proposal, details);
     const ready = changesOf(details, nativeBackend.sha256).flatMap((change, index): readonly UsableApproval[] => {
       const state = uses[index]?.state ?? (secondSteps?.includes(index) ? 'READY' : proposal.unused);

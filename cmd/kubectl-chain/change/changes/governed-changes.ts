@@ -2,6 +2,7 @@ import { isGated, recreationHint, type VerifiedBody } from '../../../../src/chan
 import { changeTitle } from '../../../../src/codec/change-title.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { bindingOf, matchedPolicies } from '../../../../src/governance/match.ts';
+import type { Policy } from '../../../../src/governance/policy.ts';
 import type { ProposedChange } from '../../../../src/modules/proposals/types.ts';
 import type { ClusterId, Hash } from '../../../../src/types/brand.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
@@ -21,8 +22,8 @@ import { printable } from '../../core/terminal/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 
 /** The own node gets this many objects at the same time. */
-const canonicalisedAtOnceMax = 8;
-const linesMax = 20;
+const CANONICALISED_AT_ONCE_MAX = 8;
+const LINES_MAX = 20;
 
 /** A change that needs votes, with exactly the bytes that are approved. */
 export interface GovernedChange {
@@ -38,49 +39,57 @@ export interface GovernedChange {
   readonly remarks: readonly string[];
 }
 
+type FormedRequest = Awaited<ReturnType<typeof canonicalise>> & { readonly request: PredictedRequest };
+
+export const isUnchanged = ({ change, body }: FormedRequest): boolean =>
+  change.attributes.operation === 'UPDATE' && body.changes.length === 0;
+
+/** The policies by which the gate decides on a change; none if it needs no votes. */
+export const governingPolicies = (
+  { namespaces }: ClusterRecord,
+  policies: readonly Policy[],
+  attributes: ChangeAttributes,
+): readonly Policy[] => (isGated(namespaces, attributes) ? matchedPolicies(policies, attributes) : []);
+
 export function canonicalForms(
   session: Session,
   identity: Identity | undefined,
   cluster: ClusterId,
   requests: readonly PredictedRequest[],
   rules: AttestRules,
-): Promise<readonly Awaited<ReturnType<typeof canonicalise>>[]> {
-  return mapConcurrently(requests, canonicalisedAtOnceMax, async (one) =>
-    identity === undefined
-      ? canonicaliseWithoutKey(cluster, reviewRequest(one), rules)
-      : canonicalise(session, identity, cluster, reviewRequest(one), `${one.resource.resource}/${one.name}`, rules),
-  );
+): Promise<readonly FormedRequest[]> {
+  return mapConcurrently(requests, CANONICALISED_AT_ONCE_MAX, async (request) => {
+    const review = reviewRequest(request);
+    if (identity === undefined) return { request, ...canonicaliseWithoutKey(cluster, review, rules) };
+    const title = `${request.resource.resource}/${request.name}`;
+    return { request, ...(await canonicalise(session, identity, cluster, review, title, rules)) };
+  });
 }
 
 /** The canonical forms of the changes that have an effect and need a vote. Without an identity, their digests are not those of the chain. */
 export async function changesToVoteOn(
   session: Session,
   identity: Identity | undefined,
-  { name: cluster, namespaces }: ClusterRecord,
+  cluster: ClusterRecord,
   requests: readonly PredictedRequest[],
   { apply = false }: { readonly apply?: boolean } = {},
 ): Promise<readonly GovernedChange[]> {
   const rules = await attestRulesInForce(session);
-  const { policies } = rules;
-  const formed = await canonicalForms(session, identity, cluster, requests, rules);
+  const formed = await canonicalForms(session, identity, cluster.name, requests, rules);
   const random: string[] = [];
   const [unchanged, free, found]: [string[], string[], GovernedChange[]] = [[], [], []];
   const passing = new Map<string, string[]>();
-  const needsVotes = (attributes: ChangeAttributes): boolean =>
-    matchedPolicies(policies, attributes).length > 0 && isGated(namespaces, attributes);
-  const steps = formed.map(({ change }) => change.attributes).filter(needsVotes);
-  const isUnchanged = formed.map(
-    ({ change, body }) => change.attributes.operation === 'UPDATE' && body.changes.length === 0,
-  );
-  const isIdle = requests.every(({ isOnlyInSync }, i) => isOnlyInSync ?? isUnchanged[i]);
-  for (const [i, { change, body }] of formed.entries()) {
+  const policiesOf = (attributes: ChangeAttributes) => governingPolicies(cluster, rules.policies, attributes);
+  const steps = formed.map(({ change }) => change.attributes).filter((one) => policiesOf(one).length > 0);
+  const isIdle = formed.every((one) => one.request.isOnlyInSync ?? isUnchanged(one));
+  for (const one of formed) {
+    const { request, change, body } = one;
     const { attributes } = change;
-    const request = requests[i] as PredictedRequest;
     const { recreates, warning, randomPaths = [] } = request;
-    const matched = matchedPolicies(policies, attributes);
+    const matched = policiesOf(attributes);
     if (isIdle && request.isOnlyInSync) continue;
-    if (isUnchanged[i] === true) unchanged.push(shortTitle(change));
-    else if (!needsVotes(attributes)) free.push(apply ? printable(changeTitle(attributes)) : shortTitle(change));
+    if (isUnchanged(one)) unchanged.push(shortTitle(change));
+    else if (matched.length === 0) free.push(apply ? printable(changeTitle(attributes)) : shortTitle(change));
     else {
       found.push({
         request,
@@ -106,12 +115,12 @@ export async function changesToVoteOn(
   if (random.length > 0) throw new ChainError('CLI_RANDOM_VALUE', { values: random.join(', ') });
   for (const [why, titles] of passing) session.terminal.stderr(`note: ${titles.join(', ')}: ${why}\n`);
   printTitles(session.terminal, unchanged, 'unchanged');
-  if (isIdle && isUnchanged.includes(false))
+  if (isIdle && !formed.every(isUnchanged))
     session.terminal.stderr(
       'note: Argo CD starts no sync; to propose the hooks for a manual one, leave out --previous\n',
     );
   // With --apply the author confirms these too, deletions among them.
-  printTitles(session.terminal, free, 'needs no vote', apply ? Infinity : linesMax);
+  printTitles(session.terminal, free, 'needs no vote', apply ? Infinity : LINES_MAX);
   return found;
 }
 
@@ -138,7 +147,7 @@ function recreationNotes(
   ];
 }
 
-export function printTitles(terminal: Terminal, titles: readonly string[], what: string, max = linesMax): void {
+export function printTitles(terminal: Terminal, titles: readonly string[], what: string, max = LINES_MAX): void {
   const named = titles.slice(0, max).map((title) => `${title} ${what}\n`);
   const more = titles.length - named.length;
   terminal.stderr(`${named.join('')}${more > 0 ? `${more} more: ${what}\n` : ''}`);

@@ -1,5 +1,5 @@
 import { statSync } from 'node:fs';
-import { isGated, isToolHook } from '../../../../src/change/index.ts';
+import { isToolHook } from '../../../../src/change/index.ts';
 import { textAt } from '../../../../src/change/json.ts';
 import { canonicalJson } from '../../../../src/codec/index.ts';
 import { pathOf } from '../../../../src/codec/object-path.ts';
@@ -7,7 +7,6 @@ import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { INPUT_BYTES_MAX, OBJECT_BYTES_MAX, sizeText } from '../../../../src/files/limits.ts';
 import { checkExpansion } from '../../../../src/files/yaml-limits.ts';
-import { matchedPolicies } from '../../../../src/governance/match.ts';
 import { historyOf, validResultsOf } from '../../../../src/modules/admission/results/history.ts';
 import { liveProposalIds } from '../../../../src/modules/proposals/proposals.ts';
 import { proposalKey } from '../../../../src/modules/proposals/state-keys.ts';
@@ -24,6 +23,7 @@ import { canonicaliseLocally, reviewRequest } from '../../core/prediction/canoni
 import { locateObjects, withLive, writeRequest, type ObjectWithLive } from '../../core/prediction/predict-request.ts';
 import { localFiles, readText } from '../../core/terminal/files.ts';
 import { usageError } from '../../core/terminal/usage-error.ts';
+import { governingPolicies } from './governed-changes.ts';
 
 const OBJECT_LIMIT = `the limit of the API server is ${sizeText(OBJECT_BYTES_MAX)}`;
 /** Even with indentation and comments, a longer document is a larger object. */
@@ -86,7 +86,7 @@ async function hasTooManyNew(session: Session, kube: KubeApi, objects: readonly 
     objects.filter(isCreated).map((one) => [pathOf(one.resource, one.namespace, nameOf(one.object)), one]),
   );
   if (created.size <= CHANGES_MAX) return false;
-  const [{ name: cluster, namespaces }, all, user, live] = await Promise.all([
+  const [cluster, all, user, live] = await Promise.all([
     clusterOf(session),
     policiesInForce(session),
     kube.whoAmI(),
@@ -94,11 +94,11 @@ async function hasTooManyNew(session: Session, kube: KubeApi, objects: readonly 
   ]);
   const policies = all.filter(({ spec }) => spec.when === undefined);
   // Changes that an active proposal contains are not proposed again.
-  let room = live.reduce((sum, one) => sum + (one?.cluster === cluster ? one.changeCount : 0), CHANGES_MAX);
+  let room = live.reduce((sum, one) => sum + (one?.cluster === cluster.name ? one.changeCount : 0), CHANGES_MAX);
   let governed: ChangeAttributes[] = [];
   for (const one of created.values()) {
-    const { attributes } = canonicaliseLocally(cluster, reviewRequest(writeRequest(user, one, one.object)));
-    if (isGated(namespaces, attributes) && matchedPolicies(policies, attributes).length > 0) governed.push(attributes);
+    const { attributes } = canonicaliseLocally(cluster.name, reviewRequest(writeRequest(user, one, one.object)));
+    if (governingPolicies(cluster, policies, attributes).length > 0) governed.push(attributes);
     if (governed.length <= room) continue;
     room -= await neverApproved(session, governed);
     if (room < 0) return true;

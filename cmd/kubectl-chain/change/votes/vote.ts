@@ -20,7 +20,13 @@ import { proposalDependents } from '../../core/proposals/dependents.ts';
 import { outdatedChanges, outdatedNote } from '../../core/proposals/outdated.ts';
 import { describeProposal } from '../../core/proposals/proposal-json.ts';
 import { proposalReview } from '../../core/proposals/proposal-review.ts';
-import { checkedTerms, loadProposal, proposalNumber, type LoadedProposal } from '../../core/proposals/proposal.ts';
+import {
+  checkedTerms,
+  loadProposal,
+  missingBody,
+  proposalNumber,
+  type LoadedProposal,
+} from '../../core/proposals/proposal.ts';
 import { checkedBases, type CheckedBase } from '../../core/proposals/stated-base.ts';
 import { allBodies } from '../../core/records/bodies.ts';
 import { confirm } from '../../core/terminal/confirm.ts';
@@ -94,12 +100,7 @@ export async function review(
     throw new ChainError('GOVERNANCE_OBJECT_CHANGED', { proposal: id });
   if (loaded.lastInState !== null)
     throw new ChainError('GOVERNANCE_PROPOSAL_CLOSED', { proposal: id, state: proposal.state });
-  if (proposal.kind === 'change' && loaded.details === undefined)
-    throw new ChainError('CLI_BODY', {
-      proposal: id,
-      object: proposal.title,
-      reason: 'no node has the body of the proposal',
-    });
+  if (proposal.kind === 'change' && loaded.details === undefined) throw missingBody(proposal);
   const termsHash = checkedTerms(chain.genesisHash, proposal, loaded.details);
   if (proposal.kind === 'configuration')
     return { proposal, termsHash, ...(await configReview(session, identity, loaded, isFull)) };
@@ -248,14 +249,9 @@ async function verifiedContents(
   return changes.map((change, i) => ({ change, body: bodies[i] }));
 }
 
-function choiceOf({ approve, reject, abstain }: VoteOptions): BallotChoice {
-  const chosen = [
-    ...(approve ? (['approve'] as const) : []),
-    ...(reject ? (['reject'] as const) : []),
-    ...(abstain ? (['abstain'] as const) : []),
-  ];
-  const [choice] = chosen;
-  if (choice === undefined || chosen.length > 1)
+function choiceOf(options: VoteOptions): BallotChoice {
+  const [choice, ...others] = (['approve', 'reject', 'abstain'] as const).filter((one) => options[one]);
+  if (choice === undefined || others.length > 0)
     throw usageError('use exactly one of --approve, --reject and --abstain');
   return choice;
 }

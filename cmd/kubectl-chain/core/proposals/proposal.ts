@@ -153,6 +153,9 @@ export function checkedTerms(chain: Hash, proposal: Proposal, details: ProposalD
   return hash;
 }
 
+export const missingBody = ({ id, title }: Proposal): ChainError =>
+  new ChainError('CLI_BODY', { proposal: id, object: title, reason: 'no node has the body of the proposal' });
+
 /** True if this member may vote and has not. */
 export function awaitsVoteOf(proposal: Proposal, who: { readonly org: string; readonly member: string }): boolean {
   const org = proposal.electors.find((elector) => elector === who.org);

@@ -1,8 +1,6 @@
-import { isGated } from '../../../../../src/change/index.ts';
 import { changeTitle } from '../../../../../src/codec/change-title.ts';
 import { nativeBackend } from '../../../../../src/crypto/index.ts';
 import { ChainError } from '../../../../../src/errors/chain-error.ts';
-import { matchedPolicies } from '../../../../../src/governance/match.ts';
 import { approvalStatus, type ApprovalStatus } from '../../../../../src/modules/admission/approval-status.ts';
 import { goesBack } from '../../../../../src/modules/admission/grants/rules.ts';
 import { brakeOn } from '../../../../../src/modules/emergency/brake.ts';
@@ -17,7 +15,7 @@ import type { PredictedRequest } from '../../../core/prediction/canonical.ts';
 import type { ClusterRequests } from '../../../core/prediction/cluster-requests.ts';
 import { endedError } from '../../../core/proposals/rejections.ts';
 import { isAboutToLapse } from '../apply.ts';
-import { canonicalForms } from '../governed-changes.ts';
+import { canonicalForms, governingPolicies, isUnchanged } from '../governed-changes.ts';
 
 /** A request that changes something, and that the gate would admit. */
 export interface Step {
@@ -40,19 +38,16 @@ export async function planSteps(
   approved: readonly Proposal[],
 ): Promise<readonly Step[]> {
   const { session } = proposed;
-  const { name: cluster, namespaces } = await clusterOf(session);
+  const cluster = await clusterOf(session);
   const rules = await attestRulesInForce(session);
-  const changed = (await canonicalForms(session, identity, cluster, requests, rules)).flatMap(({ change, body }, i) =>
-    change.attributes.operation === 'UPDATE' && body.changes.length === 0
-      ? []
-      : [{ change, request: requests[i] as PredictedRequest }],
-  );
+  const formed = await canonicalForms(session, identity, cluster.name, requests, rules);
+  const changed = formed.filter((one) => !isUnchanged(one));
   // The chain has opened these windows, even if this machine's clock is behind.
   const nowMs = Math.max(session.terminal.nowMs(), ...approved.map(({ grants }) => grants?.notBeforeMs ?? 0));
   const judged = await evaluateOnState(session.reader, (docs) =>
     changed.map(({ change, request }) => {
       const { attributes } = change;
-      const matched = isGated(namespaces, attributes) ? matchedPolicies(rules.policies, attributes) : [];
+      const matched = governingPolicies(cluster, rules.policies, attributes);
       const at = (timeMs: number): ApprovalStatus =>
         approvalStatus(docs, nativeBackend.sha256, matched, change, timeMs);
       const status = at(nowMs);
@@ -61,7 +56,7 @@ export async function planSteps(
       return { request, attributes, status, isRollback, brake };
     }),
   );
-  const seen = await canonicalForms(session, undefined, cluster, proposed.requests, rules);
+  const seen = await canonicalForms(session, undefined, cluster.name, proposed.requests, rules);
   return judged.map(({ request, attributes, status, isRollback, brake }) => {
     const isHeld = status.kind === 'pending' && status.use?.state === 'RESERVED';
     const isAdmitted = isHeld || ['unmatched', 'usable', 'valid-result'].includes(status.kind);

@@ -1,8 +1,6 @@
-import { isGated } from '../../../../../src/change/index.ts';
 import { nativeBackend } from '../../../../../src/crypto/index.ts';
 import { ChainError } from '../../../../../src/errors/chain-error.ts';
 import { ACCOUNT_PREFIX } from '../../../../../src/governance/accounts.ts';
-import { matchedPolicies } from '../../../../../src/governance/match.ts';
 import { HELM_RELEASE } from '../../../../../src/governance/rights.ts';
 import { approvalStatus } from '../../../../../src/modules/admission/approval-status.ts';
 import { attestRulesInForce } from '../../../core/chain/policies-in-force.ts';
@@ -11,6 +9,7 @@ import { evaluateOnState } from '../../../core/chain/state-documents.ts';
 import { canonicaliseWithoutKey, reviewRequest } from '../../../core/prediction/canonical.ts';
 import type { ClusterRequests } from '../../../core/prediction/cluster-requests.ts';
 import { writeRequest } from '../../../core/prediction/predict-request.ts';
+import { governingPolicies } from '../governed-changes.ts';
 
 const SECRETS = { group: '', version: 'v1', resource: 'secrets', kind: 'Secret', isNamespaced: true };
 
@@ -26,7 +25,7 @@ export async function storageObstacle({ session, helm }: ClusterRequests): Promi
   const { change } = canonicaliseWithoutKey(cluster.name, request, rules);
   const hasToken = user.username.startsWith(ACCOUNT_PREFIX) && session.options.as === undefined;
   const attributes = { ...change.attributes, ...(hasToken && { credential: 'token' as const }) };
-  const matched = isGated(cluster.namespaces, attributes) ? matchedPolicies(rules.policies, attributes) : [];
+  const matched = governingPolicies(cluster, rules.policies, attributes);
   const { kind } = await evaluateOnState(session.reader, (docs) =>
     approvalStatus(docs, nativeBackend.sha256, matched, { ...change, attributes }, session.terminal.nowMs()),
   );
