@@ -19,6 +19,9 @@ export interface TermFlags extends SourceFlags {
   readonly notBefore?: string;
   readonly notAfter?: string;
   readonly applier?: string;
+  /** The result of `askedTerms`. */
+  readonly terms?: Terms;
+  /** The command goes on until the changes are applied. */
   readonly apply?: boolean;
 }
 
@@ -55,7 +58,7 @@ function endOf(text: string, beginMs: number): number {
 }
 
 /** Without terms, any will do. A duration ends later in each run, so it accepts the end that a proposal has. */
-export function hasAskedTerms({ grants }: Proposal, terms: Terms | undefined, { notAfter = '' }: TermFlags): boolean {
+export function hasAskedTerms({ grants }: Proposal, { terms, notAfter = '' }: TermFlags): boolean {
   const hasEnd = parseDuration(notAfter) !== undefined || grants?.notAfterMs === terms?.notAfterMs;
   return (
     !isRestricted(terms) || (hasEnd && grants?.notBeforeMs === terms?.notBeforeMs && grants?.applier === terms?.applier)
@@ -68,10 +71,7 @@ function checkFuture(flag: string, ms: number | undefined, nowMs: number): void 
 }
 
 /** Throws CLI_USAGE. */
-export async function checkRulesHaveTerms(
-  { reader }: Session,
-  { terms, ...flags }: SourceFlags & { readonly terms?: Terms },
-): Promise<void> {
+export async function checkRulesHaveTerms({ reader }: Session, { terms, ...flags }: TermFlags): Promise<void> {
   if (askedSource(flags) !== undefined && (await appVersionInForce(reader)) < SINCE_VERSION.pullRequests)
     throw usage(
       `--source needs version ${SINCE_VERSION.pullRequests} of the rules: run \`kubectl chain propose upgrade\` first`,
@@ -83,17 +83,13 @@ export async function checkRulesHaveTerms(
 }
 
 /** Only one live proposal may contain a change, and its terms cannot be edited. Throws CLI_OTHER_TERMS, CLI_USAGE. */
-export function checkPlannedTerms(
-  { terms = {}, fresh, elsewhere }: ProposalPlan,
-  flags: TermFlags,
-  nowMs: number,
-): void {
-  if (!isRestricted(terms)) return;
-  const other = elsewhere.find((one) => one && !hasAskedTerms(one, terms, flags));
+export function checkPlannedTerms({ fresh, elsewhere }: ProposalPlan, flags: TermFlags, nowMs: number): void {
+  if (!isRestricted(flags.terms)) return;
+  const other = elsewhere.find((one) => one && !hasAskedTerms(one, flags));
   if (other !== undefined)
     throw new ChainError('CLI_OTHER_TERMS', {
       proposal: other.id,
       terms: restrictionText(other.grants) || 'no window and no applier',
     });
-  if (fresh.length > 0) checkFuture('--not-before', terms.notBeforeMs, nowMs);
+  if (fresh.length > 0) checkFuture('--not-before', flags.terms?.notBeforeMs, nowMs);
 }

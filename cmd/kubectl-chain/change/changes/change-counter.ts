@@ -1,10 +1,10 @@
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { CHANGES_MAX } from '../../../../src/schema/limits.ts';
 import { identityIfAny, identityOf, type Identity } from '../../core/chain/identity.ts';
-import { policiesInForce } from '../../core/chain/policies-in-force.ts';
 import { clusterOf, type Session } from '../../core/chain/session.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
 import type { PredictedRequest } from '../../core/prediction/canonical.ts';
+import { requestKey } from '../../core/prediction/helm-aftermath.ts';
 import type { ChangeCounter } from '../../core/prediction/predict-request.ts';
 import { usageError } from '../../core/terminal/usage-error.ts';
 import { predictAdmissions } from './existing-proposal.ts';
@@ -36,17 +36,13 @@ export function changeCounter(session: Session, options: SigningOptions): Change
   const room = (): number => CHANGES_MAX - certain - candidates.length;
 
   const add = async (requests: readonly PredictedRequest[]): Promise<void> => {
-    const unseen = requests.filter(({ resource: { group, resource }, namespace, name }) => {
-      const key = `${group}/${resource}/${namespace}/${name}`;
-      return !seen.has(key) && seen.add(key);
-    });
+    const unseen = requests.filter((one) => !seen.has(requestKey(one)) && seen.add(requestKey(one)));
     const record = await clusterOf(session);
     for (const { request } of await changesToVoteOn(quiet, undefined, record, unseen)) candidates.push(request);
     const identity = room() < 0 ? await proposerOf(session, options) : undefined;
     if (identity === undefined) return;
-    const context = { policies: await policiesInForce(session), identity, nowMs: session.terminal.nowMs() };
-    const changes = (await changesToVoteOn(quiet, identity, record, candidates.splice(0))).map(({ change }) => change);
-    const admissions = await predictAdmissions(session.reader, changes, context);
+    const found = await changesToVoteOn(quiet, identity, record, candidates.splice(0));
+    const admissions = await predictAdmissions(session, identity, found);
     certain += admissions.filter(({ existing, admitted }) => existing === undefined && admitted === undefined).length;
     if (certain > CHANGES_MAX) throw tooManyChanges(`at least ${certain}`);
   };

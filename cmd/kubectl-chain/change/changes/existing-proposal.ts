@@ -1,28 +1,26 @@
-import type { ChainReader } from '../../../../src/client/reader.ts';
 import { boundDigest } from '../../../../src/codec/change-digest.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { isReplaceableBy } from '../../../../src/governance/transitions.ts';
 import { matchedPolicies } from '../../../../src/governance/match.ts';
-import type { Policy } from '../../../../src/governance/policy.ts';
 import type { ReadDocuments } from '../../../../src/execution/documents.ts';
 import { approvalStatus } from '../../../../src/modules/admission/approval-status.ts';
 import { isSuperseded, objectStateOf } from '../../../../src/modules/admission/results/reviewed-base.ts';
 import { obstacleTo } from '../../../../src/modules/admission/grants/window.ts';
 import { heldFor } from '../../../../src/modules/admission/held-digest.ts';
 import { useOf } from '../../../../src/modules/proposals/proposals.ts';
-import type { Proposal, ProposedChange } from '../../../../src/modules/proposals/types.ts';
-import type { BindingMode } from '../../../../src/types/change.ts';
+import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import type { Terms } from '../../../../src/types/grant.ts';
 import type { Identity } from '../../core/chain/identity.ts';
+import { policiesInForce } from '../../core/chain/policies-in-force.ts';
+import type { Session } from '../../core/chain/session.ts';
 import { evaluateOnState } from '../../core/chain/state-documents.ts';
 import { isRestricted } from '../../core/proposals/window.ts';
+import type { ShownChange } from './submit-proposal.ts';
 
 const { sha256 } = nativeBackend;
 
-type Bound = ProposedChange & { readonly binding: BindingMode };
-
 /** The open or approved proposal that contains a change. */
-export interface ExistingProposal {
+interface ExistingProposal {
   readonly proposal: Proposal;
   /** Its voters saw another object, so a new one replaces it. */
   readonly isOutdated: boolean;
@@ -30,8 +28,8 @@ export interface ExistingProposal {
   readonly hasOtherBase: boolean;
 }
 
-/** What the gate would answer to a change now. */
-export interface PredictedAdmission {
+/** A change, and what the gate would answer to it now. */
+export interface PredictedAdmission extends ShownChange {
   /** Undefined if there is none, or if a proposal of this person replaces it anyway. Only one active proposal may contain a change. */
   readonly existing: ExistingProposal | undefined;
   /** An approved result admits it without votes; `for now`: only during the time for a rollback. */
@@ -43,24 +41,18 @@ export interface PredictedAdmission {
 }
 
 /** For each change, by the rules that the chain itself applies. */
-export function predictAdmissions(
-  reader: ChainReader,
-  changes: readonly Bound[],
-  {
-    policies,
-    identity,
-    nowMs,
-    terms,
-  }: {
-    readonly policies: readonly Policy[];
-    readonly identity: Identity;
-    readonly nowMs: number;
-    readonly terms?: Terms | undefined;
-  },
+export async function predictAdmissions(
+  session: Session,
+  identity: Identity,
+  found: readonly ShownChange[],
+  terms?: Terms,
 ): Promise<readonly PredictedAdmission[]> {
+  const policies = await policiesInForce(session);
+  const nowMs = session.terminal.nowMs();
   const person = { org: identity.org, member: identity.member.name };
-  return evaluateOnState(reader, (docs) =>
-    changes.map((change): PredictedAdmission => {
+  return evaluateOnState(session.reader, (docs) =>
+    found.map((one): PredictedAdmission => {
+      const { change } = one;
       const at = (timeMs: number): ReturnType<typeof approvalStatus> =>
         approvalStatus(docs, sha256, matchedPolicies(policies, change.attributes), change, timeMs);
       const now = at(nowMs);
@@ -74,7 +66,7 @@ export function predictAdmissions(
             : open !== undefined && obstacleTo(open.proposal, change.attributes, nowMs) !== undefined;
         // What this user may do for now says nothing about a later time, or about another user.
         if (admitted === 'lasting' || !isRestricted(terms))
-          return { existing: isHeld ? open : undefined, admitted, ...(now.isAdopted && { isAdopted: true }) };
+          return { ...one, existing: isHeld ? open : undefined, admitted, ...(now.isAdopted && { isAdopted: true }) };
       }
       const existing =
         now.kind === 'usable' || now.kind === 'pending'
@@ -86,6 +78,7 @@ export function predictAdmissions(
           : proposalWithDigest(docs, change, now.kind === 'unproposed' || now.kind === 'rejected');
       const failed = heldFor(docs, sha256, change.attributes, boundDigest(change.digest, change.binding))?.failed ?? [];
       return {
+        ...one,
         existing: existing && isReplaceableBy(existing.proposal, person, failed) ? undefined : existing,
         admitted: undefined,
         ...(now.kind === 'rejected' && { rejectedIn: now.proposal }),
@@ -97,7 +90,7 @@ export function predictAdmissions(
 /** The proposal that has the digest of a change, although it would not admit the change. */
 function proposalWithDigest(
   docs: ReadDocuments,
-  { attributes, digest, binding }: Bound,
+  { attributes, digest, binding }: ShownChange['change'],
   isOutrun: boolean,
 ): ExistingProposal | undefined {
   const held = heldFor(docs, sha256, attributes, boundDigest(digest, binding));

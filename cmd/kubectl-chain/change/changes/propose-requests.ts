@@ -2,7 +2,7 @@ import { areRivals, mayEnd, repeatsHelmRelease, type Successor } from '../../../
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { digestsOf } from '../../../../src/modules/proposals/details.ts';
-import type { Proposal, ProposedChange } from '../../../../src/modules/proposals/types.ts';
+import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import { auditKey } from '../../../../src/schema/audit-keys.ts';
 import { CHANGES_MAX, OUTDATED_MAX } from '../../../../src/schema/limits.ts';
 import type { ClusterId, Hash } from '../../../../src/types/brand.ts';
@@ -20,7 +20,7 @@ import { changesToVoteOn, printTitles, shortTitle } from './governed-changes.ts'
 import { withHelmGrants } from './helm/follow-ups.ts';
 import { storageObstacle } from './helm/storage.ts';
 import { plannedGrants } from './planned-grants.ts';
-import type { RenderedPart } from './pull-request/comparison.ts';
+import { distinct, type RenderedPart } from './pull-request/comparison.ts';
 import { checkApproval, withoutEarlierCommits } from './pull-request/pull-request.ts';
 import { showPlans } from './show-plans.ts';
 import {
@@ -50,19 +50,14 @@ const namedMax = 5;
 
 /** The changes of one cluster that need votes. */
 interface ClusterChanges extends RenderedPart {
-  /** Those that a baseline admits. */
-  readonly adopted?: readonly ShownChange[];
   readonly helm?: Terms['helm'];
   /** Adds the grants for Helm to a new proposal. */
-  readonly complete?: (plan: ProposalPlan) => Promise<ProposalPlan>;
+  readonly complete: (plan: ProposalPlan) => Promise<ProposalPlan>;
 }
 
 export interface ProposeOptions extends SigningOptions, PagerOptions, TermFlags {
   readonly full?: boolean;
   readonly isTask?: true;
-  readonly terms?: Terms;
-  /** The command goes on until the changes are applied. */
-  readonly apply?: boolean;
   /** It only says whether the changes are approved. */
   readonly check?: boolean;
 }
@@ -91,8 +86,7 @@ export async function proposeTogether(
   if (options.check === true) return checkApproval(session, identity, matched, options).then(() => []);
   const parts = await withoutEarlierCommits(session, identity, matched, options);
   const holders = await proposeParts(session, identity, parts, await earlierReleases(wanted), options);
-  const needsNoVote = matched.every(({ admitted }) => !admitted.includes(undefined));
-  if (needsNoVote && options.apply !== true && options.terms?.applier === undefined)
+  if (isAllAdmitted(matched) && options.apply !== true && options.terms?.applier === undefined)
     for (const obstacle of await Promise.all(wanted.map(storageObstacle)))
       if (obstacle !== undefined)
         session.terminal.stderr(`warning: ${printable(obstacle.message)}. ${obstacle.remedy}\n`);
@@ -124,7 +118,7 @@ async function proposeParts(
   const { terminal } = session;
   // A task runs its Job once more.
   const parts = options.isTask === true ? matched : withoutAdmitted(terminal, matched);
-  const count = parts.reduce((sum, { found }) => sum + found.length, 0);
+  const all = parts.flatMap(({ found }) => found);
   // Otherwise the result of fewer clusters would count.
   if (options.isTask === true) parts.forEach(checkTask);
   const earlier = matched.length > 1 ? here : [];
@@ -132,7 +126,7 @@ async function proposeParts(
     terminal.stderr(
       `note: an earlier release can still be applied in cluster ${proposal.cluster}; to stop it there: kubectl chain reject ${proposal.id}\n`,
     );
-  if (count === 0) {
+  if (all.length === 0) {
     for (const { proposal } of earlier)
       terminal.stderr(`an earlier release can still be applied; to stop it: kubectl chain reject ${proposal.id}\n`);
     if (isRestricted(options.terms))
@@ -142,39 +136,33 @@ async function proposeParts(
     await printOutcome(terminal, options, [], 'unchanged', { proposals: [], changes: 0 });
     return [];
   }
-  const policies = parts.flatMap(({ found }) => found.flatMap((one) => one.policies));
-  const successor = { policies, inForce: await policiesInForce(session) };
-  const repeated = parts.flatMap((part, i) => repeatedHelmReleases(part, { ...successor, helm: matched[i]?.helm }));
+  const successor = { policies: all.flatMap(({ policies }) => policies), inForce: await policiesInForce(session) };
+  const changing = parts.filter((part) => planProposal(part, []).fresh.length > 0);
+  const repeated = changing.flatMap((part) => repeatedHelmReleases(part, successor));
   const source = askedSource(options);
   const own = { ...(source && { source }), requester: { user: `${identity.org}/${identity.member.name}` } };
   for (const { id } of repeated.filter((one) => matched.length > 1 || !areRivals(own, one)))
     terminal.stderr(`note: the approval of this release ends what is left of proposal/${id}\n`);
-  const replaces = [
-    ...replacedBy(
-      parts,
-      earlier.map(({ proposal }) => proposal),
-      successor,
-    ),
-    ...repeated.map(({ id }) => id),
-  ];
-  const plans = parts.map((part): ProposalPlan => ({ ...planProposal(part, replaces), terms: { ...options.terms } }));
+  // A release with something new replaces the earlier ones whose policies are all among its own.
+  const ended = earlier.map(({ proposal }) => proposal).filter((one) => changing.length > 0 && mayEnd(successor, one));
+  const replaces = [...ended, ...repeated].map(({ id }) => id);
+  const plans = parts.map((part) => ({ ...part, ...planProposal(part, replaces), terms: { ...options.terms } }));
   for (const plan of plans) checkPlannedTerms(plan, options, terminal.nowMs());
-  parts.forEach(({ found }, i) => checkRecreations(found, plans[i]?.elsewhere ?? []));
-  const others = parts.flatMap(({ found }, i) => printExisting(terminal, found, plans[i]?.elsewhere ?? []));
-  const holders = others.map((id) => existingHolder(parts, id));
+  for (const { found, elsewhere } of plans) checkRecreations(found, elsewhere);
+  const others = plans.flatMap(({ found, elsewhere }) => printExisting(terminal, found, elsewhere));
+  const holders = others.map((id) => existingHolder(all, id));
   const changes = plans.reduce((sum, part) => sum + part.fresh.length, 0);
   const { org } = identity;
   const member = identity.member.name;
   if (changes === 0) {
     const names = others.map((id) => `proposal/${id}`);
-    const outcome = { proposal: others[0], proposals: others, changes: count, org, member };
+    const outcome = { proposal: others[0], proposals: others, changes: all.length, org, member };
     await printOutcome(terminal, options, names, 'unchanged', outcome);
     return holders;
   }
   if (changes > CHANGES_MAX) throw tooManyChanges(String(changes));
   const fresh: ProposalPlan[] = [];
-  for (const [i, plan] of plans.entries())
-    if (plan.fresh.length > 0) fresh.push((await matched[i]?.complete?.(plan)) ?? plan);
+  for (const plan of plans) if (plan.fresh.length > 0) fresh.push(await plan.complete(plan));
   await showPlans(session, identity, fresh, options);
   for (const plan of fresh) terminal.stderr(await plannedGrants(session, plan, options.full === true));
   for (const warning of fresh.flatMap(({ warnings = [] }) => warnings))
@@ -221,13 +209,13 @@ async function preview(wanted: readonly ClusterRequests[], options: SigningOptio
 }
 
 /** Throws CLI_USAGE. */
-function checkTask({ cluster, found, existing: [existing] }: ClusterChanges): void {
-  if (found.length === 0)
+function checkTask({ cluster, found: [job] }: ClusterChanges): void {
+  if (job === undefined)
     throw usageError(
       `no policy matches this Job in cluster ${cluster}; add one for jobs.batch: kubectl chain propose policy`,
     );
-  if (existing !== undefined)
-    throw usageError(`proposal/${existing.proposal.id} already contains this Job; give the Job another name`);
+  if (job.existing !== undefined)
+    throw usageError(`proposal/${job.existing.proposal.id} already contains this Job; give the Job another name`);
 }
 
 /** A voted deletion outdates every other proposal for the object, so both steps must be in one. Throws CLI_RECREATION_SPLIT. */
@@ -240,23 +228,10 @@ function checkRecreations(found: readonly ShownChange[], elsewhere: ProposalPlan
   }
 }
 
-/** The earlier proposals that this release may replace: those whose policies are all among its own. None if nothing is new. */
-function replacedBy(
-  parts: readonly ClusterChanges[],
-  earlier: readonly Proposal[],
-  successor: Successor,
-): readonly number[] {
-  if (parts.every((part) => planProposal(part, []).fresh.length === 0)) return [];
-  return earlier.filter((one) => mayEnd(successor, one)).map(({ id }) => id);
-}
-
-/** The live proposals for the same Helm release whose changes a new one repeats. None if nothing is new. */
-function repeatedHelmReleases(part: ClusterChanges, successor: Successor): readonly Proposal[] {
-  const repeated = part.existing.flatMap((one) =>
-    one && repeatsHelmRelease(successor, one.proposal) ? [one.proposal] : [],
-  );
-  if (repeated.length === 0 || planProposal(part, []).fresh.length === 0) return [];
-  return [...new Map(repeated.map((one) => [one.id, one])).values()];
+/** The live proposals for the same Helm release whose changes a new one repeats. */
+function repeatedHelmReleases({ found, helm }: ClusterChanges, successor: Successor): readonly Proposal[] {
+  const holders = distinct(found.flatMap(({ existing }) => existing?.proposal ?? []));
+  return holders.filter((one) => repeatsHelmRelease({ ...successor, helm }, one));
 }
 
 async function partOf(
@@ -265,56 +240,50 @@ async function partOf(
   cluster: ClusterId,
   found: readonly ShownChange[],
   { apply, terms }: ProposeOptions,
-): Promise<ClusterChanges> {
-  const changes = found.map(({ change }) => change);
-  const context = { policies: await policiesInForce(session), identity, nowMs: session.terminal.nowMs(), terms };
-  const answers = await predictAdmissions(session.reader, changes, context);
-  for (const [i, { existing }] of answers.entries())
+): Promise<RenderedPart> {
+  const answers = await predictAdmissions(session, identity, found, terms);
+  for (const { change, existing } of answers)
     if (existing?.hasOtherBase === true)
       session.terminal.stderr(
-        `warning: proposal/${existing.proposal.id} states another old object for ${shortTitle(changes[i] as ProposedChange)}, so its approval may not count; withdraw or reject it, and propose the change again\n`,
+        `warning: proposal/${existing.proposal.id} states another old object for ${shortTitle(change)}, so its approval may not count; withdraw or reject it, and propose the change again\n`,
       );
-  const [existing, admitted] = [answers.map((one) => one.existing), answers.map((one) => one.admitted)];
   if (apply === true) checkEarlierProposals(session.terminal, answers);
-  return { cluster, found, existing, admitted, adopted: found.filter((_, i) => answers[i]?.isAdopted) };
+  return { cluster, found: answers };
 }
+
+const isAllAdmitted = (parts: readonly RenderedPart[]): boolean =>
+  parts.every(({ found }) => found.every(({ admitted }) => admitted !== undefined));
 
 /**
  * Without the changes that the gate admits already. If others need votes, these stay too: changes that it admits only for a while, and other steps for the
  * same object. A release stays whole unless all of it lasts: nodes apply only what it lists, and only a vote on going back ends the release before.
  */
 function withoutAdmitted(terminal: Terminal, parts: readonly ClusterChanges[]): readonly ClusterChanges[] {
-  const isAll = parts.every(({ admitted }) => !admitted.includes(undefined));
-  if (parts.length > 1 && parts.some(({ admitted }) => admitted.some((one) => one !== 'lasting'))) return parts;
-  return parts.map(({ cluster, found, existing, admitted, adopted = [] }) => {
-    const objectAt = (i: number): string => auditKey.object((found[i] as ShownChange).change.attributes);
-    const voted = new Set(admitted.flatMap((one, i) => (isAll || one === 'lasting' ? [] : [objectAt(i)])));
-    const stays = (_: unknown, i: number): boolean => voted.has(objectAt(i));
-    const titles = (isAdopted: boolean): readonly string[] =>
-      found
-        .filter((one, i) => !stays(one, i) && adopted.includes(one) === isAdopted)
-        .map(({ change }) => shortTitle(change));
-    printTitles(terminal, titles(false), 'is already approved');
-    printTitles(terminal, titles(true), 'leads to the adopted baseline, and needs no vote');
-    return { cluster, found: found.filter(stays), existing: existing.filter(stays), admitted: admitted.filter(stays) };
+  if (parts.length > 1 && parts.some(({ found }) => found.some(({ admitted }) => admitted !== 'lasting'))) return parts;
+  const isAll = isAllAdmitted(parts);
+  const objectOf = ({ change }: ShownChange): string => auditKey.object(change.attributes);
+  const titleOf = ({ change }: ShownChange): string => shortTitle(change);
+  return parts.map((part) => {
+    const voted = new Set(part.found.filter(({ admitted }) => !isAll && admitted !== 'lasting').map(objectOf));
+    const groups = Object.groupBy(part.found, (one) =>
+      voted.has(objectOf(one)) ? 'voted' : one.isAdopted ? 'adopted' : 'approved',
+    );
+    printTitles(terminal, groups.approved?.map(titleOf) ?? [], 'is already approved');
+    printTitles(terminal, groups.adopted?.map(titleOf) ?? [], 'leads to the adopted baseline, and needs no vote');
+    return { ...part, found: groups.voted ?? [] };
   });
 }
 
 /** `replaces`: proposals whose changes the new one repeats. */
-function planProposal({ cluster, found, existing }: ClusterChanges, replaces: readonly number[]): ProposalPlan {
+function planProposal({ cluster, found }: ClusterChanges, replaces: readonly number[]): ProposalPlan {
   const digests = found.flatMap((one) => digestsOf(detailsOfAll([one]), sha256));
-  const replaced = new Set(existing.filter((one) => one?.isOutdated === true).slice(0, OUTDATED_MAX));
-  const elsewhere = existing.map((one) =>
-    one === undefined || replaced.has(one) || replaces.includes(one.proposal.id) ? undefined : one.proposal,
-  );
-  const isFresh = (_: unknown, i: number): boolean =>
-    elsewhere[i] === undefined && digests.indexOf(digests[i] as Hash) === i;
-  return {
-    cluster,
-    fresh: found.filter(isFresh),
-    outdated: found.filter((one, i) => isFresh(one, i) && replaced.has(existing[i])),
-    elsewhere,
-  };
+  const replaced = new Set(found.filter(({ existing }) => existing?.isOutdated).slice(0, OUTDATED_MAX));
+  const elsewhere = found.map((one) => {
+    const holder = one.existing?.proposal;
+    return holder === undefined || replaced.has(one) || replaces.includes(holder.id) ? undefined : holder;
+  });
+  const fresh = found.filter((_, i) => elsewhere[i] === undefined && digests.indexOf(digests[i] as Hash) === i);
+  return { cluster, fresh, outdated: fresh.filter((one) => replaced.has(one)), elsewhere };
 }
 
 const firstOf = (titles: readonly string[]): string =>
@@ -327,11 +296,9 @@ function printExisting(
   found: readonly ShownChange[],
   existing: readonly (Proposal | undefined)[],
 ): readonly number[] {
-  const proposals = new Map(existing.flatMap((proposal) => (proposal === undefined ? [] : [[proposal.id, proposal]])));
-  const ids = [...proposals.keys()].toSorted((a, b) => a - b);
-  for (const id of ids) {
+  const proposals = distinct(existing.filter((one) => one !== undefined)).toSorted((a, b) => a.id - b.id);
+  for (const { id, state, unused, deadlineExecutionMs, grants } of proposals) {
     const titles = found.flatMap(({ change }, i) => (existing[i]?.id === id ? [shortTitle(change)] : []));
-    const { state, unused, deadlineExecutionMs, grants } = proposals.get(id) as Proposal;
     const left =
       deadlineExecutionMs === null || unused !== 'READY' || terminal.nowMs() < (grants?.notBeforeMs ?? 0)
         ? ''
@@ -340,5 +307,5 @@ function printExisting(
     terminal.stderr(`proposal/${id} already contains ${firstOf([...new Set(titles)])}, and ${what}\n`);
     if (isRestricted(grants)) terminal.stderr(`note: proposal/${id} may be applied ${restrictionText(grants)}\n`);
   }
-  return ids;
+  return proposals.map(({ id }) => id);
 }

@@ -3,8 +3,7 @@ import { ChainError } from '../../../../../src/errors/chain-error.ts';
 import { describeRejection, endedError, rejectionLines } from '../../../core/proposals/rejections.ts';
 import { printable } from '../../../core/terminal/printable.ts';
 import type { Terminal } from '../../../core/terminal/terminal.ts';
-import type { ExistingProposal, PredictedAdmission } from '../existing-proposal.ts';
-import type { ShownChange } from '../submit-proposal.ts';
+import type { PredictedAdmission } from '../existing-proposal.ts';
 
 /** A proposal that contains this many of the requested changes. */
 export interface Holder {
@@ -13,14 +12,9 @@ export interface Holder {
   readonly isNew: boolean;
 }
 
-interface Part {
-  readonly found: readonly ShownChange[];
-  readonly existing: readonly (ExistingProposal | undefined)[];
-}
-
 /** An object that the files list twice counts once. */
-export function existingHolder(parts: readonly Part[], id: number): Holder {
-  const held = parts.flatMap(({ found, existing }) => found.filter((_, i) => existing[i]?.proposal.id === id));
+export function existingHolder(found: readonly PredictedAdmission[], id: number): Holder {
+  const held = found.filter(({ existing }) => existing?.proposal.id === id);
   return { id, changes: new Set(held.map(({ change }) => changeTitle(change.attributes))).size, isNew: false };
 }
 

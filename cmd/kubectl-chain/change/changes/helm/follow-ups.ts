@@ -39,8 +39,8 @@ export async function withHelmGrants(
   if (helm === undefined || (await appVersionInForce(session.reader)) < SINCE_VERSION.grants) return plan;
   const terms = { ...plan.terms, helm: helm.terms };
   if (helm.aftermath === undefined) return { ...plan, terms };
-  const fresh = new Set(plan.fresh);
-  const forward = new Map(found.filter((one) => fresh.has(one)).map((one) => [requestKey(one.request), one]));
+  const fresh = new Set(plan.fresh.map(({ change }) => change));
+  const forward = new Map(found.filter((one) => fresh.has(one.change)).map((one) => [requestKey(one.request), one]));
   const later = await followUpsOf(session, identity, forward, await helm.aftermath(requests));
   return { ...plan, terms: { ...terms, release: true }, ...later };
 }

@@ -13,16 +13,12 @@ import { digestKey } from '../../../../../src/modules/proposals/state-keys.ts';
 import type { Proposal } from '../../../../../src/modules/proposals/types.ts';
 import type { ClusterId } from '../../../../../src/types/brand.ts';
 import { isWithdrawable } from '../../../core/proposals/of-source.ts';
-import type { ExistingProposal, PredictedAdmission } from '../existing-proposal.ts';
-import type { ShownChange } from '../submit-proposal.ts';
+import type { PredictedAdmission } from '../existing-proposal.ts';
 
 /** The changes of one cluster that policies match, and what the gate would answer to each. */
 export interface RenderedPart {
   readonly cluster: ClusterId;
-  readonly found: readonly ShownChange[];
-  /** For each, the live proposal that contains it. */
-  readonly existing: readonly (ExistingProposal | undefined)[];
-  readonly admitted: readonly PredictedAdmission['admitted'][];
+  readonly found: readonly PredictedAdmission[];
 }
 
 /** What the chain has for one rendered change. */
@@ -54,21 +50,20 @@ export function compare(
   parts: readonly RenderedPart[],
   ofSource: readonly Proposal[],
 ): Comparison {
-  const changes = parts.flatMap(({ cluster, found, existing, admitted }) => {
+  const changes = parts.flatMap(({ cluster, found }) => {
     const digests = found.map(({ change }) => boundDigest(change.digest, change.binding));
     const listing = (proposal: Proposal) => ({ proposal, has: new Set(digestsOfProposal(docs, proposal.id)) });
     const own = ofSource.filter((one) => one.cluster === cluster).map(listing);
     // A proposal for a Helm release also lists changes that another one holds. After the merge, it is not of this source.
-    const whole = distinct(existing.flatMap((one) => (one?.proposal.grants?.helm ? [one.proposal] : [])))
+    const whole = distinct(found.flatMap(({ existing }) => (existing?.proposal.grants?.helm ? existing.proposal : [])))
       .map(listing)
-      .filter(({ has }) => digests.every((digest, i) => has.has(digest) || admitted[i] !== undefined));
+      .filter(({ has }) => digests.every((digest, i) => has.has(digest) || found[i]?.admitted !== undefined));
     const preferred = [...own.filter(({ proposal }) => isWithdrawable(proposal)), ...whole];
-    return found.flatMap(({ change }, i): ComparedChange[] => {
+    return found.flatMap(({ change, existing: held, admitted }, i): ComparedChange[] => {
       const digest = boundDigest(change.digest, change.binding);
       if (digests.indexOf(digest) !== i) return [];
-      const held = existing[i];
       const holder = preferred.find(({ has }) => has.has(digest))?.proposal ?? held?.proposal;
-      const isAdmitted = admitted[i] !== undefined;
+      const isAdmitted = admitted !== undefined;
       const isSpentByRival = holder?.state === 'APPROVED' && holder.grants?.helm !== undefined && !held && !isAdmitted;
       const isOutdated = held?.proposal.id === holder?.id && (held?.isOutdated === true || held?.hasOtherBase === true);
       const isCovered = !holder || coversPolicies(holder.requirements, matchedPolicies(policies, change.attributes));
@@ -85,7 +80,7 @@ export function compare(
   return { changes, rivals, ofSource: ofSource.filter((one) => parts.some(({ cluster }) => cluster === one.cluster)) };
 }
 
-const distinct = (proposals: readonly Proposal[]): Proposal[] => [
+export const distinct = (proposals: readonly Proposal[]): Proposal[] => [
   ...new Map(proposals.map((one) => [one.id, one])).values(),
 ];
 

@@ -1,6 +1,4 @@
 import { ChainError } from '../../../../../src/errors/chain-error.ts';
-import type { Proposal } from '../../../../../src/modules/proposals/types.ts';
-import type { Terms } from '../../../../../src/types/grant.ts';
 import type { Identity } from '../../../core/chain/identity.ts';
 import { policiesInForce } from '../../../core/chain/policies-in-force.ts';
 import type { Session } from '../../../core/chain/session.ts';
@@ -11,12 +9,11 @@ import { isOwn, isWithdrawable, proposalsOfSource } from '../../../core/proposal
 import { printable } from '../../../core/terminal/printable.ts';
 import { withdrawAll } from '../../votes/withdraw-source.ts';
 import { hasAskedTerms, type TermFlags } from '../asked-terms.ts';
+import type { PredictedAdmission } from '../existing-proposal.ts';
 import { compare, holdersOf, type Comparison, type RenderedPart } from './comparison.ts';
 import { staleness, verdictOn } from './verdict.ts';
 
-interface Options extends SigningOptions, TermFlags {
-  readonly terms?: Terms;
-}
+type Options = SigningOptions & TermFlags;
 
 /** Prints whether the rendering may be applied. Throws CLI_NOT_APPROVED unless it may. */
 export async function checkApproval(
@@ -28,7 +25,7 @@ export async function checkApproval(
   const { terminal } = session;
   const comparison = await comparisonOf(session, identity, parts, options.source);
   const { reason, message, proposal } = verdictOn(comparison, {
-    hasTerms: termsTest(options),
+    hasTerms: (one) => hasAskedTerms(one, options),
     hasProposer: (one) => options.source === undefined || isOwn(one, identity),
     nowMs: terminal.nowMs(),
   });
@@ -54,21 +51,15 @@ export async function withoutEarlierCommits<Part extends RenderedPart>(
 ): Promise<readonly Part[]> {
   if (options.commit === undefined) return parts;
   const comparison = await comparisonOf(session, identity, parts, options.source);
-  const why = staleness(comparison, { hasTerms: termsTest(options) });
+  const why = staleness(comparison, (one) => hasAskedTerms(one, options));
   if (why === undefined) return parts;
   const stale = comparison.ofSource.filter(isWithdrawable);
   session.terminal.stderr(`note: ${printable(why.message)}, so this commit replaces it\n`);
   await withdrawAll(session, identity, stale, options);
-  return parts.map((part) => ({
-    ...part,
-    existing: part.existing.map((one) => (stale.some(({ id }) => id === one?.proposal.id) ? undefined : one)),
-  }));
+  const withoutStale = (one: PredictedAdmission): PredictedAdmission =>
+    stale.some(({ id }) => id === one.existing?.proposal.id) ? { ...one, existing: undefined } : one;
+  return parts.map((part) => ({ ...part, found: part.found.map(withoutStale) }));
 }
-
-const termsTest =
-  (options: Options) =>
-  (proposal: Proposal): boolean =>
-    hasAskedTerms(proposal, options.terms, options);
 
 async function comparisonOf(
   session: Session,

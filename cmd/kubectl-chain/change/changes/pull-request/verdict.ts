@@ -22,7 +22,7 @@ export interface Expectation {
 }
 
 /** Why the live proposals of the source must be replaced; undefined if their votes stay. */
-export function staleness(comparison: Comparison, { hasTerms }: Pick<Expectation, 'hasTerms'>): Verdict | undefined {
+export function staleness(comparison: Comparison, hasTerms: Expectation['hasTerms']): Verdict | undefined {
   for (const proposal of comparison.ofSource.filter(isWithdrawable)) {
     if (isOvertaken(comparison, proposal)) return overtaken(proposal);
     if (!hasSameResult(comparison, proposal)) return otherResult(proposal);
@@ -33,7 +33,7 @@ export function staleness(comparison: Comparison, { hasTerms }: Pick<Expectation
 }
 
 export function verdictOn(comparison: Comparison, expected: Expectation): Verdict {
-  const stale = staleness(comparison, expected);
+  const stale = staleness(comparison, expected.hasTerms);
   if (stale !== undefined) return stale;
   if (comparison.changes.some(isUnproposed)) return withoutProposal(comparison);
   const verdicts = holdersOf(comparison).map((one) => ofHolder(comparison, one, expected));
