@@ -38,8 +38,6 @@ export interface ProposeChangeOptions extends ApplyOptions, SourceOptions, Recre
   readonly serverSide?: boolean;
   readonly forceConflicts?: boolean;
   readonly fieldManager?: string;
-  /** The tool that will apply the objects, if it adds labels or annotations. */
-  readonly appliedBy?: string;
   /** File with the objects that the tool applied last. */
   readonly previous?: string;
   /** File with a second rendering of the source. */
@@ -55,8 +53,6 @@ export interface ProposeChangeOptions extends ApplyOptions, SourceOptions, Recre
   readonly undo?: readonly string[];
   /** For several clusters, one release is proposed. */
   readonly clusterNames?: readonly string[];
-  /** It is one Job, whose results in all clusters are compared. */
-  readonly isTask?: true;
 }
 
 interface ReadObjects {
@@ -73,7 +69,7 @@ export async function predictionOf(
   session: Session,
   kube: KubeApi,
   options: ProposeChangeOptions,
-  { source, again, previous, chart }: ReadObjects,
+  { source, again, previous = [], chart }: ReadObjects,
 ): Promise<Prediction> {
   const namespace = options.namespace ?? session.context.namespace;
   kube.readOnce();
@@ -95,13 +91,7 @@ export async function predictionOf(
   const labelled = isLabelled ? asAppliedBy(appliedBy, source, namespace, trackingLabel) : source;
   const predictOnce = async (): Promise<readonly PredictedRequest[]> => {
     const counted = { ...how, counter: changeCounter(session, options) };
-    if (helm === undefined)
-      return predictApply(
-        counted,
-        labelled,
-        { former: previous ?? [], isSame: jsonEqual(source, previous ?? []) },
-        options,
-      );
+    if (helm === undefined) return predictApply(counted, labelled, previous, jsonEqual(source, previous), options);
     const all = await predictHelmUpgrade(counted, helm.release, labelled, helm);
     // The files may contain only some objects of a release that the user did not name, so the others are not deleted.
     const isKept = ({ operation, old, recreates }: PredictedRequest): boolean =>
@@ -137,7 +127,8 @@ export async function objectsOfFile(kube: KubeApi, file: string): Promise<readon
 async function predictApply(
   how: Omit<ApplyContext, 'missing'>,
   source: readonly JsonObject[],
-  { former, isSame }: { readonly former: readonly JsonObject[]; readonly isSame: boolean },
+  former: readonly JsonObject[],
+  isSame: boolean,
   options: ProposeChangeOptions,
 ): Promise<readonly PredictedRequest[]> {
   const { kube, namespace } = how;
@@ -145,17 +136,15 @@ async function predictApply(
   const all = await locateObjects(kube, namespace, source);
   const isOfHooks = (one: LocatedObject): boolean =>
     options.appliedBy?.startsWith('argocd/') === true && isArgoHook(one);
-  const live = await withLive(
-    kube,
-    all.filter((one) => !isOfHooks(one)),
-  );
+  const { ofHooks = [], others = [] } = Object.groupBy(all, (one) => (isOfHooks(one) ? 'ofHooks' : 'others'));
+  const live = await withLive(kube, others);
   const objects = await underNewSchemas(kube, live);
   const requests = await withRecreations(context, objects, (those) => predictRequests(context, those));
   const before = (await locateObjects(kube, namespace, former)).filter((one) => !isOfHooks(one));
   // A version that the tool never prunes must not make an unchanged source need votes.
   const released = live.filter(({ old }) => !isSame || old === null);
   const generations = former.length === 0 ? [] : await liveGenerations(kube, released);
-  const hooks = await predictArgoHooks(context, all.filter(isOfHooks));
+  const hooks = await predictArgoHooks(context, ofHooks);
   return [
     ...requests,
     ...hooks.map((one) => ({ ...one, ...(isSame && { isOnlyInSync: isSame }) })),
@@ -174,6 +163,8 @@ function isNeverPruned(object: JsonObject): boolean {
   );
 }
 
+export const serverSideBy = (fieldManager: string) => ({ serverSide: true, forceConflicts: true, fieldManager });
+
 /** With a policy that approves results, nobody has to name the tool: it is the one that applied the objects last. */
 async function asAppliedLast(
   session: Session,
@@ -182,18 +173,16 @@ async function asAppliedLast(
   source: readonly JsonObject[],
   options: ProposeChangeOptions,
 ): Promise<ProposeChangeOptions> {
-  const isServed = options.serverSide !== undefined || options.fieldManager !== undefined;
-  if (!isServed && options.appliedBy?.startsWith('flux/') === true)
-    return { ...options, serverSide: true, forceConflicts: true, fieldManager: 'kustomize-controller' };
-  if (!isServed && options.appliedBy === 'opentofu')
-    return { ...options, serverSide: true, forceConflicts: true, fieldManager: 'Terraform' };
-  if (isServed || (await policiesInForce(session)).every(({ spec }) => spec.binding !== 'result')) return options;
+  if (options.serverSide !== undefined || options.fieldManager !== undefined) return options;
+  if (options.appliedBy?.startsWith('flux/') === true) return { ...options, ...serverSideBy('kustomize-controller') };
+  if (options.appliedBy === 'opentofu') return { ...options, ...serverSideBy('Terraform') };
+  if ((await policiesInForce(session)).every(({ spec }) => spec.binding !== 'result')) return options;
   const { release, fieldManager } = lastApplierOf(await withLive(kube, await locateObjects(kube, namespace, source)));
   const appliedBy = options.appliedBy ?? (release === undefined ? undefined : `helm/${release}`);
   return {
     ...options,
     ...(appliedBy !== undefined && { appliedBy }),
-    ...(fieldManager !== undefined && { serverSide: true, forceConflicts: true, fieldManager }),
+    ...(fieldManager !== undefined && serverSideBy(fieldManager)),
   };
 }
 

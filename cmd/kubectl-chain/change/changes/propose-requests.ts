@@ -57,6 +57,7 @@ interface ClusterChanges extends RenderedPart {
 
 export interface ProposeOptions extends SigningOptions, PagerOptions, TermFlags {
   readonly full?: boolean;
+  /** It is one Job, whose results in all clusters are compared. */
   readonly isTask?: true;
   /** It only says whether the changes are approved. */
   readonly check?: boolean;

@@ -61,7 +61,8 @@ export function helmReleaseOf(appliedBy: string | undefined, namespace: string):
   return tool === 'helmrelease' && name !== '' ? { release, storage: first } : undefined;
 }
 
-const isHelmHook = (object: JsonObject): boolean => textAt(object, 'metadata', 'annotations', 'helm.sh/hook') !== '';
+export const isHelmHook = (object: JsonObject): boolean =>
+  textAt(object, 'metadata', 'annotations', 'helm.sh/hook') !== '';
 
 /** pkg/action/validate.go of Helm: all objects except hooks. */
 function helmMetadata(object: JsonObject, release: string, namespace: string): ToolMetadata {

@@ -6,7 +6,7 @@ import type { FollowUpGrant, HelmTerms } from '../../../../src/types/grant.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import type { UserInfo } from '../cluster/kube-api.ts';
 import { nameOf } from '../cluster/objects.ts';
-import { asAppliedBy, type HelmRelease } from './applied-by.ts';
+import { asAppliedBy, isHelmHook, type HelmRelease } from './applied-by.ts';
 import type { PredictedRequest } from './canonical.ts';
 import { deletionRequest } from './deletion.ts';
 import { isContained, threeWayMerge } from './helm-merge.ts';
@@ -120,7 +120,7 @@ async function wayBack(
   const requests = new Map(forward.map((one) => [requestKey(one), one]));
   const wanted = new Map(target.map((one) => [keyOf(one), one]));
   const steps: LaterStep[] = [];
-  for (const one of own.filter(({ object }) => hookEvents(object).length === 0)) {
+  for (const one of own.filter(({ object }) => !isHelmHook(object))) {
     const key = keyOf(one);
     const back = wanted.get(key);
     wanted.delete(key);

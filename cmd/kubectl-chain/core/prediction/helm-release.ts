@@ -8,7 +8,7 @@ import type { Namespace } from '../../../../src/kube/objects.ts';
 import type { Json, JsonObject } from '../../../../src/types/json.ts';
 import type { KubeApi } from '../cluster/kube-api.ts';
 import { nameOf } from '../cluster/objects.ts';
-import { asAppliedBy, type HelmRelease } from './applied-by.ts';
+import { asAppliedBy, isHelmHook, type HelmRelease } from './applied-by.ts';
 import type { PredictedRequest } from './canonical.ts';
 import { withDefaults } from './custom-kinds.ts';
 import { applyMergePatch, threeWayMerge } from './helm-merge.ts';
@@ -72,18 +72,15 @@ export async function predictHelmUpgrade(
   const created =
     former === null && !inSource.has(namespace) ? await missingNamespaces(kube, [own]) : new Set<string>();
   const context = { ...how, missing: inSource.union(created) };
+  const { crds = [], templates = [] } = Object.groupBy(source, (one) => (isDefinition(one) ? 'crds' : 'templates'));
   const labelled = await locateObjects(kube, namespace, [
     ...(created.size > 0 ? [own] : []),
-    ...source.filter(isDefinition),
-    ...asAppliedBy(
-      `helm/${release}`,
-      source.filter((object) => !isDefinition(object)),
-      namespace,
-    ),
+    ...crds,
+    ...asAppliedBy(`helm/${release}`, templates, namespace),
   ]);
   const live = await withLive(
     kube,
-    labelled.filter(({ object }) => hookEvents(object).length === 0),
+    labelled.filter(({ object }) => !isHelmHook(object)),
   );
   // Only the first release creates the definitions in the directory `crds`; later ones never change them.
   const objects = await underNewSchemas(

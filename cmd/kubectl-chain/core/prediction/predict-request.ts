@@ -118,15 +118,12 @@ export async function predictRequests(
   objects: readonly ObjectWithLive[],
   created: readonly EarlierObject[] = [],
 ): Promise<readonly PredictedRequest[]> {
-  const made = new Map<ObjectWithLive, JsonObject>();
-  const isLate = ({ resource, old }: ObjectWithLive): boolean => old === null && isMutatedByPlugins(resource);
-  const first = objects.filter((one) => !isLate(one));
-  (await results(context, first, [])).forEach((object, i) => made.set(first[i] as ObjectWithLive, object));
-  const earlier = first.flatMap((one) => (one.old === null ? [{ ...one, object: made.get(one) as JsonObject }] : []));
-  const late = objects.filter(isLate);
-  (await results(context, late, [...created, ...earlier])).forEach((object, i) =>
-    made.set(late[i] as ObjectWithLive, object),
+  const { first = [], late = [] } = Object.groupBy(objects, ({ resource, old }) =>
+    old === null && isMutatedByPlugins(resource) ? 'late' : 'first',
   );
+  const made = await results(context, first, []);
+  const earlier = first.flatMap((one) => (one.old === null ? [{ ...one, object: made.get(one) as JsonObject }] : []));
+  for (const [one, object] of await results(context, late, [...created, ...earlier])) made.set(one, object);
   return objects.map((one) => ({
     ...writeRequest(context.user, one, made.get(one) as JsonObject),
     manifest: manifestOf(context, one),
@@ -146,62 +143,42 @@ async function results(
   context: ApplyContext,
   objects: readonly ObjectWithLive[],
   earlier: readonly EarlierObject[],
-): Promise<readonly JsonObject[]> {
+): Promise<Map<ObjectWithLive, JsonObject>> {
   const { flags, creates, missing } = context;
   const made = new Map<ObjectWithLive, JsonObject>();
-  /** For all other objects. */
-  const make = async (
-    isFor: (one: ObjectWithLive) => boolean,
-    how: (those: readonly ObjectWithLive[]) => Promise<readonly JsonObject[]>,
-  ): Promise<void> => {
-    const those = objects.filter((one) => !made.has(one) && isFor(one));
-    (await how(those)).forEach((object, i) => made.set(those[i] as ObjectWithLive, object));
-  };
-  await make(
-    ({ kind }) => kind !== undefined,
-    async (those) =>
-      those.map(({ object, old, kind }) =>
-        withDefaults(old === null ? object : appliedLocally(object, old, flags), kind as CustomKind),
-      ),
-  );
-  await make(
-    (one) => one.old === null && bindsNewRole(one, objects),
-    async (those) => those.map(({ object }) => withBindingDefaults(object)),
-  );
-  await make(
-    ({ namespace }) => missing.has(namespace),
-    (those) => dryRunAsNew(context, those, earlier),
-  );
-  await make(
-    ({ old, object }) => old !== null || (creates === 'apply' && !isUnnamed(object)),
-    (those) => dryRun(context, 'apply', those, earlier, flags),
-  );
-  await make(
-    () => true,
-    (those) => dryRun(context, 'create', those, earlier),
-  );
-  return objects.map((one) => made.get(one) as JsonObject);
+  const [moved, applied, created]: [ObjectWithLive[], ObjectWithLive[], ObjectWithLive[]] = [[], [], []];
+  for (const one of objects) {
+    const { object, old, kind, namespace } = one;
+    if (kind) made.set(one, withDefaults(old === null ? object : appliedLocally(object, old, flags), kind));
+    else if (old === null && bindsNewRole(one, objects)) made.set(one, withBindingDefaults(object));
+    else if (missing.has(namespace)) moved.push(one);
+    else if (old !== null || (creates === 'apply' && !isUnnamed(object))) applied.push(one);
+    else created.push(one);
+  }
+  const answers = [
+    ...(await dryRunAsNew(context, moved, earlier)),
+    ...(await dryRun(context, 'apply', applied, earlier)),
+    ...(await dryRun(context, 'create', created, earlier)),
+  ];
+  for (const [i, one] of [...moved, ...applied, ...created].entries()) made.set(one, answers[i] as JsonObject);
+  return made;
 }
 
 /** It only has `generateName`: `kubectl create` accepts this, `kubectl apply` does not. */
 const isUnnamed = (object: JsonObject): boolean => nameOf(object) === '';
 
 async function dryRun(
-  { kube }: ApplyContext,
+  { kube, flags }: ApplyContext,
   command: 'apply' | 'create',
   objects: readonly LocatedObject[],
   earlier: readonly EarlierObject[],
-  flags: readonly string[] = [],
 ): Promise<readonly JsonObject[]> {
   const those = objects.map(({ object, resource, namespace }) =>
     dryRunSubstitute(object, resource, namespace, earlier),
   );
-  const answers = await kube.dryRun(
-    command,
-    those.map(({ request }) => request),
-    flags,
-  );
-  return answers.map((answer, i) => (those[i] as (typeof those)[number]).complete(answer));
+  const requests = those.map(({ request }) => request);
+  const answers = await kube.dryRun(command, requests, command === 'apply' ? flags : []);
+  return those.map(({ complete }, i) => complete(answers[i] as JsonObject));
 }
 
 const CHANGED = 'the object changed in the meantime; run the command again';
@@ -249,18 +226,16 @@ export async function dryRunAsNew(
   objects: readonly LocatedObject[],
   earlier: readonly EarlierObject[] = [],
 ): Promise<readonly JsonObject[]> {
-  const { flags, creates, missing } = context;
+  const { creates, missing } = context;
   const aliases = objects.map(() => `proposed-${randomBytes(6).toString('hex')}`);
   const renamed = objects.map((one, i) => {
     const metadata = { ...(one.object['metadata'] as JsonObject), name: aliases[i] as string };
     const place = missing.has(one.namespace) ? ANY_NAMESPACE : one.namespace;
     return { ...one, object: inNamespace({ ...one.object, metadata }, place) };
   });
-  const answers = await dryRun(context, creates, renamed, earlier, creates === 'apply' ? flags : []).catch(
-    (error: unknown) => {
-      throw isChainError(error, 'CLI_KUBECTL') ? withRealNames(error, objects, aliases) : error;
-    },
-  );
+  const answers = await dryRun(context, creates, renamed, earlier).catch((error: unknown) => {
+    throw isChainError(error, 'CLI_KUBECTL') ? withRealNames(error, objects, aliases) : error;
+  });
   return answers.map((answer, i) => {
     const { object, namespace } = objects[i] as LocatedObject;
     // The labels of a Job also contain its name.
@@ -269,10 +244,7 @@ export async function dryRunAsNew(
 }
 
 /** The form of the name that the API server generates. */
-function nameFor(object: JsonObject): string {
-  if (!isUnnamed(object)) return nameOf(object);
-  return `${textAt(object, 'metadata', 'generateName')}xxxxx`;
-}
+const nameFor = (object: JsonObject): string => nameOf(object) || `${textAt(object, 'metadata', 'generateName')}xxxxx`;
 
 /** An error of the API server, with the real names instead of the temporary ones. */
 function withRealNames(

@@ -18,6 +18,7 @@ import { proposalsToSign, signAsAuthor } from './own-vote.ts';
 import { applyApproved, type Target } from './send.ts';
 
 export interface ApplyOptions extends ProposeOptions {
+  /** The tool that will apply the objects, if it adds labels or annotations. */
   readonly appliedBy?: string;
   readonly gracePeriod?: string;
   readonly timeout?: string;

@@ -11,7 +11,7 @@ import { usageError } from '../../../core/terminal/usage-error.ts';
 import { planSteps } from '../author-apply/plan.ts';
 import { checkApplyFlags, proposeSource, type Prediction } from '../author-apply/propose-and-apply.ts';
 import { confirmSteps, whenFree } from '../author-apply/send.ts';
-import { objectsOfFile, predictionOf, type ProposeChangeOptions } from '../predict-source.ts';
+import { objectsOfFile, predictionOf, serverSideBy, type ProposeChangeOptions } from '../predict-source.ts';
 import {
   flagOf,
   helmEnvironment,
@@ -166,9 +166,7 @@ async function readChart(
     renderRelease({ helm, kube, former, hasHistory }, one),
   );
   const source = await objectsIn(kube, text);
-  const method = isServerSide
-    ? { serverSide: true, forceConflicts: true, fieldManager: 'helm' }
-    : { serverSide: false };
+  const method = isServerSide ? serverSideBy('helm') : { serverSide: false };
   return predictionOf(session, kube, isFlux(appliedBy) ? options : { ...method, ...options }, {
     source,
     again: again === text ? source : await objectsIn(kube, again),
