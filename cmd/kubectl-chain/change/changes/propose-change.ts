@@ -27,9 +27,10 @@ export async function proposeChange(terminal: Terminal, options: ProposeChangeOp
     throw usageError('use either -f, -k or --undo; for a chart, use --helm');
   const clusters = [...new Set(options.clusterNames)];
   if (options.undo !== undefined && clusters.length > 1) throw usageError('--undo needs exactly one --cluster-name');
-  if (options.undo !== undefined) return proposeUndo(terminal, options.undo.map(recordIndex), options);
+  const records = options.undo?.map(recordIndex);
   const stdin = await stdinFor(terminal, options);
   const source: Source = async (there) => {
+    if (records !== undefined) return undoPrediction(there, records, options);
     const read = await readSource(there, { ...options, ...there.options }, stdin);
     const predict = async () => {
       const requests = await read.predict();
@@ -86,27 +87,24 @@ async function readSource(
   return predictionOf(session, kube, options, { source, again, previous, chart });
 }
 
-async function proposeUndo(
-  terminal: Terminal,
+async function undoPrediction(
+  session: Session,
   records: readonly number[],
   options: ProposeChangeOptions,
-): Promise<void> {
-  const source: Source = async (session) => {
-    const identity = (await proposerOf(session, options)) ?? (await identityOf(session, options));
-    const kube = new KubeApi(terminal, session.options);
-    const by = { kube, user: await kube.whoAmI() };
-    const changes = await changesToUndo(session, records);
-    const predict = async () => {
-      const requests: PredictedRequest[] = [];
-      for (const change of changes) {
-        const found = await undoRequest(session, identity, by, change);
-        if (found !== undefined) requests.push(found);
-      }
-      if (requests.length === 0 && options.apply !== true)
-        throw new ChainError('CLI_NOTHING', { what: 'the objects do not exist' });
-      return requests;
-    };
-    return { predict };
+): ReturnType<Source> {
+  const identity = (await proposerOf(session, options)) ?? (await identityOf(session, options));
+  const kube = new KubeApi(session.terminal, session.options);
+  const by = { kube, user: await kube.whoAmI() };
+  const changes = await changesToUndo(session, records);
+  const predict = async () => {
+    const requests: PredictedRequest[] = [];
+    for (const change of changes) {
+      const found = await undoRequest(session, identity, by, change);
+      if (found !== undefined) requests.push(found);
+    }
+    if (requests.length === 0 && options.apply !== true)
+      throw new ChainError('CLI_NOTHING', { what: 'the objects do not exist' });
+    return requests;
   };
-  await withSession(terminal, options, (session) => proposeSource([withClusterContext(session)], source, options));
+  return { predict };
 }
