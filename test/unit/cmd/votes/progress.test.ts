@@ -54,6 +54,17 @@ test.each([
   expect(await vote('gamma')).toMatchObject({ state, deciding: true });
 });
 
+test('the wide table of one proposal shows its digest', async () => {
+  const { world, change } = committee({ approvals: 2 });
+  expect((await world.run('proposals', '1', '-o', 'wide')).out).toContain(` ${change.digest.diff.slice(0, 16)} `);
+});
+
+test('the outcome of a claim names the proposal, the signer and the record', async () => {
+  const { out } = await committee({ approvals: 2 }).as('ann of alpha', 'claim', '1', '--yes', '-o=json');
+  const record: unknown = expect.any(Number);
+  expect(JSON.parse(out)).toMatchObject({ outcome: 'claimed', proposal: 1, org: 'alpha', member: 'ann', record });
+});
+
 test('a vote after the approval decides nothing, and one that revokes it says so', async () => {
   const { as, chain } = committee({ approvals: 1 });
   chain.vote('beta', 1);
