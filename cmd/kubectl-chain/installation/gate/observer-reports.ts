@@ -1,8 +1,10 @@
 /** Reads what a node reports about its observers, in the form of any release. */
+import * as z from 'zod';
 import { OPERATORS_NOT_INSTALLED } from '../../../../src/change/index.ts';
-import { listAt } from '../../../../src/change/json.ts';
-import type { Json, JsonObject } from '../../../../src/types/json.ts';
-import type { CheckName, MutatorStatus, ObserverCoverage, ObserverStatus } from '../../../../src/types/observing.ts';
+import { textAt } from '../../../../src/change/json.ts';
+import type { JsonObject } from '../../../../src/types/json.ts';
+import type { ObserverStatus } from '../../../../src/types/observing.ts';
+import { count, flag, objects, orNull, text, texts } from '../../core/chain/lenient-schemas.ts';
 
 /** Used for a node that reports all webhooks together. */
 const EVERY_HOOK = '*';
@@ -19,37 +21,48 @@ export interface ClusterReport {
   readonly observing: ObserverStatus | null;
 }
 
+/** Malformed looks and proofs count as the worse state. */
+const observingSchema = z.object({
+  looks: objects({ name: text, secondsAgo: orNull(z.number()), late: flag(true), reason: text }),
+  coverage: orNull(
+    z.object({ resources: count, synced: count, sinceMs: count, compared: count, comparedByRecord: count }),
+  ),
+  hooks: objects({ name: text, proven: flag(false) }),
+  operatorsInstalled: flag(true),
+  templatesCompared: flag(true),
+  recoveryUsersMissing: texts.optional(),
+  mutators: z
+    .object({ objects: objects({ hash: text, unapprovedIn: texts }), excused: texts, unexcused: texts })
+    .catch({ objects: [], excused: [], unexcused: [] })
+    .optional(),
+  openZoneProven: flag(false).optional(),
+  notApplied: texts.optional(),
+}) as z.ZodType<ObserverStatus>;
+
+const ownClusterSchema = z.object({
+  name: text,
+  askedSinceMs: orNull(z.number()),
+  observer: text,
+  observing: observingSchema.nullish().catch(() => observingSchema.parse({})),
+});
+
+const otherClustersSchema = objects({ name: text, observing: orNull(observingSchema) });
+
 /** What a node reports about each cluster that it serves or observes. */
 export function clusterReports(status: JsonObject | null): readonly ClusterReport[] {
   const own = ownClusterReport(status);
-  const others = objectsOf(status?.['observes']).map(({ name, observing }): ClusterReport => {
-    const reported = objectAt(observing);
-    return {
-      org: textOf(status?.['org']),
-      cluster: textOf(name),
-      askedSinceMs: null,
-      observing: reported === undefined ? null : observerStatus(reported),
-    };
-  });
+  const others = otherClustersSchema
+    .parse(status?.['observes'])
+    .map(({ name, observing }) => ({ org: textAt(status, 'org'), cluster: name, askedSinceMs: null, observing }));
   return own === undefined ? others : [own, ...others];
 }
 
-/** From a node's status; undefined if it serves no cluster. Malformed values count as the worse state. */
+/** From a node's status; undefined if it serves no cluster. */
 export function ownClusterReport(status: JsonObject | null): ClusterReport | undefined {
-  const cluster = objectAt(status?.['cluster']);
-  if (cluster === undefined) return undefined;
-  const { askedSinceMs, observing } = cluster;
-  return {
-    org: textOf(status?.['org']),
-    cluster: textOf(cluster['name']),
-    askedSinceMs: typeof askedSinceMs === 'number' ? askedSinceMs : null,
-    observing:
-      observing === undefined
-        ? legacyStatus(textOf(cluster['observer']))
-        : observing === null
-          ? null
-          : observerStatus(objectAt(observing) ?? {}),
-  };
+  const { data } = ownClusterSchema.safeParse(status?.['cluster']);
+  if (data === undefined) return undefined;
+  const { name, askedSinceMs, observer, observing = legacyStatus(observer) } = data;
+  return { org: textAt(status, 'org'), cluster: name, askedSinceMs, observing };
 }
 
 /** Nodes of the first version report their observer in a sentence, which does not name the webhooks. */
@@ -69,58 +82,6 @@ function legacyStatus(sentence: string): ObserverStatus | null {
   };
 }
 
-function observerStatus(reported: JsonObject): ObserverStatus {
-  return {
-    looks: objectsOf(reported['looks']).map(({ name, secondsAgo, late, reason }) => ({
-      name: textOf(name) as CheckName,
-      secondsAgo: typeof secondsAgo === 'number' ? secondsAgo : null,
-      late: late !== false,
-      reason: textOf(reason),
-    })),
-    coverage: coverageOf(objectAt(reported['coverage'])),
-    hooks: objectsOf(reported['hooks']).map(({ name, proven }) => ({ name: textOf(name), proven: proven === true })),
-    operatorsInstalled: reported['operatorsInstalled'] !== false,
-    templatesCompared: reported['templatesCompared'] !== false,
-    ...(Array.isArray(reported['recoveryUsersMissing']) && {
-      recoveryUsersMissing: reported['recoveryUsersMissing'].map(textOf),
-    }),
-    ...('mutators' in reported && { mutators: mutatorStatus(reported['mutators']) }),
-    ...('openZoneProven' in reported && { openZoneProven: reported['openZoneProven'] === true }),
-    ...(Array.isArray(reported['notApplied']) && {
-      notApplied: (reported['notApplied'] as readonly Json[]).map(textOf),
-    }),
-  };
-}
-
-function mutatorStatus(reported: Json | undefined): MutatorStatus {
-  return {
-    objects: objectsOf(listAt(reported, 'objects')).map((object) => ({
-      hash: textOf(object['hash']),
-      unapprovedIn: listAt(object, 'unapprovedIn').map(textOf),
-    })),
-    excused: listAt(reported, 'excused').map(textOf),
-    unexcused: listAt(reported, 'unexcused').map(textOf),
-  };
-}
-
-function coverageOf(reported: JsonObject | undefined): ObserverCoverage | null {
-  if (reported === undefined) return null;
-  const count = (name: keyof ObserverCoverage): number => (typeof reported[name] === 'number' ? reported[name] : 0);
-  return {
-    resources: count('resources'),
-    synced: count('synced'),
-    sinceMs: count('sinceMs'),
-    compared: count('compared'),
-    comparedByRecord: count('comparedByRecord'),
-  };
-}
-
-const textOf = (value: Json | undefined): string => (typeof value === 'string' ? value : '');
-const objectAt = (value: Json | undefined): JsonObject | undefined =>
-  typeof value === 'object' && value !== null && !Array.isArray(value) ? (value as JsonObject) : undefined;
-const objectsOf = (value: Json | undefined): readonly JsonObject[] =>
-  Array.isArray(value) ? (value as readonly Json[]).map(objectAt).filter((item) => item !== undefined) : [];
-
 /** What nodes could not apply of approved releases. */
 export function notAppliedLines(reports: readonly ClusterReport[]): readonly string[] {
   return reports.flatMap(({ org, cluster, observing }) =>
@@ -137,17 +98,8 @@ export function stateOf({ observing }: Pick<ClusterReport, 'observing'>): Observ
   return looks.some(({ secondsAgo }) => secondsAgo === null) ? 'starting' : 'looks';
 }
 
-const stateTexts: Readonly<Record<ObserverState, string>> = {
-  looks: 'watching',
-  starting: 'starting',
-  late: 'late',
-  off: 'off',
-};
-
 /** For people. */
-export function stateText(state: ObserverState): string {
-  return stateTexts[state];
-}
+export const stateText = (state: ObserverState): string => (state === 'looks' ? 'watching' : state);
 
 /** Whether an observer sees everything that it must see. */
 export function isWatching(report: ClusterReport): boolean {

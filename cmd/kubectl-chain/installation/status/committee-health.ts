@@ -1,6 +1,6 @@
+import { at, listAt } from '../../../../src/change/json.ts';
 import type { NodeAnswer } from '../../../../src/client/reader.ts';
 import type { Validator } from '../../../../src/types/chain.ts';
-import type { JsonObject } from '../../../../src/types/json.ts';
 import { isSameAddress } from '../../core/chain/published-nodes.ts';
 import { nodeJson, notReadyReasons, type NodeJson } from './node-json.ts';
 
@@ -61,10 +61,8 @@ export function committeeHealth(
 }
 
 function isConnected(answers: readonly NodeAnswer[], org: string): boolean | null {
-  const reports = answers
-    .flatMap(({ status }) => (Array.isArray(status?.['peers']) ? (status['peers'] as (JsonObject | null)[]) : []))
-    .filter((peer) => peer?.['id'] === org);
-  return reports.length === 0 ? null : reports.some((peer) => peer?.['connected'] === true);
+  const reports = answers.flatMap(({ status }) => listAt(status, 'peers')).filter((peer) => at(peer, 'id') === org);
+  return reports.length === 0 ? null : reports.some((peer) => at(peer, 'connected') === true);
 }
 
 /** A line of the table of nodes. */

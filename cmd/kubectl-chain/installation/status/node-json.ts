@@ -1,13 +1,21 @@
+import * as z from 'zod';
 import { OPERATORS_NOT_INSTALLED } from '../../../../src/change/index.ts';
-import { at, listAt } from '../../../../src/change/json.ts';
+import { at, listAt, textAt } from '../../../../src/change/json.ts';
 import type { NodeAnswer } from '../../../../src/client/reader.ts';
 import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
 import { SINCE_VERSION } from '../../../../src/types/rules.ts';
-import type { JsonObject } from '../../../../src/types/json.ts';
 import type { ObserverCoverage, ObserverStatus } from '../../../../src/types/observing.ts';
+import { count, orNull, texts } from '../../core/chain/lenient-schemas.ts';
 import { ownClusterReport, stateOf, stateText, type ObserverState } from '../gate/observer-reports.ts';
 import type { View } from '../../core/output/print.ts';
 import { volumeJson, type VolumeJson } from './volume-json.ts';
+
+/** Unlike `toISOString`, `toJSON` returns null for a time that is out of range. */
+const time = orNull(z.number().transform((ms) => new Date(ms).toJSON()));
+
+const spoolSchema = z
+  .object({ pending: count, oldestMs: time, gapSinceMs: time, lost: count })
+  .transform(({ pending, oldestMs: oldest, gapSinceMs: gapSince, lost }) => ({ pending, oldest, gapSince, lost }));
 
 /** What a node reports about itself, without proof. */
 export interface NodeJson {
@@ -29,79 +37,38 @@ export interface NodeJson {
   /** What its observer reports; null if it does not observe. */
   readonly observing: ObserverStatus | null;
   /** Writes of the control plane that wait in the node's spool for the log; null if it has no spool. */
-  readonly spool: {
-    readonly pending: number;
-    readonly oldest: string | null;
-    readonly gapSince: string | null;
-    readonly lost: number;
-  } | null;
+  readonly spool: z.infer<typeof spoolSchema> | null;
   /** Null if it does not say. */
   readonly volume: VolumeJson | null;
   readonly error: string;
 }
 
-export function nodeJson({ endpoint, status: reported, error }: NodeAnswer): NodeJson {
-  if (reported === null) {
-    return {
-      endpoint,
-      org: '',
-      version: '',
-      rules: null,
-      reachable: false,
-      ready: false,
-      notReady: [],
-      height: null,
-      peers: '',
-      quorumReachable: false,
-      hook: '',
-      observer: '',
-      observerState: null,
-      observing: null,
-      spool: null,
-      volume: null,
-      error,
-    };
-  }
-  const report = ownClusterReport(reported);
-  const cluster = reported['cluster'] as JsonObject | null | undefined;
-  const peers = listAt(reported, 'peers');
-  const text = (value: unknown): string => (typeof value === 'string' ? value : '');
+export function nodeJson({ endpoint, status, error }: NodeAnswer): NodeJson {
+  const reachable = status !== null;
+  const { appVersion, appVersionNewest, ready, notReady, halted, height, quorumReachable, cluster, volume } =
+    status ?? {};
+  const report = ownClusterReport(status);
+  const peers = listAt(status, 'peers');
   // Nodes from before the first upgrade report no rules.
   const rules = (value: unknown): number => (typeof value === 'number' ? value : 1);
   return {
     endpoint,
-    org: text(reported['org']),
-    version: text(reported['version']),
-    rules: { inForce: rules(reported['appVersion']), newest: rules(reported['appVersionNewest']) },
-    reachable: true,
-    ready: reported['ready'] === true,
-    notReady: [
-      ...listAt(reported, 'notReady').map(text),
-      ...(typeof reported['halted'] === 'string' ? [reported['halted']] : []),
-    ],
-    height: typeof reported['height'] === 'number' ? reported['height'] : null,
-    peers: `${peers.filter((peer) => at(peer, 'connected') === true).length}/${peers.length}`,
-    quorumReachable: reported['quorumReachable'] === true,
-    hook: text(cluster?.['hook']),
-    observer: text(cluster?.['observer']),
+    org: textAt(status, 'org'),
+    version: textAt(status, 'version'),
+    rules: reachable ? { inForce: rules(appVersion), newest: rules(appVersionNewest) } : null,
+    reachable,
+    ready: ready === true,
+    notReady: [...texts.parse(notReady), ...(typeof halted === 'string' ? [halted] : [])],
+    height: typeof height === 'number' ? height : null,
+    peers: reachable ? `${peers.filter((peer) => at(peer, 'connected') === true).length}/${peers.length}` : '',
+    quorumReachable: quorumReachable === true,
+    hook: textAt(cluster, 'hook'),
+    observer: textAt(cluster, 'observer'),
     observerState: report === undefined ? null : stateOf(report),
     observing: report?.observing ?? null,
-    spool: spoolJson(cluster?.['spool'] as JsonObject | null | undefined),
-    volume: volumeJson(reported['volume']),
-    error: '',
-  };
-}
-
-function spoolJson(reported: JsonObject | null | undefined): NodeJson['spool'] {
-  if (reported === null || reported === undefined) return null;
-  // Unlike `toISOString`, `toJSON` returns null for a time that is out of range.
-  const time = (value: unknown): string | null => (typeof value === 'number' ? new Date(value).toJSON() : null);
-  const count = (value: unknown): number => (typeof value === 'number' ? value : 0);
-  return {
-    pending: count(reported['pending']),
-    oldest: time(reported['oldestMs']),
-    gapSince: time(reported['gapSinceMs']),
-    lost: count(reported['lost']),
+    spool: orNull(spoolSchema).parse(at(cluster, 'spool')),
+    volume: volumeJson(volume),
+    error: reachable ? '' : error,
   };
 }
 
