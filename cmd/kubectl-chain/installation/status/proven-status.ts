@@ -20,7 +20,7 @@ import { loadProposals } from '../../core/proposals/proposal.ts';
 import { releasesNow } from '../../optional/releases/releases.ts';
 import { RECENT_PROPOSALS, votingTimes, votingWarnings, type VotingJson } from './voting-times.ts';
 import { tasksIn, taskWarnings } from '../../optional/tasks/tasks.ts';
-import { assessCluster, clusterJson, clustersWithHooks, clusterWarnings } from './cluster-health.ts';
+import { assessClusters, clusterJson, clusterWarnings } from './cluster-health.ts';
 import { clusterGaps, currentGapLines, pastGapLines } from './gaps.ts';
 import type { StatusJson } from './status-json.ts';
 import type { ProvenStore } from './store-health.ts';
@@ -104,14 +104,11 @@ export async function provenPart(
     STORE_ANCHOR_KEY,
   ]);
   const names = documentOf<string[]>(values, KEY.clusters) ?? [];
-  const guarded = await clustersWithHooks(reader, names);
   const findings = (await openFindings(reader, names)).map(describeFinding);
-  const clusters = guarded.map((cluster) =>
-    assessCluster(cluster, findings, reports, { validators: validators.length, nowMs }),
-  );
   const provenMs = Math.max(head.header.timeMs, freshness.isFresh ? (freshness.timeMs ?? 0) : 0);
-  const known = { validators: validators.length, provenMs, reports, missing };
-  const gaps = (await Promise.all(guarded.map(({ record }) => clusterGaps(reader, record, known)))).flat();
+  const known = { validators: validators.length, nowMs, provenMs, reports, missing };
+  const clusters = await assessClusters(reader, names, findings, known);
+  const gaps = (await Promise.all(clusters.map(({ record }) => clusterGaps(reader, record, known)))).flat();
   const records = await recordsIn(reader, validators);
   const tasks = (await tasksIn(reader, documentOf<number[]>(values, TASKS_KEY) ?? [])).filter(
     ({ proposed }) => nowMs - Date.parse(proposed) < weekMs,
@@ -121,7 +118,7 @@ export async function provenPart(
   const doubleSigners = describeEquivocations(documentOf<EquivocationSummary>(values, EQUIVOCATIONS_KEY) ?? {});
   const exceptions = await emergencies(reader, values, nowMs);
   return {
-    isSettling: clusters.some(({ assessment }) => assessment.isSettling),
+    isSettling: clusters.some(({ isSettling }) => isSettling),
     provenStore: { record: documentOf(values, STORE_KEY), anchor: documentOf(values, STORE_ANCHOR_KEY) },
     height: head.header.height,
     time: new Date(head.header.timeMs).toISOString(),
@@ -141,7 +138,7 @@ export async function provenPart(
     clusters: clusters.map(clusterJson),
     ...exceptions,
     alarms: clusters.flatMap(({ alarms }) => alarms),
-    reasons: [...clusters.flatMap(({ assessment }) => assessment.reasons), ...currentGapLines(gaps)],
+    reasons: [...clusters.flatMap(({ reasons }) => reasons), ...currentGapLines(gaps)],
     warnings: [
       ...(freshness.isFresh ? [] : [`not proven fresh: ${freshness.reason}`]),
       ...(documentOf<string[]>(values, JOINERS_KEY) ?? []).map(joinerLine),
@@ -152,7 +149,7 @@ export async function provenPart(
       ...records.flatMap(spoolWarning),
       ...doubleSigners.map(doubleSignerLine),
       ...clusters.flatMap(({ record }) => clusterWarnings(record, validators.length)),
-      ...clusters.flatMap(({ assessment }) => assessment.notes),
+      ...clusters.flatMap(({ notes }) => notes),
       ...taskWarnings(tasks),
       ...votingWarnings(voting),
     ],

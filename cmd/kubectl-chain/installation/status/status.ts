@@ -58,14 +58,16 @@ const engineColumn: Column<StatusJson> = { header: 'ENGINE', cell: ({ engine }) 
 export async function status(terminal: Terminal, options: StatusOptions): Promise<number> {
   if (options.waitFor !== undefined && options.waitFor !== 'healthy')
     throw usageError(`--wait-for=${options.waitFor}: must be healthy`);
-  const deadline = terminal.nowMs() + durationOption('--timeout', options.timeout, TIMEOUT_DEFAULT_MS);
+  const timeoutMs = durationOption('--timeout', options.timeout, TIMEOUT_DEFAULT_MS);
+  const deadline = terminal.nowMs() + timeoutMs;
+  const mayWait = (): boolean => options.waitFor !== undefined && terminal.nowMs() < deadline;
   const check = async () => {
     // A new session each time: a node that lied or was unreachable before may have recovered.
     const session = await openSession(terminal, options);
     const checked = await checkHealth(session, terminal.nowMs())
       .catch(async (error: unknown) => {
         // With --wait-for, unreachable nodes are not an error until the timeout.
-        if (options.waitFor !== undefined && isUnavailable(error) && terminal.nowMs() < deadline) return undefined;
+        if (isUnavailable(error) && mayWait()) return undefined;
         if (isChainError(error, 'CLIENT_UNREACHABLE')) {
           const [gate, genesis] = [await installedGate(session), await storedGenesis(session)];
           terminal.stderr(unreachableLine(session, genesis) + unreachableGapLines(genesis, gate.mode));
@@ -74,8 +76,7 @@ export async function status(terminal: Terminal, options: StatusOptions): Promis
         throw error;
       })
       .finally(() => session.reader.close());
-    const isEarly = options.waitFor !== undefined && terminal.nowMs() < deadline;
-    if (checked === undefined || (isEarly && (!checked.found.healthy || checked.isSettling))) return undefined;
+    if (checked === undefined || (mayWait() && (!checked.found.healthy || checked.isSettling))) return undefined;
     return { session, found: checked.found };
   };
   return poll(terminal, WATCH_EVERY_MS, async () => {
@@ -87,7 +88,7 @@ export async function status(terminal: Terminal, options: StatusOptions): Promis
       throw new ChainError('CLI_WAIT_TIMEOUT', {
         what: 'chain',
         state: found.alarms[0] ?? found.reasons[0] ?? found.health,
-        seconds: Math.round(durationOption('--timeout', options.timeout, TIMEOUT_DEFAULT_MS) / 1_000),
+        seconds: Math.round(timeoutMs / 1_000),
       });
     if (options.watch !== true) return found.health === 'unavailable' ? exitCode.noQuorum : exitCode.ok;
     return undefined;
