@@ -7,6 +7,10 @@ import { usageError } from '../terminal/usage-error.ts';
 
 export const ADMISSION = '/apis/admissionregistration.k8s.io/v1';
 export const CONFIGURATIONS = `${ADMISSION}/validatingwebhookconfigurations`;
+export const CONFIGURATION_TYPE = {
+  apiVersion: 'admissionregistration.k8s.io/v1',
+  kind: 'ValidatingWebhookConfiguration',
+} as const;
 export const DEFAULT_GATE_NAME = 'kubectl-chain';
 
 export const itemsOf = (list: JsonObject | undefined): readonly JsonObject[] => (list?.['items'] ?? []) as JsonObject[];

@@ -14,7 +14,7 @@ import { clusterRecords } from '../chain/state-documents.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
 import { nameOf } from '../cluster/objects.ts';
 import { printable } from '../terminal/printable.ts';
-import { chooseGate, entriesOf, webhookConfigurations } from './configurations.ts';
+import { chooseGate, CONFIGURATION_TYPE, entriesOf, webhookConfigurations } from './configurations.ts';
 import { gateWrite, installedGuard, isOwnEntry, metadataMap, retryOnConflict } from './gate-update.ts';
 import { expectedHooks, installedZone, plannedZone, proposedPolicies, widened } from './planned-zone.ts';
 import { confirmedSettings } from './settings.ts';
@@ -91,8 +91,7 @@ function withZone(installed: JsonObject, zone: Zone): ValidatingWebhookConfigura
   const zoned = entries.map(withoutZone).flatMap((closed) => (closed.zone ? zoneEntries(closed.entry, zone) : []));
   const byName = new Map([...entries, ...zoned].map((entry) => [textAt(entry, 'name'), entry]));
   return {
-    apiVersion: 'admissionregistration.k8s.io/v1',
-    kind: 'ValidatingWebhookConfiguration',
+    ...CONFIGURATION_TYPE,
     metadata: {
       name: nameOf(installed),
       labels: metadataMap(installed, 'labels'),

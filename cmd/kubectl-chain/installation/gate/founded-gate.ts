@@ -1,11 +1,10 @@
 /** The gate of a chain that `init` created: `install` needs no flags for it, and at first waits for its nodes. */
 import { join } from 'node:path';
-import { textAt } from '../../../../src/change/json.ts';
+import { at, listAt, textAt } from '../../../../src/change/json.ts';
 import { invitationIn } from '../../../../src/client/invitation.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import type { NodeDescriptor } from '../../../../src/ledger/descriptor.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
-import type { JsonObject } from '../../../../src/types/json.ts';
 import { nodeStatuses } from '../../core/chain/committee-nodes.ts';
 import { acceptedFile, nodeDescriptors } from '../../core/chain/node-descriptors.ts';
 import { isUnavailable } from '../../core/chain/tolerant-reader.ts';
@@ -99,10 +98,8 @@ export async function untilServed(terminal: Terminal, options: GlobalOptions, ga
 }
 
 async function hooksWithoutPod(kube: KubeApi, { namespace, hook }: FoundedGate): Promise<string> {
-  const slices = await kube.get(`/apis/discovery.k8s.io/v1/namespaces/${namespace}/endpointslices`);
-  const isReady = (endpoint: JsonObject): boolean => (endpoint['conditions'] as JsonObject)['ready'] === true;
-  const served = ((slices?.['items'] ?? []) as JsonObject[])
-    .filter((slice) => ((slice['endpoints'] ?? []) as JsonObject[]).some(isReady))
+  const served = (await kube.items(`/apis/discovery.k8s.io/v1/namespaces/${namespace}/endpointslices`))
+    .filter((slice) => listAt(slice, 'endpoints').some((endpoint) => at(endpoint, 'conditions', 'ready') === true))
     .map((slice) => textAt(slice, 'metadata', 'labels', 'kubernetes.io/service-name'));
   const behindServices = hook.filter((text) => text.includes('.svc/'));
   const missing = behindServices.filter((text) => !served.some((service) => text.includes(`//${service}.`)));

@@ -1,11 +1,10 @@
 import { canaryName, staticGuardEntryName } from '../../../../src/change/index.ts';
-import { isChainError } from '../../../../src/errors/chain-error.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
-import type { ValidatingWebhookConfiguration } from '../../../../src/types/kubernetes.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
 import { listOf } from '../../core/cluster/list-of.ts';
-import { ADMISSION } from '../../core/installed-gate/configurations.ts';
+import { ADMISSION, CONFIGURATION_TYPE } from '../../core/installed-gate/configurations.ts';
 import { installedGuard } from '../../core/installed-gate/gate-update.ts';
+import { refusalOf } from '../../core/installed-gate/writes.ts';
 import { statusIn } from '../../core/terminal/api-status.ts';
 import type { Layer } from './layer.ts';
 
@@ -62,17 +61,8 @@ async function staticGuard(kube: KubeApi, { hooks }: ClusterRecord): Promise<Lay
 }
 
 async function askStatic(kube: KubeApi, hook: string): Promise<'refused' | 'passed' | 'unknown'> {
-  const canary: ValidatingWebhookConfiguration = {
-    apiVersion: 'admissionregistration.k8s.io/v1',
-    kind: 'ValidatingWebhookConfiguration',
-    metadata: { name: canaryName(hook) },
-    webhooks: [],
-  };
-  try {
-    await kube.run(['create', '--dry-run=server', '--output=name', '--filename=-'], JSON.stringify(canary));
-    return 'passed';
-  } catch (error) {
-    if (!isChainError(error, 'CLI_KUBECTL')) throw error;
-    return statusIn(error.payload.reason).deniedBy === staticGuardEntryName(hook) ? 'refused' : 'unknown';
-  }
+  const canary = JSON.stringify({ ...CONFIGURATION_TYPE, metadata: { name: canaryName(hook) }, webhooks: [] });
+  const refusal = await refusalOf(kube.run(['create', '--dry-run=server', '--output=name', '--filename=-'], canary));
+  if (refusal === undefined) return 'passed';
+  return statusIn(refusal).deniedBy === staticGuardEntryName(hook) ? 'refused' : 'unknown';
 }

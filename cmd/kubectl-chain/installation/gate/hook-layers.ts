@@ -19,7 +19,7 @@ import type { GateScopes } from '../../../../src/types/zone.ts';
 import { describeWrites } from '../../configuration/cluster-records/operator-exemptions.ts';
 import type { List } from '../../core/cluster/list-of.ts';
 import { counted } from '../../core/config/change-review.ts';
-import { CONFIGURATIONS } from '../../core/installed-gate/configurations.ts';
+import { CONFIGURATIONS, entriesOf } from '../../core/installed-gate/configurations.ts';
 import type { Layer } from './layer.ts';
 
 /** Shorter parts of a path can be guessed. */
@@ -39,8 +39,7 @@ export async function hookLayers(
   expectation: Expectation,
   validators: number,
 ): Promise<readonly Layer[]> {
-  const items = await list(CONFIGURATIONS);
-  const configurations = items?.map((item) => (item['webhooks'] ?? []) as JsonObject[]);
+  const configurations = (await list(CONFIGURATIONS))?.map(entriesOf);
   const names = [...record.hooks.map(({ name }) => name), RECORD_HOOK];
   const installed = (configurations ?? [])
     .flat()
@@ -155,7 +154,7 @@ function witnesses({ hooks }: ClusterRecord, validators: number): Layer {
 }
 
 /** Writes that do not wait for the chain, by vote, and whether the installed webhooks have these exemptions. */
-export function operatorsLayer(operators: ClusterOperators, entries: readonly JsonObject[]): Layer {
+function operatorsLayer(operators: ClusterOperators, entries: readonly JsonObject[]): Layer {
   const isInstalled = entries.every((entry) => isAsVoted(entry, operators));
   const { voted } = operators;
   const listed = voted.map((writes) => `${writes.user} (${describeWrites(writes)}: ${writes.reason})`).join('; ');

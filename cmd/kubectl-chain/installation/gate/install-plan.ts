@@ -13,7 +13,12 @@ import { PLATFORMS } from '../../configuration/cluster-records/platforms.ts';
 import { readDocument } from '../../core/chain/state-documents.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
 import { nameOf } from '../../core/cluster/objects.ts';
-import { chooseGate, DEFAULT_GATE_NAME, webhookConfigurations } from '../../core/installed-gate/configurations.ts';
+import {
+  chooseGate,
+  CONFIGURATION_TYPE,
+  DEFAULT_GATE_NAME,
+  webhookConfigurations,
+} from '../../core/installed-gate/configurations.ts';
 import { installedGuard, metadataMap } from '../../core/installed-gate/gate-update.ts';
 import { expectedHooks, installedZone, plannedZone } from '../../core/installed-gate/planned-zone.ts';
 import {
@@ -110,8 +115,7 @@ export async function planInstall(session: Session, kube: KubeApi, options: Inst
     settings,
     platform,
     gate: {
-      apiVersion: 'admissionregistration.k8s.io/v1',
-      kind: 'ValidatingWebhookConfiguration',
+      ...CONFIGURATION_TYPE,
       metadata: {
         name: installed === undefined ? (options.name ?? DEFAULT_GATE_NAME) : nameOf(installed),
         labels: labelsOf(installed, options, platform),

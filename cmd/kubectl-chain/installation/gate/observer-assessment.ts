@@ -102,14 +102,10 @@ function lateOf({ observing }: ClusterReport): readonly CheckStatus[] {
 
 /** Observers with the same reason share a line. */
 function lateLines(cluster: string, reports: readonly ClusterReport[]): readonly string[] {
-  const lines = new Map<string, string[]>();
-  for (const report of reports) {
-    for (const { name, reason } of lateOf(report)) {
-      const line = `${name}: ${reason || 'not finished in time'}`;
-      lines.set(line, [...(lines.get(line) ?? []), report.org]);
-    }
-  }
-  return [...lines].map(([line, orgs]) => `cluster ${cluster} is not fully observed by ${orgs.join(', ')}: ${line}`);
+  const late = reports.flatMap((report) => lateOf(report).map((look) => ({ ...look, org: report.org })));
+  return [...Map.groupBy(late, ({ name, reason }) => `${name}: ${reason || 'not finished in time'}`)].map(
+    ([line, looks]) => `cluster ${cluster} is not fully observed by ${looks.map(({ org }) => org).join(', ')}: ${line}`,
+  );
 }
 
 function unconfiguredNote(reports: readonly ClusterReport[]): string {

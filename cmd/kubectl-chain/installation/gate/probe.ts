@@ -16,7 +16,7 @@ import { ChainError } from '../../../../src/errors/chain-error.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
 import { nameOf } from '../../core/cluster/objects.ts';
-import { CONFIGURATIONS, entryOf, isGate } from '../../core/installed-gate/configurations.ts';
+import { CONFIGURATION_TYPE, CONFIGURATIONS, entryOf, isGate } from '../../core/installed-gate/configurations.ts';
 import { deleting, refusalOf, write } from '../../core/installed-gate/writes.ts';
 import { statusIn } from '../../core/terminal/api-status.ts';
 import { poll } from '../../core/terminal/poll.ts';
@@ -29,7 +29,6 @@ const POLL_MS = 250;
 const LOAD_MAX_MS = 60_000;
 /** No running command has a probe of this age. */
 const ABANDONED_AFTER_MS = 15 * 60_000;
-const TYPE = { apiVersion: 'admissionregistration.k8s.io/v1', kind: 'ValidatingWebhookConfiguration' };
 
 interface Target {
   readonly hook: string;
@@ -39,7 +38,7 @@ interface Target {
 /** For `kubectl delete`: the probes that killed commands have left. */
 export function leftProbes(configurations: readonly JsonObject[], createdBeforeMs = Infinity): readonly string[] {
   return configurations
-    .filter((item) => isProbe({ ...item, ...TYPE }))
+    .filter((item) => isProbe({ ...item, ...CONFIGURATION_TYPE }))
     .filter((item) => Date.parse(textAt(item, 'metadata', 'creationTimestamp')) < createdBeforeMs)
     .map((item) => `validatingwebhookconfiguration/${nameOf(item)}`);
 }
@@ -101,7 +100,7 @@ class Probe {
     ];
     // Without its label, a platform would rewrite the selectors.
     const metadata = { name, labels: this.#plan.gate.metadata.labels };
-    await this.#post(CONFIGURATIONS, { ...TYPE, metadata, webhooks });
+    await this.#post(CONFIGURATIONS, { ...CONFIGURATION_TYPE, metadata, webhooks });
   }
 
   async delete(): Promise<void> {

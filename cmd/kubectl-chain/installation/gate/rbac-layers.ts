@@ -71,7 +71,7 @@ function impersonation(rbac: Rbac | undefined, policies: readonly Policy[]): Lay
   if (rbac === undefined)
     return { layer, state: 'unknown', required: false, found: `RBAC cannot be read${byName}`, notCovered };
   const who = holders(rbac, [IMPERSONATE], 'kube-system');
-  const found = who.length === 0 ? 'nobody but system:masters may impersonate' : `may impersonate: ${who.join(', ')}`;
+  const found = whoMay(who, 'impersonate');
   const state = who.length === 0 ? 'ok' : 'missing';
   return { layer, state, required: false, summary: holdersOf(who, 'impersonate'), found: found + byName, notCovered };
 }
@@ -90,10 +90,8 @@ function authors(rbac: Rbac | undefined, policies: readonly Policy[], users: rea
   const who = [...usersBySubject.keys()].sort();
   const named = (own: readonly string[] = []): string =>
     own.length === users.length && own.length > 1 ? 'all' : own.join(', ');
-  const may =
-    who.length === 0
-      ? 'nobody but system:masters may impersonate a mapped user'
-      : `may impersonate a mapped user: ${who.map((subject) => `${subject} (${named(usersBySubject.get(subject))})`).join(', ')}`;
+  const withUsers = who.map((subject) => `${subject} (${named(usersBySubject.get(subject))})`);
+  const may = whoMay(withUsers, 'impersonate a mapped user');
   const trusting = policies
     .filter(({ spec: { require } }) => require.excludeAuthor !== 'none' && require.signedAuthor !== true)
     .map(({ name }) => name);
@@ -116,12 +114,7 @@ function credentials(rbac: Rbac | undefined, open: readonly CredentialRoute[]): 
     operations.map((operation) => permissionFor({ operation, group, resource })),
   );
   const who = rbac && holders(rbac, permissions, 'kube-system').filter((subject) => !KUBELETS.includes(subject));
-  const may =
-    who === undefined
-      ? 'RBAC cannot be read'
-      : who.length === 0
-        ? 'nobody but system:masters may ask for these'
-        : `may ask for these: ${who.join(', ')}`;
+  const may = who === undefined ? 'RBAC cannot be read' : whoMay(who, 'ask for these');
   return {
     layer: 'control-plane credentials',
     state: open.length === 0 ? 'ok' : 'missing',
@@ -140,10 +133,7 @@ function webhookRights(rbac: Rbac | undefined): Layer {
     'members of system:masters may do this too; somebody who may bind or escalate roles can give this right to anybody, if the gate admits it';
   if (rbac === undefined) return { layer, state: 'unknown', required: false, found: 'RBAC cannot be read', notCovered };
   const who = holders(rbac, [CHANGE_ADMISSION]);
-  const found =
-    who.length === 0
-      ? 'nobody but system:masters may change webhook configurations or admission policies'
-      : `may change webhook configurations or admission policies: ${who.join(', ')}`;
+  const found = whoMay(who, 'change webhook configurations or admission policies');
   const state = who.length === 0 ? 'ok' : 'missing';
   return { layer, state, required: false, summary: holdersOf(who, 'change the gate'), found, notCovered };
 }
@@ -161,6 +151,9 @@ function masters(rbac: Rbac): Layer {
       "RBAC does not limit a member, admission does: its changes are gated like everybody's, until it removes the gate, which observers find",
   };
 }
+
+const whoMay = (who: readonly string[], permission: string): string =>
+  who.length === 0 ? `nobody but system:masters may ${permission}` : `may ${permission}: ${who.join(', ')}`;
 
 function holdersOf(who: readonly string[], permission: string): string {
   return `${who.length === 0 ? 'only system:masters' : `${who.length} besides system:masters`} may ${permission}`;
