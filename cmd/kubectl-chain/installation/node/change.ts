@@ -10,7 +10,7 @@ import { printable } from '../../core/terminal/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { printWarnings, replaceStuckPods, write } from './apply.ts';
 import { changedSettings, helmCommand } from './describe.ts';
-import { isGateDown, ROLLBACK_NOTE, untilGateAnswers, withGateBypassed } from './gate-bypass.ts';
+import { isGateDown, ROLLBACK_NOTE, throughGate, untilGateAnswers } from './gate-bypass.ts';
 import { installedNodes, isReady, type InstalledNode } from './installed.ts';
 import { nodeObjects } from './objects/all.ts';
 import { imageOf, VERSION_LABEL } from './objects/parts.ts';
@@ -117,21 +117,6 @@ async function writeRemaining(
     await write(kube, one);
     done.push(one);
     await replaceStuckPods(terminal, kube, [one]);
-  }
-}
-
-export async function throughGate(
-  terminal: Terminal,
-  kube: KubeApi,
-  { namespace }: NodeSpec,
-  mayBypass: boolean,
-  body: () => Promise<void>,
-): Promise<void> {
-  try {
-    await body();
-  } catch (error) {
-    if (!mayBypass || !isGateDown(error)) throw error;
-    await withGateBypassed(terminal, kube, namespace, body);
   }
 }
 

@@ -1,16 +1,22 @@
 /** With `failClosed: all`, the gate refuses the repair of a node that it needs. Kubernetes never sends changes of a webhook configuration to webhooks. */
-import { REPLACES_ANNOTATION } from '../../../../src/change/index.ts';
 import { listAt, textAt } from '../../../../src/change/json.ts';
 import { canonicalText } from '../../../../src/codec/index.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
+import type { ValidatingWebhook, ValidatingWebhookConfiguration } from '../../../../src/types/kubernetes.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
-import { entriesOf, isGate, webhookConfigurations } from '../../core/installed-gate/configurations.ts';
-import { metadataMap } from '../../core/installed-gate/gate-update.ts';
+import {
+  CONFIGURATION_TYPE,
+  entriesOf,
+  isGate,
+  webhookConfigurations,
+} from '../../core/installed-gate/configurations.ts';
+import { announced } from '../../core/installed-gate/gate-update.ts';
 import { failedWith } from '../../core/terminal/api-status.ts';
 import { pollUntil } from '../../core/terminal/poll.ts';
 import { printable } from '../../core/terminal/printable.ts';
 import { uninterrupted } from '../../core/terminal/signals.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
+import type { NodeSpec } from './values.ts';
 
 const CONDITION = 'node-repair';
 const PROPAGATION_TIMEOUT_MS = 30_000;
@@ -30,6 +36,22 @@ export async function untilGateAnswers(terminal: Terminal, kube: KubeApi, namesp
     PROPAGATION_TIMEOUT_MS,
     async () => !isGateDown(await kube.run(probe).catch((error: unknown) => error)),
   );
+}
+
+/** Runs `body`. If it fails because the gate is down, and `mayBypass`, runs it again past the gate. */
+export async function throughGate(
+  terminal: Terminal,
+  kube: KubeApi,
+  { namespace }: NodeSpec,
+  mayBypass: boolean,
+  body: () => Promise<void>,
+): Promise<void> {
+  try {
+    await body();
+  } catch (error) {
+    if (!mayBypass || !isGateDown(error)) throw error;
+    await withGateBypassed(terminal, kube, namespace, body);
+  }
 }
 
 /** While `body` runs, the gate skips the current user's writes to the namespace and to the observers' role bindings. */
@@ -67,12 +89,8 @@ async function setConditions(kube: KubeApi, added: readonly JsonObject[]): Promi
     const webhooks = entriesOf(gate).map((entry) => {
       const others = listAt(entry, 'matchConditions').filter((condition) => textAt(condition, 'name') !== CONDITION);
       return entry['failurePolicy'] === 'Fail' ? { ...entry, matchConditions: [...others, ...added] } : entry;
-    });
-    // The guard refuses an update of the entries that is not announced.
-    const replaces = textAt(gate, 'metadata', 'resourceVersion');
-    const annotations = { ...metadataMap(gate, 'annotations'), [REPLACES_ANNOTATION]: replaces };
-    const metadata = { ...(gate['metadata'] as JsonObject), annotations };
-    const type = { apiVersion: 'admissionregistration.k8s.io/v1', kind: 'ValidatingWebhookConfiguration' };
-    await kube.run(['replace', '--filename=-'], canonicalText({ ...type, ...gate, metadata, webhooks }));
+    }) as ValidatingWebhook[];
+    const changed = { ...(gate as ValidatingWebhookConfiguration), ...CONFIGURATION_TYPE, webhooks };
+    await kube.run(['replace', '--filename=-'], canonicalText(announced(changed, gate)));
   }
 }

@@ -1,5 +1,4 @@
 /** Compares the objects that a node's values generate with those in the cluster. */
-import { randomBytes } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { listAt, textAt } from '../../../../src/change/json.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
@@ -10,7 +9,7 @@ import { mergePatch, mergeThreeWay, omit } from './merge.ts';
 import { nodeObjects } from './objects/all.ts';
 import { PROMETHEUS_API } from './objects/monitoring.ts';
 import { NODE_LABEL, VERSION_LABEL, when, type KubeObject } from './objects/parts.ts';
-import { disruptionBudget, hookObjects } from './objects/shared.ts';
+import { disruptionBudget, hookObjects, newHookPath } from './objects/shared.ts';
 import { refuse } from './refuse.ts';
 import { valueAt, type NodeSpec } from './values.ts';
 
@@ -134,7 +133,7 @@ async function sharedWrites(kube: KubeApi, node: NodeSpec): Promise<readonly Wri
   const sets = await getObjects(kube, ['statefulsets', `--namespace=${namespace}`, NODE_SELECTOR]);
   const budget = disruptionBudget(node, new Set([name, ...sets.map(({ metadata }) => metadata.name)]).size);
   const { hook } = values.cluster;
-  const ofHook = when(hook, ...hookObjects(namespace, hook, randomBytes(20).toString('hex')));
+  const ofHook = when(hook, ...hookObjects(namespace, hook, newHookPath()));
   // For a user who may not read Secrets, the chain creator has created those of the webhooks.
   const live = (await ifPermitted(getAll(kube, [budget, ...ofHook]))) ?? [...(await getAll(kube, [budget])), ...ofHook];
   const before = sameIn(live, budget);

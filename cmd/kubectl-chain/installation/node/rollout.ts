@@ -4,6 +4,7 @@ import type { ObjectMeta } from '../../../../src/types/kubernetes.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
 import { pollUntil } from '../../core/terminal/poll.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
+import { conditionOf } from '../status/outage-cause.ts';
 import { getObjects } from './installed.ts';
 import { refuse } from './refuse.ts';
 
@@ -15,8 +16,7 @@ const FATAL_REASON = /Image|CrashLoopBackOff|ContainerError/;
 
 type Named = Pick<ObjectMeta, 'name' | 'namespace'>;
 
-const isPodReady = (pod: Pod): boolean =>
-  pod.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') === true;
+export const isPodReady = (pod: Pod): boolean => conditionOf(pod, 'Ready')?.status === 'True';
 
 /** The pod of a StatefulSet, unless it is terminating. Undefined until the controller has seen the newest template. */
 export async function rolloutOf(

@@ -38,7 +38,7 @@ export function outageCause(facts: NodeFacts, nowMs: number): OutageCause | unde
   return found && { ...found, cause: `pod ${facts.namespace}/${facts.name}-0 ${found.cause}` };
 }
 
-const condition = (pod: Pod, type: string) => pod.status?.conditions?.find((one) => one.type === type);
+export const conditionOf = (pod: Pod, type: string) => pod.status?.conditions?.find((one) => one.type === type);
 const podOf = ({ name, namespace }: NodeFacts): string => `${name}-0 -n ${namespace}`;
 
 /** The end of a message, on one line: a container's last words say why it ended. */
@@ -74,10 +74,10 @@ function machineCause(facts: NodeFacts, pod: Pod, nowMs: number): OutageCause | 
   const { nodeName: machine = '' } = pod.spec ?? {};
   const deletedMs = Date.parse(String(pod.metadata?.deletionTimestamp ?? ''));
   const isAbandoned =
-    condition(pod, 'Ready')?.status === 'False' &&
+    conditionOf(pod, 'Ready')?.status === 'False' &&
     containerStatuses.length > 0 &&
     containerStatuses.every(({ ready }) => ready);
-  const isLost = phase === 'Unknown' || reason === 'NodeLost' || condition(pod, 'Ready')?.status === 'Unknown';
+  const isLost = phase === 'Unknown' || reason === 'NodeLost' || conditionOf(pod, 'Ready')?.status === 'Unknown';
   if (isLost || isAbandoned || nowMs - deletedMs > STUCK_MS)
     return {
       cause: `is on the machine ${machine}, which does not answer`,
@@ -114,7 +114,7 @@ const SCHEDULING_REPAIRS: readonly (readonly [RegExp, string])[] = [
 ];
 
 function schedulingCause(pod: Pod): OutageCause | undefined {
-  const { status, message = '' } = condition(pod, 'PodScheduled') ?? {};
+  const { status, message = '' } = conditionOf(pod, 'PodScheduled') ?? {};
   if (status !== 'False') return undefined;
   const repairs = SCHEDULING_REPAIRS.filter(([pattern]) => pattern.test(message)).map(([, repair]) => repair);
   return {
@@ -171,7 +171,7 @@ function crashCause(reason: string, message: string, logs: string): OutageCause 
 }
 
 function startCause(facts: NodeFacts, pod: Pod): OutageCause | undefined {
-  if (condition(pod, 'Ready')?.status === 'True') return undefined;
+  if (conditionOf(pod, 'Ready')?.status === 'True') return undefined;
   const { reason = '', message } = facts.warning ?? {};
   const describe = `kubectl describe pod ${podOf(facts)}`;
   if (pod.status?.phase === 'Running')

@@ -7,6 +7,7 @@ import { KubeApi } from '../../../core/cluster/kube-api.ts';
 import type { GlobalOptions } from '../../../core/output/options.ts';
 import { ifPermitted } from '../../../core/terminal/api-status.ts';
 import type { Terminal } from '../../../core/terminal/terminal.ts';
+import { usageError } from '../../../core/terminal/usage-error.ts';
 import { claimOf, largerOf, requestedSize } from '../claim.ts';
 import { findNode, getObjects, installedNodes, type NodeChoice } from '../installed.ts';
 import { backedUpSecrets } from '../objects/node-config.ts';
@@ -30,7 +31,7 @@ const PRINT = 'fs.createReadStream(process.argv[1]).pipe(process.stdout)';
 export async function backUp(terminal: Terminal, file: string, options: BackupOptions): Promise<void> {
   const { fromClaim } = options;
   if (fromClaim === undefined && (options.archive ?? options.image) !== undefined)
-    throw new ChainError('CLI_USAGE', { problem: '--archive and --image need --from-claim' });
+    throw usageError('--archive and --image need --from-claim');
   if (existsSync(file)) throw new ChainError('CLI_FILE', { file, reason: 'it exists, and is never overwritten' });
   const kube = new KubeApi(terminal, options);
   const partial = `${file}.${process.pid}.partial`;

@@ -1,5 +1,4 @@
 import { descriptorIn } from '../../../../../src/client/config-title.ts';
-import { ChainError } from '../../../../../src/errors/chain-error.ts';
 import { describeBackup } from '../../../../../src/files/backup-archive.ts';
 import { isLossReason, LOSS_REASON_RULE } from '../../../../../src/modules/gaps/types.ts';
 import type { Hash } from '../../../../../src/types/brand.ts';
@@ -8,9 +7,10 @@ import { failedWith } from '../../../core/terminal/api-status.ts';
 import { confirm } from '../../../core/terminal/confirm.ts';
 import { printable } from '../../../core/terminal/printable.ts';
 import type { Terminal } from '../../../core/terminal/terminal.ts';
+import { usageError } from '../../../core/terminal/usage-error.ts';
 import { applyNode, createIfAbsent } from '../apply.ts';
 import { restoreClientBinding } from '../client-binding.ts';
-import { isGateDown, untilGateAnswers, withGateBypassed } from '../gate-bypass.ts';
+import { isGateDown, throughGate, untilGateAnswers } from '../gate-bypass.ts';
 import { findNode } from '../installed.ts';
 import { titleOf } from '../plan.ts';
 import { refuse } from '../refuse.ts';
@@ -67,7 +67,7 @@ export async function restore(terminal: Terminal, file: string, options: Restore
   if (options.dryRun === true) return terminal.stdout(`node ${title} restored (dry run)\n`);
   await confirm(terminal, options, `restore ${title}`);
 
-  const steps = async (): Promise<void> => {
+  await throughGate(terminal, kube, node, true, async () => {
     for (const object of [{ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } }, ...objects])
       await createIfAbsent(terminal, kube, object).catch((error: unknown) => {
         if (!failedWith(error, 'Forbidden') || isGateDown(error)) throw error;
@@ -88,10 +88,6 @@ export async function restore(terminal: Terminal, file: string, options: Restore
       throw error;
     }
     await scale(kube, node, 1);
-  };
-  await steps().catch((error: unknown) => {
-    if (!isGateDown(error)) throw error;
-    return withGateBypassed(terminal, kube, namespace, steps);
   });
   await untilReady(terminal, kube, node);
   if (manifest.validators === 1) await untilGateAnswers(terminal, kube, namespace);
@@ -106,10 +102,9 @@ export async function restore(terminal: Terminal, file: string, options: Restore
 
 /** For `chain-node restore`. */
 function nodeFlags({ acceptDataLoss: reason, through }: RestoreOptions): readonly string[] {
-  if (reason !== undefined && !isLossReason(reason))
-    throw new ChainError('CLI_USAGE', { problem: `--accept-data-loss ${LOSS_REASON_RULE}` });
+  if (reason !== undefined && !isLossReason(reason)) throw usageError(`--accept-data-loss ${LOSS_REASON_RULE}`);
   if (through !== undefined && !/^[1-9]\d{0,14}$/.test(through))
-    throw new ChainError('CLI_USAGE', { problem: `--through ${through}: must be a block height` });
+    throw usageError(`--through ${through}: must be a block height`);
   return Object.entries({ 'accept-data-loss': reason, through }).flatMap(([flag, value]) =>
     value === undefined ? [] : [`--${flag}=${value}`],
   );
