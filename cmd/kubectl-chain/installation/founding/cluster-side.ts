@@ -1,5 +1,4 @@
 /** What `init` and `enlist` create in the protected cluster: the address and the secret path of each webhook, and the access of each observer. */
-import { randomBytes } from 'node:crypto';
 import { textAt } from '../../../../src/change/json.ts';
 import type { NodeDescriptor } from '../../../../src/ledger/descriptor.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
@@ -18,7 +17,7 @@ import {
   RESTRICTED,
   spreadOverMachines,
 } from '../node/objects/parts.ts';
-import { hookObjects } from '../node/objects/shared.ts';
+import { hookObjects, newHookPath } from '../node/objects/shared.ts';
 import { DEFAULT_VALUES } from '../node/values.ts';
 import { poll } from '../../core/terminal/poll.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
@@ -40,16 +39,12 @@ export interface ClusterSide {
 
 const tokenName = (org: string): string => `${org}-token`;
 
-const newPath = (): string => randomBytes(20).toString('hex');
-
 export const hookPath = (kube: KubeApi, namespace: string, hook: string): Promise<string> =>
   secretValue(kube, namespace, hookName(hook), 'path');
 
-/** Returns the secret path of each webhook. Existing paths stay. */
-export async function createHooks(kube: KubeApi, side: ClusterSide): Promise<ReadonlyMap<string, string>> {
+/** Existing secret paths stay. */
+export async function createHooks(kube: KubeApi, side: ClusterSide): Promise<void> {
   const { namespace, hooks } = side;
-  const paths = new Map<string, string>();
-  for (const { name } of hooks) paths.set(name, (await hookPath(kube, namespace, name)) || newPath());
   const failoverPort = await failoverPortOf(kube, side);
   const withHosts = hooks.filter((hook) => nodesOf(side, hook).some(({ isOnHost }) => isOnHost));
   await applyAll(kube, [
@@ -59,47 +54,46 @@ export async function createHooks(kube: KubeApi, side: ClusterSide): Promise<Rea
   // A Service that is in use must not lead to a failover before that runs.
   for (const { name } of side.isGateInstalled === true ? withHosts : [])
     await kube.run(['rollout', 'status', `deployment/${hookName(name)}`, `--namespace=${namespace}`, '--timeout=5m']);
-  // The Service leads to the ready nodes if all are pods, and otherwise to a failover that knows which are ready.
-  const objectsOf = (hook: HookGroup): readonly object[] =>
-    hookObjects(
-      namespace,
-      hook.name,
-      paths.get(hook.name) ?? '',
-      withHosts.includes(hook) ? failoverLabels(hook) : undefined,
-    );
-  await applyAll(kube, hooks.flatMap(objectsOf));
-  return paths;
+  const objects = [];
+  for (const hook of hooks) {
+    const path = (await hookPath(kube, namespace, hook.name)) || newHookPath();
+    // The Service leads to the ready nodes if all are pods, and otherwise to a failover that knows which are ready.
+    const selector = withHosts.includes(hook) ? failoverLabels(hook) : undefined;
+    objects.push(...hookObjects(namespace, hook.name, path, selector));
+  }
+  await applyAll(kube, objects);
 }
 
-/** For the only node, on a host: no pod stands between the API server and it. Returns as `createHooks` does. */
+/** For the only node, on a host: no pod stands between the API server and it. */
 export async function createDirectHook(
   kube: KubeApi,
   namespace: string,
   hook: string,
   { validator }: NodeDescriptor,
-): Promise<ReadonlyMap<string, string>> {
-  const path = (await hookPath(kube, namespace, hook)) || newPath();
+): Promise<void> {
+  const path = (await hookPath(kube, namespace, hook)) || newHookPath();
   const [, host, port] = /^(.*):(\d+)$/.exec(validator.peerAddress) ?? [];
   const data = { path: btoa(path), url: btoa(`https://${host}:${portsFrom(Number(port)).webhook}/admit/${path}`) };
   const metadata = { name: hookName(hook), namespace, labels: NODE_LABEL };
   await applyAll(kube, [namespaceManifest(namespace), { apiVersion: 'v1', kind: 'Secret', metadata, data }]);
-  return new Map([[hook, path]]);
 }
 
-/** How the node of `org` on a host reaches the API server at `server`. An existing token stays. */
+/** What the node of `org` on a host needs to answer `hook`, and to reach the API server at `server`. An existing token stays. */
 export async function hostAccess(
   terminal: Terminal,
   kube: KubeApi,
   { namespace, server }: { readonly namespace: string; readonly server: string },
   org: string,
-): Promise<Omit<NodeSecrets, 'hookPath'>> {
+  hook: string,
+): Promise<NodeSecrets> {
   await applyAll(kube, accountManifests(namespace, org));
   const shown = await kube.run(['config', 'view', '--minify', '--flatten', '--output=jsonpath={.clusters[0].cluster}']);
   const cluster = JSON.parse(Buffer.from(shown).toString('utf8')) as JsonObject;
   const caData = textAt(cluster, 'certificate-authority-data');
+  const tlsServerName = textAt(cluster, 'tls-server-name');
   return poll(terminal, 250, async ({ elapsedMs }) => {
     const token = await secretValue(kube, namespace, tokenName(org), 'token');
-    if (token !== '') return { token, server, caData, tlsServerName: textAt(cluster, 'tls-server-name') };
+    if (token !== '') return { hookPath: await hookPath(kube, namespace, hook), token, server, caData, tlsServerName };
     if (elapsedMs() > TOKEN_MAX_MS)
       refuse(
         `the cluster has not put a token into the Secret ${namespace}/${tokenName(org)}`,

@@ -26,7 +26,7 @@ import { confirm } from '../../core/terminal/confirm.ts';
 import { homeFolder } from '../../core/terminal/home.ts';
 import { pollUntil } from '../../core/terminal/poll.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
-import { bindObservers, createHooks, failoverImage, hookPath, hostAccess } from './cluster-side.ts';
+import { bindObservers, createHooks, failoverImage, hostAccess } from './cluster-side.ts';
 import { planEnlistment, type EnlistPlan } from './enlist-plan.ts';
 import { invitationText, readInvitation, readRequest, refuse, sealSecrets, type Request } from './exchange.ts';
 import { checkedLabel, defaultImage, writePublicly } from './layout.ts';
@@ -227,13 +227,8 @@ async function writeInvitation(enlistment: Enlistment, hooks: Hooks): Promise<vo
   for (const { name: hook, orgs } of hooks)
     for (const [org, key] of hosts) {
       if (!orgs.some((one) => one === org)) continue;
-      const access = await hostAccess(terminal, kube, { namespace, server }, org);
-      const secrets = {
-        enlisted: { name: record.name, hook },
-        hookPath: await hookPath(kube, namespace, hook),
-        ...access,
-      };
-      sealed.push([org, sealSecrets(key, hash, org, secrets)] as const);
+      const access = await hostAccess(terminal, kube, { namespace, server }, org, hook);
+      sealed.push([org, sealSecrets(key, hash, org, { enlisted: { name: record.name, hook }, ...access })] as const);
     }
   const isFounder = (org: string | undefined): boolean => genesis.orgs.some(({ name }) => name === org);
   const descriptors = [

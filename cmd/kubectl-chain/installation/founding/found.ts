@@ -85,7 +85,8 @@ export async function found(
       'Change a running chain by votes: `kubectl chain invite`, `propose member`, `propose govern`, `propose policy`. For a new chain, choose another --name.',
     );
 
-  if (foundedGate(home, hash)?.orgs !== undefined)
+  const gate = foundedGate(home, hash);
+  if (gate?.orgs !== undefined)
     refuse(
       `the chain ${options.name} has grown, and \`init\` would give its webhooks back to the initial organisations`,
       'To repair the gate, run `kubectl chain install`.',
@@ -98,11 +99,9 @@ export async function found(
   const nodes = requests.map((request) => ({ ...request.node, isOnHost: isOnHost(request) }));
   const [[hook], [sole]] = [hooks, nodes];
   // A repeated `init` keeps the address that the chain expects.
-  const isDirect = foundedGate(home, hash)?.hook.every((flag) => !flag.includes('.svc/')) ?? options.direct;
-  const paths =
-    isDirect && hook && sole?.isOnHost
-      ? await createDirectHook(kube, namespace, hook.name, sole)
-      : await createHooks(kube, { namespace, image, isOpenShift: podsRewritten, hooks, nodes });
+  const isDirect = gate?.hook.every((flag) => !flag.includes('.svc/')) ?? options.direct;
+  if (isDirect && hook && sole?.isOnHost) await createDirectHook(kube, namespace, hook.name, sole);
+  else await createHooks(kube, { namespace, image, isOpenShift: podsRewritten, hooks, nodes });
   await bindObservers(
     kube,
     namespace,
@@ -114,16 +113,15 @@ export async function found(
     namespace,
     hook: await hookFlags(kube, namespace, hooks),
     // `install` may have replaced the authorities since.
-    webhookCa: foundedGate(home, hash)?.webhookCa ?? authoritiesOf(nodes),
+    webhookCa: gate?.webhookCa ?? authoritiesOf(nodes),
   });
 
   const { server } = kubeContext(terminal.env, options);
   const secrets: (readonly [org: string, key: string, secrets: NodeSecrets])[] = [];
   for (const { node, sealingKey } of requests) {
     if (sealingKey === undefined) continue;
-    const hookPath = paths.get(hooks.find(({ orgs }) => orgs.includes(node.org))?.name ?? '') ?? '';
-    const access = await hostAccess(terminal, kube, { namespace, server }, node.org);
-    secrets.push([node.org, sealingKey, { hookPath, ...access }]);
+    const served = hooks.find(({ orgs }) => orgs.includes(node.org))?.name ?? '';
+    secrets.push([node.org, sealingKey, await hostAccess(terminal, kube, { namespace, server }, node.org, served)]);
   }
   if (secrets.length > 0) terminal.stderr(`note: nodes on hosts must reach the API server at ${server} (--server)\n`);
   const open = { genesis: utf8Decode(bytes), descriptors: requests.map(({ line }) => line), namespace, podsRewritten };

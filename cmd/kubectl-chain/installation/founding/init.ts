@@ -39,29 +39,16 @@ export async function init(
   given: InitOptions,
   runtime = kubelet,
 ): Promise<void> {
-  const { request, protect, govern, me, member, role, address, storageClass, onlyProtected, image, name } = given;
+  const { request, protect, govern, onlyProtected, name } = given;
+  const hasAny = (...flags: readonly (keyof InitOptions)[]): boolean => flags.some((flag) => given[flag] !== undefined);
   if (given.failClosed !== undefined && !FAIL_CLOSED_MODES.includes(given.failClosed))
     throw usageError(`--fail-closed ${given.failClosed}: must be ${FAIL_CLOSED_MODES.join(' or ')}`);
-  if (
-    govern === undefined &&
-    (given.deployer ?? given.mode ?? given.exempt ?? given.allow ?? given.cover) !== undefined
-  )
+  if (govern === undefined && hasAny('deployer', 'mode', 'exempt', 'allow', 'cover'))
     throw usageError('--deployer, --allow, --mode, --exempt and --cover need --govern NAMESPACE');
-  const isAboutNode = [
-    me,
-    member,
-    role,
-    address,
-    storageClass,
-    given.onCall,
-    given.mayFreeze,
-    given.heartbeatFile,
-  ].some((flag) => flag !== undefined);
+  const isAboutNode = hasAny('me', 'member', 'role', 'address', 'storageClass', 'onCall', 'mayFreeze', 'heartbeatFile');
   const isOnlyPlan =
     !isAboutNode &&
-    [request, protect, govern, onlyProtected, image, name, given.kubeUser, given.mayRepair, given.direct].every(
-      (flag) => flag === undefined,
-    );
+    !hasAny('request', 'protect', 'govern', 'onlyProtected', 'image', 'name', 'kubeUser', 'mayRepair', 'direct');
   if (isOnlyPlan && orgs.length > 0) return writePlan(terminal, orgs, { ...given, chainNamespace: namespaceOf(given) });
   const options = { ...given, name: checkedLabel('--name', name ?? 'production') };
   for (const namespace of protect ?? [])
@@ -102,17 +89,14 @@ async function initCommittee(terminal: Terminal, files: readonly string[], optio
   writePublicly(file, await found(terminal, requests, terms, options));
   terminal.stderr(describeIdentity(readInvitation(file)));
   terminal.stdout(`${file}\n`);
-  if (options.direct === true)
-    return terminal.stderr(`
-Next, send ${file} to the host and to your colleagues. Each of them, and you, run:
-  kubectl chain join ${file}
-When the node has started, you run:
-  kubectl chain install
-`);
+  const [receivers, nodesHave] =
+    options.direct === true
+      ? ['the host and to your colleagues', 'the node has']
+      : ['all organisations; each can read only its own secrets in it', 'all nodes have'];
   terminal.stderr(`
-Next, send ${file} to all organisations; each can read only its own secrets in it. Each of them, and you, run:
+Next, send ${file} to ${receivers}. Each of them, and you, run:
   kubectl chain join ${file}
-When all nodes have started, you run:
+When ${nodesHave} started, you run:
   kubectl chain install
 `);
 }
