@@ -1,10 +1,10 @@
-import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts';
+import { isChainError } from '../../../../src/errors/chain-error.ts';
 import { audit } from '../../audit/history/audit.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
 import type { GlobalOptions } from '../../core/output/options.ts';
 import { poll } from '../../core/terminal/poll.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
-import { keyName, organisations, ownOrganisation, type Trial } from './layout.ts';
+import { keyName, organisations, ownOrganisation, refuse, type Trial } from './layout.ts';
 import { vote } from '../../change/votes/vote.ts';
 
 const DECIDES_WITHIN_MS = 60_000;
@@ -26,10 +26,10 @@ export async function runDemo(
   terminal.stdout(`${refusal}\n`);
   const proposal = proposalIn(refusal);
   if (proposal === undefined)
-    throw new ChainError('CLI_TRIAL', {
-      problem: 'the change was not refused, although it has no votes',
-      remedy: 'See `kubectl chain status` and `kubectl chain proposals`.',
-    });
+    refuse(
+      'the change was not refused, although it has no votes',
+      'See `kubectl chain status` and `kubectl chain proposals`.',
+    );
   const voters = organisations.filter((org) => org !== ownOrganisation).slice(0, 2);
   for (const org of voters) {
     const key = keyName(trial, org);

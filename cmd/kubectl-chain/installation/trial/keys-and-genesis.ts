@@ -1,6 +1,5 @@
-import { randomBytes } from 'node:crypto';
 import { mkdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { stringify } from 'yaml';
 import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
 import { makeGenesis, writeGenesis } from '../../../../src/operate/genesis-command.ts';
@@ -9,6 +8,7 @@ import type { OrgId } from '../../../../src/types/brand.ts';
 import { writeMemberKey } from '../../keys/key-files.ts';
 import { hookHost } from '../node/objects/parts.ts';
 import { keysFolder, writePrivately } from '../../core/terminal/home.ts';
+import { newHookPath } from '../node/objects/shared.ts';
 import {
   apiUrl,
   clusterName,
@@ -21,16 +21,18 @@ import {
   type Trial,
 } from './layout.ts';
 
+const NODE_FILES = [
+  ...['vote', 'tx', 'checkpoint'].map((key) => `keys/${key}.pem`),
+  ...['peer', 'api', 'webhook'].flatMap((server) => [`tls/${server}.key`, `tls/${server}.crt`]),
+];
+
 export interface KeysAndGenesis {
   readonly genesisFile: string;
   /** Certificate authorities of the nodes' APIs. */
   readonly apiCaFile: string;
   /** Certificate authorities of their webhooks, PEM. */
   readonly webhookCa: string;
-  /**
-   * Secret part of the webhooks' path, which only the API server gets, because it presents no certificate in most clusters. Kubernetes allows no capital
-   * letters there.
-   */
+  /** Secret part of the webhooks' path. */
   readonly pathSecret: string;
   /** Keys and certificates of each organisation's node, by name. */
   readonly files: ReadonlyMap<Organisation, Readonly<Record<string, string>>>;
@@ -46,44 +48,26 @@ export async function createKeysAndGenesis(
   guarded: readonly string[],
   addresses: ReadonlyMap<string, string>,
 ): Promise<KeysAndGenesis> {
-  const folders = new Map(organisations.map((org) => [org, join(trial.folder, org)] as const));
-  await Promise.all([...folders].map(([org, dir]) => makeKeys(trial, org, dir, addresses.get(org) ?? '')));
+  await Promise.all(organisations.map((org) => makeKeys(trial, org, addresses.get(org) ?? '')));
   const planFile = join(trial.folder, 'plan.yaml');
   writePrivately(planFile, stringify(planOf(trial, user, guarded)));
-  const descriptors = [...folders.values()].map((dir) => join(dir, 'descriptor.json'));
+  const descriptors = organisations.map((org) => join(trial.folder, org, 'descriptor.json'));
   const genesis = await makeGenesis(planFile, descriptors);
   const genesisFile = join(trial.folder, 'genesis.json');
   await writeGenesis(genesisFile, genesis);
-  const pathSecret = randomBytes(20).toString('hex');
   const read = (org: Organisation, file: string): string =>
-    readFileSync(join(folders.get(org) ?? '', file), 'utf8').trimEnd() + '\n';
+    readFileSync(join(trial.folder, org, file), 'utf8').trimEnd() + '\n';
   const bundle = (file: string): string => organisations.map((org) => read(org, file)).join('');
   const apiCaFile = join(trial.folder, 'api-ca.crt');
   writePrivately(apiCaFile, bundle('tls/api-ca.crt'));
-  return {
-    genesisFile,
-    apiCaFile,
-    webhookCa: bundle('tls/webhook-ca.crt'),
-    pathSecret,
-    files: new Map(
-      organisations.map((org) => [
-        org,
-        {
-          ...Object.fromEntries(
-            ['vote', 'tx', 'checkpoint'].map((key) => [`${key}.pem`, read(org, `keys/${key}.pem`)]),
-          ),
-          ...Object.fromEntries(
-            ['peer', 'api', 'webhook'].flatMap((server) =>
-              [`${server}.key`, `${server}.crt`].map((file) => [file, read(org, `tls/${file}`)]),
-            ),
-          ),
-        },
-      ]),
-    ),
-  };
+  const filesOf = (org: Organisation) =>
+    Object.fromEntries(NODE_FILES.map((file) => [basename(file), read(org, file)]));
+  const files = new Map(organisations.map((org) => [org, filesOf(org)]));
+  return { genesisFile, apiCaFile, webhookCa: bundle('tls/webhook-ca.crt'), pathSecret: newHookPath(), files };
 }
 
-async function makeKeys(trial: Trial, org: Organisation, dir: string, address: string): Promise<void> {
+async function makeKeys(trial: Trial, org: Organisation, address: string): Promise<void> {
+  const dir = join(trial.folder, org);
   const keyFile = join(keysFolder(trial.home), `${keyName(trial, org)}.pem`);
   writeMemberKey(keyFile, { name: org, org, roles: ['member', 'operator', 'auditor'] }, null);
   mkdirSync(dir, { recursive: true, mode: 0o700 });

@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { portsFrom } from '../node/objects/parts.ts';
 import { DEFAULT_VALUES } from '../node/values.ts';
 import { keysFolder, type HomeConfig } from '../../core/terminal/home.ts';
@@ -17,8 +18,8 @@ export const hooks: readonly { readonly name: string; readonly orgs: readonly Or
 
 export const ports = portsFrom(DEFAULT_VALUES.port);
 export const clusterName = 'trial';
-/** Name of its webhook configuration. */
-export const gateName = 'kubectl-chain';
+/** The namespace that it creates and protects without --guard. */
+export const DEMO_NAMESPACE = 'guarded';
 
 /** Every object of a trial in the cluster has this label, with the chain's namespace as value. */
 export const label = 'kubectl-chain.dev/trial';
@@ -54,3 +55,7 @@ export const apiUrl = ({ namespace }: Trial, org: Organisation): string =>
 
 export const pinnedAs = ({ chains }: HomeConfig, { name }: Trial): HomeConfig['chains'][number] | undefined =>
   chains.find((chain) => chain.name === name);
+
+export function refuse(problem: string, remedy: string): never {
+  throw new ChainError('CLI_TRIAL', { problem, remedy });
+}

@@ -1,6 +1,4 @@
 import { existsSync } from 'node:fs';
-import { textAt } from '../../../../src/change/json.ts';
-import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { RBAC_GROUP } from '../../../../src/governance/rights.ts';
 import type { SelfSubjectAccessReview } from '../../../../src/kube/objects.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
@@ -9,7 +7,7 @@ import { asList, nameOf } from '../../core/cluster/objects.ts';
 import { installedGates } from '../../core/installed-gate/configurations.ts';
 import { isDefaultClass, refuseNetworkStorage, STORAGE_CLASSES } from '../node/storage-class.ts';
 import { readHomeConfig } from '../../core/terminal/home.ts';
-import { keyFiles, pinnedAs, type Trial } from './layout.ts';
+import { DEMO_NAMESPACE, keyFiles, pinnedAs, refuse, type Trial } from './layout.ts';
 
 /** Permissions that a trial needs. */
 const made: readonly (readonly [group: string, resource: string])[] = [
@@ -21,9 +19,8 @@ const made: readonly (readonly [group: string, resource: string])[] = [
 ];
 
 export interface TrialRequest {
-  /** Existing namespaces; if empty, the trial creates the namespace `made`. */
+  /** Existing namespaces; if empty, the trial creates its own. */
   readonly guard: readonly string[];
-  readonly made: string;
   readonly storageClass: string | undefined;
   readonly context: string;
 }
@@ -66,10 +63,6 @@ export async function checkCluster(kube: KubeApi, trial: Trial, asked: TrialRequ
 const removeFirst = ({ namespace }: Trial): string =>
   `Remove it with \`kubectl chain trial --delete --namespace ${namespace}\`, or choose another --namespace.`;
 
-function refuse(problem: string, remedy: string): never {
-  throw new ChainError('CLI_TRIAL', { problem, remedy });
-}
-
 async function checkRights(kube: KubeApi): Promise<void> {
   const reviews = made.map(([group, resource]): SelfSubjectAccessReview => ({
     apiVersion: 'authorization.k8s.io/v1',
@@ -87,11 +80,11 @@ async function checkRights(kube: KubeApi): Promise<void> {
     );
 }
 
-function checkGuarded(names: readonly string[], trial: Trial, { guard, made: name }: TrialRequest): void {
-  if (guard.length === 0 && names.includes(name))
+function checkGuarded(names: readonly string[], trial: Trial, { guard }: TrialRequest): void {
+  if (guard.length === 0 && names.includes(DEMO_NAMESPACE))
     refuse(
-      `the namespace ${name} already exists, and the trial needs to create it`,
-      `To protect the existing namespace, use --guard ${name}.`,
+      `the namespace ${DEMO_NAMESPACE} already exists, and the trial needs to create it`,
+      `To protect the existing namespace, use --guard ${DEMO_NAMESPACE}.`,
     );
   const missing = guard.find((namespace) => !names.includes(namespace));
   if (missing !== undefined) refuse(`--guard ${missing}: the namespace does not exist`, 'Create it first.');
@@ -105,7 +98,7 @@ function checkGuarded(names: readonly string[], trial: Trial, { guard, made: nam
 
 function checkClasses(classes: readonly JsonObject[], wanted: string | undefined): void {
   const names = classes.map(nameOf).join(', ') || 'none';
-  if (wanted !== undefined && !classes.some((one) => textAt(one, 'metadata', 'name') === wanted))
+  if (wanted !== undefined && !classes.some((one) => nameOf(one) === wanted))
     refuse(`--storage-class ${wanted}: the cluster has ${names}`, 'Choose one of these.');
   if (wanted === undefined && !classes.some(isDefaultClass))
     refuse(

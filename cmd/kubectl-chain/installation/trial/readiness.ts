@@ -1,11 +1,12 @@
 import { textAt } from '../../../../src/change/json.ts';
-import { ChainError } from '../../../../src/errors/chain-error.ts';
-import type { JsonObject } from '../../../../src/types/json.ts';
+import type { Pod } from '../../../../src/kube/objects.ts';
 import { version } from '../../../../src/version.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
 import { poll } from '../../core/terminal/poll.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
-import { organisations, type Trial } from './layout.ts';
+import { isPodReady } from '../node/rollout.ts';
+import { conditionOf } from '../status/outage-cause.ts';
+import { organisations, refuse, type Trial } from './layout.ts';
 
 const POLL_EVERY_MS = 1_000;
 const START_MAX_MS = 240_000;
@@ -15,56 +16,48 @@ const UNSCHEDULED_MAX_MS = 60_000;
 const IMAGE_REASONS = ['ErrImagePull', 'ImagePullBackOff', 'ErrImageNeverPull', 'InvalidImageName'];
 const BROKEN_REASONS = ['CreateContainerConfigError', 'CreateContainerError', 'RunContainerError', 'CrashLoopBackOff'];
 
-interface PodStatus {
-  readonly conditions?: readonly { readonly type: string; readonly status: string; readonly message?: string }[];
-  readonly containerStatuses?: readonly {
-    readonly state?: { readonly waiting?: { readonly reason?: string; readonly message?: string } };
-  }[];
-}
-
 /** Returns when every node answers. Throws CLI_TRIAL with the reason of Kubernetes if a pod does not start. */
 export async function untilNodesReady(terminal: Terminal, kube: KubeApi, trial: Trial, image: string): Promise<void> {
   let reported = -1;
   await poll(terminal, POLL_EVERY_MS, async ({ elapsedMs }) => {
-    const pods = await kube.items(`/api/v1/namespaces/${trial.namespace}/pods`);
-    const ready = pods.filter((pod) => conditionOf(pod, 'Ready')?.status === 'True').length;
+    const pods = await kube.items<Pod>(`/api/v1/namespaces/${trial.namespace}/pods`);
+    const ready = pods.filter(isPodReady).length;
     if (ready === organisations.length) return true;
     if (ready !== reported) terminal.stderr(`  ${ready} of ${organisations.length} nodes are ready\n`);
     reported = ready;
     const waitedMs = elapsedMs();
     for (const pod of pods) await refuseBroken(kube, pod, image, waitedMs);
     if (waitedMs > START_MAX_MS || (pods.length === 0 && waitedMs > UNSCHEDULED_MAX_MS))
-      throw new ChainError('CLI_TRIAL', {
-        problem: `${ready} of ${organisations.length} nodes are ready after ${Math.round(waitedMs / 1000)} s`,
-        remedy: (await warningsIn(kube, trial)) || 'Kubernetes reports no reason; the machine may be too slow.',
-      });
+      refuse(
+        `${ready} of ${organisations.length} nodes are ready after ${Math.round(waitedMs / 1000)} s`,
+        (await warningsIn(kube, trial)) || 'Kubernetes reports no reason; the machine may be too slow.',
+      );
     return undefined;
   });
 }
 
-async function refuseBroken(kube: KubeApi, pod: JsonObject, image: string, waitedMs: number): Promise<void> {
-  const name = `pod ${textAt(pod, 'metadata', 'name')}`;
-  const { containerStatuses = [] } = (pod['status'] ?? {}) as PodStatus;
+async function refuseBroken(kube: KubeApi, pod: Pod, image: string, waitedMs: number): Promise<void> {
+  const name = `pod ${pod.metadata?.name}`;
+  const { containerStatuses = [] } = pod.status ?? {};
   for (const { reason = '', message = '' } of containerStatuses.map(({ state }) => state?.waiting ?? {})) {
-    if (IMAGE_REASONS.includes(reason))
-      throw new ChainError('CLI_TRIAL', { problem: `${name}: ${reason}: ${message}`, remedy: imageHelp(image) });
+    if (IMAGE_REASONS.includes(reason)) refuse(`${name}: ${reason}: ${message}`, imageHelp(image));
     if (BROKEN_REASONS.includes(reason))
-      throw new ChainError('CLI_TRIAL', {
-        problem: `${name} does not start: ${reason}: ${(await containerLog(kube, pod)) || message}`,
-        remedy: `The image ${image} must have the same release as this plugin, ${version}.`,
-      });
+      refuse(
+        `${name} does not start: ${reason}: ${(await containerLog(kube, pod)) || message}`,
+        `The image ${image} must have the same release as this plugin, ${version}.`,
+      );
   }
   const scheduled = conditionOf(pod, 'PodScheduled');
   if (scheduled?.status === 'False' && waitedMs > UNSCHEDULED_MAX_MS)
-    throw new ChainError('CLI_TRIAL', {
-      problem: `Kubernetes cannot schedule ${name}: ${scheduled.message ?? ''}`,
-      remedy: `The trial needs four volumes of 1 GiB: see \`kubectl get storageclass,persistentvolume\`, and choose another class with --storage-class.`,
-    });
+    refuse(
+      `Kubernetes cannot schedule ${name}: ${scheduled.message ?? ''}`,
+      `The trial needs four volumes of 1 GiB: see \`kubectl get storageclass,persistentvolume\`, and choose another class with --storage-class.`,
+    );
 }
 
 /** The output of the container before it ended; empty if it never ran. Between two starts, only one of the two logs exists. */
-async function containerLog(kube: KubeApi, pod: JsonObject): Promise<string> {
-  const args = ['logs', textAt(pod, 'metadata', 'name'), `--namespace=${textAt(pod, 'metadata', 'namespace')}`];
+async function containerLog(kube: KubeApi, pod: Pod): Promise<string> {
+  const args = ['logs', pod.metadata?.name ?? '', `--namespace=${pod.metadata?.namespace}`];
   for (const which of ['--previous=true', '--previous=false']) {
     const reported = await kube.run([...args, '--tail=5', which]).catch(() => '');
     if (reported.length > 0) return Buffer.from(reported).toString('utf8').trim();
@@ -81,9 +74,6 @@ function imageHelp(image: string): string {
     '  others:    push it to a registry of the cluster, and set --image',
   ].join('\n');
 }
-
-const conditionOf = (pod: JsonObject, type: string): NonNullable<PodStatus['conditions']>[number] | undefined =>
-  ((pod['status'] ?? {}) as PodStatus).conditions?.find((condition) => condition.type === type);
 
 async function warningsIn(kube: KubeApi, { namespace }: Trial): Promise<string> {
   const events = await kube.items(`/api/v1/namespaces/${namespace}/events`);

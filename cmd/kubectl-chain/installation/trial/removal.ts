@@ -1,12 +1,16 @@
 import { existsSync, globSync, readdirSync, rmdirSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { textAt } from '../../../../src/change/json.ts';
-import { ChainError } from '../../../../src/errors/chain-error.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
 import { nameOf } from '../../core/cluster/objects.ts';
 import { uninstall } from '../gate/uninstall.ts';
-import { entriesOf, installedGates, webhookConfigurations } from '../../core/installed-gate/configurations.ts';
+import {
+  DEFAULT_GATE_NAME,
+  entriesOf,
+  isGate,
+  webhookConfigurations,
+} from '../../core/installed-gate/configurations.ts';
 import type { GlobalOptions } from '../../core/output/options.ts';
 import {
   configFile,
@@ -17,7 +21,7 @@ import {
   writeHomeConfig,
 } from '../../core/terminal/home.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
-import { gateName, keyFiles, label, pinnedAs, type Trial } from './layout.ts';
+import { keyFiles, label, pinnedAs, refuse, type Trial } from './layout.ts';
 
 /**
  * Removes everything of a trial from the cluster, also after an incomplete start, and does not depend on its pods. Deletes the webhooks first: without
@@ -32,17 +36,17 @@ export async function removeFromCluster(
   const kube = new KubeApi(terminal, options);
   const own = await kube.get(`/api/v1/namespaces/${namespace}`);
   if (own !== undefined && textAt(own, 'metadata', 'labels', label) !== namespace)
-    throw new ChainError('CLI_TRIAL', {
-      problem: `the namespace ${namespace} does not belong to a trial`,
-      remedy: 'Nothing was removed. Set --namespace to the namespace of the trial.',
-    });
+    refuse(
+      `the namespace ${namespace} does not belong to a trial`,
+      'Nothing was removed. Set --namespace to the namespace of the trial.',
+    );
   const removed: string[] = [];
   const webhooks = await webhookConfigurations(kube);
   const gate = webhooks.find((each) => callsNamespace(each, namespace));
   // Without any gate, other objects may still exist: an earlier removal was interrupted.
-  if (gate !== undefined || (own !== undefined && (await installedGates(kube)).length === 0)) {
+  if (gate !== undefined || (own !== undefined && !webhooks.some(isGate))) {
     const quiet = { ...terminal, stdout: (text: string) => void removed.push(text) };
-    const name = gate === undefined ? gateName : textAt(gate, 'metadata', 'name');
+    const name = gate === undefined ? DEFAULT_GATE_NAME : nameOf(gate);
     await uninstall(quiet, { ...options, name, yes: true });
   }
   const volumes = await retained(kube, namespace);

@@ -2,10 +2,10 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { textAt } from '../../../../src/change/json.ts';
 import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts';
-import { version } from '../../../../src/version.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
 import { kubeContext } from '../../core/cluster/kubeconfig.ts';
-import { asList } from '../../core/cluster/objects.ts';
+import { asList, nameOf } from '../../core/cluster/objects.ts';
+import { defaultImage } from '../founding/layout.ts';
 import { install } from '../gate/install.ts';
 import { addTrust } from '../../keys/trust.ts';
 import { hookHost } from '../node/objects/parts.ts';
@@ -18,7 +18,7 @@ import { usageError } from '../../core/terminal/usage-error.ts';
 import { withoutOutput } from '../founding/prepare.ts';
 import { runDemo } from './demo.ts';
 import { createKeysAndGenesis } from './keys-and-genesis.ts';
-import { gateName, hooks, keyFiles, keyName, organisations, trialIn, type Trial } from './layout.ts';
+import { DEMO_NAMESPACE, hooks, keyFiles, keyName, organisations, trialIn, type Trial } from './layout.ts';
 import { namespaceManifest, networkManifests, nodeManifests } from './manifests.ts';
 import { checkCluster } from './preconditions.ts';
 import { untilNodesReady } from './readiness.ts';
@@ -34,8 +34,6 @@ export interface TrialOptions extends GlobalOptions {
   readonly yes?: boolean;
 }
 
-const madeNamespace = 'guarded';
-
 /** Starts a committee of four in the user's own cluster, which protects only a few namespaces; or deletes it. */
 export async function trial(terminal: Terminal, options: TrialOptions): Promise<void> {
   if (!/^[a-z0-9]([-a-z0-9]{0,40}[a-z0-9])?$/.test(options.namespace))
@@ -46,11 +44,11 @@ export async function trial(terminal: Terminal, options: TrialOptions): Promise<
 
 async function startTrial(terminal: Terminal, chosen: Trial, options: TrialOptions): Promise<void> {
   const { name: context } = kubeContext(terminal.env, options);
-  const { guard = [], storageClass, image = `kubectl-chain:${version}` } = options;
-  const guarded = guard.length === 0 ? [madeNamespace] : guard;
+  const { guard = [], storageClass, image = defaultImage } = options;
+  const guarded = guard.length === 0 ? [DEMO_NAMESPACE] : guard;
   const kube = new KubeApi(terminal, options);
   const user = await currentUser(terminal, options, context);
-  await checkCluster(kube, chosen, { guard, made: madeNamespace, storageClass, context });
+  await checkCluster(kube, chosen, { guard, storageClass, context });
   terminal.stderr(
     [
       `This creates a committee of four organisations (${organisations.join(', ')}) in the cluster of kube context ${context || '(none)'}:`,
@@ -140,9 +138,7 @@ async function createTrial(
   const made = guard === undefined ? guarded.map((name) => namespaceManifest(chosen, name)) : [];
   await apply([...made, ...networkManifests(chosen)]);
   const services = await kube.items(`/api/v1/namespaces/${chosen.namespace}/services`);
-  const addresses = services.map(
-    (service) => [textAt(service, 'metadata', 'name'), textAt(service, 'spec', 'clusterIP')] as const,
-  );
+  const addresses = services.map((service) => [nameOf(service), textAt(service, 'spec', 'clusterIP')] as const);
   const created = await createKeysAndGenesis(chosen, user, guarded, new Map(addresses));
   const { genesisFile, apiCaFile, webhookCa, pathSecret } = created;
 
@@ -159,9 +155,6 @@ async function createTrial(
     chain: chosen.name,
     hook: hooks.map(({ name }) => `${name}=https://${hookHost(name, chosen.namespace)}/admit/${pathSecret}`),
     webhookCa,
-    name: gateName,
-    failurePolicy: 'Fail',
-    profile: 'standard',
     mirrors: true,
     yes: true,
   });
