@@ -17,7 +17,7 @@ import type { Hash } from '../types/brand.ts';
 import type { Json } from '../types/json.ts';
 import { SINCE_VERSION } from '../types/rules.ts';
 import { listOf, objectOf } from './answer.ts';
-import { describeLoss, lossOf, timeOf } from './data-loss.ts';
+import { decidedByMs, describeLoss, lossOf } from './data-loss.ts';
 import type { EndpointPool } from './endpoint-pool.ts';
 import type { LastSeen, LastSeenStore } from './last-seen.ts';
 import { documentOf, statePath, stateValues } from './state-values.ts';
@@ -129,7 +129,7 @@ export class Heads {
           await this.requireContinued(endpoint, { size: seen.logSize, root: seen.logRoot }, head);
       }
     } catch (error) {
-      const mayBeLost = seen !== null && timeMs > timeOf(seen) && appVersion >= SINCE_VERSION.dataLosses;
+      const mayBeLost = seen !== null && timeMs > decidedByMs(seen) && appVersion >= SINCE_VERSION.dataLosses;
       throw (mayBeLost ? await this.#recordedLoss(seen, endpoint) : undefined) ?? error;
     }
     const { logSize, logRoot } = head.state;

@@ -1,4 +1,5 @@
 import type { ChainReader } from '../../../src/client/reader.ts';
+import { timeOf } from '../../../src/client/time-text.ts';
 import { KEY } from '../../../src/execution/state-keys.ts';
 import { BRAKES_KEY, breakGlassKey, TICKETS_KEY } from '../../../src/modules/emergency/state-keys.ts';
 import type { Brake, BreakGlass, Tickets } from '../../../src/modules/emergency/types.ts';
@@ -68,7 +69,6 @@ export interface EmergenciesJson {
 }
 
 type State = Awaited<ReturnType<ChainReader['state']>>['values'];
-const time = (ms: number): string => new Date(ms).toISOString();
 
 /** `values`: with `BRAKES_KEY` and `KEY.orgs`. */
 export async function emergencies(reader: ChainReader, values: State, nowMs: number): Promise<EmergenciesJson> {
@@ -84,19 +84,19 @@ export async function emergencies(reader: ChainReader, values: State, nowMs: num
     brakes: (documentOf<readonly Brake[]>(values, BRAKES_KEY) ?? [])
       .filter(({ untilMs }) => nowMs < untilMs)
       .map(({ org, member, clusters, match, reason, untilMs }) => {
-        return { org, member, clusters, scope: scopeText(match), reason, until: time(untilMs) };
+        return { org, member, clusters, scope: scopeText(match), reason, until: timeOf(untilMs) };
       }),
     breakGlass: glasses.flatMap(({ org, open }) => {
       if (open === null || nowMs >= open.untilMs) return [];
       const { member, cluster, match, incident, untilMs, usesLeft } = open;
-      return [{ org, member, cluster, scope: scopeText(match), incident, until: time(untilMs), usesLeft }];
+      return [{ org, member, cluster, scope: scopeText(match), incident, until: timeOf(untilMs), usesLeft }];
     }),
     access: accessKeys
       .flatMap((key) => documentOf<Access>(accesses.values, key) ?? [])
       .filter(({ end, untilMs }) => end === undefined && nowMs < untilMs)
       .map(({ proposal, grant, reason, untilMs, useCount: uses }) => {
         const { org, member, user, cluster } = grant;
-        return { proposal, org, member, user, cluster, scope: accessText(grant), reason, until: time(untilMs), uses };
+        return { proposal, org, member, user, cluster, scope: accessText(grant), reason, until: timeOf(untilMs), uses };
       }),
     ratifications: glasses.flatMap(({ org, unratified }) =>
       unratified.map(({ id, member, incident, uses, proposal, isOverdue = false }) => {
@@ -109,7 +109,7 @@ export async function emergencies(reader: ChainReader, values: State, nowMs: num
         member,
         cluster,
         scope: scopeText(match),
-        until: time(untilMs),
+        until: timeOf(untilMs),
         ended: untilMs <= nowMs,
         proposal: id,
         count,

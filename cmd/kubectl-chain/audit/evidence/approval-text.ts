@@ -1,5 +1,6 @@
 import type { ProvenApproval } from '../../../../src/client/approvals/approval.ts';
 import type { GrantCheck, ProvenGrant } from '../../../../src/client/approvals/grant.ts';
+import { timeOf } from '../../../../src/client/time-text.ts';
 import { groupName } from '../../../../src/governance/approvers.ts';
 import { grantText } from '../../../../src/governance/basis.ts';
 
@@ -36,7 +37,7 @@ export function approvalText(approval: ProvenApproval): string {
     return `the ${grantText(grant)} does not cover this record: it fails the check of ${list.format(failed)}`;
   const policies = `${requirements.length === 1 ? 'policy' : 'policies'} ${list.format(requirements.map(({ policy }) => policy))}`;
   const by = `by ${list.format(approvers)}, as ${policies} required (proposal/${proposal})`;
-  const asOf = new Date(asOfMs).toISOString();
+  const asOf = timeOf(asOfMs);
   // Escaped, so that an incident cannot close its quotes and go on as a verdict.
   const emergency =
     incident === null

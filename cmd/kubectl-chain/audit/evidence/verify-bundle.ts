@@ -14,6 +14,7 @@ import {
 import { checkRulesKnown } from '../../../../src/client/bundle-rules.ts';
 import { configTitle } from '../../../../src/client/config-title.ts';
 import { genesisIn } from '../../../../src/client/invitation.ts';
+import { timeOf } from '../../../../src/client/time-text.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { onlyDocumentIn } from '../../../../src/files/documents.ts';
@@ -34,7 +35,6 @@ import type { JsonObject } from '../../../../src/types/json.ts';
 import type { Payload } from '../../../../src/types/transaction.ts';
 import { durationOption, type Session } from '../../core/chain/session.ts';
 import { documentOf } from '../../core/chain/state-documents.ts';
-import { timeOf } from '../report/row.ts';
 import { approvalText } from './approval-text.ts';
 import { currentAmendment, ifReachable, retractedIn } from './since-export.ts';
 import { RECORD_FOLDER } from './export.ts';

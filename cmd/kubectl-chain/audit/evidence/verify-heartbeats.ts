@@ -2,6 +2,7 @@
 import { describeLoss } from '../../../../src/client/data-loss.ts';
 import { memoryLastSeen } from '../../../../src/client/last-seen.ts';
 import type { ChainReader } from '../../../../src/client/reader.ts';
+import { timeOf } from '../../../../src/client/time-text.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { isChainError } from '../../../../src/errors/chain-error.ts';
 import { originOf, verifyCheckpoint, type CertifiedHead } from '../../../../src/ledger/index.ts';
@@ -15,7 +16,6 @@ import { readDocument } from '../../core/chain/state-documents.ts';
 import { counted } from '../../core/config/change-review.ts';
 import type { GlobalOptions } from '../../core/output/options.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
-import { timeOf } from '../report/row.ts';
 import { savedHeartbeats, type SavedHeartbeat } from './saved-heartbeats.ts';
 import type { Verdict, Verification } from './verification.ts';
 

@@ -4,6 +4,7 @@ import type { Subject } from '../../../../src/client/approvals/approval-file.ts'
 import { checkLeaves, PERIOD, type Period } from '../../../../src/client/approvals/period.ts';
 import { configTitle } from '../../../../src/client/config-title.ts';
 import { blocksIn, type LoggedRecord, type RawLeaf } from '../../../../src/client/log-range.ts';
+import { timeOf } from '../../../../src/client/time-text.ts';
 import { isWarned } from '../../../../src/governance/basis.ts';
 import { actorOf } from '../../../../src/ledger/audit-index.ts';
 import { subjectNameOf } from '../../../../src/ledger/index.ts';
@@ -17,7 +18,7 @@ import { foundText } from '../report/findings.ts';
 import { headline } from '../report/headline.ts';
 import { openZoneLimit } from '../report/gate/open-zones.ts';
 import { Progress } from '../report/progress.ts';
-import { ratificationText, timeOf } from '../report/row.ts';
+import { ratificationText } from '../report/row.ts';
 import { ALL_CHANGES, scopeUpTo } from '../report/scope.ts';
 import { accountPath, ExportSource } from '../report/source/export-source.ts';
 import { linesIn } from '../report/source/log-file.ts';

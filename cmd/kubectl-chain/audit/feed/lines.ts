@@ -1,5 +1,6 @@
 import { configTitle } from '../../../../src/client/config-title.ts';
 import type { LoggedBlock, LoggedRecord } from '../../../../src/client/log-range.ts';
+import { timeOf } from '../../../../src/client/time-text.ts';
 import { actorOf } from '../../../../src/ledger/audit-index.ts';
 import { jsonText } from '../../core/output/json.ts';
 import { isHousekeeping, NO_SUBJECT, subjectOf } from '../../core/records/transaction-views.ts';
@@ -76,7 +77,7 @@ export function linesOf(
     const grant = accounts[entry]?.grant ?? result.grant;
     const line = {
       cursor: `${chain}:${index}:${entry}`,
-      time: new Date(timeMs).toISOString(),
+      time: timeOf(timeMs),
       index,
       entry,
       height: leaf.height,
@@ -105,7 +106,7 @@ export function linesOf(
 export function outcomeLine(chain: string, { index, block }: LoggedBlock, entry: number, row: Row): Line {
   const { cluster, namespace, operation, reason, proposal, time: since, until = null, diff } = row;
   const line = {
-    cursor: `${chain}:${index}:${entry}`, time: new Date(block.timeMs).toISOString(), index, entry, height: block.height, type: 'outcome', actor: '',
+    cursor: `${chain}:${index}:${entry}`, time: timeOf(block.timeMs), index, entry, height: block.height, type: 'outcome', actor: '',
     ...NO_SUBJECT, cluster, namespace, operation, reason, decision: 'DONE', code: 'OK', proposal, binding: '', witnesses: [], ticket: false,
     configuration: [], stored: [], transaction: '', ...accountFields(row), since, until, diff,
   }; // prettier-ignore

@@ -1,5 +1,6 @@
 import { GATE_SUBJECT } from '../../../../src/change/index.ts';
 import type { ChainReader } from '../../../../src/client/reader.ts';
+import { timeOf } from '../../../../src/client/time-text.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import type { OpenFindings } from '../../../../src/modules/findings/finding.ts';
@@ -44,14 +45,14 @@ export function describeFinding(finding: Finding): FindingJson {
     subject,
     episode,
     state,
-    opened: new Date(openedMs).toISOString(),
-    closed: closedMs === null ? null : new Date(closedMs).toISOString(),
+    opened: timeOf(openedMs),
+    closed: closedMs === null ? null : timeOf(closedMs),
     detail,
     observers: reports.map(({ org, leaf, holds }) => ({ org, record: leaf, holds })),
     objectCount: Math.max(0, ...reports.map(({ objectCount }) => objectCount)),
     objects,
     compared: coverages[0]?.compared ?? null,
-    watchedSince: coverages[0] === undefined ? null : new Date(coverages[0].sinceMs).toISOString(),
+    watchedSince: coverages[0] === undefined ? null : timeOf(coverages[0].sinceMs),
   };
 }
 
@@ -149,7 +150,7 @@ export function findingText(finding: FindingJson): string {
     ...objects.map(
       ({ group, resource, namespace, name, reason, by, reportedMs }) =>
         `  ${qualifiedResource({ group, resource })} ${namespace === '' ? '' : `${namespace}/`}${name}: ${reason} (${by.join(',')})` +
-        (reportedMs === undefined ? '' : ` at ${new Date(reportedMs).toISOString()}`),
+        (reportedMs === undefined ? '' : ` at ${timeOf(reportedMs)}`),
     ),
   ];
   return `${lines.map(printable).join('\n')}\n`;

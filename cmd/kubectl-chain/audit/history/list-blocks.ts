@@ -1,3 +1,4 @@
+import { timeOf } from '../../../../src/client/time-text.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { blockIdOf } from '../../../../src/ledger/index.ts';
@@ -59,7 +60,7 @@ export async function blocks(terminal: Terminal, height: string | undefined, opt
     const sets = await reader.validatorSets();
     const found = (await reader.blocks(heights)).map(({ header, certificate, state, txCount }) => ({
       height: header.height,
-      time: new Date(header.timeMs).toISOString(),
+      time: timeOf(header.timeMs),
       id: blockIdOf(header, nativeBackend.sha256),
       proposer: header.proposer,
       transactions: txCount,

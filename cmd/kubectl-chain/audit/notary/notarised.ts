@@ -1,3 +1,4 @@
+import { timeOf } from '../../../../src/client/time-text.ts';
 import type { NotarisedDocument } from '../../../../src/modules/notary/notarisation.ts';
 import { fileKey } from '../../../../src/modules/notary/state-keys.ts';
 import type { Hash } from '../../../../src/types/brand.ts';
@@ -10,7 +11,7 @@ export function notarisedIn(values: ReadonlyMap<string, Uint8Array | undefined>,
     org,
     member,
     record: leaf,
-    time: new Date(timeMs).toISOString(),
+    time: timeOf(timeMs),
   }));
 }
 

@@ -1,8 +1,9 @@
+import { timeOf } from '../../../../src/client/time-text.ts';
 import { consentingAuthors, countsAsApproval, isSamePerson, mayVote } from '../../../../src/governance/author.ts';
 import { tally } from '../../../../src/governance/tally.ts';
 import { idOf, rosterAtApproval } from '../../../../src/governance/teams/roster.ts';
 import type { Proposal, Vote } from '../../../../src/modules/proposals/types.ts';
-import { timeOf, type Approver } from './row.ts';
+import { type Approver } from './row.ts';
 
 /** Somebody who has left a team since is still an approver of what was admitted before. */
 const asApproved = (proposal: Proposal): Proposal => ({ ...proposal, roster: rosterAtApproval(proposal.roster) });

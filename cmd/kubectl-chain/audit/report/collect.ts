@@ -1,4 +1,5 @@
 import type { LoggedRecord, LogRange } from '../../../../src/client/log-range.ts';
+import { timeOf } from '../../../../src/client/time-text.ts';
 import { matchesAnyGlob } from '../../../../src/governance/pattern.ts';
 import { version } from '../../../../src/version.ts';
 import { when } from '../../core/config/change-review.ts';
@@ -18,7 +19,7 @@ import { openGates } from './gate/open-gates.ts';
 import { openZoneGaps } from './gate/open-zones.ts';
 import type { Progress } from './progress.ts';
 import { recordingGaps } from './recording-gaps.ts';
-import { EXCEPTIONS, newRow, timeOf, timeText, type Exception, type Row } from './row.ts';
+import { EXCEPTIONS, newRow, timeText, type Exception, type Row } from './row.ts';
 import { coversCluster, isInPeriod, overlapsPeriod, type Scope } from './scope.ts';
 import type { Source } from './source/source.ts';
 import { Spool } from './spool.ts';

@@ -1,5 +1,6 @@
 import type { TimedSet } from '../../../../src/client/approvals/period.ts';
 import { configTitle, descriptorIn } from '../../../../src/client/config-title.ts';
+import { timeOf } from '../../../../src/client/time-text.ts';
 import { versionActivatedBy } from '../../../../src/client/upgrade-marks.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { parseExemptions } from '../../../../src/governance/policy-parse.ts';
@@ -46,7 +47,7 @@ import { configPolicyWeakenings, paramsWeakenings } from '../../configuration/pa
 import { canonical, policyChangeWeakenings } from '../../configuration/policies/review-policy.ts';
 import { reviewStore } from '../../optional/store/review-store.ts';
 import { approversOf, authorOf, fourEyesOf } from './approvals.ts';
-import { newRow, timeOf, timeText, type Row } from './row.ts';
+import { newRow, timeText, type Row } from './row.ts';
 import { Versions } from './versions.ts';
 import { grantText } from '../../emergency/review-access.ts';
 import { teamAfter, teamEffects } from '../../configuration/teams/review-team.ts';

@@ -1,6 +1,7 @@
+import { timeOf } from '../../../../src/client/time-text.ts';
 import { LOSSES_KEY } from '../../../../src/modules/gaps/state-keys.ts';
 import type { DataLoss } from '../../../../src/modules/gaps/types.ts';
-import { newRow, timeOf, timeText, type Row, type SearchedRows } from './row.ts';
+import { newRow, timeText, type Row, type SearchedRows } from './row.ts';
 import { overlapsPeriod, type Selection } from './scope.ts';
 import { documentsOf, type Source } from './source/source.ts';
 

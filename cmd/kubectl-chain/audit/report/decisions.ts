@@ -1,5 +1,6 @@
 import type { Subject } from '../../../../src/client/approvals/approval-file.ts';
 import { usesOf } from '../../../../src/client/approvals/approval.ts';
+import { timeOf } from '../../../../src/client/time-text.ts';
 import { isLive } from '../../../../src/governance/transitions.ts';
 import type { Meta } from '../../../../src/execution/active-config.ts';
 import { KEY } from '../../../../src/execution/state-keys.ts';
@@ -17,7 +18,7 @@ import { approversOf } from './approvals.ts';
 import { Configuration, inForceMs } from './configuration.ts';
 import { lapseOf } from './events.ts';
 import type { Progress } from './progress.ts';
-import { timeOf, type Ratification, type Row } from './row.ts';
+import { type Ratification, type Row } from './row.ts';
 import { documentsOf, type Source } from './source/source.ts';
 
 const PROPOSALS_PER_REQUEST = 100;

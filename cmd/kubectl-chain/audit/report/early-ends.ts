@@ -1,6 +1,7 @@
 import type { LoggedRecord } from '../../../../src/client/log-range.ts';
+import { timeOf } from '../../../../src/client/time-text.ts';
 import type { Decisions } from './decisions.ts';
-import { timeOf, type Row } from './row.ts';
+import { type Row } from './row.ts';
 
 /** A brake, a break-glass or an access has the time at which it would expire. This finds out whether it ended before that. */
 export class EarlyEnds {

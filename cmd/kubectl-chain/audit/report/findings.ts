@@ -1,4 +1,5 @@
 import { findingBeganMs } from '../../../../src/change/index.ts';
+import { timeOf } from '../../../../src/client/time-text.ts';
 import type {
   Finding,
   FindingKind,
@@ -9,7 +10,7 @@ import type {
 import { FINDING_OBJECTS_MAX } from '../../../../src/schema/limits.ts';
 import { qualifiedResource } from '../../core/cluster/objects.ts';
 import { when } from '../../core/config/change-review.ts';
-import { newRow, timeOf, timeText, UNKNOWN_AUTHOR, type Row } from './row.ts';
+import { newRow, timeText, UNKNOWN_AUTHOR, type Row } from './row.ts';
 import { coversCluster, overlapsPeriod, type Scope } from './scope.ts';
 import type { Source } from './source/source.ts';
 

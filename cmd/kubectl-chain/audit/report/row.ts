@@ -1,3 +1,4 @@
+import { timeOf } from '../../../../src/client/time-text.ts';
 import type { ProposalSource } from '../../../../src/modules/proposals/types.ts';
 import type { UsedGrant } from '../../../../src/types/grant.ts';
 
@@ -129,8 +130,6 @@ export interface SearchedRows {
   readonly rows: readonly Row[];
   readonly problems: readonly string[];
 }
-
-export const timeOf = (ms: number): string => new Date(ms).toISOString();
 
 /** `2026-01-31 09:00:00`, in UTC: a form that spreadsheets read as a date. */
 export const shortTime = (time: string): string => time.slice(0, 19).replace('T', ' ');

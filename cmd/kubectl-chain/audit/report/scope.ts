@@ -1,3 +1,4 @@
+import { timeOf } from '../../../../src/client/time-text.ts';
 import type { CertifiedHead } from '../../../../src/ledger/index.ts';
 import { KEY } from '../../../../src/execution/state-keys.ts';
 import { auditKey } from '../../../../src/schema/audit-keys.ts';
@@ -7,7 +8,6 @@ import { readDocument } from '../../core/chain/state-documents.ts';
 import { checkNamespace } from '../../core/cluster/resource-types.ts';
 import type { ListOptions } from '../../core/output/options.ts';
 import { usageError } from '../../core/terminal/usage-error.ts';
-import { timeOf } from './row.ts';
 
 /** A block that a quorum is still deciding may have a time shortly before its confirmation of the previous one. */
 const UNDECIDED_MS = 5_000;

@@ -1,3 +1,4 @@
+import { timeOf } from '../../../../src/client/time-text.ts';
 import { tally } from '../../../../src/governance/tally.ts';
 import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import type { Session } from '../../core/chain/session.ts';
@@ -93,7 +94,7 @@ function nextStep(proposal: Proposal, hasItsVotes: boolean): string | undefined 
 
 function afterApproval(proposal: Proposal): string {
   const { id, kind, unused, origin, release, caller, executed, reserved } = proposal;
-  const deadline = new Date(proposal.deadlineExecutionMs ?? 0).toISOString();
+  const deadline = timeOf(proposal.deadlineExecutionMs ?? 0);
   if (kind === 'configuration') return `is approved, and takes effect by itself, not before ${deadline}`;
   if (unused !== 'READY') return `has lost its approval: it is ${executionOf(proposal)}`;
   if (isRestricted(proposal.grants) && executed + reserved.length === 0)

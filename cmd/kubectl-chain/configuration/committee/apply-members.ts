@@ -1,4 +1,5 @@
 /** `propose member --apply`: proposes, votes, waits for the others, and then lets the cluster's RBAC follow. Each step is skipped if it is done. */
+import { timeOf } from '../../../../src/client/time-text.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import type { Person } from '../../../../src/governance/author.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
@@ -92,7 +93,7 @@ async function awaitExecution(session: Session, id: number, timeoutMs: number): 
     const progress =
       state === 'OPEN'
         ? describeProposal(loaded).progress
-        : `approved; takes effect at ${new Date(deadlineExecutionMs ?? 0).toISOString()}`;
+        : `approved; takes effect at ${timeOf(deadlineExecutionMs ?? 0)}`;
     if (progress !== shown) terminal.stderr(`${printable(`proposal/${id}: ${progress}`)}\n`);
     if (isLast)
       throw new ChainError('CLI_WAIT_TIMEOUT', {

@@ -1,3 +1,4 @@
+import { timeOf } from '../../../../src/client/time-text.ts';
 import { needsSshsig, sshKeyOf, sshKeyText } from '../../../../src/codec/ssh-key.ts';
 import { descriptorIn } from '../../../../src/client/config-title.ts';
 import { keyIdOf } from '../../../../src/crypto/index.ts';
@@ -75,7 +76,7 @@ export async function reviewMember(
 
 /** Voters must know whose word the freeze is: only they can tell who the thief is. */
 function freezeWarnings(orgs: readonly Organisation[], subject: Person, proposal?: Proposal): readonly string[] {
-  const by = proposal?.hasObjectionPeriod ? ` by ${new Date(proposal.deadlineExecutionMs ?? 0).toISOString()}` : '';
+  const by = proposal?.hasObjectionPeriod ? ` by ${timeOf(proposal.deadlineExecutionMs ?? 0)}` : '';
   return orgs
     .flatMap((org) => frozenBy(org, subject))
     .map(

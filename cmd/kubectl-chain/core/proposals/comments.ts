@@ -1,5 +1,6 @@
 import { recordOf } from '../../../../src/client/answer.ts';
 import type { ChainReader } from '../../../../src/client/reader.ts';
+import { timeOf } from '../../../../src/client/time-text.ts';
 import { isSamePerson } from '../../../../src/governance/author.ts';
 import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import { wrap } from '../output/wrap.ts';
@@ -40,7 +41,7 @@ export function describeComments(
     org: comment.org,
     member: comment.member,
     isAuthor: [requester, ...claims].some((author) => isSamePerson(author, comment)),
-    time: new Date(comment.atMs).toISOString(),
+    time: timeOf(comment.atMs),
     record: comment.leaf,
     text: texts?.get(comment.leaf) ?? null,
   }));

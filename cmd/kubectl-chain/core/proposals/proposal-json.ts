@@ -1,3 +1,4 @@
+import { timeOf } from '../../../../src/client/time-text.ts';
 import { boundDigest } from '../../../../src/codec/change-digest.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import {
@@ -147,8 +148,7 @@ interface RequirementJson extends Requirement {
   readonly progress: Progress;
 }
 
-const time = (ms: number): string => new Date(ms).toISOString();
-const timeOrNull = (ms: number | null): string | null => (ms === null ? null : time(ms));
+const timeOrNull = (ms: number | null): string | null => (ms === null ? null : timeOf(ms));
 
 export function authorOf({ requester }: Pick<Proposal, 'requester'>): string {
   return requester.user !== '' ? requester.user : `${requester.org ?? ''}/${requester.member ?? ''}`;
@@ -178,7 +178,7 @@ export function describeProposal(loaded: LoadedProposal): ProposalJson {
     state: proposal.state,
     endCode: proposal.endCode,
     cluster: proposal.cluster,
-    opened: time(proposal.openedMs),
+    opened: timeOf(proposal.openedMs),
     record: proposal.openedLeaf,
     author: authorOf(proposal),
     authorOrg: requester.org ?? '',
@@ -212,7 +212,7 @@ export function describeProposal(loaded: LoadedProposal): ProposalJson {
       member,
       choice,
       reason,
-      time: time(atMs),
+      time: timeOf(atMs),
       record: leaf,
       sequence,
       frozen,
@@ -225,7 +225,7 @@ export function describeProposal(loaded: LoadedProposal): ProposalJson {
         describeRejection(loaded.rejections?.find((one) => one.proposal.id === id)?.proposal ?? { id, votes: [] }),
       ),
     }),
-    ...(proposal.rejectedUntilMs !== undefined && { rejectedUntil: time(proposal.rejectedUntilMs) }),
+    ...(proposal.rejectedUntilMs !== undefined && { rejectedUntil: timeOf(proposal.rejectedUntilMs) }),
     missing: {
       approvals: Math.max(
         0,
@@ -246,7 +246,7 @@ export function describeProposal(loaded: LoadedProposal): ProposalJson {
     digest: details === undefined ? '' : (digestsOf(details, nativeBackend.sha256)[0] ?? ''),
     details: proposal.details,
     termsHash: proposal.termsHash,
-    lastInState: lastInState === null ? null : { height: lastInState.height, time: time(lastInState.timeMs) },
+    lastInState: lastInState === null ? null : { height: lastInState.height, time: timeOf(lastInState.timeMs) },
   };
 }
 
@@ -260,8 +260,8 @@ function grantsJson({
   const served = caller === undefined ? grants : { ...grants, applier: caller };
   return {
     grants: details === undefined ? [] : grantLines({ ...proposal, grants: served }, details),
-    ...(notBeforeMs !== undefined && { notBefore: time(notBeforeMs) }),
-    ...(notAfterMs !== undefined && { notAfter: time(notAfterMs) }),
+    ...(notBeforeMs !== undefined && { notBefore: timeOf(notBeforeMs) }),
+    ...(notAfterMs !== undefined && { notAfter: timeOf(notAfterMs) }),
     ...(applier !== undefined && { applier }),
   };
 }

@@ -1,5 +1,6 @@
 import { recordOf, type VerifiedRecord } from '../../../../src/client/answer.ts';
 import type { ChainReader } from '../../../../src/client/reader.ts';
+import { timeOf } from '../../../../src/client/time-text.ts';
 import { basisOfResult, isWarned } from '../../../../src/governance/basis.ts';
 import { actorOf, changesOf } from '../../../../src/ledger/audit-index.ts';
 import { observersNeeded } from '../../../../src/execution/active-config.ts';
@@ -115,7 +116,7 @@ function describe(
   const lines = entriesOf(payload).map((fields, entry) => ({
     index,
     height: leaf.height,
-    time: new Date(timeMs).toISOString(),
+    time: timeOf(timeMs),
     type: payload.kind,
     ...fields,
     amendment,
@@ -137,7 +138,7 @@ function entriesOf(payload: Payload): readonly Pick<RecordJson, 'entry' | 'recei
   if (payload.kind !== 'spooled-record') return [{ entry: null, received: '', actor: actorOf(payload) }];
   return payload.entries.map((one, entry) => ({
     entry,
-    received: new Date('gap' in one ? one.atMs : one.receivedMs).toISOString(),
+    received: timeOf('gap' in one ? one.atMs : one.receivedMs),
     actor: 'gap' in one ? payload.node : one.attributes.user,
   }));
 }

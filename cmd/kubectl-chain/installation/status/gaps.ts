@@ -1,3 +1,4 @@
+import { timeOf } from '../../../../src/client/time-text.ts';
 import { observersNeeded } from '../../../../src/execution/active-config.ts';
 import { gapsOf, isGap } from '../../../../src/modules/gaps/gaps.ts';
 import { lastState } from '../../../../src/modules/gaps/timeline.ts';
@@ -44,8 +45,8 @@ export async function clusterGaps(
   const set = { fromMs: 0, observers, needed: observersNeeded(validators, record) };
   const gaps: GapJson[] = gapsOf(timelines, [set], provenMs).map(({ sinceMs, untilMs }) => ({
     cluster,
-    since: new Date(sinceMs).toISOString(),
-    until: untilMs === null ? null : new Date(untilMs).toISOString(),
+    since: timeOf(sinceMs),
+    until: untilMs === null ? null : timeOf(untilMs),
   }));
   const stateNow = (org: string): CanaryState | undefined => {
     const logged = timelines.has(org) ? lastState(timelines.get(org)) : undefined;

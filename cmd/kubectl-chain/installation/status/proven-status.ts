@@ -1,3 +1,4 @@
+import { timeOf } from '../../../../src/client/time-text.ts';
 import type { Meta } from '../../../../src/execution/active-config.ts';
 import { KEY } from '../../../../src/execution/state-keys.ts';
 import { spoolsKey } from '../../../../src/modules/admission/state-keys.ts';
@@ -121,11 +122,11 @@ export async function provenPart(
     isSettling: clusters.some(({ isSettling }) => isSettling),
     provenStore: { record: documentOf(values, STORE_KEY), anchor: documentOf(values, STORE_ANCHOR_KEY) },
     height: head.header.height,
-    time: new Date(head.header.timeMs).toISOString(),
+    time: timeOf(head.header.timeMs),
     logSize: head.state.logSize,
     logRoot: head.state.logRoot,
     fresh: freshness.isFresh,
-    freshTime: freshness.timeMs === null ? null : new Date(freshness.timeMs).toISOString(),
+    freshTime: freshness.timeMs === null ? null : timeOf(freshness.timeMs),
     freshReason: freshness.reason,
     openProposals: live.filter(({ proposal }) => proposal.state === 'OPEN').length,
     findings,
@@ -182,7 +183,7 @@ async function votingIn(
 /** The log keeps gaps for ever. Only the API server's audit log shows what the control plane wrote during one. */
 function spoolWarning({ node, gaps, lost, openSinceMs }: SpoolTotals & { readonly node: string }): readonly string[] {
   if (gaps === 0) return [];
-  const open = openSinceMs === null ? '' : `, the last one open since ${new Date(openSinceMs).toISOString()}`;
+  const open = openSinceMs === null ? '' : `, the last one open since ${timeOf(openSinceMs)}`;
   return [
     `spooled records have ${counted(gaps, 'gap')} at ${node}: ${lost} writes are not in the log${open}; kubectl chain audit --actor=${node}`,
   ];

@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import type { NodeAnswer } from '../../../../src/client/reader.ts';
+import { timeOf } from '../../../../src/client/time-text.ts';
 import type { StoreAnchor, StoreRecord } from '../../../../src/modules/store/types.ts';
 import type { View } from '../../core/output/print.ts';
 
@@ -51,7 +52,7 @@ export function storeHealth({ record, anchor }: ProvenStore, answers: readonly N
   const replicas = answers.flatMap(replicaOf);
   const store = {
     cluster: record.cluster,
-    anchor: anchor === undefined ? null : { height: anchor.height, time: new Date(anchor.timeMs).toISOString() },
+    anchor: anchor === undefined ? null : { height: anchor.height, time: timeOf(anchor.timeMs) },
     replicas,
   };
   // The chain keeps its record of the store after the cluster has moved out.

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { timeOf } from '../../../../src/client/time-text.ts';
 import { quantityText } from '../../../../src/files/disk-space.ts';
 import { ageOf, humanDuration } from '../../core/output/age.ts';
 import type { View } from '../../core/output/print.ts';
@@ -26,7 +27,7 @@ export function volumeJson(reported: unknown): VolumeJson | null {
   const { data } = reportSchema.safeParse(reported);
   if (data === undefined) return null;
   const { lastBackupMs, ...volume } = data;
-  return { ...volume, lastBackup: lastBackupMs === null ? null : new Date(lastBackupMs).toISOString() };
+  return { ...volume, lastBackup: lastBackupMs === null ? null : timeOf(lastBackupMs) };
 }
 
 export const volumeView: View<VolumeJson & { readonly org: string }> = {

@@ -1,4 +1,5 @@
 import type { ChainReader } from '../../../../src/client/reader.ts';
+import { timeOf } from '../../../../src/client/time-text.ts';
 import { changeTitle } from '../../../../src/codec/change-title.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { observersNeeded } from '../../../../src/execution/active-config.ts';
@@ -185,7 +186,7 @@ async function describe(
     cluster: proposal.cluster,
     proposal: proposal.id,
     state,
-    proposed: new Date(proposal.openedMs).toISOString(),
+    proposed: timeOf(proposal.openedMs),
     author: authorOf(proposal),
     reason: proposal.reason,
     objects,

@@ -1,4 +1,5 @@
 import type { ChainReader } from '../../../../src/client/reader.ts';
+import { timeOf } from '../../../../src/client/time-text.ts';
 import { isLive } from '../../../../src/governance/transitions.ts';
 import { proposalKey } from '../../../../src/modules/proposals/state-keys.ts';
 import type { Proposal } from '../../../../src/modules/proposals/types.ts';
@@ -57,7 +58,7 @@ function describe(id: number, task: Task, proposals: readonly Proposal[]): TaskJ
     proposal,
     org: sealed?.org ?? '',
     result: report?.result ?? ('' as const),
-    time: report === undefined ? null : new Date(report.atMs).toISOString(),
+    time: report === undefined ? null : timeOf(report.atMs),
   }));
   const isOther = (one: TaskJson['clusters'][number]): boolean =>
     result !== '' && one.result !== '' && one.result !== result;
@@ -65,7 +66,7 @@ function describe(id: number, task: Task, proposals: readonly Proposal[]): TaskJ
     task: id,
     title: task.title,
     state: stateOf(task, proposals),
-    proposed: new Date(task.openedMs).toISOString(),
+    proposed: timeOf(task.openedMs),
     result,
     clusters,
     contradictedBy: clusters.filter(isOther).map(({ org }) => org),

@@ -45,3 +45,14 @@ test('a write without a quorum has one row for all nodes that spooled it, and is
     ],
   });
 });
+
+test('a node that states an impossible time breaks neither audit nor report', async () => {
+  const audited = Audited.found({ appVersion: 8 });
+  const { attributes, commitment, keyId } = audited.written('dev').change;
+  const { diff, strict } = commitment;
+  const receivedMs = Number.MAX_SAFE_INTEGER;
+  const entry = { attributes, commitment: { diff, strict }, owners: [], receivedMs, undecided: 'NO_QUORUM' };
+  expect(audited.chain.verdict(spooled(0, '', [entry], { keyId }))).toBe('RECORDED OK');
+  expect((await audited.world.run('audit', '-A', '-o', 'json')).out).toContain('"received": "9999-12-31T');
+  expect((await audited.report()).rows).toMatchObject([{ notes: [expect.stringContaining('about 9999-12-31')] }]);
+});

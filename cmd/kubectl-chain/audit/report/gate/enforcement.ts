@@ -1,7 +1,8 @@
+import { timeOf } from '../../../../../src/client/time-text.ts';
 import { matchesAnyGlob } from '../../../../../src/governance/pattern.ts';
 import type { Policy, Selector } from '../../../../../src/governance/policy.ts';
 import type { Configuration } from '../configuration.ts';
-import { timeOf, type Row } from '../row.ts';
+import { type Row } from '../row.ts';
 import { coversCluster, isInPeriod, overlapsPeriod, type Scope } from '../scope.ts';
 import { spanRow, spansOf } from './span.ts';
 

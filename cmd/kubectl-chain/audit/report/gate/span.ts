@@ -1,4 +1,5 @@
-import { newRow, timeOf, timeText, UNKNOWN_AUTHOR, type Row } from '../row.ts';
+import { timeOf } from '../../../../../src/client/time-text.ts';
+import { newRow, timeText, UNKNOWN_AUTHOR, type Row } from '../row.ts';
 import type { Selection } from '../scope.ts';
 
 /** A time in which the gate did not hold. `untilMs` is infinite if it has not ended. */

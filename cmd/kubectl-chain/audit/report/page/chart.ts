@@ -1,6 +1,7 @@
+import { timeOf } from '../../../../../src/client/time-text.ts';
 import { UNIT_MS } from '../../../../../src/files/duration.ts';
 import { numberText } from '../progress.ts';
-import { timeOf, type Row } from '../row.ts';
+import { type Row } from '../row.ts';
 import type { Scope } from '../scope.ts';
 
 const { m: MINUTE_MS, h: HOUR_MS, d: DAY_MS } = UNIT_MS;

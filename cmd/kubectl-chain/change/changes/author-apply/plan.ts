@@ -1,3 +1,4 @@
+import { timeOf } from '../../../../../src/client/time-text.ts';
 import { changeTitle } from '../../../../../src/codec/change-title.ts';
 import { nativeBackend } from '../../../../../src/crypto/index.ts';
 import { ChainError } from '../../../../../src/errors/chain-error.ts';
@@ -66,8 +67,7 @@ export async function planSteps(
     const isSeen = isVoted || seen.some(({ change }) => covers(change.attributes, attributes));
     const isUnseen = !isSeen || (isRollback && approved.length > 0);
     if (!isAdmitted || isUnseen) throw notCovered(attributes, approved, nowMs);
-    if (brake !== undefined)
-      throw new ChainError('GOVERNANCE_BRAKE', { org: brake.org, until: new Date(brake.untilMs).toISOString() });
+    if (brake !== undefined) throw new ChainError('GOVERNANCE_BRAKE', { org: brake.org, until: timeOf(brake.untilMs) });
     if (
       isDeletion &&
       request.recreates !== undefined &&
