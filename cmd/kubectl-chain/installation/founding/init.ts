@@ -130,7 +130,7 @@ async function initCompany(terminal: Terminal, org: string, given: Named, runtim
   terminal.stderr(describeIdentity(invitation));
   await accept(terminal, invitation, { ...options, ...heartbeat }, runtime);
   terminal.stderr('waiting for the node, then installing the gate\n');
-  const gate = { name: 'kubectl-chain', failurePolicy: 'Fail', profile: 'standard' };
+  const gate = { name: 'kubectl-chain', failurePolicy: 'Fail' };
   await install(withoutOutput(terminal), { ...options, ...gate, chain: options.chain ?? options.name, yes: true });
   terminal.stdout(`${file}\n`);
   // Again, because the last lines are those that people read.
