@@ -46,8 +46,8 @@ export async function proposals(
         await watch(session, options, [loaded], () => loadProposals(session.reader, [id], true));
       return;
     }
-    // A table needs neither bodies nor the use of each change.
-    const inFull = !isTable(options);
+    // A table needs neither bodies nor the use of each change, unless it shows the digest.
+    const inFull = !isTable(options) || options.output === 'wide';
     const limit = limitOf(options.limit);
     const fits = await filterOf(session, options);
     const load = (): Promise<Found> => find(session, limit, inFull, options.awaitingMe === true, fits);

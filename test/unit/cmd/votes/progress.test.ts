@@ -54,9 +54,9 @@ test.each([
   expect(await vote('gamma')).toMatchObject({ state, deciding: true });
 });
 
-test('the wide table of one proposal shows its digest', async () => {
+test.each(['proposals', 'proposals 1'])('the wide table of `%s` shows the digest', async (command) => {
   const { world, change } = committee({ approvals: 2 });
-  expect((await world.run('proposals', '1', '-o', 'wide')).out).toContain(` ${change.digest.diff.slice(0, 16)} `);
+  expect((await world.run(...command.split(' '), '-o', 'wide')).out).toContain(` ${change.digest.diff.slice(0, 16)} `);
 });
 
 test('the outcome of a claim names the proposal, the signer and the record', async () => {
