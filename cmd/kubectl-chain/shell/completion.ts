@@ -35,7 +35,7 @@ compdef _kubectl_chain kubectl-chain
 };
 
 export async function completion(terminal: Terminal, shell: string): Promise<void> {
-  const script = scripts[shell];
+  const script = Object.hasOwn(scripts, shell) ? scripts[shell] : undefined;
   if (script === undefined) throw usageError(`completion ${shell}: must be one of ${Object.keys(scripts).join(', ')}`);
   terminal.stdout(script);
 }

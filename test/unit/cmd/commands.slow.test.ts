@@ -759,6 +759,7 @@ describe('usage', () => {
     [['nonsense'], 1, /^$/],
     [['audit', '--nonsense'], 1, /^$/],
     [['completion', 'tcsh'], 1, /^$/],
+    [['completion', 'constructor'], 1, /^$/],
   ])('%j ends with %d', async (args, code, expected) => {
     const ran = await world.run(...args);
     expect(ran.code).toBe(code);
