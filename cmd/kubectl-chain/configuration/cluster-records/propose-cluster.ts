@@ -11,7 +11,8 @@ import { FAIL_CLOSED_MODES, type ClusterRecord, type OperatorWrites } from '../.
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import { appVersionInForce } from '../../core/chain/app-version.ts';
-import { clusterOf, type Session } from '../../core/chain/session.ts';
+import { namespaceOfPods } from '../../core/chain/committee-nodes.ts';
+import { clusterOf } from '../../core/chain/session.ts';
 import { documentsBy } from '../../core/chain/state-documents.ts';
 import { choosePlatform, missingExemptions } from './choose-platform.ts';
 import { checkOperators } from './operator-exemptions.ts';
@@ -102,12 +103,6 @@ export function proposeCluster(terminal: Terminal, options: ClusterFlags): Promi
     };
     return clusterPut(before, { ...after, ...users }, await appVersionInForce(session.reader));
   });
-}
-
-/** Where the validators run, if their addresses are Services. A wildcard policy must not keep their pods from starting. */
-export async function namespaceOfPods({ reader }: Session): Promise<string | undefined> {
-  const validators = (await reader.validatorSets()).at(-1)?.validators ?? [];
-  return validators.flatMap(({ peerAddress }) => /\.([a-z0-9-]+)\.svc[.:]/.exec(peerAddress)?.[1] ?? [])[0];
 }
 
 function scopeOfFlags(

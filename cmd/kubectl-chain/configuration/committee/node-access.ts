@@ -1,5 +1,5 @@
 import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts';
-import { validatorsNow } from '../../core/chain/committee-nodes.ts';
+import { namespaceOfPods } from '../../core/chain/committee-nodes.ts';
 import { clusterOf, type Session } from '../../core/chain/session.ts';
 import { CLIENT_ROLE, withUsers, type ClientBinding, type UserChange } from '../../core/cluster/client-access.ts';
 import { KubeApi, objectsIn } from '../../core/cluster/kube-api.ts';
@@ -8,7 +8,8 @@ import { printable } from '../../core/terminal/printable.ts';
 /** Changes who may reach the nodes' pods, with the caller's own rights. Without pods there is nothing to do. Throws CLI_NODE_ACCESS. */
 export async function updateNodeAccess(session: Session, change: UserChange): Promise<void> {
   const { terminal, options } = session;
-  const namespace = change.granted.length + change.revoked.length > 0 ? await podNamespace(session) : undefined;
+  if (change.granted.length + change.revoked.length === 0) return;
+  const namespace = (await namespaceOfPods(session)) ?? (await clusterOf(session)).chainNamespace;
   if (namespace === undefined) return;
   const kube = new KubeApi(terminal, options);
   try {
@@ -30,11 +31,4 @@ export async function updateNodeAccess(session: Session, change: UserChange): Pr
       { cause },
     );
   }
-}
-
-async function podNamespace(session: Session): Promise<string | undefined> {
-  const ofServices = (await validatorsNow(session)).map(
-    ({ peerAddress }) => /\.([^.]+)\.svc:\d+$/.exec(peerAddress)?.[1],
-  );
-  return ofServices.find((namespace) => namespace !== undefined) ?? (await clusterOf(session)).chainNamespace;
 }

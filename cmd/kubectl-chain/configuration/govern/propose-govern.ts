@@ -18,7 +18,7 @@ import { organisations } from '../../core/chain/identity.ts';
 import { policiesInForce } from '../../core/chain/policies-in-force.ts';
 import { clusterOf, withClusterContext, type Session } from '../../core/chain/session.ts';
 import { clusterRecords, readDocument } from '../../core/chain/state-documents.ts';
-import { namespaceOfPods } from '../cluster-records/propose-cluster.ts';
+import { namespaceOfPods } from '../../core/chain/committee-nodes.ts';
 import { missingIn } from '../../core/config/change-review.ts';
 import { proposeConfig, putIfChanged } from '../../core/config/propose-config.ts';
 import type { SigningOptions } from '../../core/output/options.ts';

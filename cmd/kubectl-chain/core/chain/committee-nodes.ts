@@ -11,6 +11,12 @@ export async function validatorsNow(session: Session): Promise<readonly Validato
   return reader.provenSets.at(-1)?.validators ?? (await reader.genesis()).genesis.validators;
 }
 
+/** Where the validators run, if their addresses are Services. A wildcard policy must not keep their pods from starting. */
+export async function namespaceOfPods({ reader }: Session): Promise<string | undefined> {
+  const validators = (await reader.validatorSets()).at(-1)?.validators ?? [];
+  return validators.flatMap(({ peerAddress }) => /\.([a-z0-9-]+)\.svc[.:]/.exec(peerAddress)?.[1] ?? [])[0];
+}
+
 /** What the nodes of today's committee report about themselves, without proof. It also answers if none of them can be reached. */
 export async function nodeStatuses(session: Session, { passesBarrier = false } = {}): Promise<readonly NodeAnswer[]> {
   const { reader } = session;
