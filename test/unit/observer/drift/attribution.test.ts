@@ -198,6 +198,8 @@ test('P4 an object that was accepted without a record stays accepted after a res
 });
 
 test('P4 an object that was accepted without a record is found if it is written back after its deletion', async () => {
+  // Then its intent is compared too, without the status.
+  freeOperations = ['UPDATE'];
   const { local } = await opened(temporaryFolder());
   attribution = withCaughtUp(async () => true, new AcceptedContents(local, { context: () => context }));
   listed([configMap(9)], 10);
