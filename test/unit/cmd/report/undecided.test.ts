@@ -54,5 +54,5 @@ test('a node that states an impossible time breaks neither audit nor report', as
   const entry = { attributes, commitment: { diff, strict }, owners: [], receivedMs, undecided: 'NO_QUORUM' };
   expect(audited.chain.verdict(spooled(0, '', [entry], { keyId }))).toBe('RECORDED OK');
   expect((await audited.world.run('audit', '-A', '-o', 'json')).out).toContain('"received": "9999-12-31T');
-  expect((await audited.report()).rows).toMatchObject([{ notes: [expect.stringContaining('about 9999-12-31')] }]);
+  expect((await audited.report()).rows[0]?.notes[0]).toContain('about 9999-12-31');
 });

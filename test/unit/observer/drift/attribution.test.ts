@@ -198,8 +198,6 @@ test('P4 an object that was accepted without a record stays accepted after a res
 });
 
 test('P4 an object that was accepted without a record is found if it is written back after its deletion', async () => {
-  // Then its intent is compared too, without the status.
-  freeOperations = ['UPDATE'];
   const { local } = await opened(temporaryFolder());
   attribution = withCaughtUp(async () => true, new AcceptedContents(local, { context: () => context }));
   listed([configMap(9)], 10);
@@ -208,6 +206,18 @@ test('P4 an object that was accepted without a record is found if it is written 
   expect(await check()).toEqual([]);
   changed(configMap(13));
   expect(await check()).toEqual(['x no-record 13']);
+});
+
+test('P4 another status keeps the accepted intent, unless the object appears anew', async () => {
+  const contents = new AcceptedContents((await opened(temporaryFolder())).local, { context: () => context });
+  const versionAt = (revision: number, isNew = false) => {
+    const object = { ...configMap(revision), status: { revision } };
+    const seen = { previous: null, isNew, isDeleted: false, isOld: false, seenMs: 0 };
+    return { ...seen, resourceVersion: BigInt(revision), objects: new Map([['v1', { resource: configMaps, object }]]) };
+  };
+  contents.save('uid', versionAt(9));
+  expect(contents.matchesIntent('uid', versionAt(13))).toBe(true);
+  expect(contents.matchesIntent('uid', versionAt(13, true))).toBe(false);
 });
 
 test('P4 an object that is older than the gate needs no record, but only when its namespace is first compared', async () => {
