@@ -47,13 +47,6 @@ export async function createHooks(kube: KubeApi, side: ClusterSide): Promise<voi
   const { namespace, hooks } = side;
   const failoverPort = await failoverPortOf(kube, side);
   const withHosts = hooks.filter((hook) => nodesOf(side, hook).some(({ isOnHost }) => isOnHost));
-  await applyAll(kube, [
-    namespaceManifest(namespace),
-    ...withHosts.flatMap((hook) => failoverManifests(side, hook, failoverPort)),
-  ]);
-  // A Service that is in use must not lead to a failover before that runs.
-  for (const { name } of side.isGateInstalled === true ? withHosts : [])
-    await kube.run(['rollout', 'status', `deployment/${hookName(name)}`, `--namespace=${namespace}`, '--timeout=5m']);
   const objects = [];
   for (const hook of hooks) {
     const path = (await hookPath(kube, namespace, hook.name)) || newHookPath();
@@ -61,6 +54,13 @@ export async function createHooks(kube: KubeApi, side: ClusterSide): Promise<voi
     const selector = withHosts.includes(hook) ? failoverLabels(hook) : undefined;
     objects.push(...hookObjects(namespace, hook.name, path, selector));
   }
+  await applyAll(kube, [
+    namespaceManifest(namespace),
+    ...withHosts.flatMap((hook) => failoverManifests(side, hook, failoverPort)),
+  ]);
+  // A Service that is in use must not lead to a failover before that runs.
+  for (const { name } of side.isGateInstalled === true ? withHosts : [])
+    await kube.run(['rollout', 'status', `deployment/${hookName(name)}`, `--namespace=${namespace}`, '--timeout=5m']);
   await applyAll(kube, objects);
 }
 

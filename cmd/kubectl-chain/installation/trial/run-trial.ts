@@ -155,6 +155,7 @@ async function createTrial(
     chain: chosen.name,
     hook: hooks.map(({ name }) => `${name}=https://${hookHost(name, chosen.namespace)}/admit/${pathSecret}`),
     webhookCa,
+    name: 'kubectl-chain',
     mirrors: true,
     yes: true,
   });
