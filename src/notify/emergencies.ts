@@ -50,7 +50,7 @@ function breakGlassNotices(reader: NoticeReader, org: OrgId, own: OrgId): readon
     const data = { org, member, records: uses, proposal };
     const what = `${org}/${escapeForChat(member)} made changes without votes (${uses.length})`;
     const overdue = `${what}, and the committee did not accept them`;
-    const undecided = `${what}: the other organisations decide about them`;
+    const undecided = `${what}: the other voters decide about them`;
     return [
       `breakglass/${org}/${id}`,
       isOverdue === true

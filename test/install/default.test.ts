@@ -108,12 +108,12 @@ test('P2: the audit shows each attempt, and a change elsewhere', async () => {
 });
 
 test('another namespace is governed by vote: first with warnings, then with refusals', async () => {
-  const decide = async (command: string): Promise<void> => {
+  const decide = async (command: string): Promise<string> => {
     const screen = await alice(command);
     expect(screen).toContain('1 of 2: alice; waiting for bob or carol');
-    await bob(approve(screen));
+    return bob(approve(screen));
   };
-  await decide(readme.governWarning);
+  expect(await decide(readme.governWarning)).toContain('"approvals: 1" counts organisations');
   expect(await alice('kubectl create configmap rates -n bank')).toContain('Warning:');
   await decide(readme.governEnforcing);
   expect(await alice('! kubectl create configmap fees -n bank')).toContain('GOVERNANCE_VOTES_REQUIRED');

@@ -169,5 +169,5 @@ export function ratificationLine(one: EmergenciesJson['ratifications'][number]):
   const what = `${org}/${member} changed something without votes (${incident}, records ${records.join(', ')})`;
   return overdue
     ? `${what}, and the committee did not accept it: ${org} cannot open break-glass; to vote again: kubectl chain propose ratify breakglass/${breakGlass}`
-    : `${what}: the other organisations decide about it: kubectl chain approve ${proposal}`;
+    : `${what}: the other voters decide about it: kubectl chain approve ${proposal}`;
 }

@@ -86,8 +86,9 @@ async function reportNewKey(
   const config = options.out === undefined ? readHomeConfig(home) : undefined;
   if (config !== undefined && config.defaultKey === '') writeHomeConfig(home, { ...config, defaultKey: name });
   terminal.stderr(
-    `key: ${keyFile}\ndescriptor: ${descriptorFile}\nSend the descriptor to the member who creates the genesis, or who proposes you as a member.\n` +
-      'That member runs: kubectl chain propose member -f DESCRIPTOR. After the votes, check with: kubectl chain whoami\n',
+    `key: ${keyFile}\ndescriptor: ${descriptorFile}\nSend the descriptor to a colleague; it is not secret.\n` +
+      'For a new installation, your colleague adds it with --member DESCRIPTOR, and sends you an invitation for: kubectl chain join\n' +
+      'For a running one, your colleague runs: kubectl chain propose member -f DESCRIPTOR. After the votes, check with: kubectl chain whoami\n',
   );
   await printOutcome(terminal, options, `key/${name}`, outcome, {
     keyFile,

@@ -66,6 +66,7 @@ export async function planPolicies(terminal: Terminal, options: GovernOptions, p
     say(terminal, inventories.flatMap(inventoryLines));
   }
   say(terminal, [
+    ...when(options.mode === 'warn', 'For now, this only warns. Once you enforce it:'),
     ...policies.map(({ name, spec }) => `Everything in ${name} needs ${votesText(spec.require, plan.orgs)}.`),
     ...when(
       plan.cluster.namespaces === undefined,

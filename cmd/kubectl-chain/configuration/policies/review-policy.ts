@@ -4,11 +4,11 @@ import { parsePolicySpec } from '../../../../src/governance/policy-parse.ts';
 import type { Policy, PolicySpec } from '../../../../src/governance/policy.ts';
 import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
 import { policyDigest } from '../../../../src/ledger/version-hash.ts';
-import { KEY, policyKey, policyVersionKey } from '../../../../src/execution/state-keys.ts';
+import { KEY, orgKey, policyKey, policyVersionKey } from '../../../../src/execution/state-keys.ts';
 import { adopts } from '../../../../src/modules/baselines/adoption.ts';
-import type { ClusterRecord } from '../../../../src/types/chain.ts';
+import type { ClusterRecord, Organisation } from '../../../../src/types/chain.ts';
 import { clusterRecords } from '../../core/chain/state-documents.ts';
-import { when, type ChangeOf, type PartialReview } from '../../core/config/change-review.ts';
+import { when, withRemarks, type ChangeOf, type PartialReview } from '../../core/config/change-review.ts';
 import { compare } from '../../core/config/comparison.ts';
 import type { ReviewContext } from '../../core/config/review-context.ts';
 import { withStandIns } from '../../core/who-can/stand-in-review.ts';
@@ -28,7 +28,8 @@ export async function reviewPolicy(
   const { name, replaces } = change;
   const [after] = change.type === 'policy-put' ? canonical(change.spec) : [];
   if (change.type === 'policy-put' && after === undefined) return undefined;
-  const isSole = (await context.document<readonly string[]>(KEY.orgs))?.length === 1;
+  const orgs = (await context.document<readonly string[]>(KEY.orgs)) ?? [];
+  const isSole = orgs.length === 1;
   const clusters = context.isPending ? await clusterRecords(context.session.reader) : [];
   const zone = after && zoneNotes(clusters, after);
   const baseline = after?.baseline === undefined ? [] : await baselineNotes(context, name, after);
@@ -64,7 +65,15 @@ export async function reviewPolicy(
   });
   const exempted = uncovered(after?.exclude ?? [], inForce?.exclude ?? []);
   const staffed = after && context.isPending ? await withApprovers(context, review, { name, spec: after }) : review;
-  return withStandIns(context, staffed, exempted, after?.clusters ?? []);
+  const showsApprovals = context.isPending && inForce === undefined && after?.require.approvals === 1;
+  const notes = isSole && showsApprovals ? await approvalsNotes(context, orgs) : [];
+  return withStandIns(context, withRemarks(staffed, { notes }), exempted, after?.clusters ?? []);
+}
+
+/** In one company, `approvals: 1` reads like one person. */
+async function approvalsNotes(context: ReviewContext, [org = '']: readonly string[]): Promise<readonly string[]> {
+  const members = (await context.document<Organisation>(orgKey(org)))?.votesRequired ?? 1;
+  return when(members > 1, `"approvals: 1" counts organisations: the approval of ${org} needs ${members} members`);
 }
 
 /** `isSole`: the committee has one organisation. */

@@ -93,7 +93,7 @@ function accounts(rules: Rules, namespaces: readonly string[]): readonly WayIn[]
   return [
     {
       name: 'accounts',
-      title: `tokens and Pods in ${where} give an exempt name: ${someOf(open.map(({ title }) => title))}`,
+      title: `tokens and Pods in ${where} can act as an exempt controller: ${someOf(open.map(({ title }) => title))}`,
       cost: `these tokens, and shells and new or changed workloads in ${where}, need votes, also from an add-on manager`,
       match: accountCover(rules, open),
     },

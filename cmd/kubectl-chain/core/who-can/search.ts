@@ -1,6 +1,6 @@
 /** A breadth-first search from those who can change a namespace themselves to those who can act as them. */
 import { ACCOUNT_PREFIX, shortUser } from '../../../../src/governance/accounts.ts';
-import { CONTROL_PLANE_USERS, subjectOf, userOf, type Subject } from '../cluster/rbac.ts';
+import { CONTROL_PLANE_USERS, MASTERS, subjectOf, userOf, type Subject } from '../cluster/rbac.ts';
 import { Abilities } from './abilities.ts';
 import { directWays } from './direct-ways.ts';
 import type { Facts } from './facts.ts';
@@ -74,5 +74,7 @@ function standIns(abilities: Abilities, subject: Subject, needs: Proof): readonl
 
 function answerOf([first, ...others]: readonly Way[]): Answer {
   const { subject, way, how = WAYS[way].title } = first as Way;
-  return { subject, way, how, remedy: WAYS[way].remedy, otherWays: others.map((other) => other.way) };
+  // RBAC cannot take anything from this group.
+  const remedy = subject === MASTERS ? 'lock its credentials away' : WAYS[way].remedy;
+  return { subject, way, how, remedy, otherWays: others.map((other) => other.way) };
 }

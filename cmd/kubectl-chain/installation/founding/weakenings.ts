@@ -86,11 +86,12 @@ const TERMS: Checks<Terms> = {
     ...when(terms.clusters.length > 1, 'each node is set up only for the first cluster in which it serves a webhook'),
     ...terms.clusters.flatMap((one) => checked(CLUSTER, one, terms).map((line) => `cluster ${one.name}: ${line}`)),
   ],
-  bindings: ({ bindings }) =>
-    bindings.map(
-      ({ cluster, user, org, member }) =>
-        `cluster ${cluster}: user ${user} is ${member === null ? org : `${org}/${member}, also for break-glass and tickets`}: its changes count as those of ${org}, and all others may approve them`,
-    ),
+  bindings: ({ bindings, orgs }) =>
+    bindings.map(({ cluster, user, org, member }) => {
+      const who = member === null ? org : `${org}/${member}, and can use any emergency access that this member gets`;
+      const votes = orgs.length === 1 ? '' : `: its changes count as those of ${org}, and all others may approve them`;
+      return `cluster ${cluster}: user ${user} is ${who}${votes}`;
+    }),
   policies: (terms) => [
     ...when(terms.policies.length === 0, 'there is no policy: no change needs votes'),
     ...terms.policies.flatMap((one) => policyGaps(terms, one).map((line) => `policy ${one.name}: ${line}`)),

@@ -5,6 +5,7 @@ import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts'
 import { KubeApi } from '../../core/cluster/kube-api.ts';
 import { kubeContext } from '../../core/cluster/kubeconfig.ts';
 import { asList, nameOf } from '../../core/cluster/objects.ts';
+import { DEFAULT_GATE_NAME } from '../../core/installed-gate/configurations.ts';
 import { defaultImage } from '../founding/layout.ts';
 import { install } from '../gate/install.ts';
 import { addTrust } from '../../keys/trust.ts';
@@ -155,7 +156,7 @@ async function createTrial(
     chain: chosen.name,
     hook: hooks.map(({ name }) => `${name}=https://${hookHost(name, chosen.namespace)}/admit/${pathSecret}`),
     webhookCa,
-    name: 'kubectl-chain',
+    name: DEFAULT_GATE_NAME,
     mirrors: true,
     yes: true,
   });
