@@ -43,7 +43,7 @@ export function describeTerms(terms: Terms): string {
       .map(([name, value]) => `  parameter ${name}: ${value}, which is not the default`),
     ...when(
       terms.params.receipts === true,
-      '  receipts are on, permanently: a change that no policy matches is admitted as soon as it is safe on disk, and appears in the log a moment later',
+      '  receipts are on, permanently: a change that no policy matches is admitted as soon as a quorum of nodes has it on disk, and appears in the log a moment later',
     ),
     `  changes of these settings need a vote (rule: ${rule}) within ${exactDuration(votingMs)}${delayMs === 0 ? '' : `, and take effect after ${exactDuration(delayMs)}`}`,
     'Weakenings:',

@@ -89,8 +89,8 @@ const TERMS: Checks<Terms> = {
   bindings: ({ bindings, orgs }) =>
     bindings.map(({ cluster, user, org, member }) => {
       const who = member === null ? org : `${org}/${member}, and can use any emergency access that this member gets`;
-      const votes = orgs.length === 1 ? '' : `: its changes count as those of ${org}, and all others may approve them`;
-      return `cluster ${cluster}: user ${user} is ${who}${votes}`;
+      const votes = orgs.length === 1 ? '' : ', and all others may approve them';
+      return `cluster ${cluster}: user ${user} is ${who}: its changes count as those of ${org}${votes}`;
     }),
   policies: (terms) => [
     ...when(terms.policies.length === 0, 'there is no policy: no change needs votes'),

@@ -13,8 +13,8 @@ export const START_TIMEOUT_MS = 300_000;
 const CONTROLLER_TIMEOUT_MS = 60_000;
 const REVISION_LABEL = 'controller-revision-hash';
 const FATAL_REASON = /Image|CrashLoopBackOff|ContainerError/;
-/** The kubelet has the same reason while its cache of Secrets is not filled yet, which passes. */
-const MISSING_SOURCE = /^CreateContainerConfigError: .*(not found|couldn't find key)/;
+/** Other errors of a container's configuration can pass, such as a kubelet's cache of Secrets that is not filled yet. */
+const MISSING_SOURCE = /not found|couldn't find key/;
 
 type Named = Pick<ObjectMeta, 'name' | 'namespace'>;
 
@@ -53,9 +53,10 @@ export function failureOf(pod: Pod | undefined): string | undefined {
   const { initContainerStatuses = [], containerStatuses = [], phase } = pod?.status ?? {};
   for (const { state, lastState, restartCount } of [...initContainerStatuses, ...containerStatuses]) {
     const { reason = '', message = '' } = state?.waiting ?? {};
+    if (reason === 'CreateContainerConfigError' && MISSING_SOURCE.test(message)) return `${reason}: ${message}`;
     const exit = state?.terminated ?? lastState?.terminated;
     const hasFailed = (state?.terminated?.exitCode ?? 0) !== 0 && (phase === 'Failed' || restartCount > 0);
-    if (hasFailed || FATAL_REASON.test(reason) || MISSING_SOURCE.test(`${reason}: ${message}`))
+    if (hasFailed || FATAL_REASON.test(reason))
       return exit === undefined
         ? `${reason}: ${message}`
         : `${exit.reason}: ${exit.message?.trim() ?? `exit code ${exit.exitCode}`}`;
