@@ -9,9 +9,9 @@ import { cleanUp, keyFile, newWorld, pin } from '../fake-terminal.ts';
 cleanUp();
 
 /** A chain whose nodes are pods in the namespace `ledger`. */
-function newProposer(options: ChainOptions = {}) {
+function newProposer(options: ChainOptions = {}, domain = 'svc') {
   const genesis = genesisOf({ appVersion: 8, ...options });
-  const validators = genesis.validators.map((one) => ({ ...one, peerAddress: `${one.org}.ledger.svc:7000` }));
+  const validators = genesis.validators.map((one) => ({ ...one, peerAddress: `${one.org}.ledger.${domain}:7000` }));
   const [world, { chain, node }] = [newWorld(), newChain({ ...genesis, validators })];
   world.transport = new FakeTransport().add('https://a.example', node);
   world.nowMs = () => chain.nowMs;
@@ -41,6 +41,11 @@ test('reviews say what stays open and what can lock the cluster', async () => {
   const review = await propose('policy', '-f', file, '--dry-run');
   expect(review).toContain('it names the namespace ledger: cluster prod refuses');
   expect(review).toContain('it matches the namespace kube-system only by a wildcard');
+});
+
+test("the pods' namespace is found in fully qualified addresses too", async () => {
+  const { propose } = newProposer({}, 'svc.cluster.local');
+  expect(await propose('cluster', '--fail-closed=governed')).toContain('the namespaces kube-system, ledger');
 });
 
 test('the review of a second cluster warns if it takes a node from the first', async () => {

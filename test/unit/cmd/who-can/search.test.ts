@@ -122,3 +122,8 @@ test.each([
     { subject, way: 'helm-release', otherWays: [] },
   ]);
 });
+
+test('system:masters is listed without a binding, and its remedy is not to revoke one', () => {
+  const masters = whoCanChange(FACTS, 'shop').find(({ subject }) => subject === 'Group system:masters');
+  expect(masters).toMatchObject({ way: 'gate', remedy: 'lock its credentials away' });
+});
