@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { changeDigests } from '../../../src/codec/change-digest.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
@@ -6,6 +5,7 @@ import type { RecordedChange, SpooledRecordPayload } from '../../../src/modules/
 import type { Playground } from '../../../tools/playground/playground.ts';
 import { getApi } from '../../../tools/playground/node-process.ts';
 import { FAKE_NODES } from '../../../tools/playground/full-control-plane.ts';
+import { readAuditLog } from './audit-log.ts';
 import type { Committee } from './committee.ts';
 import { call, createConfigMap, createNamespace, proposalOf } from './objects.ts';
 import { readerOf } from './log-of.ts';
@@ -232,14 +232,10 @@ const ENTRY = 'record.kubectl-chain.dev';
 
 /** Writes that the API server executed and the record hook acknowledged. */
 function auditEvents({ cluster }: Playground): readonly AuditEvent[] {
-  return readFileSync(cluster.auditLog, 'utf8')
-    .split('\n')
-    .filter((line) => line.endsWith('}'))
-    .map((line) => JSON.parse(line) as AuditEvent)
-    .filter(
-      ({ annotations, responseStatus }) =>
-        annotations?.[`${ENTRY}/digest`] !== undefined && (responseStatus?.code ?? 500) < 300,
-    );
+  return (readAuditLog(cluster.auditLog) as AuditEvent[]).filter(
+    ({ annotations, responseStatus }) =>
+      annotations?.[`${ENTRY}/digest`] !== undefined && (responseStatus?.code ?? 500) < 300,
+  );
 }
 
 /** Oldest first, verified. */

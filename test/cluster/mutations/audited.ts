@@ -1,6 +1,6 @@
-import { readFileSync } from 'node:fs';
 import { usersOf, type Exclusion } from '../../../src/change/index.ts';
 import type { Operation } from '../../../src/types/change.ts';
+import { readAuditLog } from '../harness/audit-log.ts';
 
 /** A write that the API server executed, from its audit log. */
 export interface AuditedWrite {
@@ -47,10 +47,7 @@ const LEAF = /\.gate\.kubectl-chain\.dev\/leaf$/;
  * webhook is called (admission configuration).
  */
 export function auditedWrites(file: string): AuditedWrite[] {
-  const events = readFileSync(file, 'utf8')
-    .split('\n')
-    .filter((line) => line.endsWith('}'))
-    .map((line) => JSON.parse(line) as AuditEvent);
+  const events = readAuditLog(file) as AuditEvent[];
   const since = events.findIndex(({ annotations }) => leafOf(annotations) !== undefined);
   return events.slice(Math.max(0, since)).flatMap(writeOf);
 }

@@ -1,7 +1,7 @@
-import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { getApi } from '../../../tools/playground/node-process.ts';
+import { readAuditLog } from '../harness/audit-log.ts';
 import { world } from '../harness/governed-shop.ts';
 import { createdOn, mutationsOn, readerOf } from '../harness/log-of.ts';
 import { call, createConfigMap, getConfigMap, proposalOf } from '../harness/objects.ts';
@@ -22,11 +22,7 @@ interface AuditEvent {
 }
 
 function auditEvents(): AuditEvent[] {
-  const text = readFileSync(world.playground.cluster.auditLog, 'utf8');
-  return text
-    .split('\n')
-    .filter((line) => line.endsWith('}'))
-    .map((line) => JSON.parse(line) as AuditEvent);
+  return readAuditLog(world.playground.cluster.auditLog) as AuditEvent[];
 }
 
 /** Nodes of both groups still run, but there is no quorum. */
