@@ -5,7 +5,7 @@ import type { Application, CheckResult } from '../../ports/application.ts';
 import type { PeerNetwork } from '../../ports/network.ts';
 import { EMBEDDED_VALIDATORS_MAX } from '../../schema/limits.ts';
 import type { Hash, ValidatorId } from '../../types/brand.ts';
-import type { Mempool } from './mempool.ts';
+import type { Mempool, PooledTx } from './mempool.ts';
 import { FairQueue } from './fair-queue.ts';
 
 /** A transaction is sent again to a peer that has not acknowledged it after this time. */
@@ -21,6 +21,8 @@ export const ackDelayMs = 250;
 const ackHashesMax = 1_000;
 /** Transactions sent again at once to one peer, so that a peer that was away is not flooded. */
 const repushBatchMax = 200;
+/** The same for those of one organisation. Otherwise honest nodes pass a flood on, and their new pushes expire behind it in each other's queues. */
+export const repushPerOrgMax = 16;
 
 /**
  * How many useless pushes of one peer are checked (refused: forged, expired, or decided already). Honest peers send some
@@ -133,8 +135,7 @@ export class TransactionGossip {
   repush(): void {
     const { mempool, network, peers, now } = this.#deps;
     const nowMs = now();
-    const connected = new Set(network.connected());
-    const budget = new Map<ValidatorId, number>();
+    const due: PooledTx[] = [];
     for (const [hash, { atMs, waitMs }] of this.#pushed) {
       // A time in the future was stored before the clock was set back: do not wait until then.
       if (atMs > nowMs - waitMs && atMs <= nowMs) continue;
@@ -143,14 +144,23 @@ export class TransactionGossip {
         this.forget(hash);
         continue;
       }
-      for (const peer of peers()) {
-        const used = budget.get(peer) ?? 0;
-        if (!connected.has(peer) || used >= repushBatchMax || this.#acked.get(hash)?.has(peer)) continue;
-        budget.set(peer, used + 1);
-        network.send(peer, 'transaction', pushFrame(tx.bytes));
-      }
+      due.push(tx);
       this.#pushed.set(hash, { atMs: nowMs, waitMs: repushIntervalMs });
     }
+    // Expired transactions go last: a peer that refuses them sends no acknowledgement, so they would fill every batch.
+    const isExpired = ({ hash, notAfterMs }: PooledTx): boolean => notAfterMs < nowMs && !mempool.isPinned(hash);
+    due.sort((a, b) => Number(isExpired(a)) - Number(isExpired(b)));
+    const connected = new Set(network.connected());
+    for (const peer of peers()) if (connected.has(peer)) this.#repushTo(peer, due);
+  }
+
+  #repushTo(peer: ValidatorId, due: readonly PooledTx[]): void {
+    const missing = due.filter(({ hash }) => !this.#acked.get(hash)?.has(peer));
+    const batch = Map.groupBy(missing, ({ org }) => org)
+      .values()
+      .flatMap((txs) => txs.slice(0, repushPerOrgMax))
+      .take(repushBatchMax);
+    for (const { bytes } of batch) this.#deps.network.send(peer, 'transaction', pushFrame(bytes));
   }
 
   #onPush(from: ValidatorId, bytes: Uint8Array): void {

@@ -1,9 +1,10 @@
-import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { Mempool } from '../../../../src/replica/pool/mempool.ts';
 import {
   ackDelayMs,
   relayDelayMs,
   repushIntervalMs,
+  repushPerOrgMax,
   TransactionGossip,
 } from '../../../../src/replica/pool/transaction-gossip.ts';
 import type { CheckResult } from '../../../../src/ports/application.ts';
@@ -13,6 +14,7 @@ import { hashOf } from '../../state-machine/test-chain.ts';
 
 const alpha = 'alpha' as ValidatorId;
 const push = (text: string): Uint8Array => Buffer.concat([Buffer.from([1]), Buffer.from(text)]);
+const ack = (text: string): Uint8Array => Buffer.concat([Buffer.from([2, 0, 1]), Buffer.from(hashOf(text), 'hex')]);
 
 beforeEach(() => {
   vi.useFakeTimers();
@@ -53,7 +55,7 @@ test('a transaction from the disk is sent each second, until the peer acknowledg
   mempool.addPinned({ hash, org: 'alpha', user: '', lane: 'normal', pair: null } as never, Buffer.from('pinned'));
   gossip.pushSoon(hash);
   for (const isAcknowledged of [false, false, true]) {
-    if (isAcknowledged) gossip.onFrame(alpha, Buffer.concat([Buffer.from([2, 0, 1]), Buffer.from(hash, 'hex')]));
+    if (isAcknowledged) gossip.onFrame(alpha, ack('pinned'));
     gossip.repush();
     vi.advanceTimersByTime(repushIntervalMs);
   }
@@ -94,4 +96,52 @@ test('transactions that wait longer are acknowledged in one frame, those already
   mempool.remove(hashOf('later'));
   vi.advanceTimersByTime(10 * ackDelayMs);
   expect(sent).toHaveLength(1);
+});
+
+describe('P8: a backlog that a peer has not acknowledged', () => {
+  function backlog() {
+    const { gossip, mempool, sent } = gossiping();
+    const add = (org: string, count: number, lifeMs = 8_000): string[] =>
+      Array.from({ length: count }, () => {
+        const text = `${org}-${mempool.size}`;
+        const [hash, notAfterMs] = [hashOf(text), Date.now() + lifeMs];
+        mempool.add(
+          { ok: true, hash, org, user: '', lane: 'normal', bytes: text.length, notAfterMs, pair: null },
+          Buffer.from(text),
+        );
+        gossip.pushSoon(hash);
+        return text;
+      });
+    const nextBatch = (): string[] => {
+      vi.advanceTimersByTime(repushIntervalMs);
+      gossip.repush();
+      return sent.splice(0).map((frame) => Buffer.from(frame.subarray(1)).toString());
+    };
+    return { gossip, mempool, add, nextBatch };
+  }
+
+  test('the flood of one organisation is passed on in small batches, and delays no other', () => {
+    const { gossip, add, nextBatch } = backlog();
+    const flood = add('beta', 1_000);
+    const honest = add('gamma', 2);
+    const first = nextBatch();
+    expect(first).toEqual([...flood.slice(0, repushPerOrgMax), ...honest]);
+    for (const text of first) gossip.onFrame(alpha, ack(text));
+    expect(nextBatch()).toEqual(flood.slice(repushPerOrgMax, 2 * repushPerOrgMax));
+  });
+
+  test('expired transactions go last, unless they are receipted', () => {
+    const { mempool, add, nextBatch } = backlog();
+    const expired = add('beta', repushPerOrgMax, 0);
+    const receipted = add('beta', 1, 0);
+    for (const text of receipted) mempool.pin(hashOf(text));
+    const live = add('beta', 1);
+    expect(nextBatch()).toEqual([...receipted, ...live, ...expired.slice(0, -2)]);
+  });
+
+  test('a batch has at most 200 transactions, however many organisations wait', () => {
+    const { add, nextBatch } = backlog();
+    for (let i = 0; i < 23; i += 1) add(`org-${i}`, repushPerOrgMax);
+    expect(nextBatch()).toHaveLength(200);
+  });
 });
