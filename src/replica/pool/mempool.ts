@@ -2,6 +2,7 @@ import { ChainError } from '../../errors/chain-error.ts';
 import type { CheckResult, Lane, PairHint } from '../../ports/application.ts';
 import type { Hash } from '../../types/brand.ts';
 import { BatchDelay } from './batch-delay.ts';
+import { roundRobin } from './round-robin.ts';
 
 /** Waiting transactions of one organisation: limits the memory that one organisation can use on every node. */
 export const orgTransactionsMax = 5_000;
@@ -341,20 +342,6 @@ function* ofOrganisation({ users }: OrgQueue, isWanted: (tx: PooledTx) => boolea
     roundRobin(entries.filter(([user]) => user !== '').map(wanted)),
   ];
   yield* roundRobin(sources);
-}
-
-/** One item of each source in turn, until all are empty. */
-function* roundRobin<T>(sources: readonly Iterator<T>[]): IterableIterator<T> {
-  const open = [...sources];
-  for (let at = 0; open.length > 0;) {
-    at %= open.length;
-    const next = open[at]?.next();
-    if (next === undefined || next.done === true) open.splice(at, 1);
-    else {
-      at += 1;
-      yield next.value;
-    }
-  }
 }
 
 /** The transactions of a lane, in order. `peek` returns the next one without taking it. */

@@ -7,6 +7,7 @@ import { EMBEDDED_VALIDATORS_MAX } from '../../schema/limits.ts';
 import type { Hash, ValidatorId } from '../../types/brand.ts';
 import type { Mempool, PooledTx } from './mempool.ts';
 import { FairQueue } from './fair-queue.ts';
+import { roundRobin } from './round-robin.ts';
 
 /** A transaction is sent again to a peer that has not acknowledged it after this time. */
 export const repushIntervalMs = 1_000;
@@ -147,7 +148,7 @@ export class TransactionGossip {
       due.push(tx);
       this.#pushed.set(hash, { atMs: nowMs, waitMs: repushIntervalMs });
     }
-    // Expired transactions go last: a peer that refuses them sends no acknowledgement, so they would fill every batch.
+    // A user's expired transactions go last: a peer that refuses them sends no acknowledgement, so they would fill every batch.
     const isExpired = ({ hash, notAfterMs }: PooledTx): boolean => notAfterMs < nowMs && !mempool.isPinned(hash);
     due.sort((a, b) => Number(isExpired(a)) - Number(isExpired(b)));
     const connected = new Set(network.connected());
@@ -156,11 +157,7 @@ export class TransactionGossip {
 
   #repushTo(peer: ValidatorId, due: readonly PooledTx[]): void {
     const missing = due.filter(({ hash }) => !this.#acked.get(hash)?.has(peer));
-    const batch = Map.groupBy(missing, ({ org }) => org)
-      .values()
-      .flatMap((txs) => txs.slice(0, repushPerOrgMax))
-      .take(repushBatchMax);
-    for (const { bytes } of batch) this.#deps.network.send(peer, 'transaction', pushFrame(bytes));
+    for (const { bytes } of repushBatch(missing)) this.#deps.network.send(peer, 'transaction', pushFrame(bytes));
   }
 
   #onPush(from: ValidatorId, bytes: Uint8Array): void {
@@ -237,6 +234,15 @@ export class TransactionGossip {
     }
     this.#acksDue.clear();
   }
+}
+
+/** Takes from the organisations in turn, and from the lanes and users of each in turn, so that a backlog holds up nobody else. */
+function repushBatch(missing: readonly PooledTx[]): Iterable<PooledTx> {
+  const shares = [...Map.groupBy(missing, ({ org }) => org).values()].map((ofOrg) => {
+    const queues = [...Map.groupBy(ofOrg, ({ lane, user }) => `${lane} ${user}`).values()];
+    return roundRobin(queues.map((txs) => txs.values())).take(repushPerOrgMax);
+  });
+  return roundRobin(shares).take(repushBatchMax);
 }
 
 function pushFrame(bytes: Uint8Array): Uint8Array {

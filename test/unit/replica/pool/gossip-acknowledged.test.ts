@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import { Mempool } from '../../../../src/replica/pool/mempool.ts';
+import { Mempool, type PooledTx } from '../../../../src/replica/pool/mempool.ts';
 import {
   ackDelayMs,
   relayDelayMs,
@@ -101,12 +101,16 @@ test('transactions that wait longer are acknowledged in one frame, those already
 describe('P8: a backlog that a peer has not acknowledged', () => {
   function backlog() {
     const { gossip, mempool, sent } = gossiping();
-    const add = (org: string, count: number, lifeMs = 8_000): string[] =>
+    const add = (
+      org: string,
+      count: number,
+      other: Partial<Pick<PooledTx, 'user' | 'lane' | 'notAfterMs'>> = {},
+    ): string[] =>
       Array.from({ length: count }, () => {
         const text = `${org}-${mempool.size}`;
-        const [hash, notAfterMs] = [hashOf(text), Date.now() + lifeMs];
+        const [hash, notAfterMs] = [hashOf(text), Date.now() + 8_000];
         mempool.add(
-          { ok: true, hash, org, user: '', lane: 'normal', bytes: text.length, notAfterMs, pair: null },
+          { ok: true, hash, org, user: '', lane: 'normal', bytes: text.length, notAfterMs, pair: null, ...other },
           Buffer.from(text),
         );
         gossip.pushSoon(hash);
@@ -123,25 +127,34 @@ describe('P8: a backlog that a peer has not acknowledged', () => {
   test('the flood of one organisation is passed on in small batches, and delays no other', () => {
     const { gossip, add, nextBatch } = backlog();
     const flood = add('beta', 1_000);
-    const honest = add('gamma', 2);
+    const honest = add('gamma', 1);
     const first = nextBatch();
-    expect(first).toEqual([...flood.slice(0, repushPerOrgMax), ...honest]);
+    expect(first).toEqual([flood[0], ...honest, ...flood.slice(1, repushPerOrgMax)]);
     for (const text of first) gossip.onFrame(alpha, ack(text));
     expect(nextBatch()).toEqual(flood.slice(repushPerOrgMax, 2 * repushPerOrgMax));
   });
 
+  test('the backlog of one user holds up neither another user nor the reserved lane', () => {
+    const { add, nextBatch } = backlog();
+    add('beta', 256, { user: 'greedy' });
+    const others = [...add('beta', 1, { user: 'modest' }), ...add('beta', 1, { user: 'greedy', lane: 'reserved' })];
+    expect(nextBatch().slice(1, 3)).toEqual(others);
+  });
+
   test('expired transactions go last, unless they are receipted', () => {
     const { mempool, add, nextBatch } = backlog();
-    const expired = add('beta', repushPerOrgMax, 0);
-    const receipted = add('beta', 1, 0);
+    const expired = add('beta', repushPerOrgMax, { notAfterMs: 0 });
+    const receipted = add('beta', 1, { notAfterMs: 0 });
     for (const text of receipted) mempool.pin(hashOf(text));
     const live = add('beta', 1);
     expect(nextBatch()).toEqual([...receipted, ...live, ...expired.slice(0, -2)]);
   });
 
-  test('a batch has at most 200 transactions, however many organisations wait', () => {
+  test('a batch has at most 200 transactions, and some of each organisation', () => {
     const { add, nextBatch } = backlog();
-    for (let i = 0; i < 23; i += 1) add(`org-${i}`, repushPerOrgMax);
-    expect(nextBatch()).toHaveLength(200);
+    const oldest = Array.from({ length: 23 }, (_, i) => add(`org-${i}`, repushPerOrgMax)[0]);
+    const batch = nextBatch();
+    expect(batch).toHaveLength(200);
+    expect(batch.slice(0, 23)).toEqual(oldest);
   });
 });
