@@ -1,6 +1,6 @@
 /** Faults of a validator: its votes, its clock, its state machine and its storage. */
+import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { createApplication } from '../../src/state-machine/application.ts';
 import { decodeConsensusMessage, encodeConsensusMessage } from '../../src/codec/consensus-wire.ts';
 import { bytesEqual, concatBytes } from '../../src/codec/index.ts';
@@ -14,7 +14,7 @@ import type { Database } from '../../src/db/lmdb/database.ts';
 import { DenseDatabase } from '../../src/db/lmdb/dense-database.ts';
 import { RewritableLmdb } from '../../src/db/lmdb/rewrite.ts';
 import { Table } from '../../src/db/lmdb/table.ts';
-import { openStoreOver } from '../../src/db/open-store.ts';
+import { copyStore, openStoreOver } from '../../src/db/open-store.ts';
 import type { Hash } from '../../src/types/brand.ts';
 import type { Block } from '../../src/types/chain.ts';
 import type { TxResult } from '../../src/types/transaction.ts';
@@ -23,7 +23,6 @@ import { forever, overriding, withMesh, withWorld, type Fault } from './wrap.ts'
 const DOUBLE_VOTES_MAX = 20;
 /** A transaction of the store with more writes than this holds a block. */
 const SMALL_WRITES_MAX = 4;
-const SLOW_STORE_MS = 3_000;
 
 export const clockOffBy =
   (offsetMs: number): Fault =>
@@ -114,22 +113,27 @@ export const forgetsSignatures: Fault = (ports) =>
     }),
   );
 
-/** Its store shows a block at once, like a correct one, but waits before it writes the block to disk. */
-const delaysBlocks =
-  (wait: () => Promise<unknown>): Fault =>
-  (ports) =>
-    withWorld(ports, () => ({
-      openStore: (dir, options) => {
-        const path = join(dir, databaseFolder);
-        const table = new Table(path, delayed(new DenseDatabase(new RewritableLmdb(path)), wait));
-        return openStoreOver(table, { dir, ...options, onClose: () => undefined });
-      },
-    }));
+/** Its store works on a copy, so the next start finds none of the writes that it acknowledged. */
+export const storeLosesWrites: Fault = (ports) =>
+  withWorld(ports, (world) => ({
+    openStore: async (dir, options) => {
+      const copy = `${dir}-${randomUUID()}`;
+      await copyStore(dir, copy);
+      return world.openStore(copy, options);
+    },
+  }));
 
-export const storeIsSlow = delaysBlocks(() => sleep(SLOW_STORE_MS));
-export const storeHangs = delaysBlocks(forever);
+/** Its store shows a block at once, like a correct one, but never writes it to disk. */
+export const storeHangs: Fault = (ports) =>
+  withWorld(ports, () => ({
+    openStore: (dir, options) => {
+      const path = join(dir, databaseFolder);
+      const table = new Table(path, hangingOnBlocks(new DenseDatabase(new RewritableLmdb(path))));
+      return openStoreOver(table, { dir, ...options, onClose: () => undefined });
+    },
+  }));
 
-function delayed(database: Database, wait: () => Promise<unknown>): Database {
+function hangingOnBlocks(database: Database): Database {
   const collected: (() => unknown)[] = [];
   return overriding(database, {
     put: (key, value) => collected.push(() => database.put(key, value)),
@@ -137,7 +141,7 @@ function delayed(database: Database, wait: () => Promise<unknown>): Database {
     batch: async (collect) => {
       collect();
       const writes = collected.splice(0);
-      if (writes.length > SMALL_WRITES_MAX) await wait();
+      if (writes.length > SMALL_WRITES_MAX) await forever();
       return database.batch(() => writes.forEach((write) => write()));
     },
   });

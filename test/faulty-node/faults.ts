@@ -25,7 +25,7 @@ export const FAULTS = {
   'accepts-mutations': consensus.acceptsMutations,
   'skips-wal': consensus.skipsWal,
   'forgets-signatures': consensus.forgetsSignatures,
-  'store-is-slow': consensus.storeIsSlow,
+  'store-loses-writes': consensus.storeLosesWrites,
   'store-hangs': consensus.storeHangs,
   'kills-at-abci-call': killsAtAbciCall,
   'serves-wrong-blocks': catchUp.servesWrongBlocks,

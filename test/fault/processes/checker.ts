@@ -5,11 +5,10 @@ import { committee } from './one-committee.ts';
 
 describe('the check after a kill', () => {
   it('finds changes that were allowed before they were durable', async () => {
-    await Promise.all(committee.nodes.map(({ org }) => committee.rerun(org, 'skips-wal', 'store-is-slow')));
+    await Promise.all(committee.nodes.map(({ org }) => committee.rerun(org, 'skips-wal', 'store-loses-writes')));
     await Promise.all(committee.nodes.map((node) => node.ready()));
     const load = new Load(committee, 'lost', 4);
     try {
-      // One change of each client: the next ones wait for the slow store.
       await load.progress(3);
       await Promise.all(committee.nodes.map((node) => node.kill()));
     } finally {
