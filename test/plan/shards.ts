@@ -8,6 +8,7 @@ const FILE_SHARDS = {
     'fault/{bad-start,damaged-folder,lying-node,notify,recovery,restore,set-change,snapshot}',
     'cluster/upgrade',
   ),
+  'four-nodes': testFiles('cluster/{approvals,nodes}'),
   admission: testFiles(
     'cluster/{chosen-namespaces,install,match-conditions,match-conditions/*,mutations,webhook-configuration,zones}',
     'fault/record-hook',
