@@ -132,7 +132,7 @@ export class TransactionGossip {
     this.#pushed.delete(hash);
   }
 
-  /** Sends transactions again that peers have not acknowledged; called each second. */
+  /** Sends transactions again that peers have not acknowledged. The limits hold for one call. */
   repush(): void {
     const { mempool, network, peers, now } = this.#deps;
     const nowMs = now();
@@ -236,7 +236,7 @@ export class TransactionGossip {
   }
 }
 
-/** Takes from the organisations in turn, and from the lanes and users of each in turn, so that a backlog holds up nobody else. */
+/** Takes from the organisations in turn, and from the lanes and users of each in turn, so that one user's backlog does not fill the batch. */
 function repushBatch(missing: readonly PooledTx[]): Iterable<PooledTx> {
   const shares = [...Map.groupBy(missing, ({ org }) => org).values()].map((ofOrg) => {
     const queues = [...Map.groupBy(ofOrg, ({ lane, user }) => `${lane} ${user}`).values()];
