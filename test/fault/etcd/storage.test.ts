@@ -1,19 +1,8 @@
 import { expect, test } from 'vitest';
-import { listStorageTests, runStorageTests, STORAGE_TEST_COUNT } from './harness/storage-tests.ts';
-
-/** They fail if the machine is busy, so only `npm run soak -- store-storage` runs them. */
-const TIMED = [
-  // 100 ms for two blocks.
-  'TestCompact',
-  // 250 ms for each write.
-  'TestWatcherTimeout',
-  // 150 ms for each event.
-  'TestEtcdWatchSemantics',
-  'TestEtcdWatchSemanticsWithConcurrentDecode',
-];
+import { listUntimedTests, runStorageTests, STORAGE_TEST_COUNT, TIMED_TESTS } from './harness/storage-tests.ts';
 
 test("the API server's own storage tests pass, each on an empty store of four nodes", async () => {
-  const names = (await listStorageTests()).filter((name) => !TIMED.includes(name));
-  expect(names).toHaveLength(STORAGE_TEST_COUNT - TIMED.length);
-  expect(await runStorageTests([`-test.run=^(${names.join('|')})$`])).toEqual(names);
+  const names = await listUntimedTests();
+  expect(names).toHaveLength(STORAGE_TEST_COUNT - TIMED_TESTS.length);
+  expect(await runStorageTests(names)).toEqual(names);
 }, 900_000);

@@ -8,19 +8,31 @@ import { Certificates, startServedStore } from './endpoint.ts';
 /** Of `k8s.io/apiserver/pkg/storage/etcd3`, in the version that is built. */
 export const STORAGE_TEST_COUNT = 74;
 
+/** They fail if the machine is busy, so only `npm run soak -- store-storage` runs them. */
+export const TIMED_TESTS: readonly string[] = [
+  // 100 ms for two blocks.
+  'TestCompact',
+  // 250 ms for each write.
+  'TestWatcherTimeout',
+  // 150 ms for each event.
+  'TestEtcdWatchSemantics',
+  'TestEtcdWatchSemanticsWithConcurrentDecode',
+];
+
 const built = async (): Promise<string> => (await ensureBinaries(['storage-tests']))['storage-tests'];
 
-export async function listStorageTests(): Promise<string[]> {
+export async function listUntimedTests(): Promise<string[]> {
   return execFileSync(await built(), ['-test.list=^Test'], { encoding: 'utf8' })
     .trim()
-    .split('\n');
+    .split('\n')
+    .filter((name) => !TIMED_TESTS.includes(name));
 }
 
 /**
- * Runs the API server's own tests of its storage, each on an empty store of four nodes. `flags` are those of a Go test program. Returns the name of each
- * test that passed. @throws Error with their output if one fails.
+ * Runs these storage tests of the API server, each on an empty store of four nodes. Returns the name of each test that passed.
+ * @throws Error with their output if one fails.
  */
-export async function runStorageTests(flags: readonly string[], onOutput?: (text: string) => void): Promise<string[]> {
+export async function runStorageTests(names: readonly string[], onOutput?: (text: string) => void): Promise<string[]> {
   const program = await built();
   using certificates = await new Certificates().issue();
   const stores: Promise<void>[] = [];
@@ -42,7 +54,8 @@ export async function runStorageTests(flags: readonly string[], onOutput?: (text
   const path = join(certificates.dir, 'provider');
   await once(provider.listen(path), 'listening');
 
-  const child = spawn(program, ['-test.v', '-test.timeout=14m', ...flags], { env: { STORE_PROVIDER: path } });
+  const flags = ['-test.v', '-test.timeout=14m', `-test.run=^(${names.join('|')})$`];
+  const child = spawn(program, flags, { env: { STORE_PROVIDER: path } });
   let output = '';
   for (const stream of [child.stdout, child.stderr])
     stream.setEncoding('utf8').on('data', (text: string) => {
