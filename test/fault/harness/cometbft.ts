@@ -26,6 +26,8 @@ export async function configureCometBft(node: FaultNode, settings: Partial<Engin
   await ports.releaseAll();
   const engine = { program: await cometBftProgram(), listen, ...settings };
   writeFileSync(node.files.config, stringify({ ...config, engine }));
+  // Linux divides the CPU among sessions (autogroup), and each CometBFT has its own. In one session, all nodes together would get one share.
+  node.hasOwnSession = true;
 }
 
 /** A committee under the newest rules whose nodes can all run CometBFT; none is started. */

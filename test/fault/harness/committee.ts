@@ -31,6 +31,8 @@ export interface FsckReport {
 export class FaultNode {
   readonly member: Member;
   readonly reader: NodeReader;
+  /** From its next start on. */
+  hasOwnSession = false;
   readonly #founded: Founded;
   #hook: HookClient;
   #run: NodeRun | undefined;
@@ -70,7 +72,10 @@ export class FaultNode {
     if (this.#run?.isRunning === true) throw new Error(`${this.org} runs already`);
     this.#hook.close();
     this.#hook = this.#newHook();
-    this.#run = await NodeRun.start(this.files.config, this.files.log, unusual);
+    this.#run = await NodeRun.start(this.files.config, this.files.log, {
+      hasOwnSession: this.hasOwnSession,
+      ...unusual,
+    });
     this.#isPaused = false;
   }
 

@@ -53,6 +53,7 @@ export interface Unusual {
   readonly command?: 'start' | 'broker' | 'sentry';
   readonly faults?: readonly FaultName[];
   readonly disk?: SmallDisk | undefined;
+  readonly hasOwnSession?: boolean;
 }
 
 /** One process of `chain-node start`, `broker` or `sentry`. It is killed when the test's process ends, for any reason. */
@@ -77,12 +78,12 @@ export class NodeRun {
   static async start(
     configFile: string,
     logFile: string,
-    { command = 'start', faults = [], disk }: Unusual = {},
+    { command = 'start', faults = [], disk, hasOwnSession = false }: Unusual = {},
   ): Promise<NodeRun> {
     const log = openSync(logFile, 'a');
     try {
       const [program, args] = await commandLine(faults, [command, '--config', configFile], disk);
-      const child = spawn(program, args, { stdio: ['ignore', log, log] });
+      const child = spawn(program, args, { stdio: ['ignore', log, log], detached: hasOwnSession });
       const run = new NodeRun(child, logFile);
       await new Promise<void>((resolve, reject) => {
         child.once('spawn', resolve);
