@@ -100,6 +100,17 @@ export function addressOf({ files: { descriptor } }: FaultNode): string {
   return cometAddressOf(validator.voteKey, nativeBackend.sha256);
 }
 
+/** What a node's CometBFT knows, for the message of a failure. */
+async function viewOf(node: FaultNode): Promise<object> {
+  const { dataDir } = node.files;
+  return {
+    org: node.org,
+    signer: addressOf(node),
+    ...(await cometStatus(dataDir)),
+    peers: await connectedIds(dataDir),
+  };
+}
+
 /**
  * Runs `body` within a height that cannot end: the CometBFTs of beta and gamma are paused, and alpha has a vote of delta. Returns the change that
  * began the height, which may have timed out.
@@ -126,7 +137,9 @@ export async function withinOneHeight(
       const seen = (await signaturesSeenBy([alpha, delta])).filter((each) => each.height === height);
       // With a third precommit it would end.
       const mayEnd = seen.some(({ signer, type }) => type.endsWith('PRECOMMIT') && !running.includes(signer));
-      return !mayEnd && seen.some(({ signer, isOwn }) => signer === running[1] && !isOwn);
+      if (!mayEnd && seen.some(({ signer, isOwn }) => signer === running[1] && !isOwn)) return true;
+      const views = await Promise.all([alpha, delta].map(viewOf));
+      throw new Error(JSON.stringify({ height, views, seen }));
     });
     await body(height);
   } finally {
