@@ -46,8 +46,8 @@ export async function soak(): Promise<Readonly<Record<string, number | string>>>
     const quiet = await others(playground, 'quiet', (done) => done < 100);
     const repeated = await repeatedWrite(playground, committee);
     const distinct = await distinctWrites(playground, committee);
-    const parallel = await parallelWriters(playground);
     const full = await fullOfVotes(playground, committee);
+    const parallel = await parallelWriters(playground);
     return {
       ...repeated,
       ...distinct,
@@ -162,7 +162,7 @@ async function distinctWrites(playground: Playground, committee: Committee): Pro
   };
 }
 
-/** Two hundred at once, of one user: all are served. */
+/** Two hundred at once, of one user: all are served. Each waits behind the others, so below about 40 writes a second some miss their deadline. */
 async function parallelWriters(playground: Playground): Promise<Record<string, number | string>> {
   const codes: string[] = [];
   const result = await closedLoop(WRITERS, WRITERS * WRITES_EACH, async (i) => {
