@@ -162,7 +162,7 @@ async function distinctWrites(playground: Playground, committee: Committee): Pro
   };
 }
 
-/** Two hundred at once, of one user: all are served. Each waits behind the others, so below about 40 writes a second some miss their deadline. */
+/** Two hundred at once, of one user: all are served. Each waits behind the others, so on a slow machine some may miss their deadline. */
 async function parallelWriters(playground: Playground): Promise<Record<string, number | string>> {
   const codes: string[] = [];
   const result = await closedLoop(WRITERS, WRITERS * WRITES_EACH, async (i) => {
