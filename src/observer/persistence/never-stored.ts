@@ -26,8 +26,14 @@ export interface RecordedWrite {
 }
 
 export type TrackedWatch = Pick<ResourceWatch, 'resource' | 'isSynced' | 'position' | 'requestBookmark'> & {
-  readonly history: Pick<ObjectHistory, 'first' | 'after' | 'current' | 'completeSinceMs' | 'forgottenMs'>;
+  readonly history: Pick<
+    ObjectHistory,
+    'first' | 'after' | 'current' | 'contentAt' | 'completeSinceMs' | 'forgottenMs'
+  >;
 };
+
+/** `kept`: the object has later versions, but still this content. So the update was lost, unless it changes only what contents leave out. */
+type Verdict = 'missing' | 'other' | { readonly kept: string };
 
 interface Deps {
   /** Leaves of the log that are executed here. */
@@ -39,6 +45,8 @@ interface Deps {
   readonly watchOf: (attributes: ChangeAttributes) => TrackedWatch | undefined;
   /** A version of the resource that holds everything which was stored before the call. Throws if there is no answer. */
   readonly revision: (watch: TrackedWatch, attributes: ChangeAttributes) => Promise<bigint | undefined>;
+  /** Whether this record turns this content into another; false without its body. */
+  readonly replacesContent: (leaf: LeafIndex, content: string) => Promise<boolean>;
   /** True if it is on the log. */
   readonly publish: (results: readonly ObservedResult[]) => Promise<boolean>;
   /** All records before this leaf are reported; kept over restarts. */
@@ -52,7 +60,7 @@ interface Deps {
  * Reports which recorded changes were never stored: another webhook or a quota refused them after ours, the object had
  * changed meanwhile, or the API server died. It reports only these, many at a time, once no API server can store them
  * any more. The log serves as the queue, so nothing is kept in memory. It says nothing where it cannot know: if the
- * resource was not followed, or not long enough, or if the next version cannot be traced to a record.
+ * resource was not followed, or not long enough, or if the content changed and no record explains the next version.
  */
 export class NeverStoredReporter {
   readonly #deps: Deps;
@@ -135,7 +143,7 @@ export class NeverStoredReporter {
     for await (const record of this.#deps.records(from, to)) {
       const watch = isStorable(record.attributes) ? this.#deps.watchOf(record.attributes) : undefined;
       if (watch === undefined || this.#stored.has(record.leaf)) continue;
-      if (!watch.isSynced || this.#judge(record, watch) === 'missing') suspects.push({ ...record, watch });
+      if (!watch.isSynced || this.#judge(record, watch) !== 'other') suspects.push({ ...record, watch });
     }
     const unread = new Set<TrackedWatch>();
     for (const [watch, { attributes }] of new Map(suspects.map((suspect) => [suspect.watch, suspect])))
@@ -144,8 +152,14 @@ export class NeverStoredReporter {
       this.#waitingMs ??= this.#deps.now();
       if (this.#deps.now() - this.#waitingMs < waitMaxMs) return false;
     }
-    // No `await` from here on, so that what was read and what is judged are the same.
-    const missing = suspects.filter((one) => !unread.has(one.watch) && this.#judge(one, one.watch) === 'missing');
+    // All are judged before the next `await`, so that what was read and what is judged are the same.
+    const isMissing = await Promise.all(
+      suspects.map(async (one) => {
+        const verdict = unread.has(one.watch) ? 'other' : this.#judge(one, one.watch);
+        return typeof verdict === 'string' ? verdict === 'missing' : this.#deps.replacesContent(one.leaf, verdict.kept);
+      }),
+    );
+    const missing = suspects.filter((_, i) => isMissing[i]);
     this.#deps.missed(suspects.filter(({ watch }) => unread.has(watch)).length);
     if (missing.length === 0) return true;
     // The record itself names the object.
@@ -165,7 +179,7 @@ export class NeverStoredReporter {
     return hasRead(watch, this.#through.get(key) as bigint);
   }
 
-  #judge({ attributes, commitment, decidedMs, leaf }: RecordedWrite, watch: TrackedWatch): 'missing' | 'other' {
+  #judge({ attributes, commitment, decidedMs, leaf }: RecordedWrite, watch: TrackedWatch): Verdict {
     const { history } = watch;
     const { operation, uid, resourceVersion, subresource } = attributes;
     const current = history.current(uid);
@@ -182,7 +196,10 @@ export class NeverStoredReporter {
     if (next.kind === 'unchanged') return 'missing';
     if (subresource !== '') return 'other';
     const winner = this.#next.get(`${uid} ${resourceVersion}`);
-    return winner !== undefined && winner.leaf !== leaf && winner.commitment !== commitment ? 'missing' : 'other';
+    if (winner !== undefined) return winner.leaf !== leaf && winner.commitment !== commitment ? 'missing' : 'other';
+    // A write without a record, as of `managedFields`, can win too. The next version tells that from an update that was stored and undone.
+    const base = history.contentAt(uid, resourceVersion);
+    return next.kind === 'version' && next.content === base && current.content === base ? { kept: base } : 'other';
   }
 }
 

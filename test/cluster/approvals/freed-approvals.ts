@@ -7,9 +7,11 @@ import {
   evict,
   govern,
   QUOTA_NS,
+  RACED_NS,
   removeQuota,
   RESULT_NS,
   runPod,
+  stopApply,
   stopChange,
   stopEviction,
   stopResult,
@@ -47,6 +49,13 @@ describe('P1 observers report a change that was stopped after its admission', { 
     await removeQuota(QUOTA_NS);
     expect((await createLimited(QUOTA_NS)).status).toBe(201);
     await committee.until(id, ({ changes }) => changes[0]?.state === 'EXECUTED');
+  });
+
+  test('verify passes over the apply that lost to a write without a record', async () => {
+    await stopApply();
+    const verify = ['verify', 'configmap/raced', `--namespace=${RACED_NS}`, '-o=jsonpath={.outcome}'];
+    const outcome = async (): Promise<string> => (await world.playground.chain('bob', verify)).stdout.trim();
+    await expect.poll(outcome, { timeout: TIMEOUT_MS, interval: 3_000 }).toBe('MATCH');
   });
 
   test('the audit shows the change that the quota stopped as not persisted', async () => {

@@ -1,5 +1,6 @@
 import { beforeAll, describe, expect, test } from 'vitest';
 import type { CommandResult } from '../../../tools/playground/run-command.ts';
+import { loseConflict } from '../harness/lost-conflict.ts';
 import { asAdmin, call, createConfigMap, createNamespace, proposalOf, type ApiResult } from '../harness/objects.ts';
 import { twoApprovals } from '../harness/policies.ts';
 import { world } from './shared-playground.ts';
@@ -9,6 +10,7 @@ import { world } from './shared-playground.ts';
 /** With `binding: diff`, and with `binding: result`. */
 export const QUOTA_NS = 'stopped-quota';
 export const RESULT_NS = 'quota-result';
+export const RACED_NS = 'stopped-raced';
 const DRAINED_NS = 'stopped-drained';
 const PODS = `/api/v1/namespaces/${DRAINED_NS}/pods`;
 export const DRAINED_POD = `${PODS}/db-0`;
@@ -24,7 +26,9 @@ function once<T>(make: () => Promise<T>): () => Promise<T> {
 
 export const govern = once(async () => {
   const { playground, committee } = world;
-  await Promise.all([QUOTA_NS, RESULT_NS, DRAINED_NS].map((name) => createNamespace(playground, name, 'admin')));
+  await Promise.all(
+    [QUOTA_NS, RESULT_NS, RACED_NS, DRAINED_NS].map((name) => createNamespace(playground, name, 'admin')),
+  );
   const policy = { ...twoApprovals(''), exclude: [{ users: ['admin'] }] };
   await committee.enforce('stopped', { ...policy, match: [{ namespaces: ['stopped-*'] }] });
   const match = [{ operations: ['CREATE', 'UPDATE', 'DELETE'], namespaces: [RESULT_NS] }];
@@ -75,6 +79,22 @@ export const stopResult = once(async () => {
   await asAdmin(world.playground, 'DELETE', `/api/v1/namespaces/${RESULT_NS}/configmaps/limited`);
   await addQuota(RESULT_NS);
   return createLimited(RESULT_NS);
+});
+
+/** The first attempt removes a label. By the second, its manager no longer owns that label, so nothing changes and nothing is recorded. */
+export const stopApply = once(async () => {
+  const { playground } = world;
+  const path = `/api/v1/namespaces/${RACED_NS}/configmaps/raced`;
+  const apply = (labels?: object): Promise<ApiResult> =>
+    call(playground, 'admin', `${path}?fieldManager=test`, {
+      method: 'PATCH',
+      contentType: 'application/apply-patch+yaml',
+      body: { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'raced', labels }, data: { key: 'value' } },
+    });
+  expect((await apply({ tier: 'web' })).status).toBe(201);
+  const resetManagers = (): Promise<unknown> =>
+    asAdmin(playground, 'PATCH', path, { metadata: { managedFields: [{}] } });
+  return loseConflict(playground, RACED_NS, apply, resetManagers);
 });
 
 export const evict = (): Promise<ApiResult> =>
@@ -131,6 +151,10 @@ describe('P1 a change can be stopped after its admission', () => {
     expect([answer.status, answer.message]).toEqual([403, expect.stringContaining('exceeded quota')]);
     const { changes } = await committee.proposal(id);
     expect(changes.map(({ state }) => state)).toEqual(['RESERVED']);
+  });
+
+  test('a server-side apply loses a conflict with a write that has no record', async () => {
+    expect(await stopApply()).toMatchObject({ status: 200, object: { metadata: { labels: { tier: 'web' } } } });
   });
 
   test('a quota can stop an approved result after its admission', async () => {

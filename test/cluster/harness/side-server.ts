@@ -24,7 +24,9 @@ export interface SideServer {
 }
 
 /** A foreign server that the API server calls: JSON over HTTPS at 127.0.0.1 and localhost. It never prevents the end of a test. */
-export async function startSideServer(answer: (request: SideRequest) => SideAnswer): Promise<SideServer> {
+export async function startSideServer(
+  answer: (request: SideRequest) => SideAnswer | Promise<SideAnswer>,
+): Promise<SideServer> {
   const authority = await createAuthority('side-server-ca');
   const { certificate, privateKey } = await issue(authority, { commonName: 'side', hosts: ['127.0.0.1', 'localhost'] });
   const server = createServer({ cert: certificate, key: privateKey }, (incoming, outgoing) => {
@@ -33,13 +35,15 @@ export async function startSideServer(answer: (request: SideRequest) => SideAnsw
     incoming.once('end', () => {
       const text = Buffer.concat(chunks).toString('utf8');
       const { method = 'GET', url = '/' } = incoming;
-      const { status = 200, body } = answer({
+      const answered = answer({
         method,
         path: url,
         body: text === '' ? undefined : JSON.parse(text),
         text,
       });
-      outgoing.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(body));
+      void Promise.resolve(answered).then(({ status = 200, body }) =>
+        outgoing.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(body)),
+      );
     });
   });
   // The API server does not repeat a call whose connection is closed as idle at that moment.

@@ -83,7 +83,7 @@ function world(
 ) {
   const log: RecordedWrite[] = [];
   const said: (readonly ObservedResult[])[] = [];
-  const state = { isObserver: true, isOnLog: true, missed: 0, asked: 0, hasRevision: true };
+  const state = { isObserver: true, isOnLog: true, missed: 0, asked: 0, hasRevision: true, replaced: 'x' };
   const never = new NeverStoredReporter({
     logSize: () => log.length,
     records: async function* (from, to) {
@@ -96,6 +96,7 @@ function world(
       if (!state.hasRevision) throw new Error('no answer');
       return (watch as FakeWatch).revision;
     },
+    replacesContent: (_leaf, content) => Promise.resolve(content === state.replaced),
     publish: async (results) => {
       if (state.isOnLog) said.push(results);
       return state.isOnLog;
@@ -219,6 +220,22 @@ describe('P4 a recorded change is reported as never stored', () => {
     await pass(300_000);
     expect(third.leaf).toBe(2);
     expect(leaves()).toEqual([]);
+  });
+
+  test.each([
+    ['for an update that lost to a write without a record', ['x', 'x'], 'x', [0]],
+    ['but not if it was stored and undone', ['y', 'x'], 'x', []],
+    ['nor if its next attempt was stored', ['x', 'y'], 'x', []],
+    ['nor if its body shows no other content', ['x'], '', []],
+  ])('%s', async (_title, laterContents, replaced, reported) => {
+    const { admit, pass, leaves, watch, state } = world();
+    state.replaced = replaced;
+    const base = watch.saw('u', 'x');
+    await pass(everyMs);
+    admit({ operation: 'UPDATE', uid: 'u', resourceVersion: base });
+    for (const content of laterContents) watch.saw('u', content);
+    await pass(80_000);
+    expect(leaves()).toEqual(reported);
   });
 
   test('for a deletion only while the object exists and is not terminating', async () => {
