@@ -25,7 +25,7 @@ import { BaselineReporter, type BaselineReport } from './baseline/baseline-repor
 import { BypassDetector, type BypassOutputs } from './bypass-detector.ts';
 import { PendingDecisions } from './persistence/pending-decisions.ts';
 import { policiesOf } from '../views/current-policies.ts';
-import { recordedWrites, replacesContent } from './persistence/recorded-writes.ts';
+import { recordedWrites } from './persistence/recorded-writes.ts';
 import { ReleaseApplier } from './release-applier.ts';
 import { reportTaskResults } from './task-results.ts';
 import type { DetectorContext } from './context.ts';
@@ -181,12 +181,6 @@ export function startObserver(deps: ObserverDeps): RunningObserver {
     isObserver,
     watchOf: (attributes) => persistence.watches.closest(attributes),
     revision: (watch, attributes) => readRevision(http, watch.resource, attributes),
-    replacesContent: async (leaf, content) => {
-      const [attestation, attesting] = [attestationAt(deps.store, leaf), attestContext()];
-      if (attestation === undefined || attesting === undefined) return false;
-      const body = await deps.findBody(attestation.bodyHash);
-      return body !== undefined && replacesContent(attestation, body, content, attesting);
-    },
     publish,
     position: {
       load: () => deps.local.json<number>(checkedName),

@@ -2,6 +2,7 @@ import type { Hash, LeafIndex } from '../../types/brand.ts';
 import type { ChangeAttributes } from '../../types/change.ts';
 import type { ObservedResult } from '../../modules/admission/types.ts';
 import type { AdmittedRecord } from '../drift/admitted-record.ts';
+import { changesContent } from '../watch/normalised-object.ts';
 import type { ObjectHistory } from '../watch/object-history.ts';
 import { clockSlackMs, settledAfterMs } from './persistence-tracker.ts';
 import { revisionOf } from '../../kube/resource-version.ts';
@@ -32,9 +33,6 @@ export type TrackedWatch = Pick<ResourceWatch, 'resource' | 'isSynced' | 'positi
   >;
 };
 
-/** `kept`: the object has later versions, but still this content. So the update was lost, unless it changes only what contents leave out. */
-type Verdict = 'missing' | 'other' | { readonly kept: string };
-
 interface Deps {
   /** Leaves of the log that are executed here. */
   readonly logSize: () => number;
@@ -45,8 +43,6 @@ interface Deps {
   readonly watchOf: (attributes: ChangeAttributes) => TrackedWatch | undefined;
   /** A version of the resource that holds everything which was stored before the call. Throws if there is no answer. */
   readonly revision: (watch: TrackedWatch, attributes: ChangeAttributes) => Promise<bigint | undefined>;
-  /** Whether this record turns this content into another; false without its body. */
-  readonly replacesContent: (leaf: LeafIndex, content: string) => Promise<boolean>;
   /** True if it is on the log. */
   readonly publish: (results: readonly ObservedResult[]) => Promise<boolean>;
   /** All records before this leaf are reported; kept over restarts. */
@@ -143,7 +139,7 @@ export class NeverStoredReporter {
     for await (const record of this.#deps.records(from, to)) {
       const watch = isStorable(record.attributes) ? this.#deps.watchOf(record.attributes) : undefined;
       if (watch === undefined || this.#stored.has(record.leaf)) continue;
-      if (!watch.isSynced || this.#judge(record, watch) !== 'other') suspects.push({ ...record, watch });
+      if (!watch.isSynced || this.#judge(record, watch) === 'missing') suspects.push({ ...record, watch });
     }
     const unread = new Set<TrackedWatch>();
     for (const [watch, { attributes }] of new Map(suspects.map((suspect) => [suspect.watch, suspect])))
@@ -152,14 +148,8 @@ export class NeverStoredReporter {
       this.#waitingMs ??= this.#deps.now();
       if (this.#deps.now() - this.#waitingMs < waitMaxMs) return false;
     }
-    // All are judged before the next `await`, so that what was read and what is judged are the same.
-    const isMissing = await Promise.all(
-      suspects.map(async (one) => {
-        const verdict = unread.has(one.watch) ? 'other' : this.#judge(one, one.watch);
-        return typeof verdict === 'string' ? verdict === 'missing' : this.#deps.replacesContent(one.leaf, verdict.kept);
-      }),
-    );
-    const missing = suspects.filter((_, i) => isMissing[i]);
+    // No `await` from here on, so that what was read and what is judged are the same.
+    const missing = suspects.filter((one) => !unread.has(one.watch) && this.#judge(one, one.watch) === 'missing');
     this.#deps.missed(suspects.filter(({ watch }) => unread.has(watch)).length);
     if (missing.length === 0) return true;
     // The record itself names the object.
@@ -179,7 +169,7 @@ export class NeverStoredReporter {
     return hasRead(watch, this.#through.get(key) as bigint);
   }
 
-  #judge({ attributes, commitment, decidedMs, leaf }: RecordedWrite, watch: TrackedWatch): Verdict {
+  #judge({ attributes, commitment, decidedMs, leaf }: RecordedWrite, watch: TrackedWatch): 'missing' | 'other' {
     const { history } = watch;
     const { operation, uid, resourceVersion, subresource } = attributes;
     const current = history.current(uid);
@@ -199,7 +189,8 @@ export class NeverStoredReporter {
     if (winner !== undefined) return winner.leaf !== leaf && winner.commitment !== commitment ? 'missing' : 'other';
     // A write without a record, as of `managedFields`, can win too. The next version tells that from an update that was stored and undone.
     const base = history.contentAt(uid, resourceVersion);
-    return next.kind === 'version' && next.content === base && current.content === base ? { kept: base } : 'other';
+    const isKept = next.kind === 'version' && next.content === base && current.content === base;
+    return isKept && attributes.version === watch.resource.version && changesContent(attributes) ? 'missing' : 'other';
   }
 }
 

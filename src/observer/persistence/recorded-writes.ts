@@ -1,13 +1,9 @@
-import { verifyBody, type AttestContext } from '../../change/index.ts';
-import { isChainError } from '../../errors/chain-error.ts';
 import { basisOfResult } from '../../governance/basis.ts';
 import type { RecordedWrite } from './never-stored.ts';
 import { mutationLifeMs } from '../../replica/pool/mempool.ts';
 import type { Store } from '../../db/index.ts';
 import type { ClusterId, LeafIndex } from '../../types/brand.ts';
-import type { ChangeAttestation } from '../../types/change.ts';
 import { blockTimeMs, payloadOf, recordAt } from '../../views/stored-leaf.ts';
-import { contentHash } from '../watch/normalised-object.ts';
 
 /** A new watch does not show older writes, because etcd is compacted every five minutes. */
 const rememberedMs = 600_000;
@@ -47,21 +43,5 @@ export async function* recordedWrites(
     const allowedMs =
       payload.height === undefined ? decidedMs : Math.min(decidedMs, payload.notAfterMs - mutationLifeMs);
     yield { leaf: leaf as LeafIndex, attributes, commitment: commitment.strict, decidedMs: allowedMs };
-  }
-}
-
-/** Whether an update turns this content into another. False for a body that does not match its attestation. */
-export function replacesContent(
-  attestation: ChangeAttestation,
-  body: Uint8Array,
-  content: string,
-  context: AttestContext,
-): boolean {
-  try {
-    const { whole } = verifyBody(body, attestation, context.sha256);
-    return contentHash(whole.old, context) === content && contentHash(whole.new, context) !== content;
-  } catch (error) {
-    if (isChainError(error)) return false;
-    throw error;
   }
 }

@@ -1,6 +1,7 @@
 import { mapAt, withMember, redactedObject, comparable, type AttestContext } from '../../change/index.ts';
 import { canonicalText, parseJson, toHex, utf8Encode } from '../../codec/index.ts';
 import { isChainError } from '../../errors/chain-error.ts';
+import type { ChangeAttributes } from '../../types/change.ts';
 import type { Json, JsonObject } from '../../types/json.ts';
 import type { ApiResource } from '../../kube/discovery.ts';
 import type { WatchedObject } from '../drift/tracked-object.ts';
@@ -84,6 +85,13 @@ export function contentText(normal: JsonObject | null): string {
   return canonicalText(
     mapAt(content, ['metadata'], (metadata) => withMember(metadata as JsonObject, 'annotations', undefined)),
   );
+}
+
+/** Whether `contentText` shows this update. */
+export function changesContent({ group, resource, paths }: ChangeAttributes): boolean {
+  const isSecret = group === '' && resource === 'secrets';
+  const annotations = '/metadata/annotations';
+  return paths.some((path) => !isSecret || !(path.startsWith(annotations) || annotations.startsWith(path)));
 }
 
 export function contentHash(normal: JsonObject | null, { sha256 }: AttestContext): string {

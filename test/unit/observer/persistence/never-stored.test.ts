@@ -83,7 +83,7 @@ function world(
 ) {
   const log: RecordedWrite[] = [];
   const said: (readonly ObservedResult[])[] = [];
-  const state = { isObserver: true, isOnLog: true, missed: 0, asked: 0, hasRevision: true, replaced: 'x' };
+  const state = { isObserver: true, isOnLog: true, missed: 0, asked: 0, hasRevision: true };
   const never = new NeverStoredReporter({
     logSize: () => log.length,
     records: async function* (from, to) {
@@ -96,7 +96,6 @@ function world(
       if (!state.hasRevision) throw new Error('no answer');
       return (watch as FakeWatch).revision;
     },
-    replacesContent: (_leaf, content) => Promise.resolve(content === state.replaced),
     publish: async (results) => {
       if (state.isOnLog) said.push(results);
       return state.isOnLog;
@@ -223,16 +222,18 @@ describe('P4 a recorded change is reported as never stored', () => {
   });
 
   test.each([
-    ['for an update that lost to a write without a record', ['x', 'x'], 'x', [0]],
-    ['but not if it was stored and undone', ['y', 'x'], 'x', []],
-    ['nor if its next attempt was stored', ['x', 'y'], 'x', []],
-    ['nor if its body shows no other content', ['x'], '', []],
-  ])('%s', async (_title, laterContents, replaced, reported) => {
-    const { admit, pass, leaves, watch, state } = world();
-    state.replaced = replaced;
-    const base = watch.saw('u', 'x');
+    ['for an update that lost to a write without a record', ['x', 'x'], {}, [0]],
+    ['also if it is of the data of a Secret', ['x'], { resource: 'secrets', paths: ['/data/key'] }, [0]],
+    ['but not if it was stored and undone', ['y', 'x'], {}, []],
+    ['nor if its next attempt was stored', ['x', 'y'], {}, []],
+    ['nor if the watched version may lack its fields', ['x'], { version: 'v2' }, []],
+    ['nor for the annotations of a Secret, which are not compared', ['x'], { resource: 'secrets' }, []],
+    ['nor for a path that may stand for them', ['x'], { resource: 'secrets', paths: ['/metadata'] }, []],
+  ])('%s', async (_title, laterContents, change: Partial<ChangeAttributes>, reported) => {
+    const { admit, pass, leaves, watch } = world([new FakeWatch(change.resource)]);
+    const resourceVersion = watch.saw('u', 'x');
     await pass(everyMs);
-    admit({ operation: 'UPDATE', uid: 'u', resourceVersion: base });
+    admit({ operation: 'UPDATE', resourceVersion, paths: ['/metadata/annotations/team'], ...change });
     for (const content of laterContents) watch.saw('u', content);
     await pass(80_000);
     expect(leaves()).toEqual(reported);
