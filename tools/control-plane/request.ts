@@ -31,11 +31,14 @@ export interface HttpsClient {
 }
 
 const TIMEOUT_MS_DEFAULT = 30_000;
+/** The API server closes a connection after 90 idle seconds, without announcing that limit. A request at that moment would fail. */
+const IDLE_MS = 60_000;
 
 /** HTTP/1.1 over TLS, with a client certificate if one is given. Connections stay open. `baseUrl` is like `https://127.0.0.1:6443`. */
 export function createHttpsClient(baseUrl: string, caFile: string, client?: PairFiles): HttpsClient {
   const agent = new Agent({
     keepAlive: true,
+    timeout: IDLE_MS,
     ca: readFileSync(caFile),
     ...(client && { cert: readFileSync(client.certFile), key: readFileSync(client.keyFile) }),
   });
