@@ -53,15 +53,20 @@ async function inLanes<T>(items: Iterable<T>, play: (item: T) => Promise<unknown
 async function playSteps(run: Run, steps: readonly Step[], restart?: Prng): Promise<void> {
   let played = 0;
   const reached = (share: number) => until('acts are played', async () => played >= share * steps.length, Infinity);
-  await Promise.all([
-    inLanes(Map.groupBy(steps, ({ subject }) => subject).values(), async (ofOne) => {
-      for (const step of ofOne) {
-        await playStep(run, step);
-        played += 1;
-      }
-    }),
-    restart && reached(RESTART_SHARE).then(() => restartObserver(run, restart, () => reached(2 * RESTART_SHARE))),
-  ]);
+  const acts = inLanes(Map.groupBy(steps, ({ subject }) => subject).values(), async (ofOne) => {
+    for (const step of ofOne) {
+      await playStep(run, step);
+      played += 1;
+    }
+  });
+  const restarted =
+    restart && reached(RESTART_SHARE).then(() => restartObserver(run, restart, () => reached(2 * RESTART_SHARE)));
+  // Acts that outlast a failed restart would run under the policy of the next phase, and fail too.
+  try {
+    await Promise.all([acts, restarted]);
+  } finally {
+    await acts;
+  }
 }
 
 async function playStep(run: Run, { subject, act, seed, user }: Step): Promise<void> {
