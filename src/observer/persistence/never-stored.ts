@@ -188,6 +188,7 @@ export class NeverStoredReporter {
     const winner = this.#next.get(`${uid} ${resourceVersion}`);
     if (winner !== undefined) return winner.leaf !== leaf && winner.commitment !== commitment ? 'missing' : 'other';
     // A write without a record, as of `managedFields`, can win too. The next version tells that from an update that was stored and undone.
+    // If the content has changed since, a retry may have been stored: a report would put the first use of its approval in doubt.
     const base = history.contentAt(uid, resourceVersion);
     const isKept = next.kind === 'version' && next.content === base && current.content === base;
     return isKept && attributes.version === watch.resource.version && changesContent(attributes) ? 'missing' : 'other';
