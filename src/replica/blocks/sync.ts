@@ -21,6 +21,8 @@ const requestTimeoutMs = 5_000;
 const retryMs = 300;
 /** Blocks between two progress lines in the log. */
 const progressBlocks = 1_000;
+/** After executing blocks for this long, other work gets a turn in any case: well within the timeouts of peers. */
+const sliceMaxMs = 500;
 
 interface StoredBlocks {
   block(height: number): Uint8Array | undefined;
@@ -68,6 +70,7 @@ export class Syncer {
   #stopped = false;
   #turn = 0;
   #lastLogged = 0;
+  #sliceEndMs = 0;
   /** Until the last range that was applied is durable. */
   #storing: Promise<void> = Promise.resolve();
 
@@ -190,8 +193,7 @@ export class Syncer {
     try {
       for (const [at, { block, certificate }] of range.entries()) {
         await lookAhead?.ready(at);
-        // Gives other work a turn: messages of peers, and writes to the database.
-        await nextTurn();
+        await this.#shareEventLoop();
         if (this.#stopped || app.outdated() !== null) break;
         // Consensus may have decided it in the meantime.
         if (block.header.height <= app.info().height) continue;
@@ -211,6 +213,18 @@ export class Syncer {
       })
       .catch((error: unknown) => this.#fail(error));
     await before;
+  }
+
+  /**
+   * Gives other work a turn, and then takes as much time as that took. At one block per turn, a busy node would
+   * execute blocks hardly faster than its peers decide new ones.
+   */
+  async #shareEventLoop(): Promise<void> {
+    const pausedMs = performance.now();
+    if (pausedMs < this.#sliceEndMs) return;
+    await nextTurn();
+    const resumedMs = performance.now();
+    this.#sliceEndMs = resumedMs + Math.min(resumedMs - pausedMs, sliceMaxMs);
   }
 
   #fail(error: unknown): void {
