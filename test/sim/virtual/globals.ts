@@ -94,7 +94,10 @@ export function installVirtualGlobals(): void {
   };
   Object.assign(globalThis, replaced);
   Date.now = () => places.getStore()?.nowMs() ?? real.now();
-  performance.now = () => places.getStore()?.nowMs() ?? real.performanceNow();
+  performance.now = () => {
+    const place = places.getStore();
+    return place ? place.nowMs() + (place.computedMs?.() ?? 0) : real.performanceNow();
+  };
   Math.random = () => places.getStore()?.random() ?? real.random();
   const bytesOf = (place: Place, count: number): Buffer =>
     Buffer.from(Array.from({ length: count }, () => Math.floor(place.random() * 256)));

@@ -75,6 +75,10 @@ class NodeLife implements Life {
     return this.#node.nowMs();
   }
 
+  computedMs(): number {
+    return Math.max(0, this.#idleInMs) * this.#node.clockRate;
+  }
+
   after(delayMs: number, run: () => void): () => void {
     let isCancelled = false;
     this.#world.timeline.after(delayMs / this.#node.clockRate, () => {
