@@ -18,8 +18,8 @@ export interface RecheckDeps {
 }
 
 /**
- * Judges a version again before it becomes a finding, with what costs too much for every version: its CRD, former owners and autoscalers, and a new read of the
- * revision before it. An upgrade or a changed CRD changes how a stored object is read, and no watch shows that until the object's next write.
+ * Judges a version again before it becomes a finding, with what costs too much for every version: its CRD, former owners and autoscalers, and a new read of it and
+ * of the revision before it. An upgrade or a changed CRD changes how a stored object is read, and no watch shows that until the object's next write.
  */
 export async function recheck(
   deps: JudgeDeps & RecheckDeps & { readonly contents?: AcceptedContents },
@@ -29,10 +29,11 @@ export async function recheck(
   const owner = tracked.base === undefined && !version.isNew ? await deps.firstOwner(tracked) : undefined;
   const asOrphan = owner && (await judgeOrphan(deps, tracked, version, owner));
   if (asOrphan !== undefined) return asOrphan;
-  const { group, resource } = tracked.name;
-  const name = { ...DEFINITIONS, namespace: '', name: `${resource}.${group}` };
-  const definition = group.includes('.') ? await deps.live(DEFINITIONS, name).catch(unlessForbidden) : undefined;
-  const custom = definition && new CustomResource(definition, await formerDefinitions(deps, name, tracked, version));
+  const { previous, resourceVersion } = version;
+  if (tracked.base !== undefined && previous !== null)
+    tracked.base = await reread(deps, tracked.name, tracked.base, BigInt(previous), resourceVersion - 1n);
+  // After that read, so that the CRD by which it was answered is known.
+  const custom = await customResourceOf(deps, tracked, version);
   const report = { ...tracked.name, operation: 'UPDATE', subresource: 'status', trait: 'status-report' } as const;
   // Without the subresource, `status` is a field like any other.
   const hasStatus = [...version.objects.keys()].some((served) => custom?.hasStatus(served) ?? true);
@@ -40,14 +41,31 @@ export async function recheck(
   const { uid, base } = tracked;
   if (ignoresReports && base === undefined && deps.contents?.matchesIntent(uid, version, deps.acceptedThrough(uid)))
     return 'derived';
-  const reread = async ([served, shown]: [string, WatchedObject]): Promise<[string, WatchedObject]> => {
-    const object = await readPrevious(deps, shown.resource, tracked.name, version);
-    return [served, { ...shown, object: object ?? shown.object }];
-  };
-  if (tracked.base !== undefined) tracked.base = new Map(await Promise.all([...tracked.base].map(reread)));
   const isScaled: JudgeDeps['isScaled'] = async (namespace, scaling) =>
     (await deps.isScaled(namespace, scaling)) || deps.wasScaled(tracked, version, scaling);
-  return judge({ ...deps, custom, isScaled, ignoresReports }, tracked, version);
+  const informed = { ...deps, custom, isScaled, ignoresReports };
+  const judgement = await judge(informed, tracked, version);
+  if (previous === null || !['other-content', 'no-record'].includes(judgement)) return judgement;
+  // The watch may have shown this version by an older CRD than the one by which its predecessor was just read.
+  const objects = await reread(deps, tracked.name, version.objects, resourceVersion);
+  return judge(informed, tracked, { ...version, objects });
+}
+
+async function customResourceOf(
+  deps: JudgeDeps & RecheckDeps,
+  tracked: TrackedObject,
+  version: ObjectVersion,
+): Promise<CustomResource | undefined> {
+  const { group, resource } = tracked.name;
+  const name = { ...DEFINITIONS, namespace: '', name: `${resource}.${group}` };
+  const definition = group.includes('.') ? await deps.live(DEFINITIONS, name).catch(unlessForbidden) : undefined;
+  if (definition === undefined) return undefined;
+  const former = await formerDefinitions(deps, name, tracked, version);
+  const isFromWatch = version.isNew || version.previous !== null;
+  const isNewer = (revisionIn(definition) ?? 0n) > version.resourceVersion;
+  // This node may not have executed the record of that change yet.
+  const replaced = isFromWatch && isNewer && (await tryReadAt(deps, DEFINITIONS, name, version.resourceVersion));
+  return new CustomResource(definition, replaced ? [...former, replaced] : former);
 }
 
 /** The contents that the CRD has had since the object's last admitted change. Their defaults and their pruning may have been stored. */
@@ -76,17 +94,29 @@ async function formerDefinitions(
   return former;
 }
 
-/** Only if it is the revision that was judged. A failed read must not hold back a finding. */
-async function readPrevious(
-  { readAt }: RecheckDeps,
-  resource: ApiResource,
+/** A revision of an object as the API server reads it now; as it was shown, if the read at `clusterRevision` does not return it. */
+async function reread(
+  deps: RecheckDeps,
   name: ObjectName,
-  { previous, resourceVersion }: ObjectVersion,
-): Promise<JsonObject | undefined> {
-  if (previous === null) return undefined;
-  const object = await readAt(resource, name, resourceVersion - 1n).catch((error: unknown) => {
+  shown: ReadonlyMap<string, WatchedObject>,
+  revision: bigint,
+  clusterRevision = revision,
+): Promise<Map<string, WatchedObject>> {
+  const entries = [...shown].map(async ([served, { resource, object }]): Promise<[string, WatchedObject]> => {
+    const read = await tryReadAt(deps, resource, name, clusterRevision);
+    return [served, { resource, object: read !== undefined && revisionIn(read) === revision ? read : object }];
+  });
+  return new Map(await Promise.all(entries));
+}
+
+/** A failed read must not hold back a finding. */
+function tryReadAt({ readAt }: RecheckDeps, ...read: Parameters<typeof readAt>): Promise<JsonObject | undefined> {
+  return readAt(...read).catch((error: unknown) => {
     if (!isChainError(error)) throw error;
     return undefined;
   });
-  return textAt(object, 'metadata', 'resourceVersion') === previous ? object : undefined;
+}
+
+function revisionIn(object: JsonObject): bigint | undefined {
+  return revisionOf(textAt(object, 'metadata', 'resourceVersion'));
 }

@@ -10,6 +10,7 @@ import {
 import { Attribution } from '../../../../src/observer/drift/attribution.ts';
 import { requestOf } from '../../../../src/observer/watch/normalised-object.ts';
 import type { ObservedDeps } from '../../../../src/observer/drift/observed-only.ts';
+import type { RecheckDeps } from '../../../../src/observer/drift/recheck.ts';
 import { ControllerWriteCheck } from '../../../../src/kube/controller-write-check.ts';
 import type { ApiResource } from '../../../../src/kube/discovery.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
@@ -89,7 +90,7 @@ let records: AttestedChange[] = [];
 let live: JsonObject[] | Error = [];
 let attribution: Attribution;
 
-function restart(): void {
+function restart(recheck?: RecheckDeps): void {
   const read = {
     resourceOf,
     live: async ({ kind }: ApiResource) => {
@@ -115,6 +116,7 @@ function restart(): void {
     isScaled: async () => false,
     isExcused: async () => false,
     caughtUp: async () => true,
+    ...(recheck && { recheck }),
   });
 }
 
@@ -392,3 +394,29 @@ test.each([
   listed(patched(owned, noted, { spec: { ...containers(image), nodeName: 'n' } }, at(30)));
   expect(await found()).toEqual(findings);
 });
+
+test.each([
+  ['had this default when it was written', 'gold', []],
+  ['never had this default', 'silver', ['other-content 20']],
+])(
+  'P4 a field of an object whose CRD %s, before the record of its upgrade is executed',
+  async (_what, tier, findings) => {
+    const withDefault = (value: string | null): JsonObject => {
+      const spec = {
+        'x-kubernetes-preserve-unknown-fields': true,
+        properties: patched({}, { tier: { default: value } }),
+      };
+      const versions = [{ name: 'v1', storage: true, schema: { openAPIV3Schema: { properties: { spec } } } }];
+      return patched(definition, { spec: { group: 'example.com', versions } });
+    };
+    live = [patched(withDefault(null), at(30))];
+    restart({
+      readAt: async (_resource, _name, revision) => (revision < 30n ? withDefault('gold') : undefined),
+      firstOwner: async () => undefined,
+      wasScaled: async () => false,
+    });
+    admit(widget, patched(widget, { metadata: { resourceVersion: null } }), null);
+    watched(patched(widget, { spec: { tier } }));
+    expect(await found()).toEqual(findings);
+  },
+);
