@@ -57,15 +57,18 @@ async function customResourceOf(
   version: ObjectVersion,
 ): Promise<CustomResource | undefined> {
   const { group, resource } = tracked.name;
+  if (!group.includes('.')) return undefined;
   const name = { ...DEFINITIONS, namespace: '', name: `${resource}.${group}` };
-  const definition = group.includes('.') ? await deps.live(DEFINITIONS, name).catch(unlessForbidden) : undefined;
-  if (definition === undefined) return undefined;
-  const former = await formerDefinitions(deps, name, tracked, version);
+  const live = await deps.live(DEFINITIONS, name).catch(unlessForbidden);
   const isFromWatch = version.isNew || version.previous !== null;
-  const isNewer = (revisionIn(definition) ?? 0n) > version.resourceVersion;
+  const hasChanged = live === undefined || (revisionIn(live) ?? 0n) > version.resourceVersion;
   // This node may not have executed the record of that change yet.
-  const replaced = isFromWatch && isNewer && (await tryReadAt(deps, DEFINITIONS, name, version.resourceVersion));
-  return new CustomResource(definition, replaced ? [...former, replaced] : former);
+  const atWrite =
+    isFromWatch && hasChanged ? await tryReadAt(deps, DEFINITIONS, name, version.resourceVersion) : undefined;
+  // The first one says which subresources the object had.
+  const [definition, ...others] = [atWrite, live].filter((one) => one !== undefined);
+  if (definition === undefined) return undefined;
+  return new CustomResource(definition, [...others, ...(await formerDefinitions(deps, name, tracked, version))]);
 }
 
 /** The contents that the CRD has had since the object's last admitted change. Their defaults and their pruning may have been stored. */

@@ -395,28 +395,28 @@ test.each([
   expect(await found()).toEqual(findings);
 });
 
-test.each([
-  ['had this default when it was written', 'gold', []],
-  ['never had this default', 'silver', ['other-content 20']],
-])(
-  'P4 a field of an object whose CRD %s, before the record of its upgrade is executed',
-  async (_what, tier, findings) => {
-    const withDefault = (value: string | null): JsonObject => {
-      const spec = {
-        'x-kubernetes-preserve-unknown-fields': true,
-        properties: patched({}, { tier: { default: value } }),
-      };
-      const versions = [{ name: 'v1', storage: true, schema: { openAPIV3Schema: { properties: { spec } } } }];
-      return patched(definition, { spec: { group: 'example.com', versions } });
-    };
-    live = [patched(withDefault(null), at(30))];
+function withDefaultTier(tier: string | null): JsonObject {
+  const spec = { 'x-kubernetes-preserve-unknown-fields': true, properties: patched({}, { tier: { default: tier } }) };
+  const versions = [{ name: 'v1', storage: true, schema: { openAPIV3Schema: { properties: { spec } } } }];
+  return patched(definition, { spec: { group: 'example.com', versions } });
+}
+
+describe.each([
+  ['upgraded', [patched(withDefaultTier(null), at(30))]],
+  ['deleted', []],
+])('P4 if a CRD is %s right after a write', (_how, definitions) => {
+  test.each([
+    ['its former default is no finding', 'gold', []],
+    ['another value is one', 'silver', ['other-content 20']],
+  ])('%s', async (_what, tier, findings) => {
+    live = definitions;
     restart({
-      readAt: async (_resource, _name, revision) => (revision < 30n ? withDefault('gold') : undefined),
+      readAt: async (_resource, _name, revision) => (revision < 30n ? withDefaultTier('gold') : undefined),
       firstOwner: async () => undefined,
       wasScaled: async () => false,
     });
     admit(widget, patched(widget, { metadata: { resourceVersion: null } }), null);
     watched(patched(widget, { spec: { tier } }));
     expect(await found()).toEqual(findings);
-  },
-);
+  });
+});
