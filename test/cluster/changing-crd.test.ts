@@ -26,6 +26,9 @@ const world = withPlayground({ orgs: 1 }, async ({ playground, committee }) => {
     require: { approvals: 1 },
     binding: 'diff',
   });
+  // What is stored before the observer first sees the gate needs no record.
+  const { code } = await playground.chain(null, ['status', '--wait-for=healthy', '--timeout=120s']);
+  expect(code).toBe(0);
 });
 
 /** Each of these fields has a default. */
