@@ -18,7 +18,7 @@ const FILE_SHARDS = {
   company: testFiles('cluster/company/*'),
   helm: testFiles('cluster/helm/*'),
   'pull-request': testFiles('cluster/pull-request/*'),
-  observer: testFiles('cluster/{attribution,changing-crd,lying-observed,mirrors,histories/*,year/*}'),
+  observer: testFiles('cluster/{attribution,lying-observed,mirrors,histories/*,year/*}'),
   clients: testFiles(
     'cluster/{kubeconfig,oidc,peers,playground,tutorial}',
     'cli/story',
@@ -45,7 +45,7 @@ const ON_COMETBFT = without(
   testFiles(
     'tools/*',
     'cli/commands',
-    'cluster/{changing-crd,govern/add-ons,company/*,controllers/*,helm/*,pull-request/*,who-can/*}',
+    'cluster/{govern/add-ons,company/*,controllers/*,helm/*,pull-request/*,who-can/*}',
     'cluster/{cometbft,kubeconfig,match-conditions,oidc,playground,quickstart,tutorial,upgrade,webhook-configuration}',
     'cluster/{histories,match-conditions,metering,mutations,year}/*',
   ),

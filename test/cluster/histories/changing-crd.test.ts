@@ -1,9 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { putIntoEtcd } from './harness/etcd.ts';
-import { allFindings } from './harness/findings.ts';
-import { asAdmin, call, createNamespace } from './harness/objects.ts';
-import { withPlayground } from './harness/with-playground.ts';
+import { putIntoEtcd } from '../harness/etcd.ts';
+import { allFindings } from '../harness/findings.ts';
+import { asAdmin, call, createNamespace } from '../harness/objects.ts';
+import { withPlayground } from '../harness/with-playground.ts';
 
 const DEFINITIONS = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
 const ORDERS = '/apis/example.org/v1/namespaces/shop/orders';
