@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test, vi } from 'vitest';
@@ -352,4 +353,18 @@ test('P1 each write around the gate is refused by the own node, and by the other
       kind === 'refused-write' ? `${subject} ${state}` : [],
     );
   await expect.poll(findings, WAIT).toEqual([`${node(CHANGED).org} CONFIRMED`]);
+});
+
+test('the report of a later period lists the open finding about the refused writes, and the period can be exported', async () => {
+  const { playground } = world;
+  const since = `--since=${new Date().toISOString()}`;
+  await createNamespace(playground, 'later');
+  const report = await playground.chain(null, ['report', since, '-A', '-o=jsonl']);
+  expect(report.stdout, report.stderr).toContain(`refused-write ${node(CHANGED).org}`);
+
+  const folder = mkdtempSync(join(tmpdir(), 'kubectl-chain-refused-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const period = join(folder, 'period');
+  expect(await playground.chain(null, ['export', since, `--out=${period}`])).toMatchObject({ code: 0 });
+  expect(await playground.chain(null, ['verify', `--bundle=${period}`, '--offline'])).toMatchObject({ code: 0 });
 });

@@ -56,8 +56,11 @@ export class Findings {
         !overlapsPeriod(scope, findingBeganMs(finding), closedMs ?? Infinity)
       )
         continue;
-      if (openedMs < scope.sinceMs)
-        this.add((await source.record(finding.openedLeaf)).transaction.payload as FindingPayload);
+      if (openedMs < scope.sinceMs) {
+        const { payload } = (await source.record(finding.openedLeaf)).transaction;
+        // A `refused-write` finding opens with a refusal of the store, which names no objects.
+        if (payload.kind === 'finding') this.add(payload);
+      }
       const objects = this.#objects.get(JSON.stringify([cluster, kind, subject, episode])) ?? [];
       const unresolved = (closedMs ?? Infinity) > Math.min(scope.untilMs, knownMs);
       rows.push({ ...findingRow(finding, knownMs, [...objects]), unresolved });
