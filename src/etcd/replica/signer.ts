@@ -107,7 +107,8 @@ export class BatchSigner {
         .bytes(sign(approvalBytes(chain, hash)))
         .finish();
     const { reason, at, detail } = objection;
-    if (reason === 'denied' && batch.operations[at]?.type === 'write')
+    // An executed batch has an honest signature. A slow signer finds its records used, by that very batch.
+    if (reason === 'denied' && batch.operations[at]?.type === 'write' && !view.isExecuted(hash))
       main.report({ sender: sender.org, hash, signature, reason: detail });
     const text = utf8Encode(detail.slice(0, detailCharactersMax).toWellFormed());
     return new ByteWriter().u8(answers.indexOf(reason)).u16(at).bytes(text).finish();

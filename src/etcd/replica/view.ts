@@ -1,3 +1,4 @@
+import type { Hash } from '../../types/brand.ts';
 import { StoreRefusal, type Key, type KeyRange, type KeyValue, type StoreEvent, type StoreView } from '../ports.ts';
 import type { StoreApplication } from '../state/application.ts';
 import type { ValueCipher } from '../state/cipher.ts';
@@ -35,6 +36,11 @@ export class View implements StoreView {
 
   isUsed(record: string): boolean {
     return this.#app.state.deadlines.has(deadlineOf.record(record));
+  }
+
+  /** A batch is remembered until it expires. */
+  isExecuted(batch: Hash): boolean {
+    return this.#app.state.deadlines.has(deadlineOf.batch(batch));
   }
 
   get(key: Key): KeyValue | undefined {

@@ -193,6 +193,35 @@ describe('four nodes of the store', { timeout: 300_000 }, () => {
     expect(reports.slice(0, 2)).toMatchObject(Array(2).fill({ sender: 'org-0', reason: 'no record' }));
   });
 
+  it('do not report a batch that was stored while two slow signers checked it', async () => {
+    const reports: RefusedBatch[] = [];
+    const [allAsked, stored] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+    const accepted = { ok: true, record: null } as const;
+    let asked = 0;
+    const { at } = await start({
+      change: (options, index) => ({
+        ...options,
+        main: {
+          ...options.main,
+          report: (batch) => reports.push(batch),
+          createCheck: () => async () => {
+            if (index === 0) return accepted;
+            if (++asked === 3) allAsked.resolve();
+            if (index === 1) return allAsked.promise.then(() => accepted);
+            await stored.promise;
+            return { ok: false, reason: 'its record was used before' };
+          },
+        },
+      }),
+    });
+    await expect.poll(() => at(0).consensus.mesh.connected()).toHaveLength(3);
+    await put(at(0), 'a', 'x');
+    await Promise.all([at(2).barrier(), at(3).barrier()]);
+    stored.resolve();
+    expect(await read(at(3))).toEqual({ a: 'x' });
+    expect(reports).toEqual([]);
+  });
+
   it('refuse reads and writes without a quorum, and never store those writes', async () => {
     const { at, stopNode, startNode } = await start();
     await put(at(0), 'before', 'x');
