@@ -283,10 +283,10 @@ test('with every object governed, no write of an honest API server is refused', 
 
   const metrics = await (await fetch(`http://127.0.0.1:${node(ALICES).ports.metrics}/metrics`)).text();
   const codes = metrics.matchAll(/^kubectl_chain_store_api_requests_total\{method="Txn",code="(\w+)"/gm);
-  const denials = readFileSync(node(ALICES).logFile, 'utf8').match(/^.*was denied.*$/gm);
+  const refusals = readFileSync(node(ALICES).logFile, 'utf8').match(/^.*(?:was denied|is unavailable).*$/gm);
   expect(
     [...codes].map(([, code]) => code),
-    denials?.join('\n'),
+    refusals?.join('\n'),
   ).toEqual(['OK']);
   expect(await allFindings(committee.reader)).toEqual([]);
 });

@@ -16,8 +16,7 @@ import {
 } from '../state/batch.ts';
 import type { Applied, Outcome } from '../state/execution.ts';
 import { tickMs, type MainChain } from './options.ts';
-import { SignatureCollector, type CollectorDeps } from './signatures.ts';
-import type { Objection } from './signer.ts';
+import { SignatureCollector, type CollectorDeps, type Unsigned } from './signatures.ts';
 
 const waitingMax = 10_000;
 const waitingBytesMax = 64 * 1024 * 1024;
@@ -147,7 +146,8 @@ export class BatchSender {
 
   #giveUp(hash: Hash, { requests, isSent }: Flight): void {
     this.#flights.delete(hash);
-    refuse(requests, isSent ? 'timed-out' : 'no-leader');
+    if (isSent) refuse(requests, 'timed-out', 'no block contained the write in time');
+    else refuse(requests, 'no-leader', 'too few peers signed in time');
   }
 
   /** Requests that arrive in one turn of the event loop share a batch. */
@@ -189,7 +189,7 @@ export class BatchSender {
     this.#flights.set(hash, flight);
     const signed = await this.#collector.collect(body, hash);
     if (!this.#flights.has(hash)) return;
-    if (!Array.isArray(signed)) this.#unsigned(flight, signed.objections);
+    if (!Array.isArray(signed)) this.#unsigned(flight, signed);
     else if (mainHeight < app.state.counters.mainHeight) this.#requeue(lane, requests);
     else {
       flight.isSent = true;
@@ -207,11 +207,12 @@ export class BatchSender {
   }
 
   /** Refuses the operation that most signers object to. The others get another batch. */
-  #unsigned({ lane, requests }: Flight, objections: readonly Objection[]): void {
+  #unsigned({ lane, requests }: Flight, { objections, failures }: Unsigned): void {
     const [objection] =
       [...Map.groupBy(objections, ({ at }) => at).values()].sort((a, b) => b.length - a.length)[0] ?? [];
     const refused = objection && requests[objection.at];
-    if (objection === undefined || refused === undefined) return refuse(requests, 'no-leader');
+    if (objection === undefined || refused === undefined)
+      return refuse(requests, 'no-leader', `too few peers signed: ${failures.join('; ')}`);
     refuse([refused], objection.reason, objection.detail);
     this.#requeue(lane, requests.toSpliced(objection.at, 1));
   }

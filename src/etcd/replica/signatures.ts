@@ -20,9 +20,11 @@ export interface CollectorDeps {
   readonly verify: VerifyEd25519;
 }
 
-/** Too few signed. `objections` is empty if the others could not be reached. */
-interface Unsigned {
+/** Too few signed. */
+export interface Unsigned {
   readonly objections: readonly Objection[];
+  /** Why others gave no verdict. */
+  readonly failures: readonly string[];
 }
 
 /** Gets the signatures of f other validators for a batch of this node. */
@@ -48,36 +50,39 @@ export class SignatureCollector {
   #ask(body: Uint8Array, hash: Hash, needed: number): Promise<Signature[] | Unsigned> {
     const { chain, self, app, network, sign, verify } = this.#deps;
     const org = app.validators.find(({ id }) => id === self)?.org;
-    if (org === undefined) return Promise.resolve({ objections: [] });
+    if (org === undefined) return Promise.resolve({ objections: [], failures: ['this node is not a validator'] });
     const request = encodeRequest(sign(batchSignBytes(chain, org, hash)), body);
     const connected = network.connected();
     const rank = ({ id }: Validator): number => Number(!this.#preferred.includes(id));
     const unasked = app.validators.filter(({ id }) => connected.includes(id)).sort((a, b) => rank(a) - rank(b));
     const signatures: Signature[] = [];
     const objections: Objection[] = [];
+    const failures: string[] = [];
     const { promise, resolve } = Promise.withResolvers<Signature[] | Unsigned>();
     let open = unasked.length;
-    const answered = ({ id, voteKey }: Validator, answer: Uint8Array | Objection | null): void => {
+    const answered = ({ id, voteKey }: Validator, answer: Uint8Array | Objection | Error): void => {
       open -= 1;
       if (answer instanceof Uint8Array && verify(voteKey, approvalBytes(chain, hash), answer))
         signatures.push({ validator: id, signature: answer });
       else {
-        if (answer !== null && !(answer instanceof Uint8Array)) objections.push(answer);
+        if (answer instanceof Error) failures.push(answer.message);
+        else if (answer instanceof Uint8Array) failures.push(`the signature of ${id} is not valid`);
+        else objections.push(answer);
         ask(unasked.length);
       }
       if (signatures.length >= needed) resolve(signatures.slice(0, needed));
       // Among f+1 who object, one is honest.
-      else if (open === 0 || objections.length > needed) resolve({ objections });
+      else if (open === 0 || objections.length > needed) resolve({ objections, failures });
     };
     const ask = (count: number): void => {
       for (const peer of unasked.splice(0, count))
         void network
           .request(peer.id, 'sign', request, requestTimeoutMs)
           .then(decodeAnswer)
-          .catch(() => null)
+          .catch((error: Error) => error)
           .then((answer) => answered(peer, answer));
     };
-    if (open < needed) return Promise.resolve({ objections });
+    if (open < needed) return Promise.resolve({ objections, failures: ['too few peers are connected'] });
     const timer = setTimeout(() => ask(unasked.length), askAllAfterMs);
     ask(needed);
     return promise.finally(() => clearTimeout(timer));

@@ -14,12 +14,22 @@ import { compact, deleteRange, leaseGrant, put, REQUEST_BYTES_MAX, txn } from '.
 
 /** As in etcd: a request that is a little too large gets etcd's error, and gRPC refuses a larger one by its stated length. */
 const MESSAGE_BYTES_MAX = REQUEST_BYTES_MAX + 512 * 1024;
+/** In an outage every request is refused, and repeated. */
+const WARN_EVERY_MS = 10_000;
 
 /** gRPC answers every other method with UNIMPLEMENTED and its name. */
 export const serveEtcd: ServeEtcd = async ({ store, settings, registry, log }) => {
+  let warnedAtMs = -Infinity;
+  /** The client gets only etcd's fixed text. */
+  const warnUnavailable = ({ message }: StoreRefusal): void => {
+    if (performance.now() - warnedAtMs < WARN_EVERY_MS) return;
+    warnedAtMs = performance.now();
+    log.warn({ reason: message }, 'the store is unavailable');
+  };
   const toRpcError = (error: unknown): RpcError => {
     if (error instanceof RpcError) return error;
     if (error instanceof StoreRefusal) {
+      if (error.reason === 'no-leader' || error.reason === 'timed-out') warnUnavailable(error);
       if (error.reason !== 'denied') return etcdError(error.reason);
       log.warn({ reason: error.message }, 'a write to the store was denied');
       return denial(error.message);

@@ -60,8 +60,9 @@ export function serve(
   store: KeyValueStore,
   endpoint: Endpoint,
   registry = new Registry(),
+  log = pino({ level: 'error' }),
 ): ReturnType<typeof serveEtcd> {
-  return serveEtcd({ store, settings: settingsFor(endpoint), registry, log: pino({ level: 'error' }) });
+  return serveEtcd({ store, settings: settingsFor(endpoint), registry, log });
 }
 
 export type ServedStore = Awaited<ReturnType<typeof startServedStore>>;
