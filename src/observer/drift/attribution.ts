@@ -7,6 +7,7 @@ import { FoundObjects } from './found-objects.ts';
 import { isSound } from './judge.ts';
 import { ReadProgress } from './read-progress.ts';
 import { RecentKeys } from './recent-keys.ts';
+import { timeSlices } from './time-slices.ts';
 import { revisionOf } from '../../kube/resource-version.ts';
 import type { ObjectSink } from '../watch/resource-watch.ts';
 import type { ApiResource } from '../../kube/discovery.ts';
@@ -23,6 +24,8 @@ import { VersionJudge, type Settled, type VersionDeps } from './version-judge.ts
 /** How long deleted objects are remembered: longer than objects that were made from them wait. */
 const rememberedMs = 600_000;
 const judgeConcurrency = 16;
+/** A first list can have thousands of objects, and the webhook and consensus share this thread. */
+const sliceMs = 20;
 
 interface Deps extends Omit<VersionDeps, 'known' | 'lastJudged'> {
   /** The only ones that the gate covers; undefined: the whole cluster. */
@@ -281,9 +284,12 @@ export class Attribution implements ObjectSink {
     this.#judge.beginRound();
     const queue = [...this.#busy];
     let defect = '';
+    const yieldIfDue = timeSlices(sliceMs, this.#deps.now);
     const work = async (): Promise<void> => {
-      for (let next = queue.shift(); next !== undefined; next = queue.shift())
+      for (let next = queue.shift(); next !== undefined; next = queue.shift()) {
         await this.#work(...next).catch((error: Error) => (defect = error.message));
+        if (queue.length > 0) await yieldIfDue();
+      }
     };
     await Promise.all(Array.from({ length: judgeConcurrency }, work));
     this.#defect = defect;

@@ -1031,3 +1031,17 @@ test('P4 an object is found although each round of comparisons lasts until the n
   expect(await check()).toEqual(['x other-content 1001']);
   expect(calls).toBeLessThan(50);
 });
+
+test('a long round of comparisons does not block the event loop, and judges every object', async () => {
+  const objects = Array.from({ length: 200 }, (_, i) => configMap(1_001 + i, { name: `map-${i}` }));
+  listed([]);
+  for (const object of objects) {
+    admit('CREATE', object, null);
+    changed(object);
+  }
+  onBody = () => void (nowMs += 1);
+  const atNextTurn = new Promise(setImmediate).then(() => attribution.counts.compared);
+  expect(await check()).toEqual([]);
+  expect(await atNextTurn).toBeLessThan(50);
+  expect(attribution.counts.compared).toBe(200);
+});
