@@ -66,6 +66,7 @@ export class Attribution implements ObjectSink {
   #defect = '';
   #working = false;
   #again = false;
+  #isClosed = false;
 
   constructor(deps: Deps) {
     const lastJudged = (uid: string): WatchedObject | undefined => this.#uids.get(uid)?.base?.values().next().value;
@@ -279,6 +280,11 @@ export class Attribution implements ObjectSink {
     }
   }
 
+  /** No further object is judged, also in a round that is under way. */
+  close(): void {
+    this.#isClosed = true;
+  }
+
   async #round(): Promise<void> {
     if (this.#deps.acceptedThrough() === undefined || this.#deps.context() === undefined) return;
     this.#judge.beginRound();
@@ -296,6 +302,7 @@ export class Attribution implements ObjectSink {
   }
 
   async #work(key: string, tracked: TrackedObject): Promise<void> {
+    if (this.#isClosed || this.#objects.get(key) !== tracked) return;
     const accepted = this.#deps.acceptedThrough(tracked.uid);
     if (accepted === undefined) return;
     // A vote has accepted what was found: from now on the object has to stay like that.

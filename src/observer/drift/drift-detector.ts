@@ -102,6 +102,7 @@ export class DriftDetector {
 
   stop(): void {
     for (const timer of this.#timers) clearInterval(timer);
+    this.attribution.close();
     this.mutators.stop();
   }
 

@@ -1045,3 +1045,17 @@ test('a long round of comparisons does not block the event loop, and judges ever
   expect(await atNextTurn).toBeLessThan(50);
   expect(attribution.counts.compared).toBe(200);
 });
+
+test.each([
+  ['its resource is no longer watched', () => attribution.stopped(configMaps)],
+  ['the observer has stopped', () => attribution.close()],
+])('a round stores nothing about an object after %s', async (_when, interrupt) => {
+  const { local } = await opened(temporaryFolder());
+  attribution = withCaughtUp(async () => true, new AcceptedContents(local, { context: () => context }));
+  listed(Array.from({ length: 100 }, (_, i) => configMap(9, { name: `map-${i}` })));
+  const round = attribution.evaluate();
+  interrupt();
+  await round;
+  expect(local.text('accepted/uid of map-0')).toBeDefined();
+  expect(local.text('accepted/uid of map-99')).toBeUndefined();
+});
