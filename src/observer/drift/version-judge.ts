@@ -118,9 +118,9 @@ export class VersionJudge {
     return !this.#progress.isReadTo(name, isOverdue ? last : resourceVersion);
   }
 
-  /** For a version that needs no record. */
-  accept({ uid }: TrackedObject, version: ObjectVersion): 'derived' {
-    this.#deps.contents?.save(uid, version);
+  /** For a version that needs no record. That does not resolve an earlier problem of the object. */
+  accept({ uid, problem }: TrackedObject, version: ObjectVersion): 'derived' {
+    this.#deps.contents?.save(uid, version, problem?.at);
     return 'derived';
   }
 

@@ -1059,3 +1059,25 @@ test.each([
   expect(local.text('accepted/uid of map-0')).toBeDefined();
   expect(local.text('accepted/uid of map-99')).toBeUndefined();
 });
+
+test('P4 an object is found again if its watch stopped while a later version was being accepted', async () => {
+  const { local } = await opened(temporaryFolder());
+  attribution = withCaughtUp(async () => true, new AcceptedContents(local, { context: () => context }));
+  listed([]);
+  changed(configMap(1_001));
+  expect(await check()).toEqual(['x no-record 1001']);
+
+  freeOperations = ['UPDATE'];
+  const updated = configMap(1_002, { data: { key: 'b' } });
+  // Seen before the last catch-up, so that one round decides.
+  nowMs -= 1;
+  changed(updated);
+  nowMs += 2_500;
+  const round = attribution.evaluate();
+  attribution.stopped(configMaps);
+  await round;
+
+  attribution = withCaughtUp(async () => true, new AcceptedContents(local, { context: () => context }));
+  listed([updated], 1_002);
+  expect(await check()).toEqual(['x no-record 1002']);
+});
