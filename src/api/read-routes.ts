@@ -4,7 +4,7 @@ import { ChainError } from '../errors/chain-error.ts';
 import { encodeHeadJson } from '../ledger/index.ts';
 import type { Hash } from '../types/brand.ts';
 import type { ApiBackend, CertifiedHeader, LeafProof, LogLeaf } from '../ports/api-backend.ts';
-import { timeSlicer } from './time-slicer.ts';
+import { timeSlicer } from '../time-slicer.ts';
 import { indexList, integer, list, recordQuery, single, type Query } from './parameters.ts';
 
 const stateKeysMax = 500;

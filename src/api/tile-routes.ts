@@ -4,7 +4,7 @@ import { gzip } from 'node:zlib';
 import { ChainError } from '../errors/chain-error.ts';
 import { entriesPath, entryBundle, tileBytes, tilePath, tileWidth } from '../ledger/index.ts';
 import type { ApiBackend } from '../ports/api-backend.ts';
-import { timeSlicer } from './time-slicer.ts';
+import { timeSlicer } from '../time-slicer.ts';
 
 const compressed = promisify(gzip);
 const fullWidth = 256;

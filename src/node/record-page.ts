@@ -1,4 +1,4 @@
-import { timeSlicer } from '../api/time-slicer.ts';
+import { timeSlicer } from '../time-slicer.ts';
 import { parseJson } from '../codec/index.ts';
 import { ChainError } from '../errors/chain-error.ts';
 import { auditKey } from '../schema/audit-keys.ts';

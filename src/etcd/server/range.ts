@@ -1,6 +1,6 @@
 import { Metadata, status, type ServerInterceptingCallInterface, type ServerUnaryCall } from '@grpc/grpc-js';
 import type { ServerHttp2Stream } from 'node:http2';
-import { timeSlicer } from '../../api/time-slicer.ts';
+import { timeSlicer } from '../../time-slicer.ts';
 import type { KeyValueStore } from '../ports.ts';
 import { etcdError, headerAt, keyValueMessage, unimplemented } from './messages.ts';
 import {

@@ -1,7 +1,7 @@
 import type { AddressInfo } from 'node:net';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { RateLimiter, rateLimitsDefault, type RateLimits } from '../../../src/api/rate-limiter.ts';
-import { timeSlicer } from '../../../src/api/time-slicer.ts';
+import { timeSlicer } from '../../../src/time-slicer.ts';
 import { createApi } from '../../../src/api/server.ts';
 import { httpsTransport } from '../../../src/client/transport.ts';
 import { makeServerCertificates } from '../../../src/pki/certificates.ts';

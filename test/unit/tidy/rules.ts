@@ -11,6 +11,7 @@ const plain = [...pure, 'crypto', ...chain];
 const mayImport: Readonly<Record<string, readonly string[]>> = {
   'version.ts': [],
   'heap.ts': [],
+  'time-slicer.ts': [],
   types: [],
   errors: ['types'],
   math: [],
@@ -28,7 +29,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   files: ['types', 'errors', 'codec', 'governance'],
   db: [...pure, 'files'],
   net: [...pure, 'crypto'],
-  api: [...pure, ...chain],
+  api: [...pure, ...chain, 'time-slicer.ts'],
   'vote-formats.ts': ['types', 'consensus', 'crypto', 'ledger'],
   client: [...plain, 'change', 'governance', 'vote-formats.ts', 'files'],
   pki: [...pure, 'crypto'],
@@ -60,7 +61,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   'webhook/ledger': [...plain, 'webhook', 'change', 'governance', 'files', 'db', 'replica', 'replica/pool'],
   observer: [
     ...[...plain, 'change', 'governance', 'client', 'kube', 'pki', 'config', 'db'],
-    ...['replica', 'replica/pool', 'views'],
+    ...['replica', 'replica/pool', 'views', 'time-slicer.ts'],
   ],
   broker: [...plain, 'client', 'files', 'db', 'pki', 'config'],
   sentry: [...plain, 'client', 'files', 'db', 'config', 'replica/cometbft'],
@@ -73,7 +74,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   // Never `observer`: a more lenient detector would weaken what the store enforces.
   etcd: [
     ...[...plain, 'change', 'governance', 'api', 'files', 'pki', 'kube', 'net', 'db', 'config', 'views'],
-    ...['replica', 'replica/signing', 'etcd/ports.ts', 'etcd/state', 'etcd/replica'],
+    ...['replica', 'replica/signing', 'etcd/ports.ts', 'etcd/state', 'etcd/replica', 'time-slicer.ts'],
   ],
   operate: [
     ...[
