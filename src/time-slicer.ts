@@ -1,12 +1,16 @@
-/** How long a loop may block the event loop: consensus answers votes in between. */
-const sliceMs = 5;
-
-/** Await this after each item of a long answer. It lets everything else run whenever a slice of time is used up. */
-export function timeSlicer(): () => Promise<void> {
-  let sinceMs = performance.now();
+/**
+ * Await the result after each step of a long loop: the webhook and consensus share this thread. When its callers have together run for `sliceMs`, all
+ * wait for the next turn of the event loop.
+ */
+export function timeSlicer(sliceMs = 5, now = (): number => performance.now()): () => Promise<void> {
+  let sinceMs = now();
+  let pause: Promise<void> | undefined;
   return async () => {
-    if (performance.now() - sinceMs < sliceMs) return;
-    await new Promise((resolve) => setImmediate(resolve));
-    sinceMs = performance.now();
+    if (now() - sinceMs < sliceMs) return;
+    pause ??= new Promise(setImmediate).then(() => {
+      sinceMs = now();
+      pause = undefined;
+    });
+    await pause;
   };
 }

@@ -7,7 +7,7 @@ import { FoundObjects } from './found-objects.ts';
 import { isSound } from './judge.ts';
 import { ReadProgress } from './read-progress.ts';
 import { RecentKeys } from './recent-keys.ts';
-import { timeSlices } from './time-slices.ts';
+import { timeSlicer } from '../../time-slicer.ts';
 import { revisionOf } from '../../kube/resource-version.ts';
 import type { ObjectSink } from '../watch/resource-watch.ts';
 import type { ApiResource } from '../../kube/discovery.ts';
@@ -290,7 +290,7 @@ export class Attribution implements ObjectSink {
     this.#judge.beginRound();
     const queue = [...this.#busy];
     let defect = '';
-    const yieldIfDue = timeSlices(sliceMs, this.#deps.now);
+    const yieldIfDue = timeSlicer(sliceMs, this.#deps.now);
     const work = async (): Promise<void> => {
       for (let next = queue.shift(); next !== undefined; next = queue.shift()) {
         await this.#work(...next).catch((error: Error) => (defect = error.message));
