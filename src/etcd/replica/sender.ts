@@ -146,7 +146,7 @@ export class BatchSender {
 
   #giveUp(hash: Hash, { requests, isSent }: Flight): void {
     this.#flights.delete(hash);
-    if (isSent) refuse(requests, 'timed-out', 'no block contained the write in time');
+    if (isSent) refuse(requests, 'timed-out', 'the write was sent, and its outcome is unknown');
     else refuse(requests, 'no-leader', 'too few peers signed in time');
   }
 

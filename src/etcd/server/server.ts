@@ -55,7 +55,7 @@ export const serveEtcd: ServeEtcd = async ({ store, settings, registry, log }) =
       const sinceMs = performance.now();
       let code = status.OK;
       try {
-        if (!store.hasLeader && requiresLeader(call.metadata)) throw etcdError('no-leader');
+        if (!store.hasLeader && requiresLeader(call.metadata)) throw new StoreRefusal('no-leader');
         const response = await answer(store, call.request);
         if (Array.isArray(response)) respondInParts(call, response);
         else respond(null, response);
