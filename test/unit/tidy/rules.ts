@@ -73,7 +73,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   ],
   // Never `observer`: a more lenient detector would weaken what the store enforces.
   etcd: [
-    ...[...plain, 'change', 'governance', 'api', 'files', 'pki', 'kube', 'net', 'db', 'config', 'views'],
+    ...[...plain, 'change', 'governance', 'files', 'pki', 'kube', 'net', 'db', 'config', 'views'],
     ...['replica', 'replica/signing', 'etcd/ports.ts', 'etcd/state', 'etcd/replica', 'time-slicer.ts'],
   ],
   operate: [
