@@ -230,7 +230,8 @@ class TcpFailover implements Failover {
     }, this.#options.probeIntervalMs);
     this.#timers.add(timer);
     const bytesAtStart = bytesFrom(backend);
-    const result = await probeReadiness(backend.probe, this.#options.probeTimeoutMs);
+    const onLateReady = (): void => backend.liveness.noteAlive(performance.now());
+    const result = await probeReadiness(backend.probe, this.#options.probeTimeoutMs, onLateReady);
     if (this.#stopped) return;
     if (!result.ready) backend.probesFailed += 1;
     const verdict = backend.liveness.note(result, bytesFrom(backend) !== bytesAtStart, performance.now());

@@ -1,6 +1,6 @@
 import type { ProbeResult } from './probe.ts';
 
-/** Number of late answers in a row after which a node counts as stopped: 1.4 s. A busy node is late only sometimes. */
+/** Number of late probes in a row, with no sign of life between them, after which a node counts as stopped: 1.4 s. */
 const LATE_PROBES_MAX = 3;
 /** A probe does not count if this process itself was later than this: on an overloaded machine, the failover may be unable to read the answers in time. */
 const OWN_DELAY_MAX_MS = 100;
@@ -23,14 +23,18 @@ export class Liveness {
     this.#silentMaxMs = silentMaxMs;
   }
 
+  noteAlive(nowMs: number): void {
+    this.#lateInRow = 0;
+    this.#lastSeenMs = nowMs;
+  }
+
   /** A probe has ended; `hasSent`: in the meantime the node sent data on some connection. */
   note(result: ProbeResult, hasSent: boolean, nowMs: number): LivenessVerdict {
     this.#lastSeenMs ??= nowMs;
     const isLate = !result.ready && result.late;
     // A stopped process sends nothing. A node that answers on its open connections is only too busy for a new one.
     if (!isLate || hasSent) {
-      this.#lateInRow = 0;
-      this.#lastSeenMs = nowMs;
+      this.noteAlive(nowMs);
       return isLate ? 'busy' : 'responsive';
     }
     if (result.ownDelayMs <= OWN_DELAY_MAX_MS) this.#lateInRow += 1;

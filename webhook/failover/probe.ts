@@ -19,6 +19,8 @@ export type ProbeResult =
  * second, this counts as one step, and an answer that arrived in that time is still read.
  */
 const STEPS = 8;
+/** A late probe stays open for this many further timeouts: it takes several turns of the node's event loop, and under load each can be long. */
+const LATE_TIMEOUTS = 2;
 /** Reading the certificates takes longer than the rest of a probe, and each node is probed twice a second. */
 const contexts = new WeakMap<Probe, SecureContext>();
 
@@ -32,9 +34,9 @@ function contextOf(probe: Probe): SecureContext {
 
 /**
  * Asks once whether a node is ready: HTTP 200 over verified TLS within `timeoutMs` in total. Always resolves. Uses a new connection each time,
- * because an old one might lead to the previous process of the node.
+ * because an old one might lead to the previous process of the node. `onLateReady` is called if HTTP 200 still arrives after a late result.
  */
-export function probeReadiness(probe: Probe, timeoutMs: number): Promise<ProbeResult> {
+export function probeReadiness(probe: Probe, timeoutMs: number, onLateReady?: () => void): Promise<ProbeResult> {
   return new Promise((resolve) => {
     const agent = new Agent({ keepAlive: false, maxCachedSessions: 0, secureContext: contextOf(probe) });
     const settle = (result: ProbeResult) => {
@@ -45,9 +47,13 @@ export function probeReadiness(probe: Probe, timeoutMs: number): Promise<ProbeRe
       agent.destroy();
     };
     const startedMs = performance.now();
+    let isLate = false;
     const late = (): void => {
       const ownDelayMs = Math.max(0, performance.now() - startedMs - timeoutMs);
-      settle({ ready: false, late: true, detail: `no answer within ${timeoutMs} ms`, ownDelayMs });
+      resolve({ ready: false, late: true, detail: `no answer within ${timeoutMs} ms`, ownDelayMs });
+      isLate = true;
+      call.socket?.unref();
+      timer = setTimeout(() => call.destroy(), LATE_TIMEOUTS * timeoutMs).unref();
     };
     let timer: NodeJS.Timeout;
     let immediate: NodeJS.Immediate | undefined;
@@ -59,6 +65,7 @@ export function probeReadiness(probe: Probe, timeoutMs: number): Promise<ProbeRe
     pass(STEPS);
     const call = request(probe.url, { agent, method: 'GET' }, (response) => {
       response.on('error', () => undefined).resume();
+      if (response.statusCode === 200 && isLate) onLateReady?.();
       if (response.statusCode === 200) settle({ ready: true });
       else settle({ ready: false, late: false, detail: `status ${response.statusCode}` });
     });

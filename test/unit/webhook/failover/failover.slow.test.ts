@@ -38,6 +38,8 @@ interface FakeNode {
   status: number;
   /** Number of probes without an answer. */
   silent: number;
+  /** If set, probes wait here until the test answers them. */
+  held?: (() => void)[];
   /** Accepts no new connections; open ones continue. */
   readonly stopListening: () => void;
 }
@@ -48,6 +50,7 @@ async function startNode(name: string, made: ServerCertificates = certificates):
   const server = createHttpsServer({ key: made.privateKeyPem, cert: made.certificatePem }, (incoming, response) => {
     if (incoming.url === '/readyz') {
       response.statusCode = node.status;
+      if (node.held) return void node.held.push(() => response.end());
       if (node.silent > 0) {
         node.silent -= 1;
         return;
@@ -196,6 +199,24 @@ test('a node too busy for any probe keeps its connections as long as it answers 
   expect(failover.status().backends[0]).toMatchObject({ ready: true, cut: 0 });
   await until(() => failover.status().current === 1);
   agent.destroy();
+});
+
+test.each([
+  ['ready keeps', 200, { ready: true, cut: 0 }],
+  ['not ready loses', 503, { ready: false, cut: 1 }],
+])('P6: a node that answers every probe late and is %s its idle connections', async (_outcome, status, expected) => {
+  const node = await startNode('slow');
+  const failover = await start([node.backend]);
+  const agent = new Agent({ keepAlive: true });
+  onTestFinished(() => agent.destroy());
+  expect([await ask(failover, agent), await ask(failover, agent)]).toEqual(['slow', 'slow']);
+  node.status = status;
+  node.held = [];
+  for (let late = 1; late <= 5; late += 1) {
+    await until(() => failover.status().backends[0]!.probesFailed >= late);
+    node.held.shift()?.();
+  }
+  expect(failover.status().backends[0]).toMatchObject(expected);
 });
 
 /** A process that has just started may miss its first probe, and the failover would then keep to the second node. */
