@@ -35,6 +35,9 @@ const world = withCompany(
     const { playground } = started;
     actors.set(OBSERVER, await requestToken(playground, Actor.ofUser(playground, 'User admin'), userOf(OBSERVER)!));
     await loosenPolicy(started);
+    // `check` fails while the observer is starting.
+    const status = await plugin('alice', 'status', '--wait-for=healthy', '--timeout=90s');
+    if (status.code !== 0) throw new Error(status.stdout + status.stderr);
     const { code, stdout, stderr } = await plugin('alice', 'who-can', 'shop', '--output=json');
     if (code !== 0) throw new Error(stderr);
     answer = JSON.parse(stdout) as typeof answer;
