@@ -117,7 +117,9 @@ export class UnaskedDetector implements Detector {
     const detail = `the API server asked no hook about what ${username.slice(0, 200)} and others wrote`;
     const isCollection = verb === 'deletecollection';
     const deletedMs = verb === 'delete' ? Date.parse(event.requestReceivedTimestamp ?? '') : undefined;
-    if (this.#waiting.length < keptMax)
+    // Deletions have a limit of their own: a flood of harmless repetitions must not displace other writes.
+    const alike = this.#waiting.filter((write) => (write.deletedMs === undefined) === (deletedMs === undefined));
+    if (alike.length < keptMax)
       this.#waiting.push({ object, detail, seenMs: this.#deps.now(), isCollection, deletedMs });
     else this.#count += 1;
   }

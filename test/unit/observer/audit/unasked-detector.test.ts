@@ -140,3 +140,11 @@ test('a flood of them is counted, and needs no more memory than the reported one
   unasked.reported('unasked', 'writes', problem?.objects as readonly FoundObject[]);
   expect([unasked.isWaiting, unasked.problems()]).toEqual([false, []]);
 });
+
+test('a flood of repeated deletions hides no other write (P4)', async () => {
+  const unasked = detector();
+  const objectRef = { ...deletion.objectRef, name: 'terminating' };
+  for (let i = 0; i < 1_000; i += 1) unasked.read({ ...deletion, objectRef, auditID: `repeated-${i}` });
+  unasked.read({ ...deletion, verb: 'patch' });
+  expect(await found(unasked)).toEqual(['bare unasked']);
+});
