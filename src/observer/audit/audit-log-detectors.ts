@@ -1,3 +1,4 @@
+import { setTimeout } from 'node:timers/promises';
 import { operatorExclusion } from '../../change/index.ts';
 import { escapedPolicy } from '../../governance/match.ts';
 import { possiblePolicy } from '../../governance/possible-policy.ts';
@@ -126,6 +127,7 @@ function unaskedDetector(
 ): UnaskedDetector {
   const watchOf = ({ group, resource }: FoundObject): ResourceWatch | undefined =>
     watches().closest({ group, version: '', resource });
+  const sleep = (ms: number): Promise<void> => setTimeout(ms, undefined, { ref: false });
   return new UnaskedDetector({
     hooks: () => findings.hooks(),
     hookedSinceMs: () => (findings.hooks().length === 0 ? undefined : findings.expectedGate()?.sinceMs),
@@ -144,10 +146,8 @@ function unaskedDetector(
     },
     hasJudged: (untilMs) => attribution.hasJudged(untilMs),
     isNamed: (object) => attribution.isNamed(object),
-    wasBeingDeleted: async (object, atMs) => {
-      await caughtUp();
-      return wasBeingDeleted(new RecordReader(log), object, atMs);
-    },
+    wasBeingDeleted: (object, atMs) =>
+      wasBeingDeleted({ records: new RecordReader(log), caughtUp, sleep }, object, atMs),
     progress: () => (apiServices.isSynced ? progress() : progressOf(apiServices)),
     now,
   });

@@ -34,14 +34,17 @@ export interface RecordSources {
   readonly bodyOrgs: () => readonly OrgId[];
 }
 
-type Write = Pick<RecordedChange, 'attributes' | 'owners'>;
+interface Write extends Pick<RecordedChange, 'attributes' | 'owners'> {
+  /** Only of a spooled write: when the node received it, by its own clock. */
+  readonly receivedMs?: number;
+}
 
 const writesOf = (payload: Payload): readonly Write[] =>
   payload.kind === 'spooled-record'
     ? payload.entries.flatMap((entry) => ('gap' in entry ? [] : [entry]))
     : changesOf(payload).map((attributes) => ({ attributes, owners: [] }));
 
-interface LoggedWrite extends Write {
+export interface LoggedWrite extends Write {
   readonly leaf: number;
   readonly timeMs: number;
   /** Otherwise one node has recorded it, without its content. */
@@ -112,9 +115,9 @@ export class RecordReader {
       const read = recordAt(store, leaf);
       if (read === undefined || !['ADMITTED', 'RECORDED'].includes(read.result.decision)) continue;
       const timeMs = blockTimeMs(store, store.state(read.height)?.logSize ?? 0) ?? 0;
-      for (const { attributes, owners } of writesOf(payloadOf(read)).toReversed())
-        if (attributes.namespace === name.namespace)
-          yield { leaf, timeMs, attributes, owners, isAdmitted: read.result.decision === 'ADMITTED' };
+      for (const write of writesOf(payloadOf(read)).toReversed())
+        if (write.attributes.namespace === name.namespace)
+          yield { ...write, leaf, timeMs, isAdmitted: read.result.decision === 'ADMITTED' };
     }
     if (leaves.length === leavesMax) yield null;
   }
