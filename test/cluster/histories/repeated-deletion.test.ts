@@ -29,7 +29,7 @@ async function deleteAfterGarbageCollector(name: string): Promise<void> {
   const { playground } = world;
   const owner = await asAdmin(playground, 'POST', `${NAMESPACE}/configmaps`, { metadata: { name } });
   await asAdmin(playground, 'POST', `${NAMESPACE}/pods`, {
-    metadata: { name, ownerReferences: [{ apiVersion: 'v1', kind: 'ConfigMap', name, uid: owner.metadata.uid }] },
+    metadata: { name, ownerReferences: [{ apiVersion: 'v1', kind: 'ConfigMap', name, uid: owner.metadata?.uid }] },
     // No kubelet ends its grace period.
     spec: { nodeName: 'worker', containers: [{ name: 'web', image: 'example.com/web:1' }] },
   });
