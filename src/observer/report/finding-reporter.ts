@@ -146,7 +146,7 @@ export class FindingReporter {
     // The log holds every object of an event, but a process counts from its own start.
     const objectCount = isRepairable(kind)
       ? problem.objectCount
-      : Math.max(problem.objectCount, named.size + fresh.length);
+      : Math.max(problem.objectCount, named.size + fresh.length, mine?.objectCount ?? 0);
     const draft = {
       finding: kind,
       subject,

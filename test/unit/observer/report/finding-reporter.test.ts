@@ -108,6 +108,13 @@ describe('an observer keeps the log equal to what it sees (P4)', () => {
     expect(said).toMatchObject([{ episode: 3, sequence: 2, holds: false }]);
   });
 
+  test('never lowers its count of events', async () => {
+    problems = [{ ...gone, kind: 'failed-open', objects: [object('later')], objectCount: 1 }];
+    known = [finding({ kind: 'failed-open', reports: [{ ...report('alpha'), objectCount: 1_000 }] })];
+    await reporter.report();
+    expect(said).toMatchObject([{ objectCount: 1_000 }]);
+  });
+
   test('never declares an event repaired', async () => {
     known = [finding({ kind: 'failed-open', reports: [report('alpha')] })];
     await reporter.report();
