@@ -22,6 +22,7 @@ import { API_SERVICES, isAggregatedApi, UnaskedDetector } from './unasked-detect
 
 /** Node-local values. */
 const positionName = 'guard/audit';
+const unaskedPositionName = 'guard/audit-unasked';
 const tokensName = 'guard/taken-tokens';
 
 interface Deps {
@@ -32,55 +33,71 @@ interface Deps {
   readonly caughtUp: () => Promise<boolean>;
   /** What it finds in the objects themselves is not reported again. */
   readonly attribution: Pick<Attribution, 'hasJudged' | 'isNamed'>;
-  /** Whether the entry of a webhook is currently missing or changed. */
-  readonly isGateOpen: () => boolean;
+  /** Whether the entry of a webhook is currently missing or changed; undefined while that is not known. */
+  readonly isGateOpen: () => boolean | undefined;
   /** The API server admitted a write of the control plane although the record webhook did not answer. */
   readonly recordPassed: () => void;
   /** There may be something to report. */
   readonly onChange: () => void;
 }
 
-/** Reads the API server's audit log from where the last process stopped, for the detectors that need it. */
+/**
+ * Reads the API server's audit log from where the last process stopped. Each detector has a reader of its own, so that a
+ * backlog of one does not delay the findings of the other.
+ */
 export class AuditLogDetectors {
   readonly detectors: readonly Detector[];
-  readonly #apiServices: Informer;
-  readonly #tail: AuditTail;
+  readonly #parts: readonly (Informer | AuditTail)[];
 
   constructor(context: DetectorContext, deps: Deps) {
     const { http, local, warn } = context;
-    const progress = (): WatchProgress => this.#tail.progress;
-    this.#apiServices = new Informer(API_SERVICES, { http, onChange: deps.onChange, warn });
-    const audit = auditDetector(context, deps, progress);
-    const unasked = unaskedDetector(context, deps, progress, this.#apiServices);
-    this.detectors = [audit, unasked];
-    this.#tail = new AuditTail({
-      file: deps.file,
-      from: local.json<AuditPosition>(positionName) ?? null,
-      onLine: (line) => {
-        const refused = refusedWithProposal(line);
-        if (refused !== undefined) return audit.readRefused(refused);
-        const event = admittedWrite(line);
-        if (event === undefined) return;
-        audit.read(event);
-        if (!isDryRun(event)) unasked.read(event);
-      },
-      onPosition: (position) => {
-        // What is not on the log yet is read again after a restart.
-        if (!audit.isWaiting && !unasked.isWaiting) local.save(positionName, JSON.stringify(position));
-      },
-      warn,
+    const apiServices = new Informer(API_SERVICES, { http, onChange: deps.onChange, warn });
+    const audit = auditDetector(context, deps, () => auditTail.progress);
+    const unasked = unaskedDetector(context, deps, () => unaskedTail.progress, apiServices);
+    // Earlier releases stored one position for both.
+    const shared = local.text(positionName);
+    if (shared !== undefined && local.text(unaskedPositionName) === undefined) local.save(unaskedPositionName, shared);
+    const auditTail: AuditTail = tailFor(context, deps.file, positionName, audit, (line) => {
+      const refused = refusedWithProposal(line);
+      if (refused !== undefined) return audit.readRefused(refused);
+      const event = admittedWrite(line);
+      if (event !== undefined) audit.read(event);
     });
+    const unaskedTail: AuditTail = tailFor(context, deps.file, unaskedPositionName, unasked, (line) => {
+      const event = admittedWrite(line);
+      if (event !== undefined && !isDryRun(event)) unasked.read(event);
+    });
+    this.detectors = [audit, unasked];
+    this.#parts = [apiServices, auditTail, unaskedTail];
   }
 
   start(): void {
-    this.#apiServices.start();
-    this.#tail.start();
+    for (const part of this.#parts) part.start();
   }
 
   stop(): void {
-    this.#tail.stop();
-    this.#apiServices.stop();
+    for (const part of this.#parts) part.stop();
   }
+}
+
+function tailFor(
+  { local, warn }: DetectorContext,
+  file: string,
+  savedAs: string,
+  queue: { readonly isWaiting: boolean; readonly isFull?: boolean },
+  onLine: (line: string) => void,
+): AuditTail {
+  return new AuditTail({
+    file,
+    from: local.json<AuditPosition>(savedAs) ?? null,
+    onLine,
+    isPaused: () => queue.isFull === true,
+    onPosition: (position) => {
+      // What is not on the log yet is read again after a restart.
+      if (!queue.isWaiting) local.save(savedAs, JSON.stringify(position));
+    },
+    warn,
+  });
 }
 
 function auditDetector(
@@ -128,6 +145,8 @@ function unaskedDetector(
   const watchOf = ({ group, resource }: FoundObject): ResourceWatch | undefined =>
     watches().closest({ group, version: '', resource });
   const sleep = (ms: number): Promise<void> => setTimeout(ms, undefined, { ref: false });
+  // Each run is a transaction.
+  const caughtUpOnce = batched(caughtUp);
   return new UnaskedDetector({
     hooks: () => findings.hooks(),
     hookedSinceMs: () => (findings.hooks().length === 0 ? undefined : findings.expectedGate()?.sinceMs),
@@ -147,8 +166,18 @@ function unaskedDetector(
     hasJudged: (untilMs) => attribution.hasJudged(untilMs),
     isNamed: (object) => attribution.isNamed(object),
     wasBeingDeleted: (object, atMs) =>
-      wasBeingDeleted({ records: new RecordReader(log), caughtUp, sleep }, object, atMs),
+      wasBeingDeleted({ records: new RecordReader(log), caughtUp: caughtUpOnce, sleep }, object, atMs),
     progress: () => (apiServices.isSynced ? progress() : progressOf(apiServices)),
     now,
   });
+}
+
+/** Calls of one tick share a run that starts after all of them. */
+function batched<T>(run: () => Promise<T>): () => Promise<T> {
+  let next: Promise<T> | undefined;
+  return () =>
+    (next ??= Promise.resolve().then(() => {
+      next = undefined;
+      return run();
+    }));
 }

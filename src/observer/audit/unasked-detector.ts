@@ -1,5 +1,6 @@
 import { isGated, isObservedOnly, KUBELET_METRICS, mayCover, type Exclusion } from '../../change/index.ts';
 import type { FoundObject } from '../../modules/findings/types.ts';
+import { FINDING_OBJECTS_MAX } from '../../schema/limits.ts';
 import type { JsonObject } from '../../types/json.ts';
 import { entriesOf, foundIn, type AuditEvent } from './audit-event.ts';
 import { problemDefaults, type Detector, type Problem } from '../detectors/detector.ts';
@@ -11,9 +12,10 @@ const waitMaxMs = 60_000;
  * How much the clocks of the API server and the chain may differ. It matters only just after webhooks are first expected.
  */
 const clockSlackMs = 5_000;
-/** Events kept until they are reported; more events are still counted. */
+/** Limit of the writes being checked, and of those being reported. */
 const keptMax = 200;
 const SUBJECT = 'writes';
+const BACKLOG = 'the audit log has a backlog of writes for which no webhook was called';
 
 export const API_SERVICES = '/apis/apiregistration.k8s.io/v1/apiservices';
 
@@ -35,8 +37,8 @@ interface Deps {
   readonly namespaces: () => readonly string[] | undefined;
   /** Whether another server, with admission of its own, answers for this group; undefined while that is not known. */
   readonly isServedElsewhere: (group: string) => boolean | undefined;
-  /** Whether the entry of a webhook is currently missing or changed. */
-  readonly isGateOpen: () => boolean;
+  /** Whether the entry of a webhook is currently missing or changed; undefined while that is not known. */
+  readonly isGateOpen: () => boolean | undefined;
   /**
    * A version of the resource that holds everything which was stored before the call; null if nobody follows it here,
    * undefined if that is unavailable now.
@@ -59,10 +61,11 @@ interface Deps {
 interface Write {
   readonly object: FoundObject;
   readonly detail: string;
-  readonly seenMs: number;
   readonly isCollection: boolean;
   /** Only for a DELETE: when the API server received it. */
   readonly deletedMs: number | undefined;
+  /** The gate was seen open while this event may have waited in the audit log. */
+  readonly wasGateOpen: boolean;
   /** It deleted an object that was already terminating. */
   isRepetition?: boolean;
   /**
@@ -70,6 +73,8 @@ interface Write {
    * nobody follows the resource.
    */
   through?: bigint | null | undefined;
+  /** When its check began. */
+  startedMs?: number;
   isAsking?: boolean;
   /** When all of that had been shown. */
   shownMs?: number;
@@ -83,18 +88,31 @@ interface Write {
 export class UnaskedDetector implements Detector {
   readonly name = 'unasked-writes';
   readonly kinds = ['unasked'] as const;
-  readonly progress: () => WatchProgress;
   readonly #deps: Deps;
   readonly #waiting: Write[] = [];
   readonly #found = new Map<string, Write>();
   #count = 0;
+  #gateLastOpenMs = -Infinity;
 
   constructor(deps: Deps) {
     this.#deps = deps;
-    this.progress = deps.progress;
   }
 
-  readonly isReady = (): boolean => this.progress().throughMs !== undefined;
+  readonly progress = (): WatchProgress => {
+    const { throughMs, obstacle } = this.#deps.progress();
+    return { throughMs, obstacle: obstacle === '' && this.isFull ? BACKLOG : obstacle };
+  };
+
+  /** A full queue must drain even if the end of the audit log was never reached. */
+  readonly isReady = (): boolean => this.isFull || this.progress().throughMs !== undefined;
+
+  /**
+   * While true, the caller must stop reading: if events were dropped, harmless ones could hide a bypass. Once more writes are
+   * found than a finding lists, the overflow is only counted, so that a large incident is reported promptly.
+   */
+  get isFull(): boolean {
+    return this.#waiting.length >= keptMax && this.#found.size <= FINDING_OBJECTS_MAX;
+  }
 
   /** True while something was read that is not on the log yet. */
   get isWaiting(): boolean {
@@ -117,11 +135,8 @@ export class UnaskedDetector implements Detector {
     const detail = `the API server asked no hook about what ${username.slice(0, 200)} and others wrote`;
     const isCollection = verb === 'deletecollection';
     const deletedMs = verb === 'delete' ? Date.parse(event.requestReceivedTimestamp ?? '') : undefined;
-    // Deletions have a limit of their own: a flood of harmless repetitions must not displace other writes.
-    const alike = this.#waiting.filter((write) => (write.deletedMs === undefined) === (deletedMs === undefined));
-    if (alike.length < keptMax)
-      this.#waiting.push({ object, detail, seenMs: this.#deps.now(), isCollection, deletedMs });
-    else this.#count += 1;
+    const wasGateOpen = this.#gateLastOpenMs > (this.#deps.progress().throughMs ?? -Infinity);
+    this.#enqueue({ object, detail, isCollection, deletedMs, wasGateOpen });
   }
 
   readonly problems = (): readonly Problem[] => {
@@ -147,21 +162,39 @@ export class UnaskedDetector implements Detector {
     if (this.#found.size === 0) this.#count = 0;
   };
 
+  #enqueue(write: Write): void {
+    if (this.#isExplained(write)) return;
+    if (this.#waiting.length < keptMax) this.#waiting.push(write);
+    else this.#count += 1;
+  }
+
   /** Reports the writes that no other detector has found in the objects. */
   #settle(): void {
-    const { now, isNamed, isServedElsewhere, isGateOpen } = this.#deps;
+    const { now, isServedElsewhere, isGateOpen } = this.#deps;
+    const isOpen = isGateOpen();
+    if (isOpen === undefined) return;
+    if (isOpen) this.#gateLastOpenMs = now();
     for (const write of this.#waiting.splice(0)) {
-      if (write.isRepetition === true) continue;
-      const { object, isCollection, seenMs } = write;
-      const isChecked = this.#isJudged(write) || now() - seenMs >= waitMaxMs;
+      if (this.#isExplained(write)) continue;
+      const { object, isCollection } = write;
+      write.startedMs ??= now();
+      const isChecked = this.#isJudged(write) || now() - write.startedMs >= waitMaxMs;
       if (!isChecked || isServedElsewhere(object.group) === undefined) this.#waiting.push(write);
       // Deleting an empty list does not call a webhook either.
-      else if (isNamed(object) || isServedElsewhere(object.group) === true || (isCollection && !isGateOpen())) continue;
+      else if (isCollection && this.#isGateIntactFor(write)) continue;
       else if (!this.#found.has(object.uid)) {
         this.#count += 1;
         if (this.#found.size < keptMax) this.#found.set(object.uid, write);
       }
     }
+  }
+
+  #isGateIntactFor({ wasGateOpen }: Write): boolean {
+    return !wasGateOpen && this.#deps.isGateOpen() === false;
+  }
+
+  #isExplained({ object, isRepetition = false }: Write): boolean {
+    return isRepetition || this.#deps.isNamed(object) || this.#deps.isServedElsewhere(object.group) === true;
   }
 
   /** Whether the observer has seen and judged the result of this write. */
@@ -175,9 +208,9 @@ export class UnaskedDetector implements Detector {
   async #ask(write: Write): Promise<void> {
     if (write.isAsking === true) return;
     write.isAsking = true;
-    if (write.deletedMs !== undefined && !this.#deps.isGateOpen())
+    if (write.deletedMs !== undefined && this.#isGateIntactFor(write))
       write.isRepetition ??= await this.#deps.wasBeingDeleted(write.object, write.deletedMs).catch(() => false);
-    write.through = await this.#deps.revision(write.object).catch(() => undefined);
+    if (write.isRepetition !== true) write.through = await this.#deps.revision(write.object).catch(() => undefined);
     write.isAsking = false;
   }
 

@@ -92,8 +92,9 @@ export class GateDetectors {
     });
   }
 
-  /** True while a webhook differs from the chain's record: then changes may bypass it. */
-  get isOpen(): boolean {
+  /** True while a webhook differs from the chain's record: then changes may bypass it. Undefined until the watch is synced. */
+  get isOpen(): boolean | undefined {
+    if (this.#webhooks.progress().throughMs === undefined) return undefined;
     return this.#webhooks.problems().length > 0;
   }
 

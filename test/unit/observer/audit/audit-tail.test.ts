@@ -10,7 +10,11 @@ let file: string;
 let tail: AuditTail | undefined;
 let lines: string[];
 let position: AuditPosition | null;
+let linesMax: number;
+let rotations: number;
 beforeEach(() => {
+  rotations = 0;
+  linesMax = Infinity;
   folder = mkdtempSync(join(tmpdir(), 'audit-tail-'));
   file = join(folder, 'audit.log');
   [lines, position] = [[], null];
@@ -25,6 +29,7 @@ function follow(from: AuditPosition | null, onLine = (line: string): void => voi
     file,
     from,
     onLine,
+    isPaused: () => lines.length >= linesMax,
     onPosition: (now) => (position = now),
     warn: () => undefined,
   });
@@ -33,7 +38,8 @@ function follow(from: AuditPosition | null, onLine = (line: string): void => voi
 const seen = (...expected: string[]) => expect.poll(() => lines, { timeout: 10_000 }).toEqual(expected);
 /** Like the API server when the file is full. */
 function rotate(...next: string[]): void {
-  renameSync(file, join(folder, 'audit-2026-01-02.log'));
+  rotations += 1;
+  renameSync(file, join(folder, `audit-2026-01-02T03-04-05.00${rotations}.log`));
   writeFileSync(file, next.map((line) => `${line}\n`).join(''));
 }
 
@@ -48,7 +54,6 @@ test('no line is lost when the log is rotated between two reads, nor while the n
   await seen('a', 'b', 'c');
   await expect.poll(() => position, { timeout: 30_000 }).toEqual({ inode: statSync(file).ino, offset: 2 });
   tail?.stop();
-  rmSync(join(folder, 'audit-2026-01-02.log'));
   appendFileSync(file, 'd\n');
   rotate('e');
   follow(position);
@@ -63,4 +68,19 @@ test('a reader that is stopped within a large log reads no further', async () =>
   // A second read would continue.
   await sleep(1_500);
   expect(position?.offset).toBe(mebibyte);
+});
+
+test('a paused reader claims no progress, and continues with the next line, also after rotations (P4)', async () => {
+  writeFileSync(file, 'a\nb\n');
+  linesMax = 1;
+  follow({ inode: statSync(file).ino, offset: 0 });
+  await seen('a');
+  appendFileSync(file, 'c\n');
+  rotate('d');
+  rotate('e');
+  writeFileSync(join(folder, 'other-2026-01-02T03-04-05.009.log'), 'of another program\n');
+  await sleep(1_000);
+  expect([lines, position, tail?.progress.throughMs]).toEqual([['a'], null, undefined]);
+  linesMax = Infinity;
+  await seen('a', 'b', 'c', 'd', 'e');
 });

@@ -1,14 +1,14 @@
 import { beforeEach, expect, onTestFinished, test } from 'vitest';
 import { exclusionsFor } from '../../../../src/change/index.ts';
 import { isAggregatedApi, UnaskedDetector } from '../../../../src/observer/audit/unasked-detector.ts';
-import type { FoundObject } from '../../../../src/modules/findings/types.ts';
+import type { WatchProgress } from '../../../../src/observer/health.ts';
 
 const HOOKED_MS = Date.parse('2026-01-01T00:00:00Z');
 let nowMs = 0;
 let judgedMs = Infinity;
 /** How far this observer has read the resource; the write has version 7. */
 let readTo = 9n;
-let isGateOpen = false;
+let isGateOpen: boolean | undefined = false;
 let named: readonly string[] = [];
 let handedOn: boolean | undefined = false;
 let namespaces: readonly string[] | undefined;
@@ -21,7 +21,7 @@ beforeEach(() => {
   handedOn = false;
 });
 
-const detector = () =>
+const detector = (progress: WatchProgress = { throughMs: 0, obstacle: '' }) =>
   new UnaskedDetector({
     hooks: () => ['east', 'record'],
     hookedSinceMs: () => HOOKED_MS,
@@ -34,7 +34,7 @@ const detector = () =>
     hasJudged: (untilMs) => untilMs <= judgedMs,
     wasBeingDeleted: ({ name }) => Promise.resolve(name === 'terminating'),
     isNamed: ({ name }) => named.includes(name),
-    progress: () => ({ throughMs: 0, obstacle: '' }),
+    progress: () => progress,
     now: () => nowMs,
   });
 const deletion = {
@@ -131,20 +131,71 @@ test('the deletion of a list, which may have been empty, counts only while a hoo
   expect(await found(unasked)).toEqual(['bare unasked']);
 });
 
+/** Reads up to 1,000 events, and pauses as the reader of the audit log does. */
+function flood(unasked: UnaskedDetector, more: object = {}): void {
+  for (let i = 0; i < 1_000 && !unasked.isFull; i += 1) unasked.read({ ...deletion, auditID: `id-${i}`, ...more });
+}
+
 test('a flood of them is counted, and needs no more memory than the reported ones', async () => {
   const unasked = detector();
-  for (let i = 0; i < 1_000; i += 1) unasked.read({ ...deletion, auditID: `id-${i}` });
+  flood(unasked);
+  await found(unasked);
+  for (let i = 200; i < 1_000; i += 1) unasked.read({ ...deletion, auditID: `id-${i}` });
+  expect(unasked.isFull).toBe(false);
   await found(unasked);
   const [problem] = unasked.problems();
   expect([problem?.objects.length, problem?.objectCount]).toEqual([200, 1_000]);
-  unasked.reported('unasked', 'writes', problem?.objects as readonly FoundObject[]);
+  unasked.reported('unasked', 'writes', problem?.objects ?? []);
   expect([unasked.isWaiting, unasked.problems()]).toEqual([false, []]);
 });
 
-test('a flood of repeated deletions hides no other write (P4)', async () => {
+test.each([
+  ['repeated deletions', { objectRef: { ...deletion.objectRef, name: 'terminating' } }],
+  ['deletions of empty lists', { verb: 'deletecollection' }],
+])('a flood of %s pauses the reader until they are checked (P4)', async (_what, more) => {
   const unasked = detector();
-  const objectRef = { ...deletion.objectRef, name: 'terminating' };
-  for (let i = 0; i < 1_000; i += 1) unasked.read({ ...deletion, objectRef, auditID: `repeated-${i}` });
-  unasked.read({ ...deletion, verb: 'patch' });
+  flood(unasked, more);
+  expect(unasked.isFull).toBe(true);
+  expect(await found(unasked)).toEqual([]);
+  expect(unasked.isFull).toBe(false);
+});
+
+test('a gate that was open during a backlog counts as open until the reader has caught up (P4)', async () => {
+  const progress = { throughMs: 0, obstacle: '' };
+  const unasked = detector(progress);
+  isGateOpen = true;
+  await found(unasked);
+  isGateOpen = false;
+  unasked.read({ ...deletion, verb: 'deletecollection' });
+  progress.throughMs = nowMs + 1;
+  unasked.read({ ...deletion, verb: 'deletecollection', auditID: 'id-2' });
   expect(await found(unasked)).toEqual(['bare unasked']);
+});
+
+test.each([
+  [false, []],
+  [true, ['terminating unasked']],
+])('nothing is judged before the state of the gate is known (open: %s)', async (isOpen, expected) => {
+  const unasked = detector();
+  isGateOpen = undefined;
+  unasked.read({ ...deletion, objectRef: { ...deletion.objectRef, name: 'terminating' } });
+  expect(await found(unasked)).toEqual([]);
+  nowMs += 120_000;
+  isGateOpen = isOpen;
+  expect(await found(unasked)).toEqual(expected);
+});
+
+test('a backlog at the start is checked before the end of the audit log is reached, and the status names it', () => {
+  const unasked = detector({ throughMs: undefined, obstacle: '' });
+  expect(unasked.isReady()).toBe(false);
+  flood(unasked);
+  expect(unasked.isReady()).toBe(true);
+  expect(unasked.progress().obstacle).toContain('backlog');
+});
+
+test('a busy aggregated API causes no backlog', () => {
+  const unasked = detector();
+  handedOn = true;
+  flood(unasked);
+  expect(unasked.isWaiting).toBe(false);
 });
