@@ -92,6 +92,7 @@ export class UnaskedDetector implements Detector {
   readonly #waiting: Write[] = [];
   readonly #found = new Map<string, Write>();
   #count = 0;
+  /** Reset once the reader has passed it: during an interruption, the reader's progress is unknown. */
   #gateLastOpenMs = -Infinity;
 
   constructor(deps: Deps) {
@@ -135,8 +136,7 @@ export class UnaskedDetector implements Detector {
     const detail = `the API server asked no hook about what ${username.slice(0, 200)} and others wrote`;
     const isCollection = verb === 'deletecollection';
     const deletedMs = verb === 'delete' ? Date.parse(event.requestReceivedTimestamp ?? '') : undefined;
-    const wasGateOpen = this.#gateLastOpenMs > (this.#deps.progress().throughMs ?? -Infinity);
-    this.#enqueue({ object, detail, isCollection, deletedMs, wasGateOpen });
+    this.#enqueue({ object, detail, isCollection, deletedMs, wasGateOpen: !this.#hasReadPastOpenGate() });
   }
 
   readonly problems = (): readonly Problem[] => {
@@ -174,6 +174,7 @@ export class UnaskedDetector implements Detector {
     const isOpen = isGateOpen();
     if (isOpen === undefined) return;
     if (isOpen) this.#gateLastOpenMs = now();
+    else if (this.#hasReadPastOpenGate()) this.#gateLastOpenMs = -Infinity;
     for (const write of this.#waiting.splice(0)) {
       if (this.#isExplained(write)) continue;
       const { object, isCollection } = write;
@@ -187,6 +188,10 @@ export class UnaskedDetector implements Detector {
         if (this.#found.size < keptMax) this.#found.set(object.uid, write);
       }
     }
+  }
+
+  #hasReadPastOpenGate(): boolean {
+    return (this.#deps.progress().throughMs ?? -Infinity) >= this.#gateLastOpenMs;
   }
 
   #isGateIntactFor({ wasGateOpen }: Write): boolean {

@@ -173,6 +173,23 @@ test('a gate that was open during a backlog counts as open until the reader has 
 });
 
 test.each([
+  ['after', 1, []],
+  ['before', -1, ['terminating unasked']],
+])('an interruption %s the reader has passed an open gate changes no verdict', async (_when, aheadMs, expected) => {
+  const progress = { throughMs: 0 as number | undefined, obstacle: '' };
+  const unasked = detector(progress);
+  isGateOpen = true;
+  await found(unasked);
+  isGateOpen = false;
+  progress.throughMs = nowMs + aheadMs;
+  await found(unasked);
+  progress.throughMs = undefined;
+  unasked.read({ ...deletion, objectRef: { ...deletion.objectRef, name: 'terminating' } });
+  progress.throughMs = nowMs;
+  expect(await found(unasked)).toEqual(expected);
+});
+
+test.each([
   [false, []],
   [true, ['terminating unasked']],
 ])('nothing is judged before the state of the gate is known (open: %s)', async (isOpen, expected) => {
