@@ -96,5 +96,5 @@ test('P4 a flood of repeated deletions hides no bypass, and takes few blocks', {
       .filter(({ kind, state }) => kind === 'unasked' && state === 'CONFIRMED')
       .flatMap(({ objects }) => objects.map(({ name }) => name));
   await expect.poll(unasked, { timeout: 120_000, interval: 1_000 }).toEqual(['database']);
-  expect((await committee.head()).header.height - before.header.height).toBeLessThan(REPETITIONS);
+  expect((await committee.head()).header.height - before.header.height).toBeLessThan(REPETITIONS / 4);
 });
