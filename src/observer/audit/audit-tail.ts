@@ -11,6 +11,7 @@ const chunkBytes = 1024 * 1024;
 const lineCharsMax = 16 * 1024 * 1024;
 /** The API server rotates `audit.log` to `audit-2026-01-02T03-04-05.678.log`. */
 const ROTATION_TIME = /-\d{4}-\d\d-\d\dT\d\d-\d\d-\d\d\.\d{3}/;
+const FILE_GONE = 'a rotated audit log is gone, so events may be missed: keep more rotated files, uncompressed';
 
 interface Deps {
   readonly file: string;
@@ -82,7 +83,9 @@ export class AuditTail {
     const { ino: inode, size } = await stat(this.#deps.file);
     this.#position ??= { inode, offset: size };
     if (this.#position.inode !== inode) {
-      for (const rotated of await this.#rotatedSince(this.#position.inode)) {
+      const files = await this.#rotatedSince(this.#position.inode);
+      if (files.length === 0) this.#deps.warn(FILE_GONE, { file: this.#deps.file });
+      for (const rotated of files) {
         // It was rotated after `stat`: the next check reads it.
         if (rotated.inode === inode) break;
         if (rotated.inode !== this.#position.inode) this.#beginFile(rotated.inode);

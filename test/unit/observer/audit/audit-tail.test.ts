@@ -9,6 +9,7 @@ let folder: string;
 let file: string;
 let tail: AuditTail | undefined;
 let lines: string[];
+let warnings: string[];
 let position: AuditPosition | null;
 let linesMax: number;
 let rotations: number;
@@ -17,7 +18,7 @@ beforeEach(() => {
   linesMax = Infinity;
   folder = mkdtempSync(join(tmpdir(), 'audit-tail-'));
   file = join(folder, 'audit.log');
-  [lines, position] = [[], null];
+  [lines, warnings, position] = [[], [], null];
 });
 afterEach(() => {
   tail?.stop();
@@ -31,7 +32,7 @@ function follow(from: AuditPosition | null, onLine = (line: string): void => voi
     onLine,
     isPaused: () => lines.length >= linesMax,
     onPosition: (now) => (position = now),
-    warn: () => undefined,
+    warn: (message) => void warnings.push(message),
   });
   tail.start();
 }
@@ -58,6 +59,19 @@ test('no line is lost when the log is rotated between two reads, nor while the n
   rotate('e');
   follow(position);
   await seen('a', 'b', 'c', 'd', 'e');
+  expect(warnings).not.toContainEqual(expect.stringContaining('may be missed'));
+});
+
+test('a reader whose file was deleted warns once, and continues with the current file', async () => {
+  writeFileSync(file, 'lost\n');
+  const from = { inode: statSync(file).ino, offset: 0 };
+  writeFileSync(`${file}.new`, 'a\n');
+  renameSync(`${file}.new`, file);
+  follow(from);
+  await seen('a');
+  appendFileSync(file, 'b\n');
+  await seen('a', 'b');
+  expect(warnings).toEqual([expect.stringContaining('may be missed')]);
 });
 
 test('a reader that is stopped within a large log reads no further', async () => {
