@@ -230,8 +230,7 @@ class TcpFailover implements Failover {
     }, this.#options.probeIntervalMs);
     this.#timers.add(timer);
     const bytesAtStart = bytesFrom(backend);
-    const onLateReady = (): void => backend.liveness.noteAlive(performance.now());
-    const result = await probeReadiness(backend.probe, this.#options.probeTimeoutMs, onLateReady);
+    const result = await probeReadiness(backend.probe, this.#options.probeTimeoutMs, () => this.#onLateReady(backend));
     if (this.#stopped) return;
     if (!result.ready) backend.probesFailed += 1;
     const verdict = backend.liveness.note(result, bytesFrom(backend) !== bytesAtStart, performance.now());
@@ -240,6 +239,13 @@ class TcpFailover implements Failover {
     const { unreadySinceMs } = backend;
     const isDrained = unreadySinceMs !== null && performance.now() - unreadySinceMs >= this.#options.drainMs;
     if (verdict === 'silent' || isDrained) this.#cutIdle(backend);
+  }
+
+  #onLateReady(backend: Backend): void {
+    if (this.#stopped) return;
+    backend.liveness.noteAlive(performance.now());
+    // A slow node is better than none. Nodes that restart together are all slow while they list the cluster.
+    if (this.#current === undefined) this.#setReady(backend, true, '');
   }
 
   #setReady(backend: Backend, ready: boolean, detail: string): void {

@@ -19,8 +19,11 @@ export type ProbeResult =
  * second, this counts as one step, and an answer that arrived in that time is still read.
  */
 const STEPS = 8;
-/** A late probe stays open for this many further timeouts: it takes several turns of the node's event loop, and under load each can be long. */
-const LATE_TIMEOUTS = 2;
+/**
+ * A late probe stays open for this many further timeouts, by default about as long as an admission call: it takes several turns of the node's event
+ * loop, and under load each can be long.
+ */
+const LATE_TIMEOUTS = 19;
 /** Reading the certificates takes longer than the rest of a probe, and each node is probed twice a second. */
 const contexts = new WeakMap<Probe, SecureContext>();
 

@@ -219,6 +219,28 @@ test.each([
   expect(failover.status().backends[0]).toMatchObject(expected);
 });
 
+test('P6: if no node answers probes in time, one that says late that it is ready gets the callers', async () => {
+  const node = await startNode('slow');
+  node.held = [];
+  const failover = await start([node.backend], { answerTimeoutMs: 50_000 });
+  await until(() => failover.status().backends[0]!.probesFailed >= 5);
+  expect(await ask(failover)).toBe('ECONNRESET');
+  node.held.shift()!();
+  await until(() => failover.status().backends[0]!.probesFailed >= 6);
+  expect(await ask(failover)).toBe('slow');
+});
+
+test('a late answer does not make a node ready while another one answers in time', async () => {
+  const [node, other] = await Promise.all([startNode('slow'), startNode('other')]);
+  node.held = [];
+  const failover = await start([node.backend, other.backend]);
+  await until(() => failover.status().current === 1 && node.held!.length > 0);
+  const { probesFailed } = failover.status().backends[0]!;
+  node.held.shift()!();
+  await until(() => failover.status().backends[0]!.probesFailed > probesFailed);
+  expect(failover.status()).toMatchObject({ current: 1, backends: [{ ready: false }, { ready: true }] });
+});
+
 /** A process that has just started may miss its first probe, and the failover would then keep to the second node. */
 async function startOnFirst(
   first: Parameters<typeof start>[0][number],
