@@ -1,4 +1,5 @@
 import { textAt } from '../change/index.ts';
+import { timeSlicer } from '../time-slicer.ts';
 import type { JsonObject } from '../types/json.ts';
 import type { KubeHttp } from './kube-http.ts';
 import { ResponseTooLong } from './connections.ts';
@@ -6,6 +7,8 @@ import { ResponseTooLong } from './connections.ts';
 /** Maximum number of objects on one page of a list, and maximum size of a page. For large objects, fewer are requested. */
 const pageObjectsMax = 500;
 const pageBytesMax = 4 * 1024 * 1024;
+/** `read` may normalise and hash each object, and the webhook must not wait for a whole page of that. */
+const sliceMs = 20;
 const backoffMinMs = 250;
 const backoffMaxMs = 10_000;
 /** After a watch that ended sooner than this, wait before starting the next one. */
@@ -150,7 +153,12 @@ export class Reflector<Item = JsonObject> {
     for (;;) {
       const page = await this.#page(query);
       if (this.#isStopped) return true;
-      for (const item of (page['items'] ?? []) as JsonObject[]) items.push(read(item));
+      const yieldIfDue = timeSlicer(sliceMs);
+      for (const item of (page['items'] ?? []) as JsonObject[]) {
+        items.push(read(item));
+        await yieldIfDue();
+        if (this.#isStopped) return true;
+      }
       const token = textAt(page, 'metadata', 'continue');
       query = `&continue=${encodeURIComponent(token)}`;
       if (token !== '') continue;

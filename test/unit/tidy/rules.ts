@@ -33,7 +33,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   'vote-formats.ts': ['types', 'consensus', 'crypto', 'ledger'],
   client: [...plain, 'change', 'governance', 'vote-formats.ts', 'files'],
   pki: [...pure, 'crypto'],
-  kube: [...pure, 'change', 'files', 'version.ts'],
+  kube: [...pure, 'change', 'files', 'time-slicer.ts', 'version.ts'],
   config: [...pure, 'crypto', 'files', 'pki'],
   'replica/pool': [...pure, 'schema'],
   'replica/blocks': [...plain, 'vote-formats.ts', 'db', 'replica/pool'],
