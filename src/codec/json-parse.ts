@@ -27,14 +27,21 @@ const OPEN_OBJECT = 0x7b;
 const CLOSE_OBJECT = 0x7d;
 const FIRST_PRINTABLE = 0x20;
 
+/** From this length on, V8 makes a substring a view, which keeps the whole text alive (`SlicedString::kMinLength`). */
+const VIEW_CHARS_MIN = 13;
+
 /** Up to 15 digits are below 2^53: no rounding is possible. */
 const PLAIN_DIGITS_MAX = 15;
-const NUMBER = /-?(?:0|[1-9][0-9]*)(?:\.[0-9]+)?(?:[eE][+-]?[0-9]+)?/y;
+const NUMBER = /^-?(?:0|[1-9][0-9]*)(?:\.[0-9]+)?(?:[eE][+-]?[0-9]+)?/;
+
+/** A digit, or one of `+-.eE`. */
+const isOfNumber = (unit: number): boolean =>
+  (unit >= 0x30 && unit <= 0x39) || unit === 0x2b || unit === 0x2d || unit === 0x2e || unit === 0x45 || unit === 0x65;
 
 /**
  * Parses RFC 8259 JSON from bytes, strict and lossless. Objects have a null prototype, so that `__proto__` is an ordinary key. Numbers that do not
  * fit a double exactly become JsonNumberText. These are refused with a CODEC_ code: bytes that are not UTF-8, a byte order mark, text after the
- * value, duplicate keys, lone surrogates, and anything above a limit.
+ * value, duplicate keys, lone surrogates, and anything above a limit. No part of the result keeps the input in memory.
  */
 export function parseJson(bytes: Uint8Array, limits: Partial<JsonLimits> = {}): Json {
   const all = { ...JSON_LIMITS_DEFAULT, ...limits };
@@ -96,7 +103,7 @@ class Parser {
     for (;;) {
       const keyAt = this.#at;
       if (this.#text.charCodeAt(keyAt) !== QUOTE) throw this.#syntax('a key in quotes');
-      const key = this.#string();
+      const key = this.#view();
       if (object[key] !== undefined) {
         throw new ChainError('CODEC_JSON_DUPLICATE_KEY', { offset: this.#offset(keyAt), key: key.slice(0, 200) });
       }
@@ -137,8 +144,24 @@ class Parser {
     return value;
   }
 
-  /** Finds the end of this literal. JSON.parse, which is strict too, decodes the escapes. */
+  /** A string with its own memory, as JSON.parse makes them. */
   #string(): string {
+    const text = this.#text;
+    const start = this.#at;
+    const end = text.indexOf('"', start + 1);
+    if (end - start <= VIEW_CHARS_MIN || text.charCodeAt(end - 1) === BACKSLASH) return this.#view();
+    try {
+      const value = this.#unescape(start, end + 1);
+      this.#at = end + 1;
+      return value;
+    } catch {
+      // This fails too, and says where.
+      return this.#view();
+    }
+  }
+
+  /** A string that is a view of the text, unless it is short or has escapes. V8 copies it if it becomes a key. */
+  #view(): string {
     const text = this.#text;
     const start = this.#at;
     let at = start + 1;
@@ -180,10 +203,13 @@ class Parser {
   #number(): Json {
     const text = this.#text;
     const start = this.#at;
-    NUMBER.lastIndex = start;
-    if (!NUMBER.test(text)) throw this.#syntax('a value');
-    this.#at = NUMBER.lastIndex;
-    const literal = text.slice(start, this.#at);
+    let end = start;
+    while (isOfNumber(text.charCodeAt(end))) end++;
+    // A copy: an exact number keeps its digits, and V8 keeps the last input of a regular expression.
+    const view = text.slice(start, end);
+    const literal = NUMBER.exec(view.length < VIEW_CHARS_MIN ? view : (JSON.parse(`"${view}"`) as string))?.[0];
+    if (literal === undefined) throw this.#syntax('a value');
+    this.#at = start + literal.length;
     if (literal.length <= PLAIN_DIGITS_MAX && !/[.eE]/.test(literal)) return Number(literal);
     const value = exactNumber(literal);
     if (value === undefined) {
