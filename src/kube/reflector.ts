@@ -29,6 +29,8 @@ interface Deps<Item> {
   readonly read?: (object: JsonObject) => Item;
   /** All objects at this version; `isResumed`: the version is the requested one. */
   readonly onList: (items: readonly Item[], version: string, isResumed: boolean) => void;
+  /** What `read` has got since the last list will never be complete. */
+  readonly onListFailed?: () => void;
   readonly onEvent: (type: string, object: JsonObject) => void;
   /** The watch works, or has stopped because of an error. */
   readonly onState: (error: Error | null) => void;
@@ -140,6 +142,7 @@ export class Reflector<Item = JsonObject> {
   }
 
   async #list(): Promise<void> {
+    if (this.#isStopped) return;
     const from = this.#from;
     this.#from = undefined;
     if (from !== undefined && (await this.#pages(from).catch(() => false))) return;
@@ -151,7 +154,10 @@ export class Reflector<Item = JsonObject> {
     const { read = (object: JsonObject) => object as Item } = this.#deps;
     let query = from === undefined ? '' : `&resourceVersion=${from}&resourceVersionMatch=Exact`;
     for (;;) {
-      const page = await this.#page(query);
+      const page = await this.#page(query).catch((error: unknown) => {
+        this.#deps.onListFailed?.();
+        throw error;
+      });
       if (this.#isStopped) return true;
       const yieldIfDue = timeSlicer(sliceMs);
       for (const item of (page['items'] ?? []) as JsonObject[]) {

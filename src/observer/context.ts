@@ -13,7 +13,7 @@ export interface DetectorContext {
   readonly settings: Pick<ClusterSettings, 'auditLog' | 'canary' | 'podsRewritten'>;
   readonly http: KubeHttp;
   /** A function, because the watches are made after the detector that receives their objects. */
-  readonly watches: () => Pick<GovernedWatches, 'coverage' | 'closest' | 'kindOf' | 'resourceOf'>;
+  readonly watches: () => Pick<GovernedWatches, 'coverage' | 'closest' | 'allOf' | 'kindOf' | 'resourceOf'>;
   /** What this node stores about the cluster. */
   readonly local: Store['local'];
   readonly findings: ClusterFindings;

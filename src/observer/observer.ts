@@ -9,6 +9,7 @@ import { DetectorHealth } from './health.ts';
 import { NeverStoredReporter } from './persistence/never-stored.ts';
 import { PersistenceTracker } from './persistence/persistence-tracker.ts';
 import { ControllerWriteCheck } from '../kube/controller-write-check.ts';
+import { MemoryBudget, memoryLimitBytes } from './watch/memory-budget.ts';
 import type { WatchPosition } from './watch/resource-watch.ts';
 import { governsDeletion } from '../governance/match.ts';
 import type { Application } from '../ports/application.ts';
@@ -66,6 +67,9 @@ const applyLateMs = 600_000;
 const AUDIT_CHECKS: readonly CheckName[] = ['audit-log', 'unasked-writes'];
 /** Node-local value: all records before this leaf were checked. */
 const checkedName = 'observed/never-stored';
+
+/** The observers of all clusters share the memory of the process. */
+const memory = new MemoryBudget(memoryLimitBytes());
 
 export interface ObserverDeps extends RecordSources, BypassOutputs {
   readonly config: NodeConfig;
@@ -165,9 +169,16 @@ export function startObserver(deps: ObserverDeps): RunningObserver {
     positions: {
       load: (key) => deps.local.json<WatchPosition>(`watch/${key}`),
       save: (key, position) => deps.local.save(`watch/${key}`, JSON.stringify(position)),
+      // This fails only while the node stops.
+      delete: (key) => void deps.local.delete(`watch/${key}`).catch(() => undefined),
     },
     attestContext,
-    governing: governedBy(policies, cluster),
+    governing: governedBy(() => ({
+      policies: policies(),
+      cluster,
+      hasOpenZone: findings.record()?.failClosed === 'governed',
+    })),
+    memory,
     namespaces,
     pending: () => (isObserver() ? pending.list() : []),
     publish,
@@ -249,7 +260,8 @@ export function startObserver(deps: ObserverDeps): RunningObserver {
       const { compared, uncompared } = bypass.attribution.counts;
       const coverage = { resources: watched, synced, sinceMs, compared, comparedByRecord: uncompared };
       const applying = applier === undefined ? {} : { notApplied: applier.refused };
-      return { looks: health.status(), coverage, ...bypass.status(), ...applying };
+      const used = { ...memory.status(), uncompared: persistence.watches.overBudget };
+      return { looks: health.status(), coverage, memory: used, ...bypass.status(), ...applying };
     },
     stop: () => {
       for (const timer of timers) clearInterval(timer);

@@ -50,6 +50,18 @@ export interface ObserverCoverage {
   readonly comparedByRecord: number;
 }
 
+/** Whether the governed objects fit in a node's memory. The sizes are those of all clusters that it observes. */
+export interface ObserverMemory {
+  /** An estimate of what the governed objects take, and the most that the node will hold. */
+  readonly governedBytes: number;
+  readonly governedBytesMax: number;
+  /** The node's memory limit, and the least with which they fit. */
+  readonly limitBytes: number;
+  readonly neededLimitBytes: number;
+  /** What is not compared with the log because it does not fit, such as `secrets in shop`. */
+  readonly uncompared: readonly string[];
+}
+
 /** What an observer knows of mutators, and of the objects that differ from the template of their owner. */
 export interface MutatorStatus {
   /** Each present object of a mutator, with the patterns of the namespaces for which it is neither approved nor adopted. */
@@ -64,6 +76,8 @@ export interface ObserverStatus {
   readonly looks: readonly CheckStatus[];
   /** Null until it has started, and for nodes that do not report it. */
   readonly coverage: ObserverCoverage | null;
+  /** Absent until it has started, and for nodes that do not report it. */
+  readonly memory?: ObserverMemory;
   /** Webhooks that the chain expects and a canary can test: true if the last canary was refused recently. */
   readonly hooks: readonly { readonly name: string; readonly proven: boolean }[];
   /** Whether its canaries prove that all webhooks receive the writes of the open zone. Absent without an open zone. */

@@ -142,8 +142,7 @@ function unaskedDetector(
   progress: () => WatchProgress,
   apiServices: Informer,
 ): UnaskedDetector {
-  const watchOf = ({ group, resource }: FoundObject): ResourceWatch | undefined =>
-    watches().closest({ group, version: '', resource });
+  const watchOf = (object: FoundObject): ResourceWatch | undefined => watches().closest({ ...object, version: '' });
   const sleep = (ms: number): Promise<void> => setTimeout(ms, undefined, { ref: false });
   // Each run is a transaction.
   const caughtUpOnce = batched(caughtUp);

@@ -1,4 +1,5 @@
 import { isGated, isObservedOnly, textAt } from '../../change/index.ts';
+import { matchesAnyGlob } from '../../governance/pattern.ts';
 import type { FoundObject } from '../../modules/findings/types.ts';
 import type { JsonObject } from '../../types/json.ts';
 import type { StartVerdict } from './api-server-starts.ts';
@@ -10,6 +11,7 @@ import { RecentKeys } from './recent-keys.ts';
 import { timeSlicer } from '../../time-slicer.ts';
 import { revisionOf } from '../../kube/resource-version.ts';
 import type { ObjectSink } from '../watch/resource-watch.ts';
+import { ALL_NAMESPACES } from '../watch/watch-plan.ts';
 import type { ApiResource } from '../../kube/discovery.ts';
 import {
   TrackedObject,
@@ -114,14 +116,14 @@ export class Attribution implements ObjectSink {
    * Whether this observer would have found the problem of an object that others name: it has read the resource that far, and no version of the object
    * waits.
    */
-  hasReached({ group, resource, uid, resourceVersion }: Omit<FoundObject, 'reason'>): boolean {
-    const followed = this.#progress.versionsOf({ group, resource });
-    // This observer does not watch the resource, so nothing more will be seen of it.
+  hasReached({ uid, resourceVersion, ...place }: Omit<FoundObject, 'reason'>): boolean {
+    const followed = this.#progress.versionsOf(place);
+    // This observer does not watch the resource there, so nothing more will be seen of it.
     if (followed === undefined) return true;
     // Other organisations write this field, so it may not be a version: then there is nothing to wait for.
     const named = revisionOf(resourceVersion);
     if (named === undefined) return true;
-    const isRead = followed > 0 && this.#progress.isReadTo({ group, resource }, named);
+    const isRead = followed > 0 && this.#progress.isReadTo(place, named);
     const tracked = this.#uids.get(uid);
     return isRead && (tracked?.waiting.length ?? 0) === 0 && !this.#found.isPending(tracked?.problem);
   }
@@ -150,9 +152,10 @@ export class Attribution implements ObjectSink {
     objects: readonly JsonObject[],
     listVersion: bigint,
     namespaces: readonly string[] = ['*'],
+    scope = ALL_NAMESPACES,
   ): void {
     this.#deps.older?.listed(resource, objects, namespaces);
-    this.#progress.listed(resource, listVersion);
+    this.#progress.listed(resource, scope, listVersion);
     this.#listedMs = this.#deps.now();
     const isNew = isObservedOnly(resource.group) && this.#deps.observed.baseline.load(resource) === undefined;
     if (isNew) this.#deps.observed.baseline.begin(resource);
@@ -163,47 +166,56 @@ export class Attribution implements ObjectSink {
       const isOld = isNew && !this.#deps.observed.isFound(uidOf(object));
       this.#saw(resource, object, { content: null, isDeleted: false, isComplete: false, isOld });
     }
-    const prefix = `${resource.group}/${resource.resource}/`;
     for (const [key, tracked] of this.#objects) {
-      if (!key.startsWith(prefix) || there.has(key)) continue;
+      if (!this.#isIn(resource, scope, tracked.name) || there.has(key)) continue;
+      if (resource.namespaced && !matchesAnyGlob(namespaces, tracked.name.namespace)) continue;
       tracked.vanished(listVersion, this.#deps.now());
       if (tracked.waiting.length > 0) this.#busy.set(key, tracked);
     }
   }
 
   changed(resource: ApiResource, object: JsonObject, isDeleted: boolean, content: string | null): void {
-    this.#progress.readTo(resource, revisionOf(textAt(object, 'metadata', 'resourceVersion')) ?? -1n);
+    const scope = this.#progress.scopeOf(resource, textAt(object, 'metadata', 'namespace'));
+    this.#progress.readTo(resource, scope, revisionOf(textAt(object, 'metadata', 'resourceVersion')) ?? -1n);
     this.#saw(resource, object, { content, isDeleted, isComplete: true, isOld: false });
   }
 
-  willWatch(resource: ApiResource): void {
-    this.#progress.expect(resource);
+  willWatch(resource: ApiResource, scope = ALL_NAMESPACES): void {
+    this.#progress.expect(resource, scope);
     const baseline = isObservedOnly(resource.group) ? this.#deps.observed.baseline.load(resource) : undefined;
     for (const object of baseline ?? []) this.#accept(resource, object);
   }
 
-  readTo(resource: ApiResource, resourceVersion: bigint): void {
-    this.#progress.readTo(resource, resourceVersion);
+  readTo(resource: ApiResource, resourceVersion: bigint, scope = ALL_NAMESPACES): void {
+    this.#progress.readTo(resource, scope, resourceVersion);
   }
 
-  interrupted(resource: ApiResource): void {
-    this.#progress.interrupted(resource);
+  interrupted(resource: ApiResource, scope = ALL_NAMESPACES): void {
+    this.#progress.interrupted(resource, scope);
   }
 
-  hasProblem(resource: ApiResource): boolean {
-    return this.problems().some((object) => isOf(resource, object));
+  hasProblem(resource: ApiResource, scope = ALL_NAMESPACES): boolean {
+    return this.problems().some((object) => this.#isIn(resource, scope, object));
   }
 
-  /** Forgets its objects, as a restart would. */
-  stopped(resource: ApiResource): void {
-    this.#progress.stopped(resource);
-    for (const [key, tracked] of this.#objects) if (isOf(resource, tracked.name)) this.#forget(key, tracked);
-    this.#found.dropPending(resource);
+  /** Forgets the objects that no watch follows any more, as a restart would. */
+  stopped(resource: ApiResource, scope = ALL_NAMESPACES, isCompared?: (namespace: string) => boolean): void {
+    const isLeft = (name: ObjectName): boolean => this.#isIn(resource, scope, name) && !isCompared?.(name.namespace);
+    for (const [key, tracked] of this.#objects) if (isLeft(tracked.name)) this.#forget(key, tracked);
+    this.#found.dropPending(isLeft);
+    this.#progress.stopped(resource, scope);
   }
 
-  isReported(resource: ApiResource): boolean {
-    const isWaiting = [...this.#busy.values()].some(({ name }) => isOf(resource, name));
-    return !isWaiting && !this.#found.hasUnreported(resource);
+  isReported(resource: ApiResource, scope: string): boolean {
+    const isIn = (name: ObjectName): boolean => this.#isIn(resource, scope, name);
+    return !this.#busy.values().some(({ name }) => isIn(name)) && !this.#found.hasUnreported(isIn);
+  }
+
+  /** Whether the object belongs to this watch. */
+  #isIn(watched: ApiResource, scope: string, { group, resource, namespace }: ObjectName): boolean {
+    return (
+      resource === watched.resource && group === watched.group && this.#progress.scopeOf(watched, namespace) === scope
+    );
   }
 
   #accept(resource: ApiResource, object: JsonObject): void {
@@ -239,7 +251,7 @@ export class Attribution implements ObjectSink {
     const isPast = !this.#uids.has(uid) && resourceVersion <= (this.#gone.get(uid) ?? -1n);
     const isComplete = state.isComplete && !isPast;
     const tracked = this.#track(resource, object);
-    const isOnlyVersion = (this.#progress.versionsOf(resource) ?? 0) <= 1;
+    const isOnlyVersion = (this.#progress.versionsOf(tracked.name) ?? 0) <= 1;
     tracked.saw(
       resourceVersion,
       { resource, object },
@@ -368,10 +380,6 @@ export class Attribution implements ObjectSink {
     const accepted = this.#deps.acceptedThrough(problem?.object.uid) ?? 0n;
     return problem === undefined || problem.at <= accepted || resourceVersion <= accepted;
   }
-}
-
-function isOf({ group, resource }: ApiResource, name: ObjectName): boolean {
-  return name.group === group && name.resource === resource;
 }
 
 function nameKey({ group, resource, namespace, name }: ObjectName): string {

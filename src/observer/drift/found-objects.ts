@@ -29,11 +29,10 @@ export class FoundObjects {
     return found !== undefined && this.#verdict(found) === 'pending';
   }
 
-  /** No policy governs the resource any more. */
-  dropPending({ group, resource }: Pick<FoundObject, 'group' | 'resource'>): void {
+  /** No policy governs these objects any more. */
+  dropPending(isUngoverned: (object: FoundObject) => boolean): void {
     for (const [key, found] of this.#past)
-      if (found.object.group === group && found.object.resource === resource && this.isPending(found))
-        this.#past.delete(key);
+      if (isUngoverned(found.object) && this.isPending(found)) this.#past.delete(key);
   }
 
   get(object: FoundObject): FoundAt | undefined {
@@ -61,10 +60,8 @@ export class FoundObjects {
   }
 
   /** Whether there is a past problem that is not reported yet and that only this process knows. */
-  hasUnreported({ group, resource }: Pick<FoundObject, 'group' | 'resource'>): boolean {
-    return [...this.#past.values()].some(
-      ({ object }) => object.reason !== 'deleted' && object.group === group && object.resource === resource,
-    );
+  hasUnreported(isAsked: (object: FoundObject) => boolean): boolean {
+    return this.#past.values().some(({ object }) => object.reason !== 'deleted' && isAsked(object));
   }
 }
 

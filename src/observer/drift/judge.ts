@@ -132,13 +132,13 @@ async function judgeWrite(deps: JudgeDeps, tracked: TrackedObject, version: Obje
 /** After an absence, one watch may replay the past while that of the owners is too old for it, and lists again. */
 function mayHaveMissedOwner(
   deps: JudgeDeps,
-  { name }: ObjectName,
+  { name, namespace }: ObjectName,
   { resource, object }: WatchedObject,
   { resourceVersion }: ObjectVersion,
 ): boolean {
   const controller = controllerOf(resource, name, object);
   const served = controller && deps.resourceOf(controller.apiVersion, controller.kind);
-  return served !== undefined && deps.progress.mayHaveMissed(served, resourceVersion);
+  return served !== undefined && deps.progress.mayHaveMissed({ ...served, namespace }, resourceVersion);
 }
 
 /** An object of a controller runs what its owner specifies, or what an admitted change of its own has made of that. */

@@ -1,55 +1,79 @@
 import type { ApiResource } from '../../kube/discovery.ts';
+import { ALL_NAMESPACES } from '../watch/watch-plan.ts';
+import type { ObjectName } from './tracked-object.ts';
 
-type ResourceName = Pick<ApiResource, 'group' | 'resource'>;
+type Place = Omit<ObjectName, 'name'>;
 
-/** How far each resource has been read, separately for each served version, because each has its own watch. */
+interface Progress {
+  /** Undefined while the watch is interrupted. */
+  readTo: bigint | undefined;
+  listedAt: bigint;
+}
+
+/** How far each watch has read. Each served version and scope has its own, and events are ordered only within one. */
 export class ReadProgress {
-  readonly #read = new Map<string, Map<string, bigint>>();
-  readonly #listedAt = new Map<string, bigint>();
+  /** By resource, served version and scope. */
+  readonly #watches = new Map<string, Map<string, Map<string, Progress>>>();
 
-  /** This served version will be listed: until then nothing of the resource counts as read. */
-  expect(resource: ApiResource): void {
-    this.readTo(resource, -1n);
+  /** This scope will be listed: until then nothing in it counts as read. */
+  expect(resource: ApiResource, scope: string): void {
+    this.readTo(resource, scope, -1n);
   }
 
-  readTo(resource: ApiResource, resourceVersion: bigint): void {
-    const key = keyOf(resource);
-    const versions = this.#read.get(key) ?? new Map<string, bigint>();
-    this.#read.set(key, versions);
-    if (resourceVersion > (versions.get(resource.version) ?? -2n)) versions.set(resource.version, resourceVersion);
+  readTo(resource: ApiResource, scope: string, resourceVersion: bigint): void {
+    const progress = this.#of(resource, scope);
+    if (resourceVersion > (progress.readTo ?? -2n)) progress.readTo = resourceVersion;
   }
 
-  listed(resource: ApiResource, resourceVersion: bigint): void {
-    this.readTo(resource, resourceVersion);
-    this.#listedAt.set(keyOf(resource), resourceVersion);
+  listed(resource: ApiResource, scope: string, resourceVersion: bigint): void {
+    this.readTo(resource, scope, resourceVersion);
+    this.#of(resource, scope).listedAt = resourceVersion;
+  }
+
+  /** This watch hands nothing over at the moment, so nothing waits for it. */
+  interrupted(resource: ApiResource, scope: string): void {
+    this.#of(resource, scope).readTo = undefined;
+  }
+
+  stopped(resource: ApiResource, scope: string): void {
+    this.#watches.get(keyOf(resource))?.get(resource.version)?.delete(scope);
+  }
+
+  /** The scope of the watch that hands over this namespace. */
+  scopeOf(resource: ApiResource, namespace: string): string {
+    return this.#watches.get(keyOf(resource))?.get(resource.version)?.has(namespace) ? namespace : ALL_NAMESPACES;
   }
 
   /** Whether the last list is newer than this version, so that an object of that time may never have been seen. */
-  mayHaveMissed(name: ResourceName, resourceVersion: bigint): boolean {
-    return (this.#listedAt.get(keyOf(name)) ?? -1n) > resourceVersion;
+  mayHaveMissed(place: Place, resourceVersion: bigint): boolean {
+    return this.#at(place).some(({ listedAt }) => listedAt > resourceVersion);
   }
 
-  /** This served version is not watched at the moment, so nothing waits for it. */
-  interrupted(resource: ApiResource): void {
-    this.#read.get(keyOf(resource))?.delete(resource.version);
+  /** Number of served versions that are being read there; undefined if there is no watch, not even an interrupted one. */
+  versionsOf(place: Place): number | undefined {
+    const watches = this.#at(place);
+    return watches.length === 0 ? undefined : watches.filter(({ readTo }) => readTo !== undefined).length;
   }
 
-  stopped(resource: ApiResource): void {
-    this.#read.delete(keyOf(resource));
+  /** Whether every served version that is being read there has come this far. */
+  isReadTo(place: Place, resourceVersion: bigint): boolean {
+    return this.#at(place).every(({ readTo }) => readTo === undefined || readTo >= resourceVersion);
   }
 
-  /** Number of watched served versions; undefined if no watch of the resource was started, or all were stopped. */
-  versionsOf(name: ResourceName): number | undefined {
-    return this.#read.get(keyOf(name))?.size;
+  #at(place: Place): readonly Progress[] {
+    const versions = this.#watches.get(keyOf(place))?.values() ?? [];
+    return [...versions].flatMap((scopes) => scopes.get(place.namespace) ?? scopes.get(ALL_NAMESPACES) ?? []);
   }
 
-  /** Whether every watched served version has been read this far. */
-  isReadTo(name: ResourceName, resourceVersion: bigint): boolean {
-    const versions = this.#read.get(keyOf(name))?.values() ?? [];
-    return [...versions].every((read) => read >= resourceVersion);
+  #of(resource: ApiResource, scope: string): Progress {
+    const versions = this.#watches.get(keyOf(resource)) ?? new Map<string, Map<string, Progress>>();
+    const scopes = versions.get(resource.version) ?? new Map<string, Progress>();
+    const progress = scopes.get(scope) ?? { readTo: undefined, listedAt: -1n };
+    this.#watches.set(keyOf(resource), versions.set(resource.version, scopes.set(scope, progress)));
+    return progress;
   }
 }
 
-function keyOf({ group, resource }: ResourceName): string {
+function keyOf({ group, resource }: Pick<ApiResource, 'group' | 'resource'>): string {
   return `${group}/${resource}`;
 }

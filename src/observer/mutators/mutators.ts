@@ -116,7 +116,14 @@ export class Mutators {
       version: { resourceVersion, isNew },
     } = mutated;
     const uid = uidOf(mutated.object);
-    const judged = { uid, group, resource, version: String(resourceVersion), workload: workloadHash(mutated) };
+    const judged = {
+      uid,
+      group,
+      resource,
+      namespace,
+      version: String(resourceVersion),
+      workload: workloadHash(mutated),
+    };
     const decide = (isExcused: boolean, suspects: readonly Edition[] = []): boolean => {
       this.verdicts.save({ ...judged, isExcused, suspects: suspects.map(({ hash }) => hash) });
       return isExcused;
@@ -187,11 +194,16 @@ export class Mutators {
   }
 
   /** A watch remembers a deleted object for some minutes. Without a watch nothing is known. */
-  #stateOf({ group, resource, uid, version }: Verdict): 'exists' | 'forgotten' | undefined {
-    const watch = this.#context.watches().closest({ group, version: 'v1', resource });
-    const seen = watch?.history.current(uid);
-    if (seen?.kind === 'version') return seen.content === null ? undefined : 'exists';
-    return BigInt(watch?.position?.resourceVersion ?? 0) >= BigInt(version) ? 'forgotten' : undefined;
+  #stateOf({ group, resource, namespace, uid, version }: Verdict): 'exists' | 'forgotten' | undefined {
+    const watches = this.#context.watches();
+    const asked =
+      namespace === undefined
+        ? watches.allOf({ group, resource })
+        : [watches.closest({ group, version: 'v1', resource, namespace })];
+    const seen = asked.map((watch) => watch?.history.current(uid)).find((one) => one?.kind === 'version');
+    if (seen !== undefined) return seen.content === null ? undefined : 'exists';
+    const isRead = asked.every((watch) => BigInt(watch?.position?.resourceVersion ?? 0) >= BigInt(version));
+    return asked.length > 0 && isRead ? 'forgotten' : undefined;
   }
 }
 

@@ -11,6 +11,8 @@ export interface Verdict {
   readonly uid: string;
   readonly group: string;
   readonly resource: string;
+  /** Earlier releases stored none. */
+  readonly namespace?: string;
   /** The version that was judged. */
   readonly version: string;
   /** Equal for objects of one owner that run the same. */

@@ -97,7 +97,8 @@ export class PersistenceTracker {
     try {
       const pending = this.#deps.pending();
       await this.watches.follow(pending.map(({ attributes }) => attributes));
-      this.watches.keepPositions();
+      const awaited = new Set(pending.map(({ attributes }) => attributes.uid));
+      this.watches.maintain((uid) => awaited.has(uid));
       this.#noteFirstSeen(pending);
       const results: ObservedResult[] = [];
       for (const decision of pending) {
@@ -106,8 +107,6 @@ export class PersistenceTracker {
         if (result?.persisted === false && decision.isEmergency) this.#reported.add(decision.decision);
         else if (result !== null) results.push({ decision: decision.decision, ...result });
       }
-      const awaited = new Set(pending.map(({ attributes }) => attributes.uid));
-      this.watches.prune((uid) => awaited.has(uid));
       for (const known of this.#reported)
         if (!pending.some(({ decision }) => decision === known)) this.#reported.delete(known);
       if (results.length > 0) {

@@ -4,39 +4,34 @@ import type { JsonObject } from '../../types/json.ts';
 import { discoverResources } from '../../kube/discovery.ts';
 import type { KubeHttp } from '../../kube/kube-http.ts';
 import { contentHash, normalisedOrNull } from './normalised-object.ts';
-import { ResourceWatch, type ObjectSink, type WatchPosition } from './resource-watch.ts';
+import type { ResourceWatch, SharedWatchDeps } from './resource-watch.ts';
+import { ScopedWatches, watchKey, type ServedName, type WatchPositions } from './scoped-watches.ts';
+import { ALL_NAMESPACES, planWatches, type WatchNeeds } from './watch-plan.ts';
+import type { GovernedIn } from '../governed-resources.ts';
 import type { ApiResource } from '../../kube/discovery.ts';
 
-const keepIntervalMs = 1_000;
-/** Deleted objects are remembered for minutes, so looking at all of them after each block would be a waste. */
-const pruneIntervalMs = 1_000;
+/** Looking at all watches and deleted objects after each block would be a waste. */
+const MAINTAIN_INTERVAL_MS = 1_000;
 const discoverIntervalMs = 30_000;
 /** An API server that has just started does not list all its resources yet. So only the watch of a resource that is not listed and does not answer for this long is over. */
 const goneAfterMs = 60_000;
 /** Number of lists read at the same time, because each is in memory while it is read. */
 const listConcurrency = 8;
 
-type ServedName = Pick<ApiResource, 'group' | 'version' | 'resource'>;
+type Place = ServedName & { readonly namespace: string };
 
-export interface WatchesDeps {
+export interface WatchesDeps extends Pick<SharedWatchDeps, 'sink' | 'memory' | 'now' | 'warn'> {
   readonly http: KubeHttp;
   readonly attestContext: () => AttestContext | undefined;
-  /** Globs of the namespaces whose objects of this resource the sink needs; none if no policy could match one. */
-  readonly governing: () => (resource: ApiResource) => readonly string[];
+  /** The same function until its answers change. */
+  readonly governing: () => GovernedIn;
   /** The only ones that the gate covers; absent or undefined: the whole cluster. */
   readonly namespaces?: () => readonly string[] | undefined;
-  /** Also receives every version of every watched object. */
-  readonly sink?: ObjectSink;
-  /** Read position of each resource, kept over restarts. */
-  readonly positions?: {
-    readonly load: (key: string) => WatchPosition | undefined;
-    readonly save: (key: string, position: WatchPosition) => void;
-  };
-  readonly now: () => number;
-  readonly warn: (message: string, details: object) => void;
+  readonly positions?: WatchPositions;
 }
 
 export interface Coverage {
+  /** Served versions of resources, and those of them that are being compared in all their namespaces. */
   readonly watched: number;
   readonly synced: number;
   /** All required resources are watched now. */
@@ -47,11 +42,14 @@ export interface Coverage {
   readonly lastContactMs: number;
 }
 
-/** Watches every resource that a policy governs, in each served version, and every resource with a change that waits for its outcome. */
+/** Watches what a policy governs, in each served version, and wherever a change waits for its outcome. */
 export class GovernedWatches {
   readonly #deps: WatchesDeps;
-  readonly #onChange: () => void;
-  readonly #watches = new Map<string, ResourceWatch>();
+  readonly #shared: SharedWatchDeps;
+  readonly #watches = new Map<string, ScopedWatches>();
+  /** Resources whose watches are just those that the policies need. Planning all after each block would be slow. */
+  readonly #settled = new Set<ApiResource>();
+  #governedIn: GovernedIn | undefined;
   #resources: readonly ApiResource[] = [];
   #served: ReadonlySet<string> = new Set();
   /** True when each governed resource has its watch. */
@@ -60,30 +58,48 @@ export class GovernedWatches {
   readonly #waitingLists: (() => void)[] = [];
   #namespaceCount: number | undefined;
   #discoveredMs = -Infinity;
-  #keptMs = -Infinity;
-  #prunedMs = -Infinity;
-  readonly #kept = new Map<string, string>();
+  #maintainedMs = -Infinity;
+  #isStopped = false;
 
   constructor(deps: WatchesDeps, onChange: () => void) {
     this.#deps = deps;
-    this.#onChange = onChange;
+    this.#shared = {
+      ...deps,
+      onChange,
+      contentOf: (resource, object) => this.#contentOf(resource, object),
+      limitLists: (list) => this.#limitLists(list),
+    };
   }
 
   stop(): void {
-    for (const watch of this.#watches.values()) watch.stop();
+    this.#isStopped = true;
+    for (const watch of this.#all) watch.stop();
   }
 
-  /** How many resources are followed, how many of them right now, and whether each one that must be is. */
+  get #all(): readonly ResourceWatch[] {
+    return [...this.#watches.values()].flatMap(({ all }) => all);
+  }
+
   get coverage(): Coverage {
-    const watches = [...this.#watches.values()];
-    const served = watches.filter((watch) => this.#isServed(watch));
-    return {
-      watched: watches.length,
-      synced: watches.filter((watch) => watch.isSynced).length,
-      isComplete: this.#isWatchingAll && served.every((watch) => watch.isSynced),
-      sinceMs: Math.max(0, ...watches.map(({ sinceMs }) => sinceMs).filter(Number.isFinite)),
-      lastContactMs: Math.min(...served.map(({ lastContactMs }) => lastContactMs)),
-    };
+    let [synced, isComplete, sinceMs, lastContactMs] = [0, this.#isWatchingAll, 0, Infinity];
+    for (const [key, { all }] of this.#watches) {
+      const isServed = this.#served.has(key);
+      if (all.every((watch) => watch.isComparing)) synced += 1;
+      else if (isServed) isComplete = false;
+      for (const watch of all) {
+        if (Number.isFinite(watch.sinceMs)) sinceMs = Math.max(sinceMs, watch.sinceMs);
+        if (isServed) lastContactMs = Math.min(lastContactMs, watch.lastContactMs);
+      }
+    }
+    return { watched: this.#watches.size, synced, isComplete, sinceMs, lastContactMs };
+  }
+
+  /** What is not compared with the log for lack of memory, for people. */
+  get overBudget(): readonly string[] {
+    const titles = this.#all
+      .filter((watch) => watch.isOverBudget)
+      .map(({ resource: { resource }, scope }) => (scope === ALL_NAMESPACES ? resource : `${resource} in ${scope}`));
+    return [...new Set(titles)];
   }
 
   get followed(): readonly ApiResource[] {
@@ -105,17 +121,25 @@ export class GovernedWatches {
     );
   }
 
-  /** The watch of exactly this served version. */
-  get(name: ServedName): ResourceWatch | undefined {
-    return this.#watches.get(keyOf(name));
+  /** The watch that reads this namespace in exactly this served version. */
+  get(place: Place): ResourceWatch | undefined {
+    return this.#watches.get(watchKey(place))?.of(place.namespace);
   }
 
-  /** A watch of this resource, of the given version if there is one. */
-  closest({ group, version, resource }: ServedName): ResourceWatch | undefined {
-    const watches = [...this.#watches.values()].filter(
-      ({ resource: followed }) => followed.group === group && followed.resource === resource,
+  /** A watch that reads this namespace, in the given version if there is one. */
+  closest(place: Place): ResourceWatch | undefined {
+    return this.get(place) ?? this.#versionsOf(place).flatMap((scoped) => scoped.of(place.namespace) ?? [])[0];
+  }
+
+  /** The watches of a resource, in all versions and scopes. */
+  allOf(name: Omit<ServedName, 'version'>): readonly ResourceWatch[] {
+    return this.#versionsOf(name).flatMap(({ all }) => all);
+  }
+
+  #versionsOf({ group, resource }: Omit<ServedName, 'version'>): readonly ScopedWatches[] {
+    return [...this.#watches.values()].filter(
+      (one) => one.resource.group === group && one.resource.resource === resource,
     );
-    return watches.find((watch) => watch.resource.version === version) ?? watches[0];
   }
 
   /**
@@ -126,42 +150,56 @@ export class GovernedWatches {
     if (this.#deps.attestContext() === undefined) return;
     if (this.#deps.now() - this.#discoveredMs > discoverIntervalMs) {
       this.#resources = await discoverResources(this.#deps.http);
-      this.#served = new Set(this.#resources.map(keyOf));
+      this.#served = new Set(this.#resources.map((resource) => watchKey(resource)));
       this.#discoveredMs = this.#deps.now();
+      this.#settled.clear();
     }
-    const pending = new Set(awaited.map(keyOf));
-    const governedIn = this.#deps.governing();
-    const namespaces = this.#deps.namespaces?.();
-    const isWholeCluster = namespaces === undefined;
-    // The gate covers a further namespace, whose objects the running watches have skipped.
-    if (namespaces?.length !== this.#namespaceCount) for (const [key, watch] of this.#watches) this.#stop(key, watch);
-    this.#namespaceCount = namespaces?.length;
-    const wanted = new Set<string>();
+    if (this.#isStopped) return;
+    const [governedIn, gated] = [this.#deps.governing(), this.#deps.namespaces?.()];
+    // The gate covers a further namespace, whose objects the sink has skipped.
+    const isGateChanged = gated?.length !== this.#namespaceCount;
+    if (isGateChanged) for (const watch of this.#all) this.#remove(watch);
+    if (isGateChanged || governedIn !== this.#governedIn) this.#settled.clear();
+    [this.#governedIn, this.#namespaceCount] = [governedIn, gated?.length];
+    const pending = Map.groupBy(awaited, (change) => watchKey(change));
     for (const resource of this.#resources) {
-      const key = keyOf(resource);
-      const compared = governedIn(resource);
-      const isNeeded = pending.has(key) || compared.length > 0 || this.#isKept(key, resource);
-      if (!isNeeded || !(resource.namespaced || isWholeCluster)) continue;
-      wanted.add(key);
-      if (!this.#watches.has(key)) this.#start(key, resource, compared.length > 0 ? compared : ['*']);
-      this.#watches.get(key)?.compare(compared);
+      const changes = pending.size === 0 ? undefined : pending.get(watchKey(resource));
+      if (changes === undefined && this.#settled.has(resource)) continue;
+      const namespaces = [...new Set(changes?.map(({ namespace }) => namespace))];
+      const isPlanned = this.#follow(resource, { governed: governedIn(resource), gated, awaited: namespaces });
+      if (isPlanned && changes === undefined) this.#settled.add(resource);
+      else this.#settled.delete(resource);
     }
-    for (const [key, watch] of this.#watches) if (!wanted.has(key) && this.#isOver(watch)) this.#stop(key, watch);
+    for (const [key, scoped] of this.#watches)
+      if (!this.#served.has(key)) for (const watch of scoped.all) this.#endIfOver(scoped, watch);
     this.#isWatchingAll = true;
   }
 
-  #isServed({ resource }: ResourceWatch): boolean {
-    return this.#served.has(keyOf(resource));
+  /** Returns whether the resource has exactly the watches of its plan. */
+  #follow(resource: ApiResource, needs: Omit<WatchNeeds, 'running'>): boolean {
+    const key = watchKey(resource);
+    const scoped = this.#watches.get(key) ?? new ScopedWatches(resource, this.#shared, this.#deps.positions);
+    const governed = needs.governed.length === 0 && this.#isKept(key, resource) ? ['*'] : needs.governed;
+    const plan = planWatches(resource, { ...needs, governed, running: scoped.all.map(({ scope }) => scope) });
+    if (plan.size > 0) this.#watches.set(key, scoped);
+    const isStarted = scoped.start(plan);
+    for (const watch of scoped.all) if (!plan.has(watch.scope)) this.#endIfOver(scoped, watch);
+    return isStarted && scoped.all.length === plan.size;
   }
 
-  /** Whether this watch, which no policy needs, has nothing more to show. */
-  #isOver(watch: ResourceWatch): boolean {
-    const { sink } = this.#deps;
+  /** Ends a watch that no policy needs, once it has nothing more to show. */
+  #endIfOver(scoped: ScopedWatches, watch: ResourceWatch): void {
+    const { sink, positions } = this.#deps;
+    const { resource, scope } = watch;
+    if (!scoped.mayStop(watch)) return;
     // A change that was seen before may still wait for its comparison.
-    const isEnded = this.#isServed(watch)
-      ? sink?.isReported(watch.resource) !== false
+    const isEnded = this.#served.has(watchKey(resource))
+      ? sink?.isReported(resource, scope) !== false
       : performance.now() - watch.lastContactMs > goneAfterMs;
-    return isEnded && sink?.hasProblem(watch.resource) !== true;
+    if (!isEnded || sink?.hasProblem(resource, scope) === true) return;
+    this.#remove(watch);
+    // Under a later policy, a watch from there would judge the time without one.
+    if (resource.namespaced) positions?.delete(watchKey(resource, scope));
   }
 
   /**
@@ -172,28 +210,15 @@ export class GovernedWatches {
     return isObservedOnly(group) && (this.#watches.has(key) || this.#deps.positions?.load(key) !== undefined);
   }
 
-  #stop(key: string, watch: ResourceWatch): void {
-    watch.stop();
-    this.#watches.delete(key);
-    if (this.closest(watch.resource) === undefined) this.#deps.sink?.stopped(watch.resource);
-  }
-
-  #start(key: string, resource: ApiResource, compared: readonly string[]): void {
-    const { http, namespaces, sink, positions, now, warn } = this.#deps;
-    const watch = new ResourceWatch(resource, {
-      http,
-      contentOf: (of, object) => this.#contentOf(of, object),
-      onChange: this.#onChange,
-      sink,
-      compared,
-      position: positions?.load(key),
-      namespace: soleNamespace(namespaces?.()),
-      limitLists: (list) => this.#limitLists(list),
-      now,
-      warn,
-    });
-    this.#watches.set(key, watch);
-    watch.start();
+  #remove(watch: ResourceWatch): void {
+    const { resource, scope } = watch;
+    const scoped = this.#watches.get(watchKey(resource));
+    scoped?.remove(watch);
+    if (scoped?.all.length === 0) this.#watches.delete(watchKey(resource));
+    const versions = this.#versionsOf(resource);
+    this.#deps.sink?.stopped(resource, scope, (namespace) =>
+      versions.some((one) => one.of(namespace)?.compares(namespace)),
+    );
   }
 
   async #limitLists(list: () => Promise<void>): Promise<void> {
@@ -208,26 +233,16 @@ export class GovernedWatches {
     }
   }
 
-  /** Positions do not go beyond versions that still wait to be judged or reported: the next process reads these again. */
-  keepPositions(): void {
+  /** Saves positions, forgets deleted objects that are not awaited, and resumes what fits in memory again. */
+  maintain(isAwaited: (uid: string) => boolean): void {
     const nowMs = this.#deps.now();
-    if (nowMs - this.#keptMs < keepIntervalMs) return;
-    this.#keptMs = nowMs;
-    for (const [key, watch] of this.#watches) {
-      const { position } = watch;
-      if (!watch.isSynced || position === undefined || this.#kept.get(key) === position.resourceVersion) continue;
-      if (this.#deps.sink?.isReported(watch.resource) === false) continue;
-      this.#kept.set(key, position.resourceVersion);
-      this.#deps.positions?.save(key, position);
-    }
-  }
-
-  /** Forgets deleted objects, except those that are still needed. */
-  prune(isAwaited: (uid: string) => boolean): void {
-    const nowMs = this.#deps.now();
-    if (nowMs - this.#prunedMs < pruneIntervalMs) return;
-    this.#prunedMs = nowMs;
-    for (const { history } of this.#watches.values()) history.prune(isAwaited, nowMs);
+    if (this.#isStopped || nowMs - this.#maintainedMs < MAINTAIN_INTERVAL_MS) return;
+    this.#maintainedMs = nowMs;
+    for (const scoped of this.#watches.values()) scoped.savePositions();
+    const all = this.#all;
+    for (const { history } of all) history.prune(isAwaited, nowMs);
+    // One at a time: two that fit alone could make each other fail for ever.
+    if (this.#lists === 0) all.some((watch) => watch.resumeComparing());
   }
 
   /** Hash of the object as an admission request of it would be digested. */
@@ -237,8 +252,4 @@ export class GovernedWatches {
     const normal = normalisedOrNull(resource, object, 'UPDATE', context);
     return normal === null ? null : contentHash(normal, context);
   }
-}
-
-function keyOf({ group, version, resource }: ServedName): string {
-  return `${group}/${version}/${resource}`;
 }

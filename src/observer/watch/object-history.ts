@@ -1,8 +1,8 @@
 /** The versions of one object that were seen, oldest first. */
 interface Version {
   readonly resourceVersion: bigint;
-  /** Canonical text hash of the normalised, redacted object; null when it was deleted. */
-  readonly content: string | null;
+  /** Canonical text hash of the normalised, redacted object; null when it was deleted, and empty if it is not known. */
+  content: string | null;
   readonly deleting: boolean;
 }
 
@@ -68,6 +68,14 @@ export class ObjectHistory {
     this.#completeSinceMs = nowMs;
     for (const { uid, ...version } of objects) {
       this.#objects.set(uid, { versions: [{ ...version, resourceVersion: BigInt(version.resourceVersion) }] });
+    }
+  }
+
+  /** Adds the contents that an earlier list has left out. */
+  fillContents(objects: readonly { uid: string; resourceVersion: string; content: string }[]): void {
+    for (const { uid, resourceVersion, content } of objects) {
+      const last = this.#objects.get(uid)?.versions.at(-1);
+      if (last?.content === '' && last.resourceVersion === BigInt(resourceVersion)) last.content = content;
     }
   }
 

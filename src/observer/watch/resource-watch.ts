@@ -4,32 +4,35 @@ import { matchesAnyGlob } from '../../governance/pattern.ts';
 import type { Json, JsonObject } from '../../types/json.ts';
 import { Reflector } from '../../kube/reflector.ts';
 import type { KubeHttp } from '../../kube/kube-http.ts';
+import { HeldObjects } from './held-objects.ts';
+import type { MemoryBudget } from './memory-budget.ts';
 import { holderName, NameHolders } from './name-holders.ts';
 import { ObjectHistory } from './object-history.ts';
 import { revisionOf } from '../../kube/resource-version.ts';
 import { withType } from '../../kube/consistent-read.ts';
 import type { ApiResource } from '../../kube/discovery.ts';
 
-/** Receives whole objects, each version once. */
+/** Receives whole objects, each version once. A resource and a `scope` name one watch: see `watch-plan.ts`. */
 export interface ObjectSink {
-  /** The resource will be watched; its list follows. */
-  willWatch(resource: ApiResource): void;
+  /** The watch has started; its list follows. */
+  willWatch(resource: ApiResource, scope: string): void;
   /** Everything up to this version has been handed over. */
-  readTo(resource: ApiResource, resourceVersion: bigint): void;
-  /** The resource is not watched at the moment. */
-  interrupted(resource: ApiResource): void;
-  /** Whether an object of this resource has a problem: then only its watch can show a repair. */
-  hasProblem(resource: ApiResource): boolean;
-  /** All watches of the resource were stopped permanently. */
-  stopped(resource: ApiResource): void;
-  /** Everything seen so far has been reported, and need not be read again. */
-  isReported(resource: ApiResource): boolean;
-  /** All objects of a list at this version, in the namespaces that match these globs: any other object is deleted. */
+  readTo(resource: ApiResource, resourceVersion: bigint, scope: string): void;
+  /** The watch hands nothing over at the moment. */
+  interrupted(resource: ApiResource, scope: string): void;
+  /** Whether one of its objects has a problem: then only this watch can show a repair. */
+  hasProblem(resource: ApiResource, scope: string): boolean;
+  /** The watch has ended. `isCompared`: whether another watch of the resource still hands over a namespace. */
+  stopped(resource: ApiResource, scope: string, isCompared: (namespace: string) => boolean): void;
+  /** Everything that the watch has shown is reported, and need not be read again. */
+  isReported(resource: ApiResource, scope: string): boolean;
+  /** All objects of the watch at this version, in the namespaces that match these globs: any other there is deleted. */
   listed(
     resource: ApiResource,
     objects: readonly JsonObject[],
     listVersion: bigint,
     namespaces: readonly string[],
+    scope: string,
   ): void;
   /** `content` is equal for two versions that differ only in bookkeeping or status; null if that cannot be told. */
   changed(resource: ApiResource, object: JsonObject, isDeleted: boolean, content: string | null): void;
@@ -52,19 +55,11 @@ interface SeenObject {
   readonly deleting: boolean;
 }
 
-interface ListedObject {
-  readonly seen: SeenObject | null;
-  /** Only if the sink gets it. */
-  readonly object: JsonObject | undefined;
-}
-
-interface Deps {
-  /** The only namespace that is read; absent: all. */
-  readonly namespace?: string | undefined;
-  readonly position?: WatchPosition | undefined;
+/** What all watches of a cluster share. */
+export interface SharedWatchDeps {
   readonly sink?: ObjectSink | undefined;
-  /** Globs of the namespaces whose objects the sink gets; absent: all. Of the others, only hashes are kept. */
-  readonly compared?: readonly string[];
+  /** Limits what the sink gets. */
+  readonly memory: MemoryBudget;
   readonly http: Pick<KubeHttp, 'get' | 'watch'>;
   /** Lists wait for each other, because each takes memory. */
   readonly limitLists?: (list: () => Promise<void>) => Promise<void>;
@@ -75,14 +70,25 @@ interface Deps {
   readonly warn: (message: string, details: object) => void;
 }
 
+interface Deps extends SharedWatchDeps {
+  readonly scope: string;
+  readonly position?: WatchPosition | undefined;
+  /** Globs of the namespaces whose objects the sink gets. Of the others, only versions and hashes are kept. */
+  readonly compared: readonly string[];
+  /** Whether another watch hands over this namespace. */
+  readonly hasOwnWatch: (namespace: string) => boolean;
+}
+
 /** Every version of the objects of one resource, in all namespaces or in one. */
 export class ResourceWatch {
   readonly resource: ApiResource;
+  readonly scope: string;
   readonly history = new ObjectHistory();
   /** Only for pods, because evictions name a pod without its uid. */
   readonly holders: NameHolders | undefined;
   readonly #deps: Deps;
-  readonly #list: Reflector<ListedObject>;
+  readonly #list: Reflector<SeenObject | null>;
+  readonly #held: HeldObjects;
   #sinceMs = Infinity;
   #compared: readonly string[];
 
@@ -90,16 +96,16 @@ export class ResourceWatch {
     this.resource = resource;
     this.holders = resource.group === '' && resource.resource === 'pods' ? new NameHolders() : undefined;
     this.#deps = deps;
-    this.#compared = deps.compared ?? ['*'];
-    this.#list = new Reflector(pathOf(resource, deps.namespace ?? '', ''), {
+    this.scope = deps.scope;
+    this.#compared = deps.compared;
+    this.#held = new HeldObjects(deps.memory.claim());
+    this.#list = new Reflector(pathOf(resource, deps.scope, ''), {
       http: deps.http,
       // etcd keeps five minutes of history, so that even objects that were created and deleted in between are seen.
       from: deps.position?.resourceVersion,
       ...(deps.limitLists && { limitLists: deps.limitLists }),
-      read: (item) => {
-        const object = withType(resource, item);
-        return { seen: this.#read(object), object: this.#isCompared(object) ? object : undefined };
-      },
+      read: (item) => this.#onListed(withType(resource, item)),
+      onListFailed: () => this.#held.dropList(),
       onList: (items, version, isResumed) => this.#onList(items, version, isResumed),
       onEvent: (type, object) => this.#onEvent(type, object),
       onState: (error) => this.#onState(error),
@@ -111,15 +117,30 @@ export class ResourceWatch {
     return this.#list.isSynced;
   }
 
+  /** Its objects do not fit in memory. The history goes on, but the sink gets nothing. */
+  get isOverBudget(): boolean {
+    return this.#held.isOverBudget;
+  }
+
+  /** True while the sink is up to date too. */
+  get isComparing(): boolean {
+    return this.isSynced && !this.isOverBudget;
+  }
+
   /** See `Reflector`. */
   get lastContactMs(): number {
     return this.#list.lastContactMs;
   }
 
-  /** Everything up to here was handed over; undefined before the first list. */
+  /** The history has everything up to here; undefined before the first list. */
   get position(): WatchPosition | undefined {
     const { version: resourceVersion } = this.#list;
     return resourceVersion === '' ? undefined : { resourceVersion, atMs: this.#deps.now(), sinceMs: this.#sinceMs };
+  }
+
+  /** The same, if the sink has it too. */
+  get comparedPosition(): WatchPosition | undefined {
+    return this.isOverBudget ? undefined : this.position;
   }
 
   /** Since when nothing was missed, including by previous processes; infinite before the first list. */
@@ -128,13 +149,14 @@ export class ResourceWatch {
   }
 
   start(): void {
-    this.#deps.sink?.willWatch(this.resource);
+    this.#deps.sink?.willWatch(this.resource, this.scope);
     this.#list.start();
   }
 
   stop(): void {
     this.#list.stop();
-    this.#deps.sink?.interrupted(this.resource);
+    this.#held.release();
+    this.#deps.sink?.interrupted(this.resource, this.scope);
   }
 
   /** Makes the API server say soon how far this watch has read, even if nothing happens. No version is missed. */
@@ -142,33 +164,63 @@ export class ResourceWatch {
     this.#list.requestBookmark();
   }
 
-  /** Hands the sink the objects of these namespaces too. The caller repeats this: a watch that is not synced ignores it. */
-  compare(namespaces: readonly string[]): void {
-    const added = namespaces.filter((glob) => !matchesAnyGlob(this.#compared, glob));
-    if (added.length === 0 || !this.isSynced) return;
+  /** Hands the sink the objects of these namespaces too. Returns false if the caller must repeat this once it is synced. */
+  compare(namespaces: readonly string[]): boolean {
+    const known = new Set(this.#compared);
+    const added = namespaces.filter((glob) => !known.has(glob) && !this.compares(glob));
+    if (added.length === 0) return true;
+    if (!this.isSynced) return false;
     this.#compared = [...this.#compared, ...added];
     this.#list.relist();
+    return true;
+  }
+
+  compares(namespace: string): boolean {
+    return matchesAnyGlob(this.#compared, namespace);
   }
 
   /** Whether the sink has got the objects of this namespace. */
   hasListed(namespace: string): boolean {
-    return this.isSynced && matchesAnyGlob(this.#compared, namespace);
+    return this.isComparing && this.compares(namespace);
+  }
+
+  /** Lists again for the sink, if objects that did not fit in memory do now. Returns whether it does. */
+  resumeComparing(): boolean {
+    if (!this.isSynced || !this.#held.fitsAgain) return false;
+    this.#list.relist();
+    return true;
   }
 
   /** For admission, a Namespace is in itself. */
   #isCompared(object: JsonObject): boolean {
-    return matchesAnyGlob(this.#compared, textAt(object, 'metadata', this.resource.namespaced ? 'namespace' : 'name'));
+    const namespace = textAt(object, 'metadata', this.resource.namespaced ? 'namespace' : 'name');
+    return this.compares(namespace) && !this.#deps.hasOwnWatch(namespace);
   }
 
-  #onList(items: readonly ListedObject[], version: string, isResumed: boolean): void {
-    if (!isResumed) this.#beginHistory(items, version, undefined);
-    else if (this.#sinceMs === Infinity) this.#beginHistory(items, version, this.#deps.position);
-    const objects = items.map(({ object }) => object).filter((object) => object !== undefined);
-    this.#deps.sink?.listed(this.resource, objects, BigInt(version), this.#compared);
+  #onListed(object: JsonObject): SeenObject | null {
+    const isCompared = this.#isCompared(object);
+    if (isCompared) this.#held.listed(object);
+    // Hashing is most of a list's cost, and no approval waits for what other namespaces hold.
+    return this.#read(object, isCompared || !this.resource.namespaced || this.#compared.length === 0);
   }
 
-  #beginHistory(items: readonly ListedObject[], version: string, from: WatchPosition | undefined): void {
-    const found = items.flatMap(({ seen }) => (seen === null ? [] : [{ ...seen, content: seen.content ?? '' }]));
+  #onList(items: readonly (SeenObject | null)[], version: string, isResumed: boolean): void {
+    const found = items.flatMap((seen) => (seen === null ? [] : [{ ...seen, content: seen.content ?? '' }]));
+    if (!isResumed) this.#beginHistory(found, version, undefined);
+    else if (this.#sinceMs === Infinity) this.#beginHistory(found, version, this.#deps.position);
+    else this.history.fillContents(found);
+    if (this.isOverBudget) this.#sinceMs = this.#deps.now();
+    // A namespace may have got its own watch while the list was read.
+    const objects = this.#held.takeList()?.filter((object) => this.#isCompared(object));
+    if (objects === undefined) this.#onOverBudget();
+    else this.#deps.sink?.listed(this.resource, objects, BigInt(version), this.#compared, this.scope);
+  }
+
+  #beginHistory(
+    found: readonly (SeenObject & { readonly content: string })[],
+    version: string,
+    from: WatchPosition | undefined,
+  ): void {
     const atMs = from?.atMs ?? this.#deps.now();
     this.history.relist(version, found, atMs);
     this.holders?.listed(found, atMs);
@@ -176,7 +228,7 @@ export class ResourceWatch {
   }
 
   #onEvent(type: string, object: JsonObject): void {
-    const seen = this.#read(object);
+    const seen = this.#read(object, true);
     if (seen === null) return;
     const isDeleted = type === 'DELETED';
     this.history.saw(
@@ -186,21 +238,38 @@ export class ResourceWatch {
       isDeleted || seen.deleting,
     );
     this.holders?.saw(seen.name, seen.uid, isDeleted || seen.deleting, this.#deps.now());
-    if (this.#isCompared(object)) this.#deps.sink?.changed(this.resource, object, isDeleted, seen.content);
-    else this.#deps.sink?.readTo(this.resource, revisionOf(seen.resourceVersion) ?? 0n);
+    if (this.#isCompared(object)) this.#handOver(object, isDeleted, seen.content);
+    else this.#readTo(revisionOf(seen.resourceVersion) ?? 0n);
     this.#deps.onChange();
   }
 
-  #onState(error: Error | null): void {
-    if (error === null) {
-      this.#deps.sink?.readTo(this.resource, BigInt(this.#list.version));
-      return this.#deps.onChange();
-    }
-    this.#deps.sink?.interrupted(this.resource);
-    this.#deps.warn('watch interrupted', { resource: this.resource.resource, reason: error.message });
+  #handOver(object: JsonObject, isDeleted: boolean, content: string | null): void {
+    const wasOverBudget = this.isOverBudget;
+    this.#held.changed(object, isDeleted);
+    if (!this.isOverBudget) this.#deps.sink?.changed(this.resource, object, isDeleted, content);
+    else if (!wasOverBudget) this.#onOverBudget();
   }
 
-  #read(object: JsonObject): SeenObject | null {
+  #readTo(resourceVersion: bigint): void {
+    if (!this.isOverBudget) this.#deps.sink?.readTo(this.resource, resourceVersion, this.scope);
+  }
+
+  #onState(error: Error | null): void {
+    if (error !== null) return this.#interrupt(error.message);
+    this.#readTo(BigInt(this.#list.version));
+    this.#deps.onChange();
+  }
+
+  #onOverBudget(): void {
+    this.#interrupt('the governed objects do not fit in memory: kubectl chain status names the limit that they need');
+  }
+
+  #interrupt(reason: string): void {
+    this.#deps.sink?.interrupted(this.resource, this.scope);
+    this.#deps.warn('watch interrupted', { resource: this.resource.resource, namespace: this.scope, reason });
+  }
+
+  #read(object: JsonObject, isHashed: boolean): SeenObject | null {
     const metadata = (object['metadata'] ?? {}) as JsonObject;
     const { uid, resourceVersion } = metadata as { uid?: Json; resourceVersion?: Json };
     if (typeof uid !== 'string' || typeof resourceVersion !== 'string') return null;
@@ -208,7 +277,7 @@ export class ResourceWatch {
       name: holderName(textAt(metadata, 'namespace'), textAt(metadata, 'name')),
       uid,
       resourceVersion,
-      content: this.#deps.contentOf(this.resource, object),
+      content: isHashed ? this.#deps.contentOf(this.resource, object) : null,
       deleting: metadata['deletionTimestamp'] !== undefined,
     };
   }

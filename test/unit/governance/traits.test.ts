@@ -84,6 +84,10 @@ test.each([
   ['', 'events', true, []],
   ['admissionregistration.k8s.io', 'mutatingadmissionpolicies', false, ['*']],
 ])('for a governed namespace, observers hold %s/%s only where they must', (group, resource, namespaced, expected) => {
-  const governedIn = governedBy(() => [{ spec: shop } as Policy], change.cluster)();
+  const governedIn = governedBy(() => ({
+    policies: [{ spec: shop } as Policy],
+    cluster: change.cluster,
+    hasOpenZone: true,
+  }))();
   expect(governedIn({ group, resource, namespaced, version: 'v1', kind: '' })).toEqual(expected);
 });

@@ -120,6 +120,7 @@ function startObserver(): void {
     watches: () => ({
       coverage: { watched: 1, synced: 1, isComplete, sinceMs: 1, lastContactMs: Infinity },
       closest: () => undefined,
+      allOf: () => [],
       kindOf: () => configMaps,
       resourceOf: () => configMaps,
     }),

@@ -27,6 +27,16 @@ const observingSchema = z.object({
   coverage: orNull(
     z.object({ resources: count, synced: count, sinceMs: count, compared: count, comparedByRecord: count }),
   ),
+  memory: z
+    .object({
+      governedBytes: count,
+      governedBytesMax: count,
+      limitBytes: count,
+      neededLimitBytes: count,
+      uncompared: texts,
+    })
+    .optional()
+    .catch(undefined),
   hooks: objects({ name: text, proven: flag(false) }),
   operatorsInstalled: flag(true),
   templatesCompared: flag(true),

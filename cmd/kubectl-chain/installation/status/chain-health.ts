@@ -8,6 +8,7 @@ import type { Session } from '../../core/chain/session.ts';
 import { engineJson, engineWarnings, readEngine } from '../../optional/engine/engine-state.ts';
 import { clusterReports, notAppliedLines } from '../gate/observer-reports.ts';
 import { committeeHealth } from './committee-health.ts';
+import { memoryHealth } from './memory-health.ts';
 import { nodeWarnings, upgradeWarnings } from './node-json.ts';
 import { provenPart } from './proven-status.ts';
 import type { StatusJson } from './status-json.ts';
@@ -33,13 +34,15 @@ export async function checkHealth(
   const reports = answers.flatMap(({ status: reported }) => clusterReports(reported));
   const { isSettling, provenStore, ...proven } = await provenPart(session, validators, { reports, missing }, nowMs);
   const { store, ...replicas } = storeHealth(provenStore, answers);
-  const reasons = [...committee.reasons, ...replicas.reasons, ...proven.reasons];
+  const memory = memoryHealth(reports);
+  const reasons = [...committee.reasons, ...memory.reasons, ...replicas.reasons, ...proven.reasons];
   const appVersion = proven.height === null ? genesis.appVersion : await appVersionInForce(reader);
   const mayMove = proven.height !== null && appVersion >= SINCE_VERSION.engines;
   const engine = mayMove ? await readEngine(reader) : engineJson({ get: () => undefined });
   const warnings = [
     ...reasons,
     ...committee.warnings,
+    ...memory.warnings,
     ...proven.warnings,
     ...replicas.warnings,
     ...engineWarnings(engine),

@@ -1,6 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { attestRequest, deriveClusterKeys, type AttestContext } from '../../../../src/change/index.ts';
 import type { KubeHttp } from '../../../../src/kube/kube-http.ts';
+import { MemoryBudget } from '../../../../src/observer/watch/memory-budget.ts';
 import { DetectorHealth } from '../../../../src/observer/health.ts';
 import { PersistenceTracker, type PendingDecision } from '../../../../src/observer/persistence/persistence-tracker.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
@@ -57,6 +58,7 @@ function observe(
   const observer = new PersistenceTracker({
     http: api as unknown as KubeHttp,
     attestContext: () => context,
+    memory: new MemoryBudget(2 ** 30),
     governing: () => () => ['*'],
     pending,
     publish: async (results) => {

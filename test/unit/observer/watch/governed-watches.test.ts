@@ -1,6 +1,7 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import type { AttestContext } from '../../../../src/change/index.ts';
 import { GovernedWatches } from '../../../../src/observer/watch/governed-watches.ts';
+import { MemoryBudget } from '../../../../src/observer/watch/memory-budget.ts';
 import type { KubeHttp } from '../../../../src/kube/kube-http.ts';
 import type { ObjectSink } from '../../../../src/observer/watch/resource-watch.ts';
 import type { ApiResource } from '../../../../src/kube/discovery.ts';
@@ -66,6 +67,7 @@ beforeEach(() => {
     {
       http,
       sink,
+      memory: new MemoryBudget(2 ** 30),
       attestContext: () => ({}) as AttestContext,
       governing:
         () =>
@@ -86,7 +88,12 @@ afterEach(() => {
 /** The resources that are watched after one more pass. */
 async function follow(...awaited: readonly string[]): Promise<readonly string[]> {
   nowMs += 60_000;
-  const changes = awaited.map((resource) => ({ group: 'shop.example.com', version: 'v1', resource }));
+  const changes = awaited.map((resource) => ({
+    group: 'shop.example.com',
+    version: 'v1',
+    resource,
+    namespace: 'shop',
+  }));
   await watches.follow(changes as unknown as readonly ChangeAttributes[]);
   await expect.poll(() => watches.coverage.synced, { timeout: 20_000 }).toBe(watches.coverage.watched);
   expect([...open].sort()).toEqual(watches.followed.map(({ resource }) => resource).sort());

@@ -1,5 +1,6 @@
 import { expect, test, vi } from 'vitest';
 import type { KubeHttp } from '../../../../src/kube/kube-http.ts';
+import { MemoryBudget } from '../../../../src/observer/watch/memory-budget.ts';
 import { ResourceWatch, type ObjectSink } from '../../../../src/observer/watch/resource-watch.ts';
 
 const resource = { group: '', version: 'v1', resource: 'configmaps', kind: 'ConfigMap', namespaced: true };
@@ -45,6 +46,9 @@ function followed() {
   const watch = new ResourceWatch(resource, {
     http,
     sink,
+    memory: new MemoryBudget(2 ** 30),
+    scope: '',
+    hasOwnWatch: () => false,
     compared: ['shop'],
     contentOf: () => 'content',
     onChange: () => undefined,

@@ -1,0 +1,39 @@
+import { quantityText } from '../../../../src/files/disk-space.ts';
+import type { ObserverMemory } from '../../../../src/types/observing.ts';
+import type { ClusterReport } from '../gate/observer-reports.ts';
+
+const GIB = 2 ** 30;
+const WARNING_SHARE = 0.8;
+/** The advised limit ends the warning too, and leaves room to grow. */
+const HEADROOM = 1.5;
+/** V8 stops its heap at half of this, whatever the limit. */
+const USEFUL_LIMIT_GIB_MAX = 8;
+const NAMED_MAX = 3;
+
+/** `reasons`: governed objects do not fit in a node's memory. `warnings`: they soon will not. */
+export function memoryHealth(reports: readonly ClusterReport[]): Record<'reasons' | 'warnings', readonly string[]> {
+  const [reasons, warnings] = [new Set<string>(), new Set<string>()];
+  for (const { org, observing } of reports) {
+    if (observing?.memory === undefined) continue;
+    const { governedBytes, governedBytesMax, uncompared } = observing.memory;
+    const sizes = `the governed objects take ${quantityText(governedBytes)}, and it has room for ${quantityText(governedBytesMax)}`;
+    const rest = `${sizes}. ${remedy(observing.memory)}`;
+    if (uncompared.length > 0)
+      reasons.add(`the node of ${org} lacks the memory to check ${shortList(uncompared)} for bypasses: ${rest}`);
+    else if (governedBytes > WARNING_SHARE * governedBytesMax)
+      warnings.add(`the node of ${org} is running out of memory: ${rest}`);
+  }
+  return { reasons: [...reasons], warnings: [...warnings] };
+}
+
+function remedy({ limitBytes, neededLimitBytes }: ObserverMemory): string {
+  const leastGib = Math.floor(Math.max(limitBytes, neededLimitBytes) / GIB) + 1;
+  if (leastGib > USEFUL_LIMIT_GIB_MAX) return 'A higher limit alone does not help: see docs/install/sizing.md';
+  const gib = Math.min(USEFUL_LIMIT_GIB_MAX, Math.max(leastGib, Math.ceil((HEADROOM * neededLimitBytes) / GIB)));
+  return `Raise its limit; for a pod: kubectl chain node set resources.limits.memory=${gib}Gi`;
+}
+
+function shortList(titles: readonly string[]): string {
+  const more = titles.length - NAMED_MAX;
+  return titles.slice(0, NAMED_MAX).join(', ') + (more > 0 ? ` and ${more} more` : '');
+}
