@@ -43,11 +43,18 @@ export class ResponseTooLong extends Error {}
 export async function readAll(body: Readable, bytesMax: number, onPart: () => void): Promise<Uint8Array> {
   const parts: Buffer[] = [];
   let bytes = 0;
-  for await (const part of body as AsyncIterable<Buffer>) {
-    onPart();
-    bytes += part.length;
-    if (bytes > bytesMax) throw new ResponseTooLong(`the answer is longer than ${bytesMax} bytes`);
-    parts.push(part);
+  const hadArrived = body.closed && !body.destroyed;
+  try {
+    for await (const part of body as AsyncIterable<Buffer>) {
+      onPart();
+      bytes += part.length;
+      if (bytes > bytesMax) throw new ResponseTooLong(`the answer is longer than ${bytesMax} bytes`);
+      parts.push(part);
+    }
+  } catch (error) {
+    // Node.js reports a premature close for an HTTP/2 answer that had arrived whole before its first read.
+    const isPremature = (error as NodeJS.ErrnoException).code === 'ERR_STREAM_PREMATURE_CLOSE';
+    if (!(isPremature && hadArrived && body.readableLength === 0)) throw error;
   }
   return Buffer.concat(parts);
 }
