@@ -141,6 +141,11 @@ test('Alice lists the node and changes a setting', async () => {
   expect(await alice('kubectl chain node settings')).toContain('memory: 2Gi');
 });
 
+test("the node budgets governed objects by its pod's memory limit", async () => {
+  const path = '{.nodes[0].observing.memory.limitBytes}';
+  expect(Number(await site.people.must('carol', `kubectl chain status -o jsonpath=${path}`))).toBe(2 ** 30);
+});
+
 test('status shows the volume and that it has no backup, and one command grows it without a restart', async () => {
   const status = await carol('kubectl chain status');
   expect(status).toMatch(/FULL IN +LAST BACKUP +WRITES MOST\s+acme .*\/day .* never +\S+ \(\d+%\)/);

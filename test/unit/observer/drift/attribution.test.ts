@@ -1081,3 +1081,34 @@ test('P4 an object is found again if its watch stopped while a later version was
   listed([updated], 1_002);
   expect(await check()).toEqual(['x no-record 1002']);
 });
+
+describe('P4: with a watch for each namespace', () => {
+  beforeEach(async () => {
+    attribution.listed(configMaps, [configMap(5)], 10n, ['prod'], 'prod');
+    await check();
+  });
+
+  test.each(['dev', ''])('the list of the scope "%s" deletes nothing in another', async (scope) => {
+    attribution.listed(configMaps, [], 20n, ['*'], scope);
+    attribution.readTo(configMaps, 20n, 'prod');
+    expect(await check()).toEqual([]);
+    attribution.listed(configMaps, [], 20n, ['prod'], 'prod');
+    expect(await check()).toEqual(['x deleted 5']);
+  });
+
+  test('a quiet namespace delays no finding in another, and its end hides none', async () => {
+    attribution.willWatch(configMaps, 'dev');
+    changed(configMap(11, { data: { key: 'b' } }));
+    expect(['prod', 'dev'].map((scope) => attribution.isReported(configMaps, scope))).toEqual([false, true]);
+    expect(await check()).toEqual(['x no-record 11']);
+    expect(['prod', 'dev'].map((scope) => attribution.hasProblem(configMaps, scope))).toEqual([true, false]);
+    attribution.stopped(configMaps, 'dev');
+    expect(attribution.counts.followed).toBe(1);
+  });
+
+  test('a busy namespace does not count as progress in another', () => {
+    const named = { group: '', resource: 'configmaps', namespace: 'prod', name: 'y', uid: 'y', resourceVersion: '15' };
+    attribution.listed(configMaps, [], 20n, ['dev'], 'dev');
+    expect(attribution.hasReached(named)).toBe(false);
+  });
+});

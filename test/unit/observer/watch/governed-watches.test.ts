@@ -3,7 +3,7 @@ import type { AttestContext } from '../../../../src/change/index.ts';
 import { GovernedWatches } from '../../../../src/observer/watch/governed-watches.ts';
 import { MemoryBudget } from '../../../../src/observer/watch/memory-budget.ts';
 import type { KubeHttp } from '../../../../src/kube/kube-http.ts';
-import type { ObjectSink } from '../../../../src/observer/watch/resource-watch.ts';
+import type { ObjectSink, WatchPosition } from '../../../../src/observer/watch/resource-watch.ts';
 import type { ApiResource } from '../../../../src/kube/discovery.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
 
@@ -15,6 +15,9 @@ let problems: string[];
 let uncompared: string[];
 let stopped: string[];
 let open: string[];
+let namespaces: readonly string[];
+let lists: string[];
+let positions: Map<string, WatchPosition>;
 let nowMs: number;
 let watches: GovernedWatches;
 
@@ -22,6 +25,7 @@ const nothing = (): void => undefined;
 const http = {
   get: async (path: string) => {
     if (path === '/api') return {};
+    lists.push(path);
     if (path !== '/apis') return { metadata: { resourceVersion: '5' }, items: [] };
     const items = Object.entries(served).map(([name, resources]) => ({
       metadata: { name },
@@ -63,16 +67,22 @@ beforeEach(() => {
   };
   governed = ['orders', 'carts', 'validatingwebhookconfigurations'];
   [problems, uncompared, stopped, open, nowMs] = [[], [], [], [], 0];
+  [namespaces, lists, positions] = [['*'], [], new Map()];
   watches = new GovernedWatches(
     {
       http,
       sink,
       memory: new MemoryBudget(2 ** 30),
+      positions: {
+        load: (key) => positions.get(key),
+        save: (key, position) => positions.set(key, position),
+        delete: (key) => positions.delete(key),
+      },
       attestContext: () => ({}) as AttestContext,
       governing:
         () =>
         ({ resource }) =>
-          governed.includes(resource) ? ['*'] : [],
+          governed.includes(resource) ? namespaces : [],
       now: () => nowMs,
       warn: nothing,
     },
@@ -131,4 +141,41 @@ test('changes without a record are followed without a policy too, or the next po
   await follow();
   governed = [];
   expect(await follow()).toEqual(['validatingwebhookconfigurations']);
+});
+
+const ORDERS = { group: 'shop.example.com', version: 'v1', resource: 'orders' };
+
+/** The scopes of the watches of orders, after a pass with a policy for these namespaces. */
+async function scopesFor(...globs: readonly string[]): Promise<readonly string[]> {
+  [governed, namespaces] = [['orders'], globs];
+  await watches.follow([]);
+  await expect.poll(() => watches.coverage.isComplete, { timeout: 20_000 }).toBe(true);
+  return watches.allOf(ORDERS).map(({ scope }) => scope || 'all');
+}
+
+test('P4: a namespace that is not read has no history, which would show its writes as never stored', async () => {
+  await scopesFor('shop');
+  expect(watches.closest({ ...ORDERS, namespace: 'shop' })?.scope).toBe('shop');
+  expect(watches.closest({ ...ORDERS, namespace: 'dev' })).toBeUndefined();
+});
+
+test('P4, P9: a namespace resumes where an earlier release had read the whole cluster, but not one that is governed later', async () => {
+  positions.set('shop.example.com/v1/orders', { resourceVersion: '3', atMs: 0, sinceMs: 0 });
+  await scopesFor('shop');
+  await scopesFor('shop', 'bank');
+  expect(lists.filter((path) => path.includes('orders'))).toEqual([
+    expect.stringMatching(/shop\/orders.*resourceVersion=3&/),
+    expect.stringMatching(/bank\/orders\?limit=\d+$/),
+  ]);
+  await scopesFor('bank');
+  expect([...positions.keys()]).toEqual([]);
+});
+
+test('P4: between names and wildcards, no version of a namespace is skipped', async () => {
+  await scopesFor('shop');
+  expect(await scopesFor('*')).toEqual(['shop', 'all']);
+  expect(await scopesFor('team-*')).toEqual(['shop', 'all']);
+  await scopesFor('team-a');
+  expect(await scopesFor('team-a')).toEqual(['team-a']);
+  expect(lists.at(-1)).toMatch(/team-a\/orders.*resourceVersion=5&/);
 });
