@@ -27,7 +27,7 @@ function heapBytes(value: Json): number {
   return bytes;
 }
 
-/** That of the container or the machine. V8 gives its heap half of it, up to 4 GiB, and ends the process beyond. */
+/** That of the container or the machine. V8 gives its heap half of it, up to 2 GiB (4 from 15 GiB on), and ends the process beyond. */
 export function memoryLimitBytes(): number {
   return Math.min(process.constrainedMemory() || Infinity, totalmem(), 2 * getHeapStatistics().heap_size_limit);
 }

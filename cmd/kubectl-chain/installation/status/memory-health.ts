@@ -6,8 +6,9 @@ const GIB = 2 ** 30;
 const WARNING_SHARE = 0.8;
 /** The advised limit ends the warning too, and leaves room to grow. */
 const HEADROOM = 1.5;
-/** V8 stops its heap at half of this, whatever the limit. */
-const USEFUL_LIMIT_GIB_MAX = 8;
+/** V8 gives its heap half of the limit, but no more than half of this below a limit of 15 GiB. */
+const USEFUL_LIMIT_GIB_MAX = 4;
+const HEAP_MIB_PER_GIB = 512;
 const NAMED_MAX = 3;
 
 /** `reasons`: governed objects do not fit in a node's memory. `warnings`: they soon will not. */
@@ -28,9 +29,10 @@ export function memoryHealth(reports: readonly ClusterReport[]): Record<'reasons
 
 function remedy({ limitBytes, neededLimitBytes }: ObserverMemory): string {
   const leastGib = Math.floor(Math.max(limitBytes, neededLimitBytes) / GIB) + 1;
-  if (leastGib > USEFUL_LIMIT_GIB_MAX) return 'A higher limit alone does not help: see docs/install/sizing.md';
-  const gib = Math.min(USEFUL_LIMIT_GIB_MAX, Math.max(leastGib, Math.ceil((HEADROOM * neededLimitBytes) / GIB)));
-  return `Raise its limit; for a pod: kubectl chain node set resources.limits.memory=${gib}Gi`;
+  const gib = Math.max(leastGib, Math.ceil((HEADROOM * neededLimitBytes) / GIB));
+  if (leastGib > USEFUL_LIMIT_GIB_MAX)
+    return `It needs a limit of ${gib}Gi, and also NODE_OPTIONS=--max-old-space-size=${gib * HEAP_MIB_PER_GIB}: see docs/install/sizing.md`;
+  return `Raise its limit; for a pod: kubectl chain node set resources.limits.memory=${Math.min(gib, USEFUL_LIMIT_GIB_MAX)}Gi`;
 }
 
 function shortList(titles: readonly string[]): string {

@@ -51,12 +51,13 @@ function statusLines(limitGib: number, governedMib: number): string {
   return [...reasons, ...warnings].join('\n');
 }
 
-test.each([160, 200, 450, 1_500])('the limit that status advises for %i MiB ends its warning', (governedMib) => {
+test.each([160, 200, 450, 700])('the limit that status advises for %i MiB ends its warning', (governedMib) => {
   const advised = /node set resources.limits.memory=(\d)Gi$/.exec(statusLines(1, governedMib))?.[1];
   expect(advised).toBeDefined();
   expect(statusLines(Number(advised), governedMib)).toBe('');
 });
 
 test('status advises no limit that the heap cannot use', () => {
-  expect(statusLines(1, 2_100)).toContain('A higher limit alone does not help');
+  expect(statusLines(1, 900)).toContain('resources.limits.memory=4Gi');
+  expect(statusLines(4, 1_200)).toContain('a limit of 8Gi, and also NODE_OPTIONS=--max-old-space-size=4096');
 });
