@@ -171,6 +171,7 @@ export function startObserver(deps: ObserverDeps): RunningObserver {
       save: (key, position) => deps.local.save(`watch/${key}`, JSON.stringify(position)),
       // This fails only while the node stops.
       delete: (key) => void deps.local.delete(`watch/${key}`).catch(() => undefined),
+      namespacesOf: (key) => deps.local.within(`watch/${key}/`).names(''),
     },
     attestContext,
     governing: governedBy(() => ({

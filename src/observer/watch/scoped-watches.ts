@@ -1,3 +1,4 @@
+import { matchesAnyGlob } from '../../governance/pattern.ts';
 import type { ApiResource } from '../../kube/discovery.ts';
 import { revisionOf } from '../../kube/resource-version.ts';
 import { ResourceWatch, type SharedWatchDeps, type WatchPosition } from './resource-watch.ts';
@@ -8,6 +9,8 @@ export interface WatchPositions {
   readonly load: (key: string) => WatchPosition | undefined;
   readonly save: (key: string, position: WatchPosition) => void;
   readonly delete: (key: string) => void;
+  /** The scopes below the key of a watch of all that have a position. */
+  readonly namespacesOf: (key: string) => readonly string[];
 }
 
 export type ServedName = Pick<ApiResource, 'group' | 'version' | 'resource'>;
@@ -77,6 +80,7 @@ export class ScopedWatches {
   }
 
   #start(scope: string, compared: readonly string[]): void {
+    if (scope === ALL_NAMESPACES) this.#mergePositions(compared);
     const watch = new ResourceWatch(this.resource, {
       ...this.#deps,
       scope,
@@ -86,6 +90,21 @@ export class ScopedWatches {
     });
     this.#byScope.set(scope, watch);
     watch.start();
+  }
+
+  /** The policies may have changed while this node was away. Then the watch of all continues for the namespaces that had their own. */
+  #mergePositions(compared: readonly string[]): void {
+    const positions = this.#positions;
+    if (positions === undefined) return;
+    const key = watchKey(this.resource);
+    const left = positions.namespacesOf(key).filter((namespace) => !this.#byScope.has(namespace));
+    const taken = left
+      .filter((namespace) => matchesAnyGlob(compared, namespace))
+      .flatMap((namespace) => positions.load(watchKey(this.resource, namespace)) ?? []);
+    const [oldest] = taken.toSorted((a, b) => Number(revisionAt(a) - revisionAt(b)));
+    if (oldest !== undefined && positions.load(key) === undefined)
+      positions.save(key, { ...oldest, sinceMs: Math.max(...taken.map(({ sinceMs }) => sinceMs)) });
+    for (const namespace of left) positions.delete(watchKey(this.resource, namespace));
   }
 
   /** A namespace that gets its own watch continues where the watch of all was, also that of an earlier process. */

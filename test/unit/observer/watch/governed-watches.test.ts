@@ -77,6 +77,8 @@ beforeEach(() => {
         load: (key) => positions.get(key),
         save: (key, position) => positions.set(key, position),
         delete: (key) => positions.delete(key),
+        namespacesOf: (key) =>
+          [...positions.keys()].filter((one) => one.startsWith(`${key}/`)).map((one) => one.slice(key.length + 1)),
       },
       attestContext: () => ({}) as AttestContext,
       governing:
@@ -179,3 +181,15 @@ test('P4: between names and wildcards, no version of a namespace is skipped', as
   expect(await scopesFor('team-a')).toEqual(['team-a']);
   expect(lists.at(-1)).toMatch(/team-a\/orders.*resourceVersion=5&/);
 });
+
+test.each([[['*']], [['shop', 'bank', 'c', 'd']]])(
+  'P4: a node that returns to a policy for %j resumes where the watches of single namespaces were',
+  async (globs) => {
+    const key = 'shop.example.com/v1/orders';
+    positions.set(`${key}/shop`, { resourceVersion: '4', atMs: 40, sinceMs: 20 });
+    positions.set(`${key}/bank`, { resourceVersion: '3', atMs: 30, sinceMs: 10 });
+    expect(await scopesFor(...globs)).toEqual(['all']);
+    expect(lists.at(-1)).toMatch(/v1\/orders.*resourceVersion=3&/);
+    expect([...positions]).toEqual([[key, { resourceVersion: '3', atMs: 30, sinceMs: 20 }]]);
+  },
+);
