@@ -15,10 +15,10 @@ const COMPARED_MS = 5_000;
 const WRITE_MS = 20_000;
 const HANGING = 3;
 
-/** Everything is governed, so everything is watched and compared; only this namespace needs votes. */
+/** Everything is governed, so everything is watched and compared; only this namespace needs votes. Without the wildcard, no Secret or ConfigMap of others would be read. */
 const everything = {
   clusters: ['*'],
-  match: [{ operations: ['CREATE', 'UPDATE', 'DELETE'], resources: [{ group: '*', resource: '*' }], namespaces: ['vault'] }],
+  match: [{ operations: ['CREATE', 'UPDATE', 'DELETE'], resources: [{ group: '*', resource: '*' }], namespaces: ['vault*'] }],
   require: { approvals: 2, requiredOrgs: [], veto: [], excludeAuthor: 'org' },
   binding: 'diff',
   deadlines: { voting: '24h', execution: '1h' },

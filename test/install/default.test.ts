@@ -143,7 +143,7 @@ test('Alice lists the node and changes a setting', async () => {
 
 test("the node budgets governed objects by its pod's memory limit", async () => {
   const path = '{.nodes[0].observing.memory.limitBytes}';
-  expect(Number(await site.people.must('carol', `kubectl chain status -o jsonpath=${path}`))).toBe(2 ** 30);
+  expect(Number(await site.people.must('carol', `kubectl chain status -o jsonpath=${path}`))).toBe(2 * 2 ** 30);
 });
 
 test('status shows the volume and that it has no backup, and one command grows it without a restart', async () => {
