@@ -1,11 +1,11 @@
 import { ChainError } from '../errors/chain-error.ts';
 import { AuditIndexes, type IndexKeys, type IndexPage } from './lmdb/audit-index.ts';
 import { Bodies, type BodyInfo } from './lmdb/bodies.ts';
-import { decodeBlock, encodeBlock } from './lmdb/block-record.ts';
+import { decodeBlock, encodeBlock, plainBlock } from './lmdb/block-record.ts';
 import { decodeStateBucket, encodeStateBucket } from './lmdb/bucket-record.ts';
 import { buckets } from './lmdb/bucket-registry.ts';
 import { nodeKey, numberKey, localKey, leafOf, stateBucketKey, stateSpaces, type StateSpace } from './lmdb/key.ts';
-import { decodeLeaf, encodeLeaf } from './lmdb/leaf-record.ts';
+import { decodeLeaf, encodeLeaf, plainLeaf } from './lmdb/leaf-record.ts';
 import { LocalValues } from './lmdb/local.ts';
 import { isCompact, SCHEMA, schemaWrite } from './lmdb/schema.ts';
 import { freeSpace, spacesOf, spacesWrite, type HistoryGap, type Spaces } from './lmdb/spaces.ts';
@@ -328,17 +328,21 @@ export class Store implements TreeSource {
     const previousCertificate = height > 1 ? this.certificate(height - 1) : undefined;
     const compact = isCompact(this.table);
     const sources = { chain: this.chain, leaves: changed.leaves, previousCertificate };
-    const record = encodeBlock(height, block.blockBytes, sources, compact);
+    const { blockBytes } = block;
     const writes: Write[] = [
-      [numberKey('block', height), record],
+      [numberKey('block', height), plainBlock(blockBytes), () => encodeBlock(height, blockBytes, sources, compact)],
       [numberKey('certificate', height), block.certificateBytes],
       [numberKey('state', height), encodeStateRow({ blockId: block.blockId, state: block.state })],
     ];
     for (const [bucket, bytes] of changed.buckets)
-      writes.push([stateBucketKey(bucket, space), compact && bytes !== null ? encodeStateBucket(bytes) : bytes]);
+      writes.push(
+        compact && bytes !== null
+          ? [stateBucketKey(bucket, space), bytes, () => encodeStateBucket(bytes)]
+          : [stateBucketKey(bucket, space), bytes],
+      );
     for (const [level, index, hash] of changed.nodes) writes.push([nodeKey(level, index), hash]);
     for (const [index, bytes] of changed.leaves)
-      writes.push([numberKey('leaf', index), encodeLeaf(bytes, this.chain, compact)]);
+      writes.push([numberKey('leaf', index), plainLeaf(bytes), () => encodeLeaf(bytes, this.chain, compact)]);
     writes.push(...this.#indexes.writes(changed.indexes));
     for (const [key, bytes] of changed.archive) writes.push([localKey(archiveName(key)), bytes]);
     for (const [name, value] of block.local ?? []) writes.push([localKey(name), value]);

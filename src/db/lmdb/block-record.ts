@@ -52,6 +52,9 @@ interface StoredSources {
   readonly certificate: (height: number) => Uint8Array | undefined;
 }
 
+export const plainBlock = (block: Uint8Array): Uint8Array =>
+  Buffer.concat([Buffer.of(plain), literalHead(block.length), block]);
+
 export function encodeBlock(height: number, block: Uint8Array, sources: BlockSources, isCompact = false): Uint8Array {
   const bytes = viewOf(block);
   const pieces: Buffer[] = [];

@@ -49,7 +49,8 @@ export class Bodies {
     const isWithExpiry = expiresMs !== null && isCompact(this.#table) && fitsRun(record);
     if (!isWithExpiry) writes.push([hashKey('body', hash), record]);
     if (expiresMs !== null) writes.push([expiryKey(expiresMs, hash), isWithExpiry ? record : new Uint8Array(0)]);
-    await Promise.all([dropped, this.#table.write(writes)]);
+    // An admission waits for this, and would otherwise wait for all rows of the last blocks too.
+    await Promise.all([dropped, this.#table.writeAhead(writes)]);
   }
 
   /** The stored form. */

@@ -37,7 +37,7 @@ export async function copyLmdb(path: string, to: string): Promise<void> {
 
 /** LMDB in the directory `path`. "Committed" means synced. */
 export function openLmdb(path: string, options: { readonly readOnly: boolean }): Database {
-  return open<Buffer, Buffer>({
+  const settings = {
     path,
     readOnly: options.readOnly,
     keyEncoding: 'binary',
@@ -45,7 +45,18 @@ export function openLmdb(path: string, options: { readonly readOnly: boolean }):
     overlappingSync: false,
     // The table makes its own batches. lmdb's have a promise that nobody gets, so a failed commit would end the process with an error without a code.
     eventTurnBatching: false,
+    // For `beginBatch`. lmdb documents it, but its types lack it.
+    txnStartThreshold: 1,
     cache: false,
     noSubdir: false,
-  });
+  } as const;
+  return open<Buffer, Buffer>(settings);
+}
+
+/**
+ * `batch`, begun at once. lmdb would wait for the next turn of the event loop, and so for the syncs of the write-ahead log, which can run beside its own.
+ * It checks `txnStartThreshold` only at a further operation.
+ */
+export function beginBatch(db: Database, action: () => void): Promise<unknown> {
+  return Promise.all([db.batch(action), db.batch(() => undefined)]);
 }

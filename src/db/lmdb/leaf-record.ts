@@ -83,8 +83,10 @@ export function encodeLeaf(leaf: Uint8Array, chain: string, isCompact = false): 
       : deflateRawSync(packed, { ...settings, dictionary });
     if (small.length < bytes.length) return Buffer.concat([Buffer.of(isCompact ? SPLIT : deflated), small]);
   }
-  return Buffer.concat([Buffer.from([plain]), bytes]);
+  return plainLeaf(leaf);
 }
+
+export const plainLeaf = (leaf: Uint8Array): Uint8Array => Buffer.concat([Buffer.of(plain), leaf]);
 
 /** Throws STORE_DAMAGED. */
 export function decodeLeaf(index: number, record: Uint8Array, chain: string): Uint8Array {

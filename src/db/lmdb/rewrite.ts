@@ -3,7 +3,7 @@ import { open, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ChainError } from '../../errors/chain-error.ts';
 import { syncDirectory } from '../../files/sync-directory.ts';
-import { openLmdb, type Database, type DatabaseRange } from './database.ts';
+import { beginBatch, openLmdb, type Database, type DatabaseRange } from './database.ts';
 
 /** One step of the copy blocks the event loop for a few milliseconds. */
 const STEP_ENTRIES_MAX = 2_000;
@@ -64,7 +64,7 @@ export class RewritableLmdb implements Database {
   batch(action: () => void): Promise<unknown> {
     if (this.#failure !== undefined) return Promise.reject(this.#failure);
     if (this.#paused !== undefined) return this.#paused.then(() => this.batch(action));
-    this.#lastBatch = this.#db.batch(action);
+    this.#lastBatch = beginBatch(this.#db, action);
     return this.#lastBatch;
   }
 

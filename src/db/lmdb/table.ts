@@ -4,8 +4,11 @@ import { DenseDatabase } from './dense-database.ts';
 import { causeOfCommit, storeFailure } from './failure.ts';
 import { RewritableLmdb } from './rewrite.ts';
 
-/** One write: a value, or null to delete. */
-export type Write = readonly [key: Buffer, value: Uint8Array | null];
+/**
+ * One write: a value, or null to delete. `pack` makes a smaller form of the value for the disk, which its readers must accept too. It runs only when
+ * the transaction begins, so a value that is read or replaced before that is neither unpacked nor packed.
+ */
+export type Write = readonly [key: Buffer, value: Uint8Array | null, pack?: () => Uint8Array];
 
 export interface KeyRange {
   /** Inclusive lower bound. */
@@ -16,12 +19,12 @@ export interface KeyRange {
   readonly limit?: number;
 }
 
-/** By the key as Latin-1 text; the last write of a key wins. */
-type Layer = Map<string, Write>;
-
-interface Waiting {
-  readonly resolve: () => void;
-  readonly reject: (error: ChainError) => void;
+/** The batches that share one transaction. */
+interface Layer {
+  /** By the key as Latin-1 text; the last write of a key wins. */
+  readonly writes: Map<string, Write>;
+  readonly callers: { readonly resolve: () => void; readonly reject: (error: ChainError) => void }[];
+  state: 'lingering' | 'ahead' | 'due' | 'writing';
 }
 
 /**
@@ -30,10 +33,10 @@ interface Waiting {
  * Durability: one LMDB transaction runs at a time, on LMDB's writer thread. All calls that arrive in the meantime share the next transaction and
  * its fdatasync (overlappingSync is off, so "committed" means synced). A call with `lingerMs` waits until then for others; a call without it starts
  * the transaction for all. The promise of `write` resolves after the sync. Batches become durable in the order of the calls: if batch n is on disk,
- * so is n-1.
+ * so is n-1. Only `writeAhead` overtakes batches that linger.
  *
  * Visibility: a batch is visible to every read from the moment `write` is called. Until it is synced, it is in a layer in memory, which reads check
- * first, newest first. There are at most two layers: one that is being written, and one that waits for the next transaction. A caller that must not
+ * first, newest first. There are at most three layers: one that is being written, one that goes ahead, and one that waits. A caller that must not
  * act on unsynced data waits for the promise.
  *
  * After a failed write nothing more is written: the file is in the state of an earlier batch, and another write would leave a hole. Reads still
@@ -43,7 +46,6 @@ export class Table {
   readonly #path: string;
   readonly #db: Database;
   readonly #layers: Layer[] = [];
-  #waiting: Waiting[] = [];
   #writer: Promise<void> | undefined;
   #lingering: NodeJS.Timeout | undefined;
   #failure: ChainError | undefined;
@@ -69,7 +71,7 @@ export class Table {
     if (this.#layers.length > 0) {
       const name = key.toString('latin1');
       for (let i = this.#layers.length - 1; i >= 0; i--) {
-        const write = (this.#layers[i] as Layer).get(name);
+        const write = (this.#layers[i] as Layer).writes.get(name);
         if (write !== undefined) return write[1] ?? undefined;
       }
     }
@@ -127,59 +129,78 @@ export class Table {
 
   /** All writes or none; see the class comment. The caller must not change the values afterwards. `lingerMs`: how long the write may wait for others. */
   write(writes: readonly Write[], lingerMs = 0): Promise<void> {
-    if (this.#failure !== undefined) {
-      this.#keep(writes, this.#layers.at(-1));
-      return Promise.reject(this.#failure);
-    }
-    if (this.#closed) return Promise.reject(new ChainError('STORE_CLOSED', { operation: 'write' }));
-    this.#keep(writes, this.#waiting.length > 0 ? this.#layers.at(-1) : undefined);
-    const done = new Promise<void>((resolve, reject) => {
-      this.#waiting.push({ resolve, reject });
-    });
-    if (lingerMs === 0) this.#startWriter();
-    else this.#lingering ??= setTimeout(() => this.#startWriter(), lingerMs);
+    if (this.#closed && this.#failure === undefined)
+      return Promise.reject(new ChainError('STORE_CLOSED', { operation: 'write' }));
+    const layer = this.#waitingLayer() ?? this.#newLayer(this.#layers.length, 'lingering');
+    const done = this.#keep(writes, layer);
+    if (lingerMs === 0) this.#endLingering();
+    else this.#lingering ??= setTimeout(() => this.#endLingering(), lingerMs);
     return done;
   }
 
-  #startWriter(): void {
-    clearTimeout(this.#lingering);
-    this.#lingering = undefined;
-    this.#writer ??= this.#writeWaiting();
+  /** The same at once, but without the writes that linger. These must not have its keys, and it must not depend on them. */
+  writeAhead(writes: readonly Write[]): Promise<void> {
+    if (this.#waitingLayer()?.state !== 'lingering') return this.write(writes);
+    const before = this.#layers.at(-2);
+    const done = this.#keep(writes, before?.state === 'ahead' ? before : this.#newLayer(-1, 'ahead'));
+    this.#startWriter();
+    return done;
   }
 
-  /** Adds the writes to a layer that is not being written, or to a new one. */
-  #keep(writes: readonly Write[], into: Layer | undefined): void {
-    const layer: Layer = into ?? new Map<string, Write>();
-    for (const write of writes) layer.set(write[0].toString('latin1'), write);
-    if (into === undefined) this.#layers.push(layer);
+  #waitingLayer(): Layer | undefined {
+    const last = this.#layers.at(-1);
+    return last?.state === 'writing' ? undefined : last;
+  }
+
+  #newLayer(at: number, state: Layer['state']): Layer {
+    const layer: Layer = { writes: new Map(), callers: [], state };
+    this.#layers.splice(at, 0, layer);
+    return layer;
+  }
+
+  #keep(writes: readonly Write[], layer: Layer): Promise<void> {
+    for (const write of writes) layer.writes.set(write[0].toString('latin1'), write);
+    if (this.#failure !== undefined) return Promise.reject(this.#failure);
+    return new Promise((resolve, reject) => layer.callers.push({ resolve, reject }));
+  }
+
+  #endLingering(): void {
+    clearTimeout(this.#lingering);
+    this.#lingering = undefined;
+    const layer = this.#waitingLayer();
+    if (layer !== undefined) layer.state = 'due';
+    this.#startWriter();
+  }
+
+  #startWriter(): void {
+    if (this.#failure === undefined) this.#writer ??= this.#writeWaiting();
   }
 
   async #writeWaiting(): Promise<void> {
     // Calls of the same event-loop turn share one transaction.
     await Promise.resolve();
-    while (this.#waiting.length > 0) {
-      const group = this.#waiting;
-      const [layer] = this.#layers;
-      this.#waiting = [];
+    for (let layer = this.#layers[0], wasAhead = false; layer !== undefined; layer = this.#layers[0]) {
+      if (wasAhead && layer.state === 'lingering') break;
+      wasAhead = layer.state === 'ahead';
+      layer.state = 'writing';
       try {
-        await this.#commit((layer as Layer).values());
+        await this.#commit(layer.writes.values());
       } catch (error) {
         this.#failure = storeFailure(this.#path, 'write', await causeOfCommit(error));
-        for (const call of [...group, ...this.#waiting]) call.reject(this.#failure);
-        this.#waiting = [];
+        for (const { reject } of this.#layers.flatMap(({ callers }) => callers)) reject(this.#failure);
         break;
       }
       this.#layers.shift();
-      for (const call of group) call.resolve();
+      for (const { resolve } of layer.callers) resolve();
     }
     this.#writer = undefined;
   }
 
   async #commit(writes: Iterable<Write>): Promise<void> {
     await this.#db.batch(() => {
-      for (const [key, value] of writes) {
+      for (const [key, value, pack] of writes) {
         if (value === null) this.#db.remove(key);
-        else this.#db.put(key, asBuffer(value));
+        else this.#db.put(key, asBuffer(pack?.() ?? value));
       }
     });
   }
@@ -204,7 +225,7 @@ export class Table {
   async close(): Promise<void> {
     if (this.#closed) return;
     this.#closed = true;
-    this.#startWriter();
+    this.#endLingering();
     await this.#writer;
     await this.#db.close();
   }
@@ -227,7 +248,7 @@ export class Table {
     const to = range.to.toString('latin1');
     for (const layer of this.#layers) {
       // Latin-1 strings compare like the bytes that they represent.
-      for (const [name, [, value]] of layer) if (name >= from && name < to) found.set(name, value !== null);
+      for (const [name, [, value]] of layer.writes) if (name >= from && name < to) found.set(name, value !== null);
     }
     const names = [...found.keys()].sort();
     if (range.reverse === true) names.reverse();

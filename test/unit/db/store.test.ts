@@ -1,7 +1,10 @@
-import { describe, expect, test } from 'vitest';
+import { statSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import fc from 'fast-check';
 import { openStoreForReading } from '../../../src/db/index.ts';
 import { hashKey } from '../../../src/db/lmdb/key.ts';
+import { RewritableLmdb } from '../../../src/db/lmdb/rewrite.ts';
 import { blockOf, chain, hashOf, minuteOf, opened, temporaryFolder } from './fixture.ts';
 import type { Hash } from '../../../src/types/brand.ts';
 
@@ -62,6 +65,33 @@ describe('a committed block', () => {
     await store.local.put('other', new Uint8Array([1]));
     await Promise.all(lingering);
     expect(store.durableHeight()).toBe(2);
+  });
+
+  test('that may wait does not hold up a body, which a crash keeps without it', async () => {
+    const dir = temporaryFolder();
+    const store = await opened(dir);
+    const lingering = store.commitBlock(blockOf(1), 600_000);
+    const bodies = ['first', 'second'].map((text) => Buffer.from(text));
+    for (const body of bodies) await store.putBody(hashOf(body), body);
+    expect([store.lastHeight(), store.durableHeight()]).toEqual([1, -1]);
+    expect([...store.bodyHashes()].sort()).toEqual(bodies.map(hashOf).sort());
+    await store.close();
+    await lingering;
+    expect((await opened(dir)).lastHeight()).toBe(1);
+  });
+
+  test('that may wait keeps the deletion of a body before its return', async () => {
+    const dir = temporaryFolder();
+    const store = await opened(dir);
+    const body = Buffer.from('body');
+    await Promise.all([
+      store.commitBlock(blockOf(1), 600_000),
+      store.putBody(hashOf(body), body),
+      store.deleteBody(hashOf(body)),
+      store.commitBlock(blockOf(2), 600_000),
+      store.putBody(hashOf(body), body),
+    ]);
+    expect([...store.bodyHashes()]).toEqual([hashOf(body)]);
   });
 
   test('that waits is written after its time, and when the store is closed', async () => {
@@ -266,4 +296,16 @@ test('a closed store refuses reads and writes with a code', async () => {
   // Nobody waits for this one. Vitest fails if its promise rejects.
   store.local.save('x', '1');
   expect(store.chain).toBe(chain);
+});
+
+test('a transaction runs while the event loop is busy, as it is with a sync of the write-ahead log', async () => {
+  const dir = temporaryFolder();
+  const db = new RewritableLmdb(dir);
+  onTestFinished(() => db.close());
+  const size = (): number => statSync(join(dir, 'data.mdb')).size;
+  const [before, deadlineMs] = [size(), performance.now() + 20_000];
+  const written = db.batch(() => void db.put(Buffer.from('key'), Buffer.alloc(100_000)));
+  while (size() === before && performance.now() < deadlineMs);
+  expect(size()).toBeGreaterThan(before);
+  await written;
 });
