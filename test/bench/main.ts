@@ -2,6 +2,7 @@
 const benches: Readonly<Record<string, () => Promise<(args: readonly string[]) => Promise<void>>>> = {
   commit: async () => (await import('./commit/commit.ts')).benchCommit,
   admission: async () => (await import('./admission/admission.ts')).benchAdmission,
+  cluster: async () => (await import('./cluster/cluster.ts')).benchCluster,
   conditions: async () => (await import('./conditions.ts')).benchConditions,
   distant: async () => (await import('./distant.ts')).benchDistant,
   audit: async () => (await import('./audit.ts')).benchAudit,

@@ -23,9 +23,16 @@ function ticksOf(pid: number, field = 11): number {
 }
 
 /** Anonymous memory in bytes: pages of mapped files, which the kernel takes back, do not count. */
-export function anonymousBytes(pid: number): number {
-  const found = /^RssAnon:\s+(\d+) kB$/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'));
-  return Number(found?.[1] ?? Number.NaN) * 1_024;
+export const anonymousBytes = (pid: number): number => procField(pid, 'status', 'RssAnon') * 1_024;
+
+/** The most resident memory that the process has had, with mapped files. */
+export const peakBytes = (pid: number): number => procField(pid, 'status', 'VmHWM') * 1_024;
+
+/** From sockets and files. */
+export const bytesRead = (pid: number): number => procField(pid, 'io', 'rchar');
+
+function procField(pid: number, file: string, name: string): number {
+  return Number(new RegExp(`^${name}:\\s+(\\d+)`, 'm').exec(readFileSync(`/proc/${pid}/${file}`, 'utf8'))?.[1]);
 }
 
 /** What the files really take, not how long they say that they are. */
