@@ -1,6 +1,7 @@
 /**
  * Runs the tests, and ends with one plain line `N passed, N failed, N skipped`. Exits with 1 if anything failed or was skipped, or did not run.
- *   (nothing), rest               a part of `.ci/run`
+ *   (nothing)                     the first part of `.ci/run`
+ *   rest [--without-kubelet]      its second part
  *   all                           every test file
  *   shard NAME... | --list        shards, or their list as JSON
  *   TIER [ARGUMENTS]              a whole tier; the arguments are for vitest, such as a part of a file name

@@ -5,6 +5,14 @@ on:
   push:
     branches: [main]
     tags: ['v*']
+  schedule:
+    - cron: '17 2 * * *'
+  workflow_dispatch:
+
+# A push to a pull request cancels its earlier run. Every other run has a group of its own.
+concurrency:
+  group: ${{ github.workflow }}-${{ github.event.pull_request.number || github.run_id }}
+  cancel-in-progress: true
 
 permissions:
   contents: read
@@ -14,7 +22,52 @@ defaults:
     shell: bash
 
 jobs:
-  quick:
+  # All that a pull request runs. It also runs on main, because pull requests can read only that branch's cache and their own.
+  without-kubelet:
+    runs-on: ubuntu-24.04
+    # Tests install Debian's packages, create namespaces and mounts, and wait for orphaned processes to be reaped.
+    container: &container
+      image: golang:1.26-bookworm
+      options: --privileged --init
+      volumes: ['/usr/share/miniconda:/usr/share/miniconda']
+    # Up to 45 minutes of tests; with a cold cache, Kubernetes is compiled too.
+    timeout-minutes: 90
+    env:
+      CACHE_NAME: without-kubelet
+      KUBECTL_CHAIN_BINARIES: /var/cache/kubectl-chain
+    steps:
+      - &checkout-with-history
+        uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
+        with: { persist-credentials: false, fetch-depth: 0 }
+      - &setup-node
+        uses: actions/setup-node@2028fbc5c25fe9cf00d9f06a71cc4710d4507903 # v6.0.0
+        with: { node-version: 24 }
+      - &setup-tools
+        name: Set up the tools of the tests
+        run: |
+          apt-get update
+          apt-get install --yes --no-install-recommends iproute2 jq less libssl-dev openssh-client
+          echo /usr/share/miniconda/condabin >> "$GITHUB_PATH"
+          git config --system --add safe.directory "$GITHUB_WORKSPACE"
+          echo "GO_VERSION=$(go env GOVERSION)" >> "$GITHUB_ENV"
+      - &restore-binaries
+        id: binaries
+        uses: actions/cache/restore@5a3ec84eff668545956fd18022155c47e93e2684 # v4.2.3
+        with:
+          path: ${{ env.KUBECTL_CHAIN_BINARIES }}
+          key: ${{ env.CACHE_NAME }}-${{ env.GO_VERSION }}-${{ hashFiles('tools/control-plane/*.ts', '**/go.sum', '**/*.go') }}
+      - run: .ci/run --without-kubelet
+      # Also after a failed test, so that the run with its fix compiles nothing.
+      - &save-binaries
+        if: ${{ !cancelled() && steps.binaries.outcome == 'success' && steps.binaries.outputs.cache-hit != 'true' }}
+        uses: actions/cache/save@5a3ec84eff668545956fd18022155c47e93e2684 # v4.2.3
+        with:
+          path: ${{ env.KUBECTL_CHAIN_BINARIES }}
+          key: ${{ steps.binaries.outputs.cache-primary-key }}
+
+  # What CONTRIBUTING.md asks for works without root, and without a prepared machine.
+  laptop:
+    if: github.event_name != 'pull_request'
     runs-on: ubuntu-24.04
     timeout-minutes: 20
     steps:
@@ -23,7 +76,9 @@ jobs:
       - run: npm test
       - run: npm run check
 
+  # Shards, with their soaks and variants, run only after this job.
   list-shards:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch' || github.ref_type == 'tag'
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     outputs:
@@ -45,47 +100,33 @@ jobs:
       matrix:
         shard: ${{ fromJSON(needs.list-shards.outputs.hosted) }}
     runs-on: ubuntu-24.04
-    # Tests install Debian's packages, create namespaces and mounts, and wait for orphaned processes to be reaped.
-    container:
-      image: golang:1.26-bookworm
-      options: --privileged --init
-      volumes: ['/usr/share/miniconda:/usr/share/miniconda']
+    container: *container
     timeout-minutes: 75
     env:
       SHARD: ${{ matrix.shard }}
+      CACHE_NAME: ${{ matrix.shard }}
       KUBECTL_CHAIN_BINARIES: /var/cache/kubectl-chain
     steps:
-      - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
-        with: { persist-credentials: false, fetch-depth: 0 }
-      - uses: actions/setup-node@2028fbc5c25fe9cf00d9f06a71cc4710d4507903 # v6.0.0
-        with: { node-version: 24 }
-      - name: Set up the tools of the tests
-        run: |
-          apt-get update
-          apt-get install --yes --no-install-recommends iproute2 jq libssl-dev
-          echo /usr/share/miniconda/condabin >> "$GITHUB_PATH"
-          git config --system --add safe.directory "$GITHUB_WORKSPACE"
-          echo "GO_VERSION=$(go env GOVERSION)" >> "$GITHUB_ENV"
-      - uses: actions/cache@5a3ec84eff668545956fd18022155c47e93e2684 # v4.2.3
-        with:
-          path: ${{ env.KUBECTL_CHAIN_BINARIES }}
-          key: ${{ matrix.shard }}-${{ env.GO_VERSION }}-${{ hashFiles('tools/control-plane/*.ts', '**/go.sum', '**/*.go') }}
+      - *checkout-with-history
+      - *setup-node
+      - *setup-tools
+      - *restore-binaries
       - run: npm run test:shard -- "$SHARD"
+      - *save-binaries
 
   # A kubelet needs root and cgroup v1; hosted runners have v2. The next two jobs run only code that a maintainer has pushed.
   main:
-    if: github.event_name == 'push'
+    if: github.event_name != 'pull_request'
     runs-on: [self-hosted, linux, x64]
     timeout-minutes: 90
     steps:
-      - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
-        with: { persist-credentials: false, fetch-depth: 0 }
+      - *checkout-with-history
       - run: .ci/run
         env:
           KUBECTL_CHAIN_BINARIES: ${{ runner.tool_cache }}/kubectl-chain
 
   kubelet-shard:
-    if: github.event_name == 'push'
+    if: github.event_name != 'pull_request'
     needs: list-shards
     strategy:
       fail-fast: false
@@ -94,8 +135,7 @@ jobs:
     runs-on: [self-hosted, linux, x64]
     timeout-minutes: 75
     steps:
-      - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
-        with: { persist-credentials: false, fetch-depth: 0 }
+      - *checkout-with-history
       - run: npm run test:shard -- "$SHARD"
         env:
           SHARD: ${{ matrix.shard }}
@@ -103,7 +143,7 @@ jobs:
 
   # Uses no cache, so nothing that a test wrote gets into a release.
   build:
-    if: github.ref_type == 'tag'
+    if: github.event_name == 'push' && github.ref_type == 'tag'
     runs-on: ubuntu-24.04
     # The images take their C libraries from the build machine, and Debian's archive has both architectures.
     container: golang:1.26-bookworm
@@ -125,7 +165,7 @@ jobs:
 
   # The only job that may write. It runs no code of the repository or its dependencies, and has no signing key.
   publish:
-    needs: [quick, shard, main, kubelet-shard, build]
+    needs: [without-kubelet, laptop, shard, main, kubelet-shard, build]
     runs-on: ubuntu-24.04
     timeout-minutes: 20
     permissions:

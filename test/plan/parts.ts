@@ -7,12 +7,25 @@ const QUICK_FILES = without(filesOf('unit', 'sim', 'smoke'), testFiles('**/*.slo
 /** `npm test`. Nothing in it needs Go or root. */
 export const QUICK: readonly Job[] = batchesOf(QUICK_FILES);
 
-/** What `.ci/run` adds: among it, every file that no shard names. */
-export const REST: readonly Job[] = [
+const REST_FILES = without(testFiles('**/*'), [...QUICK_FILES, ...SHARDED_FILES]);
+
+/** Those of them that start the machine of ../install. It needs cgroup v1, which GitHub's runners lack. */
+const KUBELET_FILES = testFiles('install/default');
+
+const restWith = (files: readonly string[]): readonly Job[] => [
   { kind: 'static checks' },
-  ...batchesOf(without(testFiles('**/*'), [...QUICK_FILES, ...SHARDED_FILES])),
+  ...batchesOf(files),
   { kind: 'planted faults' },
 ];
+
+/** What `.ci/run` adds: among it, every file that no shard names. */
+export const REST = restWith(REST_FILES);
+
+function rest(args: readonly string[]): readonly Job[] {
+  if (args.length === 0) return REST;
+  if (args.join(' ') === '--without-kubelet') return restWith(without(REST_FILES, KUBELET_FILES));
+  throw new Error('usage: npm run test:rest [-- --without-kubelet]; to choose tests: npm run test:TIER -- FILE');
+}
 
 function shard(name: string): readonly Job[] {
   const jobs = SHARDS.get(name);
@@ -35,10 +48,8 @@ export function jobsOf([name, ...args]: readonly string[]): readonly Job[] {
   if (name === 'shard') return (args.length > 0 ? args : ['']).flatMap(shard);
   if (isTier(name)) return args.length > 0 ? [selected([name], args)] : batchesOf(filesOf(name));
   if (name === 'store' || name === 'cometbft')
-    return args.length > 0
-      ? [selected(['cluster', 'cli'], args, VARIANTS[name])]
-      : [...SHARDS.keys()].filter((one) => one.startsWith(`on-${name}`)).flatMap(shard);
-  if (name === 'rest' && args.length === 0) return REST;
+    return args.length > 0 ? [selected(['cluster', 'cli'], args, VARIANTS[name])] : shard(`on-${name}`);
+  if (name === 'rest') return rest(args);
   if (name === 'all' && args.length === 0) return [...QUICK, ...REST, ...batchesOf(SHARDED_FILES)];
   throw new Error(`to choose tests, name their tier: npm run test:TIER -- FILE (${Object.keys(TIERS).join(', ')})`);
 }

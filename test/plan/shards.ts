@@ -1,5 +1,5 @@
 /** All tests that `.ci/run` leaves out, in shards for at most 30 minutes on two cores. ../README.md says which to run after a change. */
-import { filesOf, testFiles, without } from '../tiers.ts';
+import { testFiles } from '../tiers.ts';
 import { batchesOf, type Environment, type Job, type Soak } from './jobs.ts';
 
 const FILE_SHARDS = {
@@ -39,24 +39,8 @@ export const VARIANTS = { store: { PLAYGROUND_STORE: 'chain' }, cometbft: { PLAY
 /** The other files need an etcd, a cluster that works without a quorum, nodes in further clusters, or earlier rules. */
 const ON_STORE = testFiles('cluster/{approvals,mutations,peers,taken-names}');
 
-const ON_COMETBFT = without(
-  filesOf('cluster', 'cli'),
-  // These have no chain, create their own, or need earlier rules.
-  testFiles(
-    'tools/*',
-    'cli/commands',
-    'cluster/{govern/add-ons,company/*,controllers/*,helm/*,pull-request/*,who-can/*}',
-    'cluster/{cometbft,kubeconfig,match-conditions,oidc,playground,quickstart,tutorial,upgrade,webhook-configuration}',
-    'cluster/{histories,match-conditions,metering,mutations,year}/*',
-  ),
-);
-const COMETBFT_SHARDS = 3;
-
-const onCometbft = (index: number): readonly Job[] =>
-  batchesOf(
-    ON_COMETBFT.filter((_, i) => i % COMETBFT_SHARDS === index),
-    VARIANTS.cometbft,
-  );
+/** What depends on the engine: votes and admission, nodes that lie or are killed, and the loss of the quorum. */
+const ON_COMETBFT = testFiles('cluster/{approvals,nodes,outage}');
 
 const soak = (name: string, env?: Environment): Soak => ({ kind: 'soak', name, env });
 
@@ -90,7 +74,7 @@ const SOAK_SHARDS = {
 export const SHARDS: ReadonlyMap<string, readonly Job[]> = new Map<string, readonly Job[]>([
   ...Object.entries(FILE_SHARDS).map(([name, files]) => [name, batchesOf(files)] as const),
   ['on-store', batchesOf(ON_STORE, VARIANTS.store)],
-  ...Array.from({ length: COMETBFT_SHARDS }, (_, i) => [`on-cometbft-${i + 1}`, onCometbft(i)] as const),
+  ['on-cometbft', batchesOf(ON_COMETBFT, VARIANTS.cometbft)],
   ...Object.entries(SOAK_SHARDS),
 ]);
 

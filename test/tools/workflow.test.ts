@@ -19,7 +19,7 @@ const { jobs } = parse(readFileSync(join(ROOT, WORKFLOW), 'utf8')) as { jobs: Re
 
 test('no pull request runs on the self-hosted runner', () => {
   for (const job of Object.values(jobs).filter((each) => each['runs-on'].includes('self-hosted')))
-    expect(job.if).toBe("github.event_name == 'push'");
+    expect(job.if).toBe("github.event_name != 'pull_request'");
 });
 
 test('only the job that publishes gets more permissions, and it waits for all others', () => {

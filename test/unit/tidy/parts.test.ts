@@ -1,6 +1,7 @@
 import { existsSync, globSync, readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
+import { parse } from 'yaml';
 import type { Job } from '../../plan/jobs.ts';
 import { jobsOf, QUICK, REST } from '../../plan/parts.ts';
 import { KUBELET_SHARDS, SHARDS } from '../../plan/shards.ts';
@@ -37,11 +38,67 @@ test('the tests that build a Go verifier are not in `npm test`', () => {
   expect(filesIn(QUICK).filter((file) => file.startsWith('test/vectors/go/'))).toEqual([]);
 });
 
-test('the workflow knows which shards start a kubelet', () => {
-  const withMachine = [...SHARDS].filter(([, shard]) =>
-    [...filesIn(shard), ...soaksIn(shard)].some((file) => read(file).includes('Machine.start(')),
+/** By itself, or in a module of the directory that has its name. */
+const startsKubelet = (file: string): boolean =>
+  [file, ...globSync(`${file.replace(/\.test\.ts$/, '')}/*.ts`, { cwd })].some((path) =>
+    /\bMachine\.start\(/.test(read(path)),
   );
+
+test('the workflow knows which shards start a kubelet', () => {
+  const withMachine = [...SHARDS].filter(([, shard]) => [...filesIn(shard), ...soaksIn(shard)].some(startsKubelet));
   expect(withMachine.map(([name]) => name)).toEqual(KUBELET_SHARDS);
+});
+
+interface WorkflowJob {
+  readonly if?: string;
+  readonly needs?: string | readonly string[];
+  readonly 'runs-on': string | readonly string[];
+  readonly steps: readonly { readonly run?: string }[];
+}
+const workflow = parse(read('.github/workflows/ci.yaml')) as { on: object; jobs: Record<string, WorkflowJob> };
+
+/** The names of the jobs that an event starts. Their conditions only compare its fields, and join that with `&&` and `||`. */
+function startedBy(eventName: string, refType = 'branch'): string[] {
+  const event: Record<string, string> = { event_name: eventName, ref_type: refType };
+  const isTrue = (comparison: string): boolean => {
+    const [, field = '', operator, value] = /^github\.(\w+) ([=!]=) '(\w+)'$/.exec(comparison) ?? [];
+    if (!(field in event)) throw new Error(`this test does not understand the condition ${comparison}`);
+    return (event[field] === value) === (operator === '==');
+  };
+  const isStarted = (name: string): boolean => {
+    const { if: condition, needs = [] } = workflow.jobs[name] as WorkflowJob;
+    const isWanted = condition?.split(' || ').some((part) => part.split(' && ').every(isTrue)) ?? true;
+    return isWanted && [needs].flat().every(isStarted);
+  };
+  return eventName in workflow.on ? Object.keys(workflow.jobs).filter(isStarted) : [];
+}
+
+test('a pull request runs what `.ci/run` runs, less the kubelet, on a hosted runner', () => {
+  const started = startedBy('pull_request').map((name) => workflow.jobs[name] as WorkflowJob);
+  expect(started.map((job) => job['runs-on'])).toEqual(['ubuntu-24.04']);
+  const commands = started.flatMap(({ steps }) =>
+    steps.flatMap(({ run = '' }) => run.match(/^(?:npm|\.ci).*/gm) ?? []),
+  );
+  expect(commands).toEqual(['.ci/run --without-kubelet']);
+  expect(read('.ci/run').match(/^npm .*?(?= 2>&1)/gm)).toEqual(['npm test', 'npm run test:rest -- "$@"']);
+
+  const rest = jobsOf(['rest', '--without-kubelet']);
+  expect(filesIn([...QUICK, ...rest])).toEqual(inCi.filter((file) => !startsKubelet(file)));
+  expect(rest.filter((job) => job.kind !== 'batch')).toEqual(REST.filter((job) => job.kind !== 'batch'));
+});
+
+test('shards run nightly, by hand and for tags, and only a pushed tag is published', () => {
+  const names = Object.keys(workflow.jobs);
+  const tests = names.filter((name) => name !== 'build' && name !== 'publish');
+  expect(startedBy('push', 'tag')).toEqual(names);
+  expect(startedBy('schedule')).toEqual(tests);
+  for (const refType of ['branch', 'tag']) expect(startedBy('workflow_dispatch', refType)).toEqual(tests);
+  expect(startedBy('push')).toEqual(tests.filter((name) => !name.includes('shard')));
+});
+
+test('one shard runs approvals, nodes and an outage on CometBFT', () => {
+  const files = ['approvals', 'nodes', 'outage'].map((name) => `test/cluster/${name}.test.ts`);
+  expect(jobsOf(['cometbft'])).toMatchObject([{ files, env: { PLAYGROUND_ENGINE: 'cometbft' } }]);
 });
 
 test.each([1, 2, 3, 4, 5, 6, 7, 8, 9])('CI runs one of the main tests of P%i', (promise) => {
@@ -74,6 +131,10 @@ test('the map names every shard and every directory of sources, and nothing else
   );
   expect([...SHARDS.keys(), ...directories].filter((name) => !named.includes(name))).toEqual([]);
   expect(named.filter((name) => !SHARDS.has(name) && !existsSync(join(cwd, name)))).toEqual([]);
+});
+
+test('an unknown argument for the rest is an error', () => {
+  expect(() => jobsOf(['rest', '--without-root'])).toThrow(/--without-kubelet/);
 });
 
 test('an unknown shard is an error that lists the shards', () => {
