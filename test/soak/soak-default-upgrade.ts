@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'vitest';
+import { APP_VERSION_NEWEST } from '../../src/ledger/index.ts';
 import { version } from '../../src/version.ts';
 import { prepareCompany } from '../install/default/site.ts';
 import { buildRelease } from '../install/earlier-release.ts';
@@ -65,7 +66,7 @@ async function decide(people: People, command: string): Promise<void> {
 
 async function upgradeRules(people: People): Promise<void> {
   await decide(people, 'kubectl chain propose upgrade');
-  expect(await people.must('carol', 'kubectl chain status -o json')).toMatch(/"appVersion": 9/);
+  expect(await people.must('carol', 'kubectl chain status -o json')).toContain(`"appVersion": ${APP_VERSION_NEWEST}`);
 }
 
 async function finish(people: People, id: string): Promise<void> {
