@@ -1,8 +1,10 @@
 import { describe, expect, it } from 'vitest';
+import { APP_VERSION_NEWEST } from '../../src/ledger/index.ts';
 import { shortOfCoverage } from './runner/coverage.ts';
-import { byzantineKinds, parseOptions, stormMsDefault } from './runner/options.ts';
+import { byzantineKinds, outdated, parseOptions, stormMsDefault } from './runner/options.ts';
 import { explain } from './runner/report.ts';
 import { replayCommand } from './runner/simulate.ts';
+import { rulesOf } from './world/rules.ts';
 import { World } from './world/world.ts';
 
 describe('the checker itself', () => {
@@ -29,8 +31,15 @@ describe('the checker itself', () => {
     expect(await hash(8)).not.toBe(seven);
   });
 
+  it('notices an upgrade that does not happen', async () => {
+    const world = new World({ seed: 1, nodes: 1, byzantine: 0, heights: 1, stormMs: 0, kind: outdated });
+    world.workload.submit = () => undefined;
+    expect((await world.run()).violation).toMatch(`upgrade: no block has version ${APP_VERSION_NEWEST} `);
+  });
+
   it('notices runs that tested nothing', () => {
-    const idle = { seed: 1, nodes: 4, byzantine: 1, heights: 1, faults: {}, coverage: {}, ok: true, traceHash: '' };
+    const options = { seed: 1, nodes: 4, byzantine: 1, heights: 1 };
+    const idle = { ...options, rules: rulesOf(options), faults: {}, coverage: {}, ok: true, traceHash: '' };
     expect(shortOfCoverage(Array.from({ length: 20 }, () => idle)).length).toBeGreaterThan(10);
   });
 });
@@ -51,6 +60,8 @@ describe('the command line of the simulator', () => {
       stormMs: 900,
       without: ['crash'],
       director: 'starve' as const,
+      rules: 7,
+      receipts: 'off' as const,
     };
     const words = replayCommand(options).split(' -- ')[1]?.split(' ') ?? [];
     expect(parseOptions(words)).toEqual({ ...options, runs: 1 });
@@ -63,6 +74,10 @@ describe('the command line of the simulator', () => {
     [['--nodes', '0']],
     [['--byzantine', '4']],
     [['--kind', 'nice']],
+    [['--receipts', 'yes']],
+    [['--rules', '0']],
+    [['--rules', `${APP_VERSION_NEWEST + 1}`]],
+    [['--rules', `${APP_VERSION_NEWEST}`, '--kind', outdated]],
   ])('refuses %j with the usage', (words) => {
     expect(() => parseOptions(words)).toThrow(/npm run sim/);
   });

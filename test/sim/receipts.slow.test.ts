@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { APP_VERSION_NEWEST } from '../../src/ledger/index.ts';
 import { FIRST_SELECTED_SEED } from '../seed.ts';
 import { total } from './runner/coverage.ts';
 import { firstViolation } from './runner/report.ts';
@@ -10,7 +11,7 @@ const fixedSeeds = 10;
 const selectedSeeds = 2;
 const restoredSeeds = 4;
 const raceSeeds = 4;
-const run = (seed: number): SimOptions => ({ ...scenarioOf(seed), rules: 7 });
+const run = (seed: number): SimOptions => ({ ...scenarioOf(seed), rules: APP_VERSION_NEWEST, receipts: 'on' });
 /** A node that has lost its list, or got an old backup: it must not report its receipts as committed. */
 const restored = (seed: number): SimOptions => ({
   seed,
@@ -18,7 +19,8 @@ const restored = (seed: number): SimOptions => ({
   byzantine: 1,
   heights: 8,
   kind: recovered,
-  rules: 6,
+  rules: APP_VERSION_NEWEST,
+  receipts: 'on',
 });
 
 const race = (seed: number): SimOptions => ({ ...restored(seed), kind: censor });

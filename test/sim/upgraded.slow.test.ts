@@ -18,7 +18,8 @@ describe('P9 and P7: the committee activates new rules, and the program of one n
     expect(selected.failure).toBeNull();
     const runsWith = (event: string): number =>
       fixed.results.filter(({ coverage }) => (coverage[event] ?? 0) > 0).length;
-    expect(runsWith('upgraded')).toBeGreaterThanOrEqual(4);
-    expect(runsWith('stopped-outdated')).toBeGreaterThanOrEqual(3);
+    expect(runsWith('upgraded')).toBe(fixedSeeds);
+    expect(runsWith('upgraded-in-storm')).toBeGreaterThan(0);
+    expect(runsWith('stopped-outdated')).toBeGreaterThanOrEqual(fixedSeeds - 1);
   });
 });

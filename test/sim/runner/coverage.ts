@@ -96,8 +96,11 @@ const faultsMin: Readonly<Record<string, number>> = {
   'state-fetched': 3,
 };
 
-/** For committees of several sizes: with one faulty node of four, hardly any run reaches these. */
+/** For committees of several sizes, and drawn rules: with one faulty node of four, or with pinned rules, hardly any run reaches these. */
 const mixedMin: Readonly<Record<string, number>> = {
+  upgraded: 8,
+  'upgraded-in-storm': 5,
+  receipted: 240,
   relock: 10,
   unlock: 3,
   'byzantine-lie-handover': 20,

@@ -1,3 +1,4 @@
+import { APP_VERSION_NEWEST } from '../../../src/ledger/index.ts';
 import { EMBEDDED_VALIDATORS_MAX, VALIDATORS_MAX } from '../../../src/schema/limits.ts';
 
 /** `--name value` pairs; any other argument is an error with the list of options. */
@@ -17,8 +18,10 @@ export interface CommandOptions {
   readonly founding?: 'slow';
   /** Only storm, calm and rest. */
   readonly phases?: 'short';
-  /** The version of the rules that the chain begins with; 1 by default, and 7 for more than 23 nodes. From 6 on it has receipts. */
+  /** The version of the rules that the chain begins with, and keeps unless a node is outdated; random by default, mostly the newest. */
   readonly rules?: number;
+  /** For rules that leave the choice; random by default. */
+  readonly receipts?: 'on' | 'off';
   /** Kinds of faults that are left out. */
   readonly without: readonly string[];
   /** How long the faults last. */
@@ -45,7 +48,7 @@ export const byzantineKinds = [
 ] as const;
 /** Never random: a correct node whose data folder is an old backup or lost, and that was told so, like with `chain-node restore`. */
 export const recovered = 'recovered';
-/** Never random: a correct node with a program that does not know the rules that the committee activates in the storm. */
+/** Never random: a correct node with a program that does not know the rules that the committee activates. */
 export const outdated = 'outdated';
 /** Never random: a proposer that leaves out all changes, in a world without other faults: see `closing-race.ts`. */
 export const censor = 'censor';
@@ -71,7 +74,7 @@ const defaults: Record<string, number> = {
 const kindNames = [...new Set<ByzantineKind>(byzantineKinds), recovered, outdated, censor] as const;
 
 export const usage = `npm run sim -- --seed N [--runs K] [--nodes 4] [--byzantine 1] [--heights H]
-    [--kind ${kindNames.join('|')}] [--storm MS] [--director ${directorPlans.join('|')}] [--founding slow] [--phases short] [--rules N] [--without FAULT,FAULT]
+    [--kind ${kindNames.join('|')}] [--storm MS] [--director ${directorPlans.join('|')}] [--founding slow] [--phases short] [--rules N] [--receipts on|off] [--without FAULT,FAULT]
 npm run sim -- --core SEED [--runs K]`;
 
 /** Throws an Error with the usage. */
@@ -82,6 +85,7 @@ export function parseOptions(words: readonly string[]): CommandOptions {
   let director: DirectorPlan | undefined;
   let founding: 'slow' | undefined;
   let phases: 'short' | undefined;
+  let receipts: 'on' | 'off' | undefined;
   for (let i = 0; i < words.length; i += 2) {
     const name = words[i]?.replace(/^--/, '') ?? '';
     const text = words[i + 1];
@@ -107,6 +111,10 @@ export function parseOptions(words: readonly string[]): CommandOptions {
       phases = text;
       continue;
     }
+    if (name === 'receipts' && (text === 'on' || text === 'off')) {
+      receipts = text;
+      continue;
+    }
     const value = Number(text);
     if (
       !(name in defaults || ['core', 'rules', 'heights', 'storm'].includes(name)) ||
@@ -117,17 +125,22 @@ export function parseOptions(words: readonly string[]): CommandOptions {
       throw new Error(`${words[i] ?? ''} ${text ?? ''} is not understood. Usage: ${usage}`);
     numbers[name] = value;
   }
-  const { seed = 1, runs = 1, nodes = 4, byzantine = 1 } = numbers;
+  const { seed = 1, runs = 1, nodes = 4, byzantine = 1, rules } = numbers;
   const { heights = nodes > EMBEDDED_VALIDATORS_MAX ? 3 : 10, storm = stormMsDefault(nodes) } = numbers;
   if (nodes < 1 || nodes > VALIDATORS_MAX || byzantine >= nodes)
     throw new Error(`1 to ${VALIDATORS_MAX} nodes, and fewer Byzantine ones than nodes. Usage: ${usage}`);
+  // An outdated node needs a later version that it does not know.
+  const rulesMax = kind === outdated ? APP_VERSION_NEWEST - 1 : APP_VERSION_NEWEST;
+  if (rules !== undefined && (rules < 1 || rules > rulesMax))
+    throw new Error(`--rules must be 1 to ${rulesMax}. Usage: ${usage}`);
   const drawn = {
     ...(numbers['core'] === undefined ? {} : { core: numbers['core'] }),
     ...(kind === undefined ? {} : { kind }),
     ...(director === undefined ? {} : { director }),
     ...(founding === undefined ? {} : { founding }),
     ...(phases === undefined ? {} : { phases }),
-    ...(numbers['rules'] === undefined ? {} : { rules: numbers['rules'] }),
+    ...(rules === undefined ? {} : { rules }),
+    ...(receipts === undefined ? {} : { receipts }),
   };
   return { seed, runs, nodes, byzantine, heights, without, stormMs: storm, ...drawn };
 }

@@ -10,7 +10,8 @@ export async function simulate(options: SimOptions): Promise<SimResult> {
 }
 
 export function replayCommand(options: SimOptions): string {
-  const { seed, nodes, byzantine, heights, kind, stormMs, director, founding, phases, rules, without = [] } = options;
+  const { seed, nodes, byzantine, heights, kind, stormMs, director, founding, phases } = options;
+  const { rules, receipts, without = [] } = options;
   return [
     `npm run sim -- --seed ${seed} --nodes ${nodes} --byzantine ${byzantine} --heights ${heights}`,
     ...(kind === undefined ? [] : [`--kind ${kind}`]),
@@ -19,6 +20,7 @@ export function replayCommand(options: SimOptions): string {
     ...(founding === undefined ? [] : [`--founding ${founding}`]),
     ...(phases === undefined ? [] : [`--phases ${phases}`]),
     ...(rules === undefined ? [] : [`--rules ${rules}`]),
+    ...(receipts === undefined ? [] : [`--receipts ${receipts}`]),
     ...(without.length === 0 ? [] : [`--without ${without.join(',')}`]),
   ].join(' ');
 }

@@ -153,6 +153,7 @@ export class Phases {
     timeline.after(300, () => this.#work());
     timeline.after(this.#stormMs, () => this.#freeze());
     if (!this.#world.isBusy) this.#world.setChanges?.begin();
+    this.#world.upgrade?.begin();
     if (this.#world.isSplit) this.#meet();
     this.#sample();
   }
@@ -235,7 +236,13 @@ export class Phases {
           `liveness: ${late.kind} ${late.hash.slice(0, 8)}, taken by node ${late.node.validator} at ${late.atMs.toFixed(0)} ms, is not in the log`,
         );
       const pending = this.#world.setChanges?.pending ?? null;
-      if (pending === null && this.#counted().every(({ height }) => height >= goal)) return this.#finishWork();
+      const isUpgrading = this.#world.upgrade?.isPending === true;
+      if (pending === null && !isUpgrading && this.#counted().every(({ height }) => height >= goal))
+        return this.#finishWork();
+      if (timeline.nowMs >= endMs && isUpgrading)
+        return checker.fail(
+          `upgrade: no block has version ${this.#world.rules.last} of the rules: ${this.#whereTheyAre()}`,
+        );
       if (timeline.nowMs >= endMs && pending !== null)
         return checker.fail(
           `liveness: the change of the set does not come to its end: ${pending}: ${this.#whereTheyAre()}`,

@@ -62,7 +62,7 @@ export class Workload {
   /** Adds one piece of work. */
   next(): void {
     const prng = this.#prng;
-    if (this.#world.isGoverned && prng.chance(0.05)) return this.#govern();
+    if (prng.chance(0.05)) return this.#govern();
     switch (prng.below(6)) {
       case 0:
         return this.propose();

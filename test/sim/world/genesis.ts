@@ -1,5 +1,6 @@
 import { SINCE_VERSION } from '../../../src/types/rules.ts';
 import {
+  APP_VERSION_NEWEST,
   EMBEDDED_VALIDATORS_MAX,
   genesisBytes,
   loadGenesis,
@@ -44,9 +45,13 @@ export function validatorOf(keys: SimKeys, org: OrgId, voteKeyName = `${org} vot
  * A real chain grows above 23 validators only on CometBFT, which cannot be simulated. So such a committee is written into the genesis, without the
  * rules of a genesis, and the embedded engine takes the place of CometBFT.
  */
-export function simGenesis(keys: SimKeys, validators: number, rules?: number): LoadedGenesis {
+export function simGenesis(
+  keys: SimKeys,
+  validators: number,
+  appVersion = APP_VERSION_NEWEST,
+  hasReceipts = false,
+): LoadedGenesis {
   const isLarge = validators > EMBEDDED_VALIDATORS_MAX;
-  const appVersion = rules ?? (isLarge ? SINCE_VERSION.largeCommittees : 1);
   const orgs = Array.from({ length: validators }, (_, index) => orgOf(index));
   const named = validators < setChangesFrom ? orgs : orgs.slice(0, -1);
   const [first = orgOf(0), ...others] = named;
@@ -69,7 +74,7 @@ export function simGenesis(keys: SimKeys, validators: number, rules?: number): L
     policies: [],
     configPolicy: { rule: 'majority', delayMs: 0, votingMs: 3_600_000 },
     params: {
-      ...(appVersion >= SINCE_VERSION.optionalReceipts && { receipts: true }),
+      ...(hasReceipts && appVersion >= SINCE_VERSION.optionalReceipts && { receipts: true }),
       timeoutProposeMs: 500,
       timeoutProposeDeltaMs: 250,
       timeoutVoteMs: 250,

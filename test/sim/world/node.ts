@@ -37,6 +37,8 @@ export type Fault =
 /** Small, so that a run fills, recycles and loses segments. */
 const segmentBytes = 24 * 1024;
 const restartAfterFailureMs = 400;
+/** How often an operator looks whether the node has stopped. */
+const OPERATOR_INTERVAL_MS = 2_000;
 /** As in src/replica/signing/own-transactions.ts. */
 const ownTxLifeMs = 5 * 60_000;
 export const ownTxWaitMs = 10_000;
@@ -169,7 +171,7 @@ export class SimNode implements Endpoint {
   mayBeRecovered = false;
   /** Dead for most of the storm. */
   mayBeAway = false;
-  /** Its program knows only version 1 of the rules. */
+  /** Its program knows no later rules than those of the genesis. */
   isOutdated = false;
   backup: { readonly folder: Folder; readonly database: DatabaseFile } | null = null;
   /** A disk fault was injected, so the process may end because of it. */
@@ -311,11 +313,13 @@ export class SimNode implements Endpoint {
     for (const { life, run } of held) this.enter(life, run);
   }
 
-  /** Its operator installs a release that knows all rules, and restarts it. */
+  /** Its operator installs a release that knows all rules, but only once it has stopped: so it stops in every run, however late the vote ends. */
   takeNewProgram(): void {
     if (!this.isOutdated) return;
+    if (!this.host?.halted) return this.#world.timeline.after(OPERATOR_INTERVAL_MS, () => this.takeNewProgram());
     this.isOutdated = false;
     this.crash('kill');
+    this.start();
   }
 
   /** A copy of the disk, as for a backup. */
@@ -472,7 +476,7 @@ export class SimNode implements Endpoint {
           return world.keys.backend.verifyEd25519(...signed);
         },
       },
-      ...(this.isOutdated ? { appVersionNewest: 1 } : {}),
+      ...(this.isOutdated ? { appVersionNewest: world.rules.first } : {}),
       trace: (rule) => world.cover(rule),
       // During faults, a node that does not know its past could prevent a quorum from signing. So such nodes exist only in a founding without faults.
       openStore: (dir, { chain, local = [] }) =>

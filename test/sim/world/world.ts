@@ -24,6 +24,7 @@ import {
 } from '../runner/options.ts';
 import { Phases } from '../scenarios/phases.ts';
 import { Prng } from './prng.ts';
+import { rulesOf, type SimRules } from './rules.ts';
 import { SetChanges, sparesMax } from '../scenarios/set-changes.ts';
 import { Timeline } from './timeline.ts';
 import { Upgrade } from '../scenarios/upgrade.ts';
@@ -49,8 +50,10 @@ export interface SimOptions {
   readonly founding?: 'slow';
   /** Only storm, calm and rest. */
   readonly phases?: 'short';
-  /** The version of the rules that the chain begins with; 1 by default, and 7 for more than 23 nodes. From 6 on it has receipts. */
+  /** The version of the rules that the chain begins with, and keeps unless a node is outdated; random by default, mostly the newest. */
   readonly rules?: number;
+  /** For rules that leave the choice; random by default. */
+  readonly receipts?: 'on' | 'off';
 }
 
 export interface SimResult {
@@ -58,6 +61,7 @@ export interface SimResult {
   readonly nodes: number;
   readonly byzantine: number;
   readonly heights: number;
+  readonly rules: SimRules;
   readonly faults: Readonly<Record<string, number>>;
   readonly coverage: Readonly<Record<string, number>>;
   readonly ok: boolean;
@@ -85,6 +89,7 @@ export class World {
   readonly network: Network;
   readonly checker: Checker;
   readonly keys = new SimKeys();
+  readonly rules: SimRules;
   readonly genesis: LoadedGenesis;
   readonly workload: Workload;
   readonly history = new History();
@@ -99,6 +104,7 @@ export class World {
   readonly setChanges: SetChanges | null;
   readonly director: Director | null;
   readonly closingRace: ClosingRace | null;
+  readonly upgrade: Upgrade | null;
   /**
    * The committee changes after a short storm, while clients never pause, readers request a checkpoint of every tree, and stores take longer than a
    * height.
@@ -123,7 +129,8 @@ export class World {
     this.#options = options;
     this.validators = options.nodes;
     this.prng = new Prng(options.seed);
-    this.genesis = simGenesis(this.keys, options.nodes, options.rules);
+    this.rules = rulesOf(options);
+    this.genesis = simGenesis(this.keys, options.nodes, this.rules.first, this.rules.hasReceipts);
     const split = options.byzantine > faultyMax(options.nodes);
     this.isSplit = split;
     const crashChance = this.prng.pick([0, 0.0005, 0.002, 0.008]);
@@ -162,7 +169,7 @@ export class World {
         : null;
     this.closingRace = isRace ? new ClosingRace(this) : null;
     this.closingRace?.begin();
-    if (options.kind === outdated) new Upgrade(this, this.prng.fork()).begin();
+    this.upgrade = this.rules.first < this.rules.last ? new Upgrade(this, this.prng.fork()) : null;
     this.#phases = new Phases(this, options.heights, this.stormMs);
     this.#forgets = this.nodes.some(({ mayBeRecovered }) => mayBeRecovered) && this.prng.chance(0.5);
     if (!this.isFoundedSlowly && !this.#forgets && !isRace) scheduleFaults(this, this.stormMs, split);
@@ -176,11 +183,6 @@ export class World {
   /** Its connections always break and return. */
   reconnects(validator: number): boolean {
     return this.kinds.get(validator) === 'reconnecting';
-  }
-
-  /** Clients also propose and delete a policy for their objects. */
-  get isGoverned(): boolean {
-    return this.#options.rules !== undefined;
   }
 
   get isShort(): boolean {
@@ -338,6 +340,7 @@ export class World {
       nodes,
       byzantine,
       heights,
+      rules: this.rules,
       faults: this.#faults,
       coverage: this.#coverage,
       ok: violation === null,

@@ -1,0 +1,41 @@
+import { APP_VERSION_NEWEST, EMBEDDED_VALIDATORS_MAX } from '../../../src/ledger/index.ts';
+import { faultyMax } from '../../../src/math/quorum.ts';
+import { SINCE_VERSION } from '../../../src/types/rules.ts';
+import { censor, outdated } from '../runner/options.ts';
+import { Prng } from './prng.ts';
+import type { SimOptions } from './world.ts';
+
+/** The versions of the chain rules in one run. */
+export interface SimRules {
+  /** In the genesis. */
+  readonly first: number;
+  /** If it is a later one, the committee votes for it. */
+  readonly last: number;
+  readonly hasReceipts: boolean;
+}
+
+const UPGRADE_CHANCE = 0.25;
+
+/** What the options leave open comes from a stream of its own, so that it shifts no other choice of the seed. */
+export function rulesOf(options: SimOptions): SimRules {
+  const { seed, kind, rules, receipts } = options;
+  const prng = new Prng(seed ^ 0x7a1e5);
+  const drawsReceipts = prng.chance(0.5);
+  const drawsUpgrade = prng.chance(UPGRADE_CHANCE) && !needsOwnSchedule(options);
+  // Most real upgrades start from the previous version.
+  const older = prng.chance(0.5) ? APP_VERSION_NEWEST - 1 : prng.between(1, APP_VERSION_NEWEST - 1);
+  const isUpgraded = kind === outdated || (rules === undefined && drawsUpgrade);
+  const first = rules ?? (isUpgraded ? older : APP_VERSION_NEWEST);
+  const wantsReceipts = receipts === undefined ? drawsReceipts || kind === censor : receipts === 'on';
+  return {
+    first,
+    last: isUpgraded ? APP_VERSION_NEWEST : first,
+    hasReceipts: first >= SINCE_VERSION.optionalReceipts ? wantsReceipts : first === SINCE_VERSION.epochs,
+  };
+}
+
+/** A vote would disturb these runs, or could not end: they direct every height, fork, or have only a few heights. */
+function needsOwnSchedule({ nodes, byzantine, kind, director, founding }: SimOptions): boolean {
+  const isDirected = kind === censor || director !== undefined || founding !== undefined;
+  return isDirected || byzantine > faultyMax(nodes) || nodes > EMBEDDED_VALIDATORS_MAX;
+}
