@@ -105,6 +105,10 @@ export async function makeGenesis(
 ): Promise<LoadedGenesis> {
   const document = documentIn('GenesisPlan', planFile, readText('genesis plan', planFile));
   const plan = document.check(() => decodeWith(planSchema, document.value, 'genesis plan'));
+  if (!Object.hasOwn(document.value as object, 'appVersion'))
+    warn(
+      `${planFile}: the plan has no appVersion, so the chain begins with version 1 of the rules; for a new chain, all organisations should add "appVersion: ${APP_VERSION_NEWEST}"`,
+    );
   const descriptors = descriptorFiles
     .map((file) => openNodeDescriptor(file, descriptorLine('node descriptor', file)))
     .toSorted((a, b) => (a.org < b.org ? -1 : 1));

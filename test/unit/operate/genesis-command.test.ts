@@ -1,6 +1,8 @@
+import { execFile } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { expect, onTestFinished, test } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { committeePlan } from '../../../cmd/kubectl-chain/configuration/committee/genesis-plan.ts';
@@ -91,6 +93,28 @@ test('a policy of the plan that can match nothing causes a warning with its line
   const { genesis } = await makeGenesis(layout.planFile, descriptors, (text) => warnings.push(text));
   expect(genesis.policies).toHaveLength(1);
   expect(warnings).toEqual([expect.stringMatching(/:\d+:\d+: policy p: it can never match: there is no cluster/)]);
+});
+
+test('P9: a plan without a version gives the genesis of version 1, and the command says what to add', async () => {
+  const dir = mkdtempSync(join(tmpdir(), 'kubectl-chain-genesis-'));
+  onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
+  const { layout, members } = await found(dir, 1, [7_000, 7_001, 7_002, 7_003], {
+    profile: 'single',
+    plan: { appVersion: 1 },
+  });
+  const { appVersion: _version, ...plan } = parse(readFileSync(layout.planFile, 'utf8')) as { appVersion: number };
+  const descriptors = members.map(({ org }) => layout.org(org).descriptor);
+  const warnings: string[] = [];
+  const { hash } = await makeGenesis(layout.planFile, descriptors, (text) => warnings.push(text));
+  expect(warnings).toEqual([]);
+
+  writeFileSync(layout.planFile, stringify(plan));
+  const command = join(import.meta.dirname, '..', '..', '..', 'cmd', 'chain-node.ts');
+  const files = ['--plan', layout.planFile, '--descriptor', ...descriptors, '--out', join(dir, 'unversioned.json')];
+  const { stdout, stderr } = await promisify(execFile)(process.execPath, [command, 'genesis', ...files]);
+  expect(JSON.parse(stdout)).toMatchObject({ genesisHash: hash });
+  expect(stderr).toContain(`warning: ${layout.planFile}: the plan has no appVersion`);
+  expect(stderr).toContain(`add "appVersion: ${APP_VERSION_NEWEST}"`);
 });
 
 test('a condition of the plan that does not compile is refused with its line, also under earlier rules', async () => {
