@@ -32,8 +32,8 @@ export interface AttestContext {
   readonly keys: ClusterKeys;
   readonly sha256: Sha256;
   readonly hmacSha256: HmacSha256;
-  /** App version of the current chain rules: from version 3 on a change also has a result. Default: 1. */
-  readonly appVersion?: number;
+  /** App version of the current chain rules: from version 3 on a change also has a result. */
+  readonly appVersion: number;
   /** The policies in force, for their conditions and the paths that they leave free. Default: none. */
   readonly policies?: readonly Policy[];
 }
@@ -62,7 +62,7 @@ export function attestRequest(request: Json, context: AttestContext): AttestedCh
 
 /** Normalises, replaces server-made values, redacts, digests. The order matters: the commitment is over the redacted bytes. Throws CODEC_ and CHANGE_ codes only. */
 export function attest(sent: Review, context: AttestContext): AttestedChange {
-  const { keys, sha256, appVersion = 1 } = context;
+  const { keys, sha256, appVersion } = context;
   const review = appVersion < SINCE_VERSION.governedNamespaces ? sent : withGeneratedNamespace(sent);
   const [redactedOld, redactedNew] = redactedPair(review, context);
   const unknown = redactUnknown(review, macOf(context));
@@ -113,7 +113,7 @@ export function attest(sent: Review, context: AttestContext): AttestedChange {
     ...(command === undefined ? {} : { command }),
     ...(passing === undefined ? {} : { passing }),
     empty: isEmpty(review, canonical),
-    ...((context.appVersion ?? 1) >= SINCE_VERSION.governedNamespaces &&
+    ...(context.appVersion >= SINCE_VERSION.governedNamespaces &&
       changesLastApplied(review) && { setsLastApplied: true }),
     dryRun: isDryRun(review),
   };
@@ -122,7 +122,7 @@ export function attest(sent: Review, context: AttestContext): AttestedChange {
 function contentsOf(
   attributes: ChangeAttributes,
   whole: WholeChange,
-  { appVersion = 1, policies = [] }: AttestContext,
+  { appVersion, policies = [] }: AttestContext,
 ): ResultContents | undefined {
   if (appVersion >= SINCE_VERSION.reviewedBases)
     return transitionContents(attributes, whole, ignoredPaths(policies, attributes, whole));
@@ -149,12 +149,7 @@ export function redactedPair(
 ): readonly [old: JsonObject | null, changed: JsonObject | null] {
   const old = review.oldObject && normalise(review.oldObject, review);
   const changed = review.object && replaceServerMade(normalise(review.object, review), review);
-  const [redactedOld = null, redactedNew = null] = redact(
-    review,
-    [old, changed],
-    macOf(context),
-    context.appVersion ?? 1,
-  );
+  const [redactedOld = null, redactedNew = null] = redact(review, [old, changed], macOf(context), context.appVersion);
   return [redactedOld, redactedNew];
 }
 
@@ -196,7 +191,7 @@ function attributesOf(
 function withUnmet(
   attributes: ChangeAttributes,
   review: Review,
-  { policies = [], appVersion = 1 }: AttestContext,
+  { policies = [], appVersion }: AttestContext,
 ): ChangeAttributes {
   const unmet = policies.every(({ spec }) => spec.when === undefined)
     ? []

@@ -24,7 +24,7 @@ type Traits = Pick<ChangeAttributes, 'secretType' | 'trait' | 'owner' | 'scaleTo
 
 interface Rules {
   readonly cluster: string;
-  readonly appVersion?: number;
+  readonly appVersion: number;
   readonly policies?: readonly Policy[];
 }
 
@@ -32,7 +32,7 @@ interface Rules {
 export function attestedTraits(
   review: Review,
   sides: readonly (JsonObject | null)[],
-  { cluster, appVersion = 1, policies = [] }: Rules,
+  { cluster, appVersion, policies = [] }: Rules,
 ): Traits {
   if (appVersion < SINCE_VERSION.governedNamespaces) return {};
   const traits = traitsOf(review, sides);

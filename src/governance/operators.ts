@@ -45,7 +45,7 @@ const RUNNING: readonly string[] = ['configmaps', 'pods', 'podtemplates', 'repli
 const SYSTEM_NAMESPACES: readonly string[] = ['kube-system', 'kube-public'];
 
 /** Why these writes cannot be left to an operator; undefined if they can. */
-export function operatorProblem(writes: OperatorWrites, appVersion = 1): string | undefined {
+export function operatorProblem(writes: OperatorWrites, appVersion: number): string | undefined {
   const { user, group, resources, names = [], namespaces, ownerKinds = [] } = writes;
   const isEarlier = appVersion < SINCE_VERSION.exemptions;
   if (isEarlier && ownerKinds.length > 0)

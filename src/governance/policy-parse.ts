@@ -70,7 +70,7 @@ function excludeGrammar(appVersion: number): Grammar {
  * the path.
  * `appVersion`: of the rules in force, which decide which fields there are.
  */
-export function parsePolicySpec(input: unknown, appVersion = 1): PolicySpec {
+export function parsePolicySpec(input: unknown, appVersion: number): PolicySpec {
   const known = ['clusters', 'match', 'exclude', 'require', 'binding', 'deadlines'];
   const later = [
     ...(appVersion < SINCE_VERSION.policiesThatWarn ? [] : ['mode']),

@@ -17,6 +17,7 @@ import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { afterAll, describe, expect, test, vi } from 'vitest';
+import { APP_VERSION_NEWEST } from '../../src/ledger/app-version.ts';
 import { version } from '../../src/version.ts';
 
 const root = join(import.meta.dirname, '..', '..');
@@ -194,7 +195,7 @@ async function freePort(): Promise<number> {
 
 const plan = `apiVersion: kubectl-chain.dev/v1alpha1
 kind: GenesisPlan
-appVersion: 2
+appVersion: ${APP_VERSION_NEWEST}
 chainName: demo
 created: 2026-01-01T00:00:00Z
 clusters: [{name: main, hooks: [{name: a, orgs: [alpha]}]}]

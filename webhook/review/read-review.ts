@@ -125,8 +125,8 @@ export function readReview(bytes: Uint8Array, context: ReadContext): ReadOutcome
 
 /** A configuration before edition 5 sends scrapes to the gate. Under earlier rules, a webhook of an earlier release waits for this one's attestation. */
 function isFreeScrape(review: DecodedReview, context: ReadContext): boolean {
-  const { appVersion = 1 } = context.attest ?? {};
-  return appVersion >= SINCE_VERSION.governedNamespaces && classOf(review, [KUBELET_METRICS]) === 'none';
+  if (context.attest === undefined) return false;
+  return context.attest.appVersion >= SINCE_VERSION.governedNamespaces && classOf(review, [KUBELET_METRICS]) === 'none';
 }
 
 /** Valid JSON that is not an AdmissionReview may still have a uid, and so may an AdmissionReview beyond a limit of the parser. Invalid JSON is not from an API server. */

@@ -13,7 +13,7 @@ const WORKLOADS = Object.entries({
 }).flatMap(([group, resources]) => resources.map((resource) => [group, resource] as const));
 
 /** Patterns of the namespaces in which a new mutator needs approval. Under earlier rules there are none, so an upgrade adopts all mutators. */
-export function workloadNamespaces({ cluster, policies = [], appVersion = 1 }: Rules): readonly string[] {
+export function workloadNamespaces({ cluster, policies = [], appVersion }: Rules): readonly string[] {
   if (appVersion < SINCE_VERSION.governedNamespaces) return [];
   const entries = policies.flatMap(({ spec }) =>
     spec.match.filter((entry) => WORKLOADS.some((kind) => governs({ ...spec, match: [entry] }, cluster, ...kind))),
@@ -22,7 +22,10 @@ export function workloadNamespaces({ cluster, policies = [], appVersion = 1 }: R
 }
 
 /** Whether the committee decides on this object: by a vote on each change, or by an `exclude` entry that leaves a change free. */
-export function isGovernedMutator({ cluster, policies = [] }: Rules, { resource, name }: MutatorObject): boolean {
+export function isGovernedMutator(
+  { cluster, policies = [] }: Omit<Rules, 'appVersion'>,
+  { resource, name }: MutatorObject,
+): boolean {
   const matching = policies.map((policy) => ({ ...policy, spec: { ...policy.spec, exclude: [] } }));
   const write = { cluster, group: MUTATOR_GROUP, resource, subresource: '', namespace: '', name };
   const nobody = { user: '', groups: [] };

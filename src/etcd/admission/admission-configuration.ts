@@ -55,7 +55,7 @@ export function isPermittedConfiguration(
   write: ObjectWrite,
   governance: Governance,
   main: MainState,
-  context: AttestContext,
+  context: Omit<AttestContext, 'appVersion'>,
 ): boolean {
   if (isGuardPolicy(write.after ?? write.before ?? {}) || isGateAlone(write, governance)) return true;
   if (isProbe(write.before, write.after)) return true;

@@ -47,8 +47,10 @@ const WRITABLE: ReadonlyMap<string, Paths> = new Map<string, Paths>([
 export function admits(
   record: RecentRecord,
   write: ObjectWrite,
-  { context, bodies }: { readonly context: AttestContext; readonly bodies: RecordBodies },
+  { context: keyed, bodies }: { readonly context: Omit<AttestContext, 'appVersion'>; readonly bodies: RecordBodies },
 ): boolean {
+  // Not the rules in force: a record may be from before an upgrade, and the commitments compared here have not changed since version 1, except for Secrets.
+  const context = { ...keyed, appVersion: 1 };
   const { attributes, commitment } = record.attestation;
   const { operation, subresource, version, options } = attributes;
   if (subresource === 'binding') return isBinding(attributes, write);

@@ -38,8 +38,8 @@ export interface CheckDeps {
   readonly leaves: MainLeaves;
   readonly bodies: RecordBodies;
   readonly governance: () => Governance;
-  /** Without policies: a commitment of the strict approval scope depends on none. */
-  readonly context: AttestContext;
+  /** Without policies: a commitment of the strict approval scope depends on none. Each check chooses its rules. */
+  readonly context: Omit<AttestContext, 'appVersion'>;
   /** Asks for a block with the changes that were allowed by receipts. */
   readonly hurry: () => void;
   /** How long a write waits for what the sender may have seen before this node. */

@@ -20,8 +20,9 @@ export function heldFor(
   const held = heldDigest(docs, attributes.cluster, scopedDigest(sha256, digest, caller));
   if (held !== undefined || caller === undefined) return held;
   const unscoped = heldDigest(docs, attributes.cluster, digest);
-  const appVersion = docs.get<{ readonly appVersion: number }>(KEY.meta)?.appVersion ?? 1;
-  if (appVersion < SINCE_VERSION.boundCallers) return unscoped;
+  // Every state has this document. Only a client lacks it, until it has fetched the keys that were read here and asks again.
+  const meta = docs.get<{ readonly appVersion: number }>(KEY.meta);
+  if (meta === undefined || meta.appVersion < SINCE_VERSION.boundCallers) return unscoped;
   // A proposal from before the upgrade has no `caller`, but its review named the refused user.
   return unscoped?.proposal.origin === 'refusal' && unscoped.proposal.requester.user === caller ? unscoped : undefined;
 }

@@ -63,7 +63,7 @@ export class BaselineReporter {
     if (findings.hooks().length === 0) return;
     const docs = committedDocuments(reader);
     const unfinished = [
-      ...reader.liveProposals().flatMap((proposal) => proposedAdoptions(docs, proposal, attest.appVersion ?? 1)),
+      ...reader.liveProposals().flatMap((proposal) => proposedAdoptions(docs, proposal, attest.appVersion)),
       ...enforcedAdoptions(docs, policies()),
     ].flatMap((adoption) => {
       const progress = baselineProgress(docs, cluster, adoption);

@@ -97,7 +97,7 @@ function listedObject(
     const request = { ...(requestOf(resource, 'UPDATE', object, object) as JsonObject), namespace: name.namespace };
     const { attributes, commitment } = attestRequest(request, context).attestation;
     // Adoption would let others than the deployers restore an earlier state of a release's history.
-    if (attributes.secretType === HELM_RELEASE && (context.appVersion ?? 1) >= SINCE_VERSION.addOns) return undefined;
+    if (attributes.secretType === HELM_RELEASE && context.appVersion >= SINCE_VERSION.addOns) return undefined;
     const { base, replicas, ignored } = commitment;
     const isFree = !policyMatches(
       {

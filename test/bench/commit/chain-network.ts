@@ -4,6 +4,7 @@ import { join, resolve } from 'node:path';
 import { attest, decodeReview, deriveClusterKeys } from '../../../src/change/index.ts';
 import { changeDigests } from '../../../src/codec/change-digest.ts';
 import { decodePrivateKeyPem, nativeBackend } from '../../../src/crypto/index.ts';
+import { APP_VERSION_NEWEST } from '../../../src/ledger/app-version.ts';
 import { signTransaction } from '../../../src/ledger/transaction.ts';
 import type { Signer } from '../../../src/ports/crypto.ts';
 import type { ClusterId, Hash, ValidatorId } from '../../../src/types/brand.ts';
@@ -73,6 +74,7 @@ export class ChainNetwork implements Network {
       keys: deriveClusterKeys(key, sha256, hmacSha256),
       sha256,
       hmacSha256,
+      appVersion: APP_VERSION_NEWEST,
     }).attestation;
   }
 

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { attestRequest, deriveClusterKeys, type AttestContext } from '../../../src/change/index.ts';
 import { parseJson, utf8Encode } from '../../../src/codec/index.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
+import { APP_VERSION_NEWEST } from '../../../src/ledger/app-version.ts';
 import type { ClusterId } from '../../../src/types/brand.ts';
 import type { Json } from '../../../src/types/json.ts';
 import type { Playground } from '../../../tools/playground/playground.ts';
@@ -32,7 +33,7 @@ export function attestContext({ state, layout }: Playground): AttestContext {
     );
     if (name === undefined) continue;
     const keys = deriveClusterKeys(readFileSync(join(dataDir, name)), sha256, hmacSha256);
-    return { cluster: CLUSTER, keys, sha256, hmacSha256 };
+    return { cluster: CLUSTER, keys, sha256, hmacSha256, appVersion: APP_VERSION_NEWEST };
   }
   throw new Error('no node holds the key of the cluster');
 }

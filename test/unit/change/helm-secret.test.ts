@@ -18,5 +18,7 @@ test.each([
     { resource: SECRETS, namespace: 'shop', old: null },
     secret,
   );
-  expect(canonicaliseLocally(CLUSTER, reviewRequest(request), { appVersion }).attributes.secretType).toBe(type);
+  expect(canonicaliseLocally(CLUSTER, reviewRequest(request), { appVersion, policies: [] }).attributes.secretType).toBe(
+    type,
+  );
 });

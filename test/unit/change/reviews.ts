@@ -6,6 +6,7 @@ import {
   type AttestContext,
   type AttestedChange,
 } from '../../../src/change/index.ts';
+import { APP_VERSION_NEWEST } from '../../../src/ledger/app-version.ts';
 import type { ClusterId } from '../../../src/types/brand.ts';
 
 /** JSON without type checks, for tests. */
@@ -23,6 +24,7 @@ export const context: AttestContext = {
   keys: deriveClusterKeys(CLUSTER_KEY, sha256, hmacSha256),
   sha256,
   hmacSha256,
+  appVersion: APP_VERSION_NEWEST,
 };
 
 export function bytesOf(review: unknown): Uint8Array {

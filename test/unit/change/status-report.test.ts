@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { attestRequest, verifyBody, type AttestedChange } from '../../../src/change/index.ts';
 import { policyMatches } from '../../../src/governance/match.ts';
+import { APP_VERSION_NEWEST } from '../../../src/ledger/app-version.ts';
 import type { JsonObject } from '../../../src/types/json.ts';
 import { governing } from '../governance/governed-namespace.ts';
 import { context, review, sha256, type Plain } from './reviews.ts';
@@ -18,7 +19,8 @@ function write(type: string, patch: Readonly<Record<string, JsonObject>>, sub = 
   return review('UPDATE', { group, resource, kind: 'Kind', sub, name: 'web' }, { object, oldObject })['request'];
 }
 
-const attested = (request: Plain, appVersion = 9): AttestedChange => attestRequest(request, { ...context, appVersion });
+const attested = (request: Plain, appVersion = APP_VERSION_NEWEST): AttestedChange =>
+  attestRequest(request, { ...context, appVersion });
 
 test.each([
   ['the readiness of a Pod', write('/pods', ready)],

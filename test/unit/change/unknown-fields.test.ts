@@ -38,12 +38,14 @@ const KINDS: readonly (readonly [string, () => Plain])[] = [
   ['a Secret', () => secretUpdate(secret({ password: 'b2xk' }), secret({ password: 'bmV3' }))],
 ];
 
-it('P9: a review with only known fields keeps its digests, its commitments and its body', () => {
+it('P9: under rules 1, a review with only known fields keeps its digests, its commitments and its body', () => {
   const others = [
     scaleUpdate(5), configMapUpdate({ a: '1' }, { a: '2' }), podCreate('x7k2p'), jobCreate('0f1e2d3c-0000-4000-8000-000000000001'),
     serviceCreate('10.0.0.1', 30_000), serviceUpdate(30_001),
   ]; // prettier-ignore
-  const all = [...KINDS.map(([, make]) => make()), ...others].map((built) => attested(built).attestation);
+  const all = [...KINDS.map(([, make]) => make()), ...others].map(
+    (built) => attestReview(bytesOf(built), { ...context, appVersion: 1 }).attestation,
+  );
   // As computed by the first release.
   expect(toHex(sha256(canonicalJson(all as never)))).toBe(
     '0d9f44f00332066327a4d8525b137dba9aeaa0a77a65714ec84a72559c912e2c',

@@ -62,7 +62,7 @@ test('a long request is checked before it is parsed, also with the longest certi
 });
 
 test('a session key signs no transaction', async () => {
-  const chain = alone({ appVersion: 8 });
+  const chain = alone();
   const card = sshSigner('ssh-ed25519', 'ann of alpha');
   const signer = await sessionSigner(
     chain.app.genesisHash,

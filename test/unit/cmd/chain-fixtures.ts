@@ -1,5 +1,6 @@
 import { attestRequest, deriveClusterKeys } from '../../../src/change/index.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
+import { APP_VERSION_NEWEST } from '../../../src/ledger/app-version.ts';
 import type { Genesis } from '../../../src/types/chain.ts';
 import type { ValidatorId } from '../../../src/types/brand.ts';
 import type { Json, JsonObject } from '../../../src/types/json.ts';
@@ -22,7 +23,7 @@ export function newChain(options: ChainOptions | Genesis = {}): { chain: TestCha
   return { chain, node: new FakeNode(chain) };
 }
 
-export function attested(request: Json, appVersion = 1, cluster = CLUSTER): Written {
+export function attested(request: Json, appVersion = APP_VERSION_NEWEST, cluster = CLUSTER): Written {
   const { attestation, body } = attestRequest(request, { cluster, keys, sha256, hmacSha256, appVersion });
   const { admissionUid: _admissionUid, ...change } = attestation;
   return { change, body };
@@ -62,7 +63,7 @@ export function refused(
   to: string,
   user = 'ann@alpha',
 ): Written {
-  const written = attested(updateRequest(from, to, user));
+  const written = attested(updateRequest(from, to, user), chain.app.info().appVersion);
   node.bodies.set(written.change.bodyHash, written.body);
   const { result } = chain.review(written.change);
   chain.held(result.proposal ?? 0);

@@ -47,7 +47,6 @@ const commands = [
   'propose policy --delete=production',
   'propose ratify 1',
   'propose task -f=- --cluster-name=depot',
-  'propose upgrade',
   'propose validator --remove=delta',
   'reject 1',
   'trial --delete',
@@ -69,7 +68,7 @@ const resources = ['deployments.apps', 'jobs.batch'].map((name) => {
 });
 const policy = { clusters: ['*'], match: [{ resources, namespaces: ['prod-*'] }], require: { approvals: 2 } };
 
-const genesis = genesisOf({ appVersion: 5, policies: [{ name: 'production', spec: policy }] as never });
+const genesis = genesisOf({ policies: [{ name: 'production', spec: policy }] as never });
 const [prod] = genesis.clusters;
 const made = newChain({
   ...genesis,
@@ -200,9 +199,10 @@ test('no other command has --dry-run', () => {
     buildProgram({} as Terminal, async () => undefined),
     '',
   );
-  // These need the newest rules, on which there is no upgrade; the tests of their subjects have their dry runs.
   const tested = [
     ...commands,
+    // The tests of their subjects have their dry runs.
+    'propose upgrade',
     'propose receipts',
     'propose store',
     'propose engine',

@@ -41,9 +41,8 @@ world.nowMs = () => made.chain.nowMs;
 pin(world, made.chain, ['https://a.example']);
 const key = keyFile(world, 'bob of alpha');
 
-/** Tariffs need the newest rules. */
 const metered = newWorld();
-const newest = new TestChain({ appVersion: 7 }, false);
+const newest = new TestChain({}, false);
 newest.block();
 metered.transport = new FakeTransport().add('https://a.example', new FakeNode(newest));
 metered.nowMs = () => newest.nowMs;

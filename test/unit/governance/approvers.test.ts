@@ -2,6 +2,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { parsePolicySpec } from '../../../src/governance/policy-parse.ts';
 import { fillSeats } from '../../../src/governance/teams/seats.ts';
+import { APP_VERSION_NEWEST } from '../../../src/ledger/app-version.ts';
 
 const PEOPLE = ['a', 'b', 'c', 'd', 'e'];
 
@@ -43,13 +44,13 @@ test('as many seats are filled as any assignment fills, by the earliest candidat
   );
 });
 
-const parsed = (require: object) => parsePolicySpec({ clusters: ['*'], match: [{}], require }, 8);
+const parsed = (require: object) => parsePolicySpec({ clusters: ['*'], match: [{}], require }, APP_VERSION_NEWEST);
 
 test.each([{}, { signedAuthor: false }, { excludeAuthor: 'none' }, { approvals: 2 }])(
   'a printed policy with approvers and %j reads as the same policy',
   (more) => {
     const spec = parsed({ approvers: [{ teams: ['database'] }], ...more });
-    expect(parsePolicySpec(spec, 8)).toEqual(spec);
+    expect(parsePolicySpec(spec, APP_VERSION_NEWEST)).toEqual(spec);
   },
 );
 

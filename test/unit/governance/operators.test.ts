@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { isLeftOut, operatorProblem } from '../../../src/governance/operators.ts';
 import type { Selector } from '../../../src/governance/policy.ts';
+import { APP_VERSION_NEWEST } from '../../../src/ledger/app-version.ts';
 import type { OperatorWrites } from '../../../src/types/chain.ts';
 
 const cni: OperatorWrites = {
@@ -20,7 +21,7 @@ test.each<[string, Partial<OperatorWrites>]>([
   ['nodes, for a cloud controller', { ...core('nodes', 'services/status'), user: 'eks:cloud-controller-manager' }],
   ['pods of its own namespace', { ...core('pods'), namespaces: ['longhorn-system'] }],
 ])('%s can be exempted for an operator', (_what, change) => {
-  expect(operatorProblem({ ...cni, ...change })).toBeUndefined();
+  expect(operatorProblem({ ...cni, ...change }, APP_VERSION_NEWEST)).toBeUndefined();
 });
 
 test.each<[string, Partial<OperatorWrites>, string]>([
@@ -40,14 +41,20 @@ test.each<[string, Partial<OperatorWrites>, string]>([
   ['certificates', { group: 'certificates.k8s.io', resources: ['x/approval'] }, 'who may do what'],
   ['tokens', core('serviceaccounts/token'), 'who may do what'],
   ['namespaces', core('namespaces'), 'who may do what'],
-  ['evictions', { ...core('pods/eviction'), namespaces: ['x'] }, 'only status and binding'],
-  ['containers in pods that run', { ...core('pods/ephemeralcontainers'), namespaces: ['x'] }, 'only status'],
+  ['evictions', { ...core('pods/eviction'), namespaces: ['x'] }, 'only scale, status and binding'],
+  ['containers in pods that run', { ...core('pods/ephemeralcontainers'), namespaces: ['x'] }, 'only scale, status'],
   ['Secrets anywhere', core('secrets'), 'namespaces that are named'],
   ['Secrets of the control plane', { ...core('secrets'), namespaces: ['x', 'kube-system'] }, 'not in kube-system'],
   ['pods anywhere', core('pods'), 'namespaces that are named'],
   ['Deployments anywhere', { group: 'apps', resources: ['deployments'] }, 'namespaces that are named'],
 ])('P1: %s cannot, however many vote for it', (_what, change, reason) => {
-  expect(operatorProblem({ ...cni, ...change })).toContain(reason);
+  expect(operatorProblem({ ...cni, ...change }, APP_VERSION_NEWEST)).toContain(reason);
+});
+
+test('P9: before rules 8, scale cannot either', () => {
+  const scaling = { ...cni, group: 'apps', resources: ['deployments/scale'], namespaces: ['x'] };
+  expect(operatorProblem(scaling, 7)).toContain('only status and binding');
+  expect(operatorProblem(scaling, APP_VERSION_NEWEST)).toBeUndefined();
 });
 
 const blocks = { group: cni.group, resource: 'ipamblocks' };

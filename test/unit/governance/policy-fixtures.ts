@@ -1,5 +1,6 @@
 import { parsePolicySpec } from '../../../src/governance/policy-parse.ts';
 import type { Policy, PolicySpec } from '../../../src/governance/policy.ts';
+import { APP_VERSION_NEWEST } from '../../../src/ledger/app-version.ts';
 import type { ClusterId, Hash, OrgId, PublicKeyHex } from '../../../src/types/brand.ts';
 import type { Organisation } from '../../../src/types/chain.ts';
 import type { ChangeAttributes } from '../../../src/types/change.ts';
@@ -43,7 +44,8 @@ export const fullSpec = {
   deadlines: { voting: '24h', execution: '1h' },
 };
 
-export const specOf = (changes: object = {}): PolicySpec => parsePolicySpec({ ...fullSpec, ...changes }, 4);
+export const specOf = (changes: object = {}): PolicySpec =>
+  parsePolicySpec({ ...fullSpec, ...changes }, APP_VERSION_NEWEST);
 
 export const policyOf = (changes: object = {}, name = 'production'): Policy => ({
   name,

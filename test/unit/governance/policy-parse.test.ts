@@ -2,13 +2,14 @@ import { describe, expect, test } from 'vitest';
 import { isChainError } from '../../../src/errors/chain-error.ts';
 import { durationMs } from '../../../src/governance/duration.ts';
 import { checkPolicyName, parsePolicySpec } from '../../../src/governance/policy-parse.ts';
+import { APP_VERSION_NEWEST } from '../../../src/ledger/app-version.ts';
 import { SINCE_VERSION } from '../../../src/types/rules.ts';
 import { fullSpec } from './policy-fixtures.ts';
 
 /** Code and path of the refusal. */
 function refusal(input: unknown): string {
   try {
-    parsePolicySpec(input);
+    parsePolicySpec(input, APP_VERSION_NEWEST);
   } catch (error) {
     if (isChainError(error))
       return `${error.code.replace('GOVERNANCE_POLICY_', '')} ${(error.payload as { path: string }).path}`;
@@ -20,17 +21,20 @@ const match = (fields: object) => refusal({ ...fullSpec, match: [fields] });
 const require = (fields: object) => refusal({ ...fullSpec, require: { ...fullSpec.require, ...fields } });
 
 test('a spec with every field is read unchanged', () => {
-  expect(parsePolicySpec(fullSpec)).toEqual(fullSpec);
+  expect(parsePolicySpec(fullSpec, APP_VERSION_NEWEST)).toEqual(fullSpec);
 });
 
 test('defaults are written out, so that equal policies have equal bytes', () => {
   const short = { clusters: ['prod'], match: fullSpec.match, require: { approvals: 2 } };
-  expect(parsePolicySpec(short)).toEqual(fullSpec);
+  expect(parsePolicySpec(short, APP_VERSION_NEWEST)).toEqual(fullSpec);
 });
 
 test('the result can be read again, and is the same', () => {
-  const spec = parsePolicySpec({ clusters: ['*'], match: [{}], require: { approvals: 1, excludeAuthor: 'person' } });
-  expect(parsePolicySpec(spec)).toEqual(spec);
+  const spec = parsePolicySpec(
+    { clusters: ['*'], match: [{}], require: { approvals: 1, excludeAuthor: 'person' } },
+    APP_VERSION_NEWEST,
+  );
+  expect(parsePolicySpec(spec, APP_VERSION_NEWEST)).toEqual(spec);
 });
 
 describe('nothing unknown is ignored', () => {
@@ -148,7 +152,7 @@ test('a condition is read from version 4 on', () => {
   expect(parsePolicySpec(spec, 4)).toEqual(spec);
   expect(() => parsePolicySpec(spec, 3)).toThrow('spec.when');
   for (const when of ['', 1, null, 'x'.repeat(2_049)])
-    expect(() => parsePolicySpec({ ...spec, when }, 4)).toThrow('when');
+    expect(() => parsePolicySpec({ ...spec, when }, APP_VERSION_NEWEST)).toThrow('when');
 });
 
 test.each([
@@ -163,7 +167,7 @@ test.each([
 
 test('a flag in quotes is refused', () => {
   const spec = { ...fullSpec, require: { approvals: 2, signedAuthor: 'false' } };
-  expect(() => parsePolicySpec(spec, 7)).toThrow('true or false');
+  expect(() => parsePolicySpec(spec, APP_VERSION_NEWEST)).toThrow('true or false');
 });
 
 test('a group in capitals is refused, because it would match nothing', () => {
@@ -176,7 +180,8 @@ test('a path below an annotation is refused, unless ** makes it match the annota
 });
 
 test('a condition has at most 2,048 characters', () => {
-  const withCondition = (length: number) => () => parsePolicySpec({ ...fullSpec, when: 'a'.repeat(length) }, 7);
+  const withCondition = (length: number) => () =>
+    parsePolicySpec({ ...fullSpec, when: 'a'.repeat(length) }, APP_VERSION_NEWEST);
   expect(withCondition(2_048)).not.toThrow();
   expect(withCondition(2_049)).toThrow('spec.when');
 });

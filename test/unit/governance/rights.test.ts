@@ -4,6 +4,7 @@ import { policyMatches } from '../../../src/governance/match.ts';
 import { parseExemptions, parsePolicySpec } from '../../../src/governance/policy-parse.ts';
 import type { Selector } from '../../../src/governance/policy.ts';
 import { HELM_RELEASE, RBAC_GROUP, RIGHTS, TOKEN_SECRET, type Right } from '../../../src/governance/rights.ts';
+import { APP_VERSION_NEWEST } from '../../../src/ledger/app-version.ts';
 import type { ChangeAttributes } from '../../../src/types/change.ts';
 import { shopExcluding } from './governed-namespace.ts';
 import { change, fullSpec } from './policy-fixtures.ts';
@@ -68,7 +69,7 @@ test.each<Selector>([
   expect(parseExemptions({ added, removed: [] }, 9).added).toEqual(added);
   expect(() => parseExemptions({ added, removed: [] }, 8)).toThrow(field);
   expect(() => shopExcluding(added, 8)).toThrow(field);
-  expect(() => parsePolicySpec({ ...fullSpec, match: added }, 9)).toThrow(field);
+  expect(() => parsePolicySpec({ ...fullSpec, match: added }, APP_VERSION_NEWEST)).toThrow(field);
 });
 
 test.each<[object, string]>([
@@ -81,12 +82,12 @@ test.each<[object, string]>([
   [{ users, rights: ['objects'], resources: [{ group: '', resource: [] }] }, 'resources'],
   [{ users, rights: ['objects'], resources: [null] }, 'resources'],
 ])('the entry %j is refused for its %s', (entry, field) => {
-  expect(() => parsePolicySpec({ ...fullSpec, exclude: [entry] }, 9)).toThrow(field);
+  expect(() => parsePolicySpec({ ...fullSpec, exclude: [entry] }, APP_VERSION_NEWEST)).toThrow(field);
 });
 
 test('the short form of a policy is read as the same policy', () => {
   const entry = { users, resources: resources('pods', 'services', 'apps deployments', 'secrets') };
   const spec = shopExcluding([entry, { ...entry, rights: ['objects'] }]);
   expect(JSON.stringify(groupedSpec(spec))).toContain('["pods","services"]');
-  expect(parsePolicySpec(groupedSpec(spec), 9)).toEqual(spec);
+  expect(parsePolicySpec(groupedSpec(spec), APP_VERSION_NEWEST)).toEqual(spec);
 });

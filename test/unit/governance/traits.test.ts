@@ -6,14 +6,17 @@ import { policyMatches } from '../../../src/governance/match.ts';
 import { parsePolicySpec } from '../../../src/governance/policy-parse.ts';
 import type { Policy, PolicySpec } from '../../../src/governance/policy.ts';
 import { isClosed, requiredScope } from '../../../src/governance/zone.ts';
+import { APP_VERSION_NEWEST } from '../../../src/ledger/app-version.ts';
 import { governedBy } from '../../../src/observer/governed-resources.ts';
 import { attestReview, bytesOf, context, review, secret, secretUpdate, sha256 } from '../change/reviews.ts';
 import { change } from './policy-fixtures.ts';
 import { matching, resources, zonedCluster } from './random-policies.ts';
 
-const shop = parsePolicySpec(namespacePolicy('shop', { approvals: 2 }, 8).spec, 8);
+const shop = parsePolicySpec(namespacePolicy('shop', { approvals: 2 }).spec, APP_VERSION_NEWEST);
+/** It frees the eviction of every Pod that is replaced, and later ones only a drain. */
+const shopOfRules8 = parsePolicySpec(namespacePolicy('shop', { approvals: 2 }, 8).spec, APP_VERSION_NEWEST);
 const eviction = { ...change, ...EVICTION, namespace: 'shop' };
-const attested = (request: object, appVersion = 8) =>
+const attested = (request: object, appVersion = APP_VERSION_NEWEST) =>
   attestReview(bytesOf(request), { ...context, cluster: change.cluster, appVersion });
 const retyped = (from: string, to: string) => secretUpdate({ ...secret({}), type: from }, { ...secret({}), type: to });
 
@@ -59,7 +62,9 @@ test.each([
 
 test('P1 an eviction is free only if both the policy and the webhooks name the trait', () => {
   const replaced = { ...eviction, trait: 'replaced-pod' } as const;
-  expect([eviction, replaced].map((one) => policyMatches(shop, one))).toEqual([true, false]);
+  const drain = { ...eviction, trait: 'drain' } as const;
+  expect([eviction, replaced, drain].map((one) => policyMatches(shop, one))).toEqual([true, true, false]);
+  expect([eviction, replaced].map((one) => policyMatches(shopOfRules8, one))).toEqual([true, false]);
   expect(policyMatches({ ...shop, exclude: [{ resources: resources('pods/eviction') }] }, replaced)).toBe(true);
 });
 
@@ -69,9 +74,9 @@ test('P1 evictions leave the closed zone only if every policy frees them for any
       zonedCluster,
       specs.map((spec) => ({ spec })),
     ).zone;
-  expect(isClosed(zoneOf(shop), eviction)).toBe(false);
-  expect(isClosed(zoneOf(shop), { ...eviction, subresource: '' })).toBe(true);
-  expect(isClosed(zoneOf(shop, matching({ operations: ['DELETE'] })), eviction)).toBe(true);
+  expect(isClosed(zoneOf(shopOfRules8), eviction)).toBe(false);
+  expect(isClosed(zoneOf(shopOfRules8), { ...eviction, subresource: '' })).toBe(true);
+  expect(isClosed(zoneOf(shopOfRules8, matching({ operations: ['DELETE'] })), eviction)).toBe(true);
   for (const limit of [{ users: ['a'] }, { names: ['a*'] }, { namespaces: ['dev'] }])
     expect(isClosed(zoneOf({ ...shop, exclude: [{ traits: ['replaced-pod'], ...limit }] }), eviction)).toBe(true);
 });

@@ -1,4 +1,5 @@
 import { createHash, createPrivateKey, createPublicKey, sign, verify } from 'node:crypto';
+import { APP_VERSION_NEWEST } from '../../../src/ledger/app-version.ts';
 import type { Sha256, Signer, VerifyEd25519 } from '../../../src/ports/crypto.ts';
 import type { BlockHeader, ChainParams, Genesis, Validator } from '../../../src/types/chain.ts';
 import type {
@@ -81,7 +82,7 @@ export function genesisOf(names: readonly string[] = orgNames): Genesis {
     v: 1,
     chainName: 'demo',
     createdMs: 1_760_000_000_000,
-    appVersion: 1,
+    appVersion: APP_VERSION_NEWEST,
     validators: names.map(validatorOf),
     orgs: names.map((name) => ({
       name: name as OrgId,

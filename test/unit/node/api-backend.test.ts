@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { APP_VERSION_NEWEST } from '../../../src/ledger/app-version.ts';
 import { encodeEnvelope, preAuthEncoding } from '../../../src/codec/index.ts';
 import { keyIdOf } from '../../../src/crypto/index.ts';
 import { signRequest } from '../../../src/client/signed-request.ts';
@@ -11,7 +12,7 @@ const certificate = hashOf('certificate');
 const content = new Uint8Array([1]);
 
 /** A node that has every body; eve is an operator. */
-function nodeOf(appVersion: number) {
+function nodeOf(appVersion = APP_VERSION_NEWEST) {
   const genesis = genesisOf({ appVersion });
   const orgs = genesis.orgs.map((one) => ({
     ...one,
@@ -40,7 +41,7 @@ function nodeOf(appVersion: number) {
 
 test('P5: contents are for members and auditors from version 4 of the rules on, and never for a frozen key', async () => {
   expect(await nodeOf(3).read('eve')).toBe(content);
-  const { chain, read } = nodeOf(4);
+  const { chain, read } = nodeOf();
   await expect(read('eve')).rejects.toMatchObject({ code: 'GOVERNANCE_ROLE' });
   expect(await read('ann')).toBe(content);
   const { publicKey: key } = signerOf('ann of beta');
@@ -50,7 +51,7 @@ test('P5: contents are for members and auditors from version 4 of the rules on, 
 });
 
 test('P8: a long request is only parsed if a member of the organisation signed it', async () => {
-  const { backend } = nodeOf(4);
+  const { backend } = nodeOf();
   const signedBy = (who: string, bytes: number): Uint8Array => {
     const signer = signerOf(who);
     const [payloadType, payload] = ['application/json', Buffer.alloc(bytes, '[')];

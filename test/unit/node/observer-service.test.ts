@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import pino from 'pino';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { APP_VERSION_NEWEST } from '../../../src/ledger/app-version.ts';
 import { ONLY_DRAINS } from '../../../src/governance/free-writes.ts';
 import { expectedHooksKey } from '../../../src/modules/findings/state-keys.ts';
 import { createMetrics } from '../../../src/replica/metrics.ts';
@@ -18,7 +19,7 @@ const kubeconfig = (server: string): string =>
 let folder = '';
 let observers: readonly string[] = [];
 let failClosed: 'all' | 'governed' = 'all';
-let appVersion = 9;
+let appVersion = APP_VERSION_NEWEST;
 let metrics = createMetrics();
 let service: ObserverService;
 /** Documents of the state, by key. */
@@ -29,7 +30,7 @@ beforeEach(() => {
   [state, said] = [{}, []];
   folder = mkdtempSync(join(tmpdir(), 'kubectl-chain-observer-'));
   observers = ['alpha'];
-  [failClosed, appVersion] = ['all', 9];
+  [failClosed, appVersion] = ['all', APP_VERSION_NEWEST];
   metrics = createMetrics();
   const app = {
     cluster: () => ({ name: 'main', hooks: [], observers, failClosed }),
@@ -133,9 +134,9 @@ test('while the cluster has a release, the log says whether this observer sees i
 });
 
 test.each([
-  ['all', 9, [{ sees: false }]],
+  ['all', APP_VERSION_NEWEST, [{ sees: false }]],
   ['all', 8, []],
-  ['governed', 9, []],
+  ['governed', APP_VERSION_NEWEST, []],
 ] as const)(
   'P4 without a release, a blind observer with failClosed %s under rules %i says %j',
   async (mode, rules, says) => {

@@ -169,7 +169,7 @@ test('it is notified of rejections, of votes and approvals that lapse soon or ha
 });
 
 test('it hears of an access and of each use, also of one just before the end', async () => {
-  chain = alone({ appVersion: 8 }).ready();
+  chain = alone().ready();
   const id = grantAccess(chain);
   start();
   await until(() => server.received.length === 1);
@@ -183,7 +183,7 @@ test('it hears of an access and of each use, also of one just before the end', a
 });
 
 test('it hears when a brake begins and ends, what break-glass is used for and what became of it, and of frozen keys', async () => {
-  const genesis = genesisOf({ appVersion: 4 });
+  const genesis = genesisOf();
   const orgs = genesis.orgs.map((org) => ({
     ...org,
     members: org.members.map((one) => (one.name === 'ann' ? { ...one, roles: ['member', 'emergency'] as const } : one)),
@@ -474,7 +474,7 @@ test('a closed port and a new address in the file need no restart, and no log li
 });
 
 test('a comment is sent once, as text, also on a proposal that has ended', async () => {
-  chain = alone({ appVersion: 7 }).ready();
+  chain = alone().ready();
   const id = asked('v2');
   for (const org of ['alpha', 'gamma']) chain.vote(org, id, { choice: 'reject' });
   start();

@@ -21,6 +21,7 @@ import {
 import { BypassDetector } from '../../../src/observer/bypass-detector.ts';
 import type { LedgerReader } from '../../../src/ports/ledger-reader.ts';
 import type { Store } from '../../../src/db/index.ts';
+import { APP_VERSION_NEWEST } from '../../../src/ledger/app-version.ts';
 import type { ClusterId, LeafIndex, OrgId } from '../../../src/types/brand.ts';
 import type { ClusterRecord } from '../../../src/types/chain.ts';
 import type { Finding, FoundReason } from '../../../src/modules/findings/types.ts';
@@ -47,7 +48,7 @@ const configMaps: ApiResource = {
   kind: 'ConfigMap',
   namespaced: true,
 };
-const context: AttestContext = { cluster, keys: deriveClusterKeys(new Uint8Array(32).fill(7), sha256, hmacSha256), sha256, hmacSha256 }; // prettier-ignore
+const context: AttestContext = { cluster, keys: deriveClusterKeys(new Uint8Array(32).fill(7), sha256, hmacSha256), sha256, hmacSha256, appVersion: APP_VERSION_NEWEST }; // prettier-ignore
 const record: ClusterRecord = { name: cluster, uid: '', hooks: [], observers: [alpha, beta, gamma] };
 const configMap = (name: string, resourceVersion: number): JsonObject => ({
   metadata: { name, namespace: 'prod', uid: `uid of ${name}`, resourceVersion: String(resourceVersion) },

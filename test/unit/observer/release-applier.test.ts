@@ -62,7 +62,7 @@ const requests = (): readonly string[] => sent.map(([method, path]) => `${method
 
 describe('a node that applies releases', () => {
   test('changes the current object, after a dry run, and only once', async () => {
-    approved(attested(update, 5));
+    approved(attested(update));
     const scaled = deployment('v1', '7');
     live = { ...scaled, spec: { ...(scaled['spec'] as JsonObject), replicas: 9 } };
     await applier.check();
@@ -80,7 +80,7 @@ describe('a node that applies releases', () => {
     const kind = { group: '', version: 'v1', kind: 'ConfigMap' };
     const resource = { group: '', version: 'v1', resource: 'configmaps' };
     live = undefined;
-    approved(attested({ ...(create as JsonObject), kind, resource, object }, 5));
+    approved(attested({ ...(create as JsonObject), kind, resource, object }));
     await applier.check();
     const { annotations } = sent[1]![2]['metadata'] as Record<string, Record<string, string>>;
     expect(JSON.parse(annotations![LAST_APPLIED]!)).toEqual(object);
@@ -88,14 +88,14 @@ describe('a node that applies releases', () => {
 
   test('leaves defaults of the API server out of that annotation, because kubectl would remove them', async () => {
     live = undefined;
-    approved(attested(create, 5));
+    approved(attested(create));
     await applier.check();
     expect(requests()).toHaveLength(2);
     expect(JSON.stringify(sent[1])).not.toContain(LAST_APPLIED);
   });
 
   test('updates that annotation with each change', async () => {
-    approved(attested(update, 5));
+    approved(attested(update));
     const note = (image: string): object => ({ annotations: { [LAST_APPLIED]: JSON.stringify(deployment(image)) } });
     const noted = deployment('v1', '8');
     live = { ...noted, metadata: { ...(noted['metadata'] as JsonObject), ...note('v1') } };
@@ -105,7 +105,7 @@ describe('a node that applies releases', () => {
   });
 
   test('sends nothing before the window opens', async () => {
-    approved(attested(remove, 5));
+    approved(attested(remove));
     proposal = { ...proposal, grants: { deployer: 'ci', groups: [], notBeforeMs: 2 } };
     await applier.check();
     expect(sent).toEqual([]);
@@ -115,7 +115,7 @@ describe('a node that applies releases', () => {
   });
 
   test('deletes only the approved object', async () => {
-    approved(attested(remove, 5));
+    approved(attested(remove));
     await applier.check();
     expect(sent).toEqual([
       ['DELETE', expect.any(String), expect.objectContaining({ preconditions: { uid: 'uid-1' } })],
@@ -123,7 +123,7 @@ describe('a node that applies releases', () => {
   });
 
   test('says what is refused, uses no approval for it, and tries again later', async () => {
-    approved(attested(update, 5));
+    approved(attested(update));
     answer = () => ({ status: 403, json: { message: 'exceeded quota' } });
     await applier.check();
     await applier.check();
@@ -136,7 +136,7 @@ describe('a node that applies releases', () => {
   });
 
   test('tries the others again at once when an object succeeds that they may need', async () => {
-    approved(attested({ ...create, name: 'db', object: { ...deployment('v1'), metadata: { name: 'db', namespace: 'prod-web' } } } as Json, 5), attested(update, 5)); // prettier-ignore
+    approved(attested({ ...create, name: 'db', object: { ...deployment('v1'), metadata: { name: 'db', namespace: 'prod-web' } } } as Json), attested(update)); // prettier-ignore
     let isThere = false;
     answer = (path) => {
       if (path.includes('/web') && !path.includes('dryRun')) isThere = true;
@@ -148,7 +148,7 @@ describe('a node that applies releases', () => {
   });
 
   test('leaves alone what is not approved, or used already', async () => {
-    approved(attested(update, 5));
+    approved(attested(update));
     proposal = { ...proposal, unused: 'OPEN' };
     await applier.check();
     proposal = { ...proposal, unused: 'READY' };

@@ -31,7 +31,7 @@ function networkOf(chain: TestChain, org: string, restartHeight?: number, tamper
 
 describe('what a sentry reads from the chain', () => {
   it('admits its own validator and the published addresses, but no validator behind another sentry', async () => {
-    const chain = onCometBft(new TestChain({ appVersion: 7 }, false));
+    const chain = onCometBft(new TestChain({}, false));
     for (const org of ['gamma', 'delta']) {
       const { addresses } = cometNode(`sentry.${org}`);
       chain.block(chain.sign(reportOf(chain, org, cometNode(org, { addresses }))));
@@ -43,7 +43,7 @@ describe('what a sentry reads from the chain', () => {
   });
 
   it('follows a join and the moves there and back, with the genesis that the nodes derive', async () => {
-    const chain = onCometBft(new TestChain({ appVersion: 7 }, false));
+    const chain = onCometBft(new TestChain({}, false));
     const first = await networkOf(chain, 'delta');
     expect(admit(chain)).toBe('EXECUTED');
     report(chain, ['epsilon']);
@@ -69,7 +69,7 @@ describe('what a sentry reads from the chain', () => {
   });
 
   it('derives the genesis of the nodes also if a node hides changes of the validators that undo each other', async () => {
-    const chain = new TestChain({ appVersion: 7 }, false);
+    const chain = new TestChain({}, false);
     for (const key of ['another key', 'beta checkpoint']) {
       chain.run(rotation(chain, 'beta', 'checkpoint', key));
       settled(chain);
@@ -81,7 +81,7 @@ describe('what a sentry reads from the chain', () => {
   });
 
   it('derives no genesis for a restart before it has seen the last block', async () => {
-    const chain = onCometBft(new TestChain({ appVersion: 7 }, false));
+    const chain = onCometBft(new TestChain({}, false));
     const { height } = chain.app.info();
     await expect(networkOf(chain, 'delta', height + 2)).rejects.toThrow(`the last block is ${height}`);
   });

@@ -23,8 +23,11 @@ const warning: ConfigChange = {
 const versions = (chain: TestChain): readonly number[] => chain.blocks.map(({ block }) => block.header.appVersion);
 
 describe('P9: new rules', () => {
+  // An upgrade needs older rules to start from.
+  const FIRST_RULES = { appVersion: 1 };
+
   test('apply from the block after the vote, for every node and after a restart', () => {
-    const chain = new TestChain().ready();
+    const chain = new TestChain(FIRST_RULES).ready();
     expect(decide(chain, [upgradeTo(2)])).toBe('EXECUTED');
     expect(new Set(versions(chain))).toEqual(new Set([1]));
     expect(chain.app.info().appVersion).toBe(2);
@@ -36,14 +39,14 @@ describe('P9: new rules', () => {
   });
 
   test('do not apply to earlier blocks: what they allow is refused until then', () => {
-    const chain = alone().ready();
+    const chain = alone(FIRST_RULES).ready();
     expect(decide(chain, [warning])).toBe('REFUSED GOVERNANCE_POLICY_FIELD_UNKNOWN');
     decide(chain, [upgradeTo(2)]);
     expect(decide(chain, [warning])).toBe('EXECUTED');
   });
 
   test('are not skipped, and not activated twice', () => {
-    const chain = alone().ready();
+    const chain = alone(FIRST_RULES).ready();
     decide(chain, [upgradeTo(3)]);
     expect(chain.app.info().appVersion).toBe(1);
     expect(decide(chain, [upgradeTo(3)])).toBe('REFUSED GOVERNANCE_CONFIG_INVALID');
@@ -52,7 +55,7 @@ describe('P9: new rules', () => {
   });
 
   test('that a program does not know stop it after the block of the vote, which it still executes', () => {
-    const chain = new TestChain({}, true, 1).ready();
+    const chain = new TestChain(FIRST_RULES, true, 1).ready();
     decide(chain, [upgradeTo(2)]);
     const { follower } = chain;
     expect(follower.info()).toMatchObject({ height: chain.app.info().height, appVersion: 2 });
@@ -70,7 +73,7 @@ describe('a policy that only warns', () => {
   const map = changeOf('a map', { group: '', resource: 'configmaps', namespace: 'dev' });
 
   test('admits what it matches, records that votes would be needed, and tells which', () => {
-    const chain = alone({ appVersion: 2 }).ready();
+    const chain = alone().ready();
     expect(decide(chain, [warning])).toBe('EXECUTED');
     expect(chain.app.warnedBy(map.attributes)).toEqual([{ policy: 'maps', approvals: 2 }]);
     expect(chain.review(map).result).toMatchObject({
@@ -82,7 +85,7 @@ describe('a policy that only warns', () => {
   });
 
   test('does not weaken an enforced policy', () => {
-    const chain = alone({ appVersion: 2 }).ready();
+    const chain = alone().ready();
     decide(chain, [{ ...warning, spec: { ...(warning as { spec: object }).spec, match: [{}] } } as ConfigChange]);
     expect(chain.review(changeOf('v2')).result).toMatchObject({ decision: 'REFUSED', proposal: 2 });
     expect(chain.proposal(2).requirements.map(({ policy }) => policy)).toEqual(['production']);

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { APP_VERSION_NEWEST } from '../../../src/ledger/app-version.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import { beginExecution } from '../../../src/state-machine/execute-block.ts';
 import { attempt, type Chain } from '../../../src/execution/execution.ts';
@@ -9,7 +10,13 @@ import { MemorySource } from './memory-source.ts';
 const tree = StateTree.load(new MemorySource(), nativeBackend.sha256);
 const begin = (overlay = tree.overlay(), timeMs = 1_000) => ({
   overlay,
-  x: beginExecution({} as Chain, overlay, [], { appVersion: 1, height: 1, timeMs, firstLeaf: 0, last: {} as never }),
+  x: beginExecution({} as Chain, overlay, [], {
+    appVersion: APP_VERSION_NEWEST,
+    height: 1,
+    timeMs,
+    firstLeaf: 0,
+    last: {} as never,
+  }),
 });
 
 test('a failed attempt leaves nothing in the state, the expiring keys or the decisions', () => {

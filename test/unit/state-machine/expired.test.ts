@@ -1,9 +1,10 @@
 import { expect, test } from 'vitest';
+import { APP_VERSION_NEWEST } from '../../../src/ledger/app-version.ts';
 import { leading } from '../modules/admission/results/results.ts';
 import { changeOf, TestChain } from './test-chain.ts';
 
-test('an expired attestation of version 1 is recorded as expired', () => {
-  const chain = new TestChain({ appVersion: 2 }).ready();
+test.each([2, APP_VERSION_NEWEST])('an expired attestation is recorded as expired under rules %i', (appVersion) => {
+  const chain = new TestChain({ appVersion }).ready();
   chain.advance(60_000).block();
   const old = chain.attest(changeOf('x'), 'alpha', { notAfterMs: chain.nowMs - 1_000 });
   expect(chain.block(old).txs.map(({ result }) => result.decision)).toEqual(['EXPIRED']);

@@ -42,7 +42,7 @@ describe('a page of reviews', () => {
   }
 
   test('is kept for exactly ten minutes, each time that it is sent', () => {
-    const chain = alone({ appVersion: 7 }).ready();
+    const chain = alone().ready();
     for (let i = 0; i < 3; i += 1) {
       send(chain.advance(1_000));
       expect([isKeptInNextBlock(chain.advance(600_000)), isKeptInNextBlock(chain)]).toEqual([true, false]);
@@ -50,7 +50,7 @@ describe('a page of reviews', () => {
   });
 
   test('that is sent again is kept for ten minutes from then', () => {
-    const chain = alone({ appVersion: 7 }).ready();
+    const chain = alone().ready();
     for (let i = 0; i < 2; i += 1) send(chain.advance(1_000));
     expect([isKeptInNextBlock(chain.advance(600_000)), isKeptInNextBlock(chain)]).toEqual([true, false]);
   });
@@ -60,7 +60,7 @@ test('one block removes about 1,000 documents of ended proposals, and the next o
   const chain = alone().ready();
   for (const [i, length] of [499, 499, 1].entries()) {
     const digests = Array.from({ length }, (_, n) => hashOf(`${i} ${n}`));
-    chain.propose('alpha', [changeOf('v2')], { digests });
+    chain.propose('alpha', [changeOf('v2')], { digests, targets: null });
     chain.withdraw('alpha', i + 1);
   }
   chain.advance(chain.app.params().proposalRetentionMs + 1_000);

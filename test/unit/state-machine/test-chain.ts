@@ -1,6 +1,7 @@
 import { nativeBackend, signerFromSeed } from '../../../src/crypto/index.ts';
 import { changeDigests } from '../../../src/codec/change-digest.ts';
 import { signBytes } from '../../../src/consensus/sign-bytes.ts';
+import { APP_VERSION_NEWEST } from '../../../src/ledger/app-version.ts';
 import { createApplication } from '../../../src/state-machine/application.ts';
 import { certificateHashOf } from '../../../src/ledger/certificate.ts';
 import { configProposal } from '../../../src/modules/proposals/config-proposal.ts';
@@ -101,7 +102,7 @@ export function genesisOf(options: ChainOptions = {}): Genesis {
     v: 1,
     chainName: 'demo',
     createdMs: START_MS,
-    appVersion: options.appVersion ?? 1,
+    appVersion: options.appVersion ?? APP_VERSION_NEWEST,
     validators: names.map((name) => ({
       ...validatorOf(name),
       apiUrl: (options.published ?? ['alpha']).includes(name) ? `https://${name.charAt(0)}.example` : '',
@@ -356,7 +357,8 @@ export class TestChain {
       digests?: readonly Hash[];
       caller?: string;
       source?: Proposal['source'];
-      targets?: ReturnType<typeof targetsOf>;
+      /** Null: none, as the plugin sends a proposal that has no room for them. */
+      targets?: ReturnType<typeof targetsOf> | null;
       body?: Pick<ProposalDetails, 'terms' | 'followUps'>;
     } = {},
   ): string {
@@ -365,6 +367,7 @@ export class TestChain {
     const details = { ...this.details(changes), ...more.body };
     const reviews = reviewsOf(details, sha256);
     const { appVersion } = this.app.info();
+    const { targets = targetsOf(details, sha256) } = more;
     return this.verdict({
       kind: 'proposal',
       org: org as OrgId,
@@ -377,7 +380,7 @@ export class TestChain {
       digests: more.digests ?? digestsOf(details, sha256),
       policies: more.policies ?? policiesOf(details, this.policies(), sha256),
       ...(reviews.length > 0 && { reviews }),
-      ...(appVersion >= SINCE_VERSION.deadProposals && { targets: more.targets ?? targetsOf(details, sha256) }),
+      ...(appVersion >= SINCE_VERSION.deadProposals && targets !== null && { targets }),
       ...(more.source && { source: more.source }),
       ...(appVersion >= SINCE_VERSION.grants && { grants: grantsOf(details, sha256) }),
       ...(more.caller !== undefined && { caller: more.caller }),

@@ -7,6 +7,7 @@ import {
   type WebhookOptions,
 } from '../../../webhook/index.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
+import { APP_VERSION_NEWEST } from '../../../src/ledger/app-version.ts';
 import type { AdmissionLedger, AdmissionOutcome, Evaluation, Warned } from '../../../src/ports/admission-ledger.ts';
 import type { RecordLedger, RecordOutcome } from '../../../src/ports/record-ledger.ts';
 import type { RecordedChange } from '../../../src/modules/admission/types.ts';
@@ -73,7 +74,7 @@ export class ScriptedLedger implements AdmissionLedger {
   }
 
   appVersion(): number {
-    return 1;
+    return APP_VERSION_NEWEST;
   }
 }
 

@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { isNodeConnection } from '../../../src/change/index.ts';
+import { APP_VERSION_NEWEST } from '../../../src/ledger/app-version.ts';
 import type { OrgId } from '../../../src/types/brand.ts';
 import type { ChangeAttributes } from '../../../src/types/change.ts';
 import { review } from '../change/reviews.ts';
@@ -11,7 +12,7 @@ const VALIDATORS = [
 ];
 const USUAL = {
   isNodeConnection: (request: ChangeAttributes) => isNodeConnection(request, { chainNamespace: 'chain' }, VALIDATORS),
-  appVersion: () => 9,
+  appVersion: () => APP_VERSION_NEWEST,
 };
 
 let certificates: Certificates;

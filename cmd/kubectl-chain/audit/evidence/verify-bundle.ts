@@ -45,7 +45,7 @@ import { verifyPeriod } from './verify-period.ts';
 import { withAmendment, type Verdict, type Verification } from './verification.ts';
 import { counted } from '../../core/config/change-review.ts';
 import type { GlobalOptions } from '../../core/output/options.ts';
-import { canonicaliseLocally, equalIgnoringRedacted } from '../../core/prediction/canonical.ts';
+import { equalIgnoringRedacted, objectWithoutKey } from '../../core/prediction/canonical.ts';
 import { digestOf, filesIn, filesNamed, readText } from '../../core/terminal/files.ts';
 import { contentError, homeFolder, readHomeConfig, type PinnedChain } from '../../core/terminal/home.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
@@ -244,9 +244,9 @@ function isAsRecorded(file: string, { attributes }: MutationPayload['attestation
     throw new ChainError('CLI_FILE', { file, reason: 'it contains no object' });
   const { cluster, group, version, resource, namespace } = attributes;
   const served = { group, version, resource, kind: object['kind'], isNamespaced: namespace !== '' };
-  const { whole } = canonicaliseLocally(cluster, reviewOf(object, attributes, served, recorded));
+  const canonical = objectWithoutKey(cluster, reviewOf(object, attributes, served, recorded));
   return equalIgnoringRedacted(
-    comparedForm(withAccountAsRecorded(whole.new, object, recorded.new)),
+    comparedForm(withAccountAsRecorded(canonical, object, recorded.new)),
     comparedForm(recorded.new),
   );
 }

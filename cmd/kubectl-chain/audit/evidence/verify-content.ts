@@ -9,7 +9,7 @@ import { attestRulesInForce } from '../../core/chain/policies-in-force.ts';
 import type { Session } from '../../core/chain/session.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
 import type { KeyOptions } from '../../core/output/options.ts';
-import { canonicalise, canonicaliseLocally } from '../../core/prediction/canonical.ts';
+import { canonicalise, objectWithoutKey } from '../../core/prediction/canonical.ts';
 import { fetchBody, whyMissing } from '../../core/records/bodies.ts';
 import { madeByControlPlane, type LatestChange } from '../../core/records/latest-change.ts';
 import { approvalOf } from './approval.ts';
@@ -110,6 +110,6 @@ async function canonicalNow(
     return { now: body.whole.new, isExact: true };
   } catch (error) {
     if (!isChainError(error) || error.code === 'CLI_CANONICAL') throw error;
-    return { now: canonicaliseLocally(cluster, request).whole.new, isExact: false };
+    return { now: objectWithoutKey(cluster, request), isExact: false };
   }
 }

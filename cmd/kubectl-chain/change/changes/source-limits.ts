@@ -14,7 +14,7 @@ import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import { CHANGES_MAX } from '../../../../src/schema/limits.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
-import { policiesInForce } from '../../core/chain/policies-in-force.ts';
+import { attestRulesInForce } from '../../core/chain/policies-in-force.ts';
 import { clusterOf, type Session } from '../../core/chain/session.ts';
 import { evaluateOnState } from '../../core/chain/state-documents.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
@@ -86,18 +86,19 @@ async function hasTooManyNew(session: Session, kube: KubeApi, objects: readonly 
     objects.filter(isCreated).map((one) => [pathOf(one.resource, one.namespace, nameOf(one.object)), one]),
   );
   if (created.size <= CHANGES_MAX) return false;
-  const [cluster, all, user, live] = await Promise.all([
+  const [cluster, rules, user, live] = await Promise.all([
     clusterOf(session),
-    policiesInForce(session),
+    attestRulesInForce(session),
     kube.whoAmI(),
     evaluateOnState(session.reader, (docs) => liveProposalIds(docs).map((id) => docs.get<Proposal>(proposalKey(id)))),
   ]);
-  const policies = all.filter(({ spec }) => spec.when === undefined);
+  const policies = rules.policies.filter(({ spec }) => spec.when === undefined);
   // Changes that an active proposal contains are not proposed again.
   let room = live.reduce((sum, one) => sum + (one?.cluster === cluster.name ? one.changeCount : 0), CHANGES_MAX);
   let governed: ChangeAttributes[] = [];
   for (const one of created.values()) {
-    const { attributes } = canonicaliseLocally(cluster.name, reviewRequest(writeRequest(user, one, one.object)));
+    const request = reviewRequest(writeRequest(user, one, one.object));
+    const { attributes } = canonicaliseLocally(cluster.name, request, rules);
     if (governingPolicies(cluster, policies, attributes).length > 0) governed.push(attributes);
     if (governed.length <= room) continue;
     room -= await neverApproved(session, governed);

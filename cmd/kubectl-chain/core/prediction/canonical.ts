@@ -11,6 +11,7 @@ import {
 import { canonicalText, decodeWith, fromBase64, parseJson } from '../../../../src/codec/index.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import type { ProposedChange } from '../../../../src/modules/proposals/types.ts';
 import { proposedChangeSchema } from '../../../../src/schema/change.ts';
 import type { ClusterId, Hash } from '../../../../src/types/brand.ts';
@@ -121,7 +122,7 @@ export async function canonicalise(
 export function canonicaliseWithoutKey(
   cluster: ClusterId,
   request: Json,
-  rules: Partial<AttestRules>,
+  rules: AttestRules,
 ): { readonly change: ProposedChange; readonly body: VerifiedBody } {
   const keys = deriveClusterKeys(LOCAL_KEY, sha256, hmacSha256);
   const { attestation, body } = attestRequest(request, { cluster, keys, sha256, hmacSha256, ...rules });
@@ -131,10 +132,15 @@ export function canonicaliseWithoutKey(
 export function canonicaliseLocally(
   cluster: ClusterId,
   request: Json,
-  rules: Partial<AttestRules> = {},
+  rules: AttestRules,
 ): { readonly attributes: ProposedChange['attributes']; readonly whole: WholeChange } {
   const { change, body } = canonicaliseWithoutKey(cluster, request, rules);
   return { attributes: change.attributes, whole: body.whole };
+}
+
+/** The new object as a record would show it, for `equalIgnoringRedacted`. The rules only decide how values are hidden, so it needs no chain. */
+export function objectWithoutKey(cluster: ClusterId, request: Json): JsonObject | null {
+  return canonicaliseLocally(cluster, request, { appVersion: APP_VERSION_NEWEST, policies: [] }).whole.new;
 }
 
 /** Whether both are equal. Values that are hidden on both sides count as equal. */

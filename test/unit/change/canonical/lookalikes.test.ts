@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { normalDifference, verifyBody, type VerifiedBody } from '../../../../src/change/index.ts';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import {
   attestReview,
   bytesOf,
@@ -18,8 +19,10 @@ import {
 
 // What the API server does for one kind must not be left out of an approval for another kind that has fields of the same names.
 
-const attested = (sent: Plain, appVersion = 7) => attestReview(bytesOf(sent), { ...context, appVersion });
-const commitmentOf = (sent: Plain, appVersion = 7) => attested(sent, appVersion).attestation.commitment;
+const attested = (sent: Plain, appVersion = APP_VERSION_NEWEST) =>
+  attestReview(bytesOf(sent), { ...context, appVersion });
+const commitmentOf = (sent: Plain, appVersion = APP_VERSION_NEWEST) =>
+  attested(sent, appVersion).attestation.commitment;
 
 function bodyOf(sent: Plain): VerifiedBody {
   const { body, attestation } = attested(sent);

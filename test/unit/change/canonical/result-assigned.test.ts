@@ -3,7 +3,7 @@ import type { Commitments } from '../../../../src/types/change.ts';
 import { attestReview, bytesOf, clone, context, podCreate, review, serviceCreate, type Plain } from '../reviews.ts';
 
 const resultOf = (sent: Plain): Commitments['result'] =>
-  attestReview(bytesOf(sent), { ...context, appVersion: 3 }).attestation.commitment.result;
+  attestReview(bytesOf(sent), context).attestation.commitment.result;
 
 /** The stored object, sent again with a change. `since`: what controllers wrote after its creation. */
 function updateOf(created: Plain, change: (object: Plain) => void, since: (object: Plain) => void): Plain {

@@ -13,8 +13,7 @@ const shop: Plain = {
 const update = (old: Plain, change: (object: Plain) => void, of = target) => {
   const object = clone(old);
   change(object);
-  return attestReview(bytesOf(review('UPDATE', of, { object, oldObject: old })), { ...context, appVersion: 3 })
-    .attestation;
+  return attestReview(bytesOf(review('UPDATE', of, { object, oldObject: old })), context).attestation;
 };
 const small = clone(shop);
 small['spec'].size = 'S';

@@ -20,7 +20,7 @@ import {
   type Plain,
 } from '../reviews.ts';
 
-const attested = (sent: Plain) => attestReview(bytesOf(sent), { ...context, appVersion: 3 });
+const attested = (sent: Plain) => attestReview(bytesOf(sent), context);
 const resultOf = (sent: Plain): Commitments['result'] => attested(sent).attestation.commitment.result;
 
 /** The stored object, sent again with a change. */
@@ -100,7 +100,9 @@ describe('the result of a change', () => {
     const newer = deploymentUpdate();
     newer['request'].later = 'a field of a newer API server';
     for (const sent of [exec(['sh']), scaleUpdate(5), named, newer]) expect(resultOf(sent)).toBeUndefined();
-    expect(attestReview(bytesOf(deploymentUpdate()), context).attestation.digest).not.toHaveProperty('result');
+    expect(
+      attestReview(bytesOf(deploymentUpdate()), { ...context, appVersion: 2 }).attestation.digest,
+    ).not.toHaveProperty('result');
   });
 
   test('of a deletion is bound to the deleted object', () => {

@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { replayRequest, verifyBody } from '../../../../src/change/index.ts';
 import type { Commitments } from '../../../../src/types/change.ts';
 import { normalDifference } from '../../../../src/change/canonical/transition.ts';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { policyOf } from '../../governance/policy-fixtures.ts';
 import {
   attestReview,
@@ -19,7 +20,8 @@ type Edit = (object: Plain) => void;
 type Target = Parameters<typeof review>[1];
 
 const DEPLOYMENT: Target = { group: 'apps', resource: 'deployments', kind: 'Deployment', name: 'web' };
-const attested = (sent: Plain, appVersion = 7) => attestReview(bytesOf(sent), { ...context, appVersion });
+const attested = (sent: Plain, appVersion = APP_VERSION_NEWEST) =>
+  attestReview(bytesOf(sent), { ...context, appVersion });
 
 function edited(object: Plain, ...edits: readonly Edit[]): Plain {
   const copy = clone(object);
@@ -27,7 +29,7 @@ function edited(object: Plain, ...edits: readonly Edit[]): Plain {
   return copy;
 }
 
-function update(old: Plain, edit: Edit, target = DEPLOYMENT, appVersion = 7): Commitments {
+function update(old: Plain, edit: Edit, target = DEPLOYMENT, appVersion = APP_VERSION_NEWEST): Commitments {
   return attested(review('UPDATE', target, { oldObject: old, object: edited(old, edit) }), appVersion).attestation
     .commitment;
 }
@@ -138,7 +140,7 @@ describe('what Argo CD adds', () => {
     (object) =>
       (object['metadata'].finalizers = [...(object['metadata'].finalizers ?? []), name]);
   const installed: Edit = (object) => (object['metadata'].annotations['argocd.argoproj.io/installation-id'] = 'east');
-  const isSame = (old: Plain, edit: Edit, appVersion = 7): boolean =>
+  const isSame = (old: Plain, edit: Edit, appVersion = APP_VERSION_NEWEST): boolean =>
     update(old, edit, DEPLOYMENT, appVersion).result === update(old, () => {}, DEPLOYMENT, appVersion).result;
 
   test('is no part of a result from version 7 on', () => {
@@ -183,7 +185,7 @@ describe('paths that a policy leaves free', () => {
   const noted = (annotations: Plain) => {
     const object = edited(bare, newImage, (one) => (one['metadata'].annotations = annotations));
     const sent = review('UPDATE', DEPLOYMENT, { oldObject: bare, object });
-    return attestReview(bytesOf(sent), { ...context, appVersion: 7, policies }).attestation.commitment;
+    return attestReview(bytesOf(sent), { ...context, policies }).attestation.commitment;
   };
 
   test('are named, and change neither the result nor the difference', () => {

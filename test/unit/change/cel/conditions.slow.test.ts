@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { attestRequest, checkCondition, type AttestContext } from '../../../../src/change/index.ts';
 import { conditionEvaluator } from '../../../../src/change/cel/evaluator.ts';
 import { parseJson, utf8Encode } from '../../../../src/codec/index.ts';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { codeOf } from '../../ledger/refusal.ts';
 import { policyOf } from '../../governance/policy-fixtures.ts';
 import type { Json } from '../../../../src/types/json.ts';
@@ -17,11 +18,11 @@ const judge = (condition: string, appVersion: number): Result =>
   resultOf(condition, json(NEW_ORDER), json(OLD_ORDER), appVersion);
 
 test.each(CONDITIONS)('%s: %s', (condition, result) => {
-  expect([judge(condition, 6), judge(condition, 7)]).toEqual([result, result]);
+  expect([judge(condition, 6), judge(condition, APP_VERSION_NEWEST)]).toEqual([result, result]);
 });
 
 test.each(CORRECTED)('%s: %s, and up to version 6 %s', (condition, result, before) => {
-  expect([judge(condition, 7), judge(condition, 6)]).toEqual([result, before]);
+  expect([judge(condition, APP_VERSION_NEWEST), judge(condition, 6)]).toEqual([result, before]);
 });
 
 test('has() is false for the old object of a CREATE, and -0 is a double', () => {
@@ -34,7 +35,7 @@ test('has() is false for the old object of a CREATE, and -0 is a double', () => 
 
 test.each(ILL_TYPED)('%s is refused under every version, and holds under version 7', (condition, message) => {
   for (const version of [4, 7]) expect(() => checkCondition(condition, version)).toThrow(message);
-  expect(conditionEvaluator(json(NEW_ORDER), json(OLD_ORDER), 7)(condition)).toBe(true);
+  expect(conditionEvaluator(json(NEW_ORDER), json(OLD_ORDER), APP_VERSION_NEWEST)(condition)).toBe(true);
 });
 
 test('a condition that only version 7 can read is refused before it', () => {
@@ -55,9 +56,10 @@ test('types that are very large or deep are refused, and long plain conditions a
   ];
   const large = `${names.map((name) => `[].all(${name}, `).join('')}${doubling.join(' && ')} && v0 == v0${')'.repeat(28)}`;
   const deep = `[1]${`.map(a, ${'['.repeat(28)}a${']'.repeat(28)})`.repeat(30)} == []`;
-  for (const condition of [large, deep]) expect(() => checkCondition(condition, 7)).toThrow('too complex');
+  for (const condition of [large, deep])
+    expect(() => checkCondition(condition, APP_VERSION_NEWEST)).toThrow('too complex');
   for (const part of ['a', 'a<a', 'a[a]', 'a+a in a'])
-    checkCondition(`object.all(a,${`${part}||`.repeat(2_020 / (part.length + 2))}a)`, 7);
+    checkCondition(`object.all(a,${`${part}||`.repeat(2_020 / (part.length + 2))}a)`, APP_VERSION_NEWEST);
 });
 
 describe('P9: up to version 6, conditions give what version 94f669a computes', () => {
@@ -95,7 +97,7 @@ test.each([
   `${'('.repeat(1_000)}true${')'.repeat(1_000)}`,
   `${'!'.repeat(2_000)}true`,
 ])('"%s" cannot be judged', (condition) => {
-  expect(codeOf(() => checkCondition(condition, 7))).toBe('GOVERNANCE_POLICY_WHEN');
+  expect(codeOf(() => checkCondition(condition, APP_VERSION_NEWEST))).toBe('GOVERNANCE_POLICY_WHEN');
 });
 
 test.each([6, 7])('under version %i, a condition that takes too many steps counts as true, soon', (version) => {
@@ -144,7 +146,7 @@ test('a change names the policies whose condition is false', () => {
   expect(attributesOf(changed, {})).not.toHaveProperty('unmet');
   const illTyped = { policies: [policy("size(object.data) == '2'", 'off')] };
   expect(attributesOf(changed, { ...illTyped, appVersion: 6 }).unmet).toEqual(['off']);
-  expect(attributesOf(changed, { ...illTyped, appVersion: 7 })).not.toHaveProperty('unmet');
+  expect(attributesOf(changed, { ...illTyped })).not.toHaveProperty('unmet');
   // It would be deleted with an owner that does not exist, whatever its content says.
   const owner = { apiVersion: 'v1', kind: 'ConfigMap', name: 'gone', uid: 'x' };
   const metadata = { ...namespace.metadata, ownerReferences: [owner] };
@@ -162,7 +164,7 @@ test.each([
   ['-1.0 / 0.0', '-Inf'],
   ["double('nan')", 'NaN'],
 ])('string(%s) is %s, as in Go', (number, text) => {
-  expect(judge(`string(${number}) == '${text}'`, 7)).toBe(true);
+  expect(judge(`string(${number}) == '${text}'`, APP_VERSION_NEWEST)).toBe(true);
 });
 
 test.each<[string, Result]>([
@@ -178,8 +180,8 @@ test.each<[string, Result]>([
   ['object.spec.price in [9.0, 11.0]', false],
   ['object.spec.price in [9.0, 10.0]', true],
   ["object.spec.price in ['10']", false],
-])('under version 7, %s: %s', (condition, result) => {
-  expect(judge(condition, 7)).toBe(result);
+])('from version 7 on, %s: %s', (condition, result) => {
+  expect(judge(condition, APP_VERSION_NEWEST)).toBe(result);
 });
 
 test('up to version 6, the argument of has() cannot be in brackets', () => {
@@ -194,25 +196,25 @@ test.each([
   ['object.spec.price == in', '"in" is not expected'],
   ['object.spec.weight > -1e999', 'too large'],
 ])('the author of %s is told: %s', (condition, message) => {
-  expect(() => checkCondition(condition, 7)).toThrow(message);
+  expect(() => checkCondition(condition, APP_VERSION_NEWEST)).toThrow(message);
 });
 
 test('a text has no order with a number', () => {
   expect([
     judge('object.spec.phase < object.spec.price', 6),
-    judge('object.spec.phase < object.spec.price', 7),
+    judge('object.spec.phase < object.spec.price', APP_VERSION_NEWEST),
   ]).toEqual(['fails', 'fails']);
 });
 
 test('an int is rounded to be found in a list that is not constant', () => {
   const object = parseJson(utf8Encode('{"odd":9007199254740993}'));
-  const isIn = (list: string): Result => resultOf(`object.odd in ${list}`, object, null, 7);
+  const isIn = (list: string): Result => resultOf(`object.odd in ${list}`, object, null, APP_VERSION_NEWEST);
   expect([isIn('[9007199254740992.0]'), isIn('[double(object.odd)]')]).toEqual([false, true]);
 });
 
 test('>= holds for equal values, and doubles have no remainder', () => {
-  expect([judge('object.spec.price >= 10', 7), judge('object.spec.weight % object.spec.weight == 0.0', 7)]).toEqual([
-    true,
-    'fails',
-  ]);
+  expect([
+    judge('object.spec.price >= 10', APP_VERSION_NEWEST),
+    judge('object.spec.weight % object.spec.weight == 0.0', APP_VERSION_NEWEST),
+  ]).toEqual([true, 'fails']);
 });

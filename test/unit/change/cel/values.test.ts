@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { conditionEvaluator } from '../../../../src/change/cel/evaluator.ts';
 import { checkCondition } from '../../../../src/change/index.ts';
 import { parseJson, utf8Encode } from '../../../../src/codec/index.ts';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { resultOf } from './condition-result.ts';
 import type { Result } from './conditions.ts';
 
@@ -43,7 +44,7 @@ test.each<[string, Result]>([
 });
 
 test('a text is not found in a constant list of numbers', () => {
-  expect(resultOf('object.digits in [1.0]', { digits: '1' }, null, 7)).toBe(false);
+  expect(resultOf('object.digits in [1.0]', { digits: '1' }, null, APP_VERSION_NEWEST)).toBe(false);
 });
 
 describe('the author of a condition is told', () => {
@@ -56,13 +57,13 @@ describe('the author of a condition is told', () => {
     ['!1', '"!" does not apply to int'],
     ['[[1], [object.one]].all(a, true)', 'list(int) and list(dyn)'],
   ])('about %j: %s', (condition, message) => {
-    expect(() => checkCondition(condition, 7)).toThrow(message);
+    expect(() => checkCondition(condition, APP_VERSION_NEWEST)).toThrow(message);
   });
 
   test('up to 80 characters of the mistake, and beyond that its beginning and its end', () => {
     const mistake = (length: number): string => `1 == '${'a'.repeat(length - 7)}'`;
-    expect(() => checkCondition(mistake(80), 7)).toThrow(mistake(80));
-    expect(() => checkCondition(mistake(81), 7)).toThrow('a ... a');
+    expect(() => checkCondition(mistake(80), APP_VERSION_NEWEST)).toThrow(mistake(80));
+    expect(() => checkCondition(mistake(81), APP_VERSION_NEWEST)).toThrow('a ... a');
   });
 });
 
@@ -71,19 +72,19 @@ test.each<[string, (more: number) => string]>([
   ['levels', (more) => `${'('.repeat(31 + more)}true${')'.repeat(31 + more)}`],
   ['operations in a row', (more) => `1${' + 1'.repeat(199 + more)} == 1`],
 ])('P9 a condition is accepted up to the limit for %s, and refused above it', (what, condition) => {
-  expect(() => checkCondition(condition(0), 7)).not.toThrow();
-  expect(() => checkCondition(condition(1), 7)).toThrow(what);
+  expect(() => checkCondition(condition(0), APP_VERSION_NEWEST)).not.toThrow();
+  expect(() => checkCondition(condition(1), APP_VERSION_NEWEST)).toThrow(what);
 });
 
 test('P9 a type may be nested up to its limit, and no deeper', () => {
   const wrap = (levels: number): string => `.map(a, ${'['.repeat(levels)}a${']'.repeat(levels)})`;
   const nested = (more: number): string => `[1]${wrap(22).repeat(9)}${wrap(more)}.all(a, true)`;
-  expect(() => checkCondition(nested(0), 7)).not.toThrow();
-  expect(() => checkCondition(nested(1), 7)).toThrow('too complex');
+  expect(() => checkCondition(nested(0), APP_VERSION_NEWEST)).not.toThrow();
+  expect(() => checkCondition(nested(1), APP_VERSION_NEWEST)).toThrow('too complex');
 });
 
 test('a value cannot be compared with a list of itself', () => {
-  expect(() => checkCondition('[].all(a, a == [a] || a == [[a]])', 7)).toThrow('does not apply');
+  expect(() => checkCondition('[].all(a, a == [a] || a == [[a]])', APP_VERSION_NEWEST)).toThrow('does not apply');
 });
 
 test.each([6, 7])('P9 under version %i, a condition may take exactly a million steps', (version) => {

@@ -45,7 +45,7 @@ test.each<[string, boolean, read: Plain, admitted: Plain]>([
 
 test('a key of a Secret without a value is the same as the empty one that is read back', () => {
   const review = secretUpdate(secret({ key: '' }), secret({ key: null }));
-  expect(attestReview(bytesOf(review), { ...context, appVersion: 8 }).empty).toBe(true);
+  expect(attestReview(bytesOf(review), context).empty).toBe(true);
 });
 
 test('verify compares a record in which an apply has removed the last annotation', () => {

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { operatorExclusion } from '../../../../src/change/exclusions/operator-writes.ts';
 import { operatorProblem } from '../../../../src/governance/operators.ts';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import type { OperatorWrites } from '../../../../src/types/chain.ts';
 import { exclusionsOf, readReview } from '../../../../webhook/review/read-review.ts';
 import { bytesOf, configMapUpdate, context } from '../reviews.ts';
@@ -36,5 +37,5 @@ test('P1 the API server asks for the uid only if the exemption does', () => {
 
 test('P9 the credential of an operator needs rules 9', () => {
   expect(operatorProblem(byToken, 8)).toContain('credential needs version 9');
-  expect(operatorProblem(byToken, 9)).toBeUndefined();
+  expect(operatorProblem(byToken, APP_VERSION_NEWEST)).toBeUndefined();
 });

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { attestRequest, mutableEntries, reachesAny, type AttestContext } from '../../../../src/change/index.ts';
 import type { Selector } from '../../../../src/governance/policy.ts';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { requestOf } from '../../../../src/observer/watch/normalised-object.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import { governing } from '../../governance/governed-namespace.ts';
@@ -11,7 +12,7 @@ import { BY_LABEL, byNamespace, injector, INJECTORS, rulesFor } from './injector
 const shop = governing('shop');
 const elsewhere = byNamespace('In', 'dev');
 
-function isHarmless(before: JsonObject | null, after: JsonObject | null, appVersion = 9): boolean {
+function isHarmless(before: JsonObject | null, after: JsonObject | null, appVersion = APP_VERSION_NEWEST): boolean {
   const operation = before === null ? 'CREATE' : after === null ? 'DELETE' : 'UPDATE';
   const rules: AttestContext = { ...context, appVersion, policies: [shop] };
   return (

@@ -13,7 +13,7 @@ let made: ReturnType<typeof newChain>;
 let record: number;
 beforeEach(() => {
   world = newWorld();
-  made = newChain({ appVersion: 4 });
+  made = newChain();
   record = made.chain.review(attested(updateRequest('v1', 'v2', 'ann@alpha', 'dev')).change).leaf;
   world.transport = new FakeTransport().add(endpoint, made.node);
   world.nowMs = () => made.chain.nowMs;

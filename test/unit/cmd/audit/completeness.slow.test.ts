@@ -137,7 +137,7 @@ describe('a typing mistake', () => {
 
   test('is refused for a brake that would match nothing', async () => {
     const key = keyFile(world, 'ann of alpha');
-    begin({ appVersion: 7 });
+    begin();
     const { code, err } = await world.run('brake', '-n=Prod-*', '--reason=x', '--yes', '--key', key);
     expect([code, err]).toEqual([1, expect.stringContaining('only lowercase letters')]);
   });
@@ -255,7 +255,6 @@ test('policies shows which ones only warn, and their conditions', async () => {
   const spec = { clusters: ['*'], match: [{ namespaces: ['x'] }], require: { approvals: 2 } };
   const lenient = { ...spec, mode: 'warn', when: 'object.spec.replicas >\n 3' };
   begin({
-    appVersion: 7,
     policies: [
       { name: 'lenient', spec: lenient },
       { name: 'strict', spec },

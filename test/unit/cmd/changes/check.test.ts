@@ -12,7 +12,7 @@ cleanUp();
 
 function pullRequest() {
   const world = newWorld();
-  const made = newChain({ appVersion: 9, policies: [{ name: 'production', spec: SPEC }] });
+  const made = newChain({ policies: [{ name: 'production', spec: SPEC }] });
   const { chain } = made;
   world.transport = new FakeTransport().add(ENDPOINT, made.node);
   world.nowMs = () => chain.nowMs;

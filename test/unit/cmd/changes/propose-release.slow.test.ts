@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { definitionsIn } from '../../../../cmd/kubectl-chain/core/prediction/helm-release.ts';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { decodeDetails } from '../../../../src/modules/proposals/details.ts';
 import type { Hash } from '../../../../src/types/brand.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
@@ -58,41 +59,52 @@ const spec = {
   require: { approvals: 2 },
   binding: 'result',
 };
-const APPROVED_RESULTS: ChainOptions = { appVersion: 3, policies: [{ name: 'production', spec }] as never };
+const APPROVED_RESULTS: ChainOptions = { policies: [{ name: 'production', spec }] as never };
 
 test('a colleague can propose what the only one of the named approvers was refused', async () => {
   const require = { approvers: [{ members: ['alpha/ann'] }] };
-  begin({ appVersion: 8, policies: [{ name: 'production', spec: { ...spec, require } }] });
-  made.chain.review(attested(updateRequest('v1', 'v2', 'ann@alpha'), 8).change);
+  begin({ policies: [{ name: 'production', spec: { ...spec, require } }] });
+  made.chain.review(attested(updateRequest('v1', 'v2', 'ann@alpha')).change);
   expect((await propose([deployment('v2')], 'ann of alpha')).err).toContain('if alpha/ann is the author');
   expect((await propose([deployment('v2')])).out).toBe('proposal/2 proposed\n');
   expect(made.chain.proposal(1).state).toBe('SUPERSEDED');
 });
 
 describe('where results are approved', () => {
-  const fix = (image: string): string => {
-    const { change } = attested(updateRequest('v1', image, 'admin'), 3);
-    return made.chain.review(change).result.decision;
+  /** Admits another change of the object, with votes if the user needs them. Only before rules 7 does one without votes outdate a proposal. */
+  const fix = (user: string): string => {
+    const { chain } = made;
+    const { change } = attested(updateRequest('v1', 'fixed', user), chain.genesis.appVersion);
+    const { decision, proposal } = chain.review(change).result;
+    if (decision === 'ADMITTED') return decision;
+    chain.held(proposal ?? 0);
+    for (const org of ['beta', 'gamma']) chain.vote(org, proposal ?? 0);
+    return chain.review(change).result.decision;
   };
 
   test.each([
-    ['open', 'SUPERSEDED OPEN'],
-    ['approved', 'APPROVED REVOKED'],
-  ])('a change in an %s proposal that no longer counts can be proposed again', async (state, after) => {
-    begin(APPROVED_RESULTS);
-    const release = [deployment('v2')];
-    expect((await propose(release, 'ann of alpha')).out).toBe('proposal/1 proposed\n');
-    expect((await propose(release)).out).toBe('proposal/1 unchanged\n');
-    made.chain.held(1);
-    if (state === 'approved') for (const org of ['beta', 'gamma']) made.chain.vote(org, 1);
-    expect(fix('fixed')).toBe('ADMITTED');
-    if (state === 'open') {
-      const voted = await world.run('vote', '1', '--approve', '--yes', '--key', keyFile(world, 'ann of beta'));
-      expect([voted.code === 0, voted.err]).toEqual([false, expect.stringContaining('has changed since') as string]);
-    }
-    expect((await propose(release)).out).toBe('proposal/2 proposed\n');
-    expect(made.chain.state(1)).toBe(after);
-  });
+    ['open', APP_VERSION_NEWEST, 'ann@delta', 3, 'SUPERSEDED OPEN'],
+    ['approved', APP_VERSION_NEWEST, 'ann@delta', 3, 'APPROVED REVOKED'],
+    ['open', 3, 'admin', 2, 'SUPERSEDED OPEN'],
+    ['approved', 3, 'admin', 2, 'APPROVED REVOKED'],
+  ])(
+    'a change in an %s proposal can be proposed again once, under rules %i, a write by %s has outdated it',
+    async (state, appVersion, user, next, after) => {
+      begin({ ...APPROVED_RESULTS, appVersion });
+      const release = [deployment('v2')];
+      expect((await propose(release, 'ann of alpha')).out).toBe('proposal/1 proposed\n');
+      expect((await propose(release)).out).toBe('proposal/1 unchanged\n');
+      made.chain.held(1);
+      if (state === 'approved') for (const org of ['beta', 'gamma']) made.chain.vote(org, 1);
+      expect(fix(user)).toBe('ADMITTED');
+      if (state === 'open') {
+        const voted = await world.run('vote', '1', '--approve', '--yes', '--key', keyFile(world, 'ann of beta'));
+        expect([voted.code === 0, voted.err]).toEqual([false, expect.stringContaining('has changed since') as string]);
+      }
+      expect((await propose(release)).out).toBe(`proposal/${next} proposed\n`);
+      expect(made.chain.state(1)).toBe(after);
+    },
+  );
 
   test('each object is read once', async () => {
     begin(APPROVED_RESULTS);
@@ -422,7 +434,7 @@ describe('for a release that Helm will upgrade, propose change', () => {
     const as = (person: string, ...words: string[]): Promise<Ran> =>
       world.run(...words, '--yes', '--key', keyFile(world, person));
     beforeEach(() => {
-      begin({ appVersion: 9, policies: [{ name: 'production', spec }] });
+      begin({ policies: [{ name: 'production', spec }] });
       store([named('web', 'v1')]);
     });
 

@@ -53,7 +53,7 @@ describe('propose change', () => {
   });
 
   test('contains nothing that the gate does not cover', async () => {
-    made = newChain({ appVersion: 2, namespaces: ['trial'] });
+    made = newChain({ namespaces: ['trial'] });
     world.transport = new FakeTransport().add(endpoint, made.node);
     pin(world, made.chain, [endpoint]);
     canonicalisesForMembers(made);

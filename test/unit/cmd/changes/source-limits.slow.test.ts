@@ -6,6 +6,7 @@ import { checkFiles } from '../../../../cmd/kubectl-chain/change/changes/source-
 import { readStream } from '../../../../cmd/kubectl-chain/core/terminal/files.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import { FakeTransport } from '../../client/fake-node.ts';
+import type { ChainOptions } from '../../state-machine/test-chain.ts';
 import { canonicalisesForMembers, clusterOf } from '../fake-cluster.ts';
 import { cleanUp, keyFile, newWorld, pin, type Ran, type World } from '../fake-terminal.ts';
 import { deployment, newChain } from '../chain-fixtures.ts';
@@ -23,9 +24,9 @@ let commands: string[];
 /** The number of objects in each dry run. */
 let dryRuns: number[];
 
-beforeEach(() => {
+function begin(options: ChainOptions = {}): void {
   world = newWorld();
-  const made = newChain();
+  const made = newChain(options);
   [stored, commands, dryRuns] = [new Map(), [], []];
   world.transport = new FakeTransport().add(endpoint, made.node);
   world.nowMs = () => made.chain.nowMs;
@@ -37,7 +38,9 @@ beforeEach(() => {
     return cluster(args, ...rest);
   };
   canonicalisesForMembers(made);
-});
+}
+
+beforeEach(() => begin());
 
 const objects = (count: number, namespace = 'prod-web', image = 'v1'): JsonObject[] =>
   Array.from({ length: count }, (_, i) => ({ ...deployment(image), metadata: { name: `web-${i}`, namespace } }));
@@ -60,6 +63,20 @@ test('P9: objects that need no vote, or that a proposal contains, do not count',
   expect((await propose([...objects(501, 'dev'), ...objects(2)])).out).toBe('proposal/1 proposed\n');
   expect((await propose(objects(503))).err).toContain('more than the limit of 500 are new');
   expect((await propose(objects(502))).out).toBe('proposal/2 proposed\n');
+});
+
+test('new Secrets of a type that the policy excludes do not count', slow, async () => {
+  const exclude = [{ secretTypes: ['example.com/free'] }];
+  const spec = { clusters: ['*'], match: [{ namespaces: ['prod-*'] }], exclude, require: { approvals: 2 } };
+  begin({ policies: [{ name: 'production', spec }] });
+  const secrets = objects(501).map((one) => ({
+    apiVersion: 'v1',
+    kind: 'Secret',
+    type: 'example.com/free',
+    metadata: one['metadata'] ?? {},
+  }));
+  const { out, err } = await propose([...secrets, ...objects(1)]);
+  expect(out, err).toBe('proposal/1 proposed\n');
 });
 
 test('P9: existing objects count only if they change, and a note names the limit first', slow, async () => {

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { noticeOf } from '../../../../src/notify/notices.ts';
 import type { OrgId } from '../../../../src/types/brand.ts';
 import { FakeTransport } from '../../client/fake-node.ts';
@@ -15,7 +16,7 @@ const at = (minutes: number): string => new Date(START_MS + minutes * MINUTE_MS)
 const WINDOW = [`--not-before=${at(120)}`, `--not-after=${at(128)}`];
 cleanUp();
 
-function committee(appVersion = 9) {
+function committee(appVersion = APP_VERSION_NEWEST) {
   const world = newWorld();
   const made = newChain({ appVersion, policies: [{ name: 'production', spec: SPEC }] });
   const { chain } = made;
@@ -80,7 +81,7 @@ test('a rollback that needs no vote for now is proposed for a window, once', asy
     const [from, to] = [`v${id}`, `v${id + 1}`];
     world.stdin = JSON.stringify(deployment(to));
     await approved(id);
-    expect(chain.review(attested(updateRequest(from, to, 'ann@alpha'), 9).change).result.decision).toBe('ADMITTED');
+    expect(chain.review(attested(updateRequest(from, to, 'ann@alpha')).change).result.decision).toBe('ADMITTED');
     stored.set(PATH, deployment(to));
   }
   world.stdin = JSON.stringify(deployment('v2'));

@@ -10,7 +10,7 @@ cleanUp();
 
 /** A chain whose nodes are pods in the namespace `ledger`. */
 function newProposer(options: ChainOptions = {}, domain = 'svc') {
-  const genesis = genesisOf({ appVersion: 8, ...options });
+  const genesis = genesisOf({ ...options });
   const validators = genesis.validators.map((one) => ({ ...one, peerAddress: `${one.org}.ledger.${domain}:7000` }));
   const [world, { chain, node }] = [newWorld(), newChain({ ...genesis, validators })];
   world.transport = new FakeTransport().add('https://a.example', node);
@@ -67,8 +67,8 @@ test.each<[string, ChainOptions, string]>([
   ['--fail-closed=all', {}, 'already has this configuration'],
   ['--fail-closed=governed', { appVersion: 7 }, 'run kubectl chain propose upgrade'],
   ['--add-namespace=shop', { appVersion: 7, namespaces: ['prod-web'] }, 'run kubectl chain propose upgrade'],
-  ['--may-repair=alpha/ann', { appVersion: 9 }, 'needs --fail-closed governed'],
-  ['--revoke-repair=alpha/ann', { appVersion: 9 }, 'the users who may repair are none'],
+  ['--may-repair=alpha/ann', {}, 'needs --fail-closed governed'],
+  ['--revoke-repair=alpha/ann', {}, 'the users who may repair are none'],
   ['--add-namespace=shop', {}, 'already covers the whole cluster'],
   ['--add-namespace=prod-*', { namespaces: ['prod-web'] }, 'must be an RFC 1123 label'],
 ])('propose cluster %s on the chain %j is refused: %s', async (flag, options, message) => {

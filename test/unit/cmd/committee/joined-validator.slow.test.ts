@@ -4,12 +4,13 @@ import { main } from '../../../../cmd/kubectl-chain/main.ts';
 import type { StatusJson } from '../../../../cmd/kubectl-chain/installation/status/status-json.ts';
 import { publishedNodesFile } from '../../../../cmd/kubectl-chain/core/terminal/home.ts';
 import type { TransportOptions } from '../../../../src/client/transport.ts';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { versionHash } from '../../../../src/ledger/version-hash.ts';
 import type { NodeStatus } from '../../../../src/ports/api-backend.ts';
 import type { OrgId } from '../../../../src/types/brand.ts';
 import { FakeNode, FakeTransport, tampering } from '../../client/fake-node.ts';
 import { admit, decide, descriptorOf, join, joiner, of, settled } from '../../modules/committee/set-changes.ts';
-import { ORGS, sha256, type TestChain } from '../../state-machine/test-chain.ts';
+import { ORGS, sha256, type ChainOptions, type TestChain } from '../../state-machine/test-chain.ts';
 import { cleanUp, keyFile, newWorld, pin, terminalOf, type World } from '../fake-terminal.ts';
 import { newChain, refused } from '../chain-fixtures.ts';
 
@@ -24,14 +25,16 @@ let world: World;
 let made: ReturnType<typeof newChain>;
 let chain: TestChain;
 
-beforeEach(() => {
+beforeEach(() => begin());
+
+function begin(options: ChainOptions = {}): void {
   world = newWorld();
-  made = newChain({ published: ORGS });
+  made = newChain({ published: ORGS, ...options });
   ({ chain } = made);
   world.nowMs = () => chain.nowMs;
   pin(world, chain, ORGS.map(urlOf));
   serve(ORGS);
-});
+}
 
 /** These nodes answer, and report that they are connected to `connected`. */
 function serve(orgs: readonly string[], connected = orgs): void {
@@ -93,6 +96,7 @@ describe('after a fifth organisation has joined', () => {
   });
 
   test('propose upgrade and version ask the new node', async () => {
+    begin({ appVersion: APP_VERSION_NEWEST - 1 });
     grow();
     expect((await world.run('propose', 'upgrade', ...signed())).err).toMatch(/epsilon.* is unreachable/);
     serve(FIVE);

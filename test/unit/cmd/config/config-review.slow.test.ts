@@ -26,7 +26,7 @@ let world: World;
 let made: samples.Committee;
 beforeEach(() => {
   world = newWorld();
-  made = samples.committee(world, APP_VERSION_NEWEST);
+  made = samples.committee(world);
 });
 
 const asBob = (...words: string[]) => world.run(...words, '--key', keyFile(world, 'bob of gamma'));

@@ -3,6 +3,7 @@ import { utf8Decode } from '../../../../src/codec/index.ts';
 import type { PolicySpec, Selector } from '../../../../src/governance/policy.ts';
 import { signDescriptor, keysOf, type NodeDescriptor } from '../../../../src/ledger/descriptor.ts';
 import { userBindingKey, clusterKey, KEY } from '../../../../src/execution/state-keys.ts';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { expectedHooksKey } from '../../../../src/modules/findings/state-keys.ts';
 import { versionHash } from '../../../../src/ledger/version-hash.ts';
 import type { Hash, OrgId, ValidatorId } from '../../../../src/types/brand.ts';
@@ -42,7 +43,7 @@ export interface Committee {
 }
 
 /** Four organisations, which the plugin of this world trusts. The cluster does not name delta, so that it can be removed. */
-export function committee(world: World, appVersion: number): Committee {
+export function committee(world: World, appVersion = APP_VERSION_NEWEST): Committee {
   const genesis = genesisOf({ appVersion, hooks: 2 });
   const hooks = [alpha, beta].map((org, i) => ({ name: `hook-${i}`, orgs: [org] }));
   const made = newChain({

@@ -2,7 +2,6 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { withUsers } from '../../../../cmd/kubectl-chain/core/cluster/client-access.ts';
-import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import { FakeTransport } from '../../client/fake-node.ts';
 import { newChain } from '../chain-fixtures.ts';
 import { cleanUp, keyFile, newWorld, pin } from '../fake-terminal.ts';
@@ -12,7 +11,7 @@ cleanUp();
 
 async function committee() {
   const world = newWorld();
-  const { chain, node } = newChain({ appVersion: SINCE_VERSION.recusal });
+  const { chain, node } = newChain();
   world.transport = new FakeTransport().add(ENDPOINT, node);
   world.nowMs = () => chain.nowMs;
   pin(world, chain, [ENDPOINT]);

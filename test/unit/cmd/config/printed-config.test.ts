@@ -2,6 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { FakeTransport } from '../../client/fake-node.ts';
+import type { ChainOptions } from '../../state-machine/test-chain.ts';
 import { cleanUp, keyFile, newWorld, pin } from '../fake-terminal.ts';
 import { newChain } from '../chain-fixtures.ts';
 
@@ -40,9 +41,9 @@ test.each([
   expect((await world.run(list)).out).toMatch(/^[A-Z-]+ /);
 });
 
-test('values that a vote cannot change are refused with their line: unproven keys, and values that a node signs itself', async () => {
+function committee(options: ChainOptions = {}) {
   const world = newWorld();
-  const { chain, node } = newChain();
+  const { chain, node } = newChain(options);
   world.transport = new FakeTransport().add('https://a.example', node);
   world.nowMs = () => chain.nowMs;
   pin(world, chain, ['https://a.example']);
@@ -51,11 +52,21 @@ test('values that a vote cannot change are refused with their line: unproven key
     writeFileSync(file, text);
     return (await world.run('propose', what, '-f', file, '--yes', '--key', keyFile(world, 'bob of alpha'))).err;
   };
+  return { world, propose };
+}
+
+test('before rules 7, a change of votesRequired names the upgrade', async () => {
+  const { world, propose } = committee({ appVersion: 5 });
+  const members = (await world.run('members', '-o', 'yaml')).out;
+  expect(await propose('member', members.replace(/votesRequired: 1/, 'votesRequired: 2'))).toContain(
+    'cannot change votesRequired: run `kubectl chain propose upgrade`',
+  );
+});
+
+test('values that a vote cannot change are refused with their line: unproven keys, and values that a node signs itself', async () => {
+  const { world, propose } = committee();
   const members = (await world.run('members', '-o', 'yaml')).out;
   expect(await propose('member', members.replace(/name: ann/, 'name: zoe'))).toContain('the key is not registered for');
-  expect(await propose('member', members.replace(/votesRequired: 1/, 'votesRequired: 2'))).toMatch(
-    /cannot change votesRequired: run `kubectl chain propose upgrade`/,
-  );
   const validators = (await world.run('validators', '-o', 'yaml')).out;
   expect(await propose('validator', validators)).toContain('[CLI_NOTHING]');
   expect(await propose('validator', validators.replace(/peerAddress: a/, 'peerAddress: b'))).toMatch(

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { genesisOf } from '../../state-machine/test-chain.ts';
 import { FakeTransport } from '../../client/fake-node.ts';
 import { restart } from '../../modules/access/grants.ts';
@@ -8,7 +9,7 @@ import { cleanUp, keyFile, newWorld, pin } from '../fake-terminal.ts';
 cleanUp();
 const ASK = ['propose', 'access', '-n=prod-web', '--reason=INC-7'];
 
-function scene(appVersion = 8) {
+function scene(appVersion = APP_VERSION_NEWEST) {
   const world = newWorld();
   const { chain, node } = newChain(genesisOf({ appVersion }));
   world.transport = new FakeTransport().add('https://a.example', node);

@@ -12,7 +12,7 @@ let world: World;
 let made: ReturnType<typeof newChain>;
 beforeEach(() => {
   world = newWorld();
-  const genesis = genesisOf({ appVersion: 4 });
+  const genesis = genesisOf();
   const [alpha, ...others] = genesis.orgs;
   const members = alpha!.members.map((member) => ({ ...member, roles: ['member', 'emergency'] as const }));
   made = newChain({ ...genesis, orgs: [{ ...alpha!, members }, ...others] });

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { ORGS } from '../../state-machine/test-chain.ts';
 import { FakeTransport } from '../../client/fake-node.ts';
 import { admit, join, settled } from '../../modules/committee/set-changes.ts';
@@ -8,7 +9,7 @@ import { cleanUp, keyFile, newWorld, pin } from '../fake-terminal.ts';
 
 cleanUp();
 
-function begin(appVersion = 7) {
+function begin(appVersion = APP_VERSION_NEWEST) {
   const { chain, node } = newChain({ appVersion });
   const world = newWorld();
   world.transport = new FakeTransport().add('https://a.example', node);
@@ -26,6 +27,7 @@ test('propose engine signs nothing that the chain would refuse, and says why', a
   expect((await propose('raft', '--yes')).err).toContain('use cometbft or embedded');
   expect((await propose('embedded', '--yes')).err).toContain('the engine is embedded already');
   expect((await propose('cometbft', '--dry-run')).err).toMatch(/gamma has not reported .*; delta has not reported/);
+  // Older rules have one engine.
   expect((await begin(5).propose('cometbft', '--yes')).err).toContain('LEDGER_RULES');
   expect(chain.app.info().height).toBe(height);
 });
@@ -49,7 +51,7 @@ test('a move is reviewed with its cost, and the plugin verifies the chain from i
   const engine = { name: 'cometbft', fromHeight, ready: ['alpha', 'beta', 'gamma'] };
   expect(JSON.parse((await world.run('status', '-o', 'json')).out)).toMatchObject({ engine });
   const status = await world.run('status');
-  expect(status.out).toMatch(/RULES +ENGINE\n.* 7 +cometbft\n/);
+  expect(status.out).toMatch(new RegExp(`RULES +ENGINE\\n.* ${APP_VERSION_NEWEST} +cometbft\\n`));
   expect(status.err).toContain('delta is not ready for the engine cometbft: it has not reported');
   expect((await world.run('audit')).out).toMatch(/ENGINE-READY +validators +<none> +epsilon/);
   expect((await world.run('proposals')).out).toMatch(/EXECUTED .* move to CometBFT/);

@@ -17,7 +17,7 @@ let made: ReturnType<typeof newChain>;
 beforeEach(() => {
   const match = [{ resources: [{ group, resource: '*' }], namespaces: ['prod-*'] }];
   const spec = { clusters: ['*'], match, require: { approvals: 2 } };
-  made = newChain({ appVersion: 5, policies: [{ name: 'production', spec }] as never });
+  made = newChain({ policies: [{ name: 'production', spec }] as never });
   world = newWorld();
   world.transport = new FakeTransport().add(endpoint, made.node);
   world.nowMs = () => made.chain.nowMs;
@@ -47,17 +47,14 @@ const store = (version: string, resource: keyof typeof kinds, port?: number): vo
 
 /** The chain has its creation. */
 function created(version: string, resource: keyof typeof kinds): void {
-  const { change, body } = attested(
-    {
-      ...(updateRequest('', '', 'ann@alpha', 'dev') as JsonObject),
-      operation: 'CREATE',
-      kind: { group, version, kind: kinds[resource] },
-      resource: { group, version, resource },
-      object: objectIn(version, resource),
-      oldObject: null,
-    } as Json,
-    5,
-  );
+  const { change, body } = attested({
+    ...(updateRequest('', '', 'ann@alpha', 'dev') as JsonObject),
+    operation: 'CREATE',
+    kind: { group, version, kind: kinds[resource] },
+    resource: { group, version, resource },
+    object: objectIn(version, resource),
+    oldObject: null,
+  } as Json);
   made.node.bodies.set(change.bodyHash, body);
   expect(made.chain.review(change).result.decision).toBe('ADMITTED');
 }

@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { rotationBytes } from '../../../../src/modules/committee/key-rotation.ts';
 import type { OrgId } from '../../../../src/types/brand.ts';
 import { verifier } from '../../../vectors/go/verifier.ts';
@@ -38,8 +39,9 @@ interface File {
   states: unknown[];
 }
 
-function scene(appVersion: number, options: ChainOptions = {}) {
-  const genesis = genesisOf({ appVersion, ...options });
+function scene(options: ChainOptions = {}) {
+  const genesis = genesisOf(options);
+  const { appVersion } = genesis;
   const orgs = genesis.orgs.map((org) => ({
     ...org,
     members: org.members.map((one) =>
@@ -111,7 +113,7 @@ describe('approvals prove themselves offline', { timeout: 300_000 }, () => {
     'for a use of an access under %j',
     async (require) => {
       const spec = { clusters: ['*'], match: [{ namespaces: ['prod-*'] }], require, binding: 'result' };
-      const { chain, exported, verified } = scene(8, { policies: [{ name: 'production', spec }] });
+      const { chain, exported, verified } = scene({ policies: [{ name: 'production', spec }] });
       const id = grantAccess(chain);
       const { leaf } = chain.review({ ...restart(), keyId: chain.app.clusterKeyId(CLUSTER)! });
       const folder = await exported(leaf, '--approvals');
@@ -125,10 +127,11 @@ describe('approvals prove themselves offline', { timeout: 300_000 }, () => {
     },
   );
 
-  test.each([1, 2, 3, 4, 5, 6, 7, 8])(
+  test.each(Array.from({ length: APP_VERSION_NEWEST }, (_, i) => i + 1))(
     'P9 under rules %i, also after key and policy were replaced and the proposal retired',
     async (version) => {
-      const { chain, approved, stored, exported, verified, proven } = scene(version, {
+      const { chain, approved, stored, exported, verified, proven } = scene({
+        appVersion: version,
         params: { proposalRetentionMs: 60_000 },
       });
       const leaf = approved('v1', 'v2');
@@ -157,7 +160,7 @@ describe('approvals prove themselves offline', { timeout: 300_000 }, () => {
   test.each([true, false])(
     'named approvers are proven with the teams of their time (signedAuthor %s)',
     async (signedAuthor) => {
-      const { chain, opened, request, proven, stored, exported, verified, world } = scene(8);
+      const { chain, opened, request, proven, stored, exported, verified, world } = scene();
       decide(chain, [
         team(chain, 'database', 'alpha/ann', 'beta/ann', 'beta/bob'),
         team(chain, 'security', 'beta/ann', 'gamma/bob'),
@@ -189,7 +192,7 @@ describe('approvals prove themselves offline', { timeout: 300_000 }, () => {
   );
 
   test("the claim of a proposer stands in for none of a required organisation's approvers", async () => {
-    const { chain, opened, request, proven } = scene(8);
+    const { chain, opened, request, proven } = scene();
     decide(chain, [
       withRoles(chain, 'delta', 'ann', ['proposer']),
       requiring(chain, { approvals: 1, requiredOrgs: ['delta'] }),
@@ -209,7 +212,7 @@ describe('approvals prove themselves offline', { timeout: 300_000 }, () => {
   });
 
   test('an approval is proven under the exemptions of its time, also if it is used after later ones', async () => {
-    const { chain, opened, request, proven } = scene(8);
+    const { chain, opened, request, proven } = scene();
     const exempt = (user: string) =>
       decide(chain, [{ type: 'exemption-put', policy: 'production', added: [{ users: [user] }], removed: [] }]);
     exempt('first');
@@ -221,7 +224,7 @@ describe('approvals prove themselves offline', { timeout: 300_000 }, () => {
   });
 
   test('a key and a policy that neither the genesis nor the state has are found in the log', async () => {
-    const { chain, opened, request, proven } = scene(7);
+    const { chain, opened, request, proven } = scene();
     const replace = (approvals: number) =>
       decide(chain, [
         {
@@ -258,7 +261,7 @@ describe('approvals prove themselves offline', { timeout: 300_000 }, () => {
   });
 
   test('an approval that was taken back or frozen before the change is not named', async () => {
-    const { chain, opened, request, proven } = scene(7, { orgs: [...ORGS, 'epsilon'] });
+    const { chain, opened, request, proven } = scene({ orgs: [...ORGS, 'epsilon'] });
     const id = opened('v1', 'v2');
     chain.vote('beta', id, { member: 'bob' });
     chain.verdict({ kind: 'key-freeze', org: BETA, member: 'bob', who: 'bob', key: signerOf('bob of beta').publicKey });
@@ -275,7 +278,7 @@ describe('approvals prove themselves offline', { timeout: 300_000 }, () => {
     [2, 'MATCH', 'APPROVED_THEN'],
     [9, 'UNPROVEN', 'UNPROVEN'],
   ])('a ballot that number %i replaced after the record: %s', async (sequence, outcome, status) => {
-    const { chain, approved, stored, proven } = scene(7);
+    const { chain, approved, stored, proven } = scene();
     const leaf = approved('v1', 'v2');
     stored(leaf, notPersisted);
     expect(chain.vote('gamma', 1, { choice: 'reject', sequence })).toBe('DONE OK');
@@ -286,7 +289,7 @@ describe('approvals prove themselves offline', { timeout: 300_000 }, () => {
     const policies = [
       { name: 'production', spec: { ...(genesisOf().policies[0]!.spec as object), binding: 'result' } },
     ];
-    const { approved, stored, request, proven } = scene(7, { policies });
+    const { approved, stored, request, proven } = scene({ policies });
     stored(approved('v1', 'v2'));
     stored(approved('v2', 'v3'));
     expect((await proven(request('v3', 'v2').leaf)).approval).toMatchObject({
@@ -297,15 +300,15 @@ describe('approvals prove themselves offline', { timeout: 300_000 }, () => {
   });
 
   test('show names who applied a change that was proposed for somebody else', async () => {
-    const { chain, world, opened } = scene(7);
+    const { chain, world, opened } = scene();
     const id = opened('v1', 'v2');
     for (const org of ['beta', 'gamma']) chain.vote(org, id);
-    chain.review(attested(updateRequest('v1', 'v2', 'ci'), 7).change);
+    chain.review(attested(updateRequest('v1', 'v2', 'ci')).change);
     expect((await world.run('show', `proposal/${id}`)).out).toContain('as ann@alpha, applied by ci [');
   });
 
   test('break-glass names its incident and its ratification', async () => {
-    const { chain, world, request, proven } = scene(7);
+    const { chain, world, request, proven } = scene();
     const open = {
       cluster: CLUSTER,
       match: [{ resources: [{ group: 'apps', resource: 'deployments' }] }],
@@ -327,14 +330,14 @@ describe('approvals prove themselves offline', { timeout: 300_000 }, () => {
   });
 
   test('a retracted change is RETRACTED, although it was approved', async () => {
-    const { chain, approved, proven } = scene(7);
+    const { chain, approved, proven } = scene();
     const record = approved('v1', 'v2');
     decide(chain, [{ type: 'amendment-put', record, action: 'retract', text: 'a mistake', replaces: null }]);
     expect(await proven(record)).toMatchObject({ outcome: 'RETRACTED', approval: { status: 'APPROVED' } });
   });
 
   test('TAMPERED: whatever is left out, changed, or taken from another proposal', async () => {
-    const { approved, stored, exported, verified } = scene(7);
+    const { approved, stored, exported, verified } = scene();
     const leaf = approved('v1', 'v2');
     stored(leaf);
     const next = approved('v2', 'v3');
@@ -363,7 +366,7 @@ describe('approvals prove themselves offline', { timeout: 300_000 }, () => {
   });
 
   test('a period is complete, and names the approvers of each change', async () => {
-    const { chain, world, approved, stored, exported, verified } = scene(7);
+    const { chain, world, approved, stored, exported, verified } = scene();
     const time = (): string => new Date(chain.advance(10_000).nowMs).toISOString();
     const before = time();
     stored(approved('v1', 'v2'));

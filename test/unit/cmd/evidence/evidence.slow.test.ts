@@ -141,7 +141,7 @@ test('NOT_LOGGED: a refused change is no admission', async () => {
 });
 
 test('a notarised file, and one of which it is proven that nobody has notarised it', async () => {
-  const chain = new TestChain({ appVersion: 4 }).ready();
+  const chain = new TestChain().ready();
   const node = new FakeNode(chain);
   beside(chain, node);
   const [contract, other] = [file('contract.pdf', 'we agree'), file('other.pdf', 'we do not')];
@@ -223,7 +223,7 @@ describe('TAMPERED', () => {
 
   test('a bundle of another chain, and two genesis files', async () => {
     await exported(String(admitted));
-    const another = new TestChain({ appVersion: 4 });
+    const another = new TestChain({ hooks: 2 });
     pin(world, another, [endpoint]);
     expect(await verified()).toEqual([
       1,

@@ -20,7 +20,7 @@ const policyOf = (name: string, binding: string) => ({
   name,
   spec: { clusters: ['*'], match: [{ namespaces: [name] }], require: { approvals: 2 }, binding },
 });
-const audited = Audited.found({ appVersion: 9, policies: [policyOf('shop', 'result'), policyOf('helm', 'diff')] });
+const audited = Audited.found({ policies: [policyOf('shop', 'result'), policyOf('helm', 'diff')] });
 const { chain, node, world } = audited;
 
 const app = (name: string, value: string, metadata: Plain = {}): Plain =>
@@ -40,7 +40,7 @@ function request(oldObject: Plain | null, object: Plain | null, username = 'ci')
     userInfo: { username, groups: [] },
     options: null,
   };
-  const { change, body } = attested(review, 9);
+  const { change, body } = attested(review);
   node.bodies.set(change.bodyHash, body);
   return change;
 }

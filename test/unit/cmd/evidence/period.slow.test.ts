@@ -117,8 +117,8 @@ test('a state from before the votes is refused: in the account, among the approv
   expect(await verdict()).toMatch(/TAMPERED.*lacks the ballot/);
 });
 
-test('P9 an export without an account verifies, says so first, and shows the exceptions in its log', async () => {
-  const { world: sender } = eventfulPeriod();
+test('P9 under rules 7, an export without an account verifies, says so first, and shows the exceptions in its log', async () => {
+  const { world: sender } = eventfulPeriod(1, { appVersion: 7 });
   const folder = join(sender.home, 'old');
   await sender.run('export', '--since=2001-01-01', '--out', folder);
   rmSync(join(folder, '.account.jsonl'));

@@ -74,16 +74,16 @@ test.each([
   ['v2', { outcome: 'MATCH', adopted: true }],
   ['v3', { outcome: 'DRIFT' }],
 ])('v2 of an object that was recorded as v1, and adopted as %s after a gap, gives %j', async (image, expected) => {
-  begin({ appVersion: 8, policies: [] });
+  begin({ policies: [] });
   const { chain, node } = made;
-  const { change, body } = attested(updateRequest('v0', 'v1', 'ci', 'dev'), 8);
+  const { change, body } = attested(updateRequest('v0', 'v1', 'ci', 'dev'));
   node.bodies.set(change.bodyHash, body);
   const { leaf: record } = chain.review(change);
-  chain.configure('alpha', [{ type: 'policy-put', ...namespacePolicy('dev', { approvals: 2 }, 8), replaces: null }]);
+  chain.configure('alpha', [{ type: 'policy-put', ...namespacePolicy('dev', { approvals: 2 }), replaces: null }]);
   const orgs = ['alpha', 'beta', 'gamma'];
   for (const org of orgs) chain.vote(org, 1);
   chain.advance(1_000).block();
-  const adopted = baseOf(attested(updateRequest(image, image, 'ci', 'dev'), 8).change);
+  const adopted = baseOf(attested(updateRequest(image, image, 'ci', 'dev')).change);
   for (const org of orgs)
     chain.block(chain.sign(baselineReport(chain, org, [adopted], { policy: 'dev', proposal: 1 })));
   expect(await verified()).toMatchObject({ ...expected, record });

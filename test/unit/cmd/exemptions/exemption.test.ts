@@ -7,6 +7,7 @@ import { groupedSpec } from '../../../../src/governance/exemptions.ts';
 import { policyMatches } from '../../../../src/governance/match.ts';
 import type { PolicySpec } from '../../../../src/governance/policy.ts';
 import { HELM_RELEASE, RBAC_GROUP, TOKEN_SECRET } from '../../../../src/governance/rights.ts';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
 import { shopExcluding } from '../../governance/governed-namespace.ts';
 import { alone, attributesOf } from '../../state-machine/test-chain.ts';
@@ -30,7 +31,7 @@ const crd = {
 
 function exempting(
   rules: readonly string[],
-  { user = manager, allowed = [] as readonly Allowance[], appVersion = 9 } = {},
+  { user = manager, allowed = [] as readonly Allowance[], appVersion = APP_VERSION_NEWEST } = {},
 ): PolicySpec {
   return shopExcluding(exemptionOf(siteOf([{ user, rules }], appVersion), { user, allowed }).entries, appVersion);
 }
@@ -154,7 +155,7 @@ test('twenty operators fit into one policy and one transaction', async () => {
   const spec = (await governed(siteOf(grants), users))[0]!;
   expect(users.filter((user) => !passes(spec, { user }))).toEqual([]);
   const put = { type: 'policy-put', name: 'shop', spec: groupedSpec(spec), replaces: null } as const;
-  expect(alone({ appVersion: 9 }).configure('alpha', [put])).toBe('DONE OK');
+  expect(alone().configure('alpha', [put])).toBe('DONE OK');
 });
 
 test('P9 with unlimited RBAC, a repetition keeps the narrow exemption in force', () => {

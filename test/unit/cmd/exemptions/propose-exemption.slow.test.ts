@@ -1,7 +1,9 @@
 import { beforeEach, expect, test } from 'vitest';
 import { clusterKey } from '../../../../src/execution/state-keys.ts';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
+import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import { exemptionHint } from '../../../../webhook/exemption-hint.ts';
 import { attributesOf, changeOf, CLUSTER, type TestChain } from '../../state-machine/test-chain.ts';
 import { FakeTransport } from '../../client/fake-node.ts';
@@ -25,7 +27,7 @@ let world: World;
 let chain: TestChain;
 let requests = 0;
 
-function begin(appVersion: number): void {
+function begin(appVersion = APP_VERSION_NEWEST): void {
   const policies = [
     policy('production', { namespaces: ['prod-*'] }),
     policy('secrets', { resources: [{ group: '', resource: 'secrets' }] }),
@@ -38,10 +40,14 @@ function begin(appVersion: number): void {
   world.nowMs = () => chain.nowMs;
   pin(world, chain, ['https://a.example']);
 }
-beforeEach(() => begin(8));
+beforeEach(() => begin());
 
-const write = (attributes: Partial<ChangeAttributes>, content = String(++requests)) =>
-  chain.review({ ...changeOf(content, { user: BOT, ...attributes }), keyId: keys.keyId });
+/** A ServiceAccount writes with its token, which exemptions ask for where the rules attest it. */
+function write({ user = BOT, ...attributes }: Partial<ChangeAttributes>, content = String(++requests)) {
+  const hasToken = user.startsWith('system:serviceaccount:') && chain.genesis.appVersion >= SINCE_VERSION.addOns;
+  const change = changeOf(content, { user, ...(hasToken && { credential: 'token' }), ...attributes });
+  return chain.review({ ...change, keyId: keys.keyId });
+}
 const decision = (attributes: Partial<ChangeAttributes>): string => write(attributes).result.decision;
 const run = (line: string) =>
   world.run('propose', ...line.split(' '), '--yes', '--key', keyFile(world, 'bob of alpha'));

@@ -1,5 +1,6 @@
 import { Rbac } from '../../../../cmd/kubectl-chain/core/cluster/rbac.ts';
 import type { Site } from '../../../../cmd/kubectl-chain/core/cluster/survey.ts';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 
 export const account = (name: string): string => `system:serviceaccount:ops:${name}`;
@@ -21,7 +22,7 @@ function ruleOf(text: string): JsonObject {
 }
 
 /** The empty namespace `shop`, in a cluster with this RBAC. */
-export function siteOf(grants: readonly Granted[], appVersion = 9): Site {
+export function siteOf(grants: readonly Granted[], appVersion = APP_VERSION_NEWEST): Site {
   const bindings = grants.map(({ user, role = user, namespace = '' }) => ({
     metadata: { name: role, namespace },
     roleRef: { kind: 'ClusterRole', name: role },

@@ -19,7 +19,7 @@ const org = 'alpha' as OrgId;
 /** As `init` founds it: ann, bob and eve vote, and two of them make the vote of the company. */
 function company(): TestChain {
   const policies = [firstPolicy([org], ['prod-*'])] as never;
-  const genesis = genesisOf({ orgs: [org], votesRequired: 2, appVersion: 7, policies });
+  const genesis = genesisOf({ orgs: [org], votesRequired: 2, policies });
   const orgs = genesis.orgs.map((one) => ({
     ...one,
     members: one.members.map((member) => ({ ...member, roles: ['member' as const] })),

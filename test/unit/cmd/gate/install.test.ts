@@ -237,7 +237,7 @@ describe('install', () => {
   }); // prettier-ignore
 
   test('for a gate with chosen namespaces it selects only these, and the canaries are in the first one', async () => {
-    const scoped = newChain({ hooks: 2, appVersion: 2, namespaces: ['trial', 'shop'] });
+    const scoped = newChain({ hooks: 2, namespaces: ['trial', 'shop'] });
     world.transport = new FakeTransport().add(endpoint, scoped.node);
     world.nowMs = () => scoped.chain.nowMs;
     pin(world, scoped.chain, [endpoint]);
@@ -251,7 +251,7 @@ describe('install', () => {
       objectSelector: {},
     };
     expect(items.at(-1)?.webhooks).toMatchObject([entry, entry, entry]);
-    const alone = newChain({ hooks: 2, appVersion: 2, namespaces: ['trial'] });
+    const alone = newChain({ hooks: 2, namespaces: ['trial'] });
     world.transport = new FakeTransport().add(endpoint, alone.node);
     pin(world, alone.chain, [endpoint]);
     const one = JSON.parse((await world.run('install', ...hooks, '--webhook-ca', ca, '--dry-run', '-o=json')).out) as {

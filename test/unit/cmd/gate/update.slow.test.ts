@@ -38,7 +38,7 @@ function gateWith(options: Partial<WebhookConfigurationOptions> = {}, agents?: s
 
 /** A chain whose observers have reported this gate. */
 function expecting(gate: JsonObject, cluster: Partial<ClusterRecord> = {}, others: readonly ClusterId[] = []): void {
-  const genesis = genesisOf({ appVersion: 8 });
+  const genesis = genesisOf();
   const prod = { ...genesis.clusters[0]!, ...cluster };
   const { chain, node } = newChain({ ...genesis, clusters: [prod, ...others.map((name) => ({ ...prod, name }))] });
   const hooks = ['hook-0', 'record'].map((name) => {

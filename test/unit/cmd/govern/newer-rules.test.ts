@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { withNewerRules } from '../../../../cmd/kubectl-chain/configuration/govern/newer-rules.ts';
 import { openToEditors } from '../../../../cmd/kubectl-chain/configuration/policies/open-to-editors.ts';
 import type { PolicySpec, Selector } from '../../../../src/governance/policy.ts';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { shopExcluding } from '../../governance/governed-namespace.ts';
 import { zonedCluster } from '../../governance/random-policies.ts';
 import { account } from '../exemptions/sites.ts';
@@ -12,7 +13,10 @@ cleanUp();
 const [older, newer] = [shopExcluding([], 8), shopExcluding([])];
 const keda = { users: [account('keda')] };
 
-function offered(spec: PolicySpec, appVersion = 9): { readonly spec: PolicySpec; readonly said: string } {
+function offered(
+  spec: PolicySpec,
+  appVersion = APP_VERSION_NEWEST,
+): { readonly spec: PolicySpec; readonly said: string } {
   const written = { out: '', err: '' };
   return { spec: withNewerRules(terminalOf(newWorld(), written), 'shop', spec, appVersion), said: written.err };
 }

@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { withTemplates } from '../../../../cmd/kubectl-chain/configuration/govern/store-templates.ts';
 import { namespacePolicy } from '../../../../cmd/kubectl-chain/configuration/policies/namespace-policy.ts';
 import { parsePolicySpec } from '../../../../src/governance/policy-parse.ts';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { genesisOf, type ChainOptions } from '../../state-machine/test-chain.ts';
 import type { Genesis } from '../../../../src/types/chain.ts';
 import { FakeTransport } from '../../client/fake-node.ts';
@@ -13,7 +14,7 @@ cleanUp();
 
 function begin(options: ChainOptions = {}, edit = (_genesis: Genesis): object => ({})) {
   const world = newWorld();
-  const genesis = genesisOf({ appVersion: 8, policies: [], ...options });
+  const genesis = genesisOf({ policies: [], ...options });
   const { chain, node } = newChain({ ...genesis, ...edit(genesis) });
   world.transport = new FakeTransport().add('https://a.example', node);
   world.nowMs = () => chain.nowMs;
@@ -87,7 +88,7 @@ test.each([
     },
   ].map((object) => ({ resource, object }));
   const inventory = { namespace: 'shop', objects, forbidden: [], errors: [] };
-  const draft = parsePolicySpec(namespacePolicy('shop', { approvals: 2 }).spec, 9);
+  const draft = parsePolicySpec(namespacePolicy('shop', { approvals: 2 }).spec, APP_VERSION_NEWEST);
   const situation = { flag: undefined, isInStore: true, isNew: true, governsMutators: true, inventory };
   expect(withTemplates('shop', draft, situation).spec.templates).toBe(chosen);
 });
@@ -102,7 +103,7 @@ test.each([
   async (orgs, votesRequired) => {
     const { chain, decide } = begin({ orgs, votesRequired });
     await decide('prod-web');
-    const id = chain.review(attested(updateRequest('v1', 'v2', `ann@${orgs.at(-1)}`), 8).change).result.proposal ?? 0;
+    const id = chain.review(attested(updateRequest('v1', 'v2', `ann@${orgs.at(-1)}`)).change).result.proposal ?? 0;
     chain.held(id, orgs).vote('alpha', id, { member: 'bob' });
     expect(chain.proposal(id).state).toBe('OPEN');
     if (orgs.length === 1 && votesRequired === 1) chain.claim('alpha', id);
@@ -113,9 +114,17 @@ test.each([
 
 test('the step from warn to enforce keeps exemptions and edits, and a repetition asks for no vote', async () => {
   const { name, spec } = namespacePolicy('shop', { approvals: 3 });
-  const { chain, propose, decide } = begin({ policies: [{ name, spec: { ...spec, exclude: [{ users: ['ci'] }] } }] });
+  // Without these two, the policy would count as one of earlier rules, and get them.
+  const exclude = [
+    { users: ['ci'] },
+    { namespaces: ['shop'], traits: ['status-report'] },
+    { traits: ['harmless-mutator'] },
+  ];
+  const { chain, propose, decide } = begin({ policies: [{ name, spec: { ...spec, exclude } }] });
   const before = chain.policies()[0]?.spec;
-  expect(await decide('shop --mode warn')).toContain('Free in shop, without votes:\n  - users [ci]\n  - what built-in');
+  expect(await decide('shop --mode warn')).toContain(
+    'Free in shop, without votes:\n  - users [ci]\n  - status reports\n  - changes of mutators that make no difference to governed objects\n  - what built-in',
+  );
   expect(chain.policies()[0]?.spec).toEqual({ ...before, mode: 'warn' });
   await decide('shop');
   expect(chain.policies()[0]?.spec).toEqual(before);
@@ -165,7 +174,7 @@ test.each([
 ])(
   "P1: the proposer of %s becomes its deployer, and a colleague's repetition asks for no vote",
   async (_what, policies) => {
-    const { world, chain, propose, decide } = begin({ appVersion: 9, policies });
+    const { world, chain, propose, decide } = begin({ policies });
     const answer = { kind: 'List', items: [], status: { userInfo: { username: 'ann' } } };
     world.kubectl = (args) => ({
       code: 0,
@@ -184,7 +193,7 @@ test.each([
 );
 
 test('P1: without a cluster only --deployer names deployers, and a ServiceAccount needs its token unless voters waive it', async () => {
-  const { chain, propose, decide } = begin({ appVersion: 9 });
+  const { chain, propose, decide } = begin();
   const [ci, tenant] = ['system:serviceaccount:shop:ci', 'system:serviceaccount:shop:tenant'];
   expect(await decide('shop')).toContain('cannot tell your Kubernetes user');
   await decide(`shop --deployer ${ci}`);
@@ -202,7 +211,6 @@ test('P1: without a cluster only --deployer names deployers, and a ServiceAccoun
 });
 
 test.each([
-  ['shop --deployer ann', 'propose upgrade'],
   ['shop,bank', 'separated by spaces'],
   ['prod-*', 'For a pattern, write a policy'],
   ['configuration', 'no policy can have the name'],
@@ -219,6 +227,11 @@ test.each([
 
 test('earlier rules and a single voter are refused', async () => {
   expect((await begin({ appVersion: 7 }).propose('shop')).err).toContain('propose upgrade');
+  expect(await begin({ appVersion: 8 }).propose('shop --deployer ann')).toMatchObject({
+    code: 1,
+    out: '',
+    err: expect.stringContaining('propose upgrade'),
+  });
   const single = begin({ orgs: ['alpha'] }, ({ orgs }) => ({
     orgs: orgs.map((org) => ({ ...org, members: org.members.slice(0, 1) })),
   }));

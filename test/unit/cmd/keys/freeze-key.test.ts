@@ -11,7 +11,7 @@ let world: World;
 let made: ReturnType<typeof newChain>;
 beforeEach(() => {
   world = newWorld();
-  made = newChain({ appVersion: 4 });
+  made = newChain();
   world.transport = new FakeTransport().add(endpoint, made.node);
   world.nowMs = () => made.chain.nowMs;
   pin(world, made.chain, [endpoint]);

@@ -13,7 +13,7 @@ ensurePackages({ '/usr/bin/ssh-agent': 'openssh-client' });
 cleanUp();
 
 const world = newWorld();
-const made = newChain({ appVersion: 7 });
+const made = newChain();
 world.transport = new FakeTransport().add('https://a.example', made.node);
 world.nowMs = () => made.chain.nowMs;
 pin(world, made.chain, ['https://a.example']);

@@ -33,7 +33,7 @@ beforeEach(() => void Object.assign(token, { messageBytesMax: 255, signatures: 0
 const manual = readFileSync(join(import.meta.dirname, '../../../../docs/reference/evidence-sshsig.md'), 'utf8');
 const recipe = /```sh\n(.*?)```/s.exec(manual)?.[1] ?? 'false';
 
-function scene(options: Parameters<typeof newChain>[0] = { appVersion: 8 }) {
+function scene(options: Parameters<typeof newChain>[0] = {}) {
   const made = newChain(options);
   const { chain } = made;
   const world = newWorld();
@@ -102,7 +102,7 @@ describe.each(['ed25519', 'ecdsa', 'ed25519-sk', 'ecdsa-sk'])('an %s key that si
   });
 
   test('replaces a key file, uses a ticket, proposes, opens break-glass, is replaced, and freezes its successor', async () => {
-    const { chain, world, at, run } = scene(ticketed({ appVersion: 8, hooks: 1 }).genesis);
+    const { chain, world, at, run } = scene(ticketed({ hooks: 1 }).genesis);
     expect(decide(chain, [issue()])).toBe('EXECUTED');
     mkdirSync(at('chain/keys'));
     copyFileSync(keyFile(world, 'ann of alpha'), at('chain/keys/ann.pem'));
@@ -219,7 +219,7 @@ test('a rotation can be run again and moves the default key, but the key of anot
 });
 
 test('the proposer of tickets is warned if a FIDO signature leaves too little room for the names of organisations', async () => {
-  const { world, run } = scene({ appVersion: 8, hooks: 2, orgs: ['a'.repeat(35), 'b'.repeat(40), 'alpha', 'beta'] });
+  const { world, run } = scene({ hooks: 2, orgs: ['a'.repeat(35), 'b'.repeat(40), 'alpha', 'beta'] });
   const warns = async (key: string): Promise<boolean> =>
     (await run('breakglass', 'tickets', 'deploy', '-n=prod-web', '--dry-run', '--key', key)).err.includes('unusable');
   const [old, file] = [keyFile(world, 'ann of alpha'), token.newKey('ed25519-sk')];

@@ -23,7 +23,7 @@ function beside(next: TestChain): void {
   pin(world, chain, ['https://a.example']);
   chain.block();
 }
-beforeEach(() => beside(new TestChain({ appVersion: 7 }, false)));
+beforeEach(() => beside(new TestChain({}, false)));
 
 const signed = (...words: string[]): Promise<Ran> =>
   world.run(...words, '--yes', '--key', keyFile(world, 'ann of beta'));
@@ -124,7 +124,7 @@ describe('a tariff file', () => {
   });
 
   test('is refused with too few observers', async () => {
-    const genesis = genesisOf({ appVersion: 7 });
+    const genesis = genesisOf();
     beside(
       new TestChain({ ...genesis, clusters: genesis.clusters.map((one) => ({ ...one, observers: [alpha, beta] })) }),
     );
@@ -135,7 +135,7 @@ describe('a tariff file', () => {
 });
 
 test('a provider sees each price that falls, also in a renamed pool; everybody sees too few observers', async () => {
-  const genesis = genesisOf({ appVersion: 7 });
+  const genesis = genesisOf();
   beside(
     new TestChain({
       ...genesis,

@@ -13,7 +13,7 @@ let chain: TestChain;
 let node: FakeNode;
 beforeEach(() => {
   world = newWorld();
-  beside(new TestChain({ appVersion: 4 }).ready());
+  beside(new TestChain().ready());
 });
 
 function beside(next: TestChain): void {

@@ -16,7 +16,8 @@ const endpointOf = (org: string): string => `https://${org}.example`;
 
 beforeEach(() => {
   world = newWorld();
-  serve(newChain().chain);
+  // An upgrade needs older rules to start from.
+  serve(newChain({ appVersion: 1 }).chain);
 });
 
 function serve(served: TestChain): void {
@@ -69,7 +70,8 @@ describe('P9: propose upgrade', () => {
     expect((await ask('policy', '-f', '-')).code).toBe(0);
     approve();
     expect((await ask('policy', '-f', '-')).err).toContain('CLI_NOTHING');
-    for (const namespace of ['dev', 'test']) chain.review(attested(updateRequest('v1', 'v2', 'ci', namespace)).change);
+    for (const namespace of ['dev', 'test'])
+      chain.review(attested(updateRequest('v1', 'v2', 'ci', namespace), 2).change);
     const warned = await world.run('audit', '--decision', 'warned', '--since', '168h');
     expect(warned.out).toMatch(/ dev .* WARNED /);
     expect(warned.out).not.toMatch(/ test /);
@@ -115,6 +117,12 @@ describe('P9: propose upgrade', () => {
     expect((await ask('upgrade')).code).toBe(0);
     approve();
     expect(chain.app.info().appVersion).toBe(APP_VERSION_NEWEST);
+  });
+
+  test('sends nothing in a dry run, and asks for no confirmation', async () => {
+    const height = chain.blocks.length;
+    const { code, err } = await world.run('propose', 'upgrade', '--dry-run', '--key', keyFile(world, 'bob of alpha'));
+    expect([code, err.includes('[y/N]'), chain.blocks.length]).toEqual([0, false, height]);
   });
 
   test('refuses a version that does not exist, or is not later', async () => {
@@ -193,7 +201,7 @@ describe('propose receipts', () => {
   const NOTE = 'this turns receipts on, permanently';
 
   test('turns them on by a vote that says what changes for scripts', async () => {
-    serve(new TestChain({ appVersion: 7 }).ready());
+    serve(new TestChain().ready());
     expect((await world.run('params')).out).toMatch(/receipts +false/);
     const height = chain.blocks.length;
     expect([(await ask('receipts', '--dry-run')).code, chain.blocks.length]).toEqual([0, height]);
@@ -224,7 +232,7 @@ describe('propose receipts', () => {
     world.stdin = params('receipts: true');
     for (const words of [['receipts'], ['params', '-f', '-']])
       expect((await ask(...words)).err).toContain('this needs version 7');
-    serve(new TestChain({ appVersion: 7 }).ready());
+    serve(new TestChain().ready());
     expect((await ask('params', '-f', '-')).err).toContain(NOTE);
     approve();
     expect(chain.app.params().receipts).toBe(true);

@@ -15,6 +15,7 @@ import { firstPolicy } from '../../../../cmd/kubectl-chain/installation/founding
 import { namespacePolicy } from '../../../../cmd/kubectl-chain/configuration/policies/namespace-policy.ts';
 import { parsePolicySpec } from '../../../../src/governance/policy-parse.ts';
 import { isClosed, requiredScope } from '../../../../src/governance/zone.ts';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import type { ClusterId } from '../../../../src/types/brand.ts';
 
 const cluster = { name: 'prod' as ClusterId, chainNamespace: 'chain' };
@@ -22,12 +23,12 @@ const rulesOf = (...specs: readonly object[]): Rules => ({
   cluster,
   policies: specs.map((spec, i) => ({
     name: `p${i}`,
-    spec: parsePolicySpec({ clusters: ['*'], require: { approvals: 2 }, ...spec }, 9),
+    spec: parsePolicySpec({ clusters: ['*'], require: { approvals: 2 }, ...spec }, APP_VERSION_NEWEST),
   })),
 });
 const warned = (...specs: readonly object[]): string => holeLines(rulesOf(...specs)).warnings.join('\n');
 const of = (resource: string, group = '') => ({ resources: [{ group, resource }] });
-const governed = parsePolicySpec(namespacePolicy('shop', { approvals: 2 }).spec, 9);
+const governed = parsePolicySpec(namespacePolicy('shop', { approvals: 2 }).spec, APP_VERSION_NEWEST);
 const excluding = (...exclude: readonly object[]): object => ({ ...governed, exclude });
 const deployments = (more: object = {}): object => ({
   match: [{ ...of('deployments', 'apps'), namespaces: ['shop'], ...more }],

@@ -2,6 +2,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { FakeTransport, type FakeNode } from '../../client/fake-node.ts';
 import type { TestChain } from '../../state-machine/test-chain.ts';
 import { cleanUp, keyFile, newWorld, pin, type Ran, type World } from '../fake-terminal.ts';
@@ -15,7 +16,7 @@ let made: { chain: TestChain; node: FakeNode };
 
 beforeEach(() => begin());
 
-function begin(appVersion = 1): void {
+function begin(appVersion = APP_VERSION_NEWEST): void {
   world = newWorld();
   made = newChain({ appVersion });
   world.transport = new FakeTransport().add(endpoint, made.node);
@@ -137,8 +138,9 @@ test('a member without kubectl can propose a policy', async () => {
 
 test('so is a condition that cannot be evaluated, or that the rules in force do not have', async () => {
   const when = (text: string): string => write('p.yaml', `${policy('{}')}  when: ${text}\n`);
+  begin(3);
   expect((await propose('-f', when('object.spec.price > 9'))).err).toMatch(/p\.yaml:9:3: .*propose upgrade/);
-  begin(4);
+  begin();
   expect((await propose('-f', when('object.spec.price >> 9'))).err).toMatch(/p\.yaml:9:3: .*">" is not expected/);
   expect((await propose('-f', when("size(object.spec) == '2'"))).err).toMatch(/p\.yaml:9:3: .*to int and string/);
   expect(await propose('-f', when('object.spec.price > 9'))).toMatchObject({ code: 0 });

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { withAccountAsRecorded } from '../../../../cmd/kubectl-chain/audit/evidence/as-recorded.ts';
 import { contentWarningText } from '../../../../cmd/kubectl-chain/core/proposals/content-warnings.ts';
 import { renderDiff, TOKEN_ACCOUNT, verifyBody, type VerifiedBody } from '../../../../src/change/index.ts';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import {
   attestReview,
   bytesOf,
@@ -13,7 +14,7 @@ import {
   type Plain,
 } from '../../change/reviews.ts';
 
-function bodyOf(review: Plain, appVersion = 8): VerifiedBody {
+function bodyOf(review: Plain, appVersion = APP_VERSION_NEWEST): VerifiedBody {
   const { attestation, body } = attestReview(bytesOf(review), { ...context, appVersion });
   return verifyBody(body, attestation, sha256);
 }

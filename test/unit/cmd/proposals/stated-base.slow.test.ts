@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { NearApprovals } from '../../../../src/node/near-approvals.ts';
 import { encodeDetails, hashOfDetails } from '../../../../src/modules/proposals/details.ts';
 import type { Hash } from '../../../../src/types/brand.ts';
@@ -21,7 +22,7 @@ function web(image: string, labels: JsonObject = {}, version = 1, name = 'web'):
 }
 
 /** A chain whose policy approves results, the plugin, and the objects of its cluster. */
-function shop(appVersion: number) {
+function shop(appVersion = APP_VERSION_NEWEST) {
   const made = newChain({ appVersion, policies: [{ name: 'production', spec: SPEC }] as never });
   const { chain, node } = made;
   const world = newWorld();
@@ -78,7 +79,7 @@ function shop(appVersion: number) {
   return { kind, chain, node, world, stored, written, propose, approve, store, release, run, review };
 }
 
-describe.each([5, 7])('P1 under version %i, a review', (appVersion) => {
+describe.each([5, APP_VERSION_NEWEST])('P1 under version %i, a review', (appVersion) => {
   test('shows only the difference if the old object is the approved one', async () => {
     const { release, propose, review } = shop(appVersion);
     release(null, web('v1'));
@@ -124,19 +125,40 @@ describe.each([5, 7])('P1 under version %i, a review', (appVersion) => {
     const { code, err } = await review(propose(web('v1'), web('v1', { team: 'shop' })));
     expect([code, err]).toEqual([1, expect.stringContaining('the object has changed since')]);
   });
+});
 
-  test('does not trust a rollback that may never be stored', async () => {
-    const { chain, written, release, propose, review } = shop(appVersion);
+describe('P1 a rollback that may never be stored', () => {
+  function proposedAfterRollback(appVersion?: number) {
+    const made = shop(appVersion);
+    const { chain, written, release, propose } = made;
     release(null, web('evil'));
     release(web('evil'), web('v2', {}, 2));
     expect(chain.review(written(null, web('evil')).change).result.decision).toBe('ADMITTED');
-    const { err } = await review(propose(web('evil', {}, 9), web('evil', { team: 'shop' }, 9)));
-    expect(err).toMatch(/@@ also approved[^]*evil/);
+    return { ...made, id: propose(web('evil', {}, 9), web('evil', { team: 'shop' }, 9)) };
+  }
+
+  test.each([5, 7, 8])('is not trusted by a review under rules %i, which have no grants', async (appVersion) => {
+    const { review, id } = proposedAfterRollback(appVersion);
+    expect((await review(id)).err).toMatch(/@@ also approved[^]*evil/);
   });
+
+  test.each([
+    ['v2', 'REFUSED'],
+    ['evil', 'ADMITTED'],
+  ])(
+    'is the base of a review, whose approval counts only on that object: an update from %s is %s',
+    async (image, decision) => {
+      const { chain, written, approve, review, id } = proposedAfterRollback();
+      expect((await review(id)).err).not.toContain('also approved');
+      approve(id);
+      const { change } = written(web(image, {}, 9), web('evil', { team: 'shop' }, 9));
+      expect(chain.review(change).result.decision).toBe(decision);
+    },
+  );
 });
 
-test('a review under version 7 shows what others wrote without votes, before and after the proposal', async () => {
-  const { release, store, propose, review } = shop(7);
+test('a review shows what others wrote without votes, before and after the proposal', async () => {
+  const { release, store, propose, review } = shop();
   release(null, web('v1'));
   const labelled = web('v1', { by: 'operator' }, 2);
   store(web('v1'), labelled, 'admin');
@@ -148,7 +170,7 @@ test('a review under version 7 shows what others wrote without votes, before and
 });
 
 test('verify lists what was kept beside an approved difference', async () => {
-  const { release, store, propose, approve, run } = shop(7);
+  const { release, store, propose, approve, run } = shop();
   release(null, web('v1'));
   approve(propose(web('v1'), web('v2')));
   store(web('v1'), web('v1', { by: 'operator' }, 2), 'admin');
@@ -157,7 +179,7 @@ test('verify lists what was kept beside an approved difference', async () => {
   expect(JSON.parse(out)).toMatchObject({ outcome: 'MATCH', proposal: 2, unapproved: ['/metadata/labels/by'] });
 });
 
-describe.each([5, 9])('P1 under version %i, the author reads what the voters will', (appVersion) => {
+describe.each([5, APP_VERSION_NEWEST])('P1 under version %i, the author reads what the voters will', (appVersion) => {
   const diffsIn = (text: string): string | undefined =>
     /^@@ [^]*?(?=\n*^(?:warning|note|Grants)|$(?![^]))/m.exec(text)?.[0].trimEnd();
 
@@ -181,7 +203,7 @@ describe('propose change', () => {
     return out === '' ? { err } : (JSON.parse(out) as object);
   };
 
-  test.each([5, 7])('opens nothing for what the gate of version %i admits', async (appVersion) => {
+  test.each([5, APP_VERSION_NEWEST])('opens nothing for what the gate of version %i admits', async (appVersion) => {
     const made = shop(appVersion);
     made.release(null, web('v1'));
     made.store(web('v1'), web('drift'), 'admin');
@@ -190,7 +212,7 @@ describe('propose change', () => {
   });
 
   test('keeps a rollback beside changes that need votes, because its time may be over by then', async () => {
-    const made = shop(7);
+    const made = shop();
     made.release(null, web('v1'));
     made.release(web('v1'), web('v2'));
     expect(await proposed(made, web('v1'))).toMatchObject({ proposals: [] });
@@ -198,7 +220,7 @@ describe('propose change', () => {
   });
 
   test('names the proposal with the same difference, after a controller has written', async () => {
-    const made = shop(7);
+    const made = shop();
     made.release(null, web('v1'));
     const id = made.propose(web('v1'), web('v2'));
     made.store(web('v1'), web('v1', { by: 'operator' }), 'admin');
@@ -209,7 +231,7 @@ describe('propose change', () => {
   });
 
   test('puts 500 updates into one proposal, and each can be used', async () => {
-    const made = shop(7);
+    const made = shop();
     const names = Array.from({ length: 500 }, (_, i) => `web-${i}`);
     made.stored.set(`${PATH}?limit=100`, { items: names.map((name) => web('v1', {}, 1, name)) });
     expect(await proposed(made, ...names.map((name) => web('v2', {}, 1, name)))).toMatchObject({
@@ -223,7 +245,7 @@ describe('propose change', () => {
 });
 
 test('a refusal near an approval knows the paths that differ, without those that neither change touches', () => {
-  const { chain, node, release, propose, approve, written } = shop(7);
+  const { chain, node, release, propose, approve, written } = shop();
   release(null, web('v1'));
   const near = new NearApprovals({
     reader: chain.app,

@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { ReleaseJson } from '../../../../cmd/kubectl-chain/optional/releases/releases.ts';
-import { genesisBytes } from '../../../../src/ledger/index.ts';
+import { APP_VERSION_NEWEST, genesisBytes } from '../../../../src/ledger/index.ts';
 import type { ClusterId, Hash, ValidatorId } from '../../../../src/types/brand.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
@@ -16,7 +16,6 @@ import { attested, deployment, keys, newChain, updateRequest } from '../chain-fi
 
 const endpoint = 'https://a.example';
 const SHOP = 'shop' as ClusterId;
-const VERSION = 5;
 cleanUp();
 
 let world: World;
@@ -34,7 +33,7 @@ const spec = {
 };
 
 beforeEach(() => {
-  const genesis = genesisOf({ appVersion: VERSION, policies: [{ name: 'production', spec }] as never });
+  const genesis = genesisOf({ policies: [{ name: 'production', spec }] as never });
   const record = genesis.clusters[0] as ClusterRecord;
   made = newChain({ ...genesis, clusters: [record, { ...record, name: SHOP }] });
   made.chain.run({ kind: 'cluster-key', node: 'alpha' as ValidatorId, cluster: SHOP, keyId: keys.keyId });
@@ -73,7 +72,7 @@ async function approved(image: string, ids: readonly number[]): Promise<void> {
 
 /** Somebody applies it there; returns the record. */
 function apply(cluster: ClusterId, from: string, to: string, user = 'ann@alpha'): number {
-  const { change } = attested(updateRequest(from, to, user), VERSION, cluster);
+  const { change } = attested(updateRequest(from, to, user), APP_VERSION_NEWEST, cluster);
   const { leaf, result } = made.chain.review(change);
   expect(result.decision).toBe('ADMITTED');
   stored[cluster]?.set(path, deployment(to));

@@ -103,7 +103,7 @@ describe('a quarter with every kind of event has one account', { timeout: 300_00
     const { rows, summary } = await audited.report(...period);
     expect(rows).toMatchObject(TRUTH.map((one) => ({ ...fieldsOf(one), unresolved: one.unresolved })));
     expect(EXCEPTIONS.filter((kind) => summary.exceptions[kind] === 0)).toEqual(['incomplete', 'data-loss']);
-    // Rules 8 have no grants: ../evidence/grants.slow.test.ts has these two.
+    // The quarter has no Helm release: ../evidence/grants.slow.test.ts has these two.
     expect(Object.keys(summary.bases).filter((basis) => summary.bases[basis as Basis] === 0)).toEqual([
       'hook',
       'helm-storage',
@@ -198,8 +198,8 @@ describe('a sender', { timeout: 300_000 }, () => {
       const found = await verdictOn((copy) =>
         writeFileSync(join(copy, 'account.jsonl'), lines.toSpliced(i, 1).join('')),
       );
-      // Without this entry it is an export of 0.3, and the verdict says what that lacks.
-      if (lines[i]?.includes('"guard/') === true) expect(found.account?.exceptions.unobserved).toBe(3);
+      // Only under rules 8 does an export without this entry pass as one of 0.3.
+      if (lines[i]?.includes('"guard/') === true) expect(found.outcome).toBe('TAMPERED');
       else if (found.outcome === 'MATCH') expect(found.account).toEqual(account);
     }
   });
@@ -225,7 +225,7 @@ describe('a sender', { timeout: 300_000 }, () => {
     const row = parsed<Row>((await verify()).out).find(({ record }) => record === leaf);
     expect(row?.approvers).toMatchObject([{ member: 'beta/ann' }, { member: 'gamma/ann' }]);
 
-    const file = join(out, '.account.jsonl');
+    const file = join(out, 'account.jsonl');
     writeFileSync(file, readFileSync(file, 'utf8').replace(new RegExp(`^\\{"index":${ballot},.*\n`, 'm'), ''));
     expect(await verify()).toMatchObject({ code: 1, out: having(`leaf ${ballot} is missing`) });
   });

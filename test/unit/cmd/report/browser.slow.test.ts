@@ -116,7 +116,7 @@ test('it is green only if nothing is unresolved and a policy is enforced', async
 });
 
 test("it links to the source of a change, as its proposer's statement", async () => {
-  const other = Audited.found({ appVersion: 9 });
+  const other = Audited.found();
   const [{ chain }, { change }] = [other, other.written('prod-web')];
   const url = "https://git.example/7?a='onclick='b'&c";
   chain.propose('alpha', [change], { source: { url } });

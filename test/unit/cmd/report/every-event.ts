@@ -35,10 +35,10 @@ const POLICIES = {
   mutators: { ...SPEC, match: [{ resources: [MUTATORS] }], exclude: [], binding: 'diff' },
 };
 
-/** A quarter under rules 8 with every kind of event, and some before and after it. */
+/** A quarter with every kind of event, and some before and after it. */
 export function everyEvent(): { audited: Audited; since: string; until: string } {
   const policies = Object.entries(POLICIES).map(([name, spec]) => ({ name, spec }));
-  const genesis = genesisOf({ appVersion: 8, policies, params: { proposalRetentionMs: 60_000 } });
+  const genesis = genesisOf({ policies, params: { proposalRetentionMs: 60_000 } });
   const onCall = (one: Member): Member => (one.name === 'ann' ? { ...one, roles: ['member', 'emergency'] } : one);
   const orgs = genesis.orgs.map((org) => ({ ...org, members: org.members.map(onCall) }));
   const chain = alone({ ...genesis, orgs, clusters: zonedGenesis().clusters });
@@ -67,9 +67,9 @@ export function everyEvent(): { audited: Audited; since: string; until: string }
     admit(object.change(object.live, { image }, user));
     object.put({ image });
   };
-  const release = (image: string, object = app): void => {
+  const release = (image: string, object = app, applier = 'ci'): void => {
     opened(object.change(object.live, { image }), 'beta', 'gamma');
-    put(image, 'ci', object);
+    put(image, applier, object);
   };
   const breakGlass = (org: string, name: string): number => {
     const open = {
@@ -130,10 +130,11 @@ export function everyEvent(): { audited: Audited; since: string; until: string }
   const since = now();
   put('v1', 'ann@delta');
   opened(app.change(app.live, { image: 'overtaken' }), 'beta');
-  release('v2');
+  // Whoever applied a change may roll it back.
+  release('v2', app, 'ann@beta');
   put('v1', 'ann@beta');
   put('v0', 'helm', adopted);
-  release('v1', adopted);
+  release('v1', adopted, 'ann@gamma');
   put('v0', 'ann@gamma', adopted);
   for (const name of ['one', 'two']) admit(changeOf(name, { name, user: 'admin' }));
   for (const resourceVersion of ['1', '2', '3', '4']) {

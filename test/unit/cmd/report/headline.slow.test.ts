@@ -4,15 +4,7 @@ import { describe, expect, test } from 'vitest';
 import type { Verification } from '../../../../cmd/kubectl-chain/audit/evidence/verification.ts';
 import type { ProposedChange } from '../../../../src/modules/proposals/types.ts';
 import type { ClusterId, OrgId, ValidatorId } from '../../../../src/types/brand.ts';
-import {
-  changeOf,
-  CLUSTER,
-  genesisOf,
-  ORGS,
-  signerOf,
-  START_MS,
-  type ChainOptions,
-} from '../../state-machine/test-chain.ts';
+import { changeOf, CLUSTER, genesisOf, ORGS, signerOf, START_MS } from '../../state-machine/test-chain.ts';
 import { closeAccess, GRANT, grantAccess } from '../../modules/access/grants.ts';
 import { decide } from '../../modules/committee/set-changes.ts';
 import { fix, issue, use } from '../../modules/emergency/tickets.ts';
@@ -70,7 +62,6 @@ describe('in one company', () => {
     const spec = { clusters: ['*'], match: [{ namespaces: ['prod-web'] }], require: { approvals: 1 } };
     const audited = Audited.found({
       orgs: ['alpha'],
-      appVersion: 9,
       votesRequired,
       policies: [{ name: 'shop', spec }],
     });
@@ -121,7 +112,7 @@ describe('in one company', () => {
 
   test('a ballot of a frozen key is no second person where the author sufficed', async () => {
     const spec = { clusters: ['*'], match: [{ namespaces: ['prod-web'] }], require: { approvals: 1 } };
-    const audited = Audited.found({ orgs: ['alpha'], appVersion: 8, policies: [{ name: 'shop', spec }] });
+    const audited = Audited.found({ orgs: ['alpha'], policies: [{ name: 'shop', spec }] });
     const [{ chain }, { change }] = [audited, audited.written('prod-web')];
     chain.propose('alpha', [change]);
     for (const member of ['ann', 'bob']) chain.vote('alpha', 1, { member });
@@ -138,7 +129,7 @@ describe('in one company', () => {
 });
 
 test('a recorded connection to a node is no change, unlike one to another pod', async () => {
-  const genesis = genesisOf({ appVersion: 8 });
+  const genesis = genesisOf();
   const audited = new Audited(
     ...gated({ ...genesis, clusters: genesis.clusters.map((one) => ({ ...one, chainNamespace: 'chain' })) }),
   );
@@ -158,10 +149,8 @@ test('a recorded connection to a node is no change, unlike one to another pod', 
 });
 
 describe('no page is green, and no verdict without exceptions,', () => {
-  const found8 = (options: ChainOptions = {}): Audited => Audited.found({ appVersion: 8, ...options });
-
   test('before a gate was seen, or after a vote has accepted its removal', async () => {
-    const { chain, node } = newChain({ appVersion: 8 });
+    const { chain, node } = newChain();
     const audited = new Audited(chain, node);
     const never = during(audited);
     expect(await banner(audited, never)).toBe('bad');
@@ -180,7 +169,7 @@ describe('no page is green, and no verdict without exceptions,', () => {
   });
 
   test('for a time before the chain', async () => {
-    const audited = found8();
+    const audited = Audited.found();
     await expectClean(audited, ['--since=2001-01-01', during(audited)[1]!], false);
   });
 
@@ -199,7 +188,7 @@ describe('no page is green, and no verdict without exceptions,', () => {
   });
 
   test('for a time in which a reinstalled gate was gone, which observers learnt after the period', async () => {
-    const audited = found8();
+    const audited = Audited.found();
     const before = during(audited);
     const coverage = { sinceMs: audited.chain.nowMs, compared: 0 };
     const gone = during(audited);
@@ -217,7 +206,7 @@ describe('no page is green, and no verdict without exceptions,', () => {
     ['no observer ran', true],
     ['another observer still saw it', false],
   ])('for the outage after which the gate was missing, if %s: %s', async (_, wasUnseen) => {
-    const audited = found8();
+    const audited = Audited.found();
     const before = during(audited);
     const coverage = { sinceMs: audited.chain.nowMs, compared: 0 };
     const down = during(audited);
@@ -229,7 +218,7 @@ describe('no page is green, and no verdict without exceptions,', () => {
   });
 
   test('in a silence of the observers that began long before, unlike after a restart', async () => {
-    const audited = found8();
+    const audited = Audited.found();
     const { chain } = audited;
     let sequence = 0;
     const says = (node: string, sees: boolean): unknown =>
@@ -255,7 +244,7 @@ describe('no page is green, and no verdict without exceptions,', () => {
       match: [{ namespaces: [namespace] }],
       require: { approvals: 2 },
     });
-    const audited = found8({ policies: ['shop', 'pay'].map((name) => ({ name, spec: spec(name) })) });
+    const audited = Audited.found({ policies: ['shop', 'pay'].map((name) => ({ name, spec: spec(name) })) });
     const { chain } = audited;
     const put = (more: object): unknown => {
       const replaces = chain.policies().find(({ name }) => name === 'pay')?.digest ?? null;
@@ -271,7 +260,7 @@ describe('no page is green, and no verdict without exceptions,', () => {
   });
 
   test('for a change that a new policy only warned about', async () => {
-    const audited = found8();
+    const audited = Audited.found();
     await expectClean(
       audited,
       during(audited, () => audited.change('staging')),
@@ -280,7 +269,7 @@ describe('no page is green, and no verdict without exceptions,', () => {
   });
 
   test('for a cluster that was added after the period', async () => {
-    const audited = found8();
+    const audited = Audited.found();
     const flags = during(audited);
     const cluster = { ...audited.chain.genesis.clusters[0]!, name: 'depot' as ClusterId, uid: '' };
     expect(decide(audited.chain, [{ type: 'cluster-put', cluster, replaces: null }])).toBe('EXECUTED');
@@ -289,7 +278,7 @@ describe('no page is green, and no verdict without exceptions,', () => {
   });
 
   test('while an earlier access is open', async () => {
-    const audited = found8();
+    const audited = Audited.found();
     const access = grantAccess(audited.chain, { ...GRANT, forMs: 4 * HOUR_MS });
     audited.later(2 * HOUR_MS);
     await expectClean(audited, during(audited), false);
@@ -298,7 +287,7 @@ describe('no page is green, and no verdict without exceptions,', () => {
   });
 
   test('while an earlier break-glass waits for its ratification', async () => {
-    const audited = found8();
+    const audited = Audited.found();
     const proposal = audited.breakGlass('INC-1');
     audited.later(DAY_MS);
     await expectClean(
@@ -310,7 +299,7 @@ describe('no page is green, and no verdict without exceptions,', () => {
   });
 
   test('for a change with a ticket that reached the log later', async () => {
-    const audited = found8({ hooks: 2 });
+    const audited = Audited.found({ hooks: 2 });
     const { chain } = audited;
     expect(decide(chain, [issue()])).toBe('EXECUTED');
     const ticket = use(chain, { timeMs: chain.nowMs + 2_000 });
@@ -326,7 +315,7 @@ describe('no page is green, and no verdict without exceptions,', () => {
   });
 
   test('P9 for an export of an earlier release, which still matches', async () => {
-    const audited = found8();
+    const audited = Audited.found({ appVersion: 8 });
     const verdict = await offline(audited, during(audited), (folder) => {
       const file = join(folder, 'account.jsonl');
       writeFileSync(file, readFileSync(file, 'utf8').replace(new RegExp(`^.*"guard/${CLUSTER}".*\n`, 'm'), ''));
@@ -337,7 +326,7 @@ describe('no page is green, and no verdict without exceptions,', () => {
 
 describe('an outage in which the member on call may repair', () => {
   function outage(): { audited: Audited; down: string[] } {
-    const genesis = genesisOf({ appVersion: 9, policies: [] });
+    const genesis = genesisOf({ policies: [] });
     const zone = { failClosed: 'governed', recoveryUsers: ['bob@alpha'] } as const;
     const audited = new Audited(...gated({ ...genesis, clusters: [{ ...genesis.clusters[0]!, ...zone }] }));
     const { chain } = audited;
@@ -377,7 +366,7 @@ describe('an outage in which the member on call may repair', () => {
 });
 
 test('a policy is dated from its first vote, and a time without one is not green', async () => {
-  const audited = Audited.found({ appVersion: 8, policies: [] });
+  const audited = Audited.found({ policies: [] });
   const { chain, world } = audited;
   const spec = { clusters: ['*'], match: [{ namespaces: ['shop'] }], require: { approvals: 2 } };
   const flags = during(audited, () =>
@@ -393,7 +382,7 @@ test('a policy is dated from its first vote, and a time without one is not green
 test.each(['proposed', 'refused'])(
   'a break-glass names the rejection of its change, which was %s second',
   async (how) => {
-    const audited = Audited.found({ appVersion: 8 });
+    const audited = Audited.found();
     const { chain, world } = audited;
     const { change } = audited.written('prod-web');
     const first = keyed(
@@ -426,7 +415,7 @@ test('an impersonated write is no ordinary exempt one, also if it is found after
     exclude: [{ users: ['keda'] }],
     require: { approvals: 2 },
   };
-  const audited = Audited.found({ appVersion: 8, policies: [{ name: 'shop', spec }] });
+  const audited = Audited.found({ policies: [{ name: 'shop', spec }] });
   const { chain } = audited;
   const flags = during(audited, () =>
     ['web', 'api'].map((name) => chain.review(keyed(changeOf(name, { name, user: 'keda' })))),

@@ -68,7 +68,7 @@ export class Audited {
       { name: 'production', spec: policy('prod-*', 2) },
       { name: 'staging', spec: policy('staging', 2, { mode: 'warn' }) },
     ];
-    const genesis = genesisOf({ appVersion: 5, policies, params: { proposalRetentionMs: 60_000 }, ...options });
+    const genesis = genesisOf({ policies, params: { proposalRetentionMs: 60_000 }, ...options });
     const orgs = genesis.orgs.map((org) => ({
       ...org,
       members: org.members.map((one) =>
@@ -79,7 +79,10 @@ export class Audited {
   }
 
   written(namespace: string, user = 'ann@alpha', image = `web:${++this.#changes + 1}`): Written {
-    const written = attested(updateRequest(`web:${this.#changes}`, image, user, namespace));
+    const written = attested(
+      updateRequest(`web:${this.#changes}`, image, user, namespace),
+      this.chain.app.info().appVersion,
+    );
     this.node.bodies.set(written.change.bodyHash, written.body);
     return written;
   }
@@ -133,8 +136,8 @@ export class Audited {
 }
 
 /** Twelve days with an exception of most kinds. */
-export function eventfulPeriod(changesPerDay = 1): Audited {
-  const audited = Audited.found();
+export function eventfulPeriod(changesPerDay = 1, options: ChainOptions = {}): Audited {
+  const audited = Audited.found(options);
   const { chain } = audited;
   const days: Readonly<Record<number, () => unknown>> = {
     1: () => {

@@ -198,7 +198,7 @@ describe('the period', () => {
   });
 
   test('shows the vote for the store as a weakening', async () => {
-    const audited = Audited.found({ appVersion: 7, hooks: 2 });
+    const audited = Audited.found({ hooks: 2 });
     expect(decide(audited.chain, [{ type: 'store-put', cluster: CLUSTER }])).toBe('EXECUTED');
     expect((await audited.report()).rows).toMatchObject([
       { exception: 'weakened', notes: expect.arrayContaining([expect.stringContaining('can read all Secrets')]) },

@@ -8,7 +8,7 @@ import { Audited } from './quarter.ts';
 cleanUp();
 
 test('a write without a quorum has one row for all nodes that spooled it, and is linked to its decision', async () => {
-  const audited = Audited.found({ appVersion: 8 });
+  const audited = Audited.found();
   const { chain } = audited;
   const { change: late } = audited.written('dev');
   const exec = changeOf('exec', { operation: 'CONNECT', uid: '', namespace: 'dev', user: 'ann@beta' });
@@ -47,7 +47,7 @@ test('a write without a quorum has one row for all nodes that spooled it, and is
 });
 
 test('a node that states an impossible time breaks neither audit nor report', async () => {
-  const audited = Audited.found({ appVersion: 8 });
+  const audited = Audited.found();
   const { attributes, commitment, keyId } = audited.written('dev').change;
   const { diff, strict } = commitment;
   const receivedMs = Number.MAX_SAFE_INTEGER;

@@ -54,7 +54,7 @@ describe('P4 status of a cluster', () => {
   });
 
   test('with a gate for chosen namespaces shows them, and its record can be proposed as printed', async () => {
-    const scoped = newChain({ appVersion: 2, namespaces: ['trial', 'shop'] });
+    const scoped = newChain({ namespaces: ['trial', 'shop'] });
     world.transport = new FakeTransport().add(endpoint, scoped.node);
     pin(world, scoped.chain, [endpoint]);
     const warning = 'the gate of cluster prod covers only the namespaces trial, shop';

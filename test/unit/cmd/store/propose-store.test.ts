@@ -6,7 +6,7 @@ import { cleanUp, keyFile, newWorld, pin } from '../fake-terminal.ts';
 cleanUp();
 
 test('propose store signs nothing in a dry run or with a wrong hash, and then opens a vote on the import', async () => {
-  const { chain, node } = newChain({ hooks: 2, appVersion: 7 });
+  const { chain, node } = newChain({ hooks: 2 });
   const world = newWorld();
   world.transport = new FakeTransport().add('https://a.example', node);
   world.nowMs = () => chain.nowMs;

@@ -1,4 +1,5 @@
 import { beforeEach, expect, test } from 'vitest';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { resultCommitmentOf } from '../../../../src/modules/tasks/task.ts';
 import type { ClusterId, OrgId, ValidatorId } from '../../../../src/types/brand.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
@@ -10,7 +11,6 @@ import { cleanUp, keyFile, newWorld, pin, type Ran, type World } from '../fake-t
 import { attested, keys, newChain } from '../chain-fixtures.ts';
 
 const endpoint = 'https://a.example';
-const VERSION = 5;
 /** With their reporters. */
 const OWNERS = { prod: 'alpha', depot: 'beta', shop: 'gamma' };
 const CLUSTERS = Object.keys(OWNERS) as ClusterId[];
@@ -37,7 +37,7 @@ const job = (more: object = {}): JsonObject =>
   }) as unknown as JsonObject;
 
 beforeEach(() => {
-  const genesis = genesisOf({ appVersion: VERSION, policies: [{ name: 'production', spec }] as never });
+  const genesis = genesisOf({ policies: [{ name: 'production', spec }] as never });
   const clusters = Object.entries(OWNERS).map(([name, owner]): ClusterRecord => ({
     name: name as ClusterId,
     uid: '',
@@ -90,7 +90,7 @@ function run(cluster: ClusterId, id: number, text: string): void {
       dryRun: false,
       options: { kind: 'CreateOptions', apiVersion: 'meta.k8s.io/v1' },
     },
-    VERSION,
+    APP_VERSION_NEWEST,
     cluster,
   );
   const node = nodeOf(cluster);

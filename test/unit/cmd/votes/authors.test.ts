@@ -1,6 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { versionHash } from '../../../../src/ledger/version-hash.ts';
 import type { OrgId } from '../../../../src/types/brand.ts';
 import { FakeTransport } from '../../client/fake-node.ts';
@@ -16,7 +17,7 @@ const specOf = (require: object) => ({ clusters: ['*'], match: [{}], require: { 
 
 function committee(require: object, options: ChainOptions = {}) {
   const world = newWorld();
-  const made = newChain({ appVersion: 7, policies: [{ name: 'production', spec: specOf(require) }], ...options });
+  const made = newChain({ policies: [{ name: 'production', spec: specOf(require) }], ...options });
   world.transport = new FakeTransport().add(endpoint, made.node);
   world.nowMs = () => made.chain.nowMs;
   pin(world, made.chain, [endpoint]);
@@ -43,8 +44,8 @@ test('P1 a review says whether the author has signed, and whose consent is missi
 });
 
 test.each([
-  [7, 'person', "without the author's own ballot"],
-  [7, 'org', 'the author may vote'],
+  [APP_VERSION_NEWEST, 'person', "without the author's own ballot"],
+  [APP_VERSION_NEWEST, 'org', 'the author may vote'],
   [5, 'person', 'the author may vote'],
 ])(
   'with one organisation on version %i, the review of excludeAuthor %s says: %s',
@@ -55,8 +56,8 @@ test.each([
   },
 );
 
-function refusedChange({ node }: Pick<ReturnType<typeof newChain>, 'node'>) {
-  const { change, body } = attested(updateRequest('v1', 'v2', 'ann@alpha'));
+function refusedChange({ chain, node }: ReturnType<typeof newChain>) {
+  const { change, body } = attested(updateRequest('v1', 'v2', 'ann@alpha'), chain.genesis.appVersion);
   node.bodies.set(change.bodyHash, body);
   return change;
 }
@@ -112,7 +113,7 @@ test('the review of a vote on roles shows no other key after a rotation and a fr
 });
 
 test('teams are proposed, named by a policy and listed, and reviews say what that means', async () => {
-  const { as, chain, propose, world } = committee({}, { appVersion: 8 });
+  const { as, chain, propose, world } = committee({});
   const said = async (words: string) => (await as('ann of alpha', 'propose', ...words.split(' '), '--yes')).err;
   const carry = (id: number): void => ['alpha', 'beta', 'gamma'].forEach((org) => chain.vote(org, id));
   const policy = (count: number) =>
@@ -146,7 +147,9 @@ test('teams are proposed, named by a policy and listed, and reviews say what tha
     'team other --delete': 'CLI_NOT_FOUND',
     'team Database --add bob': 'lower-case',
     'team database': 'give --add',
-    'member --delete beta/bob': /no longer approves for team database[^]*GOVERNANCE_APPROVERS_NEVER_MET/,
+    // Being the last approver protects nobody from removal, so this is only a warning.
+    'member --delete beta/bob --dry-run':
+      /policy orders would have too few approvers[^]*no longer approves for team database/,
   };
   for (const [words, answer] of Object.entries(answers)) expect(await said(words), words).toMatch(answer);
   freeze(chain, 'beta', 'bob');
@@ -154,14 +157,17 @@ test('teams are proposed, named by a policy and listed, and reviews say what tha
   chain.configure('beta', [newKey(chain, 'beta', 'bob', 'next')]);
   const { out } = await as('ann of alpha', 'show', `proposal/${chain.app.liveProposals().at(-1)!.id}`);
   expect(out).toContain('whoever has this key approves for team database');
-  expect((await committee({}).as('ann of alpha', 'propose', 'team', 'a', '--add=bob')).err).toContain(
-    'propose upgrade',
-  );
+});
+
+test('before rules 8, propose team names the upgrade', async () => {
+  expect(
+    (await committee({}, { appVersion: 7 }).as('ann of alpha', 'propose', 'team', 'a', '--add=bob')).err,
+  ).toContain('propose upgrade');
 });
 
 test('the review of a change names its approvers, and never says that the author may vote', async () => {
   const approvers = [{ members: ['alpha/ann', 'alpha/bob'] }];
-  const made = committee({ approvals: 0, approvers, excludeAuthor: 'org' }, { orgs: ['alpha'], appVersion: 8 });
+  const made = committee({ approvals: 0, approvers, excludeAuthor: 'org' }, { orgs: ['alpha'] });
   made.chain.review(refusedChange(made));
   made.chain.vote('alpha', 1, { member: 'bob' });
   expect(await made.shown()).toContain(

@@ -12,7 +12,7 @@ cleanUp();
 function committee(require: object, options: ChainOptions = {}) {
   const world = newWorld();
   const spec = { clusters: ['*'], match: [{}], require };
-  const made = newChain({ appVersion: 7, policies: [{ name: 'production', spec }], ...options });
+  const made = newChain({ policies: [{ name: 'production', spec }], ...options });
   world.transport = new FakeTransport().add(endpoint, made.node);
   world.nowMs = () => made.chain.nowMs;
   pin(world, made.chain, [endpoint]);

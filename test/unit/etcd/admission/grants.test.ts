@@ -10,7 +10,7 @@ const FROM_ALPHA = { sender: 'alpha' as OrgId };
 const ACCOUNT = 'system:serviceaccount:ci:deployer';
 
 const start = (more: object = {}): Promise<Signer> =>
-  Signer.start([{ match: [{ namespaces: ['shop'] }], binding: 'result', ...more }], { appVersion: 9 });
+  Signer.start([{ match: [{ namespaces: ['shop'] }], binding: 'result', ...more }]);
 
 function approve({ chain }: Signer, change: ProposedChange, terms: Terms): void {
   expect(chain.propose('alpha', [change], { body: { terms } })).toBe('DONE OK');

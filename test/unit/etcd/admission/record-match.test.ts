@@ -58,13 +58,13 @@ const namespace = (name: string) =>
   });
 
 test('P1: a chosen suffix does not create the Namespace that a policy names', async () => {
-  const signer = await Signer.start([{ match: [{ ...SHOP.match[0], namespaces: ['shop-pgdb2'] }] }], { appVersion: 8 });
+  const signer = await Signer.start([{ match: [{ ...SHOP.match[0], namespaces: ['shop-pgdb2'] }] }]);
   expect(await signer.review('namespaces', null, namespace('shop-pgdb2'))).toBe('ADMITTED');
   expect(await verdictOf(signer, 'namespaces/shop-pgdb2', namespace('shop-pgdb2'))).toContain(NO_RECORD);
 });
 
 test('P1: a Namespace with a generated name needs the votes of its prefix, which then hold for another suffix', async () => {
-  const signer = await Signer.start([SHOP], { appVersion: 8 });
+  const signer = await Signer.start([SHOP]);
   expect(await signer.review('namespaces', null, namespace('shop-bbbbb'))).toBe('REFUSED');
   await signer.approve('namespaces', null, namespace('shop-bbbbb'));
   expect(await signer.review('namespaces', null, namespace('shop-ccccc'))).toBe('ADMITTED');

@@ -1,3 +1,4 @@
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { attest, hookEntryHash, webhookConfiguration, type Review } from '../../../../src/change/index.ts';
 import { governanceOf } from '../../../../src/etcd/admission/governance.ts';
 import { RecordBodies } from '../../../../src/etcd/admission/record-bodies.ts';
@@ -39,7 +40,7 @@ export class Signer {
   /** Each policy needs two approvals. */
   static async start(
     policies: readonly object[],
-    { isInstalled = true, waitMs = 0, appVersion = 7 } = {},
+    { isInstalled = true, waitMs = 0, appVersion = APP_VERSION_NEWEST } = {},
   ): Promise<Signer> {
     const specs = policies.map((spec, i) => ({
       name: `p${i}`,

@@ -32,7 +32,7 @@ const keyOf = ({ kind, metadata }: Plain): string =>
   [`${kind.toLowerCase()}s`, metadata.namespace, metadata.name].filter(Boolean).join('/');
 
 async function signerWith(objects: readonly Plain[], policy: object = {}) {
-  const signer = await Signer.start([{ ...POLICY, ...policy }], { appVersion: 8 });
+  const signer = await Signer.start([{ ...POLICY, ...policy }]);
   for (const object of [objectOf('v1', 'Namespace', 'shop'), ...objects]) signer.has(keyOf(object), object);
   return { signer, verdict: (object: Plain, more = {}) => signer.verdict(keyOf(object), object, more) };
 }

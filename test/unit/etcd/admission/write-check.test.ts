@@ -156,7 +156,7 @@ describe('P1: a governed object', () => {
   });
 
   test("counts an access only for the user's organisation", async () => {
-    const signer = (await Signer.start([SHOP], { appVersion: 8 })).has(WEB, web);
+    const signer = (await Signer.start([SHOP])).has(WEB, web);
     grantAccess(signer.chain, { ...GRANT, namespaces: ['shop'] });
     const after = withSpec(web, { replicas: 3 });
     expect(await signer.review('deployments', web, after, { user: GRANT.user })).toBe('ADMITTED');

@@ -20,7 +20,7 @@ const REFUSED = 'REFUSED GOVERNANCE_ACCESS_REFUSED';
 
 function chainOf(specs: Record<string, object> = { production: {} }, options: ChainOptions = {}): TestChain {
   const policies = Object.entries(specs).map(([name, spec]) => ({ name, spec: { ...SPEC, ...spec } }));
-  return new TestChain(emergencyGenesis({ appVersion: 8, policies, ...options })).ready();
+  return new TestChain(emergencyGenesis({ policies, ...options })).ready();
 }
 
 function granted(grant = GRANT): TestChain {

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { alone, changeOf, type TestChain } from '../../state-machine/test-chain.ts';
 import { emergencyGenesis, engageBrake, HOUR_MS } from '../emergency/acts.ts';
 import { GovernedObject } from './results/governed-object.ts';
@@ -7,7 +8,7 @@ import { approve, codeOf, SPEC } from './results/results.ts';
 const DAY_MS = 24 * HOUR_MS;
 const [V1, V2] = [{ image: '1' }, { image: '2' }];
 
-function chainOf(appVersion = 8, binding = 'result'): TestChain {
+function chainOf(appVersion = APP_VERSION_NEWEST, binding = 'result'): TestChain {
   const policies = [{ name: 'production', spec: { ...SPEC, binding } }];
   return alone(emergencyGenesis({ appVersion, policies, params: { proposalRetentionMs: 60 * DAY_MS } })).ready();
 }
@@ -46,7 +47,7 @@ describe.each([
 describe.each(['result', 'diff'])('P1 the second step of a recreation with the binding %s', (binding) => {
   const bystander = changeOf('other', { operation: 'CREATE' });
 
-  function deleted(isStored = true, appVersion = 8): GovernedObject {
+  function deleted(isStored = true, appVersion = APP_VERSION_NEWEST): GovernedObject {
     const web = new GovernedObject({ chain: chainOf(appVersion, binding) }).put(V1);
     web.chain.propose('alpha', [web.change(V1, null), web.change(null, V2), bystander]);
     web.approve(1);
@@ -88,7 +89,7 @@ describe.each(['result', 'diff'])('P1 the second step of a recreation with the b
 });
 
 describe('writes of an excluded operator during the vote', () => {
-  function approved(appVersion: number, stated: string, versions: readonly string[]): GovernedObject {
+  function approved(stated: string, versions: readonly string[], appVersion = APP_VERSION_NEWEST): GovernedObject {
     const web = new GovernedObject({ chain: chainOf(appVersion) });
     web.voted(V1);
     web.control({ hash: 'true' });
@@ -103,9 +104,10 @@ describe('writes of an excluded operator during the vote', () => {
   }
 
   test('in another served version keep the approval, for the reviewed change alone', () => {
-    const web = approved(8, 'true', ['v2', 'v1']);
+    const web = approved('true', ['v2', 'v1']);
     expect([web.patch({ ...V2, privileged: 'yes' }), web.patch(V2)]).toEqual([false, true]);
-    expect(approved(7, 'true', ['v2']).patch(V2)).toBe(false);
+    // Rules 7 void it.
+    expect(approved('true', ['v2'], 7).patch(V2)).toBe(false);
   });
 
   test.each([
@@ -123,6 +125,6 @@ describe('writes of an excluded operator during the vote', () => {
   });
 
   test('do not excuse an old object that the hooks have seen to be false', () => {
-    expect(approved(8, 'false', ['v1', 'v2']).patch(V2)).toBe(false);
+    expect(approved('false', ['v1', 'v2']).patch(V2)).toBe(false);
   });
 });

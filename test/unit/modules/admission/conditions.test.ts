@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
 import type { ProposedChange } from '../../../../src/modules/proposals/types.ts';
 import type { Hash } from '../../../../src/types/brand.ts';
@@ -12,7 +13,7 @@ const match = [{ resources: [{ group: 'apps', resource: 'deployments' }] }];
 const ship = { clusters: ['*'], match, when: "object.spec.phase == 'shipped'", require: { approvals: 1 } };
 const other = { ...ship, when: "object.spec.phase != 'shipped'", require: { approvals: 3 } };
 
-const chainOf = (appVersion: number, policies: object): TestChain =>
+const chainOf = (policies: object, appVersion = APP_VERSION_NEWEST): TestChain =>
   new TestChain({
     appVersion,
     policies: Object.entries(policies).map(([name, spec]) => ({ name, spec })) as never,
@@ -21,7 +22,7 @@ const judged = (unmet: readonly Hash[], more: Partial<ChangeAttributes> = {}): P
   changeOf('x', { user: 'ann@alpha', ...more, ...(unmet.length > 0 && { unmet }) });
 
 test('a policy does not hold for a change that was attested with its condition as false', () => {
-  const chain = chainOf(4, { ship, other });
+  const chain = chainOf({ ship, other });
   const [others, shipped] = chain.policies().map(({ digest }) => digest) as [Hash, Hash];
   expect(chain.review(judged([others, shipped])).result).toMatchObject({ decision: 'ADMITTED', proposal: null });
   expect(chain.review(judged([])).result.decision).toBe('REFUSED');
@@ -30,7 +31,7 @@ test('a policy does not hold for a change that was attested with its condition a
 });
 
 test('one that has changed since the review holds', () => {
-  const chain = chainOf(4, { ship });
+  const chain = chainOf({ ship });
   const [before] = chain.policies().map(({ digest }) => digest) as [Hash];
   const spec = { ...ship, when: 'object.spec.phase != null' };
   expect(chain.configure('alpha', [{ type: 'policy-put', name: 'ship', spec, replaces: before }])).toBe('DONE OK');
@@ -40,7 +41,7 @@ test('one that has changed since the review holds', () => {
 });
 
 test('the approval of one step is not one of another step', () => {
-  const chain = chainOf(4, { ship, other });
+  const chain = chainOf({ ship, other });
   const [others, shipped] = chain.policies().map(({ digest }) => digest) as [Hash, Hash];
   approve(chain, judged([others]));
   // The same patch, when the object is in another phase.
@@ -50,7 +51,7 @@ test('the approval of one step is not one of another step', () => {
 
 test('before version 4 there are no conditions', () => {
   const { when: _, ...plain } = ship;
-  const chain = chainOf(3, { plain });
+  const chain = chainOf({ plain }, 3);
   const [digest] = chain.policies().map((policy) => policy.digest) as [Hash];
   expect(chain.app.checkTx(chain.attest(judged([digest]), 'alpha'), chain.nowMs)).toMatchObject({
     ok: false,
@@ -60,7 +61,7 @@ test('before version 4 there are no conditions', () => {
     'REFUSED GOVERNANCE_POLICY_FIELD_UNKNOWN',
   );
   // Nor can a policy without one be left out.
-  const newer = chainOf(4, { plain });
+  const newer = chainOf({ plain });
   expect(newer.review(judged(newer.policies().map((policy) => policy.digest))).result.decision).toBe('REFUSED');
 });
 
@@ -75,13 +76,13 @@ describe('a condition that does not compile', () => {
     replaces: null,
   }));
 
-  test('is refused under version 7, also in a genesis', () => {
-    expect(decide(chainOf(7, { ship }), put('off'))).toBe('REFUSED GOVERNANCE_POLICY_WHEN');
-    expect(() => chainOf(7, { off })).toThrow('does not apply to int and string');
+  test('is refused, also in a genesis', () => {
+    expect(decide(chainOf({ ship }), put('off'))).toBe('REFUSED GOVERNANCE_POLICY_WHEN');
+    expect(() => chainOf({ off })).toThrow('does not apply to int and string');
   });
 
   test('P9: is stored by earlier versions, and does not stop the chain after an upgrade', () => {
-    const chain = chainOf(5, { first: off });
+    const chain = chainOf({ first: off }, 5);
     expect(decide(chain, put('second'))).toBe('EXECUTED');
     expect(chain.configure('alpha', put('third'))).toBe('DONE OK');
     expect(decide(chain, upgrade)).toBe('EXECUTED');

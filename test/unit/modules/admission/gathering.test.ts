@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { changesOf } from '../../../../src/modules/proposals/details.ts';
 import { chainOf, codeOf, gone, leading, SPEC } from './results/results.ts';
 import { alone, changeOf, sha256, type TestChain } from '../../state-machine/test-chain.ts';
@@ -30,7 +31,7 @@ test('what one tool asks for in one go is one proposal with one vote', () => {
 });
 
 test('a release of 300 objects is one proposal', { timeout: 180_000 }, () => {
-  const chain = alone({ appVersion: 3, policies: [{ name: 'production', spec: SPEC }] as never }).ready();
+  const chain = alone({ policies: [{ name: 'production', spec: SPEC }] as never }).ready();
   const names = Array.from({ length: 300 }, (_, i) => `part-${i}`);
   chain.block(...names.map((name) => chain.attest(asked(name), 'alpha')));
   expect(chain.proposal(1).changeCount).toBe(300);
@@ -78,7 +79,7 @@ test('nor what is asked for later, or of another committee', () => {
 
 test.each([
   [5, true],
-  [7, false],
+  [APP_VERSION_NEWEST, false],
 ])('under version %i, a ClusterRole shares a proposal with deletions in a namespace: %s', (appVersion, isShared) => {
   const chain = chainOf([{ ...SPEC, match: [{ resources: [{ group: '*', resource: '*' }] }] }], appVersion);
   const role = { group: 'rbac.authorization.k8s.io', resource: 'clusterroles', namespace: '' };
@@ -96,7 +97,7 @@ test.each([
   ['deletes an object and a ClusterRole', gone('uid-1'), gone('uid-2', ROLE)],
   ['deletes one object and creates another', gone('uid-1'), asked('api')],
 ])('a release that %s is one proposal', (_what, first, second) => {
-  const chain = chainOf([EVERYTHING], 7);
+  const chain = chainOf([EVERYTHING]);
   expect([codeOf(chain, first), codeOf(chain, second)]).toEqual(['REFUSED 1', 'REFUSED 1']);
 });
 

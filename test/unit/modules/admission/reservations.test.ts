@@ -58,7 +58,7 @@ test('a proposal gives way to a policy that came into force in the block that op
 });
 
 describe('refusals of one user', () => {
-  const newChain = (): TestChain => alone({ appVersion: 7, policies: [{ name: 'production', spec: SPEC }] }).ready();
+  const newChain = (): TestChain => alone({ policies: [{ name: 'production', spec: SPEC }] }).ready();
   const asked = (name: string, more: object = {}): ProposedChange =>
     leading({ to: name }, { name, user: 'ci', ...more });
 

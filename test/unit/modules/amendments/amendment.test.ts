@@ -14,7 +14,7 @@ const amendment = (record: number, replaces: Hash | null = null): ConfigChange =
 });
 
 test('an amendment changes neither its record nor what is admitted', () => {
-  const chain = new TestChain({ appVersion: 4 }).ready();
+  const chain = new TestChain().ready();
   const dev = changeOf('v2', { namespace: 'dev' });
   const { leaf } = chain.review(dev);
   const before = chain.source.readLeaf(leaf);
@@ -24,7 +24,7 @@ test('an amendment changes neither its record nor what is admitted', () => {
 });
 
 test('an amendment is only for a record that exists, and replaces the one that its voters saw', () => {
-  const chain = alone({ appVersion: 4 }).ready();
+  const chain = alone().ready();
   const { logSize } = chain.app.info().state;
   expect(chain.configure('alpha', [amendment(logSize)])).toBe('REFUSED GOVERNANCE_CONFIG_INVALID');
   expect(chain.configure('alpha', [amendment(0, hashOf('other'))])).toBe('REFUSED GOVERNANCE_CONFIG_CONFLICT');

@@ -1,4 +1,6 @@
 import { describe, expect, test } from 'vitest';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
+import { mixesOperations } from '../../../../src/modules/admission/grants/list.ts';
 import { baselineProgress } from '../../../../src/modules/baselines/baseline-report.ts';
 import type { BaselineReportPayload } from '../../../../src/modules/baselines/types.ts';
 import { committedDocuments } from '../../../../src/replica/state-document.ts';
@@ -11,13 +13,16 @@ const HOUR_MS = 3_600_000;
 const ADOPTING = { ...SPEC, baseline: 'adopt' };
 const [V1, V2, EVIL] = [{ image: 'v1' }, { image: 'v2' }, { image: 'evil' }];
 const ADOPTED = { isAdmitted: true, proposal: null, code: 'GOVERNANCE_BASELINE' };
+const RESTORED = { ...ADOPTED, grant: { proposal: 1, name: 'restore' } };
+/** The last rules whose approvals have no list of grants. */
+const BEFORE_GRANTS = 8;
 const HONEST = ['beta', 'gamma'];
 
-const chainWith = (spec: object = ADOPTING): TestChain =>
-  alone({ appVersion: 8, policies: [{ name: 'production', spec }] as never }).ready();
+const chainWith = (spec: object = ADOPTING, appVersion = APP_VERSION_NEWEST): TestChain =>
+  alone({ appVersion, policies: [{ name: 'production', spec }] as never }).ready();
 const objectIn = (chain: TestChain, resource = 'apps', group = 'shop.example'): GovernedObject =>
   new GovernedObject({ chain, kind: { group, resource } });
-const existing = (spec?: object): GovernedObject => objectIn(chainWith(spec)).put(V1);
+const existing = (spec?: object, appVersion?: number): GovernedObject => objectIn(chainWith(spec, appVersion)).put(V1);
 
 function attest(
   object: GovernedObject,
@@ -49,12 +54,10 @@ const putPolicy = (chain: TestChain, spec: object, name?: string): number =>
 
 /** One approved proposal, applied. */
 function release(chain: TestChain, ...steps: readonly (readonly [GovernedObject, Content | null])[]): void {
-  expect(
-    chain.propose(
-      'alpha',
-      steps.map(([object, wanted]) => object.change(object.live, wanted)),
-    ),
-  ).toBe('DONE OK');
+  const changes = steps.map(([object, wanted]) => object.change(object.live, wanted));
+  // As the plugin states it.
+  const isRelease = chain.app.info().appVersion > BEFORE_GRANTS && mixesOperations(chain.details(changes).changes);
+  expect(chain.propose('alpha', changes, isRelease ? { body: { terms: { release: true } } } : {})).toBe('DONE OK');
   steps[0]?.[0].approve(chain.app.liveProposals().at(-1)?.id);
   for (const [object, wanted] of steps) expect(object.admits(wanted)).toBe(true);
 }
@@ -68,7 +71,7 @@ describe('P1 a baseline admits the rollback of a first release, and nothing else
   test('for the time of a rollback, without naming a proposal', () => {
     const web = attest(existing(), V1);
     const proposal = web.voted(V2);
-    expect(web.request(V1)).toEqual(ADOPTED);
+    expect(web.request(V1)).toEqual(RESTORED);
     expect(web.request(V2)).toMatchObject({ isAdmitted: true, proposal });
     web.pass(HOUR_MS + 1_000);
     expect(web.admits(V1)).toBe(false);
@@ -78,8 +81,8 @@ describe('P1 a baseline admits the rollback of a first release, and nothing else
     const web = attest(existing(), V1);
     expect(rollsBack(web, V1)).toBe(true);
     web.pass(2 * HOUR_MS);
-    web.voted({ image: 'v3' });
-    expect(web.request(V1)).toEqual(ADOPTED);
+    const proposal = web.voted({ image: 'v3' });
+    expect(web.request(V1)).toEqual({ ...ADOPTED, grant: { proposal, name: 'restore' } });
   });
 
   test('what an exempt program wrote cannot be reverted, and a rollback may keep it', () => {
@@ -90,23 +93,48 @@ describe('P1 a baseline admits the rollback of a first release, and nothing else
     expect(web.patch(V1)).toBe(true);
   });
 
-  test.each(['before', 'after'])('attested %s the release, it does not bring back a bypass', (order) => {
-    const web = existing();
+  test.each([
+    ['before', APP_VERSION_NEWEST],
+    ['after', APP_VERSION_NEWEST],
+    ['after', BEFORE_GRANTS],
+  ])('attested %s the release, it does not bring back a bypass under rules %i', (order, appVersion) => {
+    const web = existing(ADOPTING, appVersion);
     if (order === 'before') attest(web, V1);
     web.put(EVIL).voted(V2);
     if (order === 'after') attest(web, V1);
     expect([web.admits(EVIL), web.admits(V1)]).toEqual([false, true]);
     web.pass(2 * HOUR_MS);
-    expect(web.admits(V2)).toBe(true);
+    // With grants, a release that stays rolled back needs votes again.
+    expect(web.admits(V2)).toBe(appVersion === BEFORE_GRANTS);
   });
 
-  test('pruned objects come back and added ones go, except Jobs and claims', () => {
-    const web = attest(existing(), V1);
+  function released(appVersion?: number) {
+    const web = attest(existing(ADOPTING, appVersion), V1);
     const { chain } = web;
     const pruned = attest(objectIn(chain, 'olds').put(V1), V1);
     const job = attest(objectIn(chain, 'jobs', 'batch').put(V1), V1);
     const [added, claim] = [objectIn(chain, 'news'), objectIn(chain, 'persistentvolumeclaims', '')];
     release(chain, [web, V2], [pruned, null], [job, null], [added, V2], [claim, V2]);
+    return { web, pruned, job, added, claim };
+  }
+
+  test('pruned objects come back and added ones go, except Jobs and claims', () => {
+    const { web, pruned, job, added, claim } = released();
+    expect([added.admits(null, { user: 'ci' }), pruned.admits(EVIL), job.admits(V1)]).toEqual([false, false, false]);
+    expect([pruned.request(V1), web.request(V1)]).toEqual([RESTORED, RESTORED]);
+    expect(added.request(null)).toEqual({
+      isAdmitted: true,
+      proposal: 1,
+      code: 'OK',
+      grant: { proposal: 1, name: 'remove-data' },
+    });
+    expect([claim.admits(null), web.admits(null), added.admits(V2)]).toEqual([false, false, true]);
+    web.pass(HOUR_MS + 1_000);
+    expect(added.admits(null)).toBe(false);
+  });
+
+  test('before grants, added objects go only after another one has gone back to its baseline', () => {
+    const { web, pruned, job, added, claim } = released(BEFORE_GRANTS);
     expect([added.admits(null), pruned.admits(EVIL), job.admits(V1)]).toEqual([false, false, false]);
     expect([pruned.request(V1), web.request(V1), added.request(null)]).toEqual([ADOPTED, ADOPTED, ADOPTED]);
     expect([claim.admits(null), web.admits(null), added.admits(V2)]).toEqual([false, false, true]);
@@ -114,8 +142,8 @@ describe('P1 a baseline admits the rollback of a first release, and nothing else
     expect(added.admits(null)).toBe(false);
   });
 
-  test('what a vote only deletes stays away', () => {
-    const web = attest(existing(), V1);
+  test.each([BEFORE_GRANTS, APP_VERSION_NEWEST])('what a vote only deletes stays away under rules %i', (appVersion) => {
+    const web = attest(existing(ADOPTING, appVersion), V1);
     release(web.chain, [web, null], [attest(objectIn(web.chain, 'olds').put(V1), V1), null]);
     expect(web.admits(V1)).toBe(false);
   });
@@ -182,7 +210,7 @@ describe('P1 adoption', () => {
     const web = objectIn(chainWith(SPEC));
     const proposal = web.voted(V1);
     attest(web, V1, HONEST, { policy: 'shop', proposal: putPolicy(web.chain, ADOPTING, 'shop') });
-    web.voted(V2);
-    expect(web.request(V1)).toEqual({ isAdmitted: true, proposal, code: 'OK' });
+    const grant = { proposal: web.voted(V2), name: 'restore' };
+    expect(web.request(V1)).toEqual({ isAdmitted: true, proposal, code: 'OK', grant });
   });
 });

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { blockLeafBytes, decodeLeaf, nextValidatorsOf } from '../../../../src/ledger/index.ts';
 import { versionHash } from '../../../../src/ledger/version-hash.ts';
 import { configProposal } from '../../../../src/modules/proposals/config-proposal.ts';
@@ -11,7 +12,7 @@ import { current, decide, descriptorOf, handover, ids, largest, rotation } from 
 
 const namesOf = (n: number): string[] => ['alpha', ...Array.from({ length: n - 1 }, (_, i) => `org-${i}`)];
 /** A test chain does not check its genesis, so it can also begin with more than 23. */
-const chainOf = (n: number, appVersion = 7): TestChain =>
+const chainOf = (n: number, appVersion = APP_VERSION_NEWEST): TestChain =>
   alone({ orgs: namesOf(n), appVersion, policies: [], hooks: 8 });
 const passed = (chain: TestChain, change: ConfigChange): string => decide(chain, [change], ids(chain));
 const joining = (name: string): ConfigChange => ({
@@ -69,7 +70,7 @@ describe('P9: under rules 6, no block may have what only a large committee needs
   test.each([
     [6, 8_192, 'DONE OK'],
     [6, 8_193, 'LEDGER_RULES'],
-    [7, 8_193, 'DONE OK'],
+    [APP_VERSION_NEWEST, 8_193, 'DONE OK'],
   ])('a handover under rules %i with a note of %i characters', (appVersion, length, verdict) => {
     const chain = chainOf(4, appVersion);
     chain.run(rotation(chain, 'alpha', 'tls'));
@@ -95,11 +96,8 @@ describe('the leaf of a block that changes the validators', () => {
   });
 
   test.each([
-    ['24', genesisOf({ orgs: namesOf(24), appVersion: 7 })],
-    [
-      '23 with the longest addresses',
-      { ...genesisOf({ orgs: namesOf(23), appVersion: 7 }), validators: namesOf(23).map(largest) },
-    ],
+    ['24', genesisOf({ orgs: namesOf(24) })],
+    ['23 with the longest addresses', { ...genesisOf({ orgs: namesOf(23) }), validators: namesOf(23).map(largest) }],
   ])('has only the changes of %s, which lead to the new set from the old one alone', (_what, genesis) => {
     const chain = alone(genesis);
     const block = leafOfRotation(chain);

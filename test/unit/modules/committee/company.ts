@@ -1,7 +1,6 @@
 import type { OrgId } from '../../../../src/types/brand.ts';
 import type { MemberRole } from '../../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
-import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import {
   alone,
   CLUSTER,
@@ -16,7 +15,7 @@ const ALL_ROLES: readonly MemberRole[] = ['member', 'operator', 'auditor', 'emer
 
 /** Alpha with these people, each of whom has every role and the Kubernetes user `NAME@alpha`. It needs two votes, and is alone unless `orgs` is given. */
 export function company(people: readonly string[] = ['ann', 'bob', 'cat'], options: ChainOptions = {}): TestChain {
-  const genesis = genesisOf({ appVersion: SINCE_VERSION.recusal, orgs: ['alpha'], policies: [], ...options });
+  const genesis = genesisOf({ orgs: ['alpha'], policies: [], ...options });
   const members = people.map((name) => ({ name, key: signerOf(`${name} of alpha`).publicKey, roles: ALL_ROLES }));
   return alone({
     ...genesis,

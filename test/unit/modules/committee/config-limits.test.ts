@@ -19,7 +19,7 @@ function verdicts(genesis: Genesis, entry: (name: string) => ConfigChange): read
   return [['last'], ['last', 'more']].map((added) => chain.configure(alpha, added.map(entry)));
 }
 
-const genesis = genesisOf({ appVersion: 7 });
+const genesis = genesisOf();
 const cluster = (name: string): ClusterRecord => ({ ...genesis.clusters[0]!, name: name as ClusterId });
 const binding = (user: string): UserBinding => ({ cluster: CLUSTER, user, org: alpha, member: null });
 

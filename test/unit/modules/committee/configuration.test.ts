@@ -3,6 +3,7 @@ import type { ClusterId, Hash, OrgId } from '../../../../src/types/brand.ts';
 import type { ClusterRecord, OperatorWrites } from '../../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { parsePolicySpec } from '../../../../src/governance/policy-parse.ts';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { configProposal } from '../../../../src/modules/proposals/config-proposal.ts';
 import { policyDigest, versionHash } from '../../../../src/ledger/version-hash.ts';
 import { alone, changeOf, CLUSTER, hashOf, sha256, signerOf, type TestChain } from '../../state-machine/test-chain.ts';
@@ -22,7 +23,7 @@ const put = (name: string, spec: object = rawSpec, replaces: Hash | null = null)
 });
 const production = (chain: TestChain): Hash => {
   const { name, spec } = chain.genesis.policies[0]!;
-  return policyDigest(sha256, name, parsePolicySpec(spec));
+  return policyDigest(sha256, name, parsePolicySpec(spec, APP_VERSION_NEWEST));
 };
 
 /** Proposed by alpha and approved by three organisations, the majority of four. */
@@ -76,16 +77,22 @@ describe('a configuration proposal', () => {
     expect(policies(chain)).toEqual(['production']);
   });
 
-  test('is executed completely or not at all, and fails if another one was executed before it', () => {
-    const chain = alone().ready();
-    const digest = production(chain);
-    const both = [put('maps'), { type: 'policy-delete', name: 'production', replaces: digest } as const];
-    chain.configure('alpha', both);
-    expect(decide(chain, [put('production', { ...rawSpec, binding: 'strict' }, digest)])).toBe('EXECUTED');
-    for (const org of ['alpha', 'beta', 'gamma']) chain.vote(org, 1);
-    expect(chain.proposal(1)).toMatchObject({ state: 'FAILED', endCode: 'GOVERNANCE_CONFIG_CONFLICT' });
-    expect(policies(chain)).toEqual(['production']);
-  });
+  test.each([
+    [7, 'FAILED'],
+    [APP_VERSION_NEWEST, 'SUPERSEDED'],
+  ])(
+    'is executed completely or not at all: under rules %i it is %s if another one was executed before it',
+    (appVersion, state) => {
+      const chain = alone({ appVersion }).ready();
+      const digest = production(chain);
+      const both = [put('maps'), { type: 'policy-delete', name: 'production', replaces: digest } as const];
+      chain.configure('alpha', both);
+      expect(decide(chain, [put('production', { ...rawSpec, binding: 'strict' }, digest)])).toBe('EXECUTED');
+      for (const org of ['alpha', 'beta', 'gamma']) chain.vote(org, 1);
+      expect(chain.proposal(1)).toMatchObject({ state, endCode: 'GOVERNANCE_CONFIG_CONFLICT' });
+      expect(policies(chain)).toEqual(['production']);
+    },
+  );
 
   test('accepts no ballot after its deadline, even if a hundred others end first', () => {
     const chain = alone().ready();
@@ -364,9 +371,10 @@ describe('a decision applies from then on', () => {
     const carl = { name: 'carl', key: signerOf('carl of alpha').publicKey, roles: ['member'] as const };
     const ann = chain.genesis.orgs[0]!.members[0]!;
     expect(decide(chain, [{ type: 'member-put', org: alpha, member: carl, replaces: null }])).toBe('EXECUTED');
-    expect(
-      decide(chain, [{ type: 'member-delete', org: alpha, name: 'ann', replaces: versionHash(sha256, ann) }]),
-    ).toBe('EXECUTED');
+    chain.configure('alpha', [{ type: 'member-delete', org: alpha, name: 'ann', replaces: versionHash(sha256, ann) }]);
+    // Ann's own ballot would not count.
+    for (const org of ['alpha', 'beta', 'gamma']) chain.vote(org, 2, { member: 'bob' });
+    expect(chain.state(2)).toBe('EXECUTED');
     chain.configure('beta', [put('maps')]);
     expect(chain.vote('alpha', 3)).toBe('LEDGER_SIGNER_UNKNOWN');
     expect(chain.vote('alpha', 3, { member: 'carl' })).toBe('DONE OK');
@@ -471,7 +479,7 @@ describe('a decision applies from then on', () => {
     // One of the two policies has changed: the votes must be for the current versions of both.
     chain.review(changeOf('y', { user: 'ann@alpha' }));
     const stricter = { ...all, require: { approvals: 2 } };
-    decide(chain, [put('second', stricter, policyDigest(sha256, 'second', parsePolicySpec(all)))]);
+    decide(chain, [put('second', stricter, policyDigest(sha256, 'second', parsePolicySpec(all, APP_VERSION_NEWEST)))]);
     expect(chain.proposal(3)).toMatchObject({ state: 'SUPERSEDED', endCode: 'GOVERNANCE_POLICY_CHANGED' });
   });
 });

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { toBase64 } from '../../../../src/codec/index.ts';
 import type { OrgId, PublicKeyHex } from '../../../../src/types/brand.ts';
 import { decideByAll, freeze, memberOf, newKey, removal, rotate, withRoles } from './member-keys.ts';
@@ -7,7 +8,7 @@ import { alone, ORGS, signerOf, type TestChain } from '../../state-machine/test-
 
 const DAY_MS = 86_400_000;
 const CONFLICT = 'REFUSED GOVERNANCE_CONFIG_CONFLICT';
-const newChain = (appVersion = 7): TestChain => alone({ appVersion }).ready();
+const newChain = (appVersion = APP_VERSION_NEWEST): TestChain => alone({ appVersion }).ready();
 
 describe('a key that its member has replaced', () => {
   test.each([
@@ -21,8 +22,8 @@ describe('a key that its member has replaced', () => {
   });
 
   test.each([
-    [7, 150 * DAY_MS - 1, 'DONE OK'],
-    [7, 150 * DAY_MS, CONFLICT],
+    [APP_VERSION_NEWEST, 150 * DAY_MS - 1, 'DONE OK'],
+    [APP_VERSION_NEWEST, 150 * DAY_MS, CONFLICT],
     [5, 29 * DAY_MS, 'DONE OK'],
     [5, 31 * DAY_MS, CONFLICT],
   ])('under version %i identifies the member in a vote after %i ms: %s', (appVersion, ms, verdict) => {
@@ -33,11 +34,11 @@ describe('a key that its member has replaced', () => {
     expect(chain.configure('alpha', [change])).toBe(verdict);
   });
 
-  test.each([5, 7])('under version %i does not come back by a vote on roles', (appVersion) => {
+  test.each([5, APP_VERSION_NEWEST])('under version %i does not come back by a vote on roles', (appVersion) => {
     const chain = newChain(appVersion);
     const change = withRoles(chain, 'beta', 'bob', ['member', 'operator']);
     rotate(chain, 'beta', 'bob', 'next');
-    expect(decideByAll(chain, [change], ORGS)).toBe(appVersion === 7 ? 'EXECUTED' : CONFLICT);
+    expect(decideByAll(chain, [change], ORGS)).toBe(appVersion === 5 ? CONFLICT : 'EXECUTED');
     expect(memberOf(chain, 'beta', 'bob').key).toBe(signerOf('next').publicKey);
   });
 });
@@ -59,7 +60,7 @@ test('nobody gets a key for which anybody could sign', () => {
 });
 
 test.each([
-  ['beta', 'bob', 'REFUSED GOVERNANCE_BALLOT_OWN'],
+  ['beta', 'bob', 'REFUSED GOVERNANCE_BALLOT_RECUSED'],
   ['beta', 'ann', 'DONE OK'],
   ['gamma', 'bob', 'DONE OK'],
 ])('%s/%s rejects that beta/bob loses a role: %s', (org, member, verdict) => {

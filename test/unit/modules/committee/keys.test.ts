@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { utf8Decode } from '../../../../src/codec/index.ts';
 import { formerKeysKey } from '../../../../src/modules/committee/state-keys.ts';
 import { versionHash } from '../../../../src/ledger/version-hash.ts';
@@ -26,7 +27,7 @@ const OTHERS = ['alpha', 'gamma', 'delta'];
 
 /** As in the other tests, but eve of each organisation has this role. */
 function chainWith(role: MemberRole = 'operator', options: ChainOptions = {}): TestChain {
-  const genesis = genesisOf({ appVersion: 4, ...options });
+  const genesis = genesisOf(options);
   const orgs = genesis.orgs.map((org) => ({
     ...org,
     members: org.members.map((member) => (member.name === 'eve' ? { ...member, roles: [role] } : member)),
@@ -162,7 +163,7 @@ test('a member cannot escape its removal by another key', () => {
 });
 
 test('a member may have any name', () => {
-  const genesis = genesisOf({ appVersion: 4 });
+  const genesis = genesisOf();
   const [first, ...orgs] = genesis.orgs;
   const members = first!.members.map((member) => (member.name === 'ann' ? { ...member, name: 'Jörg / 1' } : member));
   const bindings = genesis.bindings.filter(({ org }) => org !== 'alpha');
@@ -251,11 +252,19 @@ describe('a vote for another key', () => {
     expect(memberOf(chain, 'beta', 'ann').key).toBe(signerOf('next').publicKey);
   });
 
-  test('after a freeze is the usual one, at once, and the frozen key cannot end it', () => {
-    const chain = chainWith('operator', { configPolicy: { delayMs: HOUR_MS } });
+  test.each([
+    [6, 'REFUSED GOVERNANCE_CONFIG_CONFLICT'],
+    [APP_VERSION_NEWEST, 'DONE OK'],
+  ])('that was prepared before a freeze is, under rules %i, %s', (appVersion, answer) => {
+    const chain = chainWith('operator', { appVersion });
     const early = newKey(chain, 'beta', 'ann', 'next');
     freeze(chain, 'beta', 'ann', 'eve');
-    expect(chain.configure('alpha', [early])).toBe('REFUSED GOVERNANCE_CONFIG_CONFLICT');
+    expect(chain.configure('alpha', [early])).toBe(answer);
+  });
+
+  test('after a freeze is the usual one, at once, and the frozen key cannot end it', () => {
+    const chain = chainWith('operator', { configPolicy: { delayMs: HOUR_MS } });
+    freeze(chain, 'beta', 'ann', 'eve');
     expect(decide(chain, [newKey(chain, 'beta', 'ann', 'next')], OTHERS)).toBe('APPROVED');
     expect(chain.withdraw('beta', chain.app.liveProposals().at(-1)?.id ?? 0)).toBe('GOVERNANCE_KEY_FROZEN');
     chain.advance(HOUR_MS + 1_000).block();

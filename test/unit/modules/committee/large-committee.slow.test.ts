@@ -55,7 +55,7 @@ test(
   async () => {
     const founders = names.slice(0, EMBEDDED_VALIDATORS_MAX);
     const spec = { clusters: ['*'], match: [{ namespaces: ['prod-*'] }], require: { approvals: 2 } };
-    const genesis = genesisOf({ orgs: founders, appVersion: 7, policies: [{ name: 'production', spec }] });
+    const genesis = genesisOf({ orgs: founders, policies: [{ name: 'production', spec }] });
     const { chain, node } = newChain({
       ...genesis,
       chainName: 'c'.repeat(LABEL_MAX),
@@ -125,7 +125,7 @@ test(
 );
 
 test('21 dishonest organisations of 64 cannot fill a proposal with their ballots', { timeout: 600_000 }, () => {
-  const genesis = genesisOf({ orgs: names, appVersion: 7 });
+  const genesis = genesisOf({ orgs: names });
   // JSON needs six bytes for each of these characters.
   const people = Array.from({ length: 16 }, (_, i) => `${i}`.padEnd(NAME_MAX, '\u0001'));
   const reason = '\u0001'.repeat(REASON_MAX);

@@ -11,7 +11,7 @@ const delta = 'delta' as OrgId;
 
 /** Nothing names delta, unless it is among these. */
 function newChain({ hook = OTHERS, observers = OTHERS } = {}): TestChain {
-  const genesis = genesisOf({ appVersion: 7 });
+  const genesis = genesisOf();
   const clusters = [{ ...genesis.clusters[0]!, hooks: [{ name: 'hook', orgs: hook }], observers }];
   return alone({ ...genesis, clusters, bindings: [] }).ready();
 }

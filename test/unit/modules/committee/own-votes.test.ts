@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { versionHash } from '../../../../src/ledger/version-hash.ts';
 import type { OrgId } from '../../../../src/types/brand.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
@@ -8,7 +9,7 @@ import { alone, sha256, signerOf, type ChainOptions, type TestChain } from '../.
 
 const DAY_MS = 86_400_000;
 const delta = 'delta' as OrgId;
-const chainWith = (options: ChainOptions = {}): TestChain => alone({ appVersion: 7, ...options });
+const chainWith = (options: ChainOptions = {}): TestChain => alone(options);
 
 function demotion(chain: TestChain): ConfigChange {
   const before = memberOf(chain, 'delta', 'bob');
@@ -62,7 +63,7 @@ describe('a vote about a member', () => {
   const approve = (chain: TestChain): void => ['alpha', 'beta', 'gamma'].forEach((org) => chain.vote(org, 1));
 
   test('on its roles does not wait like one for a lost key, after a rotation; on version 5 it does', () => {
-    for (const [appVersion, state] of [[7, 'EXECUTED'], [5, 'APPROVED']] as const) {
+    for (const [appVersion, state] of [[APP_VERSION_NEWEST, 'EXECUTED'], [5, 'APPROVED']] as const) {
       const chain = chainWith({ appVersion });
       chain.configure('alpha', [demotion(chain)]);
       rotate(chain, 'delta', 'bob', 'next');
@@ -121,8 +122,11 @@ test.each<[string, (chain: TestChain) => ConfigChange]>([
   expect(chain.proposal(1).votes).toMatchObject([{ org: 'delta', member: 'bob', choice: 'reject' }]);
 });
 
-test('a member cannot reject its own removal', () => {
-  const chain = chainWith();
+test.each([
+  [8, 'GOVERNANCE_BALLOT_OWN'],
+  [APP_VERSION_NEWEST, 'GOVERNANCE_BALLOT_RECUSED'],
+])('under rules %i, a member cannot reject its own removal: %s', (appVersion, code) => {
+  const chain = chainWith({ appVersion });
   chain.configure('alpha', [removal(chain, 'delta', 'bob')]);
-  expect(chain.vote('delta', 1, { member: 'bob', choice: 'reject' })).toContain('GOVERNANCE_BALLOT_OWN');
+  expect(chain.vote('delta', 1, { member: 'bob', choice: 'reject' })).toContain(code);
 });

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { versionOf } from '../../../../cmd/kubectl-chain/core/config/comparison.ts';
 import { validateGenesis } from '../../../../src/ledger/genesis-rules.ts';
 import { genesisOf, TestChain } from '../../state-machine/test-chain.ts';
@@ -6,7 +7,7 @@ import { decide } from './set-changes.ts';
 
 const DAY_MS = 86_400_000;
 
-function shortened(appVersion: number, days: number): readonly [string, number | undefined] {
+function shortened(days: number, appVersion = APP_VERSION_NEWEST): readonly [string, number | undefined] {
   const chain = new TestChain({ appVersion }).ready();
   const before = chain.app.params();
   const params = { ...before, ungovernedBodyRetentionMs: days * DAY_MS };
@@ -15,12 +16,12 @@ function shortened(appVersion: number, days: number): readonly [string, number |
 }
 
 test('a vote shortens the retention of ungoverned contents, to a week at least', () => {
-  expect(shortened(9, 7)).toEqual(['EXECUTED', 7 * DAY_MS]);
-  expect(shortened(9, 6)).toEqual([expect.stringContaining('GOVERNANCE_PARAMS'), undefined]);
+  expect(shortened(7)).toEqual(['EXECUTED', 7 * DAY_MS]);
+  expect(shortened(6)).toEqual([expect.stringContaining('GOVERNANCE_PARAMS'), undefined]);
 });
 
 test('P9: earlier rules refuse that parameter, in a vote and in a genesis', () => {
-  expect(shortened(8, 30)).toEqual([expect.stringContaining('LEDGER_RULES'), undefined]);
+  expect(shortened(30, 8)).toEqual([expect.stringContaining('LEDGER_RULES'), undefined]);
   const options = { appVersion: 8, params: { ungovernedBodyRetentionMs: 30 * DAY_MS } };
   expect(() => validateGenesis(genesisOf(options), () => true)).toThrow('needs version 9');
 });

@@ -126,7 +126,7 @@ test('a node refuses a policy for a cluster that neither the chain nor the propo
 });
 
 test('a node takes a policy for a namespace that the same proposal adds to the gate', () => {
-  const chain = new TestChain({ appVersion: 8, namespaces: ['prod-web'] });
+  const chain = new TestChain({ namespaces: ['prod-web'] });
   const propose = (...config: readonly ConfigChange[]) =>
     checkProposal(chain.app, chain.sign({ ...configProposal(config, 'n'), org: 'alpha' as OrgId, member: 'ann' }));
   const spec = specOf({ clusters: ['*'], match: [{ namespaces: ['shop'] }] });

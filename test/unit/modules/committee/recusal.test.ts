@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { OBJECTION_PERIOD_MS } from '../../../../src/governance/members/frozen-voters.ts';
 import { configProposal } from '../../../../src/modules/proposals/config-proposal.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
@@ -176,7 +177,7 @@ test('a company that needs all three does without the one whom it removes, but n
 });
 
 test.each([
-  [9, 'REFUSED GOVERNANCE_LAST_VOTERS'],
+  [APP_VERSION_NEWEST, 'REFUSED GOVERNANCE_LAST_VOTERS'],
   [8, 'EXECUTED'],
 ])('under version %i, a removal that leaves only one key that is not frozen is %s', (appVersion, outcome) => {
   const chain = company(undefined, { appVersion });

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { memoryLastSeen } from '../../../../src/client/last-seen.ts';
 import { ChainReader } from '../../../../src/client/reader.ts';
 import { versionHash } from '../../../../src/ledger/version-hash.ts';
@@ -22,7 +23,7 @@ const rotateOften = (chain: TestChain, count: number): string[] => Array.from({ 
 const all = (count: number): string[] => Array.from({ length: count }, () => 'DONE OK');
 
 function chainOf(options: ChainOptions = {}): TestChain {
-  const chain = new TestChain({ appVersion: 7, ...options }).ready();
+  const chain = new TestChain(options).ready();
   for (let i = 0; i < 4; i += 1) chain.block();
   return chain;
 }
@@ -82,7 +83,7 @@ describe('a node replaces its keys', () => {
 
 describe('a vote about a validator', () => {
   test.each([
-    [7, 'OK', OTHERS],
+    [APP_VERSION_NEWEST, 'OK', OTHERS],
     [5, 'GOVERNANCE_CONFIG_CONFLICT', [...OTHERS, 'delta']],
   ])('to remove it, while it replaces keys, ends under version %i with %s', (appVersion, code, left) => {
     const chain = chainOf({ appVersion });

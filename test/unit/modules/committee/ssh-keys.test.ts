@@ -81,7 +81,7 @@ describe('P9: rules 7', () => {
     const chain = alone({ appVersion: 7 });
     const malformed = chain.configure('alpha', [{ type: 'validator-join', descriptor: '{}', replaces: null }]);
     expect(chain.configure('alpha', [joining([token])])).toBe(malformed);
-    expect(decide(alone({ appVersion: 8 }), [joining([token])])).toBe('EXECUTED');
+    expect(decide(alone(), [joining([token])])).toBe('EXECUTED');
   });
 });
 
@@ -92,7 +92,7 @@ test.each([
   ['of a node', sshSigner(FIDO_ED25519, 'alpha tx')],
 ])('no key is registered twice: the twin %s', (_what, twin) => {
   expect(() => checkGenesis(8, token, twin)).toThrow(expect.objectContaining({ code: 'LEDGER_GENESIS_KEY_REUSED' }));
-  const chain = alone({ appVersion: 8 });
+  const chain = alone();
   expect(chain.configure('alpha', [joining([token, twin])])).toBe(INVALID);
   expect(decide(chain, [put(token)])).toBe('EXECUTED');
   expect(chain.configure('alpha', [put(twin, 1)])).toBe(INVALID);
@@ -100,7 +100,7 @@ test.each([
 });
 
 test('a frozen key does not come back as a FIDO key', () => {
-  const chain = alone({ appVersion: 8 });
+  const chain = alone();
   freeze(chain, 'beta', 'bob');
   const replace = (name: string): string => {
     const member = { ...memberWith(sshSigner(FIDO_ED25519, name)), name: 'bob' };
@@ -110,7 +110,7 @@ test('a frozen key does not come back as a FIDO key', () => {
 });
 
 test('nodes have only plain Ed25519 keys and signatures', () => {
-  const chain = alone({ appVersion: 8 });
+  const chain = alone();
   const payload = {
     kind: 'cluster-key',
     node: 'alpha' as ValidatorId,

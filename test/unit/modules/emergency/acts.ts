@@ -11,7 +11,7 @@ export const HOUR_MS = 3_600_000;
 
 /** Results need two votes in production, and every member has the role `emergency`. */
 export function emergencyGenesis(options: ChainOptions = {}): Genesis {
-  const genesis = genesisOf({ appVersion: 7, policies: [{ name: 'production', spec: SPEC }], ...options });
+  const genesis = genesisOf({ policies: [{ name: 'production', spec: SPEC }], ...options });
   const orgs = genesis.orgs.map((org) => ({
     ...org,
     members: org.members.map((one) => ({ ...one, roles: [...one.roles, 'emergency' as const] })),

@@ -21,7 +21,7 @@ const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
 const DAY_MS = 24 * HOUR_MS;
 const policies = [{ name: 'production', spec: SPEC }];
-const options = { appVersion: 4, policies } as const;
+const options = { policies } as const;
 const chainOf = (more: ChainOptions = {}): TestChain => new TestChain({ ...options, ...more }).ready();
 
 let nonce = 0;
@@ -292,7 +292,7 @@ test('no sequence of brakes keeps a cluster closed for longer than an hour of ea
 
 describe('the times of a brake', () => {
   function braked(): TestChain {
-    const chain = alone({ ...options, appVersion: 7 }).ready();
+    const chain = alone(options).ready();
     chain.run(brake('delta'));
     return chain;
   }

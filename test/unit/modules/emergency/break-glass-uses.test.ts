@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import type { ClusterId, OrgId, ValidatorId } from '../../../../src/types/brand.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
@@ -111,8 +112,8 @@ test.each([
 
 describe('under break-glass, a switch between two releases is a repair', () => {
   /** With the time of the second release. */
-  function released(): readonly [GovernedObject, number] {
-    const web = new GovernedObject({ chain: newChain() });
+  function released(options?: ChainOptions): readonly [GovernedObject, number] {
+    const web = new GovernedObject({ chain: newChain(options) });
     web.voted({ image: 'v1' });
     web.approve(web.request({ image: 'v2' }).proposal);
     const { nowMs } = web.chain.advance(1_000);
@@ -128,10 +129,13 @@ describe('under break-glass, a switch between two releases is a repair', () => {
   });
 
   test.each([
-    [1_000, EMERGENCY],
-    [2 * HOUR_MS, 'OK'],
-  ])('and the return from a rollback after %i ms is %s', (ms, code) => {
-    const [web] = released();
+    [1_000, APP_VERSION_NEWEST, EMERGENCY],
+    [2 * HOUR_MS, APP_VERSION_NEWEST, EMERGENCY],
+    // Without grants, the newest approval stays valid although its object was rolled back.
+    [1_000, 8, EMERGENCY],
+    [2 * HOUR_MS, 8, 'OK'],
+  ])('and the return from a rollback after %i ms is, under rules %i, %s', (ms, appVersion, code) => {
+    const [web] = released({ appVersion });
     expect(web.patch({ image: 'v1' })).toBe(true);
     web.pass(ms);
     openBreakGlass(web.chain);

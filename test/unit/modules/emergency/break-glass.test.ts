@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { configProposal } from '../../../../src/modules/proposals/config-proposal.ts';
 import { versionHash } from '../../../../src/ledger/version-hash.ts';
 import type { ClusterId, OrgId } from '../../../../src/types/brand.ts';
@@ -15,7 +16,7 @@ const policies = [{ name: 'production', spec: SPEC }];
 
 /** `ann` of each organisation may open break-glass. */
 function chainOf(more: ChainOptions = {}): TestChain {
-  const genesis = genesisOf({ appVersion: 4, policies, ...more });
+  const genesis = genesisOf({ policies, ...more });
   const orgs = genesis.orgs.map((org) => ({
     ...org,
     members: org.members.map((member) =>
@@ -62,9 +63,10 @@ describe('break-glass', () => {
     expect(chain.app.refusedOpenProposal(fix())).toBeNull();
     expect(chain.app.evaluate(fix())).toEqual({ kind: 'emergency', org: 'alpha' });
     expect(codeOf(chain, fix(), ['alpha', 'beta'])).toBe(ADMITTED);
-    expect(codeOf(chain, fix(), ['gamma', 'alpha'])).toBe(ADMITTED);
+    // The same change again would belong to the same use.
+    expect(codeOf(chain, fix('second'), ['gamma', 'alpha'])).toBe(ADMITTED);
     expect(stateOf(chain).open).toMatchObject({ usesLeft: 1, uses: { length: 2 } });
-    expect(codeOf(chain, fix(), ['alpha', 'beta'])).toBe(ADMITTED);
+    expect(codeOf(chain, fix('third'), ['alpha', 'beta'])).toBe(ADMITTED);
     expect(stateOf(chain)).toMatchObject({ open: null, unratified: [{ incident: 'INC-7', proposal: 2 }] });
     expect(codeOf(chain, fix('more'), ['alpha', 'beta'])).toMatch(/^REFUSED/);
   });
@@ -145,7 +147,7 @@ describe('break-glass', () => {
     const ann = chain.app.organisation('alpha' as OrgId)!.members.find(({ name }) => name === 'ann')!;
     const member = { ...ann, roles: ['member'] as const };
     const put: ConfigChange = { type: 'member-put', org: 'alpha' as OrgId, member, replaces: versionHash(sha256, ann) };
-    expect(decide(chain, [put])).toBe('EXECUTED');
+    expect(decide(chain, [put], ['beta', 'gamma', 'delta'])).toBe('EXECUTED');
     expect(codeOf(chain, fix())).toMatch(/^REFUSED/);
   });
 
@@ -174,7 +176,7 @@ describe('the reviews of one command', () => {
   const pod = { group: '', resource: 'pods', name: 'web-x7k2p' };
   const eviction = { ...pod, operation: 'CREATE', subresource: 'eviction', uid: '' } as const;
   const image = { paths: ['/spec/template/spec/containers'] };
-  function opened(uses = 1, appVersion = 7): TestChain {
+  function opened(uses = 1, appVersion = APP_VERSION_NEWEST): TestChain {
     const chain = chainOf({ appVersion });
     expect(chain.verdict(glass({ uses, match }))).toBe('DONE OK');
     return chain;

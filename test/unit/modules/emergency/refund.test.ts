@@ -9,7 +9,7 @@ import { stored } from '../metering/metered-chain.ts';
 const ann = { org: 'alpha' as OrgId, member: 'ann' };
 
 function withBreakGlass(uses: number, hasStore = true) {
-  const genesis = genesisOf({ appVersion: 8, hooks: 2, policies: [{ name: 'production', spec: SPEC }] });
+  const genesis = genesisOf({ hooks: 2, policies: [{ name: 'production', spec: SPEC }] });
   const orgs = genesis.orgs.map((org) => ({
     ...org,
     members: org.members.map((one) => ({ ...one, roles: ['member', 'emergency'] as const })),

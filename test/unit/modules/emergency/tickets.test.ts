@@ -266,7 +266,8 @@ describe('the limits of tickets', () => {
     const chain = ticketed();
     const before = memberOf(chain, 'alpha', 'ann');
     const member = { ...before, roles: ['member'] as const };
-    decide(chain, [{ type: 'member-put', org: 'alpha' as OrgId, member, replaces: versionHash(sha256, before) }]);
+    const put = { type: 'member-put', org: 'alpha' as OrgId, member, replaces: versionHash(sha256, before) } as const;
+    expect(decide(chain, [put], ['beta', 'gamma', 'delta'])).toBe('EXECUTED');
     expect(chain.app.ticketProblem(request(chain), use(chain))).toContain('does not have the role emergency');
   });
 });

@@ -31,7 +31,7 @@ export const issue = (more: object = {}): ConfigChange => ({
 
 /** `ann` of each organisation has the role emergency, and `ann` of alpha has tickets of proposal 1. Two hooks: alpha, and all others. */
 export function ticketed(more: ChainOptions = {}): TestChain {
-  const genesis = genesisOf({ appVersion: 5, hooks: 2, policies: [{ name: 'production', spec: SPEC }], ...more });
+  const genesis = genesisOf({ hooks: 2, policies: [{ name: 'production', spec: SPEC }], ...more });
   const orgs = genesis.orgs.map((org) => ({
     ...org,
     members: org.members.map((member) =>

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { certificateHashOf } from '../../../../src/ledger/certificate.ts';
 import { cometChainId, PREVOTE } from '../../../../src/ledger/cometbft/vote.ts';
 import { versionHash } from '../../../../src/ledger/version-hash.ts';
@@ -21,7 +22,7 @@ import { admit, decide, descriptorOf, ids, join, joiner, of, rotation, settled }
 import { cometNode, cometVoteOf, move, moveOf, onCometBft, report, reportOf } from './moves.ts';
 
 const NOT_READY = 'GOVERNANCE_ENGINE_NOT_READY';
-const founded = (options: ChainOptions = {}): TestChain => alone({ appVersion: 7, ...options });
+const founded = (options: ChainOptions = {}): TestChain => alone(options);
 const reported = (chain: TestChain): readonly string[] => [...chain.app.cometNodes().keys()];
 const document = (chain: TestChain, key: string): unknown =>
   JSON.parse(Buffer.from(chain.app.stateGet(key) ?? Buffer.from('null')).toString());
@@ -93,7 +94,7 @@ describe('a report', () => {
 
 describe('a move', () => {
   test('takes effect at the next height, there and back, on every node and after a restart', () => {
-    const chain = report(new TestChain({ appVersion: 7 }), ['alpha', 'beta', 'gamma']);
+    const chain = report(new TestChain(), ['alpha', 'beta', 'gamma']);
     const receiptKey = (): unknown => chain.app.receiptKey('beta' as ValidatorId);
     expect(move(chain, 'cometbft')).toBe('EXECUTED');
     const { height, timeMs } = chain.app.info();
@@ -208,7 +209,7 @@ describe('a block carries the certificate of the engine that decided the one bef
   const at = (chain: TestChain, position: CometPosition): string =>
     verdict(chain, cometCertificate(chain.app.genesisHash, chain.certificate, position, signers));
 
-  test.each([1, 6, 7])('never one of CometBFT without a move, under version %i', (appVersion) => {
+  test.each([1, 6, APP_VERSION_NEWEST])('never one of CometBFT without a move, under version %i', (appVersion) => {
     const chain = founded({ appVersion });
     chain.block();
     chain.block();

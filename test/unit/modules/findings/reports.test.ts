@@ -12,8 +12,20 @@ test('a ratification accepts the objects that f+1 observers name, and no others'
   const naming = (...names: string[]) =>
     ({ finding: 'unattributed', objects: names.map((name) => found(name)), objectCount: names.length }) as const;
   chain.run(findingBy('alpha', naming('both', 'one')));
+  const reportedMs = chain.nowMs;
   chain.run(findingBy('beta', naming('both')));
-  expect(factsOf(findingAt(chain, 1)!, ORGS as readonly string[] as OrgId[], 2).objects).toEqual([found('both')]);
+  expect(factsOf(findingAt(chain, 1)!, ORGS as readonly string[] as OrgId[], 2).objects).toEqual([
+    { ...found('both'), reportedMs },
+  ]);
+});
+
+test('P9 before version 8, objects have no time, and open no second finding of their kind and subject', () => {
+  const chain = alone({ appVersion: 7 });
+  const naming = (name: string, episode: number) =>
+    findingBy('alpha', { finding: 'unattributed', episode, objects: [found(name)], objectCount: 1 });
+  chain.run(naming('first', 1));
+  expect(findingAt(chain, 1)?.objects).toEqual([{ ...found('first'), by: ['alpha'] }]);
+  expect(chain.verdict(naming('second', 2))).toBe('LEDGER_FINDING_EPISODE');
 });
 
 test('resource versions are compared as numbers', () => {

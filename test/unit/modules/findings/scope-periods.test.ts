@@ -7,7 +7,7 @@ import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { alone, CLUSTER, sha256, type ChainOptions } from '../../state-machine/test-chain.ts';
 
 function newCluster(options: ChainOptions = {}) {
-  const chain = alone({ appVersion: 8, policies: [], ...options }).ready();
+  const chain = alone({ policies: [], ...options }).ready();
   const scopes = new ClusterScopes(chain.app, CLUSTER);
   const decide = (change: ConfigChange): string => {
     const proposed = chain.configure('alpha', [change]);
@@ -129,7 +129,7 @@ test('P9 a vote that does not name the mode keeps it, and version 7 has no zones
 });
 
 test('P9 version 8 has no users in the recovery set', () => {
-  const { put, report } = newCluster();
+  const { put, report } = newCluster({ appVersion: 8 });
   const zone = { governed: [], recovery: [], always: [], recoveryUsers: ['ann@alpha'] };
   expect([put({ failClosed: 'governed', recoveryUsers: [] }), report('alpha', 1, { scope: { zone } })]).toEqual([
     'LEDGER_RULES',
@@ -138,7 +138,7 @@ test('P9 version 8 has no users in the recovery set', () => {
 });
 
 test('P1 a listed user is in the required zone only if it is that of a member on call', () => {
-  const { scopes, put } = newCluster({ appVersion: 9 });
+  const { scopes, put } = newCluster();
   expect(put({ failClosed: 'governed', recoveryUsers: ['nobody'] })).toBe('DONE OK');
   expect(scopes.current().required.zone).not.toHaveProperty('recoveryUsers');
 });

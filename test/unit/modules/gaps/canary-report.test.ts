@@ -4,7 +4,7 @@ import { alone, START_MS } from '../../state-machine/test-chain.ts';
 import { reportBy, timelineAt, zonedGenesis } from './reports.ts';
 
 test('a cluster that fails closed for all has no timelines', () => {
-  const chain = alone({ appVersion: 8 });
+  const chain = alone();
   expect(chain.verdict(reportBy(chain, 'alpha', [['proven', START_MS]]))).toBe('LEDGER_CANARY_REPORT');
 });
 

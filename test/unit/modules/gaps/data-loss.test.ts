@@ -8,7 +8,7 @@ const claim = (node: string, height: number, sinceMs = START_MS) =>
   ({ kind: 'data-loss', node: node as ValidatorId, height, sinceMs, untilMs: 2 * START_MS, reason: 'fire' }) as const;
 
 test('P3: a loss counts once, when f + 1 validators name the same last block, and never ends in the future', () => {
-  const chain = alone({ appVersion: 8 }).advance(1_000);
+  const chain = alone().advance(1_000);
   expect(chain.verdict(claim('alpha', 100))).toBe('LEDGER_DATA_LOSS');
   chain.run(claim('alpha', 0));
   chain.run(claim('beta', 1));

@@ -6,7 +6,7 @@ import type { Genesis } from '../../../../src/types/chain.ts';
 import { CLUSTER, genesisOf, type TestChain } from '../../state-machine/test-chain.ts';
 
 export function zonedGenesis(): Genesis {
-  const genesis = genesisOf({ appVersion: 8 });
+  const genesis = genesisOf();
   return { ...genesis, clusters: genesis.clusters.map((cluster) => ({ ...cluster, failClosed: 'governed' })) };
 }
 

@@ -222,7 +222,7 @@ test('the calendar agrees with Date', () => {
 });
 
 test('a statement with another amount, quantity or transfer does not add up', () => {
-  const statement = firstStatement(alone({ appVersion: 7 }));
+  const statement = firstStatement(alone());
   expect(isSettledRight(statement)).toBe(true);
   for (const [from, to] of [
     ['"40.00"', '"41.00"'],
@@ -241,7 +241,7 @@ test.each([
   ({ n, accounts, pools, lines }) => {
     const long = (prefix: string, i: number): string => `${prefix}${i}`.padEnd(63, 'x');
     const orgs = Array.from({ length: n }, (_, i) => long('org', i) as OrgId);
-    const chain = alone({ appVersion: 7, orgs, published: [] });
+    const chain = alone({ orgs, published: [] });
     const most = '999999999999.999999';
     const tariff = tariffOf({
       periodMs: HOUR_MS,

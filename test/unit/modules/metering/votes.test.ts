@@ -16,7 +16,7 @@ const hourly = (changes: Partial<Tariff> = {}): Tariff => tariffOf({ periodMs: H
 
 let chain: TestChain;
 beforeEach(() => {
-  chain = new TestChain({ appVersion: 7 });
+  chain = new TestChain();
 });
 
 describe('a tariff', () => {
@@ -42,7 +42,7 @@ describe('a tariff', () => {
   });
 
   test('with receipts comes into force at the end of the epoch, for the period after that', () => {
-    chain = new TestChain({ appVersion: 7, params: { receipts: true } });
+    chain = new TestChain({ params: { receipts: true } });
     expect(voteOn(chain, [tariffPut(chain, hourly())])).toBe('OPEN');
     chain.advance(10 * 60_000);
     const { from: epoch, validators } = chain.app.epoch()!;
@@ -84,7 +84,7 @@ describe('a tariff', () => {
   });
 
   test('is refused for a cluster with fewer than 2f+1 observers', () => {
-    const genesis = genesisOf({ appVersion: 7 });
+    const genesis = genesisOf();
     chain = new TestChain({
       ...genesis,
       clusters: genesis.clusters.map((one) => ({ ...one, observers: [alpha, beta] })),
@@ -132,7 +132,7 @@ describe('a tariff', () => {
 });
 
 test('an organisation cannot block its removal by paying, and owes only for the time before it leaves', () => {
-  const genesis = genesisOf({ appVersion: 7 });
+  const genesis = genesisOf();
   chain = new TestChain({ ...genesis, bindings: [] });
   const from = adopt(
     chain,

@@ -14,7 +14,7 @@ const NOVEMBER = Date.UTC(2025, 10, 1);
 
 let chain: TestChain;
 beforeEach(() => {
-  chain = new TestChain({ appVersion: 7 });
+  chain = new TestChain();
 });
 
 const measured = () => meterOf(chain).open!.measured;

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { isAsked } from '../../../../src/governance/tally.ts';
 import { personOf } from '../../../../src/governance/teams/roster.ts';
 import { versionHash } from '../../../../src/ledger/version-hash.ts';
@@ -27,11 +28,7 @@ function newMember(id: string): ConfigChange {
   };
 }
 
-function scene(
-  require: object = ONE_OF_EACH,
-  teams: Record<string, string[]> = TEAMS,
-  genesis = genesisOf({ appVersion: 8 }),
-) {
+function scene(require: object = ONE_OF_EACH, teams: Record<string, string[]> = TEAMS, genesis = genesisOf()) {
   const chain = alone(genesis).ready();
   const orgs = genesis.orgs.map(({ name }) => name);
   const decide = (...config: ConfigChange[]): string => decideByAll(chain, config, orgs);
@@ -97,7 +94,7 @@ describe('P1 named approvers', () => {
   });
 
   test('approve each part of a release', () => {
-    const genesis = genesisOf({ appVersion: 8 });
+    const genesis = genesisOf();
     const cluster = 'edge' as ClusterId;
     const clusters = [...genesis.clusters, { ...genesis.clusters[0]!, name: cluster }];
     const { chain, held, newest, votes } = scene(ONE_OF_EACH, TEAMS, { ...genesis, clusters });
@@ -111,7 +108,7 @@ describe('P1 named approvers', () => {
     [[{ teams: ['database', 'security'], count: 2 }], 'ADMITTED'],
     [[{ teams: ['database'], count: 2 }], 'REFUSED'],
   ])('after the policy changes to %j, the repetition of an approved result is %s', (approvers, decision) => {
-    const genesis = genesisOf({ appVersion: 8, policies: [{ name: 'production', spec: SPEC }] });
+    const genesis = genesisOf({ policies: [{ name: 'production', spec: SPEC }] });
     const { chain, decide, propose, votes } = scene(ONE_OF_EACH, TEAMS, genesis);
     const created = (uid: string) => leading({ to: 'v1' }, { operation: 'CREATE', uid });
     votes(propose('alpha/ann', created('a')), 'beta/bob', 'gamma/bob');
@@ -136,13 +133,13 @@ describe('P1 named approvers', () => {
 
   test('a dry run in one company counts its people', () => {
     const policies = [{ name: 'production', spec: { ...SPEC, require: { approvals: 1 } } }];
-    expect(alone({ appVersion: 8, orgs: ['alpha'], votesRequired: 2, policies }).app.evaluate(change)).toMatchObject({
+    expect(alone({ orgs: ['alpha'], votesRequired: 2, policies }).app.evaluate(change)).toMatchObject({
       approvals: 2,
     });
   });
 
   test('of a second policy join a proposal that gathers refusals', () => {
-    const genesis = genesisOf({ appVersion: 8, policies: [{ name: 'production', spec: SPEC }] });
+    const genesis = genesisOf({ policies: [{ name: 'production', spec: SPEC }] });
     const { chain, decide, held, votes } = scene({ approvals: 1 }, TEAMS, genesis);
     decide({
       type: 'policy-put',
@@ -173,7 +170,6 @@ describe('P1 the author', () => {
     ['none', 'APPROVED'],
   ])('in one company, with excludeAuthor %s: %s', (excludeAuthor, outcome) => {
     const genesis = genesisOf({
-      appVersion: 8,
       orgs: ['alpha'],
       votesRequired: 2,
       policies: [{ name: 'production', spec: { clusters: ['*'], match: [{}], require: { approvals: 1 } } }],
@@ -198,7 +194,7 @@ describe('P1 the author', () => {
 
   test('is none of the members that the only organisation needs besides', () => {
     const policies = [{ name: 'production', spec: { ...SPEC, require: { approvals: 1 } } }];
-    const genesis = genesisOf({ appVersion: 8, orgs: ['alpha'], votesRequired: 2, policies });
+    const genesis = genesisOf({ orgs: ['alpha'], votesRequired: 2, policies });
     const { decide, propose, votes } = scene({ ...database, approvals: 1 }, { database: ['alpha/bob'] }, genesis);
     decide(newMember('alpha/cy'));
     expect(votes(propose(), 'alpha/ann', 'alpha/bob', 'alpha/cy')).toEqual([EXCLUDED, 'OPEN', 'APPROVED']);
@@ -271,11 +267,11 @@ describe('a requirement that nobody can meet', () => {
     const { chain, decide } = scene();
     expect(decide(requiring(chain, { approvers }))).toBe(NEVER_MET);
     const policies = [{ name: 'p', spec: { ...SPEC, require: { approvers } } }];
-    expect(() => alone({ appVersion: 8, policies })).toThrow('nobody could meet');
+    expect(() => alone({ policies })).toThrow('nobody could meet');
   });
 
-  test('follows from no removal of a member, role, team or organisation', () => {
-    const genesis = genesisOf({ appVersion: 8 });
+  test('follows from no change or removal of a team, nor from the removal of an organisation', () => {
+    const genesis = genesisOf();
     const { clusters } = genesisOf({ orgs: ['alpha'] });
     const { chain, decide } = scene(
       ONE_OF_EACH,
@@ -287,23 +283,28 @@ describe('a requirement that nobody can meet', () => {
       org: 'delta' as OrgId,
       replaces: versionHash(sha256, of(chain, 'delta')),
     };
-    const removals = [
-      removal(chain, 'delta', 'bob'),
-      withRoles(chain, 'delta', 'bob', ['proposer']),
-      team(chain, 'security', 'beta/bob'),
-      teamRemoval(chain, 'security'),
-      exit,
-    ];
+    const removals = [team(chain, 'security', 'beta/bob'), teamRemoval(chain, 'security'), exit];
     expect(removals.map((one) => decide(one))).toEqual(removals.map(() => NEVER_MET));
     expect(decide(team(chain, 'security', 'delta/bob', 'gamma/bob'), exit)).toBe('EXECUTED');
     expect(teamOf(chain, 'security')?.members).toEqual(['gamma/bob']);
   });
 
-  test('does not follow from two removals that were each possible when they were proposed', () => {
+  test.each([
+    [8, NEVER_MET],
+    [APP_VERSION_NEWEST, 'EXECUTED'],
+  ])('under rules %i, a vote that only removes or demotes the last approver is %s', (appVersion, outcome) => {
+    const teams = { database: ['beta/bob'], security: ['delta/bob'] };
+    const removed = scene(ONE_OF_EACH, teams, genesisOf({ appVersion }));
+    expect(removed.decide(removal(removed.chain, 'delta', 'bob'))).toBe(outcome);
+    const demoted = scene(ONE_OF_EACH, teams, genesisOf({ appVersion }));
+    expect(demoted.decide(withRoles(demoted.chain, 'delta', 'bob', ['proposer']))).toBe(outcome);
+  });
+
+  test('does not follow from two removals from teams that were each possible when they were proposed', () => {
     const { chain, decide, newest, votes } = scene();
-    chain.configure('alpha', [removal(chain, 'beta', 'bob')]);
+    chain.configure('alpha', [team(chain, 'database', 'beta/ann')]);
     const id = newest();
-    expect(decide(removal(chain, 'gamma', 'bob'))).toBe('EXECUTED');
+    expect(decide(team(chain, 'security', 'beta/ann'))).toBe('EXECUTED');
     expect(votes(id, 'alpha/ann', 'gamma/ann', 'delta/ann').at(-1)).toBe('FAILED');
   });
 });
@@ -327,9 +328,11 @@ describe('the key of an approver', () => {
   test('that is frozen must not become the last one by a vote, and blocks no other vote', () => {
     const { chain, decide } = scene({ approvers: [{ members: ['beta/bob', 'gamma/bob'] }] });
     freeze(chain, 'beta', 'bob');
-    expect(decide(removal(chain, 'gamma', 'bob'))).toBe(NEVER_MET);
+    // A vote about one member alone may leave a policy without approvers.
+    const removals = (): ConfigChange[] => ['bob', 'eve'].map((name) => removal(chain, 'gamma', name));
+    expect(decide(...removals())).toBe(NEVER_MET);
     freeze(chain, 'gamma', 'bob');
-    expect(decide(removal(chain, 'gamma', 'bob'))).toBe('EXECUTED');
+    expect(decide(...removals())).toBe('EXECUTED');
   });
 
   test('is not inherited by a new member of the same name', () => {

@@ -42,7 +42,7 @@ test('P1 only signatures that still count admit a change', { timeout: 120_000 },
   fc.assert(
     fc.property(requirement, fc.constantFrom(1, 1, 2), opening, steps, (require, firstK, first, rest) => {
       const policies = [{ name: 'production', spec: { clusters: ['*'], match: [{}], require } }];
-      const chain = alone({ appVersion: 7, policies, votesRequired: firstK }).ready();
+      const chain = alone({ policies, votesRequired: firstK }).ready();
       const k = new Map<string, number>(ORGS.map((name) => [name, firstK]));
       const frozen = new Set<string>();
       const model = new Map<number, Signatures>();

@@ -8,7 +8,6 @@ import { changeOf, genesisOf, ORGS, sha256, TestChain, type ChainOptions } from 
 
 const specOf = (require: object) => ({ clusters: ['*'], match: [{}], require: { approvals: 1, ...require } });
 const optionsOf = (require: object, more: ChainOptions): ChainOptions => ({
-  appVersion: 7,
   policies: [{ name: 'production', spec: specOf(require) }],
   ...more,
 });
@@ -209,16 +208,24 @@ describe('P1 with one organisation', () => {
 });
 
 describe('the votes that an organisation needs', () => {
-  test('change by vote from version 7 on, to a number that its usable keys can reach', () => {
+  test('change by vote from version 7 on, to numbers that leave enough organisations able to vote', () => {
     const old = chainWith({}, { appVersion: 5 });
     expect(old.configure('alpha', [votesRequired(old, 'beta', 2)])).toBe('LEDGER_RULES');
     const chain = chainWith({});
     const raise = votesRequired(chain, 'gamma', 2);
-    freeze(chain, 'beta', 'bob');
-    expect(chain.configure('alpha', [votesRequired(chain, 'beta', 2)])).toBe('REFUSED GOVERNANCE_CONFIG_INVALID');
+    const others = ['alpha', 'beta', 'delta'];
+    for (const org of others) freeze(chain, org, 'bob');
+    const tooMany = others.map((org) => votesRequired(chain, org, 2));
+    expect(chain.configure('alpha', tooMany)).toBe('REFUSED GOVERNANCE_LAST_VOTERS');
     expect(decideByAll(chain, [raise], ORGS)).toBe('EXECUTED');
     expect(chain.app.countsOf(chain.proposal(1))).toMatchObject([{ approvedBy: 3 }]);
     expect(chain.configure('alpha', [raise])).toBe('REFUSED GOVERNANCE_CONFIG_CONFLICT');
+  });
+
+  test('change, before version 9, only to a number that the usable keys of each organisation can reach', () => {
+    const chain = chainWith({}, { appVersion: 8 });
+    freeze(chain, 'beta', 'bob');
+    expect(chain.configure('alpha', [votesRequired(chain, 'beta', 2)])).toBe('REFUSED GOVERNANCE_CONFIG_INVALID');
   });
 
   test('hold at once for open proposals and unused approvals', () => {

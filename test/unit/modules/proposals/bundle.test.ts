@@ -24,8 +24,9 @@ const paths = Array.from({ length: 256 }, (_, i) => `/spec/template/spec/contain
 const many = (count: number): readonly ProposedChange[] =>
   Array.from({ length: count }, (_, i) => changeOf(`c${i}`, { name: `web-${i}`, uid: `uid-${i}`, paths }));
 
-function approved(changes: readonly ProposedChange[], chain = alone().ready()): TestChain {
-  expect(chain.propose('alpha', changes)).toBe('DONE OK');
+function approved(changes: readonly ProposedChange[], more: Parameters<TestChain['propose']>[2] = {}): TestChain {
+  const chain = alone().ready();
+  expect(chain.propose('alpha', changes, more)).toBe('DONE OK');
   chain.held(1);
   for (const org of ['beta', 'gamma']) chain.vote(org, 1);
   return chain;
@@ -36,7 +37,7 @@ const written = (chain: TestChain): number =>
 
 describe('one proposal of 500 changes with 256 changed paths each', () => {
   const changes = many(500);
-  const chain = approved(changes);
+  const chain = approved(changes, { targets: null });
 
   test('fits into one transaction, and its state is written once', () => {
     const opened = chain.leaf(chain.proposal(1).openedLeaf);

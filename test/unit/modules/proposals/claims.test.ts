@@ -1,14 +1,15 @@
 import { describe, expect, test } from 'vitest';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import type { OrgId } from '../../../../src/types/brand.ts';
 import { decideByAll, freeze, newKey, verdict } from '../committee/member-keys.ts';
 import { decide } from '../committee/set-changes.ts';
 import { alone, changeOf, type TestChain } from '../../state-machine/test-chain.ts';
 
 const change = changeOf('v2');
-const newChain = (appVersion = 7): TestChain => alone({ appVersion }).ready();
+const newChain = (appVersion = APP_VERSION_NEWEST): TestChain => alone({ appVersion }).ready();
 
 /** Proposal 1 is that of a user whom nobody answers for. */
-function refused(appVersion = 7): TestChain {
+function refused(appVersion = APP_VERSION_NEWEST): TestChain {
   const chain = newChain(appVersion);
   chain.review(change);
   return chain.held(1);
@@ -64,7 +65,7 @@ describe('a claim', () => {
   });
 });
 
-describe.each([5, 7])('under version %i, freezing a key', (appVersion) => {
+describe.each([5, APP_VERSION_NEWEST])('under version %i, freezing a key', (appVersion) => {
   test('voids no ballot of a colleague', () => {
     const chain = refused(appVersion);
     chain.claim('alpha', 1);
@@ -139,20 +140,23 @@ describe('a member who proposes a change again', () => {
   });
 });
 
-test.each([5, 7])("under version %i, an approved change does not give way to a member's proposal", (appVersion) => {
-  const chain = newChain(appVersion);
-  chain.review(changeOf('v2', { user: 'ann@alpha' }));
-  chain.held(1);
-  for (const org of ['beta', 'gamma']) chain.vote(org, 1);
-  expect([chain.propose('alpha', [change]), chain.state(1)]).toEqual([
-    'REFUSED GOVERNANCE_PROPOSAL_EXISTS',
-    'APPROVED READY',
-  ]);
-});
+test.each([5, APP_VERSION_NEWEST])(
+  "under version %i, an approved change does not give way to a member's proposal",
+  (appVersion) => {
+    const chain = newChain(appVersion);
+    chain.review(changeOf('v2', { user: 'ann@alpha' }));
+    chain.held(1);
+    for (const org of ['beta', 'gamma']) chain.vote(org, 1);
+    expect([chain.propose('alpha', [change]), chain.state(1)]).toEqual([
+      'REFUSED GOVERNANCE_PROPOSAL_EXISTS',
+      'APPROVED READY',
+    ]);
+  },
+);
 
 test.each([
   [5, 'DONE OK'],
-  [7, 'REFUSED GOVERNANCE_PROPOSAL_EXISTS'],
+  [APP_VERSION_NEWEST, 'REFUSED GOVERNANCE_PROPOSAL_EXISTS'],
 ])('under version %i, proposing a refused change that has a ballot is %s', (appVersion, answer) => {
   const chain = refused(appVersion);
   chain.vote('beta', 1);
@@ -160,7 +164,7 @@ test.each([
 });
 
 test('in a sole organisation, the approval of a colleague stops the withdrawal of a vote on oneself', () => {
-  const chain = alone({ appVersion: 7, orgs: ['alpha'], policies: [], votesRequired: 2 });
+  const chain = alone({ orgs: ['alpha'], policies: [], votesRequired: 2 });
   chain.configure('alpha', [{ type: 'votes-required-put', org: 'alpha' as OrgId, from: 2, votesRequired: 1 }]);
   chain.vote('alpha', 1, { member: 'bob' });
   expect(chain.withdraw('alpha', 1)).toBe('REFUSED GOVERNANCE_WITHDRAWAL_NOT_POSSIBLE');

@@ -12,7 +12,7 @@ const commentOf = (org: string, member: string, text = 'why?') =>
   ({ kind: 'comment', org: org as OrgId, member, nonce: `n${(nonce += 1)}`, proposal: 1, text }) as const;
 const say = (chain: TestChain, org: string, member = 'ann'): string => chain.verdict(commentOf(org, member));
 
-function proposed(chain = alone({ appVersion: 7 })): TestChain {
+function proposed(chain = alone()): TestChain {
   chain.ready().propose('alpha', [changeOf('v2')]);
   return chain.held(1);
 }
@@ -32,7 +32,7 @@ test('a comment changes nothing else of its proposal, and its author can answer 
 });
 
 test('the member of a refused Kubernetes user may comment without a role', () => {
-  const genesis = genesisOf({ appVersion: 7 });
+  const genesis = genesisOf();
   const bindings = [{ ...genesis.bindings[0]!, user: 'eve@alpha', org: 'alpha' as OrgId, member: 'eve' }];
   const chain = alone({ ...genesis, bindings }).ready();
   chain.review(changeOf('v2', { user: 'eve@alpha' }));
@@ -40,7 +40,7 @@ test('the member of a refused Kubernetes user may comment without a role', () =>
 });
 
 test('each member and each organisation has its own limit, and the comments leave the state with their proposal', () => {
-  const genesis = genesisOf({ appVersion: 7 });
+  const genesis = genesisOf();
   const orgs = genesis.orgs.map((org) => ({
     ...org,
     members: org.members.map((one) => ({ ...one, roles: ['member' as const] })),
@@ -66,7 +66,7 @@ test('each member and each organisation has its own limit, and the comments leav
 /** eve of each organisation is its pipeline. */
 function withPipelines(require: object, options: Parameters<typeof genesisOf>[0] = {}): TestChain {
   const spec = { clusters: ['*'], match: [{}], require: { approvals: 1, ...require } };
-  const genesis = genesisOf({ appVersion: 7, policies: [{ name: 'production', spec }], ...options });
+  const genesis = genesisOf({ policies: [{ name: 'production', spec }], ...options });
   const orgs = genesis.orgs.map((org) => ({
     ...org,
     members: org.members.map((one) => (one.name === 'eve' ? { ...one, roles: ['proposer' as const] } : one)),

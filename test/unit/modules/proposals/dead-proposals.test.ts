@@ -10,7 +10,7 @@ const [V1, V2, V3] = [{ image: '1' }, { image: '2' }, { image: '3' }];
 
 function governed(binding = 'result', more: ChainOptions = {}): GovernedObject {
   const policies = [{ name: 'production', spec: { ...SPEC, binding } }];
-  const genesis = emergencyGenesis({ appVersion: 8, policies, params: { proposalRetentionMs: 30 * DAY_MS }, ...more });
+  const genesis = emergencyGenesis({ policies, params: { proposalRetentionMs: 30 * DAY_MS }, ...more });
   return new GovernedObject({ chain: alone(genesis).ready() });
 }
 

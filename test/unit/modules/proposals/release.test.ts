@@ -1,4 +1,5 @@
 import { beforeEach, describe, expect, test } from 'vitest';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { observerKey } from '../../../../src/modules/admission/state-keys.ts';
 import type { Released } from '../../../../src/modules/proposals/release.ts';
 import { RELEASED_MAX } from '../../../../src/schema/limits.ts';
@@ -24,7 +25,7 @@ const SHOP = 'shop' as ClusterId;
 const MINUTE_MS = 60_000;
 
 /** Two clusters, in which production needs two votes and development one. */
-function newChain(appVersion = 5): TestChain {
+function newChain(appVersion = APP_VERSION_NEWEST): TestChain {
   const dev = { ...SPEC, match: [{ namespaces: ['dev-*'] }], require: { approvals: 1 } };
   const policies = [
     { name: 'development', spec: dev },
@@ -87,13 +88,14 @@ describe('a release for several clusters', () => {
     ['rejected', 'REJECTED', () => ['beta', 'gamma'].map((org) => chain.vote(org, 2, { choice: 'reject' }))],
     ['withdrawn', 'WITHDRAWN', () => chain.withdraw('alpha', 2)],
     ['not decided in time', 'REJECTED', () => chain.advance(25 * 60 * MINUTE_MS).block()],
-  ])('that is %s in one cluster ends in all', (_how, state, end) => {
+  ])('that is %s in one cluster ends in all', (how, state, end) => {
     release([to(CLUSTER, 'v2'), to(SHOP, 'v2')]);
     vote([1]);
     chain.held(2);
     end();
     expect([chain.proposal(1).state, chain.proposal(2).state]).toEqual([state, state]);
-    expect(codeOf(chain, to(CLUSTER, 'v2'))).toBe('REFUSED 3');
+    // A rejection by ballots stands, so the refusal names it and opens no proposal.
+    expect(codeOf(chain, to(CLUSTER, 'v2'))).toBe(how === 'rejected' ? 'REFUSED 2' : 'REFUSED 3');
   });
 
   test('counts no vote of a frozen key in any of its clusters', () => {

@@ -82,7 +82,7 @@ describe('an approval', () => {
 
 describe('a repeated proposal with a source and an approving ballot', () => {
   function repeated() {
-    const chain = alone({ appVersion: 9 }).ready();
+    const chain = alone().ready();
     const { web, settings } = new Shop({ chain });
     const [kept, added] = [web.change(null, V1), web.change(settings.live, V2)];
     chain.propose('alpha', [kept], { source });

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { digestsOf, encodeDetails, hashOfDetails, policiesOf } from '../../../../src/modules/proposals/details.ts';
 import type { Released } from '../../../../src/modules/proposals/release.ts';
 import { isRevealed } from '../../../../src/modules/tasks/task.ts';
@@ -12,7 +13,7 @@ import { alone, genesisOf, hashOf, persisted, sha256, type TestChain } from '../
 import { RELEASES_KEY } from '../../../../src/modules/proposals/state-keys.ts';
 
 const policies = [{ name: 'production', spec: SPEC }];
-const newChain = (appVersion = 7): TestChain => alone({ appVersion, policies }).ready();
+const newChain = (appVersion = APP_VERSION_NEWEST): TestChain => alone({ appVersion, policies }).ready();
 const change = leading({ to: 'v2' });
 
 function partOf(chain: TestChain, changes: readonly ProposedChange[]) {
@@ -55,7 +56,7 @@ describe('a proposer who states', () => {
     [1, 'DONE OK'],
     [2, 'REFUSED GOVERNANCE_TASK'],
   ])('a task with %i Jobs for its second cluster is answered %s', (length, verdict) => {
-    const genesis = genesisOf({ appVersion: 7, policies });
+    const genesis = genesisOf({ policies });
     const cluster = 'shop' as ClusterId;
     const shop = { ...genesis.clusters[0]!, name: cluster, hooks: [{ name: 'hook', orgs: ['beta' as OrgId] }] };
     const chain = alone({ ...genesis, clusters: [...genesis.clusters, shop] });
@@ -87,7 +88,7 @@ describe('releases', () => {
   }
 
   test('that have ended keep their reason when a later one that replaces them is approved', () => {
-    const chain = newChain(5);
+    const chain = newChain();
     proposeRelease(chain, [leading({ to: 'v1' })]);
     proposeRelease(chain, [change], { replaces: [1] });
     chain.withdraw('alpha', 1);
@@ -96,7 +97,7 @@ describe('releases', () => {
   });
 
   test('that were executed are not revoked by a later one', () => {
-    const chain = newChain(5);
+    const chain = newChain();
     proposeRelease(chain, [change]);
     proposeRelease(chain, [leading({ to: 'v3' })], { replaces: [1] });
     approve(chain, 1);
@@ -115,7 +116,7 @@ describe('releases', () => {
   });
 
   test('are listed up to 100; then the oldest that never changed its cluster goes', () => {
-    const chain = newChain(5);
+    const chain = newChain();
     const listed = () => stateDocument<readonly Released[]>(chain.app, RELEASES_KEY)!.map(({ proposal }) => proposal);
     proposeRelease(chain, [change]);
     approve(chain, 1);

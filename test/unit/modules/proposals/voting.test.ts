@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import type { Hash, OrgId, ValidatorId } from '../../../../src/types/brand.ts';
 import { OPEN_PER_REQUESTER_MAX } from '../../../../src/modules/proposals/proposals.ts';
 import { versionHash } from '../../../../src/ledger/version-hash.ts';
@@ -223,12 +224,15 @@ describe('the end of a vote', () => {
     expect(chain.proposal(1)).toEqual(before);
   });
 
-  test('allows the next instance, which has its own ballots', () => {
-    const chain = voting();
+  test.each([
+    ['at once under rules 7', 7, 0],
+    ['once the rejection no longer stands', APP_VERSION_NEWEST, 7 * DAY_MS],
+  ])('allows the next instance %s, which has its own ballots', (_when, appVersion, waitMs) => {
+    const chain = voting({ appVersion });
     const ballot = chain.ballot('beta', 1);
     chain.vote('beta', 1, { choice: 'reject' });
     chain.vote('gamma', 1, { choice: 'reject' });
-    chain.review(byAnn);
+    chain.advance(waitMs).review(byAnn);
     chain.held(2);
     expect(chain.proposal(2).instance).toBe(2);
     expect(chain.verdict({ ...ballot, proposal: 2 })).toBe('REFUSED GOVERNANCE_BALLOT_TERMS');

@@ -8,7 +8,7 @@ import { alone, sha256, type TestChain } from '../../state-machine/test-chain.ts
 
 const [alpha, beta] = ['alpha', 'beta'] as [OrgId, OrgId];
 const IMPOSSIBLE = 'REFUSED GOVERNANCE_WITHDRAWAL_NOT_POSSIBLE';
-const chainOf = (): TestChain => alone({ appVersion: 7 });
+const chainOf = (): TestChain => alone();
 
 function brakeEnd(chain: TestChain, org: OrgId, untilMs: number): ConfigChange {
   const scope = { clusters: ['*'], match: [{}] };

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { INCLUSION_WINDOW_BLOCKS } from '../../../../src/modules/receipts/epoch.ts';
 import { heightExpiryKey } from '../../../../src/execution/state-keys.ts';
 import { policyDigest } from '../../../../src/ledger/version-hash.ts';
@@ -19,7 +20,7 @@ const map = (content: string, name = 'map') =>
   changeOf(content, { group: '', resource: 'configmaps', name, resourceVersion: content.replaceAll(/\D/g, '') || '1' });
 
 const begun = (options: ChainOptions = {}, make = (all: ChainOptions): TestChain => new TestChain(all)): TestChain =>
-  make({ appVersion: 7, params: { receipts: true }, policies: [], hooks: 2, ...options }).ready();
+  make({ params: { receipts: true }, policies: [], hooks: 2, ...options }).ready();
 
 /** The mutation of one node, which names its last block. */
 const attested = (
@@ -99,7 +100,7 @@ describe('P2: rules are frozen until a quorum has committed its receipts of the 
 
   test.each([
     [8, 3_600_000],
-    [9, 60_000],
+    [APP_VERSION_NEWEST, 60_000],
   ])('under rules %i, a node that has lost its list asks for a new epoch once in %i ms', (appVersion, intervalMs) => {
     const chain = begun({ appVersion });
     expect(say(chain, 'alpha', 'renew')).toBe('DONE OK');

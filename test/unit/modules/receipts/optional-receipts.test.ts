@@ -32,9 +32,9 @@ function endEpoch(chain: TestChain): void {
     chain.verdict({ kind: 'epoch', node: node as ValidatorId, epoch: from, act: 'closed' });
 }
 
-describe('P9: under version 7, receipts', () => {
+describe('P9: from version 7 on, receipts', () => {
   test('are off at first: configuration takes effect at once, and no attestation names a height', () => {
-    const chain = new TestChain({ appVersion: 7 }).ready();
+    const chain = new TestChain().ready();
     expect(decide(chain, paramsPut(chain, { blockTxsMax: 77 }))).toBe('EXECUTED');
     expect([chain.app.epoch(), chain.app.stateGet(EPOCH_KEY)]).toEqual([null, undefined]);
     const tx = withHeight(chain);
@@ -62,7 +62,7 @@ describe('P9: under version 7, receipts', () => {
   });
 
   test('begin with the block after the vote for them, and cannot be turned off', () => {
-    const chain = new TestChain({ appVersion: 7 }).ready();
+    const chain = new TestChain().ready();
     expect(decide(chain, paramsPut(chain, { receipts: true }))).toBe('EXECUTED');
     expect(chain.app.epoch()).toBeNull();
     chain.block();

@@ -10,7 +10,7 @@ import { alone, changeOf, sha256, type ChainOptions, type TestChain } from '../.
 
 const QUORUM = ['alpha', 'beta', 'gamma'];
 const begun = (options: ChainOptions = {}): TestChain =>
-  alone({ appVersion: 7, params: { receipts: true }, hooks: 2, ...options }).ready();
+  alone({ params: { receipts: true }, hooks: 2, ...options }).ready();
 const say = (
   chain: TestChain,
   node: string,
@@ -109,11 +109,11 @@ test.each(['before', 'after'])(
   },
 );
 
-test('a node may ask for a new epoch again after exactly an hour', () => {
+test('a node may ask for a new epoch again after exactly a minute', () => {
   const chain = begun();
   const askedMs = chain.advance(1_000).nowMs;
   renew(chain);
-  chain.nowMs = askedMs + 3_600_000 - 1;
+  chain.nowMs = askedMs + 60_000 - 1;
   expect([say(chain, 'delta', 'renew'), say(chain, 'delta', 'renew')]).toEqual(['LEDGER_EPOCH', 'DONE OK']);
 });
 

@@ -13,7 +13,7 @@ import { findingBy } from '../findings/findings.ts';
 import { stored, voteOn } from '../metering/metered-chain.ts';
 import { anchorOf, doubleSigningOf, refusalOf } from './reports.ts';
 
-const genesis = genesisOf({ appVersion: 7, hooks: 2 });
+const genesis = genesisOf({ hooks: 2 });
 const withStore: Genesis = { ...genesis, store: { cluster: CLUSTER } };
 const put = { type: 'store-put', cluster: CLUSTER } as const;
 

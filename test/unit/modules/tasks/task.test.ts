@@ -1,4 +1,5 @@
 import { beforeEach, describe, expect, test } from 'vitest';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { taskKey, TASKS_KEY } from '../../../../src/modules/tasks/state-keys.ts';
 import { countedResult, resultCommitmentOf, type Task } from '../../../../src/modules/tasks/task.ts';
 import type { ClusterId, Hash, OrgId, ValidatorId } from '../../../../src/types/brand.ts';
@@ -16,7 +17,7 @@ const INCLUSION_WINDOW_BLOCKS = Object.keys(OWNERS) as Place[];
 
 let chain: TestChain;
 
-function newChain(appVersion = 5, owners: Record<string, string> = OWNERS): TestChain {
+function newChain(appVersion = APP_VERSION_NEWEST, owners: Record<string, string> = OWNERS): TestChain {
   const genesis = genesisOf({ appVersion, policies: [{ name: 'production', spec: SPEC }] as never });
   const clusters = Object.entries(owners).map(([name, owner]): ClusterRecord => {
     const orgs = [owner, 'alpha'] as OrgId[];
@@ -125,7 +126,7 @@ describe('a task', () => {
   });
 
   test('needs clusters of different organisations, and one Job for each', () => {
-    chain = newChain(5, { depot: 'beta', factory: 'beta', shop: 'delta' });
+    chain = newChain(APP_VERSION_NEWEST, { depot: 'beta', factory: 'beta', shop: 'delta' });
     expect(proposeRelease(chain, INCLUSION_WINDOW_BLOCKS.map(job), { task: true })).toBe('REFUSED GOVERNANCE_TASK');
     expect(proposeRelease(chain, [job('depot')], { task: true })).toBe('REFUSED GOVERNANCE_TASK');
     expect(proposeRelease(chain, ['depot', 'shop'].map(job), { task: true })).toBe('DONE OK');

@@ -10,6 +10,7 @@ import { ControllerWriteCheck } from '../../../../src/kube/controller-write-chec
 import type { ApiResource } from '../../../../src/kube/discovery.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import type { ClusterId, LeafIndex } from '../../../../src/types/brand.ts';
 import type { OperatorWrites } from '../../../../src/types/chain.ts';
 import type { ChangeAttestation } from '../../../../src/types/change.ts';
@@ -23,6 +24,7 @@ const context: AttestContext = {
   keys: deriveClusterKeys(new Uint8Array(32).fill(7), sha256, hmacSha256),
   sha256,
   hmacSha256,
+  appVersion: APP_VERSION_NEWEST,
 };
 const configMaps: ApiResource = {
   group: '',

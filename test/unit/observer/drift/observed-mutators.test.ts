@@ -2,6 +2,7 @@ import { expect, test, vi } from 'vitest';
 import { attestRequest, exclusionsFor, verifyBody } from '../../../../src/change/index.ts';
 import { policyMatches } from '../../../../src/governance/match.ts';
 import { ControllerWriteCheck } from '../../../../src/kube/controller-write-check.ts';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { Attribution } from '../../../../src/observer/drift/attribution.ts';
 import type { ObservedDeps } from '../../../../src/observer/drift/observed-only.ts';
 import { objectPairOf, requestOf } from '../../../../src/observer/watch/normalised-object.ts';
@@ -18,7 +19,7 @@ const [adopted, relabelled, changed] = [
 ];
 const update = attestRequest(requestOf(INJECTORS, 'UPDATE', changed, adopted), {
   ...context,
-  appVersion: 9,
+  appVersion: APP_VERSION_NEWEST,
   policies: [shop],
 });
 
@@ -31,7 +32,7 @@ async function isFinding(object: JsonObject | null, observed: Partial<ObservedDe
     writeCheck: new ControllerWriteCheck(read),
     records: () => [],
     body: async () => 'withheld',
-    context: () => ({ ...context, appVersion: 9, policies: [policy] }),
+    context: () => ({ ...context, policies: [policy] }),
     exclusions: exclusionsFor(),
     operators: () => [],
     namespaces: () => undefined,

@@ -13,6 +13,7 @@ import { ControllerWriteCheck } from '../../../../src/kube/controller-write-chec
 import type { ApiResource } from '../../../../src/kube/discovery.ts';
 import { uidOf } from '../../../../src/observer/drift/tracked-object.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import type { ClusterId, LeafIndex } from '../../../../src/types/brand.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
@@ -24,6 +25,7 @@ const context: AttestContext = {
   keys: deriveClusterKeys(new Uint8Array(32).fill(7), sha256, hmacSha256),
   sha256,
   hmacSha256,
+  appVersion: APP_VERSION_NEWEST,
 };
 const resource: ApiResource = {
   group: 'admissionregistration.k8s.io',

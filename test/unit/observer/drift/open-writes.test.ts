@@ -8,7 +8,7 @@ import { alone, attributesOf, CLUSTER } from '../../state-machine/test-chain.ts'
 
 function rulesOf(selector: object, ...exclude: readonly object[]) {
   const spec = { clusters: ['*'], match: [selector], exclude, require: { approvals: 2 } };
-  const { app } = alone({ appVersion: 8, policies: [{ name: 'one', spec }] }).ready();
+  const { app } = alone({ policies: [{ name: 'one', spec }] }).ready();
   return { record: app.cluster(CLUSTER) as ClusterRecord, policies: policiesOf(app) };
 }
 

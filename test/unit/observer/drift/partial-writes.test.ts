@@ -15,12 +15,19 @@ import { ControllerWriteCheck } from '../../../../src/kube/controller-write-chec
 import type { ApiResource } from '../../../../src/kube/discovery.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import type { ClusterId, LeafIndex } from '../../../../src/types/brand.ts';
 import type { Json, JsonObject } from '../../../../src/types/json.ts';
 
 const { sha256, hmacSha256 } = nativeBackend;
 const keys = deriveClusterKeys(new Uint8Array(32).fill(7), sha256, hmacSha256);
-const context: AttestContext = { cluster: 'main' as ClusterId, keys, sha256, hmacSha256, appVersion: 7 };
+const context: AttestContext = {
+  cluster: 'main' as ClusterId,
+  keys,
+  sha256,
+  hmacSha256,
+  appVersion: APP_VERSION_NEWEST,
+};
 
 /** A JSON merge patch. */
 function merged(object: Json | undefined, patch: Json): Json {

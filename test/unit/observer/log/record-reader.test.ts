@@ -9,7 +9,7 @@ const { group, resource, namespace, name } = pod().attributes;
 const object = { group, resource, namespace, name };
 
 const DAY_MS = 86_400_000;
-const SHORT = { appVersion: 9, params: { ungovernedBodyRetentionMs: 30 * DAY_MS } };
+const SHORT = { params: { ungovernedBodyRetentionMs: 30 * DAY_MS } };
 
 async function history(options: ChainOptions = {}) {
   const chain = alone({ hooks: 2, policies: [], ...options }).ready();

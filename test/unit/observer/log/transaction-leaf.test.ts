@@ -5,7 +5,7 @@ import { alone, changeOf, hashOf } from '../../state-machine/test-chain.ts';
 import { DecidedChain, Node } from '../../replica/snapshot/snapshot-fixture.ts';
 
 test('P4: a write is found by the transaction that the hook named, however long the observer was away', async () => {
-  const chain = alone({ appVersion: 7, params: { receipts: true } }).ready();
+  const chain = alone({ params: { receipts: true } }).ready();
   const atMs = chain.nowMs;
   const attested = (user: string) => {
     const change = changeOf('x');

@@ -35,7 +35,7 @@ test('the body of a pending change is searched for once at a time, and again if 
 });
 
 test('a change by break-glass that overtakes a proposal is pending for the observers that have not seen it stored', async () => {
-  const chain = alone(emergencyGenesis({ appVersion: 8 })).ready();
+  const chain = alone(emergencyGenesis()).ready();
   chain.review(changeOf('waiting'));
   openBreakGlass(chain);
   const { leaf } = chain.review(changeOf('repair', { user: 'ann@alpha' }));

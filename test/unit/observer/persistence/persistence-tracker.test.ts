@@ -5,6 +5,7 @@ import { MemoryBudget } from '../../../../src/observer/watch/memory-budget.ts';
 import { DetectorHealth } from '../../../../src/observer/health.ts';
 import { PersistenceTracker, type PendingDecision } from '../../../../src/observer/persistence/persistence-tracker.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import type { ClusterId, LeafIndex } from '../../../../src/types/brand.ts';
 import type { Json, JsonObject } from '../../../../src/types/json.ts';
 import type { ObservedResult } from '../../../../src/modules/admission/types.ts';
@@ -16,6 +17,7 @@ const context: AttestContext = {
   keys: deriveClusterKeys(new Uint8Array(32).fill(7), sha256, hmacSha256),
   sha256,
   hmacSha256,
+  appVersion: APP_VERSION_NEWEST,
 };
 const startMs = 1_800_000_000_000;
 

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import type { FindingKind, FoundObject } from '../../../../src/modules/findings/types.ts';
 import { problemDefaults, type Problem } from '../../../../src/observer/detectors/detector.ts';
 import { ClusterFindings } from '../../../../src/observer/log/cluster-findings.ts';
@@ -17,7 +18,7 @@ const describeObjects: NonNullable<Problem['describe']> = (objects) => ({
   throughVersion: String(Math.max(...objects.map(({ resourceVersion }) => Number(resourceVersion)))),
 });
 
-function guarded(appVersion = 8): TestChain {
+function guarded(appVersion = APP_VERSION_NEWEST): TestChain {
   const chain = alone({ appVersion });
   const hooks = [{ name: 'hook-0', hash: hashOf('entry'), client: hashOf('client') }];
   for (const node of ['alpha', 'beta'] as ValidatorId[])

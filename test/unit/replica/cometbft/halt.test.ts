@@ -18,7 +18,7 @@ import { cometBlockOf, playCometBft, writeProgram, type CometBlock } from './pla
 
 const beta = 'beta' as ValidatorId;
 /** Each has the same blocks up to the move. */
-const moved = (): TestChain => onCometBft(alone({ appVersion: 7 }));
+const moved = (): TestChain => onCometBft(alone());
 /** Height of the first block on CometBFT. */
 const first = moved().app.info().height + 1;
 

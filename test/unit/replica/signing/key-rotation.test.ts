@@ -66,7 +66,7 @@ test('the key does not change before the last change that it signed is in a bloc
 });
 
 test('a node that has replaced its keys too often says what to do, and does not hold back admissions again and again', async () => {
-  const chain = new TestChain({ appVersion: 7 });
+  const chain = new TestChain();
   for (let i = 0; i < 8; i += 1) {
     chain.run(rotationOf(chain, 'beta', 'tls', `key ${i}`));
     handedOver(chain);

@@ -2,6 +2,7 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { attestRequest, deriveClusterKeys, type AttestedChange } from '../../../../src/change/index.ts';
 import { toHex } from '../../../../src/codec/index.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { detailsOf, encodeDetails, hashOfDetails } from '../../../../src/modules/proposals/details.ts';
 import { Bodies } from '../../../../src/replica/bodies.ts';
 import { CommandLines } from '../../../../webhook/ledger/command-lines.ts';
@@ -17,7 +18,7 @@ const cluster = 'prod' as ClusterId;
 const command = ['sh', '-c', 'a-word-that-nobody-else-reads'];
 
 const asked = (words: readonly string[]): AttestedChange =>
-  attestRequest(exec(words)['request'] as Json, { cluster, keys, sha256, hmacSha256 });
+  attestRequest(exec(words)['request'] as Json, { cluster, keys, sha256, hmacSha256, appVersion: APP_VERSION_NEWEST });
 const { attestation, body } = asked(command);
 const { admissionUid: _uid, ...change } = attestation;
 const details = encodeDetails(detailsOf([{ ...change, binding: 'diff' }]) as never);

@@ -23,7 +23,7 @@ const UNKNOWN: AdmissionOutcome = { kind: 'unknown', tx: hashOf('tx'), code: 'OU
 
 /** The open route of alpha, which answers one of two hooks. Each submission takes all its time. */
 function route(failClosed: FailClosed = 'governed') {
-  const genesis = genesisOf({ appVersion: 8, hooks: 2, policies: [{ name: 'workloads', spec }] });
+  const genesis = genesisOf({ hooks: 2, policies: [{ name: 'workloads', spec }] });
   const clusters = genesis.clusters.map((cluster) => ({ ...cluster, failClosed, chainNamespace: 'chain' }));
   const chain = alone({ ...genesis, clusters }).ready();
   const { app } = chain;

@@ -1,6 +1,7 @@
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { readTicketReply, readTicketRequest, ticketRequest } from '../../../../src/codec/ticket-request.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import type { OrgId, ValidatorId } from '../../../../src/types/brand.ts';
 import type { ProposedChange } from '../../../../src/modules/proposals/types.ts';
 import { TicketService } from '../../../../webhook/ledger/tickets.ts';
@@ -152,7 +153,7 @@ describe('a node without a quorum', () => {
   const deletion = (more = {}): ProposedChange => fix('nothing', { operation: 'DELETE', ...more });
 
   test('admits all reviews of a forced deletion with one ticket, also at the end of its minute, and records the last', async () => {
-    chain = ticketed({ appVersion: 7 });
+    chain = ticketed();
     const nodes = [node('alpha'), node('gamma')];
     for (const { say } of nodes) say();
     chain.advance(59_000);
@@ -171,7 +172,7 @@ describe('a node without a quorum', () => {
   });
 
   test.each([
-    ['a creation', 7, fix('x', { operation: 'CREATE' })],
+    ['a creation', APP_VERSION_NEWEST, fix('x', { operation: 'CREATE' })],
     ['a deletion under earlier rules, as nodes of earlier releases do', 5, deletion()],
   ])('admits only one review of %s', async (_what, appVersion, one) => {
     chain = ticketed({ appVersion });
@@ -181,7 +182,7 @@ describe('a node without a quorum', () => {
   });
 
   test('does not admit an update again after another person has changed the object with a ticket', async () => {
-    chain = ticketed({ appVersion: 7 });
+    chain = ticketed();
     expect(decide(chain, [issue({ org: 'beta' })])).toBe('EXECUTED');
     const { say, change } = node('alpha');
     say();

@@ -3,6 +3,7 @@ import { ReviewThread, type ReviewThreadLimits } from '../../../../webhook/revie
 import { readReview, type ReadOutcome } from '../../../../webhook/index.ts';
 import { exclusionsFor } from '../../../../src/change/index.ts';
 import { isChainError } from '../../../../src/errors/chain-error.ts';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import type { ClusterId } from '../../../../src/types/brand.ts';
 import { bytesOf, CLUSTER_KEY, configMapUpdate, context, type Plain } from '../../change/reviews.ts';
 import { makeCertificates, send, start } from '../fixture.ts';
@@ -13,7 +14,7 @@ function thread(limits: Partial<ReviewThreadLimits> = {}, key: Uint8Array | null
     exclusions: {},
     operators: () => [],
     clusterKey: () => key ?? undefined,
-    appVersion: () => 1,
+    appVersion: () => APP_VERSION_NEWEST,
     policies: () => [],
     now: () => Date.now(),
     limits,

@@ -294,7 +294,7 @@ describe('P1 a release keeps its grants', () => {
       { name: 'development', spec: development },
       { name: 'production', spec: SPEC },
     ];
-    const chain = alone({ appVersion: 9, policies }).ready();
+    const chain = alone({ policies }).ready();
     return { shop: running({ chain }), sandbox: new GovernedObject({ chain, namespace: 'dev' }) };
   }
 

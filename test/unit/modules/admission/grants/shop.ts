@@ -1,3 +1,4 @@
+import { APP_VERSION_NEWEST } from '../../../../../src/ledger/app-version.ts';
 import { grantLines, type GrantLine } from '../../../../../cmd/kubectl-chain/core/proposals/grant-lines.ts';
 import type { ProposalDetails } from '../../../../../src/modules/proposals/types.ts';
 import { FOLLOW_UP_GRANTS, type FollowUpGrant, type Terms } from '../../../../../src/types/grant.ts';
@@ -53,7 +54,7 @@ export class Shop {
   source: string | undefined;
   readonly bodies = new Map<number, ProposalDetails>();
 
-  constructor({ spec, appVersion = 9, chain, prefix = '' }: Options = {}) {
+  constructor({ spec, appVersion = APP_VERSION_NEWEST, chain, prefix = '' }: Options = {}) {
     const policies = [{ name: 'production', spec: { ...SPEC, ...spec } }];
     this.chain = chain ?? alone({ appVersion, policies }).ready();
     const add = (group: string, resource: string, name: string): GovernedObject => {

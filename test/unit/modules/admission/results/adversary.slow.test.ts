@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { APP_VERSION_NEWEST } from '../../../../../src/ledger/app-version.ts';
 import { GovernedObject, type Content, type How } from './governed-object.ts';
 
 /**
@@ -264,7 +265,7 @@ class Run {
   }
 }
 
-test.each([7, 9])(
+test.each([7, APP_VERSION_NEWEST])(
   'P1 no approval admits more than its review showed, whatever its proposer states, and whenever it is applied: rules %i',
   (appVersion) => {
     const covered: Record<string, number> = {};

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { APP_VERSION_NEWEST } from '../../../../../src/ledger/app-version.ts';
 import {
   checkDetails,
   digestsOf,
@@ -27,7 +28,7 @@ const EVIL: Content = { image: 'evil', privileged: 'yes' };
 const ALPHA = { org: 'alpha' as OrgId, member: 'ann' };
 const STAMPED = { ...SPEC, exclude: [...SPEC.exclude, { operations: ['UPDATE'], paths: [STAMP] }] };
 
-describe.each([7, 9])('under rules %i', (appVersion) => {
+describe.each([7, APP_VERSION_NEWEST])('under rules %i', (appVersion) => {
   /** An object after a vote on each of these. */
   function released(...contents: readonly Content[]): GovernedObject {
     const web = new GovernedObject({ appVersion });

@@ -1,3 +1,4 @@
+import { APP_VERSION_NEWEST } from '../../../../../src/ledger/app-version.ts';
 import { attestRequest, deriveClusterKeys } from '../../../../../src/change/index.ts';
 import { nativeBackend } from '../../../../../src/crypto/index.ts';
 import type { ValidatorId } from '../../../../../src/types/brand.ts';
@@ -117,7 +118,7 @@ export class GovernedObject {
     chain,
     name = 'web',
     namespace = 'prod-web',
-    appVersion = 7,
+    appVersion = APP_VERSION_NEWEST,
   }: Options = {}) {
     this.name = name;
     this.namespace = namespace;

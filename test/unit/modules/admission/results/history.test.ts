@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { APP_VERSION_NEWEST } from '../../../../../src/ledger/app-version.ts';
 import { changeDigests } from '../../../../../src/codec/change-digest.ts';
 import { witnessedKey } from '../../../../../src/modules/admission/state-keys.ts';
 import type { Witnessed } from '../../../../../src/modules/admission/results/witnessed.ts';
@@ -18,7 +19,7 @@ const [V1, V2, V3, EVIL] = ['v1', 'v2', 'v3', 'evil'].map((image): Content => ({
 ];
 const JOBS = { group: 'batch', resource: 'jobs' };
 
-describe.each([7, 9])('under rules %i', (appVersion) => {
+describe.each([7, APP_VERSION_NEWEST])('under rules %i', (appVersion) => {
   function released(...contents: readonly Content[]): GovernedObject {
     const web = new GovernedObject({ appVersion });
     for (const content of contents) web.voted(content);
@@ -325,7 +326,7 @@ describe('P9 before version 7', () => {
   const ADMIN = { user: 'admin' };
 
   test('the last of two steps for one object lasts', () => {
-    const chain = chainOf();
+    const chain = chainOf([SPEC], 3);
     const steps = ['v1', 'v2'].map((to) => leading({ to }));
     chain.propose('alpha', steps);
     chain.held(1);
@@ -336,14 +337,14 @@ describe('P9 before version 7', () => {
   });
 
   test('a vote on deleting one hook does not cover the next of its name', () => {
-    const chain = chainOf();
+    const chain = chainOf([SPEC], 3);
     const deletion = (uid: string) => leading({ to: 'nothing', passing: true }, { operation: 'DELETE', uid });
     applied(chain, deletion('uid-1'));
     expect(decisionOf(chain, deletion('uid-2'))).toBe('REFUSED');
   });
 
   test('an approved hook may be deleted, but not changed', () => {
-    const chain = chainOf();
+    const chain = chainOf([SPEC], 3);
     applied(chain, leading({ to: 'v1', passing: true }));
     expect(decisionOf(chain, leading({ to: 'evil', passing: true }))).toBe('REFUSED');
     expect(decisionOf(chain, leading({ to: 'nothing', passing: true }, { operation: 'DELETE' }))).toBe('ADMITTED');
@@ -353,7 +354,7 @@ describe('P9 before version 7', () => {
     [0, 'ADMITTED'],
     [1, 'REFUSED'],
   ])('after a restart %i ms after the time for a rollback, a rollback is %s', (ms, decision) => {
-    const chain = chainOf();
+    const chain = chainOf([SPEC], 3);
     for (const to of ['v1', 'v2']) applied(chain, leading({ to }));
     const endMs = chain.nowMs + HOUR_MS;
     const restart = leading({ to: 'v2', restart: true });
@@ -379,7 +380,7 @@ describe('P9 before version 7', () => {
   );
 
   test('a release that was never stored is taken back, although other writes came before the report', () => {
-    const chain = chainOf();
+    const chain = chainOf([SPEC], 3);
     approve(chain, leading({ to: 'v1' }));
     const { leaf } = chain.review(leading({ to: 'v1' }));
     chain.review(leading({ to: 'a fix' }, ADMIN));

@@ -124,7 +124,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
 
 class Run {
   readonly #chain = alone({
-    ...genesisOf({ appVersion: 3, policies: [{ name: 'production', spec: SPEC }] as never }),
+    ...genesisOf({ policies: [{ name: 'production', spec: SPEC }] as never }),
     ...both(),
   }).ready();
   readonly #things: readonly Thing[] = [

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { applied, approve, chainOf, codeOf, decisionOf, gone, leading, SPEC } from './results.ts';
+import { applied, approve, chainOf, codeOf, decisionOf, gone, leading, RESULT_RULES, SPEC } from './results.ts';
 import { changeOf, TestChain } from '../../../state-machine/test-chain.ts';
 
-describe('an approved result', () => {
+describe.each(RESULT_RULES)('under rules %i, an approved result', (appVersion) => {
   test('needs one vote, however often and by whatever request it is asked for', () => {
-    const chain = chainOf();
+    const chain = chainOf([SPEC], appVersion);
     const id = applied(chain, leading({ to: 'v2' }));
     for (const by of ['patch', 'apply', 'replace'])
       expect(codeOf(chain, leading({ to: 'v2', by }))).toBe(`ADMITTED ${id}`);
@@ -15,7 +15,7 @@ describe('an approved result', () => {
   });
 
   test('is that whole object: anything else needs votes', () => {
-    const chain = chainOf();
+    const chain = chainOf([SPEC], appVersion);
     applied(chain, leading({ to: 'v2' }));
     expect(codeOf(chain, leading({ to: 'half of v2' }))).toBe('REFUSED 2');
     expect(decisionOf(chain, leading({ to: 'v2' }, { name: 'api' }))).toBe('REFUSED');
@@ -23,7 +23,7 @@ describe('an approved result', () => {
   });
 
   test('can be gone back to while the next one is being put in force, and not later', () => {
-    const chain = chainOf();
+    const chain = chainOf([SPEC], appVersion);
     const first = applied(chain, leading({ to: 'v1' }));
     const second = applied(chain, leading({ to: 'v2' }));
     expect(codeOf(chain, leading({ to: 'v1', by: 'rollback' }))).toBe(`ADMITTED ${first}`);
@@ -34,13 +34,13 @@ describe('an approved result', () => {
   });
 
   test('does not come back after two newer ones', () => {
-    const chain = chainOf();
+    const chain = chainOf([SPEC], appVersion);
     for (const to of ['v1', 'v2', 'v3']) applied(chain, leading({ to }));
     expect(codeOf(chain, leading({ to: 'v1', by: 'rollback' }))).toBe('REFUSED 4');
   });
 
   test('that nobody asked for does not count once the object is another one: its voters saw another difference', () => {
-    const chain = chainOf();
+    const chain = chainOf([SPEC], appVersion);
     applied(chain, leading({ to: 'v1' }));
     const late = approve(chain, leading({ to: 'v2' }));
     applied(chain, leading({ to: 'v1 with a fix' }));
@@ -51,7 +51,7 @@ describe('an approved result', () => {
 
   test('ends with a vote on a change that is bound otherwise', () => {
     const diff = { ...SPEC, binding: 'diff', match: [{ ...SPEC.match[0], users: ['bob'] }] };
-    const chain = chainOf([SPEC, diff]);
+    const chain = chainOf([SPEC, diff], appVersion);
     applied(chain, leading({ to: 'v1' }));
     const fix = leading({ to: 'v1 with a fix' }, { user: 'bob' });
     const id = chain.review(fix).result.proposal as number;
@@ -64,7 +64,7 @@ describe('an approved result', () => {
   });
 
   test('ends with its namespace', () => {
-    const chain = chainOf();
+    const chain = chainOf([SPEC], appVersion);
     applied(chain, leading({ to: 'v1' }));
     const removal = {
       operation: 'DELETE',
@@ -80,7 +80,7 @@ describe('an approved result', () => {
   });
 
   test('that is a deletion is of one object, not of the next one with its name', () => {
-    const chain = chainOf();
+    const chain = chainOf([SPEC], appVersion);
     applied(chain, leading({ to: 'v1' }));
     const id = applied(chain, gone('uid-1'));
     expect(codeOf(chain, gone('uid-1'))).toBe(`ADMITTED ${id}`);
@@ -90,9 +90,9 @@ describe('an approved result', () => {
   });
 });
 
-describe('replicas', () => {
+describe.each(RESULT_RULES)('under rules %i, replicas', (appVersion) => {
   test('may stay as an autoscaler set them, or become what was approved', () => {
-    const chain = chainOf();
+    const chain = chainOf([SPEC], appVersion);
     const id = applied(chain, leading({ to: 'v1', replicas: { asked: 3, was: 1 } }));
     const ask = (asked: number, was: number): string =>
       codeOf(chain, leading({ to: 'v1', by: `${was} to ${asked}`, replicas: { asked, was } }));
@@ -102,13 +102,13 @@ describe('replicas', () => {
   });
 
   test('of a release that leaves them alone may be others when it is applied', () => {
-    const chain = chainOf();
+    const chain = chainOf([SPEC], appVersion);
     const id = approve(chain, leading({ to: 'v1', replicas: { asked: 3, was: 3 } }));
     expect(codeOf(chain, leading({ to: 'v1', replicas: { asked: 8, was: 8 } }))).toBe(`ADMITTED ${id}`);
   });
 
   test('that were voted on are not taken back by an older approval', () => {
-    const chain = chainOf();
+    const chain = chainOf([SPEC], appVersion);
     applied(chain, leading({ to: 'v1', replicas: { asked: 3, was: 1 } }));
     const scale = changeOf('scale to 9', { user: 'ann@alpha', subresource: 'scale' });
     applied(chain, scale);
@@ -116,9 +116,9 @@ describe('replicas', () => {
   });
 });
 
-describe('a restart', () => {
+describe.each(RESULT_RULES)('under rules %i, a restart', (appVersion) => {
   test('is approved once, for whatever time it is done', () => {
-    const chain = chainOf();
+    const chain = chainOf([SPEC], appVersion);
     const id = applied(chain, leading({ to: 'v1' }));
     const restarted = leading({ to: 'v1', by: 'restart at 10:00', restart: true });
     const next = approve(chain, restarted);
@@ -137,7 +137,7 @@ test('a restart leaves the release before it to go back to', () => {
   expect(decisionOf(chain, leading({ to: 'v1', by: 'rollout undo' }))).toBe('ADMITTED');
 });
 
-describe('a hook of a release', () => {
+describe.each(RESULT_RULES)('under rules %i, a hook of a release', (appVersion) => {
   const job = { group: 'batch', resource: 'jobs', name: 'migrate' } as const;
   const made = (uid: string): ReturnType<typeof leading> =>
     leading({ to: 'migrate', by: uid, passing: true }, { ...job, operation: 'CREATE', uid });
@@ -145,7 +145,7 @@ describe('a hook of a release', () => {
     leading({ to: 'nothing', ...(passing && { passing }) }, { ...job, operation: 'DELETE', uid });
 
   test('is deleted and created again by one approval, ten times while the release may take', () => {
-    const chain = chainOf();
+    const chain = chainOf([SPEC], appVersion);
     const id = applied(chain, made('uid-0'));
     for (let i = 0; i < 10; i += 1) {
       expect(codeOf(chain, removed(`uid-${i}`))).toBe(`ADMITTED ${id}`);
@@ -156,7 +156,7 @@ describe('a hook of a release', () => {
   });
 
   test('needs votes again later, and so does what is no hook', () => {
-    const chain = chainOf();
+    const chain = chainOf([SPEC], appVersion);
     applied(chain, made('uid-0'));
     expect(decisionOf(chain, removed('uid-0', false))).toBe('REFUSED');
     chain.advance(2 * 3_600_000).block();
@@ -166,7 +166,7 @@ describe('a hook of a release', () => {
   });
 
   test('that is no Job cannot be deleted later: something may use it', () => {
-    const chain = chainOf();
+    const chain = chainOf([SPEC], appVersion);
     const settings = { group: '', resource: 'configmaps', name: 'settings' } as const;
     const deletion = leading({ to: 'nothing', passing: true }, { ...settings, operation: 'DELETE' });
     applied(chain, leading({ to: 'settings', passing: true }, { ...settings, operation: 'CREATE' }));

@@ -1,4 +1,6 @@
 import { expect } from 'vitest';
+import { SINCE_VERSION } from '../../../../../src/types/rules.ts';
+import { APP_VERSION_NEWEST } from '../../../../../src/ledger/app-version.ts';
 import { changeDigests } from '../../../../../src/codec/change-digest.ts';
 import type { ChangeAttributes, ResultMarks } from '../../../../../src/types/change.ts';
 import type { ProposedChange } from '../../../../../src/modules/proposals/types.ts';
@@ -12,6 +14,9 @@ export const SPEC = {
   require: { approvals: 2 },
   binding: 'result',
 };
+
+/** The first rules with results admit later requests by code of their own (`earlier-rules.ts`), and the newest by grants. */
+export const RESULT_RULES = [SINCE_VERSION.results, APP_VERSION_NEWEST];
 
 interface Leads extends ResultMarks {
   /** The object without its replicas. */
@@ -36,7 +41,7 @@ export function leading(
 export const gone = (uid: string, more: Partial<ChangeAttributes> = {}): ProposedChange =>
   leading({ to: 'nothing' }, { operation: 'DELETE', uid, ...more });
 
-export function chainOf(policies: object[] = [SPEC], appVersion = 3): TestChain {
+export function chainOf(policies: object[] = [SPEC], appVersion = APP_VERSION_NEWEST): TestChain {
   return new TestChain({
     appVersion,
     policies: policies.map((spec, i) => ({ name: `policy-${i}`, spec })) as never,

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { APP_VERSION_NEWEST } from '../../../../../src/ledger/app-version.ts';
 import type { OrgId } from '../../../../../src/types/brand.ts';
 import { GovernedObject } from './governed-object.ts';
 import { decideByAll } from '../../committee/member-keys.ts';
@@ -7,7 +8,7 @@ import { ORGS } from '../../../state-machine/test-chain.ts';
 
 const HOUR_MS = 3_600_000;
 
-describe.each([7, 9])('under rules %i', (appVersion) => {
+describe.each([7, APP_VERSION_NEWEST])('under rules %i', (appVersion) => {
   /** The second release was admitted in the last block. */
   function released(): GovernedObject {
     const object = new GovernedObject({ appVersion });

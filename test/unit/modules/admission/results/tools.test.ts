@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { applied, approve, chainOf, codeOf, decisionOf, gone, leading, SPEC } from './results.ts';
+import { applied, approve, chainOf, codeOf, decisionOf, gone, leading, RESULT_RULES, SPEC } from './results.ts';
 import { changeOf, notPersisted } from '../../../state-machine/test-chain.ts';
 
 const ADMIN = { user: 'admin' } as const;
@@ -8,9 +8,9 @@ const unstored = (chain: ReturnType<typeof chainOf>, leaf: number): void => {
   for (const org of ['alpha', 'beta', 'gamma']) chain.observe(org, [notPersisted(leaf)]);
 };
 
-describe('votes are kept', () => {
+describe.each(RESULT_RULES)('under rules %i, votes are kept', (appVersion) => {
   test('switching between two valid results does not end an approved release', () => {
-    const chain = chainOf();
+    const chain = chainOf([SPEC], appVersion);
     applied(chain, leading({ to: 'v1' }));
     applied(chain, leading({ to: 'v2' }));
     const next = leading({ to: 'v3' });
@@ -19,7 +19,7 @@ describe('votes are kept', () => {
     expect(decisionOf(chain, next)).toBe('ADMITTED');
   });
   test('a person proposing one change of a gathered proposal must not end the votes on the others', () => {
-    const chain = chainOf();
+    const chain = chainOf([SPEC], appVersion);
     const make = (name: string): ReturnType<typeof leading> =>
       leading({ to: name }, { operation: 'CREATE', name, user: 'ci' });
     for (const name of ['web', 'api']) expect(codeOf(chain, make(name))).toBe('REFUSED 1');
@@ -32,7 +32,7 @@ describe('votes are kept', () => {
     expect([said, chain.proposal(1).state]).toEqual([expect.any(String), 'OPEN']);
   });
   test('unrelated namespaces of one service account share no proposal', () => {
-    const chain = chainOf();
+    const chain = chainOf([SPEC], appVersion);
     const argo = 'system:serviceaccount:argocd:argocd-application-controller';
     const make = (namespace: string): ReturnType<typeof leading> =>
       leading({ to: namespace }, { operation: 'CREATE', namespace, user: argo });
@@ -41,7 +41,7 @@ describe('votes are kept', () => {
     expect(a).not.toBe(b);
   });
   test('a release of another proposal that was never stored does not end the votes', () => {
-    const chain = chainOf();
+    const chain = chainOf([SPEC], appVersion);
     applied(chain, leading({ to: 'v1' }));
     const [two, three] = [leading({ to: 'v2' }), leading({ to: 'v3' })];
     approve(chain, two);
@@ -52,7 +52,7 @@ describe('votes are kept', () => {
     expect(decisionOf(chain, three)).toBe('ADMITTED');
   });
   test('a voted deletion that was never stored leaves v1 valid', () => {
-    const chain = chainOf();
+    const chain = chainOf([SPEC], appVersion);
     applied(chain, leading({ to: 'v1' }));
     approve(chain, gone('uid-1'));
     const { leaf, result } = chain.review(gone('uid-1'));
@@ -62,15 +62,15 @@ describe('votes are kept', () => {
   });
 });
 
-describe('replicas', () => {
+describe.each(RESULT_RULES)('under rules %i, replicas', (appVersion) => {
   test('manifest has 3, voted while 3 were there, autoscaler went to 8', () => {
-    const chain = chainOf();
+    const chain = chainOf([SPEC], appVersion);
     applied(chain, leading({ to: 'v1', replicas: { asked: 3, was: 1 } }));
     approve(chain, leading({ to: 'v2', replicas: { asked: 3, was: 3 } }));
     expect(decisionOf(chain, leading({ to: 'v2', by: 'x', replicas: { asked: 3, was: 8 } }))).toBe('ADMITTED');
   });
   test('voted replicas that are already there are what was approved', () => {
-    const chain = chainOf();
+    const chain = chainOf([SPEC], appVersion);
     applied(chain, leading({ to: 'v1', replicas: { asked: 3, was: 1 } }));
     approve(chain, leading({ to: 'v2', replicas: { asked: 5, was: 3 } }));
     // autoscaler goes to 5
@@ -82,14 +82,14 @@ describe('replicas', () => {
     );
   });
   test('an open proposal of the other form does not hide an approval', () => {
-    const chain = chainOf();
+    const chain = chainOf([SPEC], appVersion);
     chain.review(leading({ to: 'v2', replicas: { asked: 3, was: 3 } }));
     chain.advance(11_000).block();
     approve(chain, leading({ to: 'v2', by: 'b', replicas: { asked: 3, was: 8 } }));
     expect(decisionOf(chain, leading({ to: 'v2', by: 'c', replicas: { asked: 3, was: 3 } }))).toBe('ADMITTED');
   });
   test('a late vote does not take back replicas voted on since', () => {
-    const chain = chainOf();
+    const chain = chainOf([SPEC], appVersion);
     applied(chain, leading({ to: 'v1', replicas: { asked: 3, was: 1 } }));
     const late = leading({ to: 'v2', replicas: { asked: 5, was: 3 } });
     approve(chain, late);
@@ -98,11 +98,11 @@ describe('replicas', () => {
   });
 });
 
-describe('hooks and runs', () => {
+describe.each(RESULT_RULES)('under rules %i, hooks and runs', (appVersion) => {
   const pod = { group: '', resource: 'pods', name: 'migrate' } as const;
   const job = { group: 'batch', resource: 'jobs', name: 'migrate' } as const;
   test('a hook Pod does not run again a year later', () => {
-    const chain = chainOf();
+    const chain = chainOf([SPEC], appVersion);
     applied(chain, leading({ to: 'migrate', passing: true }, { ...pod, operation: 'CREATE', uid: 'uid-1' }));
     expect(
       decisionOf(chain, leading({ to: 'nothing', passing: true }, { ...pod, operation: 'DELETE', uid: 'uid-1' })),
@@ -116,7 +116,7 @@ describe('hooks and runs', () => {
     ).toBe('REFUSED');
   });
   test('a hook ClusterRoleBinding does not come back a year later', () => {
-    const chain = chainOf([{ ...SPEC, match: [{ resources: [{ group: '*', resource: '*/*' }] }] }]);
+    const chain = chainOf([{ ...SPEC, match: [{ resources: [{ group: '*', resource: '*/*' }] }] }], appVersion);
     const crb = {
       group: 'rbac.authorization.k8s.io',
       resource: 'clusterrolebindings',
@@ -133,7 +133,7 @@ describe('hooks and runs', () => {
     ).toBe('REFUSED');
   });
   test('a Job approved twice runs ten times, not for ever', () => {
-    const chain = chainOf();
+    const chain = chainOf([SPEC], appVersion);
     const made = (i: number): ReturnType<typeof leading> =>
       leading({ to: 'migrate', by: `${i}`, passing: true }, { ...job, operation: 'CREATE', uid: `uid-${i}` });
     applied(chain, made(0));
@@ -144,7 +144,7 @@ describe('hooks and runs', () => {
     expect(runs).toBeLessThanOrEqual(10);
   });
   test('a second release with a hook needs one vote', () => {
-    const chain = chainOf();
+    const chain = chainOf([SPEC], appVersion);
     const made = (to: string, uid: string): ReturnType<typeof leading> =>
       leading({ to, by: uid, passing: true }, { ...job, operation: 'CREATE', uid });
     applied(chain, made('migrate 1', 'uid-1'));
@@ -156,9 +156,9 @@ describe('hooks and runs', () => {
   });
 });
 
-describe('which results stay valid', () => {
+describe.each(RESULT_RULES)('under rules %i, which results stay valid', (appVersion) => {
   test('namespace deleted and made again by one proposal', () => {
-    const chain = chainOf();
+    const chain = chainOf([SPEC], appVersion);
     const ns = { group: '', resource: 'namespaces', namespace: 'prod-web', name: 'prod-web' } as const;
     const steps = [
       gone('uid-ns', ns),
@@ -172,7 +172,7 @@ describe('which results stay valid', () => {
     expect(steps.map((step) => decisionOf(chain, step))).toEqual(['ADMITTED', 'ADMITTED', 'ADMITTED']);
   });
   test('a policy that asks for less ends nothing: excludeAuthor org to person', () => {
-    const chain = chainOf();
+    const chain = chainOf([SPEC], appVersion);
     applied(chain, leading({ to: 'v1' }));
     const replaces = chain.policies()[0]?.digest;
     const spec = { ...SPEC, require: { approvals: 2, excludeAuthor: 'person' } };
@@ -184,7 +184,7 @@ describe('which results stay valid', () => {
     expect(decisionOf(chain, leading({ to: 'v1', by: 'heal' }))).toBe('ADMITTED');
   });
   test('drift that is healed does not end an approved release', () => {
-    const chain = chainOf();
+    const chain = chainOf([SPEC], appVersion);
     applied(chain, leading({ to: 'v1' }));
     approve(chain, leading({ to: 'v2' }));
     expect(decisionOf(chain, leading({ to: 'drift' }, ADMIN))).toBe('ADMITTED');

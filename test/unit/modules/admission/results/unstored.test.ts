@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { ProposedChange } from '../../../../../src/modules/proposals/types.ts';
-import { applied, approve, chainOf, decisionOf, gone, leading } from './results.ts';
+import { applied, approve, chainOf, decisionOf, gone, leading, RESULT_RULES, SPEC } from './results.ts';
 import { notPersisted, type TestChain } from '../../../state-machine/test-chain.ts';
 
 const ADMIN = { user: 'admin' } as const;
@@ -17,9 +17,9 @@ function report(chain: TestChain, ...leaves: readonly number[]): void {
   for (const org of ['alpha', 'beta', 'gamma']) chain.observe(org, leaves.map(notPersisted));
 }
 
-describe('a change that was never stored did not happen', () => {
+describe.each(RESULT_RULES)('under rules %i, a change that was never stored did not happen', (appVersion) => {
   test('a release that was requested twice', () => {
-    const chain = chainOf();
+    const chain = chainOf([SPEC], appVersion);
     const made = (uid: string): ProposedChange => leading({ to: 'v1', by: uid }, { operation: 'CREATE', uid });
     approve(chain, made('uid-1'));
     const leaves = ['uid-1', 'uid-2'].map((uid) => stopped(chain, made(uid)));
@@ -29,7 +29,7 @@ describe('a change that was never stored did not happen', () => {
   });
 
   test('of two requests, the first: the second one counts by itself', () => {
-    const chain = chainOf();
+    const chain = chainOf([SPEC], appVersion);
     const made = (uid: string): ProposedChange => leading({ to: 'v1', by: uid }, { operation: 'CREATE', uid });
     approve(chain, made('uid-1'));
     const [first] = ['uid-1', 'uid-2'].map((uid) => stopped(chain, made(uid)));
@@ -39,7 +39,7 @@ describe('a change that was never stored did not happen', () => {
   });
 
   test('a rollback: the release that it should have replaced stays valid', () => {
-    const chain = chainOf();
+    const chain = chainOf([SPEC], appVersion);
     for (const to of ['v1', 'v2']) applied(chain, leading({ to }));
     report(chain, stopped(chain, leading({ to: 'v1', by: 'rollback' })));
     chain.advance(LATER_MS).block();
@@ -48,7 +48,7 @@ describe('a change that was never stored did not happen', () => {
   });
 
   test.each([['ann@alpha'], ['admin']])('the deletion of a namespace by %s', (user) => {
-    const chain = chainOf();
+    const chain = chainOf([SPEC], appVersion);
     const ns = { user, group: '', resource: 'namespaces', namespace: 'prod-web', name: 'prod-web' } as const;
     applied(chain, leading({ to: 'v1' }));
     const removal = gone('uid-ns', ns);
@@ -60,7 +60,7 @@ describe('a change that was never stored did not happen', () => {
   });
 
   test('a change without votes: it ends no approval', () => {
-    const chain = chainOf();
+    const chain = chainOf([SPEC], appVersion);
     applied(chain, leading({ to: 'v1' }));
     const next = leading({ to: 'v2' });
     approve(chain, next);
@@ -69,7 +69,7 @@ describe('a change that was never stored did not happen', () => {
   });
 
   test('but one observer alone cannot say so', () => {
-    const chain = chainOf();
+    const chain = chainOf([SPEC], appVersion);
     for (const to of ['v1', 'v2']) applied(chain, leading({ to }));
     const leaf = stopped(chain, leading({ to: 'v1', by: 'rollback' }));
     for (let i = 0; i < 3; i += 1) chain.observe('alpha', [notPersisted(leaf)]);
@@ -78,9 +78,10 @@ describe('a change that was never stored did not happen', () => {
   });
 });
 
-describe('a proposal whose object has changed', () => {
+// Later rules compare the old object of the request with the reviewed one instead: base.slow.test.ts.
+describe('before version 7, a proposal whose object has changed', () => {
   test('ends when its change is requested again', () => {
-    const chain = chainOf();
+    const chain = chainOf([SPEC], 6);
     const next = leading({ to: 'v2' });
     const { proposal: open } = chain.review(next).result;
     expect(decisionOf(chain, leading({ to: 'a fix' }, ADMIN))).toBe('ADMITTED');
@@ -95,7 +96,7 @@ describe('a proposal whose object has changed', () => {
   });
 
   test('keeps its other changes', () => {
-    const chain = chainOf();
+    const chain = chainOf([SPEC], 6);
     const make = (name: string): ProposedChange => leading({ to: name }, { operation: 'CREATE', name });
     for (const name of ['web', 'api']) chain.review(make(name));
     expect(decisionOf(chain, leading({ to: 'a fix' }, { ...ADMIN, name: 'web' }))).toBe('ADMITTED');
