@@ -2,7 +2,10 @@ import { filesOf, testFiles, TIERS, without, type Tier } from '../tiers.ts';
 import { batchesOf, type Batch, type Environment, type Job } from './jobs.ts';
 import { SHARDED_FILES, SHARDS, VARIANTS } from './shards.ts';
 
-const QUICK_FILES = without(filesOf('unit', 'sim', 'smoke'), testFiles('**/*.slow'));
+const QUICK_FILES = [
+  ...without(filesOf('unit', 'sim', 'smoke'), testFiles('**/*.slow')),
+  ...testFiles('released/{chains,database}/*'),
+];
 
 /** `npm test`. Nothing in it needs Go or root. */
 export const QUICK: readonly Job[] = batchesOf(QUICK_FILES);

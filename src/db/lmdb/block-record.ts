@@ -26,7 +26,7 @@ const SPLIT = 2;
 const piecesBytesMax = 64 * 1024 * 1024;
 const settings = { level: 6, windowBits: 13, memLevel: 5 };
 /** A header with the markers of digests.ts. Part of the format. */
-const HEADER_DICTIONARY = Buffer.from(
+export const HEADER_DICTIONARY = Buffer.from(
   '{"appHash":"\xfb","appVersion":9,"chain":"\xfe\x00","height":1,"lastCertificateHash":"\xfb","nextValidatorsHash":"\xfe\x01",' +
     '"paramsHash":"\xfe\x02","previous":"\xfe\x03","proposer":"","timeMs":18,"txRoot":"\xfb","v":1,"validatorsHash":"\xfe\x01"}',
   'latin1',

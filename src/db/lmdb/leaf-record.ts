@@ -50,7 +50,7 @@ const dictionary = Buffer.from(
 );
 
 /** Dictionary 2: the same for today's leaves, with the markers of digests.ts. Part of the format too. */
-const SPLIT_DICTIONARY = Buffer.concat([
+export const SPLIT_DICTIONARY = Buffer.concat([
   dictionary,
   Buffer.from(
     '"kind":"spooled-record","entries":[{"attributes":{"owners":[{"kind":"ReplicaSet","receivedMs":1,"undecided":"' +
