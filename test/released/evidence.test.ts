@@ -16,6 +16,7 @@ const RELEASES = [
   { commit: '94f669a', layout: 1, rules: 6 },
   { commit: '2611a59', layout: 2, rules: 7 },
   { commit: 'f18d2348', layout: 3, rules: 8 },
+  { commit: '885e109d', layout: 3, rules: 9 },
 ];
 const GO_VERIFIER = 'test/vectors/go';
 const SINCE = '--since=2001-01-01';
@@ -69,12 +70,14 @@ describe.each(RELEASES)('P9: of release $commit', ({ commit, layout, rules }) =>
     const { audited, exports } = history(rules, layout);
     const { chain } = audited;
     const later = Array.from({ length: APP_VERSION_NEWEST - rules }, (_, i) => upgradeMark(sha256, rules + i + 1));
-    decide(
-      chain,
-      later.map((body) => ({ type: 'tombstone', body, replaces: null })),
-    );
-    const epoch = chain.app.epoch();
-    for (const node of epoch?.validators ?? []) chain.run({ kind: 'epoch', node, epoch: epoch!.from, act: 'closed' });
+    if (later.length > 0) {
+      decide(
+        chain,
+        later.map((body) => ({ type: 'tombstone', body, replaces: null })),
+      );
+      const epoch = chain.app.epoch();
+      for (const node of epoch?.validators ?? []) chain.run({ kind: 'epoch', node, epoch: epoch!.from, act: 'closed' });
+    }
     audited.approved();
     expect(chain.app.info().appVersion).toBe(APP_VERSION_NEWEST);
     for (const words of exports) await expectMatch(commit, audited, ...words);

@@ -11,6 +11,7 @@ const RELEASES: Readonly<Record<string, readonly string[]>> = {
   '94f669a': ['evidence'],
   '2611a59': ['approvals', 'period', 'statement'],
   f18d2348: ['approvals', 'period'],
+  '885e109d': ['period'],
 };
 
 let now: Readonly<Record<string, Surface>>;

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { APP_VERSION_NEWEST } from '../../src/ledger/index.ts';
+import { SINCE_VERSION } from '../../src/types/rules.ts';
 import { version } from '../../src/version.ts';
 import { prepareCompany } from '../install/default/site.ts';
 import { buildRelease } from '../install/earlier-release.ts';
@@ -10,24 +11,34 @@ import { Machine } from '../install/machine/machine.ts';
 import type { People } from '../install/people.ts';
 import { compiledPrograms } from '../install/programs.ts';
 
-const RELEASE = { commit: 'f18d2348', version: '0.3.0' };
+const RELEASES = [
+  { commit: '885e109d', version: '0.4.0', rules: 9 },
+  { commit: 'f18d2348', version: '0.3.0', rules: 8 },
+];
 const MEMBERS = ['alice', 'bob', 'carol'];
 
-/** P9: the README's installation of release 0.3.0 is upgraded by docs/operate/upgrade.md, on a real node, while a proposal waits for its second vote. */
+/** P9: the README's installation of an earlier release is upgraded by docs/operate/upgrade.md, on a real node, while a proposal waits for its second vote. */
 export async function soak(): Promise<Readonly<Record<string, number>>> {
+  const figures: Record<string, number> = {};
+  for (const release of RELEASES) figures[`upgradeMs from ${release.version}`] = await upgradeFrom(release);
+  return figures;
+}
+
+async function upgradeFrom(release: (typeof RELEASES)[number]): Promise<number> {
   const dir = mkdtempSync(join(tmpdir(), 'kubectl-chain-default-upgrade-'));
   const { bin, image } = await compiledPrograms(dir);
-  const machine = await Machine.start(dir, [image, await buildRelease(RELEASE, join(dir, 'release'), bin)], [bin]);
+  const machine = await Machine.start(dir, [image, await buildRelease(release, join(dir, 'release'), bin)], [bin]);
   try {
     const { people } = await prepareCompany(machine, dir);
     const open = await installAndPropose(people);
     const startedMs = performance.now();
     await upgradeNode(people);
-    await upgradeRules(people);
+    if (release.rules < APP_VERSION_NEWEST) await upgradeRules(people);
     await finish(people, open);
-    await updatePolicy(people);
+    if (release.rules < SINCE_VERSION.addOns) await updatePolicy(people);
+    await expectOnlyDeployers(people);
     await expectNothingLeft(people);
-    return { upgradeMs: Math.round(performance.now() - startedMs) };
+    return Math.round(performance.now() - startedMs);
   } finally {
     await machine.kill();
     rmSync(dir, { recursive: true, force: true });
@@ -79,6 +90,9 @@ async function finish(people: People, id: string): Promise<void> {
 async function updatePolicy(people: People): Promise<void> {
   await decide(people, 'kubectl chain propose govern shop');
   await people.type('alice', 'kubectl chain install');
+}
+
+async function expectOnlyDeployers(people: People): Promise<void> {
   const write = 'kubectl create secret generic sh.helm.release.v1.web.v1 --type=helm.sh/release.v1 -n shop';
   expect(await people.type('carol', `! ${write}`)).toContain('--deployer');
 }
