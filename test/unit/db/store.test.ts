@@ -71,8 +71,8 @@ describe('a committed block', () => {
     const dir = temporaryFolder();
     const store = await opened(dir);
     const lingering = store.commitBlock(blockOf(1), 600_000);
-    const bodies = ['first', 'second'].map((text) => Buffer.from(text));
-    for (const body of bodies) await store.putBody(hashOf(body), body);
+    const bodies = ['first', 'second'];
+    for (const body of bodies) await store.putBody(hashOf(body), Buffer.from(body));
     expect([store.lastHeight(), store.durableHeight()]).toEqual([1, -1]);
     expect([...store.bodyHashes()].sort()).toEqual(bodies.map(hashOf).sort());
     await store.close();
@@ -83,15 +83,15 @@ describe('a committed block', () => {
   test('that may wait keeps the deletion of a body before its return', async () => {
     const dir = temporaryFolder();
     const store = await opened(dir);
-    const body = Buffer.from('body');
+    const [hash, body] = [hashOf('body'), Buffer.from('body')];
     await Promise.all([
       store.commitBlock(blockOf(1), 600_000),
-      store.putBody(hashOf(body), body),
-      store.deleteBody(hashOf(body)),
+      store.putBody(hash, body),
+      store.deleteBody(hash),
       store.commitBlock(blockOf(2), 600_000),
-      store.putBody(hashOf(body), body),
+      store.putBody(hash, body),
     ]);
-    expect([...store.bodyHashes()]).toEqual([hashOf(body)]);
+    expect([...store.bodyHashes()]).toEqual([hash]);
   });
 
   test('that waits is written after its time, and when the store is closed', async () => {
