@@ -96,7 +96,13 @@ async function run(dir: string, shape: Shape, seconds: number): Promise<Figures>
 }
 
 async function measure(playground: Playground, governed: string, objects: number, seconds: number): Promise<Figures> {
+  const installedMs = performance.now();
   await untilObserving(playground, objects);
+  await until('list its baseline', async () => {
+    await sleep(20 * POLL_INTERVAL_MS);
+    return (await observing(playground))?.looks.every(({ secondsAgo }) => secondsAgo !== null) === true;
+  });
+  const listedMs = performance.now() - installedMs;
   await sleep(seconds * 500);
   const installedPeak = peakBytes(pidOf(playground));
   await playground.stopNode(0);
@@ -124,6 +130,7 @@ async function measure(playground: Playground, governed: string, objects: number
     [PEAK]: [Math.max(installedPeak, peakBytes(pid)) / MB, 'MB'],
     'peak memory after the restart': [peakBytes(pid) / MB, 'MB'],
     'governed objects, as the node estimates': [((await observing(playground))?.memory?.governedBytes ?? 0) / MB, 'MB'],
+    'time from the installation until its baseline is listed': [listedMs, 'ms'],
     'time until it answers': [answersMs, 'ms'],
     'time until it observes': [observesMs, 'ms'],
     'CPU time until it observes': [startCpuMs, 'ms'],
