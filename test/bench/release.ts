@@ -12,6 +12,8 @@ import { cpuMs, endedChildrenCpuMs } from './process-usage.ts';
 const GOVERNED = COMPANY.governed;
 const UNGOVERNED = 'sandbox';
 const ACTS = ['create', 'update'] as const;
+/** Of the objects. kubectl takes ten times as long to compute a patch as a create takes in all. */
+const SHARES = { create: 1, update: 0.1 };
 const PROFILES = ['default', 'single'] as const;
 const IDLE_TURN_MS = 1_000;
 const IDLE_TURNS_MAX = 60;
@@ -32,7 +34,7 @@ interface Options {
   readonly commit: string;
 }
 
-/** Whole commands, in turns with an earlier commit. Each round creates new objects, and updates them. */
+/** Whole commands, in turns with an earlier commit. Each round creates new objects, and updates some. */
 export async function benchRelease(args: readonly string[]): Promise<void> {
   const { values } = parseArgs({
     args: [...args],
@@ -65,7 +67,10 @@ async function measure(profile: Gate['profile'], options: Options): Promise<void
       for (const [{ playground }, rounds] of subjects) {
         const times: Times = {};
         for (const act of ACTS)
-          Object.assign(times, await release(playground as Playground, { act, round, count: options.objects }));
+          Object.assign(
+            times,
+            await release(playground as Playground, { act, round, count: Math.ceil(SHARES[act] * options.objects) }),
+          );
         rounds.push(times);
       }
     report(subjects);
