@@ -12,7 +12,7 @@ import { cpuMs, endedChildrenCpuMs } from './process-usage.ts';
 const GOVERNED = COMPANY.governed;
 const UNGOVERNED = 'sandbox';
 const ACTS = ['create', 'update'] as const;
-/** Of the objects. kubectl takes ten times as long to compute a patch as a create takes in all. */
+/** Of the objects. kubectl takes several times as long to compute a patch as a create takes in all. */
 const SHARES = { create: 1, update: 0.1 };
 const PROFILES = ['default', 'single'] as const;
 const IDLE_TURN_MS = 1_000;
