@@ -25,6 +25,13 @@ describe('the rules that a seed draws', () => {
       expect(rulesOf({ ...options, rules: 3 })).toEqual({ first: 3, last: 3, hasReceipts: false });
   });
 
+  it('have receipts if a pinned version leaves the choice, unless they are turned off', () => {
+    for (const options of all.slice(0, 20)) {
+      expect(rulesOf({ ...options, rules: 7 }).hasReceipts).toBe(true);
+      expect(rulesOf({ ...options, rules: 7, receipts: 'off' }).hasReceipts).toBe(false);
+    }
+  });
+
   it('are those of the run: its chain goes from version 1 to the newest', async () => {
     const seed = drawn.findIndex(({ first }) => first === 1) + 1;
     const world = new World({

@@ -20,7 +20,7 @@ export interface CommandOptions {
   readonly phases?: 'short';
   /** The version of the rules that the chain begins with, and keeps unless a node is outdated; random by default, mostly the newest. */
   readonly rules?: number;
-  /** For rules that leave the choice; random by default. */
+  /** For rules that leave the choice. Default: on with `rules`, else random. */
   readonly receipts?: 'on' | 'off';
   /** Kinds of faults that are left out. */
   readonly without: readonly string[];

@@ -26,7 +26,8 @@ export function rulesOf(options: SimOptions): SimRules {
   const older = prng.chance(0.5) ? APP_VERSION_NEWEST - 1 : prng.between(1, APP_VERSION_NEWEST - 1);
   const isUpgraded = kind === outdated || (rules === undefined && drawsUpgrade);
   const first = rules ?? (isUpgraded ? older : APP_VERSION_NEWEST);
-  const wantsReceipts = receipts === undefined ? drawsReceipts || kind === censor : receipts === 'on';
+  const isDefaultOn = drawsReceipts || rules !== undefined || kind === censor;
+  const wantsReceipts = receipts === undefined ? isDefaultOn : receipts === 'on';
   return {
     first,
     last: isUpgraded ? APP_VERSION_NEWEST : first,

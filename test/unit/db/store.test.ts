@@ -2,8 +2,8 @@ import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import fc from 'fast-check';
-import { openStoreForReading } from '../../../src/db/index.ts';
-import { hashKey } from '../../../src/db/lmdb/key.ts';
+import { openStoreForReading, Table } from '../../../src/db/index.ts';
+import { hashKey, numberKey, stateBucketKey } from '../../../src/db/lmdb/key.ts';
 import { RewritableLmdb } from '../../../src/db/lmdb/rewrite.ts';
 import { blockOf, chain, hashOf, minuteOf, opened, temporaryFolder } from './fixture.ts';
 import type { Hash } from '../../../src/types/brand.ts';
@@ -67,7 +67,7 @@ describe('a committed block', () => {
     expect(store.durableHeight()).toBe(2);
   });
 
-  test('that may wait does not hold up a body, which a crash keeps without it', async () => {
+  test('that may wait does not hold up a body', async () => {
     const dir = temporaryFolder();
     const store = await opened(dir);
     const lingering = store.commitBlock(blockOf(1), 600_000);
@@ -92,6 +92,20 @@ describe('a committed block', () => {
       store.putBody(hash, body),
     ]);
     expect([...store.bodyHashes()]).toEqual([hash]);
+  });
+
+  test('is packed on the disk, and reads the same before and after', async () => {
+    const store = await opened(temporaryFolder());
+    await store.useCompactSchema();
+    const [block, bytes] = [blockOf(1), Buffer.from(`"${hashOf('repeated')}",`.repeat(20))];
+    const writes = { ...block.writes, leaves: [[0, bytes]] as const, buckets: [[1, bytes]] as const };
+    const read = () => [store.block(1), store.readLeaf(0), store.readBucket(1)].map((one) => Buffer.from(one ?? []));
+    const committed = store.commitBlock({ ...block, blockBytes: bytes, writes });
+    expect(read()).toEqual([bytes, bytes, bytes]);
+    await committed;
+    expect(read()).toEqual([bytes, bytes, bytes]);
+    for (const key of [numberKey('block', 1), numberKey('leaf', 0), stateBucketKey(1, store.liveSpace)])
+      expect(store.table.get(key)?.length).toBeLessThan(bytes.length / 2);
   });
 
   test('that waits is written after its time, and when the store is closed', async () => {
@@ -308,4 +322,15 @@ test('a transaction runs while the event loop is busy, as it is with a sync of t
   while (size() === before && performance.now() < deadlineMs);
   expect(size()).toBeGreaterThan(before);
   await written;
+});
+
+test('P8: a write that fails ahead of lingering ones fails them too', async () => {
+  const table = Table.open(temporaryFolder(), { readOnly: false });
+  onTestFinished(() => table.close());
+  const outcomes: string[] = [];
+  const lingering = table.write([[Buffer.from('block'), Buffer.of(1)]], 600_000);
+  lingering.catch(() => outcomes.push('failed'));
+  // LMDB refuses such a long key.
+  await expect(table.writeAhead([[Buffer.alloc(5_000, 1), Buffer.of(1)]])).rejects.toMatchObject({ code: 'STORE_IO' });
+  await expect.poll(() => outcomes).toEqual(['failed']);
 });
