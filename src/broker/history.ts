@@ -34,7 +34,7 @@ export interface History {
 /** Throws BROKER_BAD_REQUEST for an unknown or ambiguous cluster and a misspelt resource, BROKER_UNAVAILABLE. */
 export async function readHistory(nodes: Nodes, query: HistoryQuery): Promise<History> {
   const found = await nodes.askCurrent(async (reader) => {
-    const clusters = documentOf<ClusterId[]>((await reader.state([KEY.clusters])).values, KEY.clusters) ?? [];
+    const clusters = documentOf((await reader.state([KEY.clusters])).values, KEY.clusters) ?? [];
     const [cluster, ...others] = clusters.filter((name) => name === (query.cluster ?? name));
     if (cluster !== undefined && others.length === 0) return historyIn(reader, cluster, query);
     return new ChainError('BROKER_BAD_REQUEST', { field: 'cluster', problem: `must be one of ${clusters.join(', ')}` });

@@ -8,13 +8,11 @@ import { ChainError } from '../errors/chain-error.ts';
 import { UNIT_MS } from '../files/duration.ts';
 import { signTransaction } from '../ledger/index.ts';
 import type { Amendment } from '../modules/amendments/types.ts';
-import { fileKey } from '../modules/notary/state-keys.ts';
+import { fileKey, type NotarisedDocument } from '../modules/notary/state-keys.ts';
 import { orgKey } from '../execution/state-keys.ts';
-import type { NotarisedDocument } from '../modules/notary/notarisation.ts';
 import type { NotarisationPayload, NotarisedFile } from '../modules/notary/types.ts';
 import type { Signer } from '../ports/crypto.ts';
 import type { Hash, OrgId } from '../types/brand.ts';
-import type { Organisation } from '../types/chain.ts';
 import type { Nodes } from './nodes.ts';
 
 /** The first record of one organisation for a file. */
@@ -95,7 +93,7 @@ export class Notary {
     const own = marksIn(values, content).filter((mark) => mark.org === org);
     const [record] = await describe(reader, own);
     if (record !== undefined) return { record };
-    const member = documentOf<Organisation>(values, orgKey(org))?.members.find((one) => one.name === name);
+    const member = documentOf(values, orgKey(org))?.members.find((one) => one.name === name);
     if (member === undefined) return { keyProblem: 'the chain has no such member' };
     if (member.key !== signer.publicKey) return { keyProblem: 'the chain has another key for it' };
     return member.frozen === true ? { keyProblem: 'its key is frozen' } : {};
@@ -133,7 +131,7 @@ export class Notary {
 }
 
 const marksIn = (values: ReadonlyMap<string, Uint8Array | undefined>, content: Hash): readonly Mark[] =>
-  documentOf<NotarisedDocument>(values, fileKey(content))?.marks ?? [];
+  documentOf(values, fileKey(content))?.marks ?? [];
 
 const recordsOf = async (reader: ChainReader, marks: readonly Mark[]): Promise<readonly VerifiedRecord[]> =>
   (await reader.leaves(marks.map(({ leaf }) => leaf))).map((leaf) => recordOf(leaf));

@@ -11,11 +11,11 @@ export async function amendmentsOf(
   records: readonly number[],
 ): Promise<ReadonlyMap<number, Amendment>> {
   if (records.length === 0) return new Map();
-  const listed = documentOf<number[]>((await reader.state([AMENDED_KEY])).values, AMENDED_KEY) ?? [];
+  const listed = documentOf((await reader.state([AMENDED_KEY])).values, AMENDED_KEY) ?? [];
   const amended = listed.filter((index) => records.includes(index));
   if (amended.length === 0) return new Map();
   const { values } = await reader.state(amended.map(amendmentKey));
-  return new Map(amended.map((index) => [index, documentOf<Amendment>(values, amendmentKey(index)) as Amendment]));
+  return new Map(amended.map((index) => [index, documentOf(values, amendmentKey(index)) as Amendment]));
 }
 
 /** The state entries for the bundle of a record. Released verifiers refuse the entry of an amendment, so it is added only if it contradicts the record. */

@@ -12,7 +12,6 @@ import {
   type LoadedGenesis,
 } from '../ledger/index.ts';
 import { LOSSES_KEY } from '../modules/gaps/state-keys.ts';
-import type { DataLoss } from '../modules/gaps/types.ts';
 import type { Hash } from '../types/brand.ts';
 import type { Json } from '../types/json.ts';
 import { SINCE_VERSION } from '../types/rules.ts';
@@ -146,7 +145,7 @@ export class Heads {
       .get(endpoint, statePath([LOSSES_KEY]))
       .then((answer) => stateValues(anyHead, [LOSSES_KEY], answer, endpoint))
       .catch(() => undefined);
-    const loss = state && lossOf(documentOf<DataLoss[]>(state.values, LOSSES_KEY), seen);
+    const loss = state && lossOf(documentOf(state.values, LOSSES_KEY), seen);
     return loss && new ChainError('CLIENT_DATA_LOSS', { seen: seen.height, loss: describeLoss(loss) });
   }
 

@@ -4,6 +4,7 @@ import { parseDocument } from '../execution/documents.ts';
 import type { Json } from '../types/json.ts';
 import { listOf, malformed, objectOf } from './answer.ts';
 import type { Answer } from './transport.ts';
+import type { StateKey } from '../types/brand.ts';
 
 export interface StateValues {
   /** The head that the values are proven against. */
@@ -13,7 +14,7 @@ export interface StateValues {
 }
 
 /** The parsed value of a verified state key; undefined if it is proven absent. */
-export function documentOf<T>(values: StateValues['values'], key: string): T | undefined {
+export function documentOf<T>(values: StateValues['values'], key: StateKey<T>): T | undefined {
   const bytes = values.get(key);
   return bytes === undefined ? undefined : parseDocument<T>(bytes);
 }

@@ -14,25 +14,21 @@ import type { Policy } from '../governance/policy.ts';
 import { upgradeMark } from '../ledger/app-version.ts';
 import type { ReadDocuments } from './documents.ts';
 import type { Chain, Execution } from './execution.ts';
-import { userBindingKey, clusterKey, KEY, orgKey, policyKey, tombstoneKey } from './state-keys.ts';
+import {
+  userBindingKey,
+  clusterKey,
+  KEY,
+  orgKey,
+  policyKey,
+  tombstoneKey,
+  type Meta,
+  type PolicyDocument,
+} from './state-keys.ts';
 import { listOf } from './lists.ts';
 import { faultyMax } from '../math/quorum.ts';
 
-/** As stored under `policy/<name>`. */
-export interface PolicyDocument extends Policy {
-  readonly sinceHeight: number;
-}
-
-export interface Meta {
-  readonly height: number;
-  readonly timeMs: number;
-  /** Id of the last proposal. */
-  readonly proposals: number;
-  readonly appVersion: number;
-}
-
 export function metaOf(docs: ReadDocuments): Meta {
-  return docs.get<Meta>(KEY.meta) as Meta;
+  return docs.get(KEY.meta) as Meta;
 }
 
 /** The version of the rules for the next block. */
@@ -43,15 +39,15 @@ export function nextAppVersion(docs: ReadDocuments, sha256: Sha256): number {
 }
 
 export function organisations(docs: ReadDocuments): readonly Organisation[] {
-  return listOf(docs, KEY.orgs).map((name) => docs.get<Organisation>(orgKey(name)) as Organisation);
+  return listOf(docs, KEY.orgs).map((name) => docs.get(orgKey(name)) as Organisation);
 }
 
 export function organisation(docs: ReadDocuments, name: OrgId): Organisation | undefined {
-  return docs.get<Organisation>(orgKey(name));
+  return docs.get(orgKey(name));
 }
 
 export function clusterRecord(docs: ReadDocuments, name: string): ClusterRecord | undefined {
-  return docs.get<ClusterRecord>(clusterKey(name));
+  return docs.get(clusterKey(name));
 }
 
 /** Throws LEDGER_CLUSTER_UNKNOWN. */
@@ -66,7 +62,7 @@ export function clusterRecords(docs: ReadDocuments): readonly ClusterRecord[] {
 }
 
 export function configPolicy(docs: ReadDocuments): ConfigPolicy {
-  return docs.get<ConfigPolicy>(KEY.configPolicy) as ConfigPolicy;
+  return docs.get(KEY.configPolicy) as ConfigPolicy;
 }
 
 /** Who is responsible for a Kubernetes user; undefined if nobody is. */
@@ -76,11 +72,11 @@ export function userBindingOf(
   cluster: string,
   user: string,
 ): UserBinding | undefined {
-  return docs.get<UserBinding>(userBindingKey(chain.sha256, cluster, user));
+  return docs.get(userBindingKey(chain.sha256, cluster, user));
 }
 
 export function readPolicies(docs: ReadDocuments): readonly Policy[] {
-  return listOf(docs, KEY.policies).map((name) => docs.get<PolicyDocument>(policyKey(name)) as PolicyDocument);
+  return listOf(docs, KEY.policies).map((name) => docs.get(policyKey(name)) as PolicyDocument);
 }
 
 export function activePolicies(x: Execution): readonly Policy[] {

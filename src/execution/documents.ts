@@ -1,6 +1,7 @@
 import type { StateReader } from '../ports/state.ts';
 import { canonicalJson, utf8Decode } from '../codec/index.ts';
 import type { StateOverlay } from '../ledger/state/state-overlay.ts';
+import type { StateKey } from '../types/brand.ts';
 
 /** For code that only reads: the documents of a block in execution, or of the committed state. */
 export type ReadDocuments = Pick<DocumentReader, 'get'>;
@@ -29,7 +30,7 @@ export class DocumentReader {
     for (const key of changed) this.parsed.delete(key);
   }
 
-  get<T>(key: string): T | undefined {
+  get<T>(key: StateKey<T>): T | undefined {
     const known = this.parsed.get(key);
     if (known !== undefined) return known === ABSENT ? undefined : (known as T);
     const bytes = this.#state.get(key);
@@ -58,12 +59,12 @@ export class Documents extends DocumentReader {
     this.#below = below;
   }
 
-  override get<T>(key: string): T | undefined {
-    if (this.#below !== undefined && !this.#written.has(key)) return this.#below.get<T>(key);
-    return super.get<T>(key);
+  override get<T>(key: StateKey<T>): T | undefined {
+    if (this.#below !== undefined && !this.#written.has(key)) return this.#below.get(key);
+    return super.get(key);
   }
 
-  put(key: string, value: object): void {
+  put<T extends object>(key: StateKey<T>, value: NoInfer<T>): void {
     this.#written.add(key);
     this.#overlay.put(key, canonicalJson(value));
     this.parsed.set(key, value);

@@ -1,19 +1,13 @@
 import type { Execution } from './execution.ts';
-import { KEY } from './state-keys.ts';
+import { KEY, type Due } from './state-keys.ts';
 import type { ReadDocuments } from './documents.ts';
-
-/** A transition that only depends on time. `id` names it: `<proposal>/<what>[/<change>]`. */
-export interface Due {
-  readonly dueMs: number;
-  readonly id: string;
-}
 
 /** At most this many run in one block; the others run first in the next one. */
 const DUE_PER_BLOCK_MAX = 100;
 
 /** All scheduled transitions, by (dueMs, id). The limits for open proposals and for their changes bound the list. */
 export function dueList(docs: ReadDocuments): readonly Due[] {
-  return docs.get<{ readonly due: readonly Due[] }>(KEY.due)?.due ?? [];
+  return docs.get(KEY.due)?.due ?? [];
 }
 
 export function addDue(x: Execution, ...added: readonly Due[]): void {

@@ -1,4 +1,4 @@
-import type { Hash, PublicKeyHex, OrgId, ValidatorId } from '../types/brand.ts';
+import type { Hash, PublicKeyHex, OrgId, ValidatorId, StateKey } from '../types/brand.ts';
 import type { Validator, AppState } from '../types/chain.ts';
 import type { CryptoBackend, Sha256, VerifyEd25519 } from '../ports/crypto.ts';
 import type { ExecutedBlock } from '../ports/application.ts';
@@ -86,7 +86,10 @@ export interface Execution {
   /** Proposals that left the state at the start of this block. */
   readonly retired: number[];
   /** Expiring keys that this block wrote. */
-  readonly expiring: ((Expiring | ExpiringByHeight) & { readonly key: string })[];
+  readonly expiring: (
+    | (Expiring & { readonly key: StateKey<Partial<Expiring>> })
+    | (ExpiringByHeight & { readonly key: StateKey<Partial<ExpiringByHeight>> })
+  )[];
 }
 
 /** The result of a handler whose transaction had an effect. */

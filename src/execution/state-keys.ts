@@ -1,33 +1,73 @@
-import type { Hash } from '../types/brand.ts';
+import type { Hash, StateKey, OrgId, ClusterId } from '../types/brand.ts';
 import type { Sha256 } from '../ports/crypto.ts';
 import { stateKey } from '../ledger/state/state-key.ts';
+import type { ChainParams, ConfigPolicy, Validator, Organisation, ClusterRecord, UserBinding } from '../types/chain.ts';
+import type { ExpiringByHeight, Expiring } from './documents.ts';
+import type { Policy } from '../governance/policy.ts';
 
 /** Keys of the state that all modules read; each module has its own in its `state-keys.ts`. Names of objects and users may be long or contain any character: `stateKey` limits them. */
 export const KEY = {
-  meta: 'meta',
-  params: 'params',
-  configPolicy: 'config-policy',
-  validators: 'validators',
-  orgs: 'list/orgs',
-  policies: 'list/policies',
-  clusters: 'list/clusters',
-  due: 'due/list',
+  meta: 'meta' as StateKey<Meta>,
+  params: 'params' as StateKey<ChainParams>,
+  configPolicy: 'config-policy' as StateKey<ConfigPolicy>,
+  validators: 'validators' as StateKey<readonly Validator[]>,
+  orgs: 'list/orgs' as StateKey<readonly OrgId[]>,
+  policies: 'list/policies' as StateKey<readonly string[]>,
+  clusters: 'list/clusters' as StateKey<readonly ClusterId[]>,
+  due: 'due/list' as StateKey<{ readonly due: readonly Due[] }>,
 } as const;
 
 /** Keys that leave the state at the start of this block. */
-export const heightExpiryKey = (height: number): string => `passing/${height}`;
-export const userBindingsKey = (cluster: string): string => `list/bindings/${cluster}`;
-export const orgKey = (org: string): string => `org/${org}`;
-export const clusterKey = (cluster: string): string => `cluster/${cluster}`;
+export const heightExpiryKey = (height: number) =>
+  `passing/${height}` as StateKey<readonly StateKey<Partial<ExpiringByHeight>>[]>;
+export const userBindingsKey = (cluster: string) => `list/bindings/${cluster}` as StateKey<readonly string[]>;
+export const orgKey = (org: string) => `org/${org}` as StateKey<Organisation>;
+export const clusterKey = (cluster: string) => `cluster/${cluster}` as StateKey<ClusterRecord>;
 /** A version that a vote on exemptions made. No record contains it, and evidence of its approvals needs it. */
-export const policyVersionKey = (digest: string): string => `policy-version/${digest}`;
-export const policyKey = (name: string): string => `policy/${name}`;
+export const policyVersionKey = (digest: string) => `policy-version/${digest}` as StateKey<Policy>;
+export const policyKey = (name: string) => `policy/${name}` as StateKey<PolicyDocument>;
 /** A body that was erased by vote. */
-export const tombstoneKey = (body: Hash): string => `tombstone/${body}`;
-export const naturalKeyKey = (hash: Hash): string => `nk/${hash}`;
-export const expiryQueueKey = (horizonMs: number): string => `expiry/${horizonMs}`;
-export const expiryEntryKey = (horizonMs: number, sequence: number): string => `expiry/${horizonMs}/${sequence}`;
+export const tombstoneKey = (body: Hash) => `tombstone/${body}` as StateKey<{ readonly height: number }>;
+export const naturalKeyKey = (hash: Hash) => `nk/${hash}` as StateKey<NaturalKeyDocument>;
+export const expiryQueueKey = (horizonMs: number) => `expiry/${horizonMs}` as StateKey<Queue>;
+export const expiryEntryKey = (horizonMs: number, sequence: number) =>
+  `expiry/${horizonMs}/${sequence}` as StateKey<Entry>;
 
-export function userBindingKey(sha256: Sha256, cluster: string, user: string): string {
+export function userBindingKey(sha256: Sha256, cluster: string, user: string): StateKey<UserBinding> {
   return stateKey(sha256, 'binding', cluster, user);
+}
+
+export interface Meta {
+  readonly height: number;
+  readonly timeMs: number;
+  /** Id of the last proposal. */
+  readonly proposals: number;
+  readonly appVersion: number;
+}
+
+/** A transition that only depends on time. `id` names it: `<proposal>/<what>[/<change>]`. */
+export interface Due {
+  readonly dueMs: number;
+  readonly id: string;
+}
+
+/** As stored under `policy/<name>`. */
+export interface PolicyDocument extends Policy {
+  readonly sinceHeight: number;
+}
+
+/** Stored under `nk/<hash>`, until the transaction could not be executed any more. */
+export interface NaturalKeyDocument extends Partial<Expiring & ExpiringByHeight> {
+  readonly tx: Hash;
+  readonly leaf: number;
+}
+
+export interface Queue {
+  readonly head: number;
+  readonly tail: number;
+}
+
+export interface Entry {
+  untilMs: number;
+  readonly keys: StateKey<Partial<Expiring>>[];
 }

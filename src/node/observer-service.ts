@@ -5,9 +5,8 @@ import { DetectorHealth } from '../observer/health.ts';
 import { ONLY_DRAINS } from '../governance/free-writes.ts';
 import { nativeBackend } from '../crypto/index.ts';
 import { observerKey } from '../modules/admission/state-keys.ts';
-import { OBSERVER_HEARTBEAT_MS, type ObserverDocument } from '../modules/admission/observation.ts';
+import { OBSERVER_HEARTBEAT_MS } from '../modules/admission/observation.ts';
 import { expectedHooksKey } from '../modules/findings/state-keys.ts';
-import type { Released } from '../modules/proposals/release.ts';
 import type { AdmissionLedger } from '../ports/admission-ledger.ts';
 import type { ClusterId } from '../types/brand.ts';
 import type { Validator } from '../types/chain.ts';
@@ -126,7 +125,7 @@ export class ObserverService {
   async #reportSight(cluster: ClusterId): Promise<void> {
     const { host, self } = this.#deps;
     const status = this.status();
-    const parts = stateDocument<readonly Released[]>(host.app, RELEASES_KEY) ?? [];
+    const parts = stateDocument(host.app, RELEASES_KEY) ?? [];
     const hasRelease = parts.some((part) => part.cluster === cluster);
     if (status === null) return;
     const looks = status.looks.filter(({ name }) => NEEDED_CHECKS.includes(name));
@@ -135,7 +134,7 @@ export class ObserverService {
     );
     // It has just started.
     if (!isBlind && looks.some(({ secondsAgo }) => secondsAgo === null)) return;
-    const reported = stateDocument<ObserverDocument>(host.app, observerKey(cluster, self.id))?.sight;
+    const reported = stateDocument(host.app, observerKey(cluster, self.id))?.sight;
     const isNews = isBlind ? this.#mustTellBlindness(cluster) : reported?.sees === false;
     if (!hasRelease && !isNews) return;
     const isCurrent = reported?.sees === !isBlind && Date.now() - reported.atMs < OBSERVER_HEARTBEAT_MS;

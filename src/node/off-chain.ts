@@ -22,7 +22,7 @@ export interface OffChain {
 
 export function offChainParts({ config, self, host, own, log, info, warn, now }: NodeCore): OffChain {
   const { app, mesh, store } = host;
-  const clusters = (): readonly ClusterId[] => stateDocument<readonly ClusterId[]>(app, KEY.clusters) ?? [];
+  const clusters = (): readonly ClusterId[] => stateDocument(app, KEY.clusters) ?? [];
   const clusterKeys = new ClusterKeys({
     dir: join(config.dataDir, 'cluster-keys'),
     self: self.id,

@@ -18,7 +18,7 @@ export function checkProposal(reader: Application & LedgerReader, envelope: Uint
   const { payload } = decodeTransaction(envelope, nativeBackend.sha256);
   if (payload.kind !== 'proposal') return;
   const added = payload.config.flatMap((change) => (change.type === 'cluster-put' ? [change.cluster] : []));
-  const names = [...(stateDocument<readonly string[]>(reader, KEY.clusters) ?? []), ...added.map(({ name }) => name)];
+  const names = [...(stateDocument(reader, KEY.clusters) ?? []), ...added.map(({ name }) => name)];
   // The same proposal may extend a gate to the namespaces of its policies.
   const clusters = [...new Set(names)].map((name) => ({
     name,

@@ -6,8 +6,8 @@ import { notice, type Notice, type NoticeReader } from './notices.ts';
 
 /** The start and the end of each access for an incident, and each of its recent uses under a key of its own. */
 export function accessNotices(reader: NoticeReader): readonly [string, Notice][] {
-  return (stateDocument<readonly string[]>(reader, ACCESSES_KEY) ?? [])
-    .flatMap((id) => stateDocument<Access>(reader, accessKey(id)) ?? [])
+  return (stateDocument(reader, ACCESSES_KEY) ?? [])
+    .flatMap((id) => stateDocument(reader, accessKey(id)) ?? [])
     .flatMap(noticesOf);
 }
 

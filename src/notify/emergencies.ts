@@ -2,8 +2,7 @@ import { breakGlassKey, BRAKES_KEY } from '../modules/emergency/state-keys.ts';
 import { KEY, orgKey } from '../execution/state-keys.ts';
 import { stateDocument } from '../replica/state-document.ts';
 import type { OrgId } from '../types/brand.ts';
-import type { Organisation } from '../types/chain.ts';
-import type { Brake, BreakGlass } from '../modules/emergency/types.ts';
+import type { Brake } from '../modules/emergency/types.ts';
 import { notice, type Notice, type NoticeReader } from './notices.ts';
 import { escapeForChat } from './escape.ts';
 import { accessNotices } from './access.ts';
@@ -20,8 +19,8 @@ const ENDS: { readonly [kind: string]: readonly [eventType: string, text: string
  * has its own key, so the next one of the same organisation is told too.
  */
 export function emergenciesOf(reader: NoticeReader, own: OrgId, nowMs: number): ReadonlyMap<string, Notice> {
-  const orgs = stateDocument<readonly OrgId[]>(reader, KEY.orgs) ?? [];
-  const brakes = stateDocument<readonly Brake[]>(reader, BRAKES_KEY) ?? [];
+  const orgs = stateDocument(reader, KEY.orgs) ?? [];
+  const brakes = stateDocument(reader, BRAKES_KEY) ?? [];
   return new Map([
     ...brakes.filter(({ untilMs }) => nowMs < untilMs).map(brakeNotice),
     ...orgs.flatMap((org) => [...breakGlassNotices(reader, org, own), ...keyNotices(reader, org)]),
@@ -45,7 +44,7 @@ function brakeNotice({ org, member, clusters, sinceMs, untilMs }: Brake): [strin
 }
 
 function breakGlassNotices(reader: NoticeReader, org: OrgId, own: OrgId): readonly [string, Notice][] {
-  const { open, unratified } = stateDocument<BreakGlass>(reader, breakGlassKey(org)) ?? { open: null, unratified: [] };
+  const { open, unratified } = stateDocument(reader, breakGlassKey(org)) ?? { open: null, unratified: [] };
   const ended = unratified.map(({ id, member, uses, proposal, isOverdue }): [string, Notice] => {
     const data = { org, member, records: uses, proposal };
     const what = `${org}/${escapeForChat(member)} made changes without votes (${uses.length})`;
@@ -73,7 +72,7 @@ function breakGlassNotices(reader: NoticeReader, org: OrgId, own: OrgId): readon
 }
 
 function keyNotices(reader: NoticeReader, org: OrgId): readonly [string, Notice][] {
-  const members = stateDocument<Organisation>(reader, orgKey(org))?.members ?? [];
+  const members = stateDocument(reader, orgKey(org))?.members ?? [];
   return members.flatMap(({ name, key, frozen }) => {
     const text = `the key of ${org}/${escapeForChat(name)} is frozen: nothing that it signs counts`;
     return frozen === true

@@ -21,7 +21,7 @@ export function expiry(endMs: number, nowMs: number): Pick<Condition, 'state' | 
 /** The members of `own` whose last tickets for a cluster expire soon, or did so recently. A company that does not renew them is then left in peace. */
 export function expiringTickets(reader: NoticeReader, own: OrgId, nowMs: number): readonly Condition[] {
   const members = reader.organisation(own)?.members ?? [];
-  const held = (stateDocument<readonly Tickets[]>(reader, TICKETS_KEY) ?? []).filter(
+  const held = (stateDocument(reader, TICKETS_KEY) ?? []).filter(
     ({ org, member }) =>
       org === own && members.some(({ name, roles }) => name === member && roles.includes('emergency')),
   );

@@ -3,13 +3,12 @@ import { describeRestriction } from '../governance/progress/restriction.ts';
 import { progressText } from '../governance/progress/text.ts';
 import { isAsked } from '../governance/tally.ts';
 import { isLive, unusedCount } from '../governance/transitions.ts';
-import type { OpenFindings } from '../modules/findings/finding.ts';
 import { decodeDetails } from '../modules/proposals/details.ts';
 import { KEY } from '../execution/state-keys.ts';
 import { openFindingsKey } from '../modules/findings/state-keys.ts';
 import type { LedgerReader } from '../ports/ledger-reader.ts';
 import { stateDocument } from '../replica/state-document.ts';
-import type { OrgId } from '../types/brand.ts';
+import type { OrgId, StateKey } from '../types/brand.ts';
 import type { Finding } from '../modules/findings/types.ts';
 import type { Json } from '../types/json.ts';
 import type { CommentExcerpt, Proposal } from '../modules/proposals/types.ts';
@@ -44,15 +43,15 @@ export interface Message {
 }
 
 export function listsOf(reader: NoticeReader): readonly List[] {
-  const last = stateDocument<{ readonly proposals: number }>(reader, KEY.meta)?.proposals ?? 0;
-  const open = stateDocument<readonly number[]>(reader, LIVE_PROPOSALS_KEY) ?? [];
-  const clusters = stateDocument<readonly string[]>(reader, KEY.clusters) ?? [];
+  const last = stateDocument(reader, KEY.meta)?.proposals ?? 0;
+  const open = stateDocument(reader, LIVE_PROPOSALS_KEY) ?? [];
+  const clusters = stateDocument(reader, KEY.clusters) ?? [];
   return [
     { name: 'proposal', last, open },
-    { name: 'comment', last: stateDocument<{ readonly last: number }>(reader, COMMENTS_KEY)?.last ?? 0, open: [] },
+    { name: 'comment', last: stateDocument(reader, COMMENTS_KEY)?.last ?? 0, open: [] },
     ...clusters.map((cluster) => ({
       name: `finding/${cluster}`,
-      ...(stateDocument<OpenFindings>(reader, openFindingsKey(cluster)) ?? { last: 0, open: [] }),
+      ...(stateDocument(reader, openFindingsKey(cluster)) ?? { last: 0, open: [] }),
     })),
   ];
 }
@@ -66,12 +65,12 @@ export function noticeOf(
   detailsOf?: LocalDetails,
 ): Notice | undefined {
   if (key.startsWith('comment/')) {
-    const comment = stateDocument<CommentExcerpt>(reader, key);
+    const comment = stateDocument(reader, key as StateKey<CommentExcerpt>);
     return comment && { eventType: 'added', isLast: true, message: () => aboutComment(comment) };
   }
   const [, id] = /^proposal\/(\d+)$/.exec(key) ?? [];
   if (id === undefined) {
-    const finding = stateDocument<Finding>(reader, key);
+    const finding = stateDocument(reader, key as StateKey<Finding>);
     if (finding === undefined) return undefined;
     const isOpen = isOpenFinding(finding);
     return { eventType: isOpen ? 'open' : 'closed', isLast: !isOpen, message: () => aboutFinding(finding) };

@@ -4,8 +4,8 @@ import type { KubeHttp } from '../kube/kube-http.ts';
 import { toHex, utf8Encode } from '../codec/index.ts';
 import { nativeBackend } from '../crypto/index.ts';
 import { KEY } from '../execution/state-keys.ts';
-import { taskKey, TASKS_KEY } from '../modules/tasks/state-keys.ts';
-import { isRevealed, resultCommitmentOf, type Task, type TaskPart } from '../modules/tasks/task.ts';
+import { taskKey, TASKS_KEY, type TaskPart } from '../modules/tasks/state-keys.ts';
+import { isRevealed, resultCommitmentOf } from '../modules/tasks/task.ts';
 import { keyMakerOf } from '../execution/active-config.ts';
 import type { LedgerReader } from '../ports/ledger-reader.ts';
 import { stateDocument } from '../replica/state-document.ts';
@@ -38,11 +38,11 @@ interface SealedResult {
 /** Reports what the Jobs of tasks wrote in this cluster, if this organisation is its reporter. Rejects if it cannot read the cluster. */
 export async function reportTaskResults(deps: Deps): Promise<void> {
   const { cluster, org, reader, now } = deps;
-  const ids = stateDocument<readonly number[]>(reader, TASKS_KEY) ?? [];
+  const ids = stateDocument(reader, TASKS_KEY) ?? [];
   const record = reader.cluster(cluster);
   if (ids.length === 0 || record === undefined) return;
   for (const id of ids) {
-    const task = stateDocument<Task>(reader, taskKey(id));
+    const task = stateDocument(reader, taskKey(id));
     const part = task?.parts.find((one) => one.cluster === cluster);
     // Who has sealed a result shows it, also if the cluster has other webhooks by then.
     const speaker = part?.sealed?.org ?? keyMakerOf(record);
@@ -69,7 +69,7 @@ async function reportPart(deps: Deps, { proposal, sealed, report }: TaskPart, is
   }
   if (kept === undefined) return;
   // All members may read what their Job computed.
-  await keepBody(hashOf(kept.text), utf8Encode(kept.text), stateDocument<readonly OrgId[]>(reader, KEY.orgs) ?? []);
+  await keepBody(hashOf(kept.text), utf8Encode(kept.text), stateDocument(reader, KEY.orgs) ?? []);
   await publishResult(proposal, hashOf(kept.text), kept.secret);
 }
 

@@ -63,7 +63,7 @@ export class BodyRetention {
 
   async #erase(): Promise<void> {
     const { app, store, log } = this.#deps;
-    const erased = stateDocument<readonly Hash[]>(app, ERASED_KEY) ?? [];
+    const erased = stateDocument(app, ERASED_KEY) ?? [];
     try {
       await store.eraseBodies(erased.filter((hash) => !this.#upgradeMarks.has(hash)));
     } catch (error) {

@@ -1,4 +1,3 @@
-import type { Released } from '../modules/proposals/release.ts';
 import type { LedgerReader } from '../ports/ledger-reader.ts';
 import type { Proposal } from '../modules/proposals/types.ts';
 import { stateDocument } from './state-document.ts';
@@ -10,9 +9,7 @@ type Missing = 'voting' | 'waiting' | 'expired';
 export function missingChanges(
   reader: Pick<LedgerReader, 'stateGet' | 'proposal'>,
 ): readonly { readonly cluster: string; readonly state: Missing; readonly count: number }[] {
-  const parts = (stateDocument<readonly Released[]>(reader, RELEASES_KEY) ?? []).flatMap(
-    ({ proposal }) => reader.proposal(proposal) ?? [],
-  );
+  const parts = (stateDocument(reader, RELEASES_KEY) ?? []).flatMap(({ proposal }) => reader.proposal(proposal) ?? []);
   const approved = parts.filter(({ state }) => state === 'APPROVED');
   const newest = new Map(approved.map(({ cluster, id }) => [cluster, id]));
   return parts.flatMap((part) => {

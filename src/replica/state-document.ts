@@ -1,6 +1,7 @@
 import { utf8Decode } from '../codec/index.ts';
 import type { ReadDocuments } from '../execution/documents.ts';
 import type { LedgerReader } from '../ports/ledger-reader.ts';
+import type { StateKey } from '../types/brand.ts';
 
 type Reader = Pick<LedgerReader, 'stateGet'>;
 
@@ -11,12 +12,12 @@ export function stateText(reader: Reader, key: string): string | undefined {
 }
 
 /** The parsed document. Its type is not checked, because only the state machine writes there. */
-export function stateDocument<T>(reader: Reader, key: string): T | undefined {
+export function stateDocument<T>(reader: Reader, key: StateKey<T>): T | undefined {
   const text = stateText(reader, key);
   return text === undefined ? undefined : (JSON.parse(text) as T);
 }
 
 /** The same for the functions of the rules that only read. */
 export function committedDocuments(reader: Reader): ReadDocuments {
-  return { get: <T>(key: string) => stateDocument<T>(reader, key) };
+  return { get: <T>(key: StateKey<T>) => stateDocument(reader, key) };
 }

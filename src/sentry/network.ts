@@ -4,10 +4,9 @@ import { ChainError } from '../errors/chain-error.ts';
 import { KEY } from '../execution/state-keys.ts';
 import { JOINERS_KEY, NEWEST_SET_KEY, setKey } from '../modules/committee/state-keys.ts';
 import { engineReportKey, ENGINES_KEY } from '../modules/engine/state-keys.ts';
-import type { EnginePeriod, EngineReport } from '../modules/engine/types.ts';
 import type { CometGenesis } from '../replica/cometbft/genesis.ts';
 import { Departures, IdLimit, reportedPeers, type CometPeers } from '../replica/cometbft/peers.ts';
-import type { ChainParams, Validator, ValidatorSet } from '../types/chain.ts';
+import type { ChainParams, ValidatorSet } from '../types/chain.ts';
 
 /** What a sentry must know of the chain. */
 export interface CometNetwork {
@@ -36,13 +35,13 @@ export function sentryView(org: string, id: string, restartHeight = 0): SentryVi
 export async function readNetwork(reader: ChainReader, view: SentryView): Promise<CometNetwork | null> {
   const { org, id, restartHeight, idLimit, departures, sets } = view;
   const { head, values } = await reader.state([ENGINES_KEY, KEY.params, KEY.validators, JOINERS_KEY, NEWEST_SET_KEY]);
-  const period = documentOf<readonly EnginePeriod[]>(values, ENGINES_KEY)?.at(-1);
+  const period = documentOf(values, ENGINES_KEY)?.at(-1);
   if (period?.engine !== 'cometbft') return null;
-  const validators = documentOf<readonly Validator[]>(values, KEY.validators) ?? [];
-  const orgs = [...validators.map((each) => each.org), ...(documentOf<readonly string[]>(values, JOINERS_KEY) ?? [])];
+  const validators = documentOf(values, KEY.validators) ?? [];
+  const orgs = [...validators.map((each) => each.org), ...(documentOf(values, JOINERS_KEY) ?? [])];
   const reported = (await reader.state(orgs.map(engineReportKey))).values;
   const nodeOf = (name: string) => {
-    const node = documentOf<EngineReport>(reported, engineReportKey(name))?.cometbft;
+    const node = documentOf(reported, engineReportKey(name))?.cometbft;
     return node ? [idLimit.apply(name, node)] : [];
   };
   const firstHeight = Math.max(period.fromHeight, restartHeight);
@@ -52,7 +51,7 @@ export async function readNetwork(reader: ChainReader, view: SentryView): Promis
     throw new ChainError('NODE_NOT_READY', {
       reason: `engine.restartHeight is ${firstHeight}, and the last block is ${height}`,
     });
-  const newest = documentOf<Pick<ValidatorSet, 'n'>>(values, NEWEST_SET_KEY)?.n ?? 0;
+  const newest = documentOf(values, NEWEST_SET_KEY)?.n ?? 0;
   const first = sets.get(firstHeight) ?? (await readSetAt(reader, firstHeight, newest));
   sets.set(firstHeight, first);
   const generation = departures.count([...orgs, ...validators.map(({ voteKey }) => voteKey)]);
@@ -67,7 +66,7 @@ export async function readNetwork(reader: ChainReader, view: SentryView): Promis
       initialHeight: firstHeight + first.n,
       voteKeys: first.validators.map(({ voteKey }) => voteKey),
     },
-    params: documentOf<ChainParams>(values, KEY.params) as ChainParams,
+    params: documentOf(values, KEY.params) as ChainParams,
     validators: validators.length,
     peers: { ...peers, ids: new Set([...peers.ids, ...behind]) },
   };
@@ -76,7 +75,7 @@ export async function readNetwork(reader: ChainReader, view: SentryView): Promis
 /** From the state, not from the handovers: there a node can leave out changes that undo each other, and so falsify the number of the set. */
 async function readSetAt(reader: ChainReader, height: number, newest: number): Promise<ValidatorSet> {
   for (let n = newest; ; n -= 1) {
-    const set = documentOf<ValidatorSet>((await reader.state([setKey(n)])).values, setKey(n)) as ValidatorSet;
+    const set = documentOf((await reader.state([setKey(n)])).values, setKey(n)) as ValidatorSet;
     if (set.fromHeight <= height) return set;
   }
 }

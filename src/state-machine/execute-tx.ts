@@ -1,11 +1,11 @@
 import type { LeafIndex } from '../types/brand.ts';
 import type { DecodedTransaction } from '../ledger/transaction.ts';
-import { checkNaturalKey, type NaturalKeyDocument, naturalKeyOf } from './natural-key.ts';
+import { checkNaturalKey, naturalKeyOf } from './natural-key.ts';
 import { checkTerms, EXPIRED_RECORDED_MS, signerOf, checkRules } from './admit-tx.ts';
 import { INCLUSION_WINDOW_BLOCKS } from '../modules/receipts/epoch.ts';
 import { attempt, NO_PREV, txResult, type Execution, type Outcome } from '../execution/execution.ts';
 import { putExpiring, putUntilHeight } from '../execution/expiry.ts';
-import { naturalKeyKey } from '../execution/state-keys.ts';
+import { naturalKeyKey, type NaturalKeyDocument } from '../execution/state-keys.ts';
 import { isRefusal } from '../execution/refusal.ts';
 import { isHeightBound } from '../modules/receipts/height-bound.ts';
 import { isExpired } from '../modules/receipts/time-limit.ts';

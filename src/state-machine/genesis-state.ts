@@ -6,7 +6,7 @@ import { checkFeasible, checkSecondVoter } from '../governance/feasibility.ts';
 import { POLICIES_MAX } from '../governance/policy.ts';
 import { checkPolicyName, parsePolicySpec } from '../governance/policy-parse.ts';
 import { policyDigest } from '../ledger/version-hash.ts';
-import { readPolicies, type Meta, type PolicyDocument } from '../execution/active-config.ts';
+import { readPolicies } from '../execution/active-config.ts';
 import type { Documents } from '../execution/documents.ts';
 import type { Chain } from '../execution/execution.ts';
 import { writeFirstSet } from '../modules/committee/validator-sets.ts';
@@ -22,12 +22,12 @@ export function writeGenesisState(docs: Documents, chain: Chain, genesis: Genesi
     timeMs: genesis.createdMs,
     proposals: 0,
     appVersion: genesis.appVersion,
-  } satisfies Meta);
+  });
   docs.put(KEY.params, genesis.params);
   docs.put(KEY.configPolicy, genesis.configPolicy);
   writeFirstSet(docs, genesis.validators);
-  docs.put(KEY.orgs, genesis.orgs.map((org) => org.name as string).sort());
-  docs.put(KEY.clusters, genesis.clusters.map((cluster) => cluster.name as string).sort());
+  docs.put(KEY.orgs, genesis.orgs.map((org) => org.name).sort());
+  docs.put(KEY.clusters, genesis.clusters.map((cluster) => cluster.name).sort());
   docs.put(KEY.policies, genesis.policies.map((policy) => policy.name).sort());
   docs.put(LIVE_PROPOSALS_KEY, []);
   for (const org of genesis.orgs) docs.put(orgKey(org.name), org);
@@ -49,7 +49,7 @@ export function writeGenesisState(docs: Documents, chain: Chain, genesis: Genesi
     if (genesis.appVersion >= SINCE_VERSION.signedAuthors) checkSecondVoter(name, spec, genesis.orgs);
     checkNamedMembers({ name, spec }, genesis.orgs);
     const digest = policyDigest(chain.sha256, name, spec);
-    docs.put(policyKey(name), { name, spec, digest, sinceHeight: 0 } satisfies PolicyDocument);
+    docs.put(policyKey(name), { name, spec, digest, sinceHeight: 0 });
   }
   checkStaffed(readPolicies(docs), genesis.orgs, []);
 }

@@ -3,17 +3,11 @@ import type { Payload } from '../types/transaction.ts';
 import type { Sha256 } from '../ports/crypto.ts';
 import { canonicalText } from '../codec/index.ts';
 import { domainHashHex } from '../ledger/domain-hash.ts';
-import type { Expiring, ExpiringByHeight, ReadDocuments } from '../execution/documents.ts';
+import type { ReadDocuments } from '../execution/documents.ts';
 import type { DecodedTransaction } from '../ledger/transaction.ts';
 import { kindOf } from './kinds.ts';
 import { naturalKeyKey } from '../execution/state-keys.ts';
 import { ChainError } from '../errors/chain-error.ts';
-
-/** Stored under `nk/<hash>`, until the transaction could not be executed any more. */
-export interface NaturalKeyDocument extends Partial<Expiring & ExpiringByHeight> {
-  readonly tx: Hash;
-  readonly leaf: number;
-}
 
 /** A transaction is checked, proposed and executed, but its key is hashed once. */
 const hashed = new WeakMap<Payload, Hash>();
@@ -33,7 +27,7 @@ export function naturalKeyOf(sha256: Sha256, { payload, hash }: DecodedTransacti
 
 /** Throws LEDGER_DUPLICATE for the same bytes, LEDGER_CONFLICT for other bytes with the same natural key. */
 export function checkNaturalKey(docs: ReadDocuments, tx: DecodedTransaction, natural: Hash, timeMs: number): void {
-  const known = docs.get<NaturalKeyDocument>(naturalKeyKey(natural));
+  const known = docs.get(naturalKeyKey(natural));
   if (known === undefined || (known.untilMs ?? Infinity) < timeMs) return;
   if (known.tx === tx.hash) throw new ChainError('LEDGER_DUPLICATE', { tx: tx.hash, leaf: known.leaf });
   throw new ChainError('LEDGER_CONFLICT', { tx: tx.hash, leaf: known.leaf });

@@ -1,8 +1,7 @@
-import type { AppState, ChainParams, ClusterRecord, Joiner, Organisation, Validator } from '../types/chain.ts';
+import type { AppState, ChainParams, ClusterRecord, Joiner, Organisation } from '../types/chain.ts';
 import type { ChangeAttributes, AttestedChange } from '../types/change.ts';
 import type { Hash, OrgId } from '../types/brand.ts';
 import type { Proposal } from '../modules/proposals/types.ts';
-import type { SpoolHead, SpoolTotals } from '../modules/admission/types.ts';
 import type { TxResult } from '../types/transaction.ts';
 import type { Evaluation } from '../ports/admission-ledger.ts';
 import type { LedgerReader } from '../ports/ledger-reader.ts';
@@ -35,7 +34,7 @@ import { clusterKeyIdKey, observerKey, spoolKey, spoolsKey } from '../modules/ad
 import { joinerKey, JOINERS_KEY } from '../modules/committee/state-keys.ts';
 import { KEY, naturalKeyKey, tombstoneKey } from '../execution/state-keys.ts';
 import { listOf } from '../execution/lists.ts';
-import { type NaturalKeyDocument, naturalKeyOf } from './natural-key.ts';
+import { naturalKeyOf } from './natural-key.ts';
 import { digestsOfProposal, liveProposalIds, readProposal, useOf } from '../modules/proposals/proposals.ts';
 import { waitingWitnesses } from '../modules/admission/pairing.ts';
 import { ticketProblem, ticketsFor } from '../modules/emergency/tickets.ts';
@@ -151,11 +150,11 @@ export function createReader(
     nextDue: () => dueList(docs())[0] ?? null,
     kindOf: (bytes) => cache.decode(bytes).payload.kind,
     recordedTx: (bytes) => recorded(chain, cache, source, docs(), bytes),
-    validators: () => docs().get<readonly Validator[]>(KEY.validators) ?? [],
+    validators: () => docs().get(KEY.validators) ?? [],
     validatorsAt: (height) => validatorsAt(docs(), height),
     validatorSet: () => newestSet(docs()),
     validatorSetNumber: (n) => setNumber(docs(), n),
-    joiners: () => listOf(docs(), JOINERS_KEY).map((org) => docs().get<Joiner>(joinerKey(org)) as Joiner),
+    joiners: () => listOf(docs(), JOINERS_KEY).map((org) => docs().get(joinerKey(org)) as Joiner),
     enginePeriods: () => enginePeriods(docs()),
     cometAt: (height) => cometAt(docs(), height),
     setAtComet: (position) => setAtComet(docs(), position),
@@ -166,14 +165,13 @@ export function createReader(
     },
     epoch: () => epochOf(docs()) ?? null,
     receiptable: (bytes) => receiptable(docs(), chain, cache.decode(bytes)),
-    params: () => docs().get<ChainParams>(KEY.params) as ChainParams,
+    params: () => docs().get(KEY.params) as ChainParams,
     organisation: (name: OrgId): Organisation | undefined => organisation(docs(), name),
     cluster: (name): ClusterRecord | undefined => clusterRecord(docs(), name),
-    clusterKeyId: (cluster) => docs().get<{ readonly keyId: Hash }>(clusterKeyIdKey(cluster))?.keyId,
-    observationSequence: (cluster, node) =>
-      docs().get<{ readonly sequence: number }>(observerKey(cluster, node))?.sequence ?? -1,
-    spoolHead: (node, spool) => docs().get<SpoolHead>(spoolKey(node, spool)),
-    spoolTotals: (node) => docs().get<SpoolTotals>(spoolsKey(node)),
+    clusterKeyId: (cluster) => docs().get(clusterKeyIdKey(cluster))?.keyId,
+    observationSequence: (cluster, node) => docs().get(observerKey(cluster, node))?.sequence ?? -1,
+    spoolHead: (node, spool) => docs().get(spoolKey(node, spool)),
+    spoolTotals: (node) => docs().get(spoolsKey(node)),
   };
 }
 
@@ -260,6 +258,6 @@ function knownTx(
   tx: DecodedTransaction,
 ): { readonly tx: Hash; readonly leaf: number } | undefined {
   const { payload } = tx;
-  if (payload.kind === 'spooled-record') return docs.get<SpoolHead>(spoolKey(payload.node, payload.spool));
-  return docs.get<NaturalKeyDocument>(naturalKeyKey(naturalKeyOf(chain.sha256, tx)));
+  if (payload.kind === 'spooled-record') return docs.get(spoolKey(payload.node, payload.spool));
+  return docs.get(naturalKeyKey(naturalKeyOf(chain.sha256, tx)));
 }

@@ -1,4 +1,4 @@
-import type { AppState, BlockHeader, ChainParams, Validator } from '../types/chain.ts';
+import type { AppState, BlockHeader } from '../types/chain.ts';
 import type { Hash } from '../types/brand.ts';
 import type { ApplicationInfo, ExecutedBlock, ProposeInput } from '../ports/application.ts';
 import type { BlockWrites, TreeSource } from '../ports/state.ts';
@@ -39,8 +39,8 @@ export function sealBlock(
   overlay: StateOverlay,
 ): ExecutedBlock {
   const { validators, params, appVersion } = last;
-  const nextValidators = execution.docs.get<readonly Validator[]>(KEY.validators) ?? validators;
-  const nextParams = execution.docs.get<ChainParams>(KEY.params) ?? params;
+  const nextValidators = execution.docs.get(KEY.validators) ?? validators;
+  const nextParams = execution.docs.get(KEY.params) ?? params;
   const hashesOfConfig = {
     validatorsHash: validatorsHashOf(validators, sha256),
     nextValidatorsHash: validatorsHashOf(nextValidators, sha256),

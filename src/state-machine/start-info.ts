@@ -1,7 +1,7 @@
 import { toHex } from '../codec/index.ts';
 import type { ApplicationInfo } from '../ports/application.ts';
 import type { Hash, Height } from '../types/brand.ts';
-import type { AppState, BlockHeader, ChainParams, Genesis, Validator } from '../types/chain.ts';
+import type { AppState, BlockHeader, ChainParams, Genesis } from '../types/chain.ts';
 import { nextAppVersion } from '../execution/active-config.ts';
 import type { DocumentReader } from '../execution/documents.ts';
 import type { Chain } from '../execution/execution.ts';
@@ -41,10 +41,10 @@ export function infoAfter({ sha256 }: Chain, { header, state }: LastBlock, docs:
     blockId: blockIdOf(header, sha256),
     timeMs: header.timeMs,
     state,
-    validators: docs.get<readonly Validator[]>(KEY.validators) ?? [],
+    validators: docs.get(KEY.validators) ?? [],
     lastValidators: validatorsAt(docs, header.height),
     comet: cometAt(docs, header.height + 1),
     lastComet: cometAt(docs, header.height),
-    params: docs.get<ChainParams>(KEY.params) as ChainParams,
+    params: docs.get(KEY.params) as ChainParams,
   };
 }

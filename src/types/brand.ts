@@ -20,3 +20,10 @@ export type PublicKeyHex = Brand<string, 'PublicKeyHex'>;
 export type KeyId = Brand<string, 'KeyId'>;
 /** Index of a leaf in the log since genesis, from 0. */
 export type LeafIndex = Brand<number, 'LeafIndex'>;
+
+declare const document: unique symbol;
+/**
+ * A key of the state, with the type of the document under it. Only the function or constant that spells a key may give it
+ * a type: readers and writers infer theirs from it.
+ */
+export type StateKey<T = unknown> = string & { readonly [document]: T };

@@ -12,7 +12,7 @@ import { scopeHistoryKey, scopePeriodKey } from '../modules/findings/state-keys.
 import type { ScopeHistory, ScopePeriod } from '../modules/findings/types.ts';
 import type { LedgerReader } from '../ports/ledger-reader.ts';
 import { stateDocument, stateText } from '../replica/state-document.ts';
-import type { ClusterId } from '../types/brand.ts';
+import type { ClusterId, StateKey } from '../types/brand.ts';
 import type { ClusterRecord } from '../types/chain.ts';
 import type { GateScopes, Zone } from '../types/zone.ts';
 import { policiesOf } from './current-policies.ts';
@@ -31,7 +31,7 @@ export class ClusterScopes {
 
   constructor(reader: Pick<LedgerReader, 'stateGet'>, cluster: ClusterId) {
     this.#reader = reader;
-    this.#docs = { get: <T>(key: string) => stateDocument<T>(reader, key) };
+    this.#docs = { get: <T>(key: StateKey<T>) => stateDocument(reader, key) };
     this.#cluster = cluster;
     this.#policies = policiesOf(reader);
   }
@@ -64,7 +64,7 @@ export class ClusterScopes {
   /** Oldest first. */
   periods(): readonly ScopePeriod[] {
     for (;;) {
-      const next = this.#docs.get<ScopePeriod>(scopePeriodKey(this.#cluster, this.#periods.length));
+      const next = this.#docs.get(scopePeriodKey(this.#cluster, this.#periods.length));
       if (next === undefined) return this.#periods;
       this.#periods.push(next);
     }

@@ -1,7 +1,6 @@
 import { clusterOperators, type ClusterOperators } from '../change/index.ts';
 import { clusterKey } from '../execution/state-keys.ts';
-import { formerOperatorsKey } from '../modules/committee/state-keys.ts';
-import type { FormerOperators } from '../modules/committee/former-operators.ts';
+import { formerOperatorsKey, type FormerOperators } from '../modules/committee/state-keys.ts';
 import type { LedgerReader } from '../ports/ledger-reader.ts';
 import type { ClusterId } from '../types/brand.ts';
 import type { ClusterRecord } from '../types/chain.ts';

@@ -91,7 +91,7 @@ export class OpenZone implements OpenZoneLedger {
   #brakeOn({ attributes }: ChangeAttestation): Brake | undefined {
     const { reader, now } = this.#deps;
     if (attributes.namespace === reader.cluster(attributes.cluster)?.chainNamespace) return undefined;
-    return stateDocument<readonly Brake[]>(reader, BRAKES_KEY)?.find(({ clusters, match, untilMs }) => {
+    return stateDocument(reader, BRAKES_KEY)?.find(({ clusters, match, untilMs }) => {
       const literal = match.filter(({ namespaces }) => namespaces?.includes(attributes.namespace));
       return now() < untilMs && isAbout({ clusters, match: literal, exclude: [] }, attributes);
     });

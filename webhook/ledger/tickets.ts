@@ -8,7 +8,7 @@ import type { SubmitOutcome } from '../../src/replica/pool/submitter.ts';
 import { stateDocument } from '../../src/replica/state-document.ts';
 import type { ClusterId, OrgId } from '../../src/types/brand.ts';
 import type { ChangeAttestation, ChangeAttributes } from '../../src/types/change.ts';
-import type { TicketRequest, Tickets, TicketUse } from '../../src/modules/emergency/types.ts';
+import type { TicketRequest, TicketUse } from '../../src/modules/emergency/types.ts';
 import type { MutationPayload } from '../../src/modules/admission/types.ts';
 import { SINCE_VERSION } from '../../src/types/rules.ts';
 import { TICKETS_KEY } from '../../src/modules/emergency/state-keys.ts';
@@ -226,7 +226,7 @@ export class TicketService {
   }
 
   #isRecorded({ ticket, attestation }: Used): boolean {
-    const issued = stateDocument<readonly Tickets[]>(this.#deps.reader, TICKETS_KEY) ?? [];
+    const issued = stateDocument(this.#deps.reader, TICKETS_KEY) ?? [];
     const spent = issued.find(({ id }) => id === ticket.id)?.spent ?? [];
     return spent.some(({ org, uid }) => org === this.#deps.org && uid === attestation.admissionUid);
   }

@@ -1,6 +1,5 @@
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import { BRAKES_KEY } from '../../../src/modules/emergency/state-keys.ts';
-import type { Brake } from '../../../src/modules/emergency/types.ts';
 import type { ConfigChange } from '../../../src/types/config-change.ts';
 import { freshNonce, identityOf } from '../core/chain/identity.ts';
 import { clusterNameOf, durationOption, withSession } from '../core/chain/session.ts';
@@ -64,7 +63,7 @@ export function proposeBrake(terminal: Terminal, options: BrakeVoteOptions): Pro
   if (release !== undefined && options.for !== undefined) throw usageError('--for belongs to --extend');
   const moreMs = durationOption('--for', options.for, hourMs);
   return proposeConfig(terminal, options, async ({ reader }): Promise<readonly ConfigChange[]> => {
-    const found = (await readDocument<readonly Brake[]>(reader, BRAKES_KEY))?.find(({ org }) => org === name);
+    const found = (await readDocument(reader, BRAKES_KEY))?.find(({ org }) => org === name);
     if (found === undefined || found.untilMs <= terminal.nowMs())
       throw new ChainError('CLI_NOT_FOUND', { what: `a brake of ${name} that has not ended` });
     const untilMs = release === undefined ? found.untilMs + moreMs : 0;

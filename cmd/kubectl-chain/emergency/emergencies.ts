@@ -2,12 +2,10 @@ import type { ChainReader } from '../../../src/client/reader.ts';
 import { timeOf } from '../../../src/client/time-text.ts';
 import { KEY } from '../../../src/execution/state-keys.ts';
 import { BRAKES_KEY, breakGlassKey, TICKETS_KEY } from '../../../src/modules/emergency/state-keys.ts';
-import type { Brake, BreakGlass, Tickets } from '../../../src/modules/emergency/types.ts';
 import { documentOf } from '../core/chain/state-documents.ts';
 import { scopeText } from '../core/cluster/scope.ts';
 import { accessText } from '../../../src/client/config-title.ts';
 import { ACCESSES_KEY, accessKey } from '../../../src/modules/access/state-keys.ts';
-import type { Access } from '../../../src/modules/access/types.ts';
 
 /** What organisations do without votes now, and what of it the committee has not decided. Times are RFC 3339. */
 export interface EmergenciesJson {
@@ -72,16 +70,16 @@ type State = Awaited<ReturnType<ChainReader['state']>>['values'];
 
 /** `values`: with `BRAKES_KEY` and `KEY.orgs`. */
 export async function emergencies(reader: ChainReader, values: State, nowMs: number): Promise<EmergenciesJson> {
-  const orgs = documentOf<readonly string[]>(values, KEY.orgs) ?? [];
+  const orgs = documentOf(values, KEY.orgs) ?? [];
   const state = await reader.state([TICKETS_KEY, ACCESSES_KEY, ...orgs.map(breakGlassKey)]);
   const glasses = orgs.flatMap((org) => {
-    const found = documentOf<BreakGlass>(state.values, breakGlassKey(org));
+    const found = documentOf(state.values, breakGlassKey(org));
     return found === undefined ? [] : [{ org, ...found }];
   });
-  const accessKeys = (documentOf<readonly string[]>(state.values, ACCESSES_KEY) ?? []).map(accessKey);
+  const accessKeys = (documentOf(state.values, ACCESSES_KEY) ?? []).map(accessKey);
   const accesses = accessKeys.length === 0 ? state : await reader.state(accessKeys);
   return {
-    brakes: (documentOf<readonly Brake[]>(values, BRAKES_KEY) ?? [])
+    brakes: (documentOf(values, BRAKES_KEY) ?? [])
       .filter(({ untilMs }) => nowMs < untilMs)
       .map(({ org, member, clusters, match, reason, untilMs }) => {
         return { org, member, clusters, scope: scopeText(match), reason, until: timeOf(untilMs) };
@@ -92,7 +90,7 @@ export async function emergencies(reader: ChainReader, values: State, nowMs: num
       return [{ org, member, cluster, scope: scopeText(match), incident, until: timeOf(untilMs), usesLeft }];
     }),
     access: accessKeys
-      .flatMap((key) => documentOf<Access>(accesses.values, key) ?? [])
+      .flatMap((key) => documentOf(accesses.values, key) ?? [])
       .filter(({ end, untilMs }) => end === undefined && nowMs < untilMs)
       .map(({ proposal, grant, reason, untilMs, useCount: uses }) => {
         const { org, member, user, cluster } = grant;
@@ -103,7 +101,7 @@ export async function emergencies(reader: ChainReader, values: State, nowMs: num
         return { org, member, breakGlass: id, incident, records: uses, proposal, overdue: isOverdue };
       }),
     ),
-    tickets: (documentOf<readonly Tickets[]>(state.values, TICKETS_KEY) ?? []).map(
+    tickets: (documentOf(state.values, TICKETS_KEY) ?? []).map(
       ({ id, org, member, cluster, match, untilMs, count, spent }) => ({
         org,
         member,

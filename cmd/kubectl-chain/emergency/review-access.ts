@@ -1,6 +1,6 @@
 import { accessText, configTitle } from '../../../src/client/config-title.ts';
 import { accessKey } from '../../../src/modules/access/state-keys.ts';
-import type { Access, AccessGrant } from '../../../src/modules/access/types.ts';
+import type { AccessGrant } from '../../../src/modules/access/types.ts';
 import { counted, dateOf, when, yamlDiff, type PartialReview } from '../core/config/change-review.ts';
 import type { ReviewContext } from '../core/config/review-context.ts';
 import { exactDuration } from '../core/output/age.ts';
@@ -46,7 +46,7 @@ async function stateNotes(context: ReviewContext): Promise<readonly string[]> {
   const { id = 'ID', state } = context.proposal ?? {};
   const close = `to close it early: kubectl chain withdraw ${id}`;
   if (state !== 'EXECUTED') return when(context.isPending, `each use is recorded, and a brake stops it; ${close}`);
-  const access = await context.document<Access>(accessKey(id));
+  const access = await context.document(accessKey(id));
   const list = `kubectl chain audit --proposal ${id}`;
   if (access === undefined) return [`the access has ended; its uses: ${list}`];
   const { end, untilMs, useCount } = access;

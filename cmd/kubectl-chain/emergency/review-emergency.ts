@@ -1,6 +1,5 @@
 import { configTitle } from '../../../src/client/config-title.ts';
 import { BRAKES_KEY, breakGlassKey } from '../../../src/modules/emergency/state-keys.ts';
-import type { Brake, BreakGlass } from '../../../src/modules/emergency/types.ts';
 import { scopeText } from '../core/cluster/scope.ts';
 import {
   counted,
@@ -19,7 +18,7 @@ import { overriddenVotes } from './overridden-votes.ts';
 
 export async function reviewBrake(context: ReviewContext, change: ChangeOf<'brake-set'>): Promise<PartialReview> {
   const { org, untilMs, replaces } = change;
-  const brake = (await context.document<readonly Brake[]>(BRAKES_KEY))?.find((one) => one.org === org);
+  const brake = (await context.document(BRAKES_KEY))?.find((one) => one.org === org);
   const until = untilMs === 0 ? 'the end of the vote' : dateOf(untilMs);
   const title = untilMs === 0 ? configTitle(change) : `move the end of the brake of ${org}`;
   if (brake === undefined || versionOf(brake) !== replaces) {
@@ -57,7 +56,7 @@ export async function reviewBreakGlass(
   change: ChangeOf<'breakglass-ratify'>,
 ): Promise<PartialReview> {
   const { org, id, uses } = change;
-  const waiting = (await context.document<BreakGlass>(breakGlassKey(org)))?.unratified.find((one) => one.id === id);
+  const waiting = (await context.document(breakGlassKey(org)))?.unratified.find((one) => one.id === id);
   const records = [];
   for (const index of uses) records.push(await reviewRecord(context, index));
   return {

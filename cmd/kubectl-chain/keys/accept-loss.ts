@@ -3,7 +3,6 @@ import { fileLastSeen, memoryLastSeen, rewindLastSeen, type LastSeen } from '../
 import { documentOf } from '../../../src/client/state-values.ts';
 import { isChainError } from '../../../src/errors/chain-error.ts';
 import { LOSSES_KEY } from '../../../src/modules/gaps/state-keys.ts';
-import type { DataLoss } from '../../../src/modules/gaps/types.ts';
 import { SINCE_VERSION } from '../../../src/types/rules.ts';
 import { openSession } from '../core/chain/session.ts';
 import type { GlobalOptions } from '../core/output/options.ts';
@@ -28,7 +27,7 @@ export async function acceptLoss(
     const seen = fileLastSeen(file, () => undefined).get();
     if (seen === null || isChainError(error, 'CLIENT_UNREACHABLE')) throw error;
     const { head, values } = await unpinned.state([LOSSES_KEY]);
-    const loss = lossOf(documentOf<DataLoss[]>(values, LOSSES_KEY), seen);
+    const loss = lossOf(documentOf(values, LOSSES_KEY), seen);
     const { appVersion } = head.header;
     if (loss === undefined && appVersion >= SINCE_VERSION.dataLosses) throw error;
     terminal.stderr(

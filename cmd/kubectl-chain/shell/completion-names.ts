@@ -8,6 +8,7 @@ import { liveProposals } from '../core/config/live-proposals.ts';
 import type { GlobalOptions } from '../core/output/options.ts';
 import { homeFolder, readHomeConfig } from '../core/terminal/home.ts';
 import type { Terminal } from '../core/terminal/terminal.ts';
+import type { StateKey } from '../../../src/types/brand.ts';
 
 /** The shell is blocked meanwhile. */
 const REQUEST_TIMEOUT = '2s';
@@ -15,9 +16,9 @@ const REQUEST_TIMEOUT = '2s';
 type Source = (session: Session, typed: string) => Promise<readonly string[]>;
 
 const listed =
-  (key: string): Source =>
+  (key: StateKey<readonly string[]>): Source =>
   async ({ reader }) =>
-    (await readDocument<string[]>(reader, key)) ?? [];
+    (await readDocument(reader, key)) ?? [];
 
 /** Live proposals, as `7` or, if the user has begun so, as `proposal/7`. */
 const proposals =

@@ -18,8 +18,8 @@ import { objectHash } from '../../modules/proposals/review-hashes.ts';
 import { proposalDigestsKey, proposalKey } from '../../modules/proposals/state-keys.ts';
 import { termsHashOf } from '../../modules/proposals/terms.ts';
 import type { Proposal, ProposalDetails, Requirement, Vote } from '../../modules/proposals/types.ts';
-import type { Hash } from '../../types/brand.ts';
-import type { ApproverGroup, Organisation } from '../../types/chain.ts';
+import type { Hash, StateKey } from '../../types/brand.ts';
+import type { ApproverGroup } from '../../types/chain.ts';
 import { wrong } from '../bundle.ts';
 import { isEmergency, type ApprovalFile, type Subject } from './approval-file.ts';
 import { grantCovers, grantOf, policyRequirements } from '../../modules/access/coverage.ts';
@@ -74,7 +74,7 @@ interface Terms {
 
 const nameOf = ({ org, member }: Pick<Vote, 'org' | 'member'>): string => `${org}/${member}`;
 
-function documentIn<T>({ entries }: ApprovalFile, key: string): T | undefined {
+function documentIn<T>({ entries }: ApprovalFile, key: StateKey<T>): T | undefined {
   const bytes = entries.get(key)?.value;
   return bytes === undefined ? undefined : parseDocument<T>(bytes);
 }
@@ -113,10 +113,10 @@ function withGrant(approval: ProvenApproval, record: Subject, timeMs: number, te
 /** The proposal as a quorum stored it, with every ballot that it lists: the state is what proves that none was left out. */
 function termsIn(file: ApprovalFile, id: number, { genesis, hash }: LoadedGenesis): Terms {
   const refuse = (problem: string): Error => wrong(file.name, problem);
-  const proposal = documentIn<Proposal>(file, proposalKey(id));
+  const proposal = documentIn(file, proposalKey(id));
   const entry = file.entries.get(proposalKey(id));
   if (proposal === undefined || entry === undefined) throw refuse(`it does not have proposal/${id}`);
-  const { digests = [] } = documentIn<{ digests: readonly Hash[] }>(file, proposalDigestsKey(id)) ?? {};
+  const { digests = [] } = documentIn(file, proposalDigestsKey(id)) ?? {};
   if (termsHashOf(sha256, hash, proposal, digests) !== proposal.termsHash)
     throw refuse('its terms are not those that were voted on');
   const ballots = file.records.flatMap(({ index, leaf, transaction: { payload }, key }): ProvenBallot[] => {
@@ -150,7 +150,7 @@ function termsIn(file: ApprovalFile, id: number, { genesis, hash }: LoadedGenesi
     const founder = genesis.orgs.find(({ name }) => name === org);
     if (founder !== undefined || !ballots.some((ballot) => ballot.org === org)) return founder?.votesRequired ?? 1;
     if ((file.entries.get(orgKey(org))?.leaf ?? -1) < entry.leaf) throw refuse(`the entry ${orgKey(org)} is missing`);
-    return documentIn<Organisation>(file, orgKey(org))?.votesRequired ?? 1;
+    return documentIn(file, orgKey(org))?.votesRequired ?? 1;
   };
   const details = file.details && decodeDetails(file.details);
   return { proposal, digests, details, ballots, votesRequired, leaf: entry.leaf, asOfMs: entry.timeMs };
@@ -276,7 +276,9 @@ function ratificationOf(record: Subject, file: ApprovalFile, genesis: LoadedGene
   }
   const [entry] = file.entries.values();
   if (entry === undefined || entry.leaf < record.index) throw wrong(file.name, 'its state is older than the record');
-  const glasses = keys.flatMap((key) => (key.startsWith('breakglass/') && documentIn<BreakGlass>(file, key)) || []);
+  const glasses = keys.flatMap(
+    (key) => (key.startsWith('breakglass/') && documentIn(file, key as StateKey<BreakGlass>)) || [],
+  );
   const waiting = glasses.map((glass) => waitingIn(glass, uses)).find((one) => one !== undefined);
   const ended = waiting !== undefined && 'isOverdue' in waiting && ({ unaccepted: true } as const);
   const none = {

@@ -23,7 +23,7 @@ import { breakGlassKey } from '../../modules/emergency/state-keys.ts';
 import { encodeDetails } from '../../modules/proposals/details.ts';
 import { proposalDigestsKey, proposalKey } from '../../modules/proposals/state-keys.ts';
 import type { Proposal } from '../../modules/proposals/types.ts';
-import type { Hash, PublicKeyHex } from '../../types/brand.ts';
+import type { Hash, PublicKeyHex, StateKey } from '../../types/brand.ts';
 import type { Member, Organisation } from '../../types/chain.ts';
 import { listOf, malformed, objectOf, type VerifiedRecord } from '../answer.ts';
 import { descriptorIn } from '../config-title.ts';
@@ -144,7 +144,7 @@ export class ApprovalExporter {
   async #draftOf(id: number): Promise<Draft> {
     const live = await this.state([proposalKey(id), proposalDigestsKey(id)]);
     const [found] = live.values.get(proposalKey(id)) === undefined ? await this.#reader.archived([id]) : [live];
-    const proposal = found && documentOf<Proposal>(found.values, proposalKey(id));
+    const proposal = found && documentOf(found.values, proposalKey(id));
     if (found === undefined || proposal === undefined) throw unavailable(`the last state of proposal/${id}`);
     const { orgs } = (await this.#heads.genesis()).genesis;
     const states = [found.archived];
@@ -170,12 +170,12 @@ export class ApprovalExporter {
   }
 
   /** A key or policy by its hash, which proves it wherever it was found: in the genesis, in the state, or in the record that introduced it. */
-  async #find<T>(known: ReadonlyMap<string, T>, hash: string, stateKey: string): Promise<T> {
+  async #find<T>(known: ReadonlyMap<string, T>, hash: string, stateKey: StateKey<Organisation | Policy>): Promise<T> {
     if (!known.has(hash)) {
       const { orgs, policies } = (await this.#heads.genesis()).genesis;
       const keys = [stateKey, policyVersionKey(hash)];
       const { values } = await this.#reader.state(keys);
-      const now = keys.flatMap((key) => documentOf<Organisation | Policy>(values, key) ?? []);
+      const now = keys.flatMap((key) => documentOf(values, key) ?? []);
       for (const one of [...orgs, ...policies, ...now])
         if ('members' in one) this.#noteKeys(one.members);
         else this.#notePolicy(one.name, one.spec);

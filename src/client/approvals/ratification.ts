@@ -1,8 +1,6 @@
 import type { Archived } from '../../ledger/archive.ts';
-import type { Meta } from '../../execution/active-config.ts';
 import { KEY } from '../../execution/state-keys.ts';
 import { breakGlassKey } from '../../modules/emergency/state-keys.ts';
-import type { BreakGlass } from '../../modules/emergency/types.ts';
 import { proposalKey } from '../../modules/proposals/state-keys.ts';
 import type { Proposal, ProposalDetails } from '../../modules/proposals/types.ts';
 import type { Hash } from '../../types/brand.ts';
@@ -32,14 +30,14 @@ interface Ratification {
 export async function findRatification(reader: ProposalReader, record: Subject): Promise<Ratification | undefined> {
   const uses = usesOf(record);
   const { values: lists } = await reader.state([KEY.orgs, KEY.meta]);
-  const orgs = documentOf<readonly string[]>(lists, KEY.orgs) ?? [];
+  const orgs = documentOf(lists, KEY.orgs) ?? [];
   const { values } = await reader.state([KEY.meta, ...orgs.map(breakGlassKey)]);
   for (const org of orgs) {
-    const glass = documentOf<BreakGlass>(values, breakGlassKey(org));
+    const glass = documentOf(values, breakGlassKey(org));
     if (glass !== undefined && waitingIn(glass, uses) !== undefined) return { org };
   }
   // No index leads from a record to its ratification. Ids grow with time, and the proposal is opened with one of the last uses, or later.
-  const newest = documentOf<Meta>(values, KEY.meta)?.proposals ?? 0;
+  const newest = documentOf(values, KEY.meta)?.proposals ?? 0;
   let [low, high] = [0, newest + 1];
   while (high - low > 1) {
     const middle = Math.floor((low + high) / 2);
@@ -61,7 +59,6 @@ export async function proposalsOf(reader: ProposalReader, ids: readonly number[]
   const { values } = await reader.state(ids.map(proposalKey));
   const retired = await reader.archived(ids.filter((id) => values.get(proposalKey(id)) === undefined));
   return ids.flatMap(
-    (id) =>
-      documentOf<Proposal>(retired.find(({ proposal }) => proposal === id)?.values ?? values, proposalKey(id)) ?? [],
+    (id) => documentOf(retired.find(({ proposal }) => proposal === id)?.values ?? values, proposalKey(id)) ?? [],
   );
 }

@@ -41,7 +41,7 @@ export function* recentRecords(
 
 function* recordsAt(...[state, leaves, place, nowMs]: Parameters<typeof recentRecords>): Generator<RecentRecord> {
   const newest = objectKey(nativeBackend.sha256, place as ChangeAttributes);
-  let leaf = stateDocument<{ readonly leaf: number }>(state, newest)?.leaf ?? null;
+  let leaf = stateDocument(state, newest)?.leaf ?? null;
   for (let i = 0; leaf !== null && i < LEAVES_MAX; i += 1) {
     const record = recordAt(leaves, leaf);
     const timeMs = record && blockTimeMs(leaves, leaves.state(record.height)?.logSize ?? 0);

@@ -3,7 +3,6 @@ import { userBindingKey } from '../../execution/state-keys.ts';
 import type { BreakGlassRefundPayload } from '../../modules/emergency/types.ts';
 import { stateDocument } from '../../replica/state-document.ts';
 import type { ClusterId } from '../../types/brand.ts';
-import type { UserBinding } from '../../types/chain.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import type { Key } from '../ports.ts';
 import type { MainState } from './governance.ts';
@@ -25,6 +24,6 @@ export function lastBreakGlassUse(
   const [newest] = recentRecords(main, leaves, { cluster, group, resource, namespace, name }, Date.now());
   if (newest?.basis.kind !== 'break-glass') return undefined;
   const { user } = newest.attestation.attributes;
-  const owner = stateDocument<UserBinding>(main, userBindingKey(nativeBackend.sha256, cluster, user))?.org;
+  const owner = stateDocument(main, userBindingKey(nativeBackend.sha256, cluster, user))?.org;
   return owner && { owner, record: Number(newest.use.id) };
 }

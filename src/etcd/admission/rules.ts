@@ -4,7 +4,6 @@ import { toBase64 } from '../../codec/index.ts';
 import { nativeBackend } from '../../crypto/index.ts';
 import { ChainError } from '../../errors/chain-error.ts';
 import { STORE_ANCHOR_KEY, STORE_KEY } from '../../modules/store/state-keys.ts';
-import type { StoreAnchor, StoreRecord } from '../../modules/store/types.ts';
 import { stateDocument } from '../../replica/state-document.ts';
 import { FINDING_DETAIL_MAX } from '../../schema/limits.ts';
 import type { ClusterId, OrgId } from '../../types/brand.ts';
@@ -38,12 +37,12 @@ export const createStoreRules: CreateStoreRules = ({ config, cluster: name, host
 
   return {
     definition() {
-      const record = stateDocument<StoreRecord>(host.app, STORE_KEY);
+      const record = stateDocument(host.app, STORE_KEY);
       if (record?.cluster !== cluster) return undefined;
       return { chain: record.chain, sinceHeight: record.sinceHeight, importHash: record.importSha256 ?? null };
     },
     changedAtHeight,
-    anchoredHeight: () => stateDocument<StoreAnchor>(host.app, STORE_ANCHOR_KEY)?.height ?? 0,
+    anchoredHeight: () => stateDocument(host.app, STORE_ANCHOR_KEY)?.height ?? 0,
     async anchor({ header, certificate }) {
       await own.submit({ kind: 'store-anchor', header, certificate: toBase64(certificate) });
     },

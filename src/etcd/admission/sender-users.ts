@@ -3,17 +3,16 @@ import { accountOf } from '../../governance/accounts.ts';
 import { usedGrant, type Basis } from '../../governance/basis.ts';
 import { holdsForAnybody, matchedPolicies, policyMatches } from '../../governance/match.ts';
 import { userBindingKey } from '../../execution/state-keys.ts';
-import { isGrantee, type Grantees } from '../../modules/admission/grants/grantees.ts';
+import { isGrantee } from '../../modules/admission/grants/grantees.ts';
 import { GRANTS } from '../../modules/admission/grants/rules.ts';
-import { rolloutKey } from '../../modules/admission/state-keys.ts';
 import { stateDocument } from '../../replica/state-document.ts';
 import type { OrgId } from '../../types/brand.ts';
-import type { UserBinding } from '../../types/chain.ts';
 import type { ChangeAttributes } from '../../types/change.ts';
 import type { UsedGrant } from '../../types/grant.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import type { Governance, MainState } from './governance.ts';
 import type { RecentRecord } from './recent-records.ts';
+import { rolloutKey } from '../../modules/admission/grants/rollout.ts';
 
 /**
  * Why the sender may not use this record; undefined if it may. Every API server can claim any user, so a user's break-glass, access, grant or exemption counts only at
@@ -38,7 +37,7 @@ export function foreignUserReason(
   const privilege = privilegeOf(basis, main, (grant) => isPersonal(grant, attributes, main, policies));
   if (privilege === undefined && !needsBinding) return undefined;
   const { cluster, user } = attributes;
-  const org = stateDocument<UserBinding>(main, userBindingKey(nativeBackend.sha256, cluster, user))?.org;
+  const org = stateDocument(main, userBindingKey(nativeBackend.sha256, cluster, user))?.org;
   if (org === sender) return undefined;
   const remedy =
     org === undefined
@@ -81,7 +80,7 @@ function isPersonal(
   // It goes by the user's name alone, and outlasts the rollout.
   if (name === 'helm-storage') return byToken === undefined;
   const { user } = GRANTS[name];
-  const grantees = stateDocument<Grantees>(main, rolloutKey(proposal)) ?? main.proposal(proposal)?.grants;
+  const grantees = stateDocument(main, rolloutKey(proposal)) ?? main.proposal(proposal)?.grants;
   if (grantees === undefined) return user !== 'anybody';
   // What any API server may apply, it may roll back, or a release behind a load balancer would stay half done.
   if (user === 'deployer' && grantees.applier === undefined) return false;

@@ -3,6 +3,7 @@ import { ChainError } from '../../errors/chain-error.ts';
 import { utf8Encode } from '../../codec/index.ts';
 import { domainHashHex } from '../domain-hash.ts';
 import { STATE_KEY_BYTES_MAX } from '../../schema/limits.ts';
+import type { StateKey } from '../../types/brand.ts';
 
 /** Printable ASCII without space: one key has one spelling in the tree, in a URL and in a log. */
 const KEY_PATTERN = /^[!-~]+$/;
@@ -19,10 +20,10 @@ const HASH_SIGN = 0x23;
  * different lists of parts have different keys. A key longer than 512 bytes is shortened to its first 447, `#`, and the hash of the whole (`#` occurs
  * nowhere else).
  */
-export function stateKey(sha256: Sha256, ...parts: readonly string[]): string {
+export function stateKey<T>(sha256: Sha256, ...parts: readonly string[]): StateKey<T> {
   const key = parts.map(escapePart).join('/');
-  if (key.length <= STATE_KEY_BYTES_MAX) return key;
-  return `${key.slice(0, STATE_KEY_BYTES_MAX - TAIL_CHARS)}#${domainHashHex(sha256, 'state-key', utf8Encode(key))}`;
+  if (key.length <= STATE_KEY_BYTES_MAX) return key as StateKey<T>;
+  return `${key.slice(0, STATE_KEY_BYTES_MAX - TAIL_CHARS)}#${domainHashHex(sha256, 'state-key', utf8Encode(key))}` as StateKey<T>;
 }
 
 /** Throws LEDGER_STATE_KEY. */

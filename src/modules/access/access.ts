@@ -24,7 +24,7 @@ const REPEATED_WITHIN_MS = 5_000;
 
 export function openAccesses(docs: ReadDocuments, timeMs: number): readonly Access[] {
   return listOf(docs, ACCESSES_KEY)
-    .flatMap((id) => docs.get<Access>(accessKey(id)) ?? [])
+    .flatMap((id) => docs.get(accessKey(id)) ?? [])
     .filter(({ untilMs }) => timeMs < untilMs);
 }
 
@@ -63,7 +63,7 @@ export function useAccess(x: Execution, access: Access, change: AttestedChange, 
   if (repeatKey !== null && last?.repeatKey === repeatKey && x.timeMs < last.atMs + REPEATED_WITHIN_MS) return;
   const use = { record, atMs: x.timeMs, title: changeTitle(change.attributes), repeatKey };
   const recentUses = [...access.recentUses, use].slice(-RECENT_USES_MAX);
-  x.docs.put(accessKey(access.proposal), { ...access, useCount: access.useCount + 1, recentUses } satisfies Access);
+  x.docs.put(accessKey(access.proposal), { ...access, useCount: access.useCount + 1, recentUses });
 }
 
 /**
@@ -96,7 +96,7 @@ export function revokeAccesses(x: Execution, gone: readonly Person[]): void {
 
 /** Due twice: at the end of an access, and when it leaves the state. */
 export function expireAccess(x: Execution, proposal: string): void {
-  const access = x.docs.get<Access>(accessKey(proposal)) as Access;
+  const access = x.docs.get(accessKey(proposal)) as Access;
   if (access.end === undefined) return endAccess(x, access, 'expired');
   x.docs.delete(accessKey(proposal));
   removeFromList(x, ACCESSES_KEY, proposal);

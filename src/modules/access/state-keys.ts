@@ -1,4 +1,7 @@
-/** The proposals that have an entry under `accessKey`. */
-export const ACCESSES_KEY = 'list/accesses';
+import type { StateKey } from '../../types/brand.ts';
+import type { Access } from './types.ts';
 
-export const accessKey = (proposal: number | string): string => `access/${proposal}`;
+/** The proposals that have an entry under `accessKey`. */
+export const ACCESSES_KEY = 'list/accesses' as StateKey<readonly string[]>;
+
+export const accessKey = (proposal: number | string) => `access/${proposal}` as StateKey<Access>;

@@ -10,7 +10,6 @@ import { bindingOf } from '../../governance/match.ts';
 import type { Policy } from '../../governance/policy.ts';
 import { coversPolicies } from '../../governance/requirement.ts';
 import { unusedCount } from '../../governance/transitions.ts';
-import type { PolicyDocument } from '../../execution/active-config.ts';
 import type { ReadDocuments } from '../../execution/documents.ts';
 import { isGrantee } from './grants/grantees.ts';
 import { followUpGrant, liveReleases, storageGrant } from './grants/helm.ts';
@@ -252,7 +251,7 @@ function hasNewPolicy(docs: ReadDocuments, proposal: Proposal, matched: readonly
   return matched.some(
     (policy) =>
       !coversPolicies(proposal.requirements, [policy]) &&
-      (docs.get<PolicyDocument>(policyKey(policy.name))?.sinceHeight ?? 0) >= proposal.openedHeight,
+      (docs.get(policyKey(policy.name))?.sinceHeight ?? 0) >= proposal.openedHeight,
   );
 }
 

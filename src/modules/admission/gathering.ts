@@ -13,7 +13,7 @@ import type { ReadDocuments } from '../../execution/documents.ts';
 import type { Execution } from '../../execution/execution.ts';
 import { putExpiring } from '../../execution/expiry.ts';
 import { grantsOf, mixesOperations } from './grants/list.ts';
-import { gatheredKey } from './state-keys.ts';
+import { gatheredKey, type GatheredDocument } from './state-keys.ts';
 import { requesterKey } from '../proposals/state-keys.ts';
 import { BODIES_WAIT_MS, extendProposal, readProposal, type Draft } from '../proposals/proposals.ts';
 
@@ -24,16 +24,9 @@ const CANDIDATES_MAX = 8;
 /** Limited because each change writes the document again. */
 const DETAILS_BYTES_MAX = 1_048_576;
 
-/** Stored under `proposal/<id>/gathered`, from app version 3 on. */
-interface GatheredDocument {
-  readonly untilMs: number;
-  readonly lastMs: number;
-  readonly details: ProposalDetails;
-}
-
 /** The body of a proposal that refusals created, while nodes may have to fetch it. */
 export const gatheredDetails = (docs: ReadDocuments, id: number): ProposalDetails | undefined =>
-  docs.get<GatheredDocument>(gatheredKey(id))?.details;
+  docs.get(gatheredKey(id))?.details;
 
 /** Whether a refused change may share a proposal with other changes of the same tool. */
 export function isGathered({ attributes }: ChangeAttestation, matched: readonly Policy[]): boolean {
@@ -57,9 +50,9 @@ export function joinGathering(
   added: ProposalDetails,
   policies: readonly Policy[],
 ): Proposal | undefined {
-  const open = x.docs.get<readonly number[]>(requesterKey(x.chain.sha256, draft.cluster, draft.requester.user)) ?? [];
+  const open = x.docs.get(requesterKey(x.chain.sha256, draft.cluster, draft.requester.user)) ?? [];
   for (const id of open.slice(-CANDIDATES_MAX).toReversed()) {
-    const gathered = x.docs.get<GatheredDocument>(gatheredKey(id));
+    const gathered = x.docs.get(gatheredKey(id));
     const proposal = readProposal(x.docs, id);
     if (gathered === undefined || proposal === undefined || x.timeMs > gathered.lastMs + PAUSE_MAX_MS) continue;
     const isOpen = proposal.votes.length === 0 && proposal.claims.length === 0;

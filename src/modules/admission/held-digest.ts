@@ -21,7 +21,7 @@ export function heldFor(
   if (held !== undefined || caller === undefined) return held;
   const unscoped = heldDigest(docs, attributes.cluster, digest);
   // Every state has this document. Only a client lacks it, until it has fetched the keys that were read here and asks again.
-  const meta = docs.get<{ readonly appVersion: number }>(KEY.meta);
+  const meta = docs.get(KEY.meta);
   if (meta === undefined || meta.appVersion < SINCE_VERSION.boundCallers) return unscoped;
   // A proposal from before the upgrade has no `caller`, but its review named the refused user.
   return unscoped?.proposal.origin === 'refusal' && unscoped.proposal.requester.user === caller ? unscoped : undefined;

@@ -1,4 +1,4 @@
-import type { LeafIndex } from '../../types/brand.ts';
+import type { LeafIndex, StateKey } from '../../types/brand.ts';
 import type { Validator } from '../../types/chain.ts';
 import type { BindingMode, ChangeAttestation, ChangeAttributes } from '../../types/change.ts';
 import type { Prev } from '../../types/leaf.ts';
@@ -19,7 +19,7 @@ import type { ReadDocuments } from '../../execution/documents.ts';
 import { INCLUSION_WINDOW_BLOCKS } from '../receipts/epoch.ts';
 import { attempt, txResult, type Chain, type Execution, type Outcome } from '../../execution/execution.ts';
 import { isGathered, joinGathering, noteGathered } from './gathering.ts';
-import { clusterKeyIdKey, namespaceKey, objectKey } from './state-keys.ts';
+import { clusterKeyIdKey, namespaceKey, objectKey, type LeafDocument } from './state-keys.ts';
 import { pairWitness } from './pairing.ts';
 import { permissionOf } from './permission.ts';
 import { heldDigest, openProposal, type Draft } from '../proposals/proposals.ts';
@@ -40,10 +40,6 @@ import { startGrants, useGrant } from './grants/use.ts';
 import { noteOvertaking } from './overtaking.ts';
 import { noteRecreationStep } from './recreation.ts';
 import { useAccess } from '../access/access.ts';
-
-interface LeafDocument {
-  readonly leaf: number;
-}
 
 /**
  * The attestation of one node about an admission review. A cluster with w webhooks needs w equal attestations of different
@@ -97,7 +93,7 @@ export function checkContent(docs: ReadDocuments, chain: Chain, attestation: Cha
 
 /** Throws LEDGER_CLUSTER_KEY unless commitments under this key can be compared with those of the cluster's other nodes. */
 export function checkKeyId(docs: ReadDocuments, cluster: string, keyId: string): void {
-  const registered = docs.get<{ readonly keyId: string }>(clusterKeyIdKey(cluster))?.keyId;
+  const registered = docs.get(clusterKeyIdKey(cluster))?.keyId;
   if (registered !== keyId)
     throw new ChainError('LEDGER_CLUSTER_KEY', { cluster, expected: registered ?? '', found: keyId });
 }
@@ -238,8 +234,8 @@ export function chainLeaf(x: Execution, attributes: ChangeAttributes, leaf: Leaf
   };
 }
 
-function swapLatest(x: Execution, key: string, leaf: LeafIndex): number | null {
-  const before = x.docs.get<LeafDocument>(key)?.leaf ?? null;
-  x.docs.put(key, { leaf } satisfies LeafDocument);
+function swapLatest(x: Execution, key: StateKey<LeafDocument>, leaf: LeafIndex): number | null {
+  const before = x.docs.get(key)?.leaf ?? null;
+  x.docs.put(key, { leaf });
   return before;
 }

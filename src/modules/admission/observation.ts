@@ -7,19 +7,12 @@ import { observerNode, observersNeeded } from '../../execution/active-config.ts'
 import { done, type Execution, type Outcome } from '../../execution/execution.ts';
 import { decisionKey, observerKey } from './state-keys.ts';
 import { proposalById, putUse, saveProposal, useOf } from '../proposals/proposals.ts';
-import { endReservation, type DecisionDocument } from './reservation.ts';
+import { endReservation } from './reservation.ts';
 import { recordNotStored } from './results/record-result.ts';
 import { confirmEmergency, overtake } from './overtaking.ts';
 
 /** How often an observer repeats whether it sees a cluster with a release. Readers believe it a little longer than twice this time. */
 export const OBSERVER_HEARTBEAT_MS = 600_000;
-
-/** Stored under `observer/<cluster>/<node>`. */
-export interface ObserverDocument {
-  readonly sequence: number;
-  /** Whether it saw the cluster, and when it said so. Absent unless the cluster has a release, or the observer was blind. */
-  readonly sight?: { readonly sees: boolean; readonly atMs: number };
-}
 
 /**
  * An observer reports what happened to admitted changes. A reservation ends, and a change that was never stored no longer
@@ -32,11 +25,11 @@ export function executeObservation(
 ): Outcome {
   const { cluster, org } = observerNode(x.docs, x.validators, name, node);
   const key = observerKey(name, node);
-  const before = x.docs.get<ObserverDocument>(key);
+  const before = x.docs.get(key);
   const last = before?.sequence ?? -1;
   if (sequence <= last) throw new ChainError('LEDGER_SEQUENCE', { sequence, last });
   const sight = sees === undefined ? before?.sight : { sees, atMs: x.timeMs };
-  x.docs.put(key, { sequence, ...(sight && { sight }) } satisfies ObserverDocument);
+  x.docs.put(key, { sequence, ...(sight && { sight }) });
   const needed = observersNeeded(x.validators.length, cluster);
   for (const result of results) observe(x, cluster, org, result, needed);
   return done();
@@ -45,7 +38,7 @@ export function executeObservation(
 function observe(x: Execution, cluster: ClusterRecord, org: OrgId, result: ObservedResult, needed: number): void {
   if (result.persisted) confirmEmergency(x, cluster, org, result.decision, needed);
   else recordNotStored(x, cluster, org, result.decision, needed);
-  const held = x.docs.get<DecisionDocument>(decisionKey(result.decision));
+  const held = x.docs.get(decisionKey(result.decision));
   if (held === undefined) return;
   const proposal = proposalById(x, held.proposal);
   const use = useOf(x.docs, held.proposal, held.change);

@@ -1,7 +1,6 @@
 import { isEviction } from '../../change/index.ts';
 import { scopedDigest } from '../../codec/caller.ts';
 import { isLive } from '../../governance/transitions.ts';
-import type { Expiring } from '../../execution/documents.ts';
 import type { Execution } from '../../execution/execution.ts';
 import { putExpiring } from '../../execution/expiry.ts';
 import type { Hash, LeafIndex, OrgId } from '../../types/brand.ts';
@@ -24,21 +23,7 @@ import { pathsHash, targetsOfProposal } from '../proposals/targets.ts';
 import type { Proposal, Target } from '../proposals/types.ts';
 import { consumesAtAdmission, LEASE_MS } from './reservation.ts';
 import { historyOf, isOutdated, validResultsOf } from './results/history.ts';
-import { overtakingKey, unconfirmedKey } from './state-keys.ts';
-
-/** Stored under `overtaking/<leaf>`: the waiting changes that this admission overtakes if it is stored. From app version 8 on. */
-interface OvertakingDocument extends Expiring {
-  readonly overtaken: readonly { readonly proposal: number; readonly changes: readonly number[] }[];
-}
-
-/** Stored under `unconfirmed/<cluster>`: emergency changes that overtake something. They have no reservation that would make observers report. */
-export interface UnconfirmedDocument extends Expiring {
-  readonly decisions: readonly {
-    readonly leaf: LeafIndex;
-    readonly atMs: number;
-    readonly persistedBy: readonly OrgId[];
-  }[];
-}
+import { overtakingKey, unconfirmedKey, type OvertakingDocument, type UnconfirmedDocument } from './state-keys.ts';
 
 /**
  * Call this after `recordResult`, for a use of the approval of proposal `by`, or for an emergency change. Nothing closes yet, because the API server
@@ -65,7 +50,7 @@ export function noteOvertaking(
   putExpiring(x, overtakingKey(leaf), overtaking);
   if (by !== undefined) return;
   const key = unconfirmedKey(attributes.cluster);
-  const recent = x.docs.get<UnconfirmedDocument>(key)?.decisions.filter(({ atMs }) => atMs + LEASE_MS > x.timeMs) ?? [];
+  const recent = x.docs.get(key)?.decisions.filter(({ atMs }) => atMs + LEASE_MS > x.timeMs) ?? [];
   const unconfirmed: UnconfirmedDocument = {
     untilMs,
     decisions: [...recent, { leaf, atMs: x.timeMs, persistedBy: [] }],
@@ -107,7 +92,7 @@ export function confirmEmergency(
   needed: number,
 ): void {
   const key = unconfirmedKey(cluster.name);
-  const unconfirmed = x.docs.get<UnconfirmedDocument>(key);
+  const unconfirmed = x.docs.get(key);
   const decision = unconfirmed?.decisions.find((one) => one.leaf === leaf);
   if (unconfirmed === undefined || decision === undefined) return;
   const persistedBy = cluster.observers.filter((one) => one === org || decision.persistedBy.includes(one));
@@ -119,7 +104,7 @@ export function confirmEmergency(
 
 /** Call this when f+1 observers have seen the change of this admission stored. A proposal ends when it has no other change left. */
 export function overtake(x: Execution, leaf: LeafIndex): void {
-  for (const { proposal: id, changes } of x.docs.get<OvertakingDocument>(overtakingKey(leaf))?.overtaken ?? []) {
+  for (const { proposal: id, changes } of x.docs.get(overtakingKey(leaf))?.overtaken ?? []) {
     const before = readProposal(x.docs, id);
     if (before === undefined || !isLive(before)) continue;
     const unused = changes.filter((change) => useOf(x.docs, id, change) === undefined);

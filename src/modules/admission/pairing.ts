@@ -1,10 +1,10 @@
-import type { Hash, LeafIndex, OrgId } from '../../types/brand.ts';
+import type { Hash, StateKey } from '../../types/brand.ts';
 import type { ClusterRecord } from '../../types/chain.ts';
 import type { ChangeAttestation } from '../../types/change.ts';
-import type { DocumentReader, Expiring, ExpiringByHeight } from '../../execution/documents.ts';
+import type { DocumentReader } from '../../execution/documents.ts';
 import type { Execution, Chain } from '../../execution/execution.ts';
 import { putExpiring, putUntilHeight } from '../../execution/expiry.ts';
-import { pairKey } from './state-keys.ts';
+import { pairKey, type PairDocument, type PendingAttestation } from './state-keys.ts';
 import type { Payload } from '../../types/transaction.ts';
 import type { PairHint } from '../../ports/application.ts';
 import { clusterRecord } from '../../execution/active-config.ts';
@@ -14,20 +14,6 @@ import { clusterRecord } from '../../execution/active-config.ts';
  * create more.
  */
 const WAITING_PER_HOOK_MAX = 16;
-
-export interface PendingAttestation {
-  readonly hook: string;
-  readonly org: OrgId;
-  readonly tx: Hash;
-  readonly leaf: LeafIndex;
-  readonly notAfterMs: number;
-  /** For a mutation that names a block. Counted from the block of the witness, so that the newest one waits longest, whatever it names. */
-  readonly untilHeight?: number;
-}
-
-interface PairDocument extends Expiring {
-  readonly waiting: readonly PendingAttestation[];
-}
 
 /**
  * Adds a witness of a change. If every other webhook has one waiting, returns these, the newest of each webhook. Otherwise
@@ -44,7 +30,7 @@ export function pairWitness(
   if (others.length === 0) return [];
   const key = pairKey(x.chain.changeHashes.pairHash(attestation));
   // Webhooks may have moved to other organisations since: a witness counts for the webhook that its node serves now.
-  const waiting = (x.docs.get<PairDocument>(key)?.waiting ?? []).filter(
+  const waiting = (x.docs.get(key)?.waiting ?? []).filter(
     (other) => !isGone(x, other, hasLimit) && servesHook(cluster, other),
   );
   // The newest, because an older one may remain from a failed attempt. With that one, the other witness of this attempt
@@ -64,7 +50,7 @@ export function pairWitness(
 
 /** Witnesses of this change that wait in the log for those of other webhooks. */
 export function waitingWitnesses(docs: DocumentReader, key: Hash, timeMs: number): readonly PendingAttestation[] {
-  return (docs.get<PairDocument>(pairKey(key))?.waiting ?? []).filter(
+  return (docs.get(pairKey(key))?.waiting ?? []).filter(
     ({ notAfterMs, untilHeight }) => untilHeight !== undefined || notAfterMs >= timeMs,
   );
 }
@@ -78,14 +64,12 @@ function servesHook(cluster: ClusterRecord, { hook, org }: PendingAttestation): 
   return cluster.hooks.some((candidate) => candidate.name === hook && candidate.orgs.includes(org));
 }
 
-function putWaiting(x: Execution, key: string, waiting: readonly PendingAttestation[]): void {
+function putWaiting(x: Execution, key: StateKey<PairDocument>, waiting: readonly PendingAttestation[]): void {
   const untilHeight = Math.max(...waiting.map((w) => w.untilHeight ?? -1));
   if (waiting.length === 0) x.docs.delete(key);
   // Expires by height only.
-  else if (untilHeight >= 0)
-    putUntilHeight(x, key, { untilMs: Number.MAX_SAFE_INTEGER, untilHeight, waiting } as PairDocument &
-      ExpiringByHeight);
-  else putExpiring(x, key, { untilMs: Math.max(...waiting.map((w) => w.notAfterMs)), waiting } as PairDocument);
+  else if (untilHeight >= 0) putUntilHeight(x, key, { untilMs: Number.MAX_SAFE_INTEGER, untilHeight, waiting });
+  else putExpiring(x, key, { untilMs: Math.max(...waiting.map((w) => w.notAfterMs)), waiting });
 }
 
 /** Which change an attestation of `org` belongs to, and how many witnesses the log still needs for it. Null if it has no partner. */

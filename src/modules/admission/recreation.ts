@@ -1,6 +1,6 @@
 import { boundDigest } from '../../codec/change-digest.ts';
 import type { Policy } from '../../governance/policy.ts';
-import type { Expiring, ReadDocuments } from '../../execution/documents.ts';
+import type { ReadDocuments } from '../../execution/documents.ts';
 import type { Execution } from '../../execution/execution.ts';
 import { putExpiring } from '../../execution/expiry.ts';
 import type { Sha256 } from '../../ports/crypto.ts';
@@ -15,13 +15,7 @@ import { GRANTS, MONTH_MS } from './grants/rules.ts';
 import { isOutdated } from './results/history.ts';
 import { objectStateOf } from './results/reviewed-base.ts';
 import { isMet } from './results/valid-result.ts';
-import { deletedKey } from './state-keys.ts';
-
-/** Stored under `deleted/<object>`: the approved deletion that may be the first step of a recreation. From app version 8 on. */
-interface DeletedDocument extends Expiring {
-  readonly proposal: number;
-  readonly index: number;
-}
+import { deletedKey, type DeletedDocument } from './state-keys.ts';
 
 interface Step {
   readonly proposal: Proposal;
@@ -41,7 +35,7 @@ export function noteRecreationStep(x: Execution, attributes: ChangeAttributes, u
     };
     putExpiring(x, key, deleted);
   } else if (operation === 'CREATE') {
-    const deleted = x.docs.get<DeletedDocument>(key);
+    const deleted = x.docs.get(key);
     if (deleted !== undefined && deleted.proposal !== used?.proposal.id) x.docs.delete(key);
   }
 }
@@ -59,7 +53,7 @@ export function secondStepOf(
   timeMs: number,
 ): Step | undefined {
   if (attributes.operation !== 'CREATE' || attributes.subresource !== '') return undefined;
-  const deleted = docs.get<DeletedDocument>(deletedKey(sha256, attributes));
+  const deleted = docs.get(deletedKey(sha256, attributes));
   if (deleted === undefined || timeMs > deleted.untilMs) return undefined;
   const proposal = readProposal(docs, deleted.proposal);
   // A deletion that was never stored has lost its use.

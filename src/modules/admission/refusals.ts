@@ -9,11 +9,6 @@ import { SINCE_VERSION } from '../../types/rules.ts';
 /** A little less than the hour that a node measures, because its clock and that of the chain differ. */
 const BETWEEN_MIN_MS = 3_540_000;
 
-interface RefusalsDocument {
-  readonly untilMs: number;
-  readonly timeMs: number;
-}
-
 /**
  * How often a node refused repeated changes that have an open or rejected proposal. This has no other effect. Each node may report
  * once an hour, so that it cannot fill the log. Throws LEDGER_CLUSTER_UNKNOWN, LEDGER_NOT_A_HOOK, LEDGER_REFUSALS.
@@ -24,7 +19,7 @@ export function executeRefusals(x: Execution, payload: RefusalsPayload): Outcome
   const refuse = (reason: string): ChainError => new ChainError('LEDGER_REFUSALS', { node, reason });
   if (untilMs <= sinceMs) throw refuse('its end is before its start');
   const key = refusalsKey(cluster.name, node);
-  const last = x.docs.get<RefusalsDocument>(key);
+  const last = x.docs.get(key);
   if (last !== undefined && sinceMs < last.untilMs) throw refuse('this hour is already counted');
   if (last !== undefined && x.timeMs < last.timeMs + BETWEEN_MIN_MS)
     throw refuse('the last summary is less than an hour old');
@@ -37,6 +32,6 @@ export function executeRefusals(x: Execution, payload: RefusalsPayload): Outcome
     ({ proposal }) => readProposal(x.docs, proposal)?.cluster !== cluster.name && !isRetired(proposal),
   );
   if (unknown !== undefined) throw refuse(`proposal ${unknown.proposal} does not belong to this cluster`);
-  x.docs.put(key, { untilMs, timeMs: x.timeMs } satisfies RefusalsDocument);
+  x.docs.put(key, { untilMs, timeMs: x.timeMs });
   return done();
 }

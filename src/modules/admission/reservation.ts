@@ -1,11 +1,11 @@
-import type { LeafIndex } from '../../types/brand.ts';
+import type { LeafIndex, StateKey } from '../../types/brand.ts';
 import type { ChangeAttributes } from '../../types/change.ts';
 import type { ChangeUse, Proposal } from '../proposals/types.ts';
 import { isEviction } from '../../change/index.ts';
 import { addDue, removeDue } from '../../execution/due.ts';
 import type { Execution } from '../../execution/execution.ts';
 import { noteStoredRelease } from './grants/helm.ts';
-import { decisionKey, reservationKey } from './state-keys.ts';
+import { decisionKey, reservationKey, type DecisionDocument, type Held } from './state-keys.ts';
 import { dropUse, leaseId, proposalById, putUse, saveProposal, useOf } from '../proposals/proposals.ts';
 
 /**
@@ -13,17 +13,6 @@ import { dropUse, leaseId, proposalById, putUse, saveProposal, useOf } from '../
  * and for its commit.
  */
 export const LEASE_MS = 120_000;
-
-/** Stored under `decision/<leaf>`: the reservation that an admission belongs to. */
-export interface DecisionDocument {
-  readonly proposal: number;
-  readonly change: number;
-}
-
-/** Stored under `reserved/<object>`: reservations for changes of one object, with all their admissions. */
-interface Held extends DecisionDocument {
-  readonly decisions: readonly number[];
-}
 
 /**
  * Uses the approval for an admitted change. Blocks are ordered, so it is used once. It is spent at once if nobody could
@@ -55,7 +44,7 @@ export function reserve(
   const reserved = putUse(x, proposal, index, { ...base, state: 'RESERVED', leaseMs, reusable: true });
   removeDue(x, new Set([leaseId(proposal.id, index)]));
   addDue(x, { dueMs: leaseMs, id: leaseId(proposal.id, index) });
-  x.docs.put(decisionKey(leaf), { proposal: proposal.id, change: index } satisfies DecisionDocument);
+  x.docs.put(decisionKey(leaf), { proposal: proposal.id, change: index });
   const held = reservationsAt(x, key);
   const mine = held.find((other) => isSame(other, proposal.id, index));
   const decisions = [...(mine?.decisions ?? []), leaf];
@@ -75,11 +64,11 @@ export function endReservation(
 ): Proposal {
   const use = useOf(x.docs, proposal.id, index);
   if (use === undefined) return proposal;
-  const held = reservationsAt(x, use.reservation);
+  const held = reservationsAt(x, reservationOf(use));
   const left = held.filter((other) => !isSame(other, proposal.id, index));
   for (const other of held)
     if (!left.includes(other)) for (const leaf of other.decisions) x.docs.delete(decisionKey(leaf));
-  if (left.length > 0) x.docs.put(use.reservation, left);
+  if (left.length > 0) x.docs.put(reservationOf(use), left);
   else x.docs.delete(use.reservation);
   removeDue(x, new Set([leaseId(proposal.id, index)]));
   if (to !== 'free') noteStoredRelease(x, proposal);
@@ -108,10 +97,13 @@ export function consumesAtAdmission(attributes: ChangeAttributes): boolean {
   return operation === 'CONNECT' || generatedName || (operation === 'CREATE' && subresource !== '');
 }
 
-function reservationsAt(x: Execution, key: string): readonly Held[] {
-  return x.docs.get<readonly Held[]>(key) ?? [];
+function reservationsAt(x: Execution, key: StateKey<readonly Held[]>): readonly Held[] {
+  return x.docs.get(key) ?? [];
 }
 
 function isSame(held: DecisionDocument, proposal: number, change: number): boolean {
   return held.proposal === proposal && held.change === change;
 }
+
+/** A use stores its `reservationKey` as text. */
+const reservationOf = (use: { readonly reservation: string }) => use.reservation as StateKey<readonly Held[]>;

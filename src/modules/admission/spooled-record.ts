@@ -39,7 +39,7 @@ export function executeSpooledRecord(
   const hash = entries.reduce<Hash | ''>((before, entry) => spoolHash(x.chain.sha256, before, entry), previous);
   const head: SpoolHead = { next: first + entries.length, hash: hash as Hash, tx: tx.hash, leaf };
   x.docs.put(spoolKey(node, spool), head);
-  const before = x.docs.get<SpoolTotals>(spoolsKey(node)) ?? NO_TOTALS;
+  const before = x.docs.get(spoolsKey(node)) ?? NO_TOTALS;
   x.docs.put(spoolsKey(node), entries.reduce(counted, before));
   return { result: txResult('RECORDED', 'OK'), prev: { ...NO_PREV, entries: prevs } };
 }
@@ -50,7 +50,7 @@ function checkSpoolPlace(
   tx: DecodedTransaction,
   { node, spool, first, previous }: SpooledRecordPayload,
 ): void {
-  const head = docs.get<SpoolHead>(spoolKey(node, spool));
+  const head = docs.get(spoolKey(node, spool));
   if (head?.tx === tx.hash) throw new ChainError('LEDGER_DUPLICATE', { tx: tx.hash, leaf: head.leaf });
   const next = head?.next ?? 0;
   if (first !== next || previous !== (head?.hash ?? ''))

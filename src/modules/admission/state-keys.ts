@@ -1,77 +1,117 @@
-import type { Hash } from '../../types/brand.ts';
+import type { Hash, StateKey, LeafIndex, OrgId } from '../../types/brand.ts';
 import type { Sha256 } from '../../ports/crypto.ts';
 import type { ChangeAttributes, ObjectPlace } from '../../types/change.ts';
 import { stateKey } from '../../ledger/state/state-key.ts';
+import type { Expiring, ExpiringByHeight } from '../../execution/documents.ts';
+import type { SpoolHead, SpoolTotals } from './types.ts';
+import type { ProposalDetails } from '../proposals/types.ts';
 
-export const clusterKeyIdKey = (cluster: string): string => `cluster-key/${cluster}`;
+export const clusterKeyIdKey = (cluster: string) => `cluster-key/${cluster}` as StateKey<{ readonly keyId: Hash }>;
 /** Its body, if refusals created it; see `gathering.ts`. */
-export const gatheredKey = (id: number): string => `proposal/${id}/gathered`;
-export const witnessedKey = (object: Hash): string => `witnessed/${object}`;
+export const gatheredKey = (id: number) => `proposal/${id}/gathered` as StateKey<GatheredDocument>;
 /** Exists while a release that went back to a baseline may still be rolled back. */
-export const rolledBackKey = (proposal: number): string => `rolled-back/${proposal}`;
-export const rolloutKey = (proposal: number): string => `rollout/${proposal}`;
-export const followUpKey = (object: Hash): string => `follow-up/${object}`;
-export const pairKey = (hash: Hash): string => `pair/${hash}`;
+export const rolledBackKey = (proposal: number) => `rolled-back/${proposal}` as StateKey<Expiring>;
+export const pairKey = (hash: Hash) => `pair/${hash}` as StateKey<PairDocument>;
 /** The reservation that an admission belongs to, while it lasts. */
-export const decisionKey = (leaf: number): string => `decision/${leaf}`;
-/** Where an admitted change is noted for `binding: result`, while it may turn out that it was never stored. */
-export const notedKey = (leaf: number): string => `noted/${leaf}`;
+export const decisionKey = (leaf: number) => `decision/${leaf}` as StateKey<DecisionDocument>;
 /** See `overtaking.ts`. */
-export const overtakingKey = (leaf: number): string => `overtaking/${leaf}`;
-export const unconfirmedKey = (cluster: string): string => `unconfirmed/${cluster}`;
+export const overtakingKey = (leaf: number) => `overtaking/${leaf}` as StateKey<OvertakingDocument>;
+export const unconfirmedKey = (cluster: string) => `unconfirmed/${cluster}` as StateKey<UnconfirmedDocument>;
 /** The last summary of a node's repeated refusals. */
-export const refusalsKey = (cluster: string, node: string): string => `refusals/${cluster}/${node}`;
-export const observerKey = (cluster: string, node: string): string => `observer/${cluster}/${node}`;
+export const refusalsKey = (cluster: string, node: string) =>
+  `refusals/${cluster}/${node}` as StateKey<RefusalsDocument>;
+export const observerKey = (cluster: string, node: string) =>
+  `observer/${cluster}/${node}` as StateKey<ObserverDocument>;
 /** The last recorded entry of one spool of a node, and the totals of all its spools. */
-export const spoolKey = (node: string, spool: string): string => `spool/${node}/${spool}`;
-export const spoolsKey = (node: string): string => `spools/${node}`;
+export const spoolKey = (node: string, spool: string) => `spool/${node}/${spool}` as StateKey<SpoolHead>;
+export const spoolsKey = (node: string) => `spools/${node}` as StateKey<SpoolTotals>;
 
-export function objectKey(sha256: Sha256, change: ChangeAttributes): string {
+export function objectKey(sha256: Sha256, change: ChangeAttributes): StateKey<LeafDocument> {
   return stateKey(sha256, 'object', ...objectParts(change));
 }
 
-export function namespaceKey(sha256: Sha256, change: ChangeAttributes): string {
+export function namespaceKey(sha256: Sha256, change: ChangeAttributes): StateKey<LeafDocument> {
   return stateKey(sha256, 'namespace', change.cluster, change.namespace);
 }
 
-/** See `grants/helm.ts`. */
-export function helmReleaseKey(
-  sha256: Sha256,
-  cluster: string,
-  release: Pick<ObjectPlace, 'namespace' | 'name'>,
-  policy: string,
-): string {
-  return stateKey(sha256, 'helm', cluster, release.namespace, release.name, policy);
-}
-
 /** See `recreation.ts`. */
-export function deletedKey(sha256: Sha256, change: ObjectPlace): string {
+export function deletedKey(sha256: Sha256, change: ObjectPlace): StateKey<DeletedDocument> {
   return stateKey(sha256, 'deleted', ...objectParts(change));
 }
 
 /** Current reservations for changes of one object. */
-export function reservationKey(sha256: Sha256, change: ChangeAttributes): string {
+export function reservationKey(sha256: Sha256, change: ChangeAttributes): StateKey<readonly Held[]> {
   return stateKey(sha256, 'reserved', ...objectParts(change));
 }
 
-/** The approved results of one object: see `history.ts`. */
-export function resultKey(sha256: Sha256, change: ObjectPlace): string {
-  return stateKey(sha256, 'result', ...objectParts(change));
-}
-
-/** The last changes that deleted all objects of a namespace, a group or a resource. */
-export function emptiedKey(
-  sha256: Sha256,
-  cluster: string,
-  {
-    namespace = '',
-    group = '',
-    resource = '',
-  }: { readonly [part in 'namespace' | 'group' | 'resource']?: string | undefined },
-): string {
-  return stateKey(sha256, 'emptied', cluster, namespace, group, resource);
-}
-
-function objectParts({ cluster, group, resource, namespace, name }: ObjectPlace): readonly string[] {
+export function objectParts({ cluster, group, resource, namespace, name }: ObjectPlace): readonly string[] {
   return [cluster, group, resource, namespace, name];
+}
+
+/** Stored under `proposal/<id>/gathered`, from app version 3 on. */
+export interface GatheredDocument {
+  readonly untilMs: number;
+  readonly lastMs: number;
+  readonly details: ProposalDetails;
+}
+
+export interface PairDocument extends Expiring, Partial<ExpiringByHeight> {
+  readonly waiting: readonly PendingAttestation[];
+}
+
+/** Stored under `decision/<leaf>`: the reservation that an admission belongs to. */
+export interface DecisionDocument {
+  readonly proposal: number;
+  readonly change: number;
+}
+
+/** Stored under `overtaking/<leaf>`: the waiting changes that this admission overtakes if it is stored. From app version 8 on. */
+export interface OvertakingDocument extends Expiring {
+  readonly overtaken: readonly { readonly proposal: number; readonly changes: readonly number[] }[];
+}
+
+/** Stored under `unconfirmed/<cluster>`: emergency changes that overtake something. They have no reservation that would make observers report. */
+export interface UnconfirmedDocument extends Expiring {
+  readonly decisions: readonly {
+    readonly leaf: LeafIndex;
+    readonly atMs: number;
+    readonly persistedBy: readonly OrgId[];
+  }[];
+}
+
+export interface RefusalsDocument {
+  readonly untilMs: number;
+  readonly timeMs: number;
+}
+
+/** Stored under `observer/<cluster>/<node>`. */
+export interface ObserverDocument {
+  readonly sequence: number;
+  /** Whether it saw the cluster, and when it said so. Absent unless the cluster has a release, or the observer was blind. */
+  readonly sight?: { readonly sees: boolean; readonly atMs: number };
+}
+
+export interface LeafDocument {
+  readonly leaf: number;
+}
+
+/** Stored under `deleted/<object>`: the approved deletion that may be the first step of a recreation. From app version 8 on. */
+export interface DeletedDocument extends Expiring {
+  readonly proposal: number;
+  readonly index: number;
+}
+
+/** Stored under `reserved/<object>`: reservations for changes of one object, with all their admissions. */
+export interface Held extends DecisionDocument {
+  readonly decisions: readonly number[];
+}
+
+export interface PendingAttestation {
+  readonly hook: string;
+  readonly org: OrgId;
+  readonly tx: Hash;
+  readonly leaf: LeafIndex;
+  readonly notAfterMs: number;
+  /** For a mutation that names a block. Counted from the block of the witness, so that the newest one waits longest, whatever it names. */
+  readonly untilHeight?: number;
 }

@@ -1,4 +1,3 @@
-import type { Amendment } from './types.ts';
 import type { ConfigChange } from '../../types/config-change.ts';
 import { checkReplaces, invalidConfig, versionAt } from '../../execution/config-refusal.ts';
 import type { Execution } from '../../execution/execution.ts';
@@ -11,10 +10,10 @@ export function amendRecord(
   proposal: number,
 ): void {
   const key = amendmentKey(record);
-  checkReplaces(type, `record ${record}`, versionAt(x, x.docs.get<Amendment>(key)), replaces);
+  checkReplaces(type, `record ${record}`, versionAt(x, x.docs.get(key)), replaces);
   if (record >= x.logSize) throw invalidConfig(type, `there is no record ${record} yet`);
-  x.docs.put(key, { action, text, proposal } satisfies Amendment);
-  const amended = x.docs.get<readonly number[]>(AMENDED_KEY) ?? [];
+  x.docs.put(key, { action, text, proposal });
+  const amended = x.docs.get(AMENDED_KEY) ?? [];
   if (!amended.includes(record))
     x.docs.put(
       AMENDED_KEY,

@@ -2,7 +2,6 @@ import type { Execution } from '../../execution/execution.ts';
 import type { ConfigChanges } from '../../types/config-change.ts';
 import { tombstoneKey } from '../../execution/state-keys.ts';
 import { invalidConfig } from '../../execution/config-refusal.ts';
-import type { Hash } from '../../types/brand.ts';
 import { ERASED_KEY } from './state-keys.ts';
 
 /**
@@ -16,6 +15,6 @@ export function eraseBody(x: Execution, { body }: ConfigChanges['tombstone']): v
   const key = tombstoneKey(body);
   if (x.docs.get(key) !== undefined) throw invalidConfig('tombstone', 'the body is already erased');
   x.docs.put(key, { height: x.height });
-  const latest = x.docs.get<readonly Hash[]>(ERASED_KEY) ?? [];
+  const latest = x.docs.get(ERASED_KEY) ?? [];
   x.docs.put(ERASED_KEY, [...latest, body].slice(-ERASED_LISTED_MAX));
 }

@@ -20,20 +20,19 @@ const hasBaseline = (spec: PolicySpec | undefined): boolean => spec?.baseline ==
 export const adopts = (before: PolicySpec | undefined, after: PolicySpec | undefined): boolean =>
   hasBaseline(after) && !hasBaseline(before);
 
-const specInForce = (docs: ReadDocuments, policy: string): PolicySpec | undefined =>
-  docs.get<Policy>(policyKey(policy))?.spec;
+const specInForce = (docs: ReadDocuments, policy: string): PolicySpec | undefined => docs.get(policyKey(policy))?.spec;
 
 /** Call this before a proposal replaces the policy. */
 export function noteAdoption(x: Execution, policy: string, spec: PolicySpec, proposal: number): void {
   const leaf = adopts(specInForce(x.docs, policy), spec) ? readProposal(x.docs, proposal)?.openedLeaf : undefined;
-  if (leaf !== undefined) x.docs.put(adoptionKey(policy), { policy, proposal, leaf } satisfies Adoption);
+  if (leaf !== undefined) x.docs.put(adoptionKey(policy), { policy, proposal, leaf });
 }
 
 export function enforcedAdoptions(docs: ReadDocuments, policies: readonly Policy[]): readonly AdoptingPolicy[] {
   return policies
     .filter(({ spec }) => hasBaseline(spec))
     .map(({ name: policy, spec }) => {
-      const adoption = docs.get<Adoption>(adoptionKey(policy)) ?? { policy, proposal: 0, leaf: -1 };
+      const adoption = docs.get(adoptionKey(policy)) ?? { policy, proposal: 0, leaf: -1 };
       return { ...adoption, spec, isEnforced: true };
     });
 }

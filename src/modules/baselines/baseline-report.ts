@@ -3,24 +3,20 @@ import { ChainError } from '../../errors/chain-error.ts';
 import { isEnforcedIn } from '../../governance/match.ts';
 import { domainHashHex } from '../../ledger/domain-hash.ts';
 import { activePolicies, observerNode, observersNeeded } from '../../execution/active-config.ts';
-import type { Expiring, ReadDocuments } from '../../execution/documents.ts';
+import type { ReadDocuments } from '../../execution/documents.ts';
 import { done, type Execution, type Outcome } from '../../execution/execution.ts';
 import { putExpiring } from '../../execution/expiry.ts';
 import type { OrgId } from '../../types/brand.ts';
 import type { ClusterRecord } from '../../types/chain.ts';
-import { resultKey } from '../admission/state-keys.ts';
 import { readProposal } from '../proposals/proposals.ts';
 import { adoptedHistory } from './adopted-history.ts';
 import { enforcedAdoptions, proposedAdoptions, type AdoptingPolicy } from './adoption.ts';
-import { attestedKey, baselineKey } from './state-keys.ts';
+import { attestedKey, baselineKey, type Attested } from './state-keys.ts';
 import type { Adoption, BaselineObject, BaselineProgress, BaselineReportPayload, ObserverProgress } from './types.ts';
+import { resultKey } from '../admission/results/history.ts';
 
 /** How long an attestation waits for those of observers that are down. */
 const ATTESTED_LIFE_MS = 30 * 86_400_000;
-
-interface Attested extends Expiring {
-  readonly orgs: readonly OrgId[];
-}
 
 /** Throws LEDGER_CLUSTER_UNKNOWN, LEDGER_NOT_AN_OBSERVER, LEDGER_BASELINE_REPORT. */
 export function executeBaselineReport(x: Execution, report: BaselineReportPayload): Outcome {
@@ -40,7 +36,7 @@ export function executeBaselineReport(x: Execution, report: BaselineReportPayloa
   let { adopted } = progress;
   for (const object of report.objects) if (attest(x, cluster, org, adoption, object)) adopted += 1;
   const observers = [...progress.observers.filter((one) => one !== last), { org, revision, listed, handled }];
-  x.docs.put(baselineKey(cluster.name, adoption), { observers, adopted } satisfies BaselineProgress);
+  x.docs.put(baselineKey(cluster.name, adoption), { observers, adopted });
   return done();
 }
 
@@ -49,7 +45,7 @@ export function baselineProgress(
   cluster: string,
   adoption: Omit<Adoption, 'leaf'>,
 ): BaselineProgress {
-  return docs.get<BaselineProgress>(baselineKey(cluster, adoption)) ?? { observers: [], adopted: 0 };
+  return docs.get(baselineKey(cluster, adoption)) ?? { observers: [], adopted: 0 };
 }
 
 export const hasFinished = ({ listed, handled }: ObserverProgress): boolean => handled === listed;
@@ -81,7 +77,7 @@ function attest(
   const history = adoptedHistory(x, adoption, placed);
   if (history === undefined) return false;
   const key = attestedKey(domainHashHex(sha256, 'baseline', canonicalText([adoption.proposal, placed])));
-  const others = x.docs.get<Attested>(key)?.orgs.filter((one) => one !== org && cluster.observers.includes(one)) ?? [];
+  const others = x.docs.get(key)?.orgs.filter((one) => one !== org && cluster.observers.includes(one)) ?? [];
   const attested: Attested = { orgs: [...others, org], untilMs: x.timeMs + ATTESTED_LIFE_MS };
   if (attested.orgs.length < observersNeeded(x.validators.length, cluster)) {
     putExpiring(x, key, attested);

@@ -9,7 +9,7 @@ import { KEY, clusterKey, userBindingKey, userBindingsKey } from '../../executio
 import { CLUSTERS_MAX, BINDINGS_MAX } from '../../schema/limits.ts';
 import { keepFirstScope } from '../findings/scope-periods.ts';
 import { keepFormerOperators } from './former-operators.ts';
-import type { ClusterRecord, UserBinding } from '../../types/chain.ts';
+import type { ClusterRecord } from '../../types/chain.ts';
 
 export function putCluster(x: Execution, { cluster, replaces }: ConfigChanges['cluster-put']): void {
   const before = clusterRecord(x.docs, cluster.name);
@@ -62,7 +62,7 @@ export function namespacesProblem(
 export function putUserBinding(x: Execution, { binding, replaces }: ConfigChanges['binding-put']): void {
   const { cluster, user, org, member } = binding;
   const key = userBindingKey(x.chain.sha256, cluster, user);
-  checkReplaces('binding-put', user, versionAt(x, x.docs.get<UserBinding>(key)), replaces);
+  checkReplaces('binding-put', user, versionAt(x, x.docs.get(key)), replaces);
   const record = clusterRecord(x.docs, cluster);
   if (record === undefined) throw invalidConfig('binding-put', `there is no cluster ${cluster}`);
   if (member !== null && record.operators?.some((writes) => writes.user === user) === true)
@@ -82,7 +82,7 @@ export function deleteUserBinding(
   { type, cluster, user, replaces }: ConfigChanges['binding-delete'],
 ): void {
   const key = userBindingKey(x.chain.sha256, cluster, user);
-  checkReplaces(type, user, versionAt(x, x.docs.get<UserBinding>(key)), replaces);
+  checkReplaces(type, user, versionAt(x, x.docs.get(key)), replaces);
   x.docs.delete(key);
   removeFromList(x, userBindingsKey(cluster), user);
 }

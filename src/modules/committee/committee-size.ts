@@ -4,7 +4,6 @@ import type { Execution } from '../../execution/execution.ts';
 import { listOf } from '../../execution/lists.ts';
 import { KEY } from '../../execution/state-keys.ts';
 import { EMBEDDED_VALIDATORS_MAX, VALIDATORS_MAX } from '../../schema/limits.ts';
-import type { Validator } from '../../types/chain.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { nextEngine } from '../engine/periods.ts';
 import { STORE_KEY } from '../store/state-keys.ts';
@@ -12,7 +11,7 @@ import { JOINERS_KEY } from './state-keys.ts';
 
 /** An admitted organisation counts: it becomes a validator without another vote. */
 function committeeSize(docs: ReadDocuments): number {
-  return (docs.get<readonly Validator[]>(KEY.validators) ?? []).length + listOf(docs, JOINERS_KEY).length;
+  return (docs.get(KEY.validators) ?? []).length + listOf(docs, JOINERS_KEY).length;
 }
 
 /** Before another organisation is admitted. Throws GOVERNANCE_CONFIG_INVALID. */

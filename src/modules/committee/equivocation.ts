@@ -12,19 +12,7 @@ import type { Validator } from '../../types/chain.ts';
 import { setAtComet } from '../engine/heights.ts';
 import { enginePeriods } from '../engine/periods.ts';
 import { STORE_KEY } from '../store/state-keys.ts';
-import type { StoreRecord } from '../store/types.ts';
-import { EQUIVOCATIONS_KEY } from './state-keys.ts';
-
-/**
- * For each validator: the number of proofs and, for the latest one, the height that was signed twice and the height of
- * the record. With `inStore`, the first is a height of the store.
- */
-export type EquivocationSummary = Readonly<
-  Record<
-    string,
-    { readonly count: number; readonly signedHeight: number; readonly height: number; readonly inStore?: true }
-  >
->;
+import { EQUIVOCATIONS_KEY, equivocationKey } from './state-keys.ts';
 
 /** The leaf stays forever. The state remembers the double signature for this time, so that it is not recorded again. */
 const EQUIVOCATION_RETENTION_MS = 400 * 86_400_000;
@@ -67,7 +55,7 @@ function cometVote({ chain, docs }: Execution, signed: Uint8Array): Vote | undef
 /** The state does not know who decided which height of the store, so only the present keys count. */
 function storeVote({ chain, docs, validators }: Execution, signed: Uint8Array): Vote | undefined {
   const vote = readSignedVote(signed);
-  if (vote === undefined || vote.chain !== docs.get<StoreRecord>(STORE_KEY)?.chain) return undefined;
+  if (vote === undefined || vote.chain !== docs.get(STORE_KEY)?.chain) return undefined;
   const { height, round, type, content } = vote;
   const step = `store/${height}/${round}/${type}`;
   return { step, height, inStore: true, content, validators, rules: [chain.verifyEd25519] };
@@ -87,10 +75,10 @@ export function executeEvidence(x: Execution, { validator, first, second }: Evid
   }) as [Vote, Vote];
   if (a.step !== b.step) throw refuse('the votes are for different steps');
   if (a.content === b.content) throw refuse('the votes do not conflict');
-  const key = `evidence/${validator}/${a.step}`;
+  const key = equivocationKey(validator, a.step);
   if (x.docs.get(key) !== undefined) throw refuse('it is already recorded');
   putExpiring(x, key, { untilMs: x.timeMs + EQUIVOCATION_RETENTION_MS });
-  const all = x.docs.get<EquivocationSummary>(EQUIVOCATIONS_KEY) ?? {};
+  const all = x.docs.get(EQUIVOCATIONS_KEY) ?? {};
   x.docs.put(EQUIVOCATIONS_KEY, {
     ...all,
     [validator]: {

@@ -1,10 +1,9 @@
 import { canonicalText } from '../../codec/index.ts';
 import type { ExemptionChange } from '../../governance/exemptions.ts';
 import { parseExemptions, parsePolicySpec } from '../../governance/policy-parse.ts';
-import type { Policy, PolicySpec } from '../../governance/policy.ts';
+import type { PolicySpec } from '../../governance/policy.ts';
 import { digestsOfPolicy } from '../../governance/requirement.ts';
 import { policyDigest } from '../../ledger/version-hash.ts';
-import type { PolicyDocument } from '../../execution/active-config.ts';
 import { invalidConfig } from '../../execution/config-refusal.ts';
 import type { Execution } from '../../execution/execution.ts';
 import { policyKey, policyVersionKey } from '../../execution/state-keys.ts';
@@ -16,7 +15,7 @@ const FORMER_DIGESTS_MAX = 32;
 /** It names no version of the policy, so that the exemptions of several controllers can be open at once, and pass in any order. */
 export function putExemptions(x: Execution, change: ConfigChanges['exemption-put']): void {
   const { type, policy: name } = change;
-  const before = x.docs.get<PolicyDocument>(policyKey(name));
+  const before = x.docs.get(policyKey(name));
   if (before === undefined) throw invalidConfig(type, `there is no policy ${name}`);
   const exemptions = parseExemptions(change, x.appVersion);
   // Another vote may have replaced the entry with one that this vote would leave in force.
@@ -26,8 +25,8 @@ export function putExemptions(x: Execution, change: ConfigChanges['exemption-put
   const spec = parsePolicySpec(withExemptions(before.spec, exemptions), x.appVersion);
   const digest = policyDigest(x.chain.sha256, name, spec);
   const formerDigests = digestsOfPolicy(before).slice(0, FORMER_DIGESTS_MAX);
-  x.docs.put(policyKey(name), { ...before, spec, digest, formerDigests } satisfies PolicyDocument);
-  x.docs.put(policyVersionKey(digest), { name, spec, digest } satisfies Policy);
+  x.docs.put(policyKey(name), { ...before, spec, digest, formerDigests });
+  x.docs.put(policyVersionKey(digest), { name, spec, digest });
 }
 
 /** Adding an entry that is there, or removing one that is not, has no effect. */

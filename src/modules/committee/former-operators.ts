@@ -1,17 +1,11 @@
 import type { ClusterRecord, OperatorWrites } from '../../types/chain.ts';
 import { canonicalText } from '../../codec/index.ts';
 import type { Execution } from '../../execution/execution.ts';
-import type { Expiring } from '../../execution/documents.ts';
 import { putExpiring } from '../../execution/expiry.ts';
-import { formerOperatorsKey } from './state-keys.ts';
+import { formerOperatorsKey, type FormerOperators } from './state-keys.ts';
 
 /** The time to install the result of a vote. */
 const INSTALL_MS = 3_600_000;
-
-/** Writes that a vote took from the operators of a cluster. */
-export interface FormerOperators extends Expiring {
-  readonly operators: readonly OperatorWrites[];
-}
 
 /**
  * A vote changes the record of the cluster at once, but the webhook configuration only changes when somebody installs
@@ -23,7 +17,7 @@ export function keepFormerOperators(x: Execution, cluster: ClusterRecord, before
   const present = new Set(cluster.operators?.map((writes) => canonicalText(writes)));
   const taken = before.filter((writes) => !present.has(canonicalText(writes)));
   if (taken.length === 0) return;
-  const earlier = x.docs.get<FormerOperators>(key)?.operators ?? [];
+  const earlier = x.docs.get(key)?.operators ?? [];
   const former: FormerOperators = { untilMs: x.timeMs + INSTALL_MS, operators: [...earlier, ...taken] };
   putExpiring(x, key, former);
 }

@@ -34,7 +34,7 @@ export function executeKeyFreeze(x: Execution, { org, member, who }: KeyFreezePa
     members: own.members.map((other): Member => (other.name === who ? { ...other, frozen: true } : other)),
     ...(isOneWord && { freezes: [...freezes, { member: who, by: member }] }),
     ...(wasFrozen && { freezes: freezes.filter((freeze) => freeze !== earlier) }),
-  } satisfies Organisation);
+  });
   checkAbleToVote(x, before, `freeze the key of ${owner}`);
   if (x.appVersion < SINCE_VERSION.signedAuthors) dropVotesAndClaims(x, org, who);
   else recount(x, [{ org, member: who }], isOneWord ? { org, member } : undefined);

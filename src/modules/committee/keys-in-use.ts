@@ -9,7 +9,7 @@ import { newestSet } from './validator-sets.ts';
 
 /** All registered keys, of members, nodes and joining nodes: no key may have two purposes, not even under another type. */
 export function keysInUse(x: Execution, except?: Member): Pick<ReadonlySet<string>, 'has'> {
-  const joiners = listOf(x.docs, JOINERS_KEY).map((org) => x.docs.get<Joiner>(joinerKey(org)) as Joiner);
+  const joiners = listOf(x.docs, JOINERS_KEY).map((org) => x.docs.get(joinerKey(org)) as Joiner);
   const orgs = [...organisations(x.docs), ...joiners.map(({ organisation }) => organisation)];
   const members = orgs.flatMap((org) => org.members).filter((member) => member !== except);
   const nodes = [...newestSet(x.docs).validators, ...joiners.map(({ validator }) => validator)];

@@ -5,7 +5,7 @@ import type { KeyFreezePayload, ValidatorJoinPayload } from './types.ts';
 import { byMember, byNode } from '../../execution/signers.ts';
 import { putExemptions } from './exemptions.ts';
 import { freezingKey } from './member-keys.ts';
-import type { ClusterRecord, Joiner } from '../../types/chain.ts';
+import type { ClusterRecord } from '../../types/chain.ts';
 import { joinerKey } from './state-keys.ts';
 import { ChainError } from '../../errors/chain-error.ts';
 import type { Execution, ConfigKinds } from '../../execution/execution.ts';
@@ -44,7 +44,7 @@ const byFreezingMember: SignerRule<KeyFreezePayload> = {
 const byJoiner: SignerRule<ValidatorJoinPayload> = {
   isMember: false,
   find(docs, _validators, { node }) {
-    const joiner = docs.get<Joiner>(joinerKey(node));
+    const joiner = docs.get(joinerKey(node));
     if (joiner === undefined) throw new ChainError('LEDGER_SIGNER_UNKNOWN', { signer: node });
     return { org: joiner.validator.org, key: joiner.validator.txKey };
   },

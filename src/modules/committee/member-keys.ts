@@ -11,7 +11,7 @@ import { memberOf, metaOf, organisation, organisations } from '../../execution/a
 import { versionAt } from '../../execution/config-refusal.ts';
 import type { ReadDocuments } from '../../execution/documents.ts';
 import type { Execution } from '../../execution/execution.ts';
-import { formerKeysKey } from './state-keys.ts';
+import { formerKeysKey, type FormerKeys } from './state-keys.ts';
 import { removesFromTeam, shrinksTeam } from './teams.ts';
 
 export type MemberPut = Extract<ConfigChange, { type: 'member-put' }>;
@@ -25,15 +25,8 @@ const FORMER_KEY_IDENTIFIES_MS = 120 * 86_400_000;
 /** How long the owner of a lost key has time to say that it is not lost. */
 const LOST_KEY_DELAY_MS = 86_400_000;
 
-/** Stored under `former-keys/<organisation>/<member>`, until a vote decides about the member's key. */
-export interface FormerKeys {
-  readonly keys: readonly { readonly key: PublicKeyHex; readonly untilMs: number }[];
-  /** When the member last ended a vote for another key; 0 for never. */
-  readonly keptMs: number;
-}
-
 function formerKeys(docs: ReadDocuments, org: OrgId, name: string): FormerKeys {
-  const { keys, keptMs } = docs.get<FormerKeys>(formerKeysKey(org, name)) ?? { keys: [], keptMs: 0 };
+  const { keys, keptMs } = docs.get(formerKeysKey(org, name)) ?? { keys: [], keptMs: 0 };
   const { timeMs } = metaOf(docs);
   return { keys: keys.filter(({ untilMs }) => timeMs < untilMs), keptMs };
 }
@@ -41,7 +34,7 @@ function formerKeys(docs: ReadDocuments, org: OrgId, name: string): FormerKeys {
 /** From app version 7 on, also those that have no power any more. */
 function identifyingKeys(x: Execution, org: OrgId, name: string): FormerKeys['keys'] {
   if (x.appVersion < SINCE_VERSION.signedAuthors) return formerKeys(x.docs, org, name).keys;
-  const keys = x.docs.get<FormerKeys>(formerKeysKey(org, name))?.keys ?? [];
+  const keys = x.docs.get(formerKeysKey(org, name))?.keys ?? [];
   return keys.filter(({ untilMs }) => x.timeMs < untilMs + FORMER_KEY_IDENTIFIES_MS);
 }
 
@@ -55,7 +48,7 @@ export function noteFormerKey(x: Execution, org: OrgId, { name, key }: Member): 
       reason: `it was replaced ${FORMER_MAX} times within 30 days`,
     });
   const former = [...identifyingKeys(x, org, name), { key, untilMs: x.timeMs + FORMER_MS }];
-  x.docs.put(formerKeysKey(org, name), { keys: former, keptMs } satisfies FormerKeys);
+  x.docs.put(formerKeysKey(org, name), { keys: former, keptMs });
 }
 
 /** A vote has decided about the member: its earlier keys have no power any more. */
@@ -170,6 +163,6 @@ export function keepsKey(x: Execution, { id, config, state }: Proposal, org: Org
       reason: `${org}/${name} already kept its key once within 30 days`,
     });
   const keys = identifyingKeys(x, org, name);
-  x.docs.put(formerKeysKey(org, name), { keys, keptMs: x.timeMs } satisfies FormerKeys);
+  x.docs.put(formerKeysKey(org, name), { keys, keptMs: x.timeMs });
   return true;
 }

@@ -5,7 +5,7 @@ import { ChainError } from '../../errors/chain-error.ts';
 import { keysOf } from '../../ledger/descriptor.ts';
 import { versionAt } from '../../execution/config-refusal.ts';
 import type { Execution } from '../../execution/execution.ts';
-import { rotationsKey } from './state-keys.ts';
+import { rotationsKey, type PastRotation } from './state-keys.ts';
 import { liveProposalIds, proposalById } from '../proposals/proposals.ts';
 
 /**
@@ -16,14 +16,8 @@ const ROTATIONS_MAX = 8;
 const WINDOW_DAYS = 30;
 const WINDOW_MS = WINDOW_DAYS * 86_400_000;
 
-/** Stored in the list `rotations/<organisation>`, oldest first, until a vote decides about the validator. */
-interface PastRotation {
-  readonly atMs: number;
-  readonly before: Validator;
-}
-
 function rotationsOf(x: Execution, org: OrgId): readonly PastRotation[] {
-  return x.docs.get<readonly PastRotation[]>(rotationsKey(org)) ?? [];
+  return x.docs.get(rotationsKey(org)) ?? [];
 }
 
 /** The node replaces one of its keys itself. Throws LEDGER_ROTATION_LIMIT. */
@@ -41,7 +35,7 @@ export function noteRotation(x: Execution, before: Validator): void {
     .flatMap((id) => proposalById(x, id).config)
     .flatMap((change) => ('replaces' in change ? [change.replaces] : []));
   const kept = all.filter((one) => recent.includes(one) || voted.includes(versionAt(x, one.before) as Hash));
-  x.docs.put(rotationsKey(before.org), [...kept, { atMs: x.timeMs, before }] satisfies PastRotation[]);
+  x.docs.put(rotationsKey(before.org), [...kept, { atMs: x.timeMs, before }]);
 }
 
 /**

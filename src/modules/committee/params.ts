@@ -8,7 +8,7 @@ import { paramsOutOfRange, configPolicyOutOfRange, type OutOfRange } from '../..
 import { ChainError } from '../../errors/chain-error.ts';
 
 export function putParams(x: Execution, { params, replaces }: ConfigChanges['params-put']): void {
-  const before = x.docs.get<ChainParams>(KEY.params);
+  const before = x.docs.get(KEY.params);
   checkReplaces('params-put', 'params', versionAt(x, before), replaces);
   checkRange(paramsOutOfRange(params));
   // Without an epoch, observers would no longer look for the records of changes that receipts allowed.

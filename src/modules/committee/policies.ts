@@ -3,7 +3,7 @@ import type { Execution } from '../../execution/execution.ts';
 import type { ConfigChanges } from '../../types/config-change.ts';
 import { checkPolicyName, parsePolicySpec } from '../../governance/policy-parse.ts';
 import { checkReplaces } from '../../execution/config-refusal.ts';
-import { organisations, type PolicyDocument } from '../../execution/active-config.ts';
+import { organisations } from '../../execution/active-config.ts';
 import { policyKey, KEY } from '../../execution/state-keys.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { addToList, listOf, removeFromList } from '../../execution/lists.ts';
@@ -19,7 +19,7 @@ export function putPolicy(
   proposal: number,
 ): void {
   checkPolicyName(name);
-  const before = x.docs.get<PolicyDocument>(policyKey(name));
+  const before = x.docs.get(policyKey(name));
   checkReplaces('policy-put', name, before?.digest, replaces);
   const spec = parsePolicySpec(rawSpec, x.appVersion);
   if (x.appVersion >= SINCE_VERSION.typedConditions) checkCondition(spec.when, x.appVersion);
@@ -32,11 +32,11 @@ export function putPolicy(
   const age = before &&
     before.spec.mode !== 'warn' &&
     x.appVersion >= SINCE_VERSION.addOns && { firstHeight: before.firstHeight ?? before.sinceHeight };
-  x.docs.put(policyKey(name), { name, spec, digest, sinceHeight: x.height, ...age } satisfies PolicyDocument);
+  x.docs.put(policyKey(name), { name, spec, digest, sinceHeight: x.height, ...age });
 }
 
 export function deletePolicy(x: Execution, { type, name, replaces }: ConfigChanges['policy-delete']): void {
-  checkReplaces(type, name, x.docs.get<PolicyDocument>(policyKey(name))?.digest, replaces);
+  checkReplaces(type, name, x.docs.get(policyKey(name))?.digest, replaces);
   x.docs.delete(policyKey(name));
   removeFromList(x, KEY.policies, name);
 }

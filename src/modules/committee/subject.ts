@@ -83,6 +83,7 @@ export function pruneFreezes(x: Execution): void {
   for (const org of organisations(x.docs)) {
     const named = (name: string): Member | undefined => org.members.find((member) => member.name === name);
     const freezes = org.freezes?.filter(({ member, by }) => named(member)?.frozen === true && named(by) !== undefined);
-    if (freezes?.length !== org.freezes?.length) x.docs.put(orgKey(org.name), { ...org, freezes });
+    if (freezes !== undefined && freezes.length !== org.freezes?.length)
+      x.docs.put(orgKey(org.name), { ...org, freezes });
   }
 }

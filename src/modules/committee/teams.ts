@@ -8,7 +8,7 @@ import type { Team } from '../../types/chain.ts';
 import type { ConfigChange, ConfigChanges } from '../../types/config-change.ts';
 import { TEAMS_KEY } from './state-keys.ts';
 
-export const teamsOf = (docs: ReadDocuments): readonly Team[] => docs.get<readonly Team[]>(TEAMS_KEY) ?? [];
+export const teamsOf = (docs: ReadDocuments): readonly Team[] => docs.get(TEAMS_KEY) ?? [];
 
 const teamOf = (docs: ReadDocuments, name: string): Team | undefined =>
   teamsOf(docs).find((team) => team.name === name);

@@ -1,6 +1,6 @@
 import { keyMaterialOf, needsSshsig } from '../../codec/ssh-key.ts';
 import type { OrgId } from '../../types/brand.ts';
-import type { UserBinding, Joiner, Organisation } from '../../types/chain.ts';
+import type { Joiner, Organisation } from '../../types/chain.ts';
 import type { ConfigChange } from '../../types/config-change.ts';
 import type { ValidatorJoinPayload } from './types.ts';
 import { canonicalText, utf8Encode } from '../../codec/index.ts';
@@ -135,7 +135,7 @@ function namedBy(x: Execution, org: OrgId): string | undefined {
     if (inRecord === true) return `cluster ${cluster}`;
     if (isNamedByTariff(x.docs, cluster, org)) return `the tariff of cluster ${cluster}`;
     const user = listOf(x.docs, userBindingsKey(cluster)).find(
-      (name) => x.docs.get<UserBinding>(userBindingKey(x.chain.sha256, cluster, name))?.org === org,
+      (name) => x.docs.get(userBindingKey(x.chain.sha256, cluster, name))?.org === org,
     );
     if (user !== undefined) return `the mapping of ${user}`;
   }
@@ -173,7 +173,7 @@ function checkKeys(x: Execution, type: string, keys: readonly string[], own: Rea
 }
 
 function joiner(x: Execution, org: string): Joiner | undefined {
-  return x.docs.get<Joiner>(joinerKey(org));
+  return x.docs.get(joinerKey(org));
 }
 
 function forgetJoiner(x: Execution, org: string): void {

@@ -22,12 +22,12 @@ const LIVE_STEP_BLOCKS = 16;
 export const APP_HASHES_KEPT = 256;
 
 export function newestSet(docs: ReadDocuments): ValidatorSet {
-  const { n } = docs.get<{ readonly n: number }>(NEWEST_SET_KEY) as { n: number };
-  return docs.get<ValidatorSet>(setKey(n)) as ValidatorSet;
+  const { n } = docs.get(NEWEST_SET_KEY) as { n: number };
+  return docs.get(setKey(n)) as ValidatorSet;
 }
 
 export function setNumber(docs: ReadDocuments, n: number): ValidatorSet | undefined {
-  return docs.get<ValidatorSet>(setKey(n));
+  return docs.get(setKey(n));
 }
 
 /** The set that decides a height: any past height, and the next one. Undefined below 1. */
@@ -50,7 +50,7 @@ export function isHandoverPending(docs: ReadDocuments): boolean {
 export function writeFirstSet(docs: Documents, validators: readonly Validator[]): void {
   docs.put(KEY.validators, validators);
   docs.put(NEWEST_SET_KEY, { n: 0 });
-  docs.put(setKey(0), { n: 0, fromHeight: 1, validators, checkpoint: null, handover: null } satisfies ValidatorSet);
+  docs.put(setKey(0), { n: 0, fromHeight: 1, validators, checkpoint: null, handover: null });
   docs.put(JOINERS_KEY, []);
   for (const { id } of validators) docs.put(liveKey(id), { height: 0 });
 }
@@ -74,13 +74,13 @@ export function changeSet(x: Execution, validators: readonly Validator[], change
     if (problem !== undefined) throw new ChainError('GOVERNANCE_SET_CHANGE', { reason: problem });
   }
   const set = { n: before.n + 1, fromHeight: x.height + 1, validators, checkpoint: null, handover: null };
-  x.docs.put(setKey(set.n), set satisfies ValidatorSet);
+  x.docs.put(setKey(set.n), set);
   x.docs.put(NEWEST_SET_KEY, { n: set.n });
   x.docs.put(KEY.validators, validators);
 }
 
 export function completeHandover(x: Execution, set: ValidatorSet, leaf: LeafIndex): void {
-  x.docs.put(setKey(set.n), { ...set, handover: leaf } satisfies ValidatorSet);
+  x.docs.put(setKey(set.n), { ...set, handover: leaf });
 }
 
 /** Runs first in each block: stores facts that are only known after the previous block. */
@@ -91,7 +91,7 @@ export function recordLastBlock(
   const set = newestSet(x.docs);
   if (set.n > 0 && set.fromHeight === x.height) {
     const { logSize: size, logRoot: root } = last.state;
-    x.docs.put(setKey(set.n), { ...set, checkpoint: { size, root } } satisfies ValidatorSet);
+    x.docs.put(setKey(set.n), { ...set, checkpoint: { size, root } });
   }
   for (const id of new Set(last.seen)) noteLive(x, id);
   if (listOf(x.docs, JOINERS_KEY).length === 0) return;
@@ -101,17 +101,17 @@ export function recordLastBlock(
 
 /** The app hash of a recent height; undefined if it is not known any more. Kept only while somebody joins. */
 export function appHashAt(docs: ReadDocuments, height: number): Hash | undefined {
-  const known = docs.get<{ readonly height: number; readonly appHash: Hash }>(appHashKey(height % APP_HASHES_KEPT));
+  const known = docs.get(appHashKey(height % APP_HASHES_KEPT));
   return known?.height === height ? known.appHash : undefined;
 }
 
 function noteLive(x: Execution, id: ValidatorId): void {
-  const seen = x.docs.get<{ readonly height: number }>(liveKey(id))?.height;
+  const seen = x.docs.get(liveKey(id))?.height;
   if (seen === undefined || x.height - seen >= LIVE_STEP_BLOCKS) x.docs.put(liveKey(id), { height: x.height });
 }
 
 export function tookPartLately(docs: ReadDocuments, id: ValidatorId, height: number): boolean {
-  const seen = docs.get<{ readonly height: number }>(liveKey(id))?.height;
+  const seen = docs.get(liveKey(id))?.height;
   return seen !== undefined && height - seen < LIVE_BLOCKS + LIVE_STEP_BLOCKS;
 }
 

@@ -21,7 +21,7 @@ const EXTENDED_MAX_MS = 24 * 3_600_000;
 
 /** At most one for each organisation; also those that have ended. */
 export function brakesOf(docs: ReadDocuments): readonly Brake[] {
-  return docs.get<readonly Brake[]>(BRAKES_KEY) ?? [];
+  return docs.get(BRAKES_KEY) ?? [];
 }
 
 /** The brake that stops this change at this time, the one that ends last if there are several. */

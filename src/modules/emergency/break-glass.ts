@@ -1,5 +1,4 @@
 import type { LeafIndex, OrgId } from '../../types/brand.ts';
-import type { UserBinding } from '../../types/chain.ts';
 import type { AttestedChange } from '../../types/change.ts';
 import type { BreakGlass, OpenBreakGlass, RecentUse, Unratified, BreakGlassPayload } from './types.ts';
 import type { Proposal } from '../proposals/types.ts';
@@ -32,7 +31,7 @@ const UNRATIFIED_MAX = 3;
 type Ratify = Extract<ConfigChange, { type: 'breakglass-ratify' }>;
 
 export function breakGlassOf(docs: ReadDocuments, org: OrgId): BreakGlass {
-  return docs.get<BreakGlass>(breakGlassKey(org)) ?? { open: null, unratified: [] };
+  return docs.get(breakGlassKey(org)) ?? { open: null, unratified: [] };
 }
 
 /** The organisation whose break-glass admits this change: its user is the person who opened it, and its scope covers every effect. */
@@ -44,7 +43,7 @@ export function breakGlassFor(
   timeMs: number,
 ): OrgId | undefined {
   const { attributes } = change;
-  const binding = docs.get<UserBinding>(userBindingKey(sha256, attributes.cluster, attributes.user));
+  const binding = docs.get(userBindingKey(sha256, attributes.cluster, attributes.user));
   if (binding === undefined) return undefined;
   const person = organisation(docs, binding.org)?.members.find(({ name }) => name === binding.member);
   // A vote may have taken the role away meanwhile.
@@ -100,7 +99,7 @@ export function executeBreakGlass(x: Execution, payload: BreakGlassPayload, leaf
 /** Stores an open break-glass. If none was open, this schedules its end. */
 export function putOpen(x: Execution, org: OrgId, open: OpenBreakGlass, unratified: readonly Unratified[]): void {
   const wasOpen = breakGlassOf(x.docs, org).open !== null;
-  x.docs.put(breakGlassKey(org), { open, unratified } satisfies BreakGlass);
+  x.docs.put(breakGlassKey(org), { open, unratified });
   if (!wasOpen) addDue(x, { dueMs: open.untilMs, id: dueIdOf(org) });
 }
 
@@ -120,7 +119,7 @@ export function useBreakGlass(
   const { id, member, untilMs, usesLeft, uses } = glass.open;
   noteUse(x, { org, id, member, untilMs }, change, leaf);
   const open = { ...glass.open, usesLeft: usesLeft - 1, uses: [...uses, leaf] };
-  x.docs.put(breakGlassKey(org), { ...glass, open } satisfies BreakGlass);
+  x.docs.put(breakGlassKey(org), { ...glass, open });
   if (open.usesLeft === 0) closeBreakGlass(x, org);
   return glass.open;
 }
@@ -148,14 +147,14 @@ export function closeBreakGlass(x: Execution, org: OrgId): void {
   removeDue(x, new Set([dueIdOf(org)]));
   const { id, member, incident, uses } = open;
   const used = uses.length === 0 ? [] : [openRatification(x, org, { id, member, incident, uses })];
-  x.docs.put(breakGlassKey(org), { open: null, unratified: [...unratified, ...used] } satisfies BreakGlass);
+  x.docs.put(breakGlassKey(org), { open: null, unratified: [...unratified, ...used] });
 }
 
 /** The same for a change that was made while the chain had no quorum. */
 export function ratifyUse(x: Execution, org: OrgId, used: Omit<Unratified, 'proposal' | 'isOverdue'>): void {
   const waiting = openRatification(x, org, used);
   const glass = breakGlassOf(x.docs, org);
-  x.docs.put(breakGlassKey(org), { ...glass, unratified: [...glass.unratified, waiting] } satisfies BreakGlass);
+  x.docs.put(breakGlassKey(org), { ...glass, unratified: [...glass.unratified, waiting] });
 }
 
 /** The organisation itself has no say, unless it is alone. */
@@ -228,5 +227,5 @@ export function endRatification(x: Execution, proposal: Proposal, why: 'unaccept
   x.docs.put(breakGlassKey(change.org), {
     ...glass,
     unratified: glass.unratified.map((one) => (one === found ? after : one)),
-  } satisfies BreakGlass);
+  });
 }

@@ -2,7 +2,7 @@ import { organisation } from '../../execution/active-config.ts';
 import type { ReadDocuments } from '../../execution/documents.ts';
 import { userBindingKey } from '../../execution/state-keys.ts';
 import type { Sha256 } from '../../ports/crypto.ts';
-import type { ClusterRecord, UserBinding } from '../../types/chain.ts';
+import type { ClusterRecord } from '../../types/chain.ts';
 
 /**
  * The record with only those of its `recoveryUsers` whose members could open break-glass now. So whoever leaves, loses the role or has a frozen key
@@ -10,7 +10,7 @@ import type { ClusterRecord, UserBinding } from '../../types/chain.ts';
  */
 export function withUsersOnCall(docs: ReadDocuments, sha256: Sha256, record: ClusterRecord): ClusterRecord {
   const isOnCall = (user: string): boolean => {
-    const binding = docs.get<UserBinding>(userBindingKey(sha256, record.name, user));
+    const binding = docs.get(userBindingKey(sha256, record.name, user));
     const member = binding && organisation(docs, binding.org)?.members.find(({ name }) => name === binding.member);
     return member !== undefined && member.frozen !== true && member.roles.includes('emergency');
   };

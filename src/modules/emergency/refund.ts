@@ -10,17 +10,16 @@ import type { OrgId } from '../../types/brand.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { closeProposal, readProposal } from '../proposals/proposals.ts';
 import { STORE_KEY } from '../store/state-keys.ts';
-import type { StoreRecord } from '../store/types.ts';
 import { breakGlassOf, putOpen } from './break-glass.ts';
 import { endUses, firstRecordOf, REPEAT_MS } from './repeated-reviews.ts';
 import { refundableKey } from './state-keys.ts';
-import type { BreakGlassRefundPayload, OpenBreakGlass, Refundable } from './types.ts';
+import type { BreakGlassRefundPayload, OpenBreakGlass } from './types.ts';
 
 /** Call this with what `useBreakGlass` returned. */
 export function noteRefundable(x: Execution, org: OrgId, before: OpenBreakGlass | undefined, leaf: number): void {
   if (x.appVersion < SINCE_VERSION.storeUsers || before === undefined) return;
-  if (x.docs.get<StoreRecord>(STORE_KEY)?.cluster !== before.cluster) return;
-  const earlier = x.docs.get<Refundable>(refundableKey(org));
+  if (x.docs.get(STORE_KEY)?.cluster !== before.cluster) return;
+  const earlier = x.docs.get(refundableKey(org));
   const { records, refundsLeft } =
     earlier?.id === before.id
       ? earlier
@@ -31,13 +30,13 @@ export function noteRefundable(x: Execution, org: OrgId, before: OpenBreakGlass 
     refundsLeft,
     untilMs: Math.min(before.untilMs, x.timeMs + REPEAT_MS),
     exhausted: before.usesLeft === 1 ? before : null,
-  } satisfies Refundable);
+  });
 }
 
 /** Throws GOVERNANCE_BREAK_GLASS_REFUSED. */
 export function executeRefund(x: Execution, { owner: org, record }: BreakGlassRefundPayload): Outcome {
   const first = firstRecordOf(x.docs, record);
-  const refundable = x.docs.get<Refundable>(refundableKey(org));
+  const refundable = x.docs.get(refundableKey(org));
   if (!refundable?.records.includes(first) || x.timeMs >= refundable.untilMs)
     throw refusal(org, `record/${record} is no recent use in the store`);
   if (refundable.refundsLeft <= 0) throw refusal(org, `it admits at most ${BREAK_GLASS_USES_MAX} attempts`);
@@ -51,7 +50,7 @@ export function executeRefund(x: Execution, { owner: org, record }: BreakGlassRe
     records: refundable.records.filter((other) => other !== first),
     refundsLeft: refundable.refundsLeft - 1,
     exhausted: null,
-  } satisfies Refundable);
+  });
   return done();
 }
 

@@ -30,7 +30,7 @@ export function repeatKeyOf({ attributes, digest }: AttestedChange): string | un
 }
 
 function recentUses(docs: ReadDocuments): readonly RecentUse[] {
-  return docs.get<readonly RecentUse[]>(RECENT_USES_KEY) ?? [];
+  return docs.get(RECENT_USES_KEY) ?? [];
 }
 
 /** The use of break-glass of which this is one more admission request. */

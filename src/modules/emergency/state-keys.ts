@@ -1,9 +1,12 @@
-export const BRAKES_KEY = 'brakes';
-/** For changes without a quorum: see `tickets.ts`. */
-export const TICKETS_KEY = 'tickets';
-/** Uses of break-glass that may be reviewed again: see `repeated-reviews.ts`. */
-export const RECENT_USES_KEY = 'recent-uses';
+import type { StateKey } from '../../types/brand.ts';
+import type { Brake, Tickets, RecentUse, BreakGlass, Refundable } from './types.ts';
 
-export const breakGlassKey = (org: string): string => `breakglass/${org}`;
+export const BRAKES_KEY = 'brakes' as StateKey<readonly Brake[]>;
+/** For changes without a quorum: see `tickets.ts`. */
+export const TICKETS_KEY = 'tickets' as StateKey<readonly Tickets[]>;
+/** Uses of break-glass that may be reviewed again: see `repeated-reviews.ts`. */
+export const RECENT_USES_KEY = 'recent-uses' as StateKey<readonly RecentUse[]>;
+
+export const breakGlassKey = (org: string) => `breakglass/${org}` as StateKey<BreakGlass>;
 /** See `refund.ts`. */
-export const refundableKey = (org: string): string => `refundable/${org}`;
+export const refundableKey = (org: string) => `refundable/${org}` as StateKey<Refundable>;

@@ -31,7 +31,6 @@ import { endUndoneUses } from './repeated-reviews.ts';
 import { recordAdmission } from '../admission/reservation.ts';
 import { recordResult } from '../admission/results/record-result.ts';
 import { STORE_KEY } from '../store/state-keys.ts';
-import type { StoreRecord } from '../store/types.ts';
 import { TICKETS_KEY } from './state-keys.ts';
 import { noteOvertaking } from '../admission/overtaking.ts';
 import { noteRecreationStep } from '../admission/recreation.ts';
@@ -53,11 +52,11 @@ export function ticketBytes(chain: Hash, { id, number, orgs, timeMs }: Omit<Tick
 export const ticketName = ({ id, number }: Pick<TicketUse, 'id' | 'number'>): string => `${id}.${number}`;
 
 function issuedTickets(docs: ReadDocuments): readonly Tickets[] {
-  return docs.get<readonly Tickets[]>(TICKETS_KEY) ?? [];
+  return docs.get(TICKETS_KEY) ?? [];
 }
 
 function storeReason(docs: ReadDocuments, cluster: string): string | undefined {
-  if (docs.get<StoreRecord>(STORE_KEY)?.cluster !== cluster) return undefined;
+  if (docs.get(STORE_KEY)?.cluster !== cluster) return undefined;
   return `cluster ${cluster} is kept in the store, which takes no write without a quorum; with a quorum, use break-glass`;
 }
 

@@ -5,7 +5,7 @@ import type { Execution, FailureDetails } from '../../execution/execution.ts';
 import { KEY } from '../../execution/state-keys.ts';
 import { quorumOf } from '../../math/quorum.ts';
 import type { OrgId } from '../../types/brand.ts';
-import type { EngineName, Validator } from '../../types/chain.ts';
+import type { EngineName } from '../../types/chain.ts';
 import type { ConfigChanges } from '../../types/config-change.ts';
 import { checkFitsEmbedded } from '../committee/committee-size.ts';
 import { tookPartLately } from '../committee/validator-sets.ts';
@@ -21,7 +21,7 @@ export interface Readiness {
 
 /** Of the validators that would decide after a move in the block of this height. A report may be old, so the node must also be running. */
 export function readinessFor(docs: ReadDocuments, engine: EngineName, height: number): readonly Readiness[] {
-  return (docs.get<readonly Validator[]>(KEY.validators) ?? []).map(({ id, org }) => ({
+  return (docs.get(KEY.validators) ?? []).map(({ id, org }) => ({
     org,
     obstacle:
       votingObstacle(docs, org, engine) ??

@@ -2,14 +2,14 @@ import type { Documents, ReadDocuments } from '../../execution/documents.ts';
 import type { EngineName } from '../../types/chain.ts';
 import { STORE_KEY } from '../store/state-keys.ts';
 import { engineReportKey, ENGINES_KEY } from './state-keys.ts';
-import type { CometNode, EnginePeriod, EngineReport } from './types.ts';
+import type { CometNode, EnginePeriod } from './types.ts';
 
 /** Every chain is created on the embedded engine. */
 const FIRST: EnginePeriod = { engine: 'embedded', fromHeight: 1, timeMs: 0 };
 
 /** Oldest first. The last one decides the next height. */
 export function enginePeriods(docs: ReadDocuments): readonly EnginePeriod[] {
-  return [FIRST, ...(docs.get<readonly EnginePeriod[]>(ENGINES_KEY) ?? [])];
+  return [FIRST, ...(docs.get(ENGINES_KEY) ?? [])];
 }
 
 /** In the block of a move, this is already the new engine. */
@@ -18,7 +18,7 @@ export function nextEngine(docs: ReadDocuments): EngineName {
 }
 
 export function cometNodeOf(docs: ReadDocuments, org: string): CometNode | undefined {
-  return docs.get<EngineReport>(engineReportKey(org))?.cometbft ?? undefined;
+  return docs.get(engineReportKey(org))?.cometbft ?? undefined;
 }
 
 /** A report speaks for the machine that has the vote key. */

@@ -7,15 +7,15 @@ import type { SignerRule } from '../../execution/kind.ts';
 import { listOf } from '../../execution/lists.ts';
 import { byNode } from '../../execution/signers.ts';
 import type { ValidatorId } from '../../types/brand.ts';
-import type { Joiner, Validator } from '../../types/chain.ts';
+import type { Validator } from '../../types/chain.ts';
 import { joinerKey, JOINERS_KEY } from '../committee/state-keys.ts';
 import { newestSet } from '../committee/validator-sets.ts';
 import { cometNodeOf } from './periods.ts';
 import { engineReportKey } from './state-keys.ts';
-import type { CometNode, EngineReadyPayload, EngineReport } from './types.ts';
+import type { CometNode, EngineReadyPayload } from './types.ts';
 
 const joiners = (docs: ReadDocuments): readonly Validator[] =>
-  listOf(docs, JOINERS_KEY).flatMap((org) => docs.get<Joiner>(joinerKey(org))?.validator ?? []);
+  listOf(docs, JOINERS_KEY).flatMap((org) => docs.get(joinerKey(org))?.validator ?? []);
 
 const admitted = (docs: ReadDocuments): readonly Validator[] => [...newestSet(docs).validators, ...joiners(docs)];
 
@@ -40,12 +40,12 @@ export function executeEngineReady(x: Execution, { node, height, voteKey, cometb
   const refuse = (reason: string): ChainError => new ChainError('LEDGER_ENGINE_REPORT', { node, reason });
   const validator = admitted(x.docs).find(({ id }) => id === node);
   if (validator?.voteKey !== voteKey) throw refuse('its vote key is not the registered one');
-  const before = x.docs.get<EngineReport>(engineReportKey(validator.org));
+  const before = x.docs.get(engineReportKey(validator.org));
   if (before !== undefined && height < before.height) throw refuse(`it is older than that of block ${before.height}`);
   if (canonicalText(before?.cometbft ?? null) === canonicalText(cometbft)) throw refuse('it says nothing new');
   for (const address of cometbft?.addresses ?? [])
     if (addressProblem({ peerAddress: address.slice(address.indexOf('@') + 1), apiUrl: '' }) !== undefined)
       throw refuse(`${address} is not id@host:port`);
-  x.docs.put(engineReportKey(validator.org), { height: x.height, cometbft } satisfies EngineReport);
+  x.docs.put(engineReportKey(validator.org), { height: x.height, cometbft });
   return done();
 }

@@ -80,7 +80,7 @@ function isNew(expectation: ExpectedHooks, { name, hash, client }: SeenHook): bo
  */
 export function announceHook(x: Execution, change: Extract<ConfigChange, { type: 'guard-put' }>): void {
   const { type, cluster, hook: name, announced, replaces } = change;
-  const expected = x.docs.get<ExpectedHooks>(expectedHooksKey(cluster))?.hooks.find((hook) => hook.name === name);
+  const expected = x.docs.get(expectedHooksKey(cluster))?.hooks.find((hook) => hook.name === name);
   if (expected === undefined || clusterRecord(x.docs, cluster) === undefined)
     throw invalidConfig(type, `the chain expects no entry for webhook ${name} of cluster ${cluster}`);
   checkReplaces(type, name, versionHash(x.chain.sha256, expected), replaces);
@@ -109,7 +109,7 @@ export function acceptThrough(x: Execution, cluster: ClusterId, throughVersion: 
 
 function expectedHooksOf(x: Execution, cluster: ClusterId): ExpectedHooks {
   return (
-    x.docs.get<ExpectedHooks>(expectedHooksKey(cluster)) ?? {
+    x.docs.get(expectedHooksKey(cluster)) ?? {
       v: 1,
       cluster,
       hooks: [],

@@ -12,20 +12,7 @@ import {
 } from '../../schema/limits.ts';
 import { observerNode, observersNeeded } from '../../execution/active-config.ts';
 import { done, type Execution, type Outcome } from '../../execution/execution.ts';
-import { findingKey, findingOfKey, openFindingsKey } from './state-keys.ts';
-
-/** Stored under `finding-of/...`: the latest finding of a kind and subject. */
-interface LatestDocument {
-  readonly id: number;
-  readonly episode: number;
-}
-
-/** Stored under `findings/open/<cluster>`. */
-export interface OpenFindings {
-  /** Id of the last finding. */
-  readonly last: number;
-  readonly open: readonly number[];
-}
+import { findingKey, findingOfKey, openFindingsKey, type OpenFindings } from './state-keys.ts';
 
 /**
  * The report of one observer: it sees a change that avoided the log, sees more of it, or does not see it any more.
@@ -37,7 +24,7 @@ export function executeFinding(x: Execution, payload: FindingPayload, leaf: Leaf
   const { cluster, org } = observerNode(x.docs, x.validators, payload.cluster, payload.node);
   const { finding: kind, subject, episode } = payload;
   const key = findingOfKey(x.chain.sha256, cluster.name, kind, subject);
-  const latest = x.docs.get<LatestDocument>(key);
+  const latest = x.docs.get(key);
   const next = (latest?.episode ?? 0) + 1;
   const open = openEpisodes(x, cluster.name, payload);
   const expected = expectedEpisode(x, open, next, payload);
@@ -47,7 +34,7 @@ export function executeFinding(x: Execution, payload: FindingPayload, leaf: Leaf
   if (!payload.holds && (known === undefined || !isRepairable(kind)))
     throw new ChainError('LEDGER_FINDING_CLOSED', { finding: title });
   const before = known ?? opened(x, cluster, payload, org, leaf);
-  if (known === undefined) x.docs.put(key, { id: before.id, episode } satisfies LatestDocument);
+  if (known === undefined) x.docs.put(key, { id: before.id, episode });
   saveFinding(x, withCountedState(x, cluster, reported(x, before, payload, org, leaf)));
   return done();
 }
@@ -59,7 +46,7 @@ export function openEpisodes(
   of: Pick<FindingPayload, 'finding' | 'subject'>,
 ): readonly Finding[] {
   return openFindings(x, cluster)
-    .open.flatMap((id) => x.docs.get<Finding>(findingKey(cluster, id)) ?? [])
+    .open.flatMap((id) => x.docs.get(findingKey(cluster, id)) ?? [])
     .filter(({ kind, subject }) => kind === of.finding && subject === of.subject);
 }
 
@@ -91,7 +78,7 @@ function opened(
   // Each organisation has its own limit for findings that nobody else reports. So a dishonest one can neither fill the
   // state nor prevent the reports of an honest one.
   const alone = open.filter((id) => {
-    const other = x.docs.get<Finding>(findingKey(cluster.name, id));
+    const other = x.docs.get(findingKey(cluster.name, id));
     return other?.state === 'SEEN' && other.reports[0]?.org === org && other.reports.length === 1;
   });
   if (alone.length >= FINDINGS_UNCONFIRMED_MAX)
@@ -99,7 +86,7 @@ function opened(
   if (open.length >= FINDINGS_OPEN_MAX)
     throw new ChainError('LEDGER_FINDINGS_CAP', { cluster: cluster.name, max: FINDINGS_OPEN_MAX });
   const id = last + 1;
-  x.docs.put(openFindingsKey(cluster.name), { last: id, open: [...open, id] } satisfies OpenFindings);
+  x.docs.put(openFindingsKey(cluster.name), { last: id, open: [...open, id] });
   return {
     v: 1, id, cluster: cluster.name, kind, subject, episode, state: 'SEEN', openedMs: x.timeMs, openedLeaf: leaf, confirmedMs: null, closedMs: null,
     detail, reports: [], objects: [], proposal: null,
@@ -161,7 +148,7 @@ function withCountedState(x: Execution, cluster: ClusterRecord, finding: Finding
 }
 
 export function openFindings(x: Pick<Execution, 'docs'>, cluster: string): OpenFindings {
-  return x.docs.get<OpenFindings>(openFindingsKey(cluster)) ?? { last: 0, open: [] };
+  return x.docs.get(openFindingsKey(cluster)) ?? { last: 0, open: [] };
 }
 
 /** Stores the finding, and removes it from the list of open ones if it is closed. */

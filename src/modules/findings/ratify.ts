@@ -23,7 +23,7 @@ export function ratifyFinding(
   { type, cluster: name, finding: id, replaces }: Extract<ConfigChange, { type: 'finding-ratify' }>,
 ): void {
   const cluster = clusterRecord(x.docs, name);
-  const finding = x.docs.get<Finding>(findingKey(name, id));
+  const finding = x.docs.get(findingKey(name, id));
   const title = `finding/${id}`;
   if (cluster === undefined || finding === undefined) throw invalidConfig(type, `cluster ${name} has no ${title}`);
   if (!isOpenFinding(finding)) throw invalidConfig(type, `${title} is ${finding.state}`);

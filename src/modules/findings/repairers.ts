@@ -5,7 +5,7 @@ import { idOf } from '../../governance/teams/roster.ts';
 import type { ConfigChanges } from '../../types/config-change.ts';
 import { scopeHistoryOf } from './scope-periods.ts';
 import { findingKey, scopePeriodKey } from './state-keys.ts';
-import type { Finding, FindingKind, ScopePeriod } from './types.ts';
+import type { FindingKind, ScopePeriod } from './types.ts';
 
 /** What a repair during an outage leaves behind. */
 const OF_REPAIRS: readonly FindingKind[] = ['unattributed', 'failed-open'];
@@ -15,12 +15,12 @@ export function possibleRepairers(
   x: Execution,
   { cluster, finding: id }: ConfigChanges['finding-ratify'],
 ): readonly string[] {
-  const finding = x.docs.get<Finding>(findingKey(cluster, id));
+  const finding = x.docs.get(findingKey(cluster, id));
   if (finding === undefined || !OF_REPAIRS.includes(finding.kind)) return [];
   const users = [...(clusterRecord(x.docs, cluster)?.recoveryUsers ?? [])];
   // Giving up the right after the repair must not give a member his ballot back.
   for (let n = scopeHistoryOf(x.docs, cluster).periods - 1; n >= 0; n -= 1) {
-    const { scope, isInstalled, sinceMs } = x.docs.get<ScopePeriod>(scopePeriodKey(cluster, n)) as ScopePeriod;
+    const { scope, isInstalled, sinceMs } = x.docs.get(scopePeriodKey(cluster, n)) as ScopePeriod;
     users.push(...(scope.zone?.recoveryUsers ?? []));
     // A revoked right stays in the gate until `install`.
     if (isInstalled && sinceMs < finding.openedMs) break;

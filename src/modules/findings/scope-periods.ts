@@ -42,7 +42,7 @@ export function executeScopeSeen(x: Execution, payload: ScopeSeenPayload): Outco
 
 /** No period begins before the previous one, and the first one covers all earlier versions. */
 function startOf(docs: ReadDocuments, cluster: string, period: number, agreed: string): string {
-  const previous = docs.get<ScopePeriod>(scopePeriodKey(cluster, period - 1))?.sinceVersion;
+  const previous = docs.get(scopePeriodKey(cluster, period - 1))?.sinceVersion;
   if (previous === undefined) return '0';
   return newestVersionFirst(agreed, previous) < 0 ? agreed : previous;
 }
@@ -55,13 +55,13 @@ export function keepFirstScope(x: Execution, before: ClusterRecord): void {
 
 function beginPeriod(x: Execution, cluster: string, period: Omit<ScopePeriod, 'sinceMs'>): void {
   const { periods, lastInstalled } = scopeHistoryOf(x.docs, cluster);
-  x.docs.put(scopePeriodKey(cluster, periods), { ...period, sinceMs: x.timeMs } satisfies ScopePeriod);
+  x.docs.put(scopePeriodKey(cluster, periods), { ...period, sinceMs: x.timeMs });
   const history = { periods: periods + 1, lastInstalled: period.isInstalled ? periods : lastInstalled, reports: [] };
-  x.docs.put(scopeHistoryKey(cluster), history satisfies ScopeHistory);
+  x.docs.put(scopeHistoryKey(cluster), history);
 }
 
 export function scopeHistoryOf(docs: ReadDocuments, cluster: string): ScopeHistory {
-  return docs.get<ScopeHistory>(scopeHistoryKey(cluster)) ?? { periods: 0, lastInstalled: null, reports: [] };
+  return docs.get(scopeHistoryKey(cluster)) ?? { periods: 0, lastInstalled: null, reports: [] };
 }
 
 export function scopeReportHash(
@@ -76,8 +76,7 @@ export function knownScopes(
   docs: ReadDocuments,
   cluster: ClusterRecord,
 ): Readonly<Record<'first' | 'confirmed', GateScope>> {
-  const scopeOf = (period: number): GateScope | undefined =>
-    docs.get<ScopePeriod>(scopePeriodKey(cluster.name, period))?.scope;
+  const scopeOf = (period: number): GateScope | undefined => docs.get(scopePeriodKey(cluster.name, period))?.scope;
   const first = scopeOf(0) ?? unreportedScope(cluster);
   const { lastInstalled } = scopeHistoryOf(docs, cluster.name);
   const confirmed = lastInstalled === null ? undefined : scopeOf(lastInstalled);

@@ -13,7 +13,7 @@ const AHEAD_MS_MAX = 60_000;
 export function executeCanaryReport(x: Execution, report: CanaryReportPayload, leaf: LeafIndex): Outcome {
   const { cluster, org } = observerNode(x.docs, x.validators, report.cluster, report.node);
   const key = timelineKey(cluster.name, org);
-  const logged = x.docs.get<LoggedTimeline>(key);
+  const logged = x.docs.get(key);
   const reason = mayHaveOpenZone(cluster, logged) ? problemOf(report, logged, x.timeMs) : 'it has no open zone';
   if (reason !== undefined) throw new ChainError('LEDGER_CANARY_REPORT', { cluster: cluster.name, reason });
   const all = [...(logged?.transitions ?? []), ...report.transitions];
@@ -23,7 +23,7 @@ export function executeCanaryReport(x: Execution, report: CanaryReportPayload, l
     transitions: all.filter((_, i) => i === 0 || i > all.length - TRANSITIONS_MAX),
     throughMs: report.throughMs,
     leaf: isPunctualHeartbeat ? logged.leaf : leaf,
-  } satisfies LoggedTimeline);
+  });
   return done();
 }
 

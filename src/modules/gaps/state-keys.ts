@@ -1,3 +1,6 @@
-export const timelineKey = (cluster: string, org: string): string => `canaries/${cluster}/${org}`;
-export const lossClaimKey = (node: string): string => `loss-claim/${node}`;
-export const LOSSES_KEY = 'losses';
+import type { StateKey } from '../../types/brand.ts';
+import type { DataLoss, LoggedTimeline, LossClaim } from './types.ts';
+
+export const timelineKey = (cluster: string, org: string) => `canaries/${cluster}/${org}` as StateKey<LoggedTimeline>;
+export const lossClaimKey = (node: string) => `loss-claim/${node}` as StateKey<LossClaim>;
+export const LOSSES_KEY = 'losses' as StateKey<readonly DataLoss[]>;

@@ -1,6 +1,6 @@
 import type { OrgId } from '../../types/brand.ts';
 import type { ConfigChanges } from '../../types/config-change.ts';
-import type { Correction, DisputePayload, Meter, Remarks, Statement } from './types.ts';
+import type { Correction, DisputePayload, Meter, Remarks } from './types.ts';
 import { ChainError } from '../../errors/chain-error.ts';
 import { checkRole, organisation } from '../../execution/active-config.ts';
 import { invalidConfig } from '../../execution/config-refusal.ts';
@@ -21,19 +21,19 @@ export const NO_REMARKS: Remarks = { disputes: [], corrections: [] };
 export function executeDispute(x: Execution, { org, member, cluster, period, line, reason }: DisputePayload): Outcome {
   const refuse = (why: string): ChainError => new ChainError('METERING_DISPUTE', { reason: why });
   checkRole(x.docs, org, member, 'member');
-  const statement = x.docs.get<Statement>(statementKey(cluster, period));
+  const statement = x.docs.get(statementKey(cluster, period));
   if (statement === undefined) throw refuse(`cluster ${cluster} has no statement for ${period}`);
   const disputed = statement.lines[line - 1];
   if (disputed === undefined) throw refuse(`the statement has ${statement.lines.length} lines`);
   if (disputed.payer !== org && disputed.provider !== org)
     throw refuse(`it is between ${disputed.payer} and ${disputed.provider}, not ${org}`);
   if (x.timeMs > statement.issuedMs + DISPUTE_MS) throw refuse('the statement is older than 14 days');
-  const remarks = x.docs.get<Remarks>(remarksKey(cluster, period)) ?? NO_REMARKS;
+  const remarks = x.docs.get(remarksKey(cluster, period)) ?? NO_REMARKS;
   const own = remarks.disputes.filter((dispute) => dispute.org === org);
   if (own.some((dispute) => dispute.line === line)) throw refuse(`${org} has disputed it already`);
   if (own.length >= DISPUTES_PER_ORG_MAX) throw refuse(`${org} has disputed ${own.length} lines of this statement`);
   const disputes = [...remarks.disputes, { line, org, member, reason, atMs: x.timeMs }];
-  x.docs.put(remarksKey(cluster, period), { ...remarks, disputes } satisfies Remarks);
+  x.docs.put(remarksKey(cluster, period), { ...remarks, disputes });
   return done();
 }
 
@@ -47,7 +47,7 @@ export function putCorrection(
 ): void {
   const refuse = (why: string): ChainError => invalidConfig(type, why);
   const { period, payer, provider, amount, currency, reason } = correction;
-  const statement = x.docs.get<Statement>(statementKey(cluster, period));
+  const statement = x.docs.get(statementKey(cluster, period));
   if (statement === undefined) throw refuse(`cluster ${cluster} has no statement for ${period}`);
   const parties = [...partiesOf(statement.tariff), ...statement.positions.map(({ org }) => org)];
   const stranger = [payer, provider].find((org) => !parties.includes(org) && organisation(x.docs, org) === undefined);
@@ -56,7 +56,7 @@ export function putCorrection(
   if (organisation(x.docs, loserOf(correction)) === undefined)
     throw refuse(`${loserOf(correction)} would lose by it, and has left the committee`);
 
-  const meter = x.docs.get<Meter>(meterKey(cluster)) as Meter;
+  const meter = x.docs.get(meterKey(cluster)) as Meter;
   const { open } = meter;
   // The tariff of a period that has not begun, and with it the currency, can still change.
   if (open === null || open.fromMs > x.timeMs) throw refuse('no period is running, so no statement follows');
@@ -65,7 +65,7 @@ export function putCorrection(
   if (millionths(amount) === 0n || millionths(amount) % smallestUnit(next.decimals) !== 0n)
     throw refuse(`the amount must not be 0, and has at most ${next.decimals} decimals`);
 
-  const remarks = x.docs.get<Remarks>(remarksKey(cluster, period)) ?? NO_REMARKS;
+  const remarks = x.docs.get(remarksKey(cluster, period)) ?? NO_REMARKS;
   const twin = remarks.corrections.find(
     (other) =>
       other.payer === payer &&
@@ -78,7 +78,7 @@ export function putCorrection(
     throw refuse(`a statement has at most ${CORRECTIONS_MAX} corrections`);
   const voted = { ...correction, proposal };
   const corrections = [...remarks.corrections, { ...voted, billedIn: periodName(next, open.fromMs) }];
-  x.docs.put(remarksKey(cluster, period), { ...remarks, corrections } satisfies Remarks);
+  x.docs.put(remarksKey(cluster, period), { ...remarks, corrections });
   const corrected = { ...open, corrections: [...open.corrections, voted] };
-  x.docs.put(meterKey(cluster), { ...meter, open: corrected } satisfies Meter);
+  x.docs.put(meterKey(cluster), { ...meter, open: corrected });
 }

@@ -1,6 +1,11 @@
+import type { StateKey } from '../../types/brand.ts';
+import type { ScheduledTariff, Meter, WindowReadings, Statement, Remarks } from './types.ts';
+
 /** Absent while the cluster is not metered. */
-export const tariffsKey = (cluster: string): string => `tariffs/${cluster}`;
-export const meterKey = (cluster: string): string => `meter/${cluster}`;
-export const readingsKey = (cluster: string, windowFromMs: number): string => `readings/${cluster}/${windowFromMs}`;
-export const statementKey = (cluster: string, period: string): string => `statement/${cluster}/${period}`;
-export const remarksKey = (cluster: string, period: string): string => `remarks/${cluster}/${period}`;
+export const tariffsKey = (cluster: string) => `tariffs/${cluster}` as StateKey<readonly ScheduledTariff[]>;
+export const meterKey = (cluster: string) => `meter/${cluster}` as StateKey<Meter>;
+export const readingsKey = (cluster: string, windowFromMs: number) =>
+  `readings/${cluster}/${windowFromMs}` as StateKey<WindowReadings>;
+export const statementKey = (cluster: string, period: string) =>
+  `statement/${cluster}/${period}` as StateKey<Statement>;
+export const remarksKey = (cluster: string, period: string) => `remarks/${cluster}/${period}` as StateKey<Remarks>;

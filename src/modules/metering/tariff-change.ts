@@ -40,7 +40,7 @@ export function putTariff(
   if (schedule.length > SCHEDULED_MAX) throw invalidConfig(type, 'too many earlier periods still wait for readings');
   x.docs.put(tariffsKey(cluster), schedule);
 
-  const meter = x.docs.get<Meter>(meterKey(cluster)) ?? NO_METER;
+  const meter = x.docs.get(meterKey(cluster)) ?? NO_METER;
   const hasBegun = meter.open !== null && meter.open.fromMs <= x.timeMs;
   saveMeter(x, cluster, hasBegun ? meter : { ...meter, open: periodFrom(schedule, x.timeMs) });
 }

@@ -39,7 +39,7 @@ export function partiesOf(tariff: Tariff): readonly OrgId[] {
 }
 
 export function scheduleOf(docs: ReadDocuments, cluster: string): readonly ScheduledTariff[] {
-  return docs.get<readonly ScheduledTariff[]>(tariffsKey(cluster)) ?? [];
+  return docs.get(tariffsKey(cluster)) ?? [];
 }
 
 /** An entry of the schedule that does not end the metering. */

@@ -5,7 +5,6 @@ import type {
   MeterReadingPayload,
   OpenPeriod,
   ScheduledTariff,
-  Statement,
   Tariff,
   WindowReadings,
 } from './types.ts';
@@ -35,7 +34,7 @@ export function checkMeterReading(x: Execution, payload: MeterReadingPayload) {
   const { cluster, node, windowFromMs, quantities } = payload;
   const refuse = (reason: string): ChainError => new ChainError('METERING_READING', { cluster, reason });
   const { org } = observerNode(x.docs, x.validators, cluster, node);
-  const meter = x.docs.get<Meter>(meterKey(cluster));
+  const meter = x.docs.get(meterKey(cluster));
   if (meter === undefined || meter.open === null) throw refuse('it has no tariff');
   if (windowFromMs < meter.open.closedUntilMs) throw refuse('the window is closed');
   const inForce = tariffAt(scheduleOf(x.docs, cluster), windowFromMs);
@@ -44,7 +43,7 @@ export function checkMeterReading(x: Execution, payload: MeterReadingPayload) {
   if (windowFromMs % inForce.tariff.windowMs !== 0) throw refuse('no window begins at that time');
   if (untilMs > x.timeMs) throw refuse('the window has not ended');
   if (quantities.length !== itemsOf(inForce.tariff).length) throw refuse('it has not one quantity for each line');
-  const others = x.docs.get<WindowReadings>(readingsKey(cluster, windowFromMs)) ?? [];
+  const others = x.docs.get(readingsKey(cluster, windowFromMs)) ?? [];
   if (others.some((other) => other.org === org)) throw refuse(`${org} has reported this window`);
   return { org, meter, untilMs, others };
 }
@@ -53,14 +52,14 @@ export function executeMeterReading(x: Execution, payload: MeterReadingPayload):
   const { cluster, windowFromMs, quantities, unpriced } = payload;
   const { org, meter, untilMs, others } = checkMeterReading(x, payload);
   const key = readingsKey(cluster, windowFromMs);
-  x.docs.put(key, [...ofObservers(x, cluster, others), { org, quantities, unpriced }] satisfies WindowReadings);
+  x.docs.put(key, [...ofObservers(x, cluster, others), { org, quantities, unpriced }]);
   advance(x, cluster, { ...meter, reportedUntilMs: Math.max(meter.reportedUntilMs, untilMs) });
   return done();
 }
 
 /** The deadline of the oldest open window has passed. */
 export function closeWindows(x: Execution, cluster: string): void {
-  advance(x, cluster as ClusterId, x.docs.get<Meter>(meterKey(cluster)) as Meter);
+  advance(x, cluster as ClusterId, x.docs.get(meterKey(cluster)) as Meter);
 }
 
 /** Closes windows in their order while each is complete or out of time, and issues the statement after the last one of a period. */
@@ -75,7 +74,7 @@ function advance(x: Execution, cluster: ClusterId, before: Meter): void {
     const { tariff, paidObservers } = inForce;
     const window = { fromMs: open.closedUntilMs, untilMs: open.closedUntilMs + tariff.windowMs };
     const key = readingsKey(cluster, window.fromMs);
-    const stored = x.docs.get<WindowReadings>(key);
+    const stored = x.docs.get(key);
     const readings = ofObservers(x, cluster, stored ?? []);
     const isComplete = readings.length > 0 && readings.length === observers.length;
     if (!isComplete && window.untilMs >= reportableFromMs(x, tariff)) {
@@ -117,7 +116,7 @@ function issueStatement(
   const period = periodName(tariff, fromMs);
   const inputs = { fromMs, tariff, measured, corrections };
   const statement = { cluster, period, previous, untilMs, issuedMs: x.timeMs, proposal, ...inputs };
-  x.docs.put(statementKey(cluster, period), { ...statement, ...settlementOf(inputs) } satisfies Statement);
+  x.docs.put(statementKey(cluster, period), { ...statement, ...settlementOf(inputs) });
   return period;
 }
 

@@ -1,18 +1,7 @@
-import type { LeafIndex, OrgId } from '../../types/brand.ts';
+import type { LeafIndex } from '../../types/brand.ts';
 import type { NotarisationPayload } from './types.ts';
 import { done, type Execution, type Outcome } from '../../execution/execution.ts';
 import { fileKey } from './state-keys.ts';
-
-/** Stored under `file/<SHA-256 of the content>` for ever, so that a file without this document was never notarised. */
-export interface NotarisedDocument {
-  /** One for each organisation, oldest first. */
-  readonly marks: readonly {
-    readonly org: OrgId;
-    readonly member: string;
-    readonly leaf: LeafIndex;
-    readonly timeMs: number;
-  }[];
-}
 
 /** The first record of an organisation says since when it has the file. Later ones are recorded, but change nothing. */
 export function executeNotarisation(
@@ -21,8 +10,8 @@ export function executeNotarisation(
   leaf: LeafIndex,
 ): Outcome {
   const key = fileKey(file.sha256);
-  const marks = x.docs.get<NotarisedDocument>(key)?.marks ?? [];
+  const marks = x.docs.get(key)?.marks ?? [];
   if (marks.every((mark) => mark.org !== org))
-    x.docs.put(key, { marks: [...marks, { org, member, leaf, timeMs: x.timeMs }] } satisfies NotarisedDocument);
+    x.docs.put(key, { marks: [...marks, { org, member, leaf, timeMs: x.timeMs }] });
   return done();
 }

@@ -1,5 +1,5 @@
 import type { LeafIndex } from '../../types/brand.ts';
-import type { CommentExcerpt, CommentPayload } from './types.ts';
+import type { CommentPayload } from './types.ts';
 import { ChainError } from '../../errors/chain-error.ts';
 import { isSamePerson } from '../../governance/author.ts';
 import { checkRole } from '../../execution/active-config.ts';
@@ -29,11 +29,11 @@ export function executeComment(x: Execution, payload: CommentPayload, leaf: Leaf
   if (ofOrg.filter((one) => one.member === member).length >= COMMENTS_PER_MEMBER_MAX)
     throw tooMany(`${org}/${member}`, COMMENTS_PER_MEMBER_MAX);
   if (ofOrg.length >= COMMENTS_PER_ORG_MAX) throw tooMany(org, COMMENTS_PER_ORG_MAX);
-  const id = 1 + (x.docs.get<{ readonly last: number }>(COMMENTS_KEY)?.last ?? 0);
+  const id = 1 + (x.docs.get(COMMENTS_KEY)?.last ?? 0);
   const characters = Array.from(text);
   const excerpt = characters.length > EXCERPT_MAX ? `${characters.slice(0, EXCERPT_MAX - 3).join('')}...` : text;
   x.docs.put(COMMENTS_KEY, { last: id });
-  x.docs.put(commentKey(id), { proposal: proposal.id, org, member, excerpt } satisfies CommentExcerpt);
+  x.docs.put(commentKey(id), { proposal: proposal.id, org, member, excerpt });
   saveProposal(x, proposal, { ...proposal, comments: [...comments, { id, org, member, atMs: x.timeMs, leaf }] });
   return done(proposal.id);
 }

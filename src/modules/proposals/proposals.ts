@@ -1,4 +1,4 @@
-import type { Hash, LeafIndex, OrgId } from '../../types/brand.ts';
+import type { Hash, LeafIndex, OrgId, StateKey } from '../../types/brand.ts';
 import type { ChangeState, ChangeUse, Proposal, ProposalState } from './types.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { ChainError } from '../../errors/chain-error.ts';
@@ -29,6 +29,7 @@ import {
   proposalKey,
   requesterKey,
   LIVE_PROPOSALS_KEY,
+  type DigestDocument,
 } from './state-keys.ts';
 import { KEY } from '../../execution/state-keys.ts';
 import { scopedDigest } from '../../codec/caller.ts';
@@ -44,20 +45,6 @@ export const BODIES_WAIT_MS = 600_000;
 export const OPEN_PER_REQUESTER_MAX = 100;
 /** Also bounds the lists that each proposal writes. */
 const OPEN_PER_ORG_MAX = 300;
-
-/**
- * The latest proposal for a digest, and the position of the digest in it. `instance` increases with each proposal that
- * has the digest, while the earlier ones are in the state.
- */
-export interface DigestDocument {
-  readonly proposal: number;
-  readonly instance: number;
-  readonly index: number;
-  /** Leaf of the refusal that added it, if another one opened the proposal. */
-  readonly leaf?: LeafIndex;
-  /** Members (`org/member`) who proposed it without success since it was last approved; see `isReplaceableBy`. From app version 7 on. */
-  readonly failed?: readonly string[];
-}
 
 /** A proposal before it has an id. */
 export type Draft = Pick<
@@ -90,7 +77,7 @@ export const dueId = (
 export const leaseId = (proposal: number, change: number): string => `${proposal}/lease/${change}`;
 
 export function readProposal(docs: ReadDocuments, id: number): Proposal | undefined {
-  return docs.get<Proposal>(proposalKey(id));
+  return docs.get(proposalKey(id));
 }
 
 /** Throws GOVERNANCE_PROPOSAL_UNKNOWN. */
@@ -101,16 +88,16 @@ export function proposalById(x: Execution, id: number): Proposal {
 }
 
 export function liveProposalIds(docs: ReadDocuments): readonly number[] {
-  return docs.get<readonly number[]>(LIVE_PROPOSALS_KEY) ?? [];
+  return docs.get(LIVE_PROPOSALS_KEY) ?? [];
 }
 
 /** The approved digests, in the order of the proposal's body. */
 export function digestsOfProposal(docs: ReadDocuments, id: number): readonly Hash[] {
-  return docs.get<{ readonly digests: readonly Hash[] }>(proposalDigestsKey(id))?.digests ?? [];
+  return docs.get(proposalDigestsKey(id))?.digests ?? [];
 }
 
 export function useOf(docs: ReadDocuments, id: number, index: number): ChangeUse | undefined {
-  return docs.get<ChangeUse>(changeUseKey(id, index));
+  return docs.get(changeUseKey(id, index));
 }
 
 export function stateOfChange(docs: ReadDocuments, proposal: Proposal, index: number): ChangeState {
@@ -123,7 +110,7 @@ export function heldDigest(
   cluster: string,
   digest: Hash,
 ): (Required<Omit<DigestDocument, 'proposal' | 'instance'>> & { readonly proposal: Proposal }) | undefined {
-  const latest = docs.get<DigestDocument>(digestKey(cluster, digest));
+  const latest = docs.get(digestKey(cluster, digest));
   const proposal = latest === undefined ? undefined : readProposal(docs, latest.proposal);
   if (latest === undefined || proposal === undefined) return undefined;
   const { index, leaf = proposal.openedLeaf, failed = [] } = latest;
@@ -187,12 +174,12 @@ export function openProposal(x: Execution, leaf: LeafIndex, { digests, ...draft 
 
 function holdDigest(x: Execution, cluster: string, digest: Hash, place: DigestDocument): void {
   const failed = failedWith(x, cluster, digest);
-  x.docs.put(digestKey(cluster, digest), { ...place, ...(failed.length > 0 && { failed }) } satisfies DigestDocument);
+  x.docs.put(digestKey(cluster, digest), { ...place, ...(failed.length > 0 && { failed }) });
 }
 
 /** `failed` for the next proposal with this digest. To be superseded is no failure of the proposer. */
 function failedWith(x: Execution, cluster: string, digest: Hash): readonly string[] {
-  const latest = x.docs.get<DigestDocument>(digestKey(cluster, digest));
+  const latest = x.docs.get(digestKey(cluster, digest));
   if (latest === undefined || x.appVersion < SINCE_VERSION.signedAuthors) return [];
   const { state, origin, requester, endCode } = proposalById(x, latest.proposal);
   if (state === 'APPROVED' && endCode !== 'GOVERNANCE_WITHDRAWN') return [];
@@ -204,8 +191,7 @@ function failedWith(x: Execution, cluster: string, digest: Hash): readonly strin
 /** Requests for the changes of a proposal use its approvals from now on, except those for the digests in `left`. */
 export function takeDigests(x: Execution, { id, cluster, instance }: Proposal, left: readonly Hash[] = []): void {
   digestsOfProposal(x.docs, id).forEach((digest, index) => {
-    if (!left.includes(digest))
-      x.docs.put(digestKey(cluster, digest), { proposal: id, instance, index } satisfies DigestDocument);
+    if (!left.includes(digest)) x.docs.put(digestKey(cluster, digest), { proposal: id, instance, index });
   });
 }
 
@@ -226,9 +212,9 @@ function passDigests(x: Execution, ended: Proposal): void {
   for (const rival of rivalsOf(x.docs, ended))
     digestsOfProposal(x.docs, rival.id).forEach((digest, index) => {
       const key = digestKey(rival.cluster, digest);
-      const held = x.docs.get<DigestDocument>(key);
+      const held = x.docs.get(key);
       if (held?.proposal === ended.id && !useOf(x.docs, ended.id, held.index) && !useOf(x.docs, rival.id, index))
-        x.docs.put(key, { ...held, proposal: rival.id, index } satisfies DigestDocument);
+        x.docs.put(key, { ...held, proposal: rival.id, index });
     });
 }
 
@@ -353,7 +339,7 @@ export function beginVotingIfHeld(x: Execution, proposal: Proposal, isNew = fals
 
 /** Higher than that of every earlier proposal with one of these changes, so that a lapsed proposal can be made again. */
 function nextInstance(x: Execution, cluster: string, digests: readonly Hash[]): number {
-  const earlier = digests.map((digest) => x.docs.get<DigestDocument>(digestKey(cluster, digest))?.instance ?? 0);
+  const earlier = digests.map((digest) => x.docs.get(digestKey(cluster, digest))?.instance ?? 0);
   return 1 + Math.max(0, ...earlier);
 }
 
@@ -367,7 +353,8 @@ function makeRoom(x: Execution, draft: Pick<Draft, 'cluster' | 'requester' | 're
     { key: requester, max: OPEN_PER_REQUESTER_MAX, who: draft.requester.user },
     { key: org, max: OPEN_PER_ORG_MAX, who: draft.requester.org ?? 'nobody' },
   ];
-  const listed = (key: string): readonly Proposal[] => openList(x, key).map((id) => proposalById(x, id));
+  const listed = (key: StateKey<readonly number[]>): readonly Proposal[] =>
+    openList(x, key).map((id) => proposalById(x, id));
   for (const { key, max, who } of caps) {
     if (openList(x, key).length < max || hasReservedRoom(draft, () => listed(requester))) continue;
     // Never one with votes: nobody must be able to undo a vote by reaching the limit.
@@ -384,11 +371,11 @@ function makeRoom(x: Execution, draft: Pick<Draft, 'cluster' | 'requester' | 're
 function openLists(
   x: Execution,
   { cluster, requester }: Pick<Proposal, 'cluster' | 'requester'>,
-): readonly [string, string] {
+): readonly [StateKey<readonly number[]>, StateKey<readonly number[]>] {
   const org: OrgId | null = requester.org;
   return [requesterKey(x.chain.sha256, cluster, requester.user), orgOpenKey(org)];
 }
 
-function openList(x: Execution, key: string): readonly number[] {
-  return x.docs.get<readonly number[]>(key) ?? [];
+function openList(x: Execution, key: StateKey<readonly number[]>): readonly number[] {
+  return x.docs.get(key) ?? [];
 }

@@ -7,7 +7,7 @@ import type { Proposal } from './types.ts';
 import { readPolicies } from '../../execution/active-config.ts';
 import type { Execution } from '../../execution/execution.ts';
 import { digestKey } from './state-keys.ts';
-import { closeProposal, digestsOfProposal, liveProposalIds, proposalById, type DigestDocument } from './proposals.ts';
+import { closeProposal, digestsOfProposal, liveProposalIds, proposalById } from './proposals.ts';
 import { revoke } from './revoke.ts';
 import { scopedDigest } from '../../codec/caller.ts';
 import { lacksVotes } from '../access/access.ts';
@@ -51,7 +51,7 @@ export function endIfReplaced(x: Execution, { id, cluster, caller, overtaken, re
   const isLeft = digestsOfProposal(x.docs, id).some(
     (digest, index) =>
       (release !== undefined || !overtaken?.includes(index)) &&
-      x.docs.get<DigestDocument>(digestKey(cluster, scopedDigest(x.chain.sha256, digest, caller)))?.proposal === id,
+      x.docs.get(digestKey(cluster, scopedDigest(x.chain.sha256, digest, caller)))?.proposal === id,
   );
   if (!isLeft) endOutdated(x, proposalById(x, id), 'GOVERNANCE_OBJECT_CHANGED');
 }

@@ -3,12 +3,12 @@ import type { ReadDocuments } from '../../execution/documents.ts';
 import { addDue } from '../../execution/due.ts';
 import type { Execution } from '../../execution/execution.ts';
 import { KEY } from '../../execution/state-keys.ts';
-import type { Hash } from '../../types/brand.ts';
+import type { Hash, StateKey } from '../../types/brand.ts';
 import type { ChainParams } from '../../types/chain.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { reviewedChanges } from '../admission/results/reviewed-base.ts';
 import { digestsOfProposal, dueId, othersOfRelease, proposalById, readProposal, saveProposal } from './proposals.ts';
-import { rejectedKey, rejectedObjectKey } from './state-keys.ts';
+import { rejectedKey, rejectedObjectKey, type RejectedDocument } from './state-keys.ts';
 import { targetsOfProposal } from './targets.ts';
 import type { Proposal } from './types.ts';
 
@@ -17,12 +17,8 @@ const STANDS_MS = 7 * 86_400_000;
 /** A review shows this many earlier rejections. */
 const LINKED_MAX = 8;
 
-/** Stored under `rejected/<digest>` and `rejected/object/<object>`, until an approval or the retirement of the proposal. From app version 8 on. */
-interface RejectedDocument {
-  readonly proposal: number;
-}
-
-const rejectedIn = (docs: ReadDocuments, key: string): number | undefined => docs.get<RejectedDocument>(key)?.proposal;
+const rejectedIn = (docs: ReadDocuments, key: StateKey<RejectedDocument>): number | undefined =>
+  docs.get(key)?.proposal;
 
 export const hasObjection = ({ votes }: Proposal): boolean =>
   votes.some(({ choice, frozen }) => choice === 'reject' && frozen !== true);
@@ -37,14 +33,14 @@ export function standingRejection(docs: ReadDocuments, digest: Hash, timeMs: num
 /** Call this when the count has rejected a proposal. Abstentions alone are no rejection that stands. */
 export function recordRejection(x: Execution, rejected: Proposal): void {
   if (x.appVersion < SINCE_VERSION.deadProposals || rejected.kind !== 'change' || !hasObjection(rejected)) return;
-  const { proposalRetentionMs } = x.docs.get<ChainParams>(KEY.params) as ChainParams;
+  const { proposalRetentionMs } = x.docs.get(KEY.params) as ChainParams;
   const rejectedUntilMs = x.timeMs + Math.min(STANDS_MS, proposalRetentionMs);
   saveProposal(x, rejected, { ...rejected, rejectedUntilMs });
   // Nodes refuse from the last block: without a new one, they would refuse for longer.
   addDue(x, { dueMs: rejectedUntilMs, id: dueId(rejected.id, 'rejection') });
   // The other parts of a release point to this one, which has the ballots and their reasons.
   for (const part of [rejected, ...othersOfRelease(x.docs, rejected)])
-    for (const key of keysOf(x, part)) x.docs.put(key, { proposal: rejected.id } satisfies RejectedDocument);
+    for (const key of keysOf(x, part)) x.docs.put(key, { proposal: rejected.id });
 }
 
 /** Lists on a new proposal the rejections of its changes from index `from` on, and of other changes of their objects. */
@@ -76,7 +72,7 @@ function drop(x: Execution, proposal: Proposal, isDropped: (rejected: number) =>
 }
 
 /** For its digests, then its objects. Reviews count too, because nodes check those, and a proposer could misstate a target. */
-function keysOf(x: Execution, { id, caller }: Proposal, from = 0): readonly string[] {
+function keysOf(x: Execution, { id, caller }: Proposal, from = 0): readonly StateKey<RejectedDocument>[] {
   const digests = digestsOfProposal(x.docs, id).slice(from);
   const named = [...reviewedChanges(x.docs, id), ...targetsOfProposal(x.docs, id)];
   const objects = new Set(named.filter(({ change }) => change >= from).map(({ object }) => object));

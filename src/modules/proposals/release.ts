@@ -16,16 +16,10 @@ import {
 } from './proposals.ts';
 import { endOutdated } from './reconcile.ts';
 import { noteTask } from '../tasks/task.ts';
-import { RELEASES_KEY } from './state-keys.ts';
-
-/** The part of a release in one cluster, as listed under `releases`. */
-export interface Released {
-  readonly proposal: number;
-  readonly cluster: string;
-}
+import { RELEASES_KEY, type Released } from './state-keys.ts';
 
 function releasedParts(docs: ReadDocuments): readonly Released[] {
-  return docs.get<readonly Released[]>(RELEASES_KEY) ?? [];
+  return docs.get(RELEASES_KEY) ?? [];
 }
 
 /** The payload of each proposal that a transaction opens: one, or one for each cluster of a release. */

@@ -1,6 +1,6 @@
 import type { ChainParams } from '../../types/chain.ts';
 import type { Proposal } from './types.ts';
-import { queueOf, type Ended, type Queue } from './ended.ts';
+import { queueOf } from './ended.ts';
 import type { Execution } from '../../execution/execution.ts';
 import {
   changeUseKey,
@@ -11,9 +11,10 @@ import {
   proposalKey,
   targetsKey,
   ENDED_KEY,
+  type Ended,
 } from './state-keys.ts';
 import { KEY } from '../../execution/state-keys.ts';
-import { digestsOfProposal, readProposal, type DigestDocument } from './proposals.ts';
+import { digestsOfProposal, readProposal } from './proposals.ts';
 import { dropReviews } from './reviews.ts';
 import { scopedDigest } from '../../codec/caller.ts';
 import { dropRejection } from './rejections.ts';
@@ -30,11 +31,11 @@ const RETIRED_CHANGES_MAX = 1_000;
  */
 export function retireProposals(x: Execution): void {
   const queue = queueOf(x);
-  const { proposalRetentionMs } = x.docs.get<ChainParams>(KEY.params) as ChainParams;
+  const { proposalRetentionMs } = x.docs.get(KEY.params) as ChainParams;
   let room = RETIRED_CHANGES_MAX;
   let { head } = queue;
   while (head < queue.tail && room > 0) {
-    const { proposal: id, endedMs } = x.docs.get<Ended>(endedKey(head)) as Ended;
+    const { proposal: id, endedMs } = x.docs.get(endedKey(head)) as Ended;
     if (endedMs + proposalRetentionMs >= x.timeMs) break;
     const proposal = readProposal(x.docs, id);
     // The late second step of a recreation makes its proposal live again, and then adds another entry to the queue.
@@ -47,7 +48,7 @@ export function retireProposals(x: Execution): void {
   }
   if (head === queue.head) return;
   if (head === queue.tail) x.docs.delete(ENDED_KEY);
-  else x.docs.put(ENDED_KEY, { head, tail: queue.tail } satisfies Queue);
+  else x.docs.put(ENDED_KEY, { head, tail: queue.tail });
 }
 
 function retire(x: Execution, proposal: Proposal): void {
@@ -55,7 +56,7 @@ function retire(x: Execution, proposal: Proposal): void {
   dropRejection(x, proposal);
   digestsOfProposal(x.docs, id).forEach((digest, index) => {
     const key = digestKey(cluster, scopedDigest(x.chain.sha256, digest, caller));
-    if (x.docs.get<DigestDocument>(key)?.proposal === id) x.docs.delete(key);
+    if (x.docs.get(key)?.proposal === id) x.docs.delete(key);
     if (executed + uncertain > 0) x.docs.delete(changeUseKey(id, index));
   });
   dropReviews(x, id);

@@ -4,24 +4,18 @@ import { isLive } from '../../governance/transitions.ts';
 import type { Proposal, ProposalPayload, Review, ReviewsPayload } from './types.ts';
 import { hashOfReviews } from './review-hashes.ts';
 import { checkRole } from '../../execution/active-config.ts';
-import type { Expiring } from '../../execution/documents.ts';
 import { done, type Execution, type Outcome } from '../../execution/execution.ts';
 import { putExpiring } from '../../execution/expiry.ts';
-import { reviewedKey, reviewPageKey } from './state-keys.ts';
-import { witnessedKey } from '../admission/state-keys.ts';
+import { reviewedKey, reviewPageKey, type PageDocument } from './state-keys.ts';
 import { readProposal } from './proposals.ts';
 import { reviewedChanges } from '../admission/results/reviewed-base.ts';
-import { isBlank, witnessedAt, type WaitingReview } from '../admission/results/witnessed.ts';
+import { isBlank, witnessedAt, type WaitingReview, witnessedKey } from '../admission/results/witnessed.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 
 /** Its proposal follows within seconds. */
 const PAGE_LIFE_MS = 600_000;
 /** Live proposals for one object. Each request for the object reads all of them. */
 const WAITING_MAX = 64;
-
-interface PageDocument extends Expiring {
-  readonly reviews: readonly Review[];
-}
 
 /** Keeps reviews that do not fit into the transaction of their proposal, until that one names them. */
 export function executeReviews(x: Execution, { org, member, reviews }: ReviewsPayload): Outcome {
@@ -35,7 +29,7 @@ export function executeReviews(x: Execution, { org, member, reviews }: ReviewsPa
 export function statedReviews(x: Execution, { reviews = [], digests }: ProposalPayload): readonly Review[] {
   const all = reviews.flatMap((entry) => {
     if (typeof entry !== 'string') return [entry];
-    const page = x.docs.get<PageDocument>(reviewPageKey(entry));
+    const page = x.docs.get(reviewPageKey(entry));
     if (page === undefined) throw new ChainError('GOVERNANCE_REVIEWS', { problem: `page ${entry} is missing` });
     return page.reviews;
   });

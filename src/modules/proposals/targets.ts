@@ -42,13 +42,13 @@ export const pathsHash = (
 
 export function addTargets(x: Execution, proposal: number, added: readonly Target[]): void {
   if (x.appVersion < SINCE_VERSION.deadProposals || added.length === 0) return;
-  x.docs.put(targetsKey(proposal), [...(x.docs.get<readonly Target[]>(targetsKey(proposal)) ?? []), ...added]);
+  x.docs.put(targetsKey(proposal), [...(x.docs.get(targetsKey(proposal)) ?? []), ...added]);
 }
 
 /** If the proposer stated none, the reviews still name the objects of updates and deletions. */
 export function targetsOfProposal(docs: ReadDocuments, proposal: number): readonly Target[] {
   return (
-    docs.get<readonly Target[]>(targetsKey(proposal)) ??
+    docs.get(targetsKey(proposal)) ??
     reviewedChanges(docs, proposal).map((review) => ({ ...review, namespace: '', needs: 'base' }))
   );
 }

@@ -1,4 +1,3 @@
-import type { ChainParams } from '../../types/chain.ts';
 import type { Epoch, EpochPayload } from './types.ts';
 import type { Proposal } from '../proposals/types.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
@@ -24,16 +23,12 @@ const CLOSING_TICK_DELAY_MS = 1_000;
 export const EPOCH_DUE = 'epoch';
 
 export function epochOf(docs: ReadDocuments): Epoch | undefined {
-  return docs.get<Epoch>(EPOCH_KEY);
+  return docs.get(EPOCH_KEY);
 }
 
 /** Version 6 always has receipts, and a chain that ran under it keeps them. Any other chain has them once its parameter says so. */
 export function hasReceipts(docs: ReadDocuments, appVersion: number): boolean {
-  return (
-    appVersion === SINCE_VERSION.epochs ||
-    epochOf(docs) !== undefined ||
-    docs.get<ChainParams>(KEY.params)?.receipts === true
-  );
+  return appVersion === SINCE_VERSION.epochs || epochOf(docs) !== undefined || docs.get(KEY.params)?.receipts === true;
 }
 
 /** At the start of each block: the first epoch begins with the first block that has receipts. */
@@ -44,7 +39,7 @@ export function beginEpochs(x: Execution): void {
 /** The validators of the next height: they sign receipts for this epoch, and close it. */
 export function beginEpoch(x: Execution): void {
   const validators = newestSet(x.docs).validators.map(({ id }) => id);
-  x.docs.put(EPOCH_KEY, { from: x.height, validators, closing: null, closed: [], waiting: [] } satisfies Epoch);
+  x.docs.put(EPOCH_KEY, { from: x.height, validators, closing: null, closed: [], waiting: [] });
 }
 
 /**
@@ -54,7 +49,7 @@ export function beginEpoch(x: Execution): void {
 export function beginClosing(x: Execution): void {
   const epoch = epochOf(x.docs);
   if (epoch === undefined || epoch.closing !== null) return;
-  x.docs.put(EPOCH_KEY, { ...epoch, closing: { height: x.height, atMs: x.timeMs } } satisfies Epoch);
+  x.docs.put(EPOCH_KEY, { ...epoch, closing: { height: x.height, atMs: x.timeMs } });
 }
 
 /** An approved change of the configuration comes into force at the end of the epoch. Until then the rules are frozen, so what was allowed stays allowed. */
@@ -74,7 +69,7 @@ export function executeEpoch(x: Execution, { node, epoch: from, act }: EpochPayl
   const refuse = (reason: string): ChainError => new ChainError('LEDGER_EPOCH', { node, epoch: from, reason });
   if (epoch?.from !== from) throw refuse('it is over, or has not begun');
   if (act === 'renew') {
-    const lastMs = x.docs.get<{ readonly atMs: number }>(renewedKey(node))?.atMs ?? -Infinity;
+    const lastMs = x.docs.get(renewedKey(node))?.atMs ?? -Infinity;
     if (x.timeMs < lastMs + renewalIntervalMs(x.appVersion)) throw refuse('it asked for a new one too recently');
     x.docs.put(renewedKey(node), { atMs: x.timeMs });
     beginClosing(x);
@@ -83,7 +78,7 @@ export function executeEpoch(x: Execution, { node, epoch: from, act }: EpochPayl
   if (epoch.closing === null) throw refuse('nothing waits for its end');
   if (!epoch.validators.includes(node) || epoch.closed.includes(node))
     throw refuse('this node is not a validator of the epoch, or has already closed it');
-  x.docs.put(EPOCH_KEY, { ...epoch, closed: [...epoch.closed, node] } satisfies Epoch);
+  x.docs.put(EPOCH_KEY, { ...epoch, closed: [...epoch.closed, node] });
   return done();
 }
 

@@ -1,4 +1,3 @@
-import type { Validator } from '../../types/chain.ts';
 import type { Receiptable } from '../../ports/ledger-reader.ts';
 import { isChainError } from '../../errors/chain-error.ts';
 import { matchedPolicies } from '../../governance/match.ts';
@@ -46,7 +45,7 @@ function servedBy(
   tx: DecodedTransaction,
   payload: HeightBoundMutation,
 ): ReturnType<typeof hookNode> | null {
-  const validators = docs.get<readonly Validator[]>(KEY.validators) ?? [];
+  const validators = docs.get(KEY.validators) ?? [];
   try {
     chain.verifyTx(tx, byAttestingNode.find(docs, validators, payload).key);
     return hookNode(docs, validators, payload.attestation.attributes.cluster, payload.node);

@@ -7,7 +7,7 @@ import { done, type Execution, type Outcome } from '../../execution/execution.ts
 import type { LeafIndex } from '../../types/brand.ts';
 import { storeRecordFor } from './definition.ts';
 import { STORE_ANCHOR_KEY } from './state-keys.ts';
-import type { StoreAnchor, StoreAnchorPayload } from './types.ts';
+import type { StoreAnchorPayload } from './types.ts';
 
 /**
  * The sender is not believed: a quorum of the main chain's present validators must have decided the block. Throws LEDGER_STORE_REPORT,
@@ -17,12 +17,12 @@ export function executeAnchor(x: Execution, payload: StoreAnchorPayload, leaf: L
   const refuse = (reason: string): ChainError => new ChainError('LEDGER_STORE_REPORT', { what: 'anchor', reason });
   const { chain } = storeRecordFor(x.docs, 'anchor');
   const { height, appHash, timeMs } = payload.header;
-  const anchored = x.docs.get<StoreAnchor>(STORE_ANCHOR_KEY)?.height ?? 0;
+  const anchored = x.docs.get(STORE_ANCHOR_KEY)?.height ?? 0;
   if (height <= anchored) throw refuse(`block ${anchored} is anchored already`);
   const certificate = decodeCertificate(fromBase64(payload.certificate));
   const blockId = blockIdOf(payload.header, x.chain.sha256);
   if (certificate.blockId !== blockId) throw refuse('the certificate is of another block');
   verifyCertificate(certificate, x.validators, chain, { verifyEd25519: x.chain.verifyEd25519, precommitBytes });
-  x.docs.put(STORE_ANCHOR_KEY, { height, blockId, appHash, timeMs, leaf } satisfies StoreAnchor);
+  x.docs.put(STORE_ANCHOR_KEY, { height, blockId, appHash, timeMs, leaf });
   return done();
 }

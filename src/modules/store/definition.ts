@@ -16,7 +16,7 @@ import type { StoreRecord } from './types.ts';
 
 /** Throws GOVERNANCE_CONFIG_INVALID. */
 export function putStore(x: Execution, { type, ...definition }: ConfigChanges['store-put']): void {
-  const kept = x.docs.get<StoreRecord>(STORE_KEY)?.cluster;
+  const kept = x.docs.get(STORE_KEY)?.cluster;
   if (kept !== undefined)
     throw invalidConfig(type, `the store already keeps cluster ${kept}, and a chain has one store`);
   checkFitsEmbedded(x.docs, type);
@@ -30,7 +30,7 @@ export function putStore(x: Execution, { type, ...definition }: ConfigChanges['s
 
 /** After each configuration. `validators` includes those who are joining. Throws GOVERNANCE_CONFIG_INVALID. */
 export function checkStoreHooks(docs: ReadDocuments, validators: number): void {
-  const store = docs.get<StoreRecord>(STORE_KEY);
+  const store = docs.get(STORE_KEY);
   const cluster = store && clusterRecord(docs, store.cluster);
   const problem = cluster && storeHooksProblem(cluster, validators);
   if (problem !== undefined) throw invalidConfig('cluster-put', problem);
@@ -44,12 +44,12 @@ export function writeStoreRecord(
   sinceHeight: number,
 ): void {
   const id = domainHashHex(chain.sha256, 'store', canonicalText({ chain: chain.hash, ...definition }));
-  docs.put(STORE_KEY, { ...definition, chain: id, sinceHeight } satisfies StoreRecord);
+  docs.put(STORE_KEY, { ...definition, chain: id, sinceHeight });
 }
 
 /** Throws LEDGER_STORE_REPORT on a chain without the store. */
 export function storeRecordFor(docs: ReadDocuments, what: string): StoreRecord {
-  const record = docs.get<StoreRecord>(STORE_KEY);
+  const record = docs.get(STORE_KEY);
   if (record === undefined) throw new ChainError('LEDGER_STORE_REPORT', { what, reason: 'the chain has no store' });
   return record;
 }

@@ -3,23 +3,17 @@ import { fromBase64 } from '../../codec/index.ts';
 import { ChainError } from '../../errors/chain-error.ts';
 import { observerNode, observersNeeded } from '../../execution/active-config.ts';
 import { done, type Execution, type Outcome } from '../../execution/execution.ts';
-import type { ClusterId, Hash, LeafIndex } from '../../types/brand.ts';
+import type { ClusterId, LeafIndex } from '../../types/brand.ts';
 import type { Validator } from '../../types/chain.ts';
 import { executeFinding } from '../findings/finding.ts';
 import { findingKey, findingOfKey } from '../findings/state-keys.ts';
-import type { Finding } from '../findings/types.ts';
 import { batchSignBytes } from './batch-signature.ts';
 import { storeRecordFor } from './definition.ts';
-import { refusedBatchesKey } from './state-keys.ts';
+import { refusedBatchesKey, type RefusedBatch } from './state-keys.ts';
 import type { StoreRefusalPayload } from './types.ts';
 
 /** For each organisation. Honest nodes report a batch within seconds of each other. */
 const REMEMBERED_MAX = 32;
-
-interface RefusedBatch {
-  readonly batch: Hash;
-  readonly leaf: LeafIndex;
-}
 
 /**
  * The signature proves who sent the batch; only the reporter says that it was wrong, and an honest one may have been behind. So there is a finding when
@@ -53,8 +47,8 @@ function addToFinding(
   leaf: LeafIndex,
 ): void {
   const finding = 'refused-write';
-  const latest = x.docs.get<{ readonly id: number }>(findingOfKey(x.chain.sha256, cluster, finding, subject));
-  const known = latest && x.docs.get<Finding>(findingKey(cluster, latest.id));
+  const latest = x.docs.get(findingOfKey(x.chain.sha256, cluster, finding, subject));
+  const known = latest && x.docs.get(findingKey(cluster, latest.id));
   const open = known !== undefined && isOpenFinding(known) ? known : undefined;
   const episode = open?.episode ?? (known?.episode ?? 0) + 1;
   const sequence = (open?.reports.find((report) => report.org === org)?.sequence ?? 0) + 1;

@@ -1,4 +1,4 @@
-import type { Hash, OrgId } from '../../types/brand.ts';
+import type { Hash } from '../../types/brand.ts';
 import type { ProposalPayload } from '../proposals/types.ts';
 import type { TaskResultPayload } from './types.ts';
 import type { Sha256 } from '../../ports/crypto.ts';
@@ -9,31 +9,15 @@ import { TASKS_MAX } from '../../schema/limits.ts';
 import { clusterByName, validatorById, keyMakerOf } from '../../execution/active-config.ts';
 import type { ReadDocuments } from '../../execution/documents.ts';
 import { done, type Execution, type Outcome } from '../../execution/execution.ts';
-import { taskKey, TASKS_KEY } from './state-keys.ts';
+import { taskKey, TASKS_KEY, type Task, type TaskPart } from './state-keys.ts';
 import { proposalById, useOf } from '../proposals/proposals.ts';
 
 /** How long other clusters may compute after more than half have a result. */
 const LATE_MS = 600_000;
 
-/** What one cluster has of a task. */
-export interface TaskPart {
-  readonly cluster: string;
-  readonly proposal: number;
-  /** Of the result, which never changes from then on (`resultCommitmentOf`). */
-  readonly sealed?: { readonly org: OrgId; readonly seal: Hash; readonly atMs: number };
-  readonly report?: { readonly org: OrgId; readonly result: Hash; readonly atMs: number };
-}
-
-/** One Job for several clusters, stored under `task/<its first proposal>`. */
-export interface Task {
-  readonly title: string;
-  readonly openedMs: number;
-  readonly parts: readonly TaskPart[];
-}
-
 /** First proposals of the newest tasks, ascending. */
 function taskIds(docs: ReadDocuments): readonly number[] {
-  return docs.get<readonly number[]>(TASKS_KEY) ?? [];
+  return docs.get(TASKS_KEY) ?? [];
 }
 
 /**
@@ -56,7 +40,7 @@ export function noteTask(x: Execution, { title }: ProposalPayload, parts: Task['
   const ids = [...taskIds(x.docs), id];
   for (const old of ids.slice(0, -TASKS_MAX)) x.docs.delete(taskKey(old));
   x.docs.put(TASKS_KEY, ids.slice(-TASKS_MAX));
-  x.docs.put(taskKey(id), { title, openedMs: x.timeMs, parts } satisfies Task);
+  x.docs.put(taskKey(id), { title, openedMs: x.timeMs, parts });
 }
 
 /** Hides `result`, the SHA-256 of a text, and is valid for one organisation only: nobody can copy the result, or its seal. */
@@ -84,7 +68,7 @@ export function executeTaskResult(x: Execution, { node, proposal: id, result, se
   const refuse = (reason: string): ChainError => new ChainError('GOVERNANCE_TASK', { reason });
   const { cluster, release } = proposalById(x, id);
   const key = taskKey(release?.proposals[0] ?? id);
-  const task = x.docs.get<Task>(key);
+  const task = x.docs.get(key);
   const part = task?.parts.find(({ proposal }) => proposal === id);
   if (task === undefined || part === undefined) throw refuse(`proposal/${id} is not part of a task`);
   const { org } = validatorById(x.validators, node);
@@ -92,7 +76,7 @@ export function executeTaskResult(x: Execution, { node, proposal: id, result, se
     x.docs.put(key, {
       ...task,
       parts: task.parts.map((one) => (one === part ? { ...one, ...more } : one)),
-    } satisfies Task);
+    });
     return done(id);
   };
   if (secret !== null) {

@@ -3,7 +3,7 @@ import { KEY } from '../../execution/state-keys.ts';
 import { settlementOf } from '../../modules/metering/settlement.ts';
 import { meterKey } from '../../modules/metering/state-keys.ts';
 import { scheduleOf, tariffAt } from '../../modules/metering/tariff.ts';
-import type { Meter, OpenPeriod, Tariff } from '../../modules/metering/types.ts';
+import type { OpenPeriod, Tariff } from '../../modules/metering/types.ts';
 import type { LedgerReader } from '../../ports/ledger-reader.ts';
 import type { NodeMetrics } from '../../replica/metrics.ts';
 import { committedDocuments } from '../../replica/state-document.ts';
@@ -19,7 +19,7 @@ export function registerMetering(metrics: NodeMetrics, reader: Pick<LedgerReader
   const docs = committedDocuments(reader);
   const metered = (): readonly Metered[] =>
     listOf(docs, KEY.clusters).flatMap((cluster) => {
-      const open = docs.get<Meter>(meterKey(cluster))?.open;
+      const open = docs.get(meterKey(cluster))?.open;
       const tariff = open ? tariffAt(scheduleOf(docs, cluster), open.fromMs)?.tariff : undefined;
       return open && tariff ? { cluster, open, tariff } : [];
     });

@@ -5,7 +5,6 @@ import type { LedgerReader } from '../../ports/ledger-reader.ts';
 import { stateDocument } from '../../replica/state-document.ts';
 import type { ClusterId, ValidatorId } from '../../types/brand.ts';
 import type { ChangeAttributes } from '../../types/change.ts';
-import type { Tickets } from '../../modules/emergency/types.ts';
 import { TICKETS_KEY } from '../../modules/emergency/state-keys.ts';
 
 /** Nodes record within seconds what they admitted with tickets. One that went away has this long to return. */
@@ -42,7 +41,7 @@ export class LateTickets {
     const { cluster, reader, now } = this.#deps;
     if (seenMs > this.#noQuorumMs + seenLateMs || now() > this.#noQuorumMs + returnMs) return false;
     const change = { ...name, cluster, operation: 'UPDATE', subresource: '', paths: [], groups: [], user: '' };
-    const issued = stateDocument<readonly Tickets[]>(reader, TICKETS_KEY) ?? [];
+    const issued = stateDocument(reader, TICKETS_KEY) ?? [];
     return issued.some(
       (one) =>
         one.cluster === cluster &&

@@ -38,7 +38,7 @@ export class ClusterFindings {
   }
 
   expectedGate(): ExpectedHooks | undefined {
-    return stateDocument<ExpectedHooks>(this.#reader, expectedHooksKey(this.#cluster));
+    return stateDocument(this.#reader, expectedHooksKey(this.#cluster));
   }
 
   /**
@@ -99,23 +99,23 @@ export class ClusterFindings {
 
   /** What an observer has reported about its canaries. */
   timeline(org: OrgId): LoggedTimeline | undefined {
-    return stateDocument<LoggedTimeline>(this.#reader, timelineKey(this.#cluster, org));
+    return stateDocument(this.#reader, timelineKey(this.#cluster, org));
   }
 
   byId(id: number): Finding | undefined {
-    return stateDocument<Finding>(this.#reader, findingKey(this.#cluster, id));
+    return stateDocument(this.#reader, findingKey(this.#cluster, id));
   }
 
   /** Open or closed. */
   latest(kind: FindingKind, subject: string): Finding | undefined {
     const key = findingOfKey(nativeBackend.sha256, this.#cluster, kind, subject);
-    const id = stateDocument<{ readonly id: number }>(this.#reader, key)?.id;
+    const id = stateDocument(this.#reader, key)?.id;
     return id === undefined ? undefined : this.byId(id);
   }
 
   open(): readonly Finding[] {
     const key = openFindingsKey(this.#cluster);
-    const ids = stateDocument<{ readonly open: readonly number[] }>(this.#reader, key)?.open ?? [];
+    const ids = stateDocument(this.#reader, key)?.open ?? [];
     return ids.flatMap((id) => this.byId(id) ?? []);
   }
 

@@ -73,7 +73,7 @@ export class RecordReader {
   async *#at(name: ObjectName): AsyncGenerator<AdmittedRecord | null, void> {
     const { cluster, reader, store } = this.#deps;
     const key = objectKey(sha256, { cluster, ...name } as ChangeAttributes);
-    let leaf = stateDocument<{ readonly leaf: number }>(reader, key)?.leaf ?? null;
+    let leaf = stateDocument(reader, key)?.leaf ?? null;
     const wanted = auditKey.object({ cluster, ...name });
     for (let i = 1; leaf !== null; i += 1) {
       if (i > leavesMax) {

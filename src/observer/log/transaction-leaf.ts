@@ -25,7 +25,7 @@ export function leafOfTransaction(
   { user, atMs }: NamedWrite,
 ): number | null | undefined {
   // The state knows the transactions of the last blocks.
-  const recent = stateDocument<{ readonly leaf: number }>(reader, naturalKeyKey(tx))?.leaf;
+  const recent = stateDocument(reader, naturalKeyKey(tx))?.leaf;
   if (recent !== undefined) return recent;
   const newestAt = (ms: number): number => store.indexRange('time', { until: auditKey.time(ms) }, { limit: 1 })[0] ?? 0;
   // After these blocks, the transaction has no place any more.

@@ -4,7 +4,6 @@ import type { KubeHttp } from '../../kube/kube-http.ts';
 import type { ReadDocuments } from '../../execution/documents.ts';
 import { meterKey, readingsKey } from '../../modules/metering/state-keys.ts';
 import { scheduleOf, tariffAt, tariffFrom } from '../../modules/metering/tariff.ts';
-import type { Meter, WindowReadings } from '../../modules/metering/types.ts';
 import type { Store } from '../../db/index.ts';
 import type { OrgId } from '../../types/brand.ts';
 import type { DetectorHealth } from '../health.ts';
@@ -159,9 +158,9 @@ export class ClusterMeter {
     for (const reading of this.#tally.counted.readings) {
       const { windowFromMs, tariff } = reading;
       const isWanted =
-        windowFromMs >= (docs.get<Meter>(meterKey(cluster))?.open?.closedUntilMs ?? Infinity) &&
+        windowFromMs >= (docs.get(meterKey(cluster))?.open?.closedUntilMs ?? Infinity) &&
         tariffAt(scheduleOf(docs, cluster), windowFromMs)?.hash === tariff &&
-        !(docs.get<WindowReadings>(readingsKey(cluster, windowFromMs)) ?? []).some((other) => other.org === org);
+        !(docs.get(readingsKey(cluster, windowFromMs)) ?? []).some((other) => other.org === org);
       if (this.#isStopped) return;
       if (isWanted) await publishReading(reading);
       this.#tally.dropReading(reading);

@@ -13,7 +13,6 @@ import { describeRestriction } from '../../governance/progress/restriction.ts';
 import { progressText } from '../../governance/progress/text.ts';
 import { unusedCount } from '../../governance/transitions.ts';
 import { KEY } from '../../execution/state-keys.ts';
-import type { OpenFindings } from '../../modules/findings/finding.ts';
 import { findingKey, openFindingsKey } from '../../modules/findings/state-keys.ts';
 import type { Finding } from '../../modules/findings/types.ts';
 import { LIVE_PROPOSALS_KEY } from '../../modules/proposals/state-keys.ts';
@@ -40,18 +39,16 @@ export type Mirror = {
 /** The objects that the cluster should have. They follow from the state alone, so all observers want the same. */
 export function mirrorsOf(reader: MirrorReader, cluster: ClusterId): Record<MirrorResource, readonly Mirror[]> {
   const proposals = shownIds({
-    last: stateDocument<{ readonly proposals: number }>(reader, KEY.meta)?.proposals ?? 0,
-    open: stateDocument<readonly number[]>(reader, LIVE_PROPOSALS_KEY) ?? [],
+    last: stateDocument(reader, KEY.meta)?.proposals ?? 0,
+    open: stateDocument(reader, LIVE_PROPOSALS_KEY) ?? [],
   });
-  const findings = shownIds(stateDocument<OpenFindings>(reader, openFindingsKey(cluster)) ?? { last: 0, open: [] });
+  const findings = shownIds(stateDocument(reader, openFindingsKey(cluster)) ?? { last: 0, open: [] });
   return {
     proposals: proposals
       .flatMap((id) => reader.proposal(id) ?? [])
       .filter((proposal) => proposal.cluster === cluster || proposal.kind === 'configuration')
       .map((proposal) => proposalMirror(reader, proposal)),
-    findings: findings
-      .flatMap((id) => stateDocument<Finding>(reader, findingKey(cluster, id)) ?? [])
-      .map(findingMirror),
+    findings: findings.flatMap((id) => stateDocument(reader, findingKey(cluster, id)) ?? []).map(findingMirror),
   };
 }
 

@@ -7,7 +7,6 @@ import type { ClusterId, Hash, LeafIndex, OrgId } from '../../types/brand.ts';
 import type { ChangeAttestation } from '../../types/change.ts';
 import type { ChangeUse } from '../../modules/proposals/types.ts';
 import { attestationAt } from '../../views/stored-leaf.ts';
-import type { UnconfirmedDocument } from '../../modules/admission/overtaking.ts';
 import { unconfirmedKey } from '../../modules/admission/state-keys.ts';
 import { stateDocument } from '../../replica/state-document.ts';
 
@@ -72,7 +71,7 @@ export class PendingDecisions {
 
   #emergencies(): readonly AwaitedReport[] {
     const { cluster, org, reader } = this.#deps;
-    return (stateDocument<UnconfirmedDocument>(reader, unconfirmedKey(cluster))?.decisions ?? [])
+    return (stateDocument(reader, unconfirmedKey(cluster))?.decisions ?? [])
       .filter(({ persistedBy }) => !persistedBy.includes(org))
       .map(({ leaf, atMs }) => ({ decision: leaf, decidedMs: atMs, isEmergency: true }));
   }

@@ -8,6 +8,7 @@ import { DetectorHealth } from '../../../src/observer/health.ts';
 import { ClusterMeter } from '../../../src/observer/metering/meter.ts';
 import { alpha, tariffOf } from '../../unit/modules/metering/metered-chain.ts';
 import { anonymousBytes } from '../process-usage.ts';
+import type { StateKey } from '../../../src/types/brand.ts';
 
 export interface MeterCost {
   readonly objects: number;
@@ -39,7 +40,7 @@ const meter: ClusterMeter = new ClusterMeter({
   cluster: 'main',
   org: alpha,
   namespaces: undefined,
-  docs: { get: <T>(key: string) => state.get(key) as T | undefined },
+  docs: { get: <T>(key: StateKey<T>) => state.get(key) as T | undefined },
   http,
   local: { json: () => undefined, save: () => undefined },
   health: new DetectorHealth([], { now: () => performance.now(), warn }),

@@ -1,8 +1,9 @@
 import { beforeEach, expect, test } from 'vitest';
 import { reportTaskResults } from '../../../src/observer/task-results.ts';
-import { resultCommitmentOf, type Task } from '../../../src/modules/tasks/task.ts';
+import { resultCommitmentOf } from '../../../src/modules/tasks/task.ts';
 import type { ClusterId, Hash, OrgId } from '../../../src/types/brand.ts';
 import { hashOf, sha256 } from '../state-machine/test-chain.ts';
+import type { Task } from '../../../src/modules/tasks/state-keys.ts';
 
 const JOB = { namespace: 'prod-shop', name: 'report', uid: 'uid-1' };
 

@@ -5,6 +5,9 @@ import { DocumentReader, Documents } from '../../../src/execution/documents.ts';
 import type { StateOverlay } from '../../../src/ledger/state/state-overlay.ts';
 import { StateTree } from '../../../src/ledger/state/state-tree.ts';
 import { MemorySource } from './memory-source.ts';
+import type { StateKey } from '../../../src/types/brand.ts';
+
+const keyOf = (text: string) => text as StateKey<object>;
 
 /** A state with the key `a`, its documents, and a block on top of it. */
 function begin() {
@@ -17,7 +20,7 @@ function begin() {
   };
   const committed = new DocumentReader(tree);
   const first = tree.overlay();
-  first.put('a', utf8Encode('{"n":1}'));
+  first.put(keyOf('a'), utf8Encode('{"n":1}'));
   commit(first);
   const block = () => {
     const overlay = tree.overlay();
@@ -29,40 +32,44 @@ function begin() {
 test('a block reads committed values, and its own changes', () => {
   const { block, committed } = begin();
   const { docs } = block();
-  expect(docs.get('a')).toEqual({ n: 1 });
-  docs.put('a', { n: 2 });
-  expect([docs.get('a'), committed.get('a'), block().docs.get('a')]).toEqual([{ n: 2 }, { n: 1 }, { n: 1 }]);
+  expect(docs.get(keyOf('a'))).toEqual({ n: 1 });
+  docs.put(keyOf('a'), { n: 2 });
+  expect([docs.get(keyOf('a')), committed.get(keyOf('a')), block().docs.get(keyOf('a'))]).toEqual([
+    { n: 2 },
+    { n: 1 },
+    { n: 1 },
+  ]);
   docs.delete('a');
-  expect(docs.get('a')).toBeUndefined();
+  expect(docs.get(keyOf('a'))).toBeUndefined();
 });
 
 test('after a failure it reads the values that earlier transactions of the block wrote, not the committed ones', () => {
   const { docs } = begin().block();
-  docs.put('a', { n: 2 });
-  docs.put('b', { n: 3 });
+  docs.put(keyOf('a'), { n: 2 });
+  docs.put(keyOf('b'), { n: 3 });
   const fail = () =>
     docs.atomically(() => {
-      docs.put('a', { n: 4 });
+      docs.put(keyOf('a'), { n: 4 });
       docs.delete('b');
-      docs.put('c', { n: 5 });
+      docs.put(keyOf('c'), { n: 5 });
       throw new Error('half way');
     });
   expect(fail).toThrow('half way');
-  expect([docs.get('a'), docs.get('b'), docs.get('c')]).toEqual([{ n: 2 }, { n: 3 }, undefined]);
+  expect([docs.get(keyOf('a')), docs.get(keyOf('b')), docs.get(keyOf('c'))]).toEqual([{ n: 2 }, { n: 3 }, undefined]);
 });
 
 test('what a block changed or deleted is read again once it is committed', () => {
   const { block, commit, committed } = begin();
-  expect([committed.get('a'), committed.get('b')]).toEqual([{ n: 1 }, undefined]);
+  expect([committed.get(keyOf('a')), committed.get(keyOf('b'))]).toEqual([{ n: 1 }, undefined]);
   const second = block();
-  second.docs.put('a', { n: 2 });
-  second.docs.put('b', { n: 3 });
+  second.docs.put(keyOf('a'), { n: 2 });
+  second.docs.put(keyOf('b'), { n: 3 });
   commit(second.overlay);
-  expect([committed.get('a'), block().docs.get('b')]).toEqual([{ n: 2 }, { n: 3 }]);
+  expect([committed.get(keyOf('a')), block().docs.get(keyOf('b'))]).toEqual([{ n: 2 }, { n: 3 }]);
   const third = block();
   third.docs.delete('a');
   commit(third.overlay);
-  expect([committed.get('a'), block().docs.get('a')]).toEqual([undefined, undefined]);
+  expect([committed.get(keyOf('a')), block().docs.get(keyOf('a'))]).toEqual([undefined, undefined]);
 });
 
 test('a key that a failed transaction deleted and then missed is there again', () => {
@@ -70,19 +77,19 @@ test('a key that a failed transaction deleted and then missed is there again', (
   const fail = () =>
     docs.atomically(() => {
       docs.delete('a');
-      expect(docs.get('a')).toBeUndefined();
+      expect(docs.get(keyOf('a'))).toBeUndefined();
       throw new Error('half way');
     });
   expect(fail).toThrow('half way');
-  expect(docs.get('a')).toEqual({ n: 1 });
+  expect(docs.get(keyOf('a'))).toEqual({ n: 1 });
 });
 
 test('a missing key is looked up once, but only some thousand of them are remembered', () => {
   const { tree, committed } = begin();
   const lookUp = vi.spyOn(tree, 'get');
   const keys = Array.from({ length: 5_000 }, (_, i) => `missing/${i}`);
-  for (const key of keys) committed.get(key);
+  for (const key of keys) committed.get(keyOf(key));
   lookUp.mockClear();
-  expect([committed.get('missing/0'), committed.get('missing/4999')]).toEqual([undefined, undefined]);
+  expect([committed.get(keyOf('missing/0')), committed.get(keyOf('missing/4999'))]).toEqual([undefined, undefined]);
   expect(lookUp.mock.calls).toEqual([['missing/4999']]);
 });

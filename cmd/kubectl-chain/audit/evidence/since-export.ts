@@ -42,7 +42,7 @@ export async function currentAmendment(
 }
 
 export async function retractedIn({ reader }: Session, { first, last }: Period): Promise<readonly number[]> {
-  const amended = (await readDocument<number[]>(reader, AMENDED_KEY)) ?? [];
+  const amended = (await readDocument(reader, AMENDED_KEY)) ?? [];
   const exported = amended.filter((index) => index >= first.index && index <= last.index);
   return [...(await amendmentsOf(reader, exported))].flatMap(([index, { action }]) =>
     action === 'retract' ? [index] : [],

@@ -4,7 +4,6 @@ import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { isChainError } from '../../../../src/errors/chain-error.ts';
 import { baselineOf, isFormOf, type ApprovedResult } from '../../../../src/modules/admission/results/history.ts';
 import { adoptionKey } from '../../../../src/modules/baselines/state-keys.ts';
-import type { Adoption } from '../../../../src/modules/baselines/types.ts';
 import type { ChangeAttestation } from '../../../../src/types/change.ts';
 import { identityIfAny } from '../../core/chain/identity.ts';
 import { attestRulesInForce } from '../../core/chain/policies-in-force.ts';
@@ -34,7 +33,7 @@ export function isAdoptedSince(
     const isAsRecorded =
       attributes.operation !== 'DELETE' &&
       [commitment.result, commitment.exact, commitment.next].some((form) => isFormOf(baseline, form));
-    return !isAsRecorded && record < (docs.get<Adoption>(adoptionKey(baseline.adopted.policy))?.leaf ?? -1);
+    return !isAsRecorded && record < (docs.get(adoptionKey(baseline.adopted.policy))?.leaf ?? -1);
   });
 }
 

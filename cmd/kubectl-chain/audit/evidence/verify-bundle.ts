@@ -25,10 +25,9 @@ import { tombstoneKey } from '../../../../src/execution/state-keys.ts';
 import { objectKey } from '../../../../src/modules/admission/state-keys.ts';
 import type { MutationPayload } from '../../../../src/modules/admission/types.ts';
 import { amendmentKey } from '../../../../src/modules/amendments/state-keys.ts';
-import type { Amendment } from '../../../../src/modules/amendments/types.ts';
 import { NO_REMARKS } from '../../../../src/modules/metering/remarks.ts';
 import { remarksKey } from '../../../../src/modules/metering/state-keys.ts';
-import type { Remarks, Statement } from '../../../../src/modules/metering/types.ts';
+import type { Statement } from '../../../../src/modules/metering/types.ts';
 import { fileKey } from '../../../../src/modules/notary/state-keys.ts';
 import type { Hash } from '../../../../src/types/brand.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
@@ -116,7 +115,7 @@ export async function verifyBundleIn(
       ? content
       : { outcome: isUnproven ? 'UNPROVEN' : content.outcome, reason: `${content.reason}; ${approvalText(approval)}` };
   const current = record && (await askNodes(proven.genesis.hash, (session) => currentAmendment(session, record, atMs)));
-  const amendment = record && documentOf<Amendment>(current ?? proven.values, amendmentKey(record.index));
+  const amendment = record && documentOf(current ?? proven.values, amendmentKey(record.index));
   // A sender can leave an amendment out, or send a bundle from before it.
   const unchecked = record !== undefined && current === undefined ? '; later amendments were not checked' : '';
   const stale: Verdict = { outcome: 'STALE', reason: `the bundle says what was on the log on ${timeOf(atMs)}` };
@@ -210,7 +209,7 @@ function verifyMutation(
   const { attributes, bodyHash } = attestation;
   const { decision } = record.leaf.result;
   const key = objectKey(nativeBackend.sha256, attributes);
-  const newest = documentOf<{ readonly leaf: number }>(values, key)?.leaf ?? record.index;
+  const newest = documentOf(values, key)?.leaf ?? record.index;
   const later = newest > record.index ? `; record ${newest} is about the same object and newer` : '';
   const what = `${attributes.operation} ${subjectNameOf(attributes)} by ${attributes.user} on ${timeOf(record.timeMs)}: ${decisionText(record)}${later}`;
   const isErased = values.get(tombstoneKey(bodyHash)) !== undefined;
@@ -254,7 +253,7 @@ function isAsRecorded(file: string, { attributes }: MutationPayload['attestation
 function settled({ values, atMs }: Proven, statement: Statement, { file }: BundleOptions): Verdict {
   if (file !== undefined) throw usageError('--file: a statement is about no file');
   const { cluster, period, transfers, tariff } = statement;
-  const { disputes, corrections } = documentOf<Remarks>(values, remarksKey(cluster, period)) ?? NO_REMARKS;
+  const { disputes, corrections } = documentOf(values, remarksKey(cluster, period)) ?? NO_REMARKS;
   const payments = transfers.map(({ from, to, amount }) => `${from} pays ${to} ${amount} ${tariff.currency}`);
   const remarks = `${counted(disputes.length, 'dispute')} and ${counted(corrections.length, 'correction')} up to ${timeOf(atMs)}`;
   return {

@@ -7,7 +7,6 @@ import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { isChainError } from '../../../../src/errors/chain-error.ts';
 import { originOf, verifyCheckpoint, type CertifiedHead } from '../../../../src/ledger/index.ts';
 import { LOSSES_KEY } from '../../../../src/modules/gaps/state-keys.ts';
-import type { DataLoss } from '../../../../src/modules/gaps/types.ts';
 import type { Hash } from '../../../../src/types/brand.ts';
 import type { Validator } from '../../../../src/types/chain.ts';
 import { mapConcurrently } from '../../core/chain/concurrency.ts';
@@ -122,7 +121,7 @@ async function missingFrom(
 
 /** A restore explains a loss, but does not excuse it: whoever runs the node states it. */
 async function lossesAt(reader: ChainReader, missing: readonly Signed[]): Promise<readonly string[]> {
-  const losses = (await readDocument<DataLoss[]>(reader, LOSSES_KEY)) ?? [];
+  const losses = (await readDocument(reader, LOSSES_KEY)) ?? [];
   return losses
     .filter(({ sinceMs, untilMs }) => missing.some(({ timeMs }) => timeMs + 1_000 > sinceMs && timeMs <= untilMs))
     .map((loss) => `the log says that ${describeLoss(loss)}`);

@@ -5,7 +5,6 @@ import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts'
 import { verifyTransaction } from '../../../../src/ledger/index.ts';
 import { KEY, orgKey } from '../../../../src/execution/state-keys.ts';
 import type { PublicKeyHex } from '../../../../src/types/brand.ts';
-import type { Organisation, Validator } from '../../../../src/types/chain.ts';
 import type { Session } from '../../core/chain/session.ts';
 import { readDocument } from '../../core/chain/state-documents.ts';
 import { recordByIndex } from '../../core/records/record-reference.ts';
@@ -49,10 +48,10 @@ async function checkSignature(session: Session, { index, transaction }: Verified
 }
 
 async function nodeKey({ reader }: Session, node: string): Promise<PublicKeyHex | undefined> {
-  const validators = (await readDocument<readonly Validator[]>(reader, KEY.validators)) ?? [];
+  const validators = (await readDocument(reader, KEY.validators)) ?? [];
   return validators.find(({ id }) => (id as string) === node)?.txKey;
 }
 
 async function memberKey({ reader }: Session, org: string, member: string): Promise<PublicKeyHex | undefined> {
-  return (await readDocument<Organisation>(reader, orgKey(org)))?.members.find(({ name }) => name === member)?.key;
+  return (await readDocument(reader, orgKey(org)))?.members.find(({ name }) => name === member)?.key;
 }

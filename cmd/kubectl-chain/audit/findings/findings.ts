@@ -3,7 +3,6 @@ import type { ChainReader } from '../../../../src/client/reader.ts';
 import { timeOf } from '../../../../src/client/time-text.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
-import type { OpenFindings } from '../../../../src/modules/findings/finding.ts';
 import { findingKey, findingOfKey, openFindingsKey } from '../../../../src/modules/findings/state-keys.ts';
 import type { Finding } from '../../../../src/modules/findings/types.ts';
 import { documentOf, readDocument } from '../../core/chain/state-documents.ts';
@@ -65,13 +64,13 @@ export async function openFindings(
   if (clusters.length === 0) return [];
   const { values } = await reader.state(clusters.map(openFindingsKey));
   const keys = clusters.flatMap((cluster) => {
-    const { open, last } = documentOf<OpenFindings>(values, openFindingsKey(cluster)) ?? { open: [], last: 0 };
+    const { open, last } = documentOf(values, openFindingsKey(cluster)) ?? { open: [], last: 0 };
     const also = Array.from({ length: Math.min(newest, last) }, (_, i) => last - i);
     return [...new Set([...open, ...also])].map((id) => findingKey(cluster, id));
   });
   if (keys.length === 0) return [];
   const state = await reader.state(keys);
-  return keys.flatMap((key) => documentOf<Finding>(state.values, key) ?? []);
+  return keys.flatMap((key) => documentOf(state.values, key) ?? []);
 }
 
 /** The observers' findings about the real author of a recorded change, from the API server's audit log; undefined if there are none. */
@@ -81,7 +80,7 @@ export async function impersonationOf(
 ): Promise<FindingJson | undefined> {
   if (record.type !== 'mutation' || record.actor === '') return undefined;
   const key = findingOfKey(nativeBackend.sha256, record.cluster, 'impersonation', record.actor);
-  const id = (await readDocument<{ readonly id: number }>(reader, key))?.id;
+  const id = (await readDocument(reader, key))?.id;
   if (id === undefined) return undefined;
   const findings = [await findingById(reader, record.cluster, id), ...(await openFindings(reader, [record.cluster]))];
   const isOfIt = ({ group, resource, namespace, name }: Finding['objects'][number]): boolean =>
@@ -95,7 +94,7 @@ export async function impersonationOf(
 /** Throws CLI_NOT_FOUND. */
 export async function findingById(reader: ChainReader, cluster: string, id: number): Promise<Finding> {
   const key = findingKey(cluster, id);
-  const found = await readDocument<Finding>(reader, key);
+  const found = await readDocument(reader, key);
   if (found === undefined) throw new ChainError('CLI_NOT_FOUND', { what: `finding/${id} of cluster ${cluster}` });
   return found;
 }

@@ -4,8 +4,7 @@ import { observersNeeded } from '../../../../src/execution/active-config.ts';
 import { clusterKey, KEY } from '../../../../src/execution/state-keys.ts';
 import { factsHash, factsOf } from '../../../../src/modules/findings/finding-facts.ts';
 import { findingKey } from '../../../../src/modules/findings/state-keys.ts';
-import type { Finding, FindingFacts } from '../../../../src/modules/findings/types.ts';
-import type { ClusterRecord, Validator } from '../../../../src/types/chain.ts';
+import type { FindingFacts } from '../../../../src/modules/findings/types.ts';
 import { counted, when, type ChangeOf, type PartialReview } from '../../core/config/change-review.ts';
 import { staleWarning } from '../../core/config/comparison.ts';
 import type { ReviewContext } from '../../core/config/review-context.ts';
@@ -18,10 +17,10 @@ export async function reviewFinding(
 ): Promise<PartialReview> {
   const subject = `finding/${id} of cluster ${name}`;
   const title = `accept ${subject}`;
-  const finding = await context.document<Finding>(findingKey(name, id));
-  const cluster = await context.document<ClusterRecord>(clusterKey(name));
+  const finding = await context.document(findingKey(name, id));
+  const cluster = await context.document(clusterKey(name));
   if (finding === undefined || cluster === undefined) return { title, warnings: [`there is no ${subject}`] };
-  const validators = (await context.document<readonly Validator[]>(KEY.validators)) ?? [];
+  const validators = (await context.document(KEY.validators)) ?? [];
   const facts = factsOf(finding, cluster.observers, observersNeeded(validators.length, cluster));
   const isSame = factsHash(nativeBackend.sha256, facts) === replaces;
   const since = `${subject} has changed since; below is its present state`;

@@ -2,7 +2,6 @@ import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { A_DURATION, parseDurationFlag } from '../../../../src/files/duration.ts';
 import { parseTime, type TimeSpan } from '../../../../src/files/time.ts';
 import { KEY, orgKey } from '../../../../src/execution/state-keys.ts';
-import type { Organisation } from '../../../../src/types/chain.ts';
 import type { Session } from '../../core/chain/session.ts';
 import { documentOf, userBindings } from '../../core/chain/state-documents.ts';
 import { proposalIds } from '../../core/proposals/proposal.ts';
@@ -43,14 +42,14 @@ export async function actorsOf(session: Session, name: string): Promise<readonly
   const [, org, member] = /^([a-z0-9-]{1,63})\/([^/]+)$/i.exec(name) ?? [];
   if (org === undefined || member === undefined) return [{ name }];
   const { values } = await reader.state([orgKey(org.toLowerCase()), KEY.clusters]);
-  const organisation = documentOf<Organisation>(values, orgKey(org.toLowerCase()));
+  const organisation = documentOf(values, orgKey(org.toLowerCase()));
   // The name of a Kubernetes user may contain a slash too.
   if (organisation === undefined) return [{ name }];
   const members = organisation.members.map((one) => `${organisation.name}/${one.name}`);
   if (!members.includes(name) && !(await hasActed(session, name)))
     throw usageError(`--actor ${name}: the members are ${members.join(', ')}`);
   const users: Required<Actor>[] = [];
-  for (const cluster of documentOf<string[]>(values, KEY.clusters) ?? []) {
+  for (const cluster of documentOf(values, KEY.clusters) ?? []) {
     for (const binding of await userBindings(reader, cluster))
       if (binding.org === org && binding.member === member) users.push({ name: binding.user, cluster });
   }

@@ -3,7 +3,6 @@ import { ratifiedBy, usesOf, waitingIn } from '../../../../src/client/approvals/
 import { findRatification } from '../../../../src/client/approvals/ratification.ts';
 import type { VerifiedRecord } from '../../../../src/client/answer.ts';
 import { breakGlassKey } from '../../../../src/modules/emergency/state-keys.ts';
-import type { BreakGlass } from '../../../../src/modules/emergency/types.ts';
 import type { Session } from '../../core/chain/session.ts';
 import { readDocument } from '../../core/chain/state-documents.ts';
 import { recordByIndex } from '../../core/records/record-reference.ts';
@@ -24,7 +23,7 @@ export async function emergencyUseOf(session: Session, record: VerifiedRecord): 
     return { incident, ratification: `accepted by proposal/${ratification.id}` };
   }
   const key = breakGlassKey(org ?? '');
-  const glass = await readDocument<BreakGlass>(session.reader, key);
+  const glass = await readDocument(session.reader, key);
   const waiting = glass && waitingIn(glass, uses);
   if (waiting === undefined) return { incident: '', ratification: 'none' };
   if (!('proposal' in waiting))

@@ -26,7 +26,7 @@ export function proposeAmendment(terminal: Terminal, word: string, options: Amen
   const record = recordIndex(word);
   return proposeConfig(terminal, options, async (session) => {
     await recordByIndex(session, record);
-    const before = await readDocument<Amendment>(session.reader, amendmentKey(record));
+    const before = await readDocument(session.reader, amendmentKey(record));
     if (before?.action === action && before.text === text) return [];
     const replaces = before === undefined ? null : versionOf(before);
     return [{ type: 'amendment-put', record, action, text, replaces }];

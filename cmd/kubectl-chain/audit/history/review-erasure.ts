@@ -58,7 +58,7 @@ async function recordWith(
   hash: Hash,
   body: VerifiedBody | undefined,
 ): Promise<VerifiedRecord | undefined> {
-  const clusters = (await context.document<readonly ClusterId[]>(KEY.clusters)) ?? [];
+  const clusters = (await context.document(KEY.clusters)) ?? [];
   const likely = body === undefined ? [] : clusters.map((cluster) => historyOf(cluster, body));
   for (const query of [...likely, { kind: 'mutation' }])
     for await (const record of context.earlierRecords(query)) {
@@ -83,7 +83,7 @@ export async function reviewAmendment(
   const { record, action, text, replaces } = change;
   const review = await compare<Amendment>(context, {
     subject: `the amendment of record ${record}`,
-    inForce: await context.document<Amendment>(amendmentKey(record)),
+    inForce: await context.document(amendmentKey(record)),
     replaces,
     after: { action, text, proposal: context.proposal?.id ?? 0 },
     versionOf,

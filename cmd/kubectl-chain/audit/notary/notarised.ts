@@ -1,12 +1,11 @@
 import { timeOf } from '../../../../src/client/time-text.ts';
-import type { NotarisedDocument } from '../../../../src/modules/notary/notarisation.ts';
 import { fileKey } from '../../../../src/modules/notary/state-keys.ts';
 import type { Hash } from '../../../../src/types/brand.ts';
 import { documentOf } from '../../core/chain/state-documents.ts';
 
 /** Who has notarised a file, from a proven state; empty if it is proven that nobody has. */
 export function notarisedIn(values: ReadonlyMap<string, Uint8Array | undefined>, content: Hash): readonly Notarised[] {
-  const { marks } = documentOf<NotarisedDocument>(values, fileKey(content)) ?? { marks: [] };
+  const { marks } = documentOf(values, fileKey(content)) ?? { marks: [] };
   return marks.map(({ org, member, leaf, timeMs }) => ({
     org,
     member,

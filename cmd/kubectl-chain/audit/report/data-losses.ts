@@ -7,7 +7,7 @@ import { documentsOf, type Source } from './source/source.ts';
 
 /** The losses that overlap the period, also those recorded after `--as-of`: without them, a lost time would look like a quiet one. */
 export async function dataLosses(source: Source, scope: Selection): Promise<SearchedRows> {
-  const [all = []] = await documentsOf<readonly DataLoss[]>(source, [LOSSES_KEY]);
+  const [all = []] = await documentsOf(source, [LOSSES_KEY]);
   const losses = all.filter(({ sinceMs, untilMs }) => overlapsPeriod(scope, sinceMs + 1, untilMs));
   return { rows: losses.map(rowOf), problems: losses.map(lostTime) };
 }

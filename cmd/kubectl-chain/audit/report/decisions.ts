@@ -2,11 +2,8 @@ import type { Subject } from '../../../../src/client/approvals/approval-file.ts'
 import { usesOf } from '../../../../src/client/approvals/approval.ts';
 import { timeOf } from '../../../../src/client/time-text.ts';
 import { isLive } from '../../../../src/governance/transitions.ts';
-import type { Meta } from '../../../../src/execution/active-config.ts';
 import { KEY } from '../../../../src/execution/state-keys.ts';
 import { breakGlassKey } from '../../../../src/modules/emergency/state-keys.ts';
-import type { BreakGlass } from '../../../../src/modules/emergency/types.ts';
-import type { OpenFindings } from '../../../../src/modules/findings/finding.ts';
 import { findingKey, openFindingsKey } from '../../../../src/modules/findings/state-keys.ts';
 import type { Finding } from '../../../../src/modules/findings/types.ts';
 import type { Proposal } from '../../../../src/modules/proposals/types.ts';
@@ -93,7 +90,7 @@ export class Decisions {
     const orgs = new Set(
       sets.flatMap(({ fromMs, validators }) => (fromMs <= headMs ? validators.map(({ org }) => org) : [])),
     );
-    for (const glass of await documentsOf<BreakGlass>(this.#source, [...orgs].map(breakGlassKey))) {
+    for (const glass of await documentsOf(this.#source, [...orgs].map(breakGlassKey))) {
       const { uses = [], id = 0, incident = '' } = glass?.open ?? {};
       for (const use of uses) this.emergencyUses.set(use, { id, incident, ratification: NOT_OPENED });
     }
@@ -157,7 +154,7 @@ export class Decisions {
   }
 
   async #readProposals(progress: Progress | undefined): Promise<void> {
-    const [meta] = await documentsOf<Meta>(this.#source, [KEY.meta]);
+    const [meta] = await documentsOf(this.#source, [KEY.meta]);
     const lastId = meta?.proposals ?? 0;
     const ids = [...this.#live, ...idsBetween(this.#lastId + 1, lastId)];
     for (let at = 0; at < ids.length; at += PROPOSALS_PER_REQUEST) {
@@ -177,12 +174,12 @@ export class Decisions {
   }
 
   async #readFindings(): Promise<void> {
-    const [clusters = []] = await documentsOf<readonly string[]>(this.#source, [KEY.clusters]);
-    const lists = await documentsOf<OpenFindings>(this.#source, clusters.map(openFindingsKey));
+    const [clusters = []] = await documentsOf(this.#source, [KEY.clusters]);
+    const lists = await documentsOf(this.#source, clusters.map(openFindingsKey));
     const keys = clusters
       .flatMap((cluster, i) => idsBetween(1, lists[i]?.last ?? 0).map((id) => findingKey(cluster, id)))
       .filter((key) => (this.#findings.get(key)?.closedMs ?? null) === null);
-    for (const finding of await documentsOf<Finding>(this.#source, keys))
+    for (const finding of await documentsOf(this.#source, keys))
       if (finding !== undefined) this.#findings.set(findingKey(finding.cluster, finding.id), finding);
   }
 

@@ -91,7 +91,7 @@ async function hasRecordIn(
   only: string | null,
   namespace: string,
 ): Promise<boolean> {
-  const clusters = only === null ? await readDocument<string[]>(reader, KEY.clusters) : [only];
+  const clusters = only === null ? await readDocument(reader, KEY.clusters) : [only];
   const { logSize } = head.state;
   for (const cluster of clusters ?? []) {
     const { records } = await reader.records({

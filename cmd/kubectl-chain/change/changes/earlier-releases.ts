@@ -1,6 +1,5 @@
 import { changeTitle } from '../../../../src/codec/change-title.ts';
 import { isLive } from '../../../../src/governance/transitions.ts';
-import type { Released } from '../../../../src/modules/proposals/release.ts';
 import { RELEASES_KEY } from '../../../../src/modules/proposals/state-keys.ts';
 import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import { auditKey } from '../../../../src/schema/audit-keys.ts';
@@ -26,7 +25,7 @@ interface EarlierReleases {
 /** Proposals of earlier releases for the same objects, if something of them can still be applied. */
 export async function earlierReleases(wanted: readonly ClusterRequests[]): Promise<EarlierReleases> {
   const { reader } = (wanted[0] as ClusterRequests).session;
-  const listed = (await readDocument<readonly Released[]>(reader, RELEASES_KEY)) ?? [];
+  const listed = (await readDocument(reader, RELEASES_KEY)) ?? [];
   if (listed.length === 0) return { here: [], elsewhere: [] };
   /** As the cluster in keys of objects that are compared without it. */
   const any: ClusterId = '' as ClusterId;

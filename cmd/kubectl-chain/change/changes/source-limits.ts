@@ -10,7 +10,6 @@ import { checkExpansion } from '../../../../src/files/yaml-limits.ts';
 import { historyOf, validResultsOf } from '../../../../src/modules/admission/results/history.ts';
 import { liveProposalIds } from '../../../../src/modules/proposals/proposals.ts';
 import { proposalKey } from '../../../../src/modules/proposals/state-keys.ts';
-import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import { CHANGES_MAX } from '../../../../src/schema/limits.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
@@ -90,7 +89,7 @@ async function hasTooManyNew(session: Session, kube: KubeApi, objects: readonly 
     clusterOf(session),
     attestRulesInForce(session),
     kube.whoAmI(),
-    evaluateOnState(session.reader, (docs) => liveProposalIds(docs).map((id) => docs.get<Proposal>(proposalKey(id)))),
+    evaluateOnState(session.reader, (docs) => liveProposalIds(docs).map((id) => docs.get(proposalKey(id)))),
   ]);
   const policies = rules.policies.filter(({ spec }) => spec.when === undefined);
   // Changes that an active proposal contains are not proposed again.

@@ -44,7 +44,7 @@ export function proposeBinding(terminal: Terminal, options: BindingOptions): Pro
             document.check(() => decodeWith(schema, document.value, 'Binding').spec as UserBinding),
           )
         : [bindingOfFlags(await clusterNameOf(session), options.kubeUser, options)];
-    const inForce = await documentsBy<UserBinding, UserBinding>(session.reader, wanted, ({ cluster, user }) =>
+    const inForce = await documentsBy(session.reader, wanted, ({ cluster, user }) =>
       userBindingKey(nativeBackend.sha256, cluster, user),
     );
     return wanted.flatMap((binding): ConfigChange[] => {

@@ -49,7 +49,7 @@ function proposeFiles(terminal: Terminal, options: FileOptions): Promise<void> {
       put: document.check(() => decodeWith(schema, document.value, 'Cluster')),
     }));
     const names = puts.map(({ put }) => put.metadata.name);
-    const inForce = await documentsBy<ClusterRecord>(session.reader, names, clusterKey);
+    const inForce = await documentsBy(session.reader, names, clusterKey);
     const appVersion = await appVersionInForce(session.reader);
     return puts.flatMap(({ document, put }): ConfigChange[] => {
       const { name } = put.metadata;

@@ -20,7 +20,7 @@ export async function reviewCluster(
   context: ReviewContext,
   { cluster, replaces }: ChangeOf<'cluster-put'>,
 ): Promise<PartialReview> {
-  const inForce = await context.document<ClusterRecord>(clusterKey(cluster.name));
+  const inForce = await context.document(clusterKey(cluster.name));
   const after = votedCluster(inForce, cluster);
   const moves = context.isPending ? await movedNodes(context, inForce, after) : [];
   const review = await compare(context, {
@@ -169,7 +169,7 @@ export async function reviewBinding(
   const { cluster, user } = change.type === 'binding-put' ? change.binding : change;
   return compare<UserBinding>(context, {
     subject: `the mapping of Kubernetes user ${user} in cluster ${cluster}`,
-    inForce: await context.document<UserBinding>(userBindingKey(nativeBackend.sha256, cluster, user)),
+    inForce: await context.document(userBindingKey(nativeBackend.sha256, cluster, user)),
     replaces: change.replaces,
     after,
     versionOf,

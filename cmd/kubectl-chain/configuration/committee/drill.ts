@@ -1,5 +1,4 @@
 import { KEY } from '../../../../src/execution/state-keys.ts';
-import type { ChainParams } from '../../../../src/types/chain.ts';
 import { readDocument } from '../../core/chain/state-documents.ts';
 import { versionOf } from '../../core/config/comparison.ts';
 import { proposeConfig } from '../../core/config/propose-config.ts';
@@ -10,7 +9,7 @@ import type { Terminal } from '../../core/terminal/terminal.ts';
 export function drill(terminal: Terminal, options: SigningOptions): Promise<void> {
   const reason = 'drill: this changes nothing; vote to show that your organisation can';
   return proposeConfig(terminal, { reason, ...options }, async ({ reader }) => {
-    const params = await readDocument<ChainParams>(reader, KEY.params);
+    const params = await readDocument(reader, KEY.params);
     if (params === undefined) return [];
     return [{ type: 'params-put', params, replaces: versionOf(params) }];
   });

@@ -1,7 +1,7 @@
 import { keyIdOf } from '../../../../src/crypto/index.ts';
 import { KEY } from '../../../../src/execution/state-keys.ts';
 import { joinerKey, JOINERS_KEY } from '../../../../src/modules/committee/state-keys.ts';
-import type { Joiner, Validator } from '../../../../src/types/chain.ts';
+import type { Validator } from '../../../../src/types/chain.ts';
 import { organisations } from '../../core/chain/identity.ts';
 import { withReadSession } from '../../core/chain/session.ts';
 import { documentOf, documentsBy } from '../../core/chain/state-documents.ts';
@@ -99,9 +99,9 @@ export async function validators(
       return printList(terminal, options, setView, sets);
     }
     const { values } = await reader.state([KEY.validators, JOINERS_KEY]);
-    const found = documentOf<Validator[]>(values, KEY.validators) ?? [];
-    const names = documentOf<string[]>(values, JOINERS_KEY) ?? [];
-    const joiners = await documentsBy<Joiner>(reader, names, joinerKey);
+    const found = documentOf(values, KEY.validators) ?? [];
+    const names = documentOf(values, JOINERS_KEY) ?? [];
+    const joiners = await documentsBy(reader, names, joinerKey);
     const items = [
       ...found.map((validator) => ({ ...validator, state: 'validator' })),
       ...joiners.values().map(({ validator }) => ({ ...validator, state: 'joining' })),

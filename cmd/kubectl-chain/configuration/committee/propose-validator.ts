@@ -5,7 +5,7 @@ import type { FileDocument } from '../../../../src/files/documents.ts';
 import { KEY } from '../../../../src/execution/state-keys.ts';
 import { joinerKey } from '../../../../src/modules/committee/state-keys.ts';
 import type { OrgId } from '../../../../src/types/brand.ts';
-import type { Joiner, Validator } from '../../../../src/types/chain.ts';
+import type { Validator } from '../../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import type { Json } from '../../../../src/types/json.ts';
 import { checkKeyTypes } from '../../core/chain/app-version.ts';
@@ -29,7 +29,7 @@ export function proposeValidator(terminal: Terminal, options: ValidatorOptions):
       throw usageError('use one -f DESCRIPTOR or one --remove ORG: only one validator can change at a time');
     const documents = await documentsOf(terminal, filename, 'descriptor');
     const { values } = await reader.state([KEY.validators, ...remove.map(joinerKey)]);
-    const validators = documentOf<readonly Validator[]>(values, KEY.validators) ?? [];
+    const validators = documentOf(values, KEY.validators) ?? [];
     const of = (org: string): Validator | undefined => validators.find((validator) => validator.org === org);
     const puts = documents.flatMap((document): ConfigChange[] => {
       if (isPrinted(document, validators)) return [];
@@ -43,7 +43,7 @@ export function proposeValidator(terminal: Terminal, options: ValidatorOptions):
     for (const put of puts)
       if ('descriptor' in put) await checkKeyTypes(reader, descriptorIn(put.descriptor)?.members ?? []);
     const removals = remove.map((org): ConfigChange => {
-      const leaving = of(org) ?? documentOf<Joiner>(values, joinerKey(org))?.validator;
+      const leaving = of(org) ?? documentOf(values, joinerKey(org))?.validator;
       const replaces = requireVersion(leaving === undefined ? null : versionOf(leaving), `validator/${org}`);
       return { type: 'validator-remove', org: org as OrgId, replaces };
     });

@@ -5,7 +5,6 @@ import { keyIdOf } from '../../../../src/crypto/index.ts';
 import { orgKey } from '../../../../src/execution/state-keys.ts';
 import type { Person } from '../../../../src/governance/author.ts';
 import { frozenBy } from '../../../../src/governance/members/recusal.ts';
-import type { FormerKeys } from '../../../../src/modules/committee/member-keys.ts';
 import { formerKeysKey } from '../../../../src/modules/committee/state-keys.ts';
 import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import type { Member, MemberRole, Organisation } from '../../../../src/types/chain.ts';
@@ -45,7 +44,7 @@ export async function reviewMember(
   const { org, replaces } = change;
   const proposed = change.type === 'member-put' ? change.member : undefined;
   const { name } = change.type === 'member-put' ? change.member : change;
-  const inForce = (await context.document<Organisation>(orgKey(org)))?.members.find((one) => one.name === name);
+  const inForce = (await context.document(orgKey(org)))?.members.find((one) => one.name === name);
   const voted = inForce && context.isPending ? await followedVersion(context, change, inForce) : undefined;
   // A vote on roles leaves the key as the member has replaced or frozen it since.
   const isAboutRoles = inForce !== undefined && proposed !== undefined && voted?.key === proposed.key;
@@ -93,7 +92,7 @@ async function followedVersion(
 ): Promise<Member | undefined> {
   const { org, replaces } = change;
   if (versionOf(inForce) === replaces) return undefined;
-  const former = (await context.document<FormerKeys>(formerKeysKey(org, inForce.name)))?.keys ?? [];
+  const former = (await context.document(formerKeysKey(org, inForce.name)))?.keys ?? [];
   const keys = [inForce, ...former].map(({ key }) => key);
   const isAlways = (await appVersionInForce(context.session.reader)) >= SINCE_VERSION.signedAuthors;
   if (!isAlways && change.type === 'member-put' && keys.includes(change.member.key)) return undefined;
@@ -106,7 +105,7 @@ export async function reviewVotesRequired(
   { org, from, votesRequired }: ChangeOf<'votes-required-put'>,
 ): Promise<PartialReview> {
   const subject = `the rule of ${org}`;
-  const inForce = (await context.document<Organisation>(orgKey(org)))?.votesRequired;
+  const inForce = (await context.document(orgKey(org)))?.votesRequired;
   const current = context.changed.get(subject) ?? inForce;
   context.changed.set(subject, votesRequired);
   const effect = `the vote of ${org} needs ${counted(votesRequired, 'member')} instead of ${from}, also on open proposals and unused approvals`;

@@ -3,7 +3,7 @@ import { keysOf, type NodeDescriptor } from '../../../../src/ledger/descriptor.t
 import { KEY, orgKey } from '../../../../src/execution/state-keys.ts';
 import { faultyMax, quorumOf } from '../../../../src/math/quorum.ts';
 import { joinerKey } from '../../../../src/modules/committee/state-keys.ts';
-import type { Joiner, Organisation, Validator } from '../../../../src/types/chain.ts';
+import type { Organisation, Validator } from '../../../../src/types/chain.ts';
 import { liveProposals } from '../../core/config/live-proposals.ts';
 import { memberDocument } from './review-member.ts';
 import { authoritiesIn } from '../../core/config/ca-certificates.ts';
@@ -21,7 +21,7 @@ import type { ReviewContext } from '../../core/config/review-context.ts';
 const SUPERSEDES = 'when the committee changes, open proposals end and must be proposed again';
 
 const validatorsOf = async (context: ReviewContext): Promise<readonly Validator[]> =>
-  (await context.document<readonly Validator[]>(KEY.validators)) ?? [];
+  (await context.document(KEY.validators)) ?? [];
 
 /** Names the proposals that a change of the committee would end if it happened now. */
 async function supersededWarnings(context: ReviewContext): Promise<readonly string[]> {
@@ -104,9 +104,9 @@ export async function reviewRemoval(
   { org, replaces }: ChangeOf<'validator-remove'>,
 ): Promise<PartialReview> {
   const validators = await validatorsOf(context);
-  const joiner = await context.document<Joiner>(joinerKey(org));
+  const joiner = await context.document(joinerKey(org));
   const inForce = joiner?.validator ?? validators.find((one) => one.org === org);
-  const people = joiner?.organisation ?? (await context.document<Organisation>(orgKey(org)));
+  const people = joiner?.organisation ?? (await context.document(orgKey(org)));
   const shrinks = context.isPending && joiner === undefined && inForce !== undefined && validators.length > 1;
   const warnings = shrinks ? await supersededWarnings(context) : [];
   const review = await compare<Validator>(context, {

@@ -2,7 +2,7 @@ import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
 import { shortUser } from '../../../../src/governance/accounts.ts';
 import { usersIn, type ExemptionChange } from '../../../../src/governance/exemptions.ts';
 import { parseExemptions } from '../../../../src/governance/policy-parse.ts';
-import type { Policy, Selector } from '../../../../src/governance/policy.ts';
+import type { Selector } from '../../../../src/governance/policy.ts';
 import { policyKey } from '../../../../src/execution/state-keys.ts';
 import { when, yamlDiff, type ChangeOf, type PartialReview } from '../../core/config/change-review.ts';
 import type { ReviewContext } from '../../core/config/review-context.ts';
@@ -20,7 +20,7 @@ export async function reviewExemption(
   const exemptions = readable(change);
   if (exemptions === undefined) return undefined;
   const { added, removed } = exemptions;
-  const policy = await context.document<Policy>(policyKey(change.policy));
+  const policy = await context.document(policyKey(change.policy));
   const granted = uncovered(added, removed);
   const isStale = policy === undefined || uncovered(removed, policy.spec.exclude).length > 0;
   const lost = uncovered(removed, added);

@@ -8,7 +8,6 @@ import type { Policy, PolicySpec } from '../../../../src/governance/policy.ts';
 import { recoveryNamespaces } from '../../../../src/governance/zone.ts';
 import { policyDigest } from '../../../../src/ledger/version-hash.ts';
 import { STORE_KEY } from '../../../../src/modules/store/state-keys.ts';
-import type { StoreRecord } from '../../../../src/modules/store/types.ts';
 import { TX_BYTES_MAX } from '../../../../src/schema/limits.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
@@ -77,7 +76,7 @@ export function proposeGovern(terminal: Terminal, words: readonly string[], opti
       orgs,
       cluster: withNamespaces(cluster, drafts),
       others,
-      storeCluster: (await readDocument<StoreRecord>(session.reader, STORE_KEY))?.cluster,
+      storeCluster: (await readDocument(session.reader, STORE_KEY))?.cluster,
       continued: options.replace === true ? [] : inForce,
       appVersion: version,
       people: await peopleOf(session, cluster.name),

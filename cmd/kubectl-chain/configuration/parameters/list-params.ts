@@ -1,6 +1,6 @@
 import { singleUnitDuration } from '../../../../src/files/duration.ts';
 import { KEY } from '../../../../src/execution/state-keys.ts';
-import type { ChainParams, ConfigPolicy } from '../../../../src/types/chain.ts';
+import type { ConfigPolicy } from '../../../../src/types/chain.ts';
 import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import { rulesOf } from '../../core/chain/app-version.ts';
 import { withReadSession } from '../../core/chain/session.ts';
@@ -32,11 +32,11 @@ const rowView: View<{ readonly name: string; readonly value: string }> = {
 export async function params(terminal: Terminal, options: ListOptions): Promise<void> {
   await withReadSession(terminal, options, async ({ reader }) => {
     const { values } = await reader.state([KEY.params, KEY.configPolicy]);
-    const { rule, delayMs, votingMs } = documentOf<ConfigPolicy>(values, KEY.configPolicy) as ConfigPolicy;
+    const { rule, delayMs, votingMs } = documentOf(values, KEY.configPolicy) as ConfigPolicy;
     const { version, hasReceipts } = await rulesOf(reader);
     const receipts = version >= SINCE_VERSION.optionalReceipts && { receipts: hasReceipts };
     const found: readonly SettingsJson[] = [
-      { kind: 'ChainParams', spec: { ...documentOf<ChainParams>(values, KEY.params), ...receipts } },
+      { kind: 'ChainParams', spec: { ...documentOf(values, KEY.params), ...receipts } },
       {
         kind: 'ConfigPolicy',
         spec: { rule, delay: singleUnitDuration(delayMs), voting: singleUnitDuration(votingMs) },

@@ -50,13 +50,13 @@ export function proposeParams(terminal: Terminal, options: FileOptions): Promise
       if (found.kind === 'ConfigPolicy') {
         const { rule, delay: delayMs, voting: votingMs } = found.spec;
         const configPolicy: ConfigPolicy = { rule, delayMs, votingMs };
-        return putIfChanged(documentOf<ConfigPolicy>(values, KEY.configPolicy), configPolicy, (replaces) => ({
+        return putIfChanged(documentOf(values, KEY.configPolicy), configPolicy, (replaces) => ({
           type: 'config-policy-put',
           configPolicy,
           replaces: requireVersion(replaces, 'the configuration policy'),
         }));
       }
-      const before = documentOf<ChainParams>(values, KEY.params);
+      const before = documentOf(values, KEY.params);
       const { receipts, ...written } = found.spec;
       const unknown = Object.keys(written).find((name) => !Object.hasOwn(PARAM_RANGES, name));
       if (unknown !== undefined)
@@ -78,7 +78,7 @@ export function proposeReceipts(terminal: Terminal, options: SigningOptions): Pr
   return proposeConfig(terminal, options, async (session) => {
     const rules = await rulesOf(session.reader);
     if (rules.hasReceipts) throw new ChainError('CLI_NOTHING', { what: 'the chain already has receipts' });
-    const before = await readDocument<ChainParams>(session.reader, KEY.params);
+    const before = await readDocument(session.reader, KEY.params);
     return withUpgradeNote(terminal, session, paramsPut(before, receiptsOn(rules)));
   });
 }

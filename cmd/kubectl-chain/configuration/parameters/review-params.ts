@@ -19,7 +19,7 @@ export async function reviewParams(
   ];
   return compare<ChainParams>(context, {
     subject: 'the parameters of the chain',
-    inForce: await context.document<ChainParams>(KEY.params),
+    inForce: await context.document(KEY.params),
     replaces,
     after: params,
     versionOf,
@@ -58,12 +58,12 @@ export async function reviewConfigPolicy(
   context: ReviewContext,
   { configPolicy: after, replaces }: ChangeOf<'config-policy-put'>,
 ): Promise<PartialReview> {
-  const { length: orgs } = (await context.document<readonly string[]>(KEY.orgs)) ?? [];
+  const { length: orgs } = (await context.document(KEY.orgs)) ?? [];
   const ruleText = ({ rule }: ConfigPolicy): string =>
     context.isPending ? `${rule} (${configurationApprovals(rule, orgs)} of ${orgs})` : rule;
   return compare<ConfigPolicy>(context, {
     subject: 'the votes that configuration needs',
-    inForce: await context.document<ConfigPolicy>(KEY.configPolicy),
+    inForce: await context.document(KEY.configPolicy),
     replaces,
     after,
     versionOf,

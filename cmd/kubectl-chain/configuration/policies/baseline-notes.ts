@@ -32,7 +32,7 @@ export async function baselineNotes(
   const summary = `baseline: adopts what ${moment}, unless it changes before the vote ends or has a finding; ${effect}`;
   // The review of an ended proposal is part of reports, which must not change afterwards.
   if (!context.isPending) return [summary];
-  const validators = (await context.document<readonly unknown[]>(KEY.validators))?.length ?? 0;
+  const validators = (await context.document(KEY.validators))?.length ?? 0;
   const clusters = await clusterRecords(reader);
   const details = await evaluateOnState(reader, (docs) =>
     clusters

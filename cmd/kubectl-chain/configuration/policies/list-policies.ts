@@ -1,6 +1,5 @@
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import type { PolicySpec } from '../../../../src/governance/policy.ts';
-import type { PolicyDocument } from '../../../../src/execution/active-config.ts';
 import { KEY, policyKey } from '../../../../src/execution/state-keys.ts';
 import type { Hash } from '../../../../src/types/brand.ts';
 import type { ApproverGroup } from '../../../../src/types/chain.ts';
@@ -62,7 +61,7 @@ const policyView: View<PolicyJson> = {
 
 export async function policies(terminal: Terminal, name: string | undefined, options: ListOptions): Promise<void> {
   await withReadSession(terminal, options, async ({ reader }) => {
-    const stored = await listedDocuments<PolicyDocument>(reader, KEY.policies, policyKey);
+    const stored = await listedDocuments(reader, KEY.policies, policyKey);
     const all = stored.map(({ formerDigests: _formerDigests, ...policy }) => policy);
     const found = name === undefined ? all : all.filter((policy) => policy.name === withoutKind(name, 'policy'));
     for (const warning of conditionWarnings(found, await appVersionInForce(reader)))

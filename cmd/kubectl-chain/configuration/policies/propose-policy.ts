@@ -10,7 +10,7 @@ import { canVote, voters } from '../../../../src/governance/electors.ts';
 import { groupedSpec } from '../../../../src/governance/exemptions.ts';
 import { checkFeasible, checkSecondVoter } from '../../../../src/governance/feasibility.ts';
 import { checkPolicyName, parsePolicySpec } from '../../../../src/governance/policy-parse.ts';
-import type { Policy, PolicySpec, ResourcePattern } from '../../../../src/governance/policy.ts';
+import type { PolicySpec, ResourcePattern } from '../../../../src/governance/policy.ts';
 import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
 import { policyDigest } from '../../../../src/ledger/version-hash.ts';
 import { policyKey } from '../../../../src/execution/state-keys.ts';
@@ -66,7 +66,7 @@ export function proposePolicy(terminal: Terminal, options: PolicyOptions): Promi
     const files = removed.length === 0 ? requiredFiles(options) : (options.filename ?? []);
     const appVersion = await appVersionInForce(session.reader);
     const read = (await documentsOf(terminal, files, 'policy')).map((document) => policyIn(document, appVersion));
-    const inForce = await documentsBy<Policy>(session.reader, [...read.map(({ name }) => name), ...removed], policyKey);
+    const inForce = await documentsBy(session.reader, [...read.map(({ name }) => name), ...removed], policyKey);
     const usual = appVersion < SINCE_VERSION.results ? 'diff' : 'result';
     const puts = read.map((put): Put => {
       const binding = put.isBound ? put.spec.binding : (inForce.get(put.name)?.spec.binding ?? usual);

@@ -1,12 +1,12 @@
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { isChainError } from '../../../../src/errors/chain-error.ts';
 import { parsePolicySpec } from '../../../../src/governance/policy-parse.ts';
-import type { Policy, PolicySpec } from '../../../../src/governance/policy.ts';
+import type { PolicySpec } from '../../../../src/governance/policy.ts';
 import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
 import { policyDigest } from '../../../../src/ledger/version-hash.ts';
 import { KEY, orgKey, policyKey, policyVersionKey } from '../../../../src/execution/state-keys.ts';
 import { adopts } from '../../../../src/modules/baselines/adoption.ts';
-import type { ClusterRecord, Organisation } from '../../../../src/types/chain.ts';
+import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import { clusterRecords } from '../../core/chain/state-documents.ts';
 import { when, withRemarks, type ChangeOf, type PartialReview } from '../../core/config/change-review.ts';
 import { compare } from '../../core/config/comparison.ts';
@@ -28,12 +28,12 @@ export async function reviewPolicy(
   const { name, replaces } = change;
   const [after] = change.type === 'policy-put' ? canonical(change.spec) : [];
   if (change.type === 'policy-put' && after === undefined) return undefined;
-  const orgs = (await context.document<readonly string[]>(KEY.orgs)) ?? [];
+  const orgs = (await context.document(KEY.orgs)) ?? [];
   const isSole = orgs.length === 1;
   const clusters = context.isPending ? await clusterRecords(context.session.reader) : [];
   const zone = after && zoneNotes(clusters, after);
   const baseline = after?.baseline === undefined ? [] : await baselineNotes(context, name, after);
-  const inForce = (await context.document<Policy>(policyKey(name)))?.spec;
+  const inForce = (await context.document(policyKey(name)))?.spec;
   const review = await compare<PolicySpec>(context, {
     subject: `policy ${name}`,
     inForce,
@@ -42,7 +42,7 @@ export async function reviewPolicy(
     versionOf: (spec) => policyDigest(nativeBackend.sha256, name, spec),
     shown: (spec) => ({ ...spec, exclude: spec.exclude.map(inOneLine) }),
     async *candidates() {
-      yield* canonical((await context.document<Policy>(policyVersionKey(replaces ?? '')))?.spec);
+      yield* canonical((await context.document(policyVersionKey(replaces ?? '')))?.spec);
       const { genesis } = await context.session.reader.genesis();
       for (const first of genesis.policies) if (first.name === name) yield* canonical(first.spec);
       for await (const [earlier] of context.earlierChanges())
@@ -72,7 +72,7 @@ export async function reviewPolicy(
 
 /** In one company, `approvals: 1` reads like one person. */
 async function approvalsNotes(context: ReviewContext, [org = '']: readonly string[]): Promise<readonly string[]> {
-  const members = (await context.document<Organisation>(orgKey(org)))?.votesRequired ?? 1;
+  const members = (await context.document(orgKey(org)))?.votesRequired ?? 1;
   return when(members > 1, `"approvals: 1" counts organisations: the approval of ${org} needs ${members} members`);
 }
 

@@ -16,7 +16,7 @@ export interface Staff {
 }
 
 export async function readTeams({ reader }: Session): Promise<readonly Team[]> {
-  return (await readDocument<readonly Team[]>(reader, TEAMS_KEY)) ?? [];
+  return (await readDocument(reader, TEAMS_KEY)) ?? [];
 }
 
 export async function readStaff(session: Session): Promise<Staff> {

@@ -11,6 +11,7 @@ import type { Member } from '../../../../src/types/chain.ts';
 import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import { usageError } from '../terminal/usage-error.ts';
 import { documentOf } from './state-documents.ts';
+import type { StateKey } from '../../../../src/types/brand.ts';
 
 /** The rules of a chain, proven. */
 export interface Rules {
@@ -25,7 +26,7 @@ export interface Rules {
 export async function rulesOf(reader: Pick<ChainReader, 'state'>): Promise<Rules> {
   const keys = [KEY.meta, KEY.params, EPOCH_KEY, ...marks.map(({ body }) => tombstoneKey(body))];
   const { values } = await reader.state(keys);
-  const docs = { get: <T>(key: string) => documentOf<T>(values, key) };
+  const docs = { get: <T>(key: StateKey<T>) => documentOf(values, key) };
   const inForce = nextAppVersion(docs, nativeBackend.sha256);
   const missing = marks.filter(({ version, body }) => version > inForce && docs.get(tombstoneKey(body)) === undefined);
   return {

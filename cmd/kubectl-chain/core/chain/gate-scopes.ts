@@ -25,7 +25,7 @@ export async function gateScopesOf(reader: Pick<ChainReader, 'state'>, voted: Cl
     return { first: {}, confirmed: {}, required: {}, missing: [] };
   const [{ first, confirmed }, policies] = await Promise.all([
     evaluateOnState(reader, (docs) => knownScopes(docs, record)),
-    listedDocuments<Policy>(reader, KEY.policies, policyKey),
+    listedDocuments(reader, KEY.policies, policyKey),
   ]);
   const required = requiredScope(record, policies);
   const { namespaces = [], ...confirmedZone } = confirmed;

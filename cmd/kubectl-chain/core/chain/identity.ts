@@ -11,7 +11,6 @@ import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { registry } from '../../../../src/errors/registry.ts';
 import { signTransaction } from '../../../../src/ledger/index.ts';
 import { KEY, orgKey } from '../../../../src/execution/state-keys.ts';
-import type { FormerKeys } from '../../../../src/modules/committee/member-keys.ts';
 import { formerKeysKey } from '../../../../src/modules/committee/state-keys.ts';
 import type { Signer } from '../../../../src/ports/crypto.ts';
 import type { Hash, OrgId } from '../../../../src/types/brand.ts';
@@ -36,7 +35,7 @@ export interface Identity {
 }
 
 export function organisations({ reader }: Pick<Session, 'reader'>): Promise<readonly Organisation[]> {
-  return listedDocuments<Organisation>(reader, KEY.orgs, orgKey);
+  return listedDocuments(reader, KEY.orgs, orgKey);
 }
 
 /** Throws CLI_KEY_FOREIGN if no member has this key, and the errors of finding the key. */
@@ -68,8 +67,8 @@ export async function memberWithAnyKey(session: Session, key: SigningKey): Promi
   );
   const current = people.find(({ member }) => member.key === key.publicKey);
   if (current !== undefined) return current;
-  const keyOf = ({ org, member }: Identity): string => formerKeysKey(org, member.name);
-  const replaced = await documentsBy<FormerKeys, Identity>(session.reader, people, keyOf);
+  const keyOf = ({ org, member }: Identity) => formerKeysKey(org, member.name);
+  const replaced = await documentsBy(session.reader, people, keyOf);
   const former = people.find((one) => replaced.get(one)?.keys.some((known) => known.key === key.publicKey));
   if (former === undefined) throw new ChainError('CLI_KEY_FOREIGN', { keyId: keyIdOf(key.publicKey) });
   return former;

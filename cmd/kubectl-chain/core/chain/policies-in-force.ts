@@ -6,7 +6,7 @@ import { listedDocuments } from './state-documents.ts';
 
 /** All policies in force, proven. */
 export function policiesInForce({ reader }: Session): Promise<readonly Policy[]> {
-  return listedDocuments<Policy>(reader, KEY.policies, policyKey);
+  return listedDocuments(reader, KEY.policies, policyKey);
 }
 
 /** What the attributes of a change depend on, besides its request. */

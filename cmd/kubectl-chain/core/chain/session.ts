@@ -237,7 +237,7 @@ export async function clusterNameOf(session: Session): Promise<ClusterId> {
 /** Record of the cluster. Throws CLI_CLUSTER. */
 export async function clusterOf(session: Session): Promise<ClusterRecord> {
   const name = await clusterNameOf(session);
-  const found = await readDocument<ClusterRecord>(session.reader, clusterKey(name));
+  const found = await readDocument(session.reader, clusterKey(name));
   if (found === undefined)
     throw new ChainError('CLI_CLUSTER', { problem: `cluster ${name} is not registered`, clusters: name });
   return found;

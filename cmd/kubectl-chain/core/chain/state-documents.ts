@@ -3,13 +3,13 @@ import { documentOf } from '../../../../src/client/state-values.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import type { ReadDocuments } from '../../../../src/execution/documents.ts';
 import { clusterKey, KEY, userBindingKey, userBindingsKey } from '../../../../src/execution/state-keys.ts';
-import type { ClusterId } from '../../../../src/types/brand.ts';
+import type { ClusterId, StateKey } from '../../../../src/types/brand.ts';
 import type { ClusterRecord, UserBinding } from '../../../../src/types/chain.ts';
 
 export { documentOf };
 
 /** One document of the proven state; undefined if it does not exist. */
-export async function readDocument<T>(reader: Pick<ChainReader, 'state'>, key: string): Promise<T | undefined> {
+export async function readDocument<T>(reader: Pick<ChainReader, 'state'>, key: StateKey<T>): Promise<T | undefined> {
   return documentOf<T>((await reader.state([key])).values, key);
 }
 
@@ -17,30 +17,30 @@ export async function readDocument<T>(reader: Pick<ChainReader, 'state'>, key: s
 export async function documentsBy<T, Subject = string>(
   reader: Pick<ChainReader, 'state'>,
   subjects: readonly Subject[],
-  keyOf: (subject: Subject) => string,
+  keyOf: (subject: Subject) => StateKey<T>,
 ): Promise<ReadonlyMap<Subject, T>> {
   const found = new Map<Subject, T>();
   if (subjects.length === 0) return found;
   const { values } = await reader.state([...new Set(subjects.map(keyOf))]);
   for (const subject of subjects) {
-    const document = documentOf<T>(values, keyOf(subject));
+    const document = documentOf(values, keyOf(subject));
     if (document !== undefined) found.set(subject, document);
   }
   return found;
 }
 
 /** All documents that a list in the state names, such as every policy in force. */
-export async function listedDocuments<T>(
+export async function listedDocuments<T, Name>(
   reader: Pick<ChainReader, 'state'>,
-  list: string,
-  keyOf: (name: string) => string,
+  list: StateKey<readonly Name[]>,
+  keyOf: (name: Name) => StateKey<T>,
 ): Promise<readonly T[]> {
-  const names = (await readDocument<readonly string[]>(reader, list)) ?? [];
-  return [...(await documentsBy<T>(reader, names, keyOf)).values()];
+  const names = (await readDocument(reader, list)) ?? [];
+  return [...(await documentsBy(reader, names, keyOf)).values()];
 }
 
 export const registeredClusters = async (reader: Pick<ChainReader, 'state'>): Promise<readonly ClusterId[]> =>
-  (await readDocument<readonly ClusterId[]>(reader, KEY.clusters)) ?? [];
+  (await readDocument(reader, KEY.clusters)) ?? [];
 
 export const clusterRecords = (reader: Pick<ChainReader, 'state'>): Promise<readonly ClusterRecord[]> =>
   listedDocuments(reader, KEY.clusters, clusterKey);
@@ -56,8 +56,8 @@ export async function evaluateOnState<T>(
 ): Promise<T> {
   const known = new Map<string, unknown>();
   for (;;) {
-    const missing = new Set<string>();
-    const get = <D>(key: string): D | undefined => {
+    const missing = new Set<StateKey>();
+    const get = <D>(key: StateKey<D>): D | undefined => {
       if (!known.has(key)) missing.add(key);
       return known.get(key) as D | undefined;
     };

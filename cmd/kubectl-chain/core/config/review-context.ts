@@ -8,6 +8,7 @@ import type { Identity } from '../chain/identity.ts';
 import type { Session } from '../chain/session.ts';
 import { readDocument } from '../chain/state-documents.ts';
 import { orUndefined } from '../terminal/or-undefined.ts';
+import type { StateKey } from '../../../../src/types/brand.ts';
 
 /** A node answers for 500 records a second, so a search ends after this many. */
 const SEARCHED_MAX = 2_000;
@@ -38,8 +39,8 @@ export class ReviewContext {
     return this.proposal === undefined || isLive(this.proposal);
   }
 
-  async document<T>(key: string): Promise<T | undefined> {
-    return readDocument<T>(this.session.reader, key);
+  async document<T>(key: StateKey<T>): Promise<T | undefined> {
+    return readDocument(this.session.reader, key);
   }
 
   /** Records from before the proposal, newest first. A node could leave some out, so they serve only to find what a hash names. */

@@ -8,7 +8,7 @@ import { containsRule, withRule } from '../../../../src/governance/zone-rules.ts
 import { requiredScope } from '../../../../src/governance/zone.ts';
 import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
 import { expectedHooksKey } from '../../../../src/modules/findings/state-keys.ts';
-import type { ExpectedHook, ExpectedHooks } from '../../../../src/modules/findings/types.ts';
+import type { ExpectedHook } from '../../../../src/modules/findings/types.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
@@ -35,7 +35,7 @@ export const installedZone = (gate: JsonObject | undefined): Zone | undefined =>
   entriesOf(gate).flatMap((entry) => withoutZone(entry).zone ?? [])[0];
 
 export async function expectedHooks({ reader }: Session, { name }: ClusterRecord): Promise<readonly ExpectedHook[]> {
-  return (await readDocument<ExpectedHooks>(reader, expectedHooksKey(name)))?.hooks ?? [];
+  return (await readDocument(reader, expectedHooksKey(name)))?.hooks ?? [];
 }
 
 /** Undefined with `failClosed: all`. `submitted`: a proposal that the node which answers may not have yet. */

@@ -26,6 +26,6 @@ export async function proposalsOfSource(
   const recent = Array.from({ length: Math.min(last, RECENT_MAX) }, (_, i) => last - i);
   const keys = [...new Set([...recent, ...live.toReversed()])].map(proposalKey);
   const { values } = await reader.state(keys);
-  const found = keys.flatMap((key) => documentOf<Proposal>(values, key) ?? []);
+  const found = keys.flatMap((key) => documentOf(values, key) ?? []);
   return found.filter((one) => one.source?.url === url && isOwn(one, identity));
 }

@@ -3,7 +3,6 @@ import { changeTitle } from '../../../../src/codec/change-title.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { isSuperseded, objectStateOf } from '../../../../src/modules/admission/results/reviewed-base.ts';
 import { changesOf } from '../../../../src/modules/proposals/details.ts';
-import type { DigestDocument } from '../../../../src/modules/proposals/proposals.ts';
 import { digestKey } from '../../../../src/modules/proposals/state-keys.ts';
 import { evaluateOnState } from '../chain/state-documents.ts';
 import type { LoadedProposal } from './proposal.ts';
@@ -29,7 +28,7 @@ export async function outdatedChanges(
   const outdated = await evaluateOnState(reader, (docs) =>
     all.filter(({ attributes, digest, binding }, index) => {
       if (binding !== 'result' || digest.result === undefined) return false;
-      const latest = docs.get<DigestDocument>(digestKey(attributes.cluster, digest.result));
+      const latest = docs.get(digestKey(attributes.cluster, digest.result));
       const held = { proposal, index, leaf: latest?.leaf ?? proposal.openedLeaf };
       // A release gets the approvals of others for the same changes when it is approved.
       const isTaken = latest !== undefined && latest.proposal !== proposal.id && proposal.release === undefined;

@@ -7,7 +7,7 @@ import { KEY, orgKey } from '../../../../src/execution/state-keys.ts';
 import { digestsOf } from '../../../../src/modules/proposals/details.ts';
 import { changeUseKey, LIVE_PROPOSALS_KEY, proposalKey } from '../../../../src/modules/proposals/state-keys.ts';
 import { termsHashOf } from '../../../../src/modules/proposals/terms.ts';
-import type { ChangeUse, Proposal, ProposalDetails } from '../../../../src/modules/proposals/types.ts';
+import type { Proposal, ProposalDetails } from '../../../../src/modules/proposals/types.ts';
 import { taskKey } from '../../../../src/modules/tasks/state-keys.ts';
 import type { Hash } from '../../../../src/types/brand.ts';
 import type { Organisation } from '../../../../src/types/chain.ts';
@@ -71,12 +71,12 @@ export async function loadProposals(
 ): Promise<readonly LoadedProposal[]> {
   if (ids.length === 0) return [];
   const { values } = await reader.state([...ids.map(proposalKey), KEY.meta]);
-  const last = documentOf<{ proposals: number }>(values, KEY.meta)?.proposals ?? 0;
+  const last = documentOf(values, KEY.meta)?.proposals ?? 0;
   const gone = ids.filter((id) => id > 0 && id <= last && values.get(proposalKey(id)) === undefined);
   const archived = new Map((gone.length === 0 ? [] : await reader.archived(gone)).map((past) => [past.proposal, past]));
   const found = ids.flatMap((id) => {
     const past = archived.get(id);
-    const proposal = documentOf<Proposal>(past?.values ?? values, proposalKey(id));
+    const proposal = documentOf(past?.values ?? values, proposalKey(id));
     return proposal === undefined ? [] : [{ proposal, lastInState: past ?? null }];
   });
   const orgs = await organisationsOf(reader, [...new Set(found.flatMap(({ proposal }) => proposal.electors))]);
@@ -119,7 +119,7 @@ async function organisationsOf(
   const { values } = await reader.state(names.map(orgKey));
   return new Map(
     names.flatMap((name) => {
-      const org = documentOf<Organisation>(values, orgKey(name));
+      const org = documentOf(values, orgKey(name));
       return org === undefined ? [] : [[name, org] as const];
     }),
   );
@@ -128,7 +128,7 @@ async function organisationsOf(
 async function usesOf(reader: ChainReader, proposal: Proposal): Promise<LoadedProposal['uses']> {
   const keys = Array.from({ length: proposal.changeCount }, (_, index) => changeUseKey(proposal.id, index));
   const { values } = await reader.state(keys);
-  return keys.map((key) => documentOf<ChangeUse>(values, key));
+  return keys.map((key) => documentOf(values, key));
 }
 
 /** Id of the newest proposal, and ids of the active ones. */
@@ -137,8 +137,8 @@ export async function proposalIds(
 ): Promise<{ readonly last: number; readonly live: readonly number[] }> {
   const { values } = await reader.state([KEY.meta, LIVE_PROPOSALS_KEY]);
   return {
-    last: documentOf<{ proposals: number }>(values, KEY.meta)?.proposals ?? 0,
-    live: documentOf<number[]>(values, LIVE_PROPOSALS_KEY) ?? [],
+    last: documentOf(values, KEY.meta)?.proposals ?? 0,
+    live: documentOf(values, LIVE_PROPOSALS_KEY) ?? [],
   };
 }
 

@@ -1,7 +1,6 @@
 import type { ChainReader } from '../../../../src/client/reader.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { matchedPolicies } from '../../../../src/governance/match.ts';
-import type { Policy } from '../../../../src/governance/policy.ts';
 import { KEY, policyKey } from '../../../../src/execution/state-keys.ts';
 import { keepsSecondSteps, secondStepOf } from '../../../../src/modules/admission/recreation.ts';
 import { changesOf } from '../../../../src/modules/proposals/details.ts';
@@ -17,10 +16,10 @@ export async function usableSecondSteps(
   details: ProposalDetails | undefined,
 ): Promise<readonly number[]> {
   if (details === undefined || !keepsSecondSteps(proposal)) return [];
-  const policies = await listedDocuments<Policy>(reader, KEY.policies, policyKey);
+  const policies = await listedDocuments(reader, KEY.policies, policyKey);
   const changes = changesOf(details, sha256);
   return evaluateOnState(reader, (docs) => {
-    const timeMs = docs.get<{ readonly timeMs: number }>(KEY.meta)?.timeMs ?? 0;
+    const timeMs = docs.get(KEY.meta)?.timeMs ?? 0;
     return changes.flatMap((change) => {
       const step = secondStepOf(
         docs,

@@ -3,7 +3,6 @@ import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts';
 import { tombstoneKey } from '../../../../src/execution/state-keys.ts';
 import { proposalKey } from '../../../../src/modules/proposals/state-keys.ts';
-import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import type { Hash } from '../../../../src/types/brand.ts';
 import { mapConcurrently } from '../chain/concurrency.ts';
 import { signedRequest, type Identity } from '../chain/identity.ts';
@@ -71,7 +70,7 @@ async function readableDiff(
 ): Promise<readonly string[]> {
   if (proposal === null || !hidesCommandLine(attested, body)) return renderDiff(body);
   const key = proposalKey(proposal);
-  const { kind } = (await readDocument<Proposal>(session.reader, key)) ?? {};
+  const { kind } = (await readDocument(session.reader, key)) ?? {};
   if (kind !== 'change')
     return [...renderDiff(body), '  (the command line is not kept: nodes have it only for a vote on that one command)'];
   try {

@@ -5,7 +5,6 @@ import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts'
 import { clusterKey } from '../../../../src/execution/state-keys.ts';
 import { faultyMax } from '../../../../src/math/quorum.ts';
 import type { Hash } from '../../../../src/types/brand.ts';
-import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import type { Json } from '../../../../src/types/json.ts';
 import { validatorsNow } from '../chain/committee-nodes.ts';
 import { signedRequest, type Identity } from '../chain/identity.ts';
@@ -66,7 +65,7 @@ async function nodesWithClusterKey(
   cluster: string,
 ): Promise<{ readonly endpoints: readonly string[]; readonly needed: number }> {
   const validators = await validatorsNow(session);
-  const record = await readDocument<ClusterRecord>(session.reader, clusterKey(cluster));
+  const record = await readDocument(session.reader, clusterKey(cluster));
   const orgs = new Set([...(record?.hooks.flatMap((hook) => hook.orgs) ?? []), ...(record?.observers ?? [])]);
   const knowing = validators.filter(({ org }) => orgs.has(org));
   const needed = Math.max(1, Math.min(faultyMax(validators.length) + 1, knowing.length));

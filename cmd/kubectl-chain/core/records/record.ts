@@ -7,7 +7,6 @@ import { observersNeeded } from '../../../../src/execution/active-config.ts';
 import { clusterKey, KEY } from '../../../../src/execution/state-keys.ts';
 import { AMENDED_KEY, amendmentKey } from '../../../../src/modules/amendments/state-keys.ts';
 import type { Amendment } from '../../../../src/modules/amendments/types.ts';
-import type { ClusterRecord, Validator } from '../../../../src/types/chain.ts';
 import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import type { Payload, TxResult } from '../../../../src/types/transaction.ts';
 import { documentOf } from '../chain/state-documents.ts';
@@ -90,7 +89,7 @@ export async function describeRecords(
   const witnesses = await reader.leaves([...new Set(missing)]);
   const { values, head } = await reader.state([...asked]);
   const fields = head.header.appVersion < SINCE_VERSION.grants ? [] : await proposalFields(reader, records);
-  const amended = new Set(documentOf<readonly number[]>(values, AMENDED_KEY));
+  const amended = new Set(documentOf(values, AMENDED_KEY));
   const amendments = records.flatMap(({ index }) => (amended.has(index) ? [amendmentKey(index)] : []));
   const state: State = new Map([
     ...values,
@@ -112,7 +111,7 @@ function describe(
 ): readonly RecordJson[] {
   const { index, leaf, transaction, proof, tree } = record;
   const [{ payload }, { result }] = [transaction, leaf];
-  const amendment = documentOf<Amendment>(state, amendmentKey(index)) ?? null;
+  const amendment = documentOf(state, amendmentKey(index)) ?? null;
   const lines = entriesOf(payload).map((fields, entry) => ({
     index,
     height: leaf.height,
@@ -197,8 +196,8 @@ export function isSeenStored(record: VerifiedRecord, state: State): boolean {
 /** Whether so many of the cluster's observers agree that at least one of them is honest. */
 function hasObserverQuorum(nodes: readonly string[], cluster: string, state: State): boolean {
   if (nodes.length === 0) return false;
-  const validators = documentOf<readonly Validator[]>(state, KEY.validators) ?? [];
-  const record = documentOf<ClusterRecord>(state, clusterKey(cluster));
+  const validators = documentOf(state, KEY.validators) ?? [];
+  const record = documentOf(state, clusterKey(cluster));
   if (record === undefined) return false;
   return nodes.length >= observersNeeded(validators.length, record);
 }

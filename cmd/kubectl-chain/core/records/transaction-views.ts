@@ -2,11 +2,12 @@ import { boundDigest, changeDigests } from '../../../../src/codec/change-digest.
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { userBindingKey } from '../../../../src/execution/state-keys.ts';
 import type { Owner, SpoolEntry } from '../../../../src/modules/admission/types.ts';
-import type { UserBinding } from '../../../../src/types/chain.ts';
 import type { ChangeAttributes, PerBinding } from '../../../../src/types/change.ts';
 import type { Payload, TxResult } from '../../../../src/types/transaction.ts';
 import { documentOf } from '../chain/state-documents.ts';
 import { undecidedText } from './undecided-writes.ts';
+import type { StateKey } from '../../../../src/types/brand.ts';
+import type { UserBinding } from '../../../../src/types/chain.ts';
 
 /** What a transaction is about, as fields of its record. Strings are empty if there is no value. */
 export interface Subject {
@@ -37,7 +38,13 @@ const upper = <T extends string>(text: T): Uppercase<T> => text.toUpperCase() as
 /** Verified values of the state, by key. */
 export type State = ReadonlyMap<string, Uint8Array | undefined>;
 
-export function bindingKeyOf({ cluster, user }: { readonly cluster: string; readonly user: string }): string {
+export function bindingKeyOf({
+  cluster,
+  user,
+}: {
+  readonly cluster: string;
+  readonly user: string;
+}): StateKey<UserBinding> {
   return userBindingKey(nativeBackend.sha256, cluster, user);
 }
 
@@ -220,7 +227,7 @@ function spooledFields(entry: SpoolEntry, state: State): Fields<ChangeOperation 
 
 function changeFields(attributes: ChangeAttributes, state: State): Fields<ChangeOperation> {
   const { cluster, operation, paths, group, version, resource, subresource, namespace, name, uid } = attributes;
-  const org = documentOf<UserBinding>(state, bindingKeyOf(attributes))?.org ?? '';
+  const org = documentOf(state, bindingKeyOf(attributes))?.org ?? '';
   const object = { group, version, resource, subresource, namespace, name, uid };
   return { cluster, org, operation, ...object, paths };
 }

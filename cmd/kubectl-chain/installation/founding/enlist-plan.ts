@@ -114,7 +114,7 @@ async function untilCaughtUp({ terminal, reader }: Session, orgs: readonly strin
   let reported = '';
   await poll(terminal, 1_000, async ({ elapsedMs }) => {
     if (elapsedMs() >= CATCH_UP_MAX_MS) return false;
-    const joiners = (await readDocument<string[]>(reader, JOINERS_KEY)) ?? [];
+    const joiners = (await readDocument(reader, JOINERS_KEY)) ?? [];
     const behind = orgs.filter((org) => joiners.includes(org)).join(', ');
     if (behind === '') return true;
     if (behind !== reported) terminal.stderr(`waiting for ${behind} to catch up\n`);
@@ -125,7 +125,7 @@ async function untilCaughtUp({ terminal, reader }: Session, orgs: readonly strin
 
 /** Neither the store nor observers of earlier releases know concealed addresses. Returns the version of the rules. */
 async function checkedRules({ reader }: Session, { name }: ClusterRecord): Promise<number> {
-  if ((await readDocument<{ cluster: string }>(reader, STORE_KEY))?.cluster === name)
+  if ((await readDocument(reader, STORE_KEY))?.cluster === name)
     refuse(
       `cluster ${name} is in the store, where a node needs more than this command sets up`,
       'See docs/optional/store.md.',

@@ -1,7 +1,6 @@
 import { existsSync } from 'node:fs';
 import { joinerKey } from '../../../../src/modules/committee/state-keys.ts';
 import { LIVE_PROPOSALS_KEY } from '../../../../src/modules/proposals/state-keys.ts';
-import type { Joiner } from '../../../../src/types/chain.ts';
 import { validatorsNow } from '../../core/chain/committee-nodes.ts';
 import { acceptedFile } from '../../core/chain/node-descriptors.ts';
 import { withSession, type Session } from '../../core/chain/session.ts';
@@ -74,8 +73,8 @@ To let them observe the cluster and serve its webhooks too, a member who adminis
 
 async function isUnderWay({ reader }: Session, { node, line }: Request): Promise<boolean> {
   const { values } = await reader.state([joinerKey(node.org), LIVE_PROPOSALS_KEY]);
-  if (documentOf<Joiner>(values, joinerKey(node.org))?.validator.voteKey === node.validator.voteKey) return true;
-  const live = await loadProposals(reader, documentOf<number[]>(values, LIVE_PROPOSALS_KEY) ?? [], false);
+  if (documentOf(values, joinerKey(node.org))?.validator.voteKey === node.validator.voteKey) return true;
+  const live = await loadProposals(reader, documentOf(values, LIVE_PROPOSALS_KEY) ?? [], false);
   const changes = live.flatMap(({ proposal }) => proposal.config);
   return changes.some((change) => change.type === 'validator-join' && change.descriptor === line);
 }

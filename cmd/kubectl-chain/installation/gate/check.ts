@@ -1,9 +1,7 @@
 import { clusterOperators } from '../../../../src/change/index.ts';
 import { observersNeeded } from '../../../../src/execution/active-config.ts';
-import type { FormerOperators } from '../../../../src/modules/committee/former-operators.ts';
 import { formerOperatorsKey } from '../../../../src/modules/committee/state-keys.ts';
 import { expectedHooksKey } from '../../../../src/modules/findings/state-keys.ts';
-import type { ExpectedHooks } from '../../../../src/modules/findings/types.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import { gateScopesOf } from '../../core/chain/gate-scopes.ts';
 import { policiesInForce } from '../../core/chain/policies-in-force.ts';
@@ -94,8 +92,8 @@ async function layersOf(session: Session, options: ListOptions): Promise<readonl
   const record = await clusterOf(session);
   const [guardName, formerName] = [expectedHooksKey(record.name), formerOperatorsKey(record.name)];
   const { values } = await session.reader.state([guardName, formerName]);
-  const guard = documentOf<ExpectedHooks>(values, guardName);
-  const operators = clusterOperators(record.operators, documentOf<FormerOperators>(values, formerName)?.operators);
+  const guard = documentOf(values, guardName);
+  const operators = clusterOperators(record.operators, documentOf(values, formerName)?.operators);
   const validators = (await session.reader.validatorSets()).at(-1)?.validators.length ?? 0;
   const reports = await observersOf(session, record);
   const kube = new KubeApi(session.terminal, options);

@@ -144,7 +144,7 @@ export async function isOutdated(session: Session, { record, gate }: InstallPlan
 
 /** Until observers have reported a gate, nothing tells it from that of another cluster. */
 async function hasOneCluster({ reader }: Session): Promise<boolean> {
-  return (await readDocument<readonly string[]>(reader, KEY.clusters))?.length === 1;
+  return (await readDocument(reader, KEY.clusters))?.length === 1;
 }
 
 const coversZone = (outer: Zone | undefined, inner: Zone | undefined): boolean =>

@@ -2,7 +2,6 @@ import { isDeepStrictEqual } from 'node:util';
 import { concealedUrl, hookClientHash, RECORD_HOOK, textAt, withUrl } from '../../../../src/change/index.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { expectedHooksKey } from '../../../../src/modules/findings/state-keys.ts';
-import type { ExpectedHooks } from '../../../../src/modules/findings/types.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import { caBundleOf, clusterOf } from '../../core/chain/session.ts';
@@ -30,7 +29,7 @@ export function proposeAuthority(terminal: Terminal, options: AuthorityOptions):
     const urls = hookUrls(record, options.hook);
     const bundles = options.webhookCa.map((file) => Buffer.from(caBundleOf(file, 'webhookCa')).toString('base64'));
     const { head, values } = await session.reader.state([expectedHooksKey(record.name)]);
-    const guard = documentOf<ExpectedHooks>(values, expectedHooksKey(record.name));
+    const guard = documentOf(values, expectedHooksKey(record.name));
     const isRecordExpected = guard?.hooks.some((hook) => hook.name === RECORD_HOOK) ?? false;
     const names = [...record.hooks.map(({ name }) => name), ...(isRecordExpected ? [RECORD_HOOK] : [])];
     const mayConceal = head.header.appVersion >= SINCE_VERSION.concealedPaths;

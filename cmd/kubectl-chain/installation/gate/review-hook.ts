@@ -1,5 +1,4 @@
 import { expectedHooksKey } from '../../../../src/modules/findings/state-keys.ts';
-import type { ExpectedHooks } from '../../../../src/modules/findings/types.ts';
 import { authoritiesIn } from '../../core/config/ca-certificates.ts';
 import { counted, when, yamlDiff, type ChangeOf, type PartialReview } from '../../core/config/change-review.ts';
 import { staleWarning, versionOf } from '../../core/config/comparison.ts';
@@ -11,9 +10,7 @@ export async function reviewHook(
   { cluster, hook, announced, replaces }: ChangeOf<'guard-put'>,
 ): Promise<PartialReview> {
   const subject = `webhook ${hook} of cluster ${cluster}`;
-  const expected = (await context.document<ExpectedHooks>(expectedHooksKey(cluster)))?.hooks.find(
-    ({ name }) => name === hook,
-  );
+  const expected = (await context.document(expectedHooksKey(cluster)))?.hooks.find(({ name }) => name === hook);
   const isInForce = expected !== undefined && versionOf(expected) === replaces;
   const earlier = isInForce ? expected.announced.length : 0;
   return {

@@ -2,7 +2,6 @@ import { clusterKey } from '../../../../src/execution/state-keys.ts';
 import { faultyMax } from '../../../../src/math/quorum.ts';
 import { HOOKS_MAX } from '../../../../src/schema/limits.ts';
 import { expectedHooksKey } from '../../../../src/modules/findings/state-keys.ts';
-import type { ExpectedHooks } from '../../../../src/modules/findings/types.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import { gateScopesOf, missingScopeLine } from '../../core/chain/gate-scopes.ts';
 import type { Session } from '../../core/chain/session.ts';
@@ -30,14 +29,14 @@ export async function assessClusters(
   if (names.length === 0) return [];
   const { values } = await reader.state(names.flatMap((name) => [clusterKey(name), expectedHooksKey(name)]));
   const assess = async (record: ClusterRecord): Promise<AssessedCluster> => {
-    const guard = documentOf<ExpectedHooks>(values, expectedHooksKey(record.name));
+    const guard = documentOf(values, expectedHooksKey(record.name));
     const missing = guard === undefined ? [] : (await gateScopesOf(reader, record)).missing;
     const observed = assessObservers(record, guard, context.reports, context);
     const reasons = [...observed.reasons, ...(missing.length === 0 ? [] : [missingScopeLine(record.name, missing)])];
     const open = alarmOf(record.name, findings);
     return { ...observed, record, reasons, alarms: open.length > 0 ? open : observed.alarms };
   };
-  return Promise.all(names.flatMap((name) => documentOf<ClusterRecord>(values, clusterKey(name)) ?? []).map(assess));
+  return Promise.all(names.flatMap((name) => documentOf(values, clusterKey(name)) ?? []).map(assess));
 }
 
 export function clusterJson({ record, ...assessment }: AssessedCluster): StatusJson['clusters'][number] {

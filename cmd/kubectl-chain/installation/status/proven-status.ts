@@ -1,13 +1,14 @@
 import { timeOf } from '../../../../src/client/time-text.ts';
-import type { Meta } from '../../../../src/execution/active-config.ts';
 import { KEY } from '../../../../src/execution/state-keys.ts';
 import { spoolsKey } from '../../../../src/modules/admission/state-keys.ts';
 import type { SpoolTotals } from '../../../../src/modules/admission/types.ts';
-import type { EquivocationSummary } from '../../../../src/modules/committee/equivocation.ts';
-import { EQUIVOCATIONS_KEY, JOINERS_KEY } from '../../../../src/modules/committee/state-keys.ts';
+import {
+  EQUIVOCATIONS_KEY,
+  JOINERS_KEY,
+  type EquivocationSummary,
+} from '../../../../src/modules/committee/state-keys.ts';
 import { BRAKES_KEY } from '../../../../src/modules/emergency/state-keys.ts';
 import { LIVE_PROPOSALS_KEY, proposalKey, RELEASES_KEY } from '../../../../src/modules/proposals/state-keys.ts';
-import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import { STORE_ANCHOR_KEY, STORE_KEY } from '../../../../src/modules/store/state-keys.ts';
 import { TASKS_KEY } from '../../../../src/modules/tasks/state-keys.ts';
 import type { Validator } from '../../../../src/types/chain.ts';
@@ -104,19 +105,19 @@ export async function provenPart(
     STORE_KEY,
     STORE_ANCHOR_KEY,
   ]);
-  const names = documentOf<string[]>(values, KEY.clusters) ?? [];
+  const names = documentOf(values, KEY.clusters) ?? [];
   const findings = (await openFindings(reader, names)).map(describeFinding);
   const provenMs = Math.max(head.header.timeMs, freshness.isFresh ? (freshness.timeMs ?? 0) : 0);
   const known = { validators: validators.length, nowMs, provenMs, reports, missing };
   const clusters = await assessClusters(reader, names, findings, known);
   const gaps = (await Promise.all(clusters.map(({ record }) => clusterGaps(reader, record, known)))).flat();
   const records = await recordsIn(reader, validators);
-  const tasks = (await tasksIn(reader, documentOf<number[]>(values, TASKS_KEY) ?? [])).filter(
+  const tasks = (await tasksIn(reader, documentOf(values, TASKS_KEY) ?? [])).filter(
     ({ proposed }) => nowMs - Date.parse(proposed) < weekMs,
   );
-  const live = await loadProposals(reader, documentOf<number[]>(values, LIVE_PROPOSALS_KEY) ?? [], false);
+  const live = await loadProposals(reader, documentOf(values, LIVE_PROPOSALS_KEY) ?? [], false);
   const voting = await votingIn(reader, values, nowMs);
-  const doubleSigners = describeEquivocations(documentOf<EquivocationSummary>(values, EQUIVOCATIONS_KEY) ?? {});
+  const doubleSigners = describeEquivocations(documentOf(values, EQUIVOCATIONS_KEY) ?? {});
   const exceptions = await emergencies(reader, values, nowMs);
   return {
     isSettling: clusters.some(({ isSettling }) => isSettling),
@@ -142,7 +143,7 @@ export async function provenPart(
     reasons: [...clusters.flatMap(({ reasons }) => reasons), ...currentGapLines(gaps)],
     warnings: [
       ...(freshness.isFresh ? [] : [`not proven fresh: ${freshness.reason}`]),
-      ...(documentOf<string[]>(values, JOINERS_KEY) ?? []).map(joinerLine),
+      ...(documentOf(values, JOINERS_KEY) ?? []).map(joinerLine),
       ...exceptions.ratifications.map(ratificationLine),
       ...brokenTicketLines(exceptions),
       ...findings.map(findingLine),
@@ -163,7 +164,7 @@ const joinerLine = (org: string): string =>
 async function recordsIn(reader: Session['reader'], validators: readonly Validator[]): Promise<StatusJson['records']> {
   const { values } = await reader.state(validators.map(({ id }) => spoolsKey(id)));
   return validators.flatMap(({ id }) => {
-    const found = documentOf<SpoolTotals>(values, spoolsKey(id));
+    const found = documentOf(values, spoolsKey(id));
     return found === undefined ? [] : [{ node: id as string, ...found }];
   });
 }
@@ -173,11 +174,11 @@ async function votingIn(
   values: ReadonlyMap<string, Uint8Array | undefined>,
   nowMs: number,
 ): Promise<readonly VotingJson[]> {
-  const last = documentOf<Meta>(values, KEY.meta)?.proposals ?? 0;
+  const last = documentOf(values, KEY.meta)?.proposals ?? 0;
   const keys = Array.from({ length: Math.min(last, RECENT_PROPOSALS) }, (_, i) => proposalKey(last - i));
   const state = keys.length === 0 ? undefined : await reader.state(keys);
-  const proposals = keys.flatMap((key) => (state && documentOf<Proposal>(state.values, key)) ?? []);
-  return votingTimes(documentOf<string[]>(values, KEY.orgs) ?? [], proposals, nowMs);
+  const proposals = keys.flatMap((key) => (state && documentOf(state.values, key)) ?? []);
+  return votingTimes(documentOf(values, KEY.orgs) ?? [], proposals, nowMs);
 }
 
 /** The log keeps gaps for ever. Only the API server's audit log shows what the control plane wrote during one. */

@@ -1,5 +1,4 @@
 import type { ChainReader } from '../../../../src/client/reader.ts';
-import type { Meta } from '../../../../src/execution/active-config.ts';
 import type { ReadDocuments } from '../../../../src/execution/documents.ts';
 import { KEY } from '../../../../src/execution/state-keys.ts';
 import { readinessFor } from '../../../../src/modules/engine/move.ts';
@@ -29,7 +28,7 @@ export interface ValidatorReadiness {
   readonly obstacles: Readonly<Record<EngineName, string | null>>;
 }
 
-export const nextHeight = (docs: ReadDocuments): number => (docs.get<Meta>(KEY.meta)?.height ?? 0) + 1;
+export const nextHeight = (docs: ReadDocuments): number => (docs.get(KEY.meta)?.height ?? 0) + 1;
 
 /** Proven, and judged by the rules with which the chain judges a move. */
 export const readEngine = (reader: Pick<ChainReader, 'state'>): Promise<EngineJson> =>

@@ -1,13 +1,12 @@
 import { singleUnitDuration } from '../../../../src/files/duration.ts';
 import { clusterKey, KEY } from '../../../../src/execution/state-keys.ts';
 import { faultyMax } from '../../../../src/math/quorum.ts';
-import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import { DAY_MS } from '../../../../src/modules/metering/calendar.ts';
 import { decimalOf, millionths } from '../../../../src/modules/metering/money.ts';
 import { loserOf } from '../../../../src/modules/metering/remarks.ts';
 import { remarksKey, tariffsKey } from '../../../../src/modules/metering/state-keys.ts';
 import { payersOf } from '../../../../src/modules/metering/tariff.ts';
-import type { Remarks, ScheduledTariff, Tariff } from '../../../../src/modules/metering/types.ts';
+import type { Tariff } from '../../../../src/modules/metering/types.ts';
 import { counted, when, yamlDiff, type ChangeOf, type PartialReview } from '../../core/config/change-review.ts';
 import { compare, versionOf } from '../../core/config/comparison.ts';
 import type { ReviewContext } from '../../core/config/review-context.ts';
@@ -17,7 +16,7 @@ export async function reviewTariff(
   context: ReviewContext,
   { cluster, tariff, replaces }: ChangeOf<'tariff-put'>,
 ): Promise<PartialReview> {
-  const schedule = await context.document<readonly ScheduledTariff[]>(tariffsKey(cluster));
+  const schedule = await context.document(tariffsKey(cluster));
   const review = await compare<Tariff>(context, {
     subject: `the tariff of cluster ${cluster}`,
     inForce: schedule?.at(-1)?.tariff ?? undefined,
@@ -80,8 +79,8 @@ function dearerIn(tariff: Tariff, compared: Tariff): readonly Record<'what' | 'p
 }
 
 async function fewObservers(context: ReviewContext, cluster: string): Promise<readonly string[]> {
-  const { length } = (await context.document<ClusterRecord>(clusterKey(cluster)))?.observers ?? [];
-  const wanted = 3 * faultyMax((await context.document<readonly string[]>(KEY.orgs))?.length ?? 1) + 1;
+  const { length } = (await context.document(clusterKey(cluster)))?.observers ?? [];
+  const wanted = 3 * faultyMax((await context.document(KEY.orgs))?.length ?? 1) + 1;
   return when(
     length < wanted,
     `the cluster has ${counted(length, 'observer')}: with fewer than ${wanted}, faulty ones can make every window a gap by not reporting`,
@@ -93,7 +92,7 @@ export async function reviewCorrection(
   { cluster, correction }: ChangeOf<'correction-put'>,
 ): Promise<PartialReview> {
   const { period, payer, provider, amount, currency } = correction;
-  const remarks = await context.document<Remarks>(remarksKey(cluster, period));
+  const remarks = await context.document(remarksKey(cluster, period));
   const earlier = (remarks?.corrections ?? []).filter(
     (other) => other.payer === payer && other.provider === provider && other.proposal !== context.proposal?.id,
   );

@@ -4,7 +4,7 @@ import { NO_REMARKS } from '../../../../src/modules/metering/remarks.ts';
 import { isSettledRight, settlementOf } from '../../../../src/modules/metering/settlement.ts';
 import { meterKey, remarksKey, statementKey, tariffsKey } from '../../../../src/modules/metering/state-keys.ts';
 import { tariffAt } from '../../../../src/modules/metering/tariff.ts';
-import type { Meter, Remarks, ScheduledTariff, Statement } from '../../../../src/modules/metering/types.ts';
+import type { Remarks, Statement } from '../../../../src/modules/metering/types.ts';
 import { clusterNameOf, withReadSession, type Session } from '../../core/chain/session.ts';
 import { documentOf, evaluateOnState } from '../../core/chain/state-documents.ts';
 import type { ListOptions } from '../../core/output/options.ts';
@@ -44,18 +44,18 @@ export async function provenStatement(
   word: string | undefined,
 ): Promise<{ readonly found: Statement; readonly remarks: Remarks }> {
   const cluster = await clusterNameOf(session);
-  const latest = await evaluateOnState(session.reader, (docs) => docs.get<Meter>(meterKey(cluster))?.latest ?? null);
+  const latest = await evaluateOnState(session.reader, (docs) => docs.get(meterKey(cluster))?.latest ?? null);
   if (latest === null) throw new ChainError('CLI_NOT_FOUND', { what: `a statement of cluster ${cluster}` });
   const period = withoutKind(word ?? latest, 'statement');
   if (!/^\d{4}-[\dTZ:-]{2,15}$/.test(period)) throw usageError(`${period} is not a period: write it like ${latest}`);
   const { values } = await session.reader.state([statementKey(cluster, period), remarksKey(cluster, period)]);
-  const found = documentOf<Statement>(values, statementKey(cluster, period));
+  const found = documentOf(values, statementKey(cluster, period));
   if (found === undefined)
     throw new ChainError('CLI_NOT_FOUND', {
       what: `statement ${period} of cluster ${cluster} (the newest is ${latest})`,
     });
   if (!isSettledRight(found)) throw new ChainError('METERING_STATEMENT', { cluster, period });
-  return { found, remarks: documentOf<Remarks>(values, remarksKey(cluster, period)) ?? NO_REMARKS };
+  return { found, remarks: documentOf(values, remarksKey(cluster, period)) ?? NO_REMARKS };
 }
 
 /** The statement that the open period would have if it ended now. */
@@ -63,8 +63,8 @@ export async function usage(terminal: Terminal, options: ListOptions): Promise<v
   await withReadSession(terminal, options, async (session) => {
     const cluster = await clusterNameOf(session);
     const { values } = await session.reader.state([meterKey(cluster), tariffsKey(cluster)]);
-    const open = documentOf<Meter>(values, meterKey(cluster))?.open ?? undefined;
-    const schedule = documentOf<readonly ScheduledTariff[]>(values, tariffsKey(cluster)) ?? [];
+    const open = documentOf(values, meterKey(cluster))?.open ?? undefined;
+    const schedule = documentOf(values, tariffsKey(cluster)) ?? [];
     const tariff = open && tariffAt(schedule, open.fromMs)?.tariff;
     if (open === undefined || tariff === undefined)
       throw new ChainError('CLI_NOT_FOUND', { what: `a tariff of cluster ${cluster}` });

@@ -4,7 +4,7 @@ import { changeTitle } from '../../../../src/codec/change-title.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { observersNeeded } from '../../../../src/execution/active-config.ts';
 import { clusterKey, KEY } from '../../../../src/execution/state-keys.ts';
-import { OBSERVER_HEARTBEAT_MS, type ObserverDocument } from '../../../../src/modules/admission/observation.ts';
+import { OBSERVER_HEARTBEAT_MS } from '../../../../src/modules/admission/observation.ts';
 import { storedResult } from '../../../../src/modules/admission/results/history.ts';
 import {
   objectStateOf,
@@ -15,12 +15,11 @@ import { newestRequest } from '../../../../src/modules/admission/results/witness
 import { objectKey, observerKey } from '../../../../src/modules/admission/state-keys.ts';
 import type { Finding } from '../../../../src/modules/findings/types.ts';
 import { changesOf } from '../../../../src/modules/proposals/details.ts';
-import type { Released } from '../../../../src/modules/proposals/release.ts';
 import { RELEASES_KEY } from '../../../../src/modules/proposals/state-keys.ts';
 import type { DetailedChange, Proposal, ProposedChange } from '../../../../src/modules/proposals/types.ts';
 import { auditKey } from '../../../../src/schema/audit-keys.ts';
 import type { ClusterId } from '../../../../src/types/brand.ts';
-import type { ClusterRecord, Validator } from '../../../../src/types/chain.ts';
+import type { Validator } from '../../../../src/types/chain.ts';
 import { withReadSession } from '../../core/chain/session.ts';
 import { documentOf, evaluateOnState } from '../../core/chain/state-documents.ts';
 import { openFindings } from '../../audit/findings/findings.ts';
@@ -78,15 +77,10 @@ interface ClusterObservation {
 /** The releases that are voted on or in place, newest first, from verified state. */
 export async function releasesNow(reader: ChainReader, nowMs: number): Promise<readonly ReleaseJson[]> {
   const { values } = await reader.state([RELEASES_KEY, KEY.validators]);
-  const listed = documentOf<readonly Released[]>(values, RELEASES_KEY) ?? [];
+  const listed = documentOf(values, RELEASES_KEY) ?? [];
   if (listed.length === 0) return [];
   const clusters = [...new Set(listed.map(({ cluster }) => cluster))];
-  const observations = await observationsOf(
-    reader,
-    clusters,
-    documentOf<Validator[]>(values, KEY.validators) ?? [],
-    nowMs,
-  );
+  const observations = await observationsOf(reader, clusters, documentOf(values, KEY.validators) ?? [], nowMs);
   const ids = listed.map(({ proposal }) => proposal);
   const found: ReleaseJson[] = [];
   /** By replaced proposal, the objects of the releases that replace it, without their cluster. */
@@ -119,9 +113,9 @@ async function observationsOf(
   const findings = await openFindings(reader, clusters, closedFindings);
   return new Map(
     clusters.map((name) => {
-      const observers = documentOf<ClusterRecord>(values, clusterKey(name))?.observers ?? [];
+      const observers = documentOf(values, clusterKey(name))?.observers ?? [];
       const seenBy = validators.filter(({ id, org }) => {
-        const observation = documentOf<ObserverDocument>(values, observerKey(name, id))?.sight;
+        const observation = documentOf(values, observerKey(name, id))?.sight;
         return observers.includes(org) && observation?.sees === true && nowMs - observation.atMs < heartbeatValidMs;
       });
       const observation = {
@@ -145,7 +139,7 @@ async function describe(
   const states = await evaluateOnState(reader, (docs) =>
     places.map((place) => ({
       ...objectStateOf(docs, nativeBackend.sha256, place),
-      last: docs.get<{ readonly leaf: number }>(objectKey(nativeBackend.sha256, place))?.leaf ?? -1,
+      last: docs.get(objectKey(nativeBackend.sha256, place))?.leaf ?? -1,
     })),
   );
   const contradicting = new Set<string>();

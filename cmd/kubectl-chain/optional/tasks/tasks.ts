@@ -3,9 +3,9 @@ import { timeOf } from '../../../../src/client/time-text.ts';
 import { isLive } from '../../../../src/governance/transitions.ts';
 import { proposalKey } from '../../../../src/modules/proposals/state-keys.ts';
 import type { Proposal } from '../../../../src/modules/proposals/types.ts';
-import { taskKey, TASKS_KEY } from '../../../../src/modules/tasks/state-keys.ts';
-import { countedResult, type Task } from '../../../../src/modules/tasks/task.ts';
-import type { Hash } from '../../../../src/types/brand.ts';
+import { taskKey, TASKS_KEY, type Task } from '../../../../src/modules/tasks/state-keys.ts';
+import { countedResult } from '../../../../src/modules/tasks/task.ts';
+import type { Hash, StateKey } from '../../../../src/types/brand.ts';
 import { documentOf, readDocument } from '../../core/chain/state-documents.ts';
 import { ageOf } from '../../core/output/age.ts';
 import type { View } from '../../core/output/print.ts';
@@ -38,17 +38,17 @@ export async function tasksIn(reader: ChainReader, ids: readonly number[]): Prom
   if (ids.length === 0) return [];
   const { values } = await reader.state(ids.map(taskKey));
   const tasks = ids.toReversed().flatMap((id) => {
-    const task = documentOf<Task>(values, taskKey(id));
+    const task = documentOf(values, taskKey(id));
     return task === undefined ? [] : [{ id, task, keys: task.parts.map(({ proposal }) => proposalKey(proposal)) }];
   });
   const state = await reader.state(tasks.flatMap(({ keys }) => keys));
-  const proposalsAt = (keys: readonly string[]): readonly Proposal[] =>
-    keys.flatMap((key) => documentOf<Proposal>(state.values, key) ?? []);
+  const proposalsAt = (keys: readonly StateKey<Proposal>[]): readonly Proposal[] =>
+    keys.flatMap((key) => documentOf(state.values, key) ?? []);
   return tasks.map(({ id, task, keys }) => describe(id, task, proposalsAt(keys)));
 }
 
 export async function newestTasks(reader: ChainReader): Promise<readonly TaskJson[]> {
-  return tasksIn(reader, (await readDocument<readonly number[]>(reader, TASKS_KEY)) ?? []);
+  return tasksIn(reader, (await readDocument(reader, TASKS_KEY)) ?? []);
 }
 
 function describe(id: number, task: Task, proposals: readonly Proposal[]): TaskJson {

@@ -4,7 +4,7 @@ import type { Execution } from '../../../execution/execution.ts';
 import { putExpiring } from '../../../execution/expiry.ts';
 import { HELM_RELEASE, helmReleaseIn } from '../../../governance/rights.ts';
 import { isLive } from '../../../governance/transitions.ts';
-import type { ChangeAttributes } from '../../../types/change.ts';
+import type { ChangeAttributes, ObjectPlace } from '../../../types/change.ts';
 import type { FollowUp, GrantList, GrantName, HelmTerms } from '../../../types/grant.ts';
 import { liveProposalIds, readProposal } from '../../proposals/proposals.ts';
 import { objectHash } from '../../proposals/review-hashes.ts';
@@ -12,10 +12,12 @@ import type { Proposal } from '../../proposals/types.ts';
 import type { Request, Standing } from '../request.ts';
 import { isOutdated, type ValidResults } from '../results/history.ts';
 import { isMet } from '../results/valid-result.ts';
-import { followUpKey, helmReleaseKey } from '../state-keys.ts';
 import { isGrantee, isUser } from './grantees.ts';
 import { isOpen, rolloutOf, type Rollout } from './rollout.ts';
 import { actionOf, GRANTS, MONTH_MS } from './rules.ts';
+import type { Sha256 } from '../../../ports/crypto.ts';
+import type { StateKey, Hash } from '../../../types/brand.ts';
+import { stateKey } from '../../../ledger/state/state-key.ts';
 
 // The grants of a Helm release that belong to none of its changes.
 
@@ -28,10 +30,21 @@ interface ReleaseDocument extends Pick<Proposal, 'id' | 'requirements'>, Pick<Gr
   readonly storageEndMs?: number;
 }
 
+export function helmReleaseKey(
+  sha256: Sha256,
+  cluster: string,
+  release: Pick<ObjectPlace, 'namespace' | 'name'>,
+  policy: string,
+): StateKey<ReleaseDocument> {
+  return stateKey(sha256, 'helm', cluster, release.namespace, release.name, policy);
+}
+
 /** Stored under `follow-up/<object>`: the proposals that list the object, newest first. */
 interface FollowUpDocument extends Expiring {
   readonly listed: readonly Listed[];
 }
+
+export const followUpKey = (object: Hash) => `follow-up/${object}` as StateKey<FollowUpDocument>;
 
 interface Listed {
   readonly proposal: number;
@@ -77,9 +90,7 @@ export function storageGrant(request: Request): Standing | undefined {
 }
 
 const storedReleases = ({ docs, sha256, change, matched }: Request, release: ReleaseName): ReleaseDocument[] =>
-  matched.flatMap(
-    ({ name }) => docs.get<ReleaseDocument>(helmReleaseKey(sha256, change.attributes.cluster, release, name)) ?? [],
-  );
+  matched.flatMap(({ name }) => docs.get(helmReleaseKey(sha256, change.attributes.cluster, release, name)) ?? []);
 
 /** The live proposals, newest first, for which Helm sends this request besides their changes. */
 export function liveReleases(request: Request): readonly Proposal[] {
@@ -112,7 +123,7 @@ export function isFollowUp(
 /** A test, or a step of a rollback, that the voters of the release read. A later vote on the object or the release ends it. */
 export function followUpGrant(request: Request, results: ValidResults): Standing | undefined {
   const { docs, sha256, change } = request;
-  const { listed = [] } = docs.get<FollowUpDocument>(followUpKey(objectHash(sha256, change.attributes))) ?? {};
+  const { listed = [] } = docs.get(followUpKey(objectHash(sha256, change.attributes))) ?? {};
   return listed.flatMap((one) => listedGrant(request, results, one) ?? [])[0];
 }
 
@@ -155,7 +166,7 @@ function wasNeverApplied({ docs }: Request, id: number): boolean {
 /** Call this at the first use of a proposal. */
 export function listFollowUps(x: Execution, proposal: number, { followUps = [] }: GrantList): void {
   for (const key of new Set(followUps.map(({ object }) => followUpKey(object)))) {
-    const earlier = x.docs.get<FollowUpDocument>(key)?.listed ?? [];
+    const earlier = x.docs.get(key)?.listed ?? [];
     const listed = [{ proposal, uses: 0 }, ...earlier].slice(0, LISTED_MAX);
     const document: FollowUpDocument = { untilMs: x.timeMs + MONTH_MS, listed };
     putExpiring(x, key, document);
@@ -164,7 +175,7 @@ export function listFollowUps(x: Execution, proposal: number, { followUps = [] }
 
 export function countFollowUp(x: Execution, proposal: number, request: ChangeAttributes): void {
   const key = followUpKey(objectHash(x.chain.sha256, request));
-  const document = x.docs.get<FollowUpDocument>(key);
+  const document = x.docs.get(key);
   if (document === undefined || request.operation === 'DELETE') return;
   const listed = document.listed.map((one) => (one.proposal === proposal ? { proposal, uses: one.uses + 1 } : one));
   x.docs.put(key, { ...document, listed });
@@ -181,7 +192,7 @@ export function noteStoredRelease(x: Execution, proposal: Proposal): void {
   for (const { policy } of requirements) {
     const key = helmReleaseKey(x.chain.sha256, cluster, grants.helm, policy);
     // What is left of a release does not bring it back after the next one.
-    if (!hasStoredChange(proposal) || x.docs.get<ReleaseDocument>(key)?.id === id)
-      x.docs.put(key, { id, requirements, deployer: grants.deployer, ...end } satisfies ReleaseDocument);
+    if (!hasStoredChange(proposal) || x.docs.get(key)?.id === id)
+      x.docs.put(key, { id, requirements, deployer: grants.deployer, ...end });
   }
 }

@@ -6,9 +6,9 @@ import type { ChangeAttributes } from '../../../types/change.ts';
 import type { GrantList, UsedGrant } from '../../../types/grant.ts';
 import type { Proposal } from '../../proposals/types.ts';
 import { pausedEndMs } from '../results/rollback-time.ts';
-import { rolloutKey } from '../state-keys.ts';
 import type { Grantees } from './grantees.ts';
 import { GRANTS, MONTH_MS, type GrantRule } from './rules.ts';
+import type { StateKey } from '../../../types/brand.ts';
 
 /** Stored under `rollout/<id>` from the first use of a proposal on. All its objects share these clocks, so that a release rolls back whole. */
 export interface Rollout
@@ -24,8 +24,9 @@ export interface Rollout
   readonly isReverted?: true;
 }
 
-export const rolloutOf = (docs: ReadDocuments, proposal: number): Rollout | undefined =>
-  docs.get<Rollout>(rolloutKey(proposal));
+export const rolloutKey = (proposal: number) => `rollout/${proposal}` as StateKey<Rollout>;
+
+export const rolloutOf = (docs: ReadDocuments, proposal: number): Rollout | undefined => docs.get(rolloutKey(proposal));
 
 /** Whether a period of a proposal that is in use includes this time. */
 export function isOpen(

@@ -1,10 +1,11 @@
-import type { Hash, LeafIndex } from '../../../types/brand.ts';
+import type { Hash, LeafIndex, StateKey } from '../../../types/brand.ts';
 import type { ObjectPlace } from '../../../types/change.ts';
 import type { ChangeGrant } from '../../../types/grant.ts';
 import type { Proposal, Requirement } from '../../proposals/types.ts';
 import type { Sha256 } from '../../../ports/crypto.ts';
 import type { ReadDocuments } from '../../../execution/documents.ts';
-import { emptiedKey, resultKey } from '../state-keys.ts';
+import { objectParts } from '../state-keys.ts';
+import { stateKey } from '../../../ledger/state/state-key.ts';
 
 /** The requirements of a policy. An edit of its other fields ends no approval. */
 export type ApprovedRequirement = Pick<
@@ -123,6 +124,24 @@ export interface HistoryDocument {
   readonly base?: { readonly uid: string; readonly version: string };
 }
 
+/** The last changes that deleted all objects of a namespace, a group or a resource. */
+export function emptiedKey(
+  sha256: Sha256,
+  cluster: string,
+  {
+    namespace = '',
+    group = '',
+    resource = '',
+  }: { readonly [part in 'namespace' | 'group' | 'resource']?: string | undefined },
+): StateKey<HistoryDocument> {
+  return stateKey(sha256, 'emptied', cluster, namespace, group, resource);
+}
+
+/** The approved results of one object. */
+export function resultKey(sha256: Sha256, change: ObjectPlace): StateKey<HistoryDocument> {
+  return stateKey(sha256, 'result', ...objectParts(change));
+}
+
 export const NO_HISTORY: HistoryDocument = {
   before: { approved: [], untilMs: 0, voted: -1 },
   through: -1,
@@ -130,7 +149,10 @@ export const NO_HISTORY: HistoryDocument = {
 };
 
 /** The documents that say what is valid for an object: its own, and those of its namespace and its kind. */
-export function historyKeys(sha256: Sha256, object: ObjectPlace): readonly [string, ...string[]] {
+export function historyKeys(
+  sha256: Sha256,
+  object: ObjectPlace,
+): readonly [StateKey<HistoryDocument>, ...StateKey<HistoryDocument>[]] {
   const { cluster, namespace, group, resource } = object;
   return [
     resultKey(sha256, object),
@@ -147,9 +169,9 @@ export interface History {
 
 export function historyOf(docs: ReadDocuments, sha256: Sha256, object: ObjectPlace): History {
   const [key, ...containers] = historyKeys(sha256, object);
-  const own = docs.get<HistoryDocument>(key) ?? NO_HISTORY;
+  const own = docs.get(key) ?? NO_HISTORY;
   const ends = containers.flatMap((container): readonly HistoryEntry[] => {
-    const { through, recent } = docs.get<HistoryDocument>(container) ?? NO_HISTORY;
+    const { through, recent } = docs.get(container) ?? NO_HISTORY;
     return [{ did: 'end', leaf: through as LeafIndex, atMs: 0, by: undefined }, ...recent];
   });
   const recent = [...ends.filter(({ leaf }) => leaf > own.through), ...own.recent];

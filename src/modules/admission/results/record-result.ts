@@ -1,4 +1,4 @@
-import type { Hash, LeafIndex, OrgId } from '../../../types/brand.ts';
+import type { Hash, LeafIndex, OrgId, StateKey } from '../../../types/brand.ts';
 import type { ClusterRecord } from '../../../types/chain.ts';
 import type { BindingMode, ChangeAttributes, AttestedChange } from '../../../types/change.ts';
 import type { Proposal } from '../../proposals/types.ts';
@@ -24,6 +24,8 @@ import {
   type HistoryDocument,
   type ValidResults,
   type HistoryEntry,
+  resultKey,
+  emptiedKey,
 } from './history.ts';
 import type { UsedGrant } from '../../../types/grant.ts';
 import { groupOf } from '../grants/list.ts';
@@ -43,7 +45,6 @@ import {
   type Next,
 } from './entries.ts';
 import { reviewOf, type ObjectState } from './reviewed-base.ts';
-import { emptiedKey, notedKey, resultKey } from '../state-keys.ts';
 import { isRun, leadsTo, objectOf } from './valid-result.ts';
 import { noteLost, recordWitnessed, replacesUnvoted } from './witnessed.ts';
 
@@ -71,7 +72,7 @@ function proposalOf(basis: Basis): number | undefined {
 /** Stored under `noted/<leaf>`: where an admitted change is noted, and who reported that it was never stored. */
 interface NotedDocument {
   readonly cluster: string;
-  readonly keys: readonly string[];
+  readonly keys: readonly StateKey<HistoryDocument>[];
   readonly notStoredBy: readonly OrgId[];
   readonly untilMs: number;
   /** The leaf of the first use on whose entry it counts, until it is taken off. From app version 7 on. */
@@ -79,6 +80,9 @@ interface NotedDocument {
   /** Its witnessed requests list it. From app version 7 on. */
   readonly object?: Hash;
 }
+
+/** Where an admitted change is noted for `binding: result`, while it may turn out that it was never stored. */
+export const notedKey = (leaf: number) => `noted/${leaf}` as StateKey<NotedDocument>;
 
 /** Call this after the admission of a change. An approved result is valid from here on. */
 export function recordResult(x: Execution, change: AttestedChange, leaf: LeafIndex, basis: Basis): void {
@@ -114,16 +118,20 @@ export function recordResult(x: Execution, change: AttestedChange, leaf: LeafInd
 }
 
 /** The deletion of a namespace or a CRD ends the approvals of everything in it. Returns the keys that it wrote. */
-function noteEmptied(x: Execution, attributes: ChangeAttributes, end: HistoryEntry): readonly string[] {
+function noteEmptied(
+  x: Execution,
+  attributes: ChangeAttributes,
+  end: HistoryEntry,
+): readonly StateKey<HistoryDocument>[] {
   return contentsOf(attributes).flatMap(({ operations, namespace, group, resource }) => {
     // An edit of a CRD does not delete its instances.
     if (operations.some((operation) => operation !== 'DELETE')) return [];
     const key = emptiedKey(x.chain.sha256, attributes.cluster, { namespace, group, resource: resource?.name });
-    const { through, recent } = x.docs.get<HistoryDocument>(key) ?? NO_HISTORY;
+    const { through, recent } = x.docs.get(key) ?? NO_HISTORY;
     // Otherwise deletions that are never stored would push out the one that was.
     const dropped = x.appVersion < SINCE_VERSION.reviewedBases ? undefined : recent.at(-RECENT_MAX);
     const ends = { through: dropped?.leaf ?? through, recent: [...recent.slice(1 - RECENT_MAX), end] };
-    x.docs.put(key, { ...NO_HISTORY, ...ends } satisfies HistoryDocument);
+    x.docs.put(key, { ...NO_HISTORY, ...ends });
     return [key];
   });
 }
@@ -291,15 +299,15 @@ export function recordNotStored(
   needed: number,
 ): void {
   const key = notedKey(decision);
-  const noted = x.docs.get<NotedDocument>(key);
+  const noted = x.docs.get(key);
   if (noted?.cluster !== cluster.name || noted.notStoredBy.includes(org)) return;
   const notStoredBy = [...noted.notStoredBy, org].filter((one) => cluster.observers.includes(one)).toSorted();
   const { countsOn, ...uncounted } = noted;
-  x.docs.put(key, { ...(notStoredBy.length < needed ? noted : uncounted), notStoredBy } satisfies NotedDocument);
+  x.docs.put(key, { ...(notStoredBy.length < needed ? noted : uncounted), notStoredBy });
   if (notStoredBy.length < needed) return;
   if (noted.object !== undefined) noteLost(x, noted.object, decision);
   for (const place of noted.keys) {
-    const history = x.docs.get<HistoryDocument>(place) as HistoryDocument;
+    const history = x.docs.get(place) as HistoryDocument;
     const left = history.recent.filter((one) => one.leaf !== decision || countOf(one) !== undefined);
     const recent = recounted(left, countsOn, (first) => ({
       ...first,

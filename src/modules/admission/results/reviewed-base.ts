@@ -30,7 +30,7 @@ export function objectStateOf(docs: ReadDocuments, sha256: Sha256, object: Objec
 }
 
 export const reviewedChanges = (docs: ReadDocuments, proposal: number): readonly Pick<Review, 'change' | 'object'>[] =>
-  docs.get<readonly Pick<Review, 'change' | 'object'>[]>(reviewedKey(proposal)) ?? [];
+  docs.get(reviewedKey(proposal)) ?? [];
 
 /** One change of a proposal, which was added to it at this leaf. */
 export interface Held {

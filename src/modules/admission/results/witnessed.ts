@@ -1,6 +1,6 @@
 import { canonicalText } from '../../../codec/index.ts';
 import type { Sha256 } from '../../../ports/crypto.ts';
-import type { Hash, LeafIndex } from '../../../types/brand.ts';
+import type { Hash, LeafIndex, StateKey } from '../../../types/brand.ts';
 import type { ChangeAttributes, AttestedChange, ObjectPlace } from '../../../types/change.ts';
 import type { Review } from '../../proposals/types.ts';
 import { objectHash } from '../../proposals/review-hashes.ts';
@@ -8,7 +8,6 @@ import type { ReadDocuments } from '../../../execution/documents.ts';
 import type { Execution } from '../../../execution/execution.ts';
 import { newestVersionFirst } from '../../../execution/resource-version.ts';
 import { isFormOf, type ValidResults } from './history.ts';
-import { witnessedKey } from '../state-keys.ts';
 import { SINCE_VERSION } from '../../../types/rules.ts';
 
 /** Enough for the writes of controllers while a prompt waits. A review that is on the chain needs none of them. */
@@ -59,6 +58,8 @@ export interface Witnessed {
   readonly reviews: readonly WaitingReview[];
 }
 
+export const witnessedKey = (object: Hash) => `witnessed/${object}` as StateKey<Witnessed>;
+
 const NOTHING: Witnessed = {
   requests: [],
   creations: [],
@@ -70,8 +71,7 @@ const NOTHING: Witnessed = {
   reviews: [],
 };
 
-export const witnessedAt = (docs: ReadDocuments, object: Hash): Witnessed =>
-  docs.get<Witnessed>(witnessedKey(object)) ?? NOTHING;
+export const witnessedAt = (docs: ReadDocuments, object: Hash): Witnessed => docs.get(witnessedKey(object)) ?? NOTHING;
 
 export const witnessedOf = (docs: ReadDocuments, sha256: Sha256, object: ObjectPlace): Witnessed =>
   witnessedAt(docs, objectHash(sha256, object));
@@ -86,7 +86,7 @@ export const newestRequest = ({ requests }: Witnessed): Request | undefined =>
 export function noteLost(x: Execution, object: Hash, leaf: LeafIndex): void {
   const witnessed = witnessedAt(x.docs, object);
   const requests = witnessed.requests.map((one): Request => (one.leaf === leaf ? { ...one, isLost: true } : one));
-  x.docs.put(witnessedKey(object), { ...witnessed, requests } satisfies Witnessed);
+  x.docs.put(witnessedKey(object), { ...witnessed, requests });
 }
 
 /** The API server also reviews the CREATE of an object that exists. Only a later request with its uid shows that this one did not. */

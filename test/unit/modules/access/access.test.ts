@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { versionHash } from '../../../../src/ledger/version-hash.ts';
-import type { Access, AccessGrant } from '../../../../src/modules/access/types.ts';
+import type { AccessGrant } from '../../../../src/modules/access/types.ts';
 import { configProposal } from '../../../../src/modules/proposals/config-proposal.ts';
 import type { ProposedChange } from '../../../../src/modules/proposals/types.ts';
 import { stateDocument } from '../../../../src/replica/state-document.ts';
@@ -13,6 +13,7 @@ import { decide } from '../committee/set-changes.ts';
 import { emergencyGenesis, engageBrake, HOUR_MS, openBreakGlass } from '../emergency/acts.ts';
 import { closeAccess, GRANT, grantAccess, requestAccess, restart, RESTARTED_AT } from './grants.ts';
 import { requiring, team } from '../committee/teams.ts';
+import { accessKey } from '../../../../src/modules/access/state-keys.ts';
 
 const ADMITTED = 'ADMITTED GOVERNANCE_ACCESS';
 const NEEDS_VOTES = 'REFUSED GOVERNANCE_VOTES_REQUIRED';
@@ -40,7 +41,7 @@ const scale = (more: Partial<ChangeAttributes>) =>
   restart({ subresource: 'scale', paths: ['/spec/replicas'], ...more });
 const patchReplicas = (asked: number) =>
   leading({ to: 'v1', replicas: { asked, was: 2 } }, { paths: ['/spec/replicas'] });
-const accessIn = (chain: TestChain) => stateDocument<Access>(chain.app, 'access/1');
+const accessIn = (chain: TestChain) => stateDocument(chain.app, accessKey(1));
 const requiredBy = (chain: TestChain) => chain.proposal(1).requirements.map(({ policy }) => policy);
 const freeze = (chain: TestChain, org: string) =>
   chain.verdict({

@@ -6,6 +6,7 @@ import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import type { Brake } from '../../../../src/modules/emergency/types.ts';
 import { SPEC } from '../admission/results/results.ts';
 import { CLUSTER, genesisOf, sha256, type ChainOptions, type TestChain } from '../../state-machine/test-chain.ts';
+import { BRAKES_KEY } from '../../../../src/modules/emergency/state-keys.ts';
 
 export const HOUR_MS = 3_600_000;
 
@@ -30,7 +31,7 @@ export function engageBrake(chain: TestChain, org: string, forMs = HOUR_MS): str
   return chain.verdict({ kind: 'brake', ...signedBy(chain, org), clusters: ['*'], match: [{}], reason: 'odd', forMs });
 }
 
-export const brakesIn = (chain: TestChain): readonly Brake[] => stateDocument(chain.app, 'brakes') ?? [];
+export const brakesIn = (chain: TestChain): readonly Brake[] => stateDocument(chain.app, BRAKES_KEY) ?? [];
 
 /** The vote that moves the end of a brake; 0 releases it. */
 export function brakeUntil(chain: TestChain, org: string, untilMs: number): ConfigChange {

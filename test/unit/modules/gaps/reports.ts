@@ -11,7 +11,7 @@ export function zonedGenesis(): Genesis {
 }
 
 export const timelineAt = (chain: TestChain, org: string, cluster = CLUSTER): LoggedTimeline | undefined =>
-  stateDocument<LoggedTimeline>(chain.app, timelineKey(cluster, org));
+  stateDocument(chain.app, timelineKey(cluster, org));
 
 export type Steps = readonly (readonly [state: CanaryState, atMs: number])[];
 

@@ -1,7 +1,6 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { observerKey } from '../../../../src/modules/admission/state-keys.ts';
-import type { Released } from '../../../../src/modules/proposals/release.ts';
 import { RELEASED_MAX } from '../../../../src/schema/limits.ts';
 import { missingChanges } from '../../../../src/replica/missing-changes.ts';
 import { stateDocument } from '../../../../src/replica/state-document.ts';
@@ -19,7 +18,7 @@ import {
   signerOf,
   TestChain,
 } from '../../state-machine/test-chain.ts';
-import { RELEASES_KEY } from '../../../../src/modules/proposals/state-keys.ts';
+import { RELEASES_KEY, type Released } from '../../../../src/modules/proposals/state-keys.ts';
 
 const SHOP = 'shop' as ClusterId;
 const MINUTE_MS = 60_000;

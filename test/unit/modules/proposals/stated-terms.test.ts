@@ -1,7 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { digestsOf, encodeDetails, hashOfDetails, policiesOf } from '../../../../src/modules/proposals/details.ts';
-import type { Released } from '../../../../src/modules/proposals/release.ts';
 import { isRevealed } from '../../../../src/modules/tasks/task.ts';
 import { stateDocument } from '../../../../src/replica/state-document.ts';
 import type { ClusterId, OrgId } from '../../../../src/types/brand.ts';
@@ -117,7 +116,7 @@ describe('releases', () => {
 
   test('are listed up to 100; then the oldest that never changed its cluster goes', () => {
     const chain = newChain();
-    const listed = () => stateDocument<readonly Released[]>(chain.app, RELEASES_KEY)!.map(({ proposal }) => proposal);
+    const listed = () => stateDocument(chain.app, RELEASES_KEY)!.map(({ proposal }) => proposal);
     proposeRelease(chain, [change]);
     approve(chain, 1);
     const { leaf } = chain.review(change);

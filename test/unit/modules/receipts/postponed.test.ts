@@ -75,7 +75,7 @@ describe('a change of the rules that waits for the end of the epoch', () => {
   test('asks for blocks with one entry, however many blocks pass', () => {
     const chain = voted(begun());
     for (let i = 0; i < 3; i += 1) chain.block();
-    const { due } = stateDocument<{ due: { id: string }[] }>(chain.app, KEY.due)!;
+    const { due } = stateDocument(chain.app, KEY.due)!;
     expect(due.filter(({ id }) => id === 'epoch')).toHaveLength(1);
   });
 

@@ -4,12 +4,11 @@ import { encodeCertificate } from '../../../../src/ledger/certificate.ts';
 import { blockIdOf } from '../../../../src/ledger/header.ts';
 import { batchSignBytes } from '../../../../src/modules/store/batch-signature.ts';
 import { STORE_KEY } from '../../../../src/modules/store/state-keys.ts';
-import type { StoreRecord } from '../../../../src/modules/store/types.ts';
 import { stateDocument } from '../../../../src/replica/state-document.ts';
 import type { Hash, Height, OrgId, Round, ValidatorId } from '../../../../src/types/brand.ts';
 import { hashOf, sha256, signerByKey, type TestChain } from '../../state-machine/test-chain.ts';
 
-const storeChainOf = ({ app }: TestChain): Hash => stateDocument<StoreRecord>(app, STORE_KEY)?.chain ?? hashOf('none');
+const storeChainOf = ({ app }: TestChain): Hash => stateDocument(app, STORE_KEY)?.chain ?? hashOf('none');
 
 /** A block of the store that this many validators have decided. */
 export function anchorOf(chain: TestChain, height: number, signers = Infinity, id = storeChainOf(chain)) {

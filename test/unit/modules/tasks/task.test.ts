@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
-import { taskKey, TASKS_KEY } from '../../../../src/modules/tasks/state-keys.ts';
-import { countedResult, resultCommitmentOf, type Task } from '../../../../src/modules/tasks/task.ts';
+import { taskKey, TASKS_KEY, type Task } from '../../../../src/modules/tasks/state-keys.ts';
+import { countedResult, resultCommitmentOf } from '../../../../src/modules/tasks/task.ts';
 import type { ClusterId, Hash, OrgId, ValidatorId } from '../../../../src/types/brand.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import type { ProposedChange } from '../../../../src/modules/proposals/types.ts';

@@ -2,7 +2,6 @@
 import { RECORD_HOOK } from '../../../../../src/change/index.ts';
 import { factsOf } from '../../../../../src/modules/findings/finding-facts.ts';
 import { expectedHooksKey } from '../../../../../src/modules/findings/state-keys.ts';
-import type { ExpectedHooks } from '../../../../../src/modules/findings/types.ts';
 import type { Decisions } from '../decisions.ts';
 import { newRow, UNKNOWN_AUTHOR, type Row, type SearchedRows } from '../row.ts';
 import { overlapsPeriod, type Scope } from '../scope.ts';
@@ -66,7 +65,7 @@ async function turnsOf(
   cluster: string,
   { configuration, findings }: Decisions,
 ): Promise<readonly Turn[]> {
-  const [expected] = await documentsOf<ExpectedHooks>(source, [expectedHooksKey(cluster)]);
+  const [expected] = await documentsOf(source, [expectedHooksKey(cluster)]);
   const turns = findings.flatMap((finding): Turn[] => {
     const { kind, state, subject, confirmedMs, closedMs } = finding;
     if (

@@ -1,5 +1,5 @@
 import { scopeHistoryKey, scopePeriodKey } from '../../../../../src/modules/findings/state-keys.ts';
-import type { ScopeHistory, ScopePeriod } from '../../../../../src/modules/findings/types.ts';
+import type { ScopePeriod } from '../../../../../src/modules/findings/types.ts';
 import type { Row } from '../row.ts';
 import { overlapsPeriod, type Scope } from '../scope.ts';
 import { documentsOf, type Source } from '../source/source.ts';
@@ -7,9 +7,9 @@ import { spanRow, spansOf } from './span.ts';
 
 /** The times in which observers saw that the installed gate did not cover what the policies require. */
 export async function openGates(source: Source, scope: Scope, cluster: string): Promise<readonly Row[]> {
-  const [history] = await documentsOf<ScopeHistory>(source, [scopeHistoryKey(cluster)]);
+  const [history] = await documentsOf(source, [scopeHistoryKey(cluster)]);
   const keys = Array.from({ length: history?.periods ?? 0 }, (_, number) => scopePeriodKey(cluster, number));
-  const periods = (await documentsOf<ScopePeriod>(source, keys)) as readonly ScopePeriod[];
+  const periods = (await documentsOf(source, keys)) as readonly ScopePeriod[];
   const steps = periods.map(({ sinceMs, isInstalled }) => ({ atMs: sinceMs, isOpen: !isInstalled }));
   return spansOf(steps.filter(({ atMs }) => atMs <= scope.head.header.timeMs))
     .filter((span) => overlapsPeriod(scope, ...span))

@@ -24,7 +24,7 @@ export async function openZoneGaps(
   const orgs = [...new Set(records.flatMap(({ value }) => value?.observers ?? []))];
   const timelines = new Map<string, CanaryTimeline>();
   const keys = orgs.map((org) => timelineKey(cluster, org));
-  for (const [i, logged] of (await documentsOf<LoggedTimeline>(source, keys)).entries())
+  for (const [i, logged] of (await documentsOf(source, keys)).entries())
     if (logged !== undefined) timelines.set(orgs[i] as string, await timelineAsOf(source, scope, logged));
   const sets = [...configuration.sets, ...records]
     .filter(({ fromMs }) => fromMs <= scope.asOfMs)

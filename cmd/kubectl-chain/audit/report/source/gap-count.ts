@@ -1,6 +1,5 @@
 import type { LoggedRecord } from '../../../../../src/client/log-range.ts';
 import { spoolsKey } from '../../../../../src/modules/admission/state-keys.ts';
-import type { SpoolTotals } from '../../../../../src/modules/admission/types.ts';
 import { documentsOf, type Source } from './source.ts';
 
 /** Compares the gap marks that were found in the log with the totals of each node in the state. */
@@ -12,7 +11,7 @@ export class GapCount {
     const sets = (await source.validatorSets()).filter(({ fromMs }) => fromMs <= timeMs);
     const nodes = [...new Set(sets.flatMap(({ validators }) => validators.map(({ id }) => id)))];
     const count = new GapCount();
-    for (const [i, totals] of (await documentsOf<SpoolTotals>(source, nodes.map(spoolsKey))).entries())
+    for (const [i, totals] of (await documentsOf(source, nodes.map(spoolsKey))).entries())
       if (totals !== undefined && totals.gaps + totals.lost > 0) count.#unseen.set(nodes[i] as string, { ...totals });
     return count;
   }

@@ -68,9 +68,9 @@ export class NodeSource implements Source {
   }
 
   async proposals(ids: readonly number[]): Promise<readonly Proposal[]> {
-    const inState = await documentsOf<Proposal>(this, ids.map(proposalKey));
+    const inState = await documentsOf(this, ids.map(proposalKey));
     const retired = await this.archived(ids.filter((_, i) => inState[i] === undefined));
-    return [...inState, ...retired.map(({ values, proposal }) => documentOf<Proposal>(values, proposalKey(proposal)))]
+    return [...inState, ...retired.map(({ values, proposal }) => documentOf(values, proposalKey(proposal)))]
       .filter((one) => one !== undefined)
       .toSorted((a, b) => a.id - b.id);
   }

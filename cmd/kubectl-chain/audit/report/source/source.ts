@@ -3,6 +3,7 @@ import type { LoggedBlock, LoggedRecord, LogRange } from '../../../../../src/cli
 import { documentOf, type StateValues } from '../../../../../src/client/state-values.ts';
 import type { LoadedGenesis } from '../../../../../src/ledger/index.ts';
 import type { Proposal } from '../../../../../src/modules/proposals/types.ts';
+import type { StateKey } from '../../../../../src/types/brand.ts';
 
 /** The records that mark a gap of a spool, or those in which observers said that they saw a gate. */
 export type Sought = 'gap-marks' | 'gate-sightings';
@@ -28,10 +29,13 @@ export interface Source {
   proposals(ids: readonly number[]): Promise<readonly Proposal[]>;
 }
 
-export async function documentsOf<T>(source: Source, keys: readonly string[]): Promise<readonly (T | undefined)[]> {
+export async function documentsOf<T>(
+  source: Source,
+  keys: readonly StateKey<T>[],
+): Promise<readonly (T | undefined)[]> {
   if (keys.length === 0) return [];
   const values = await source.state(keys);
-  return keys.map((key) => documentOf<T>(values, key));
+  return keys.map((key) => documentOf(values, key));
 }
 
 export function marksGap({ transaction: { payload } }: LoggedRecord): boolean {

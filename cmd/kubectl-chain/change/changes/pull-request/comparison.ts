@@ -3,12 +3,7 @@ import { boundDigest } from '../../../../../src/codec/change-digest.ts';
 import { matchedPolicies } from '../../../../../src/governance/match.ts';
 import type { Policy } from '../../../../../src/governance/policy.ts';
 import { coversPolicies } from '../../../../../src/governance/requirement.ts';
-import {
-  digestsOfProposal,
-  readProposal,
-  rivalsOf,
-  type DigestDocument,
-} from '../../../../../src/modules/proposals/proposals.ts';
+import { digestsOfProposal, readProposal, rivalsOf } from '../../../../../src/modules/proposals/proposals.ts';
 import { digestKey } from '../../../../../src/modules/proposals/state-keys.ts';
 import type { Proposal } from '../../../../../src/modules/proposals/types.ts';
 import type { ClusterId } from '../../../../../src/types/brand.ts';
@@ -67,7 +62,7 @@ export function compare(
       const isSpentByRival = holder?.state === 'APPROVED' && holder.grants?.helm !== undefined && !held && !isAdmitted;
       const isOutdated = held?.proposal.id === holder?.id && (held?.isOutdated === true || held?.hasOtherBase === true);
       const isCovered = !holder || coversPolicies(holder.requirements, matchedPolicies(policies, change.attributes));
-      const latest = holder ? undefined : docs.get<DigestDocument>(digestKey(cluster, digest));
+      const latest = holder ? undefined : docs.get(digestKey(cluster, digest));
       const former = latest && readProposal(docs, latest.proposal);
       const listedIn = own.filter(({ has }) => has.has(digest)).map(({ proposal }) => proposal.id);
       return [{ isAdmitted, holder, isOvertaken: isOutdated || isSpentByRival || !isCovered, former, listedIn }];

@@ -8,7 +8,6 @@ import {
   policiesOf,
 } from '../../../../../src/modules/proposals/details.ts';
 import { parseDocument } from '../../../../../src/execution/documents.ts';
-import { witnessedKey } from '../../../../../src/modules/admission/state-keys.ts';
 import { upgradeMark } from '../../../../../src/ledger/index.ts';
 import { hashOfReviews, objectHash, reviewsOf } from '../../../../../src/modules/proposals/review-hashes.ts';
 import { versionHash } from '../../../../../src/ledger/version-hash.ts';
@@ -20,6 +19,7 @@ import { GovernedObject, STAMP, type Content } from './governed-object.ts';
 import { gone, SPEC } from './results.ts';
 import { alone, CLUSTER, genesisOf, notPersisted, sha256, type TestChain } from '../../../state-machine/test-chain.ts';
 import { BRAKES_KEY } from '../../../../../src/modules/emergency/state-keys.ts';
+import { witnessedKey } from '../../../../../src/modules/admission/results/witnessed.ts';
 
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;

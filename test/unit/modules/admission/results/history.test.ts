@@ -1,8 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { APP_VERSION_NEWEST } from '../../../../../src/ledger/app-version.ts';
 import { changeDigests } from '../../../../../src/codec/change-digest.ts';
-import { witnessedKey } from '../../../../../src/modules/admission/state-keys.ts';
-import type { Witnessed } from '../../../../../src/modules/admission/results/witnessed.ts';
+import { witnessedKey } from '../../../../../src/modules/admission/results/witnessed.ts';
 import { objectHash } from '../../../../../src/modules/proposals/review-hashes.ts';
 import { stateDocument } from '../../../../../src/replica/state-document.ts';
 import type { ChangeAttributes } from '../../../../../src/types/change.ts';
@@ -177,7 +176,7 @@ describe.each([7, APP_VERSION_NEWEST])('under rules %i', (appVersion) => {
     web.chain.withdraw('alpha', web.propose(V1, V2)!);
     web.propose(V1, V3);
     const key = witnessedKey(objectHash(sha256, web.change(V1, V2).attributes));
-    expect(stateDocument<Witnessed>(web.chain.app, key)?.reviews).toMatchObject([{ proposal: 2 }]);
+    expect(stateDocument(web.chain.app, key)?.reviews).toMatchObject([{ proposal: 2 }]);
   });
 
   describe('a rollback that keeps what a controller has added', () => {
