@@ -204,3 +204,6 @@ function format(problem: string): ChainError<'CHANGE_BODY_FORMAT'> {
 function mismatch(part: string): ChainError<'CHANGE_BODY_MISMATCH'> {
   return new ChainError('CHANGE_BODY_MISMATCH', { part });
 }
+
+/** Whether a commitment names the old object that its result was made from. None does before app version 7, or without a result. */
+export const statesBase = ({ base }: Pick<Commitments, 'base'>): boolean => base !== undefined;

@@ -140,11 +140,17 @@ export function isApprover(proposal: Authored, requirement: Requirement, person:
 export const countsAsApproval = (proposal: Authored, requirement: Requirement, person: Person): boolean =>
   isApprover(proposal, requirement, person) || !isBallotExcluded(proposal, requirement, person);
 
+/**
+ * Whether a proposal is counted by the rules of app version 7 or later (`signedAuthors`): only signatures are consent.
+ * Ask this, not the version of the chain: a proposal that was no longer open at the upgrade keeps the earlier rules.
+ */
+export const countsOnlySignatures = ({ thresholds }: Pick<Proposal, 'thresholds'>): boolean => thresholds !== undefined;
+
 /** Whether a ballot of this member can matter. From app version 7 on, no authorship takes away the consent of a required organisation, or a veto. */
 export function mayVote(proposal: Authored & Pick<Proposal, 'requirements'>, person: Person): boolean {
   if (isRecused(proposal, person)) return false;
   const isNamed = ({ requiredOrgs, veto }: Requirement): boolean =>
-    proposal.thresholds !== undefined && [...requiredOrgs, ...veto].includes(person.org);
+    countsOnlySignatures(proposal) && [...requiredOrgs, ...veto].includes(person.org);
   return proposal.requirements.some((one) => isNamed(one) || countsAsApproval(proposal, one, person));
 }
 

@@ -10,6 +10,7 @@ import {
   isOrgExcluded,
   isSamePerson,
   consentingAuthors,
+  countsOnlySignatures,
 } from './author.ts';
 
 export type TallyInput = Pick<
@@ -43,7 +44,7 @@ export interface RequirementTally {
 /** Counts all requirements: every one must be met, and the proposal is rejected once one cannot be met any more. */
 export function tally(proposal: TallyInput, votesRequired: VotesRequired): Verdict {
   const unclaimed = awaitsClaim(proposal);
-  if (unclaimed && proposal.thresholds === undefined) return { kind: 'pending', unclaimed };
+  if (unclaimed && !countsOnlySignatures(proposal)) return { kind: 'pending', unclaimed };
   const counts = proposal.requirements.map((requirement) => countRequirement(proposal, requirement, votesRequired));
   if (counts.some((count) => count.vetoed)) return { kind: 'rejected', code: 'GOVERNANCE_VETOED' };
   // A claim may exclude those who have rejected. But from app version 7 on it changes no veto, so a veto does not wait for it.
@@ -70,9 +71,9 @@ export function countRequirement(
   const approvedBy = eligible.filter((org) => choices.get(org) === 'approve');
   const open = eligible.filter((org) => choices.get(org) === undefined);
   const named = (org: OrgId): OrgVote =>
-    proposal.thresholds === undefined
-      ? orgVoteByName(proposal, org, choices, counted(org))
-      : signedOrgVote(proposal, org, kOf(org));
+    countsOnlySignatures(proposal)
+      ? signedOrgVote(proposal, org, kOf(org))
+      : orgVoteByName(proposal, org, choices, counted(org));
   const missingOrgs = requirement.requiredOrgs.filter((org) => named(org).consent !== 'given');
   const lost = missingOrgs.some((org) => named(org).consent === 'refused');
   const approvers = countApprovers(proposal, requirement);

@@ -1,7 +1,7 @@
 import { ChainError } from '../errors/chain-error.ts';
 import type { ChangeState, Proposal, ProposalState } from '../modules/proposals/types.ts';
 import { understaffedRequirement } from './approvers.ts';
-import { isSamePerson, isSupported, isUnclaimedAutomatic, type Person } from './author.ts';
+import { isSamePerson, isSupported, isUnclaimedAutomatic, type Person, countsOnlySignatures } from './author.ts';
 
 /** Closed tables (README.md): what is not listed does not happen. A state without an arrow is terminal and never changes. */
 export const PROPOSAL_TRANSITIONS: { readonly [S in ProposalState]: readonly ProposalState[] } = {
@@ -102,7 +102,7 @@ export function isReplaceableBy(proposal: Proposal, person: Person, failed: read
   if (!isUnclaimedAutomatic(proposal)) return false;
   // Its votes would be lost. Before app version 7, that only matters if it may list other changes.
   const keepsVotes =
-    proposal.thresholds !== undefined || proposal.requirements.some(({ binding }) => binding === 'result');
+    countsOnlySignatures(proposal) || proposal.requirements.some(({ binding }) => binding === 'result');
   if (proposal.votes.length > 0 && keepsVotes) return false;
   const { requester } = proposal;
   return (requester.member === null && !hasFailed) || isSamePerson(requester, person);

@@ -35,6 +35,7 @@ import { isEmergency, type SignedLog, type Subject } from './approval-file.ts';
 import { ratifiedBy, usesOf } from './approval.ts';
 import { findRatification, type ProposalReader } from './ratification.ts';
 import { policyRequirements } from '../../modules/access/coverage.ts';
+import { countsOnlySignatures } from '../../governance/author.ts';
 
 const { sha256 } = nativeBackend;
 const leavesPerRequest = 100;
@@ -148,7 +149,7 @@ export class ApprovalExporter {
     if (found === undefined || proposal === undefined) throw unavailable(`the last state of proposal/${id}`);
     const { orgs } = (await this.#heads.genesis()).genesis;
     const states = [found.archived];
-    for (const org of new Set(proposal.thresholds === undefined ? proposal.votes.map((vote) => vote.org) : []))
+    for (const org of new Set(countsOnlySignatures(proposal) ? [] : proposal.votes.map((vote) => vote.org)))
       if (!orgs.some(({ name }) => name === org)) states.push((await this.state([orgKey(org)])).archived);
     return { states, proposal, records: [] };
   }

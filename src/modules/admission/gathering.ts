@@ -16,6 +16,7 @@ import { grantsOf, mixesOperations } from './grants/list.ts';
 import { gatheredKey, type GatheredDocument } from './state-keys.ts';
 import { requesterKey } from '../proposals/state-keys.ts';
 import { BODIES_WAIT_MS, extendProposal, readProposal, type Draft } from '../proposals/proposals.ts';
+import { statesBase } from '../../change/index.ts';
 
 /** A tool that applies a release sends one object after the other, with shorter pauses than this. */
 const PAUSE_MAX_MS = 10_000;
@@ -86,7 +87,7 @@ export function joinGathering(
 function isMixed({ changes }: ProposalDetails): boolean {
   const empties = changes.some(({ namespace, operation }) => namespace !== '' && operation === 'DELETE');
   const isWide = changes.some(({ namespace, operation }) => namespace === '' && operation !== 'DELETE');
-  return (empties && isWide) || new Set(changes.map(({ commitment }) => commitment.base === undefined)).size > 1;
+  return (empties && isWide) || new Set(changes.map(({ commitment }) => statesBase(commitment))).size > 1;
 }
 
 /** Both lists in one, if a single run of a tool may have requested all of it. */

@@ -12,6 +12,7 @@ import { executeRefusals } from './refusals.ts';
 import { executeClusterKey } from './cluster-key.ts';
 import type { Kinds } from '../../execution/kind.ts';
 import type { MutationPayload, SpooledRecordPayload } from './types.ts';
+import { statesBase } from '../../change/index.ts';
 
 export const transactions = {
   mutation: {
@@ -82,7 +83,7 @@ function firstVersionOfMutation({ attestation, height, ticket }: MutationPayload
   if (isOfAddOns(attributes)) return SINCE_VERSION.addOns;
   if (hasTraits(attributes)) return SINCE_VERSION.governedNamespaces;
   if (ticket !== undefined && ticket.signature.length > 2 * SIGNATURE_BYTES) return SINCE_VERSION.sshSignatures;
-  if (commitment.base !== undefined) return SINCE_VERSION.reviewedBases;
+  if (statesBase(commitment)) return SINCE_VERSION.reviewedBases;
   if (height !== undefined) return SINCE_VERSION.epochs;
   if (ticket !== undefined) return SINCE_VERSION.tickets;
   if (attributes.unmet !== undefined) return SINCE_VERSION.conditions;
@@ -94,6 +95,6 @@ function firstVersionOfSpool({ entries }: SpooledRecordPayload): number {
   if (entries.some((entry) => 'attributes' in entry && hasTraits(entry.attributes)))
     return SINCE_VERSION.governedNamespaces;
   if (entries.some((entry) => 'undecided' in entry)) return SINCE_VERSION.zones;
-  const hasBase = entries.some((entry) => 'commitment' in entry && entry.commitment.base !== undefined);
+  const hasBase = entries.some((entry) => 'commitment' in entry && statesBase(entry.commitment));
   return hasBase ? SINCE_VERSION.reviewedBases : 1;
 }

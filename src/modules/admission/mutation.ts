@@ -40,6 +40,7 @@ import { startGrants, useGrant } from './grants/use.ts';
 import { noteOvertaking } from './overtaking.ts';
 import { noteRecreationStep } from './recreation.ts';
 import { useAccess } from '../access/access.ts';
+import { statesBase } from '../../change/index.ts';
 
 /**
  * The attestation of one node about an admission review. A cluster with w webhooks needs w equal attestations of different
@@ -199,7 +200,7 @@ function createProposal(
     digests: [boundDigest(change.digest, binding)],
     config: [],
     ...(caller !== undefined && { caller }),
-    ...(change.commitment.base !== undefined && { reviews: hashOfReviews(x.chain.sha256, reviews) }),
+    ...(statesBase(change.commitment) && { reviews: hashOfReviews(x.chain.sha256, reviews) }),
     ...(x.appVersion >= SINCE_VERSION.grants && { grants: grantsOf(details, x.chain.sha256) }),
     ...deadlinesOf(matched),
   };

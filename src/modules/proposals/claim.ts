@@ -1,6 +1,6 @@
 import type { Claim, ClaimPayload } from './types.ts';
 import { ChainError } from '../../errors/chain-error.ts';
-import { isSamePerson, type Person } from '../../governance/author.ts';
+import { isSamePerson, type Person, countsOnlySignatures } from '../../governance/author.ts';
 import { checkRole, memberOf } from '../../execution/active-config.ts';
 import { done, type Execution, type Outcome } from '../../execution/execution.ts';
 import { proposalById, saveProposal } from './proposals.ts';
@@ -26,7 +26,7 @@ export function executeClaim(x: Execution, payload: ClaimPayload): Outcome {
   // The claim of a required organisation is its consent, so it must name what it consents to.
   const isRequired = proposal.requirements.some(({ requiredOrgs }) => requiredOrgs.includes(org));
   const mark = claimOf(x, payload, sequence);
-  const isConsent = claim && isRequired && mark.nonVoting !== true && proposal.thresholds !== undefined;
+  const isConsent = claim && isRequired && mark.nonVoting !== true && countsOnlySignatures(proposal);
   if ((isConsent || termsHash !== undefined) && termsHash !== proposal.termsHash)
     throw new ChainError('GOVERNANCE_BALLOT_TERMS', { proposal: id });
   const mine = (other: { readonly org: string; readonly member: string }): boolean =>

@@ -16,6 +16,7 @@ import { hashOfReviews, reviewsOf } from './review-hashes.ts';
 import { detailsSchema } from '../../schema/change.ts';
 import { grantsOf } from '../admission/grants/list.ts';
 import { callerOf } from '../../codec/caller.ts';
+import { statesBase } from '../../change/index.ts';
 
 /**
  * The body of a proposal. 500 changes with 256 changed paths each do not fit into a transaction, so the chain contains only their digests and the
@@ -107,7 +108,7 @@ export function checkDetails(
   if (!isSame) throw refuse('its digests');
   if (proposal.caller !== undefined && changes.some(({ attributes }) => callerOf(attributes) !== proposal.caller))
     throw refuse('the user whom it serves');
-  if (proposal.reviews !== undefined && proposal.reviews !== hashOfReviews(sha256, reviewsOf(details, sha256)))
+  if (hasReviewedBases(proposal) && proposal.reviews !== hashOfReviews(sha256, reviewsOf(details, sha256)))
     throw refuse('its old objects');
   if (!hasGrantsOf(proposal, details, sha256)) throw refuse('its grants');
   for (const { attributes, binding, commitment, digest } of reviewedRequests(details, sha256)) {
@@ -118,7 +119,7 @@ export function checkDetails(
       throw refuse(`the approval scope of ${title}`);
     if (commitment.ignored?.every(freePathTest(policies, attributes)) === false)
       throw refuse(`the paths that need no votes in ${title}`);
-    if (proposal.reviews !== undefined && binding === 'result' && commitment.base === undefined)
+    if (hasReviewedBases(proposal) && binding === 'result' && !statesBase(commitment))
       throw refuse(`the missing old object of ${title}`);
   }
   const stated = proposal.requirements.map(({ policyDigest }) => currentDigest(policies, policyDigest)).sort();
@@ -131,3 +132,6 @@ export function hasGrantsOf({ grants }: Pick<Proposal, 'grants'>, details: Propo
   if (grants === undefined) return details.terms === undefined && details.followUps === undefined;
   return canonicalText(grants) === canonicalText(grantsOf(details, sha256));
 }
+
+/** Whether the chain knows the old objects that the voters saw. False for a configuration, and if it was opened before app version 7. */
+export const hasReviewedBases = ({ reviews }: Pick<Proposal, 'reviews'>): boolean => reviews !== undefined;

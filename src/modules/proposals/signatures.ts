@@ -1,6 +1,6 @@
 import type { Claim, Proposal, Vote } from './types.ts';
 import { canonicalText } from '../../codec/index.ts';
-import { isSamePerson, type Person } from '../../governance/author.ts';
+import { isSamePerson, type Person, countsOnlySignatures } from '../../governance/author.ts';
 import { ignoresFreezesOf, thresholdsFor } from '../../governance/members/recusal.ts';
 import { organisations } from '../../execution/active-config.ts';
 import type { Execution } from '../../execution/execution.ts';
@@ -17,7 +17,7 @@ export function updateSignatures(x: Execution, gone: readonly Person[], freezer?
     const proposal = proposalById(x, id);
     const left = freezer && ignoresFreezesOf(proposal, freezer) ? proposal : withoutSignatures(proposal, gone);
     // It was approved under an earlier version.
-    if (left === proposal && proposal.thresholds === undefined && proposal.state !== 'OPEN') return false;
+    if (left === proposal && !countsOnlySignatures(proposal) && proposal.state !== 'OPEN') return false;
     const thresholds = thresholdsFor(orgs, proposal);
     const updated = withCurrentRoster(x.docs, { ...left, thresholds });
     if (left === proposal && electorateText(updated) === electorateText(proposal)) return false;

@@ -1,4 +1,4 @@
-import { normalDifference, pathsOfChanges, verbOf } from '../../../../src/change/index.ts';
+import { normalDifference, pathsOfChanges, verbOf, statesBase } from '../../../../src/change/index.ts';
 import type { VerifiedRecord } from '../../../../src/client/answer.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { basisOf, grantText, isWarned, type Basis } from '../../../../src/governance/basis.ts';
@@ -40,7 +40,7 @@ export async function approvalOf(
     case 'approval':
     case 'repetition':
     case 'restoration':
-      return result.binding === 'result' && commitment.base !== undefined
+      return result.binding === 'result' && statesBase(commitment)
         ? compared(asApproved(basis.proposal))
         : asApproved(basis.proposal);
     case 'reversal':

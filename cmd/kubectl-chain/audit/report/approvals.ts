@@ -1,5 +1,11 @@
 import { timeOf } from '../../../../src/client/time-text.ts';
-import { consentingAuthors, countsAsApproval, isSamePerson, mayVote } from '../../../../src/governance/author.ts';
+import {
+  consentingAuthors,
+  countsAsApproval,
+  isSamePerson,
+  mayVote,
+  countsOnlySignatures,
+} from '../../../../src/governance/author.ts';
 import { tally } from '../../../../src/governance/tally.ts';
 import { idOf, rosterAtApproval } from '../../../../src/governance/teams/roster.ts';
 import type { Proposal, Vote } from '../../../../src/modules/proposals/types.ts';
@@ -51,6 +57,6 @@ function countedApprovals(proposal: Proposal, votes: readonly Vote[]): readonly 
     (vote) => vote.choice === 'approve' && proposal.requirements.some((one) => countsAsApproval(proposal, one, vote)),
   );
   const valid = counted.filter(({ frozen }) => frozen !== true);
-  if (valid.length === counted.length || proposal.thresholds === undefined) return counted;
+  if (valid.length === counted.length || !countsOnlySignatures(proposal)) return counted;
   return tally({ ...proposal, votes }, () => 1).kind === 'approved' ? valid : counted;
 }

@@ -14,6 +14,7 @@ import { review } from './vote.ts';
 import { grantOf } from '../../../../src/modules/access/coverage.ts';
 import { submitAndPrint } from '../../core/chain/submit-and-print.ts';
 import { closeAccess } from '../../emergency/close-access.ts';
+import { countsOnlySignatures } from '../../../../src/governance/author.ts';
 
 export interface ClaimOptions extends SigningOptions, PagerOptions {
   /** Shows every diff, however many there are. */
@@ -61,7 +62,7 @@ async function claimOne(session: Session, identity: Identity, id: number, option
   );
   // Marks of a frozen key are gone, but their numbers cannot be used again for a day.
   const sequence = Math.max(terminal.nowMs(), ...own.map((mark) => mark.sequence + 1));
-  const terms = reviewed === undefined || proposal.thresholds === undefined ? {} : { termsHash: reviewed.termsHash };
+  const terms = reviewed === undefined || !countsOnlySignatures(proposal) ? {} : { termsHash: reviewed.termsHash };
   const content = { kind: 'claim', proposal: id, sequence, claim: isClaim, ...terms } as const;
   await submitAndPrint(session, identity, options, content, name, outcome);
 }

@@ -14,7 +14,7 @@ import { newestVersionFirst } from '../../../../src/execution/resource-version.t
 import { isFormOf, storedResults, type ApprovedResult } from '../../../../src/modules/admission/results/history.ts';
 import { objectStateOf, type ObjectState } from '../../../../src/modules/admission/results/reviewed-base.ts';
 import { isIncomparable, newestRequest } from '../../../../src/modules/admission/results/witnessed.ts';
-import { changesOf } from '../../../../src/modules/proposals/details.ts';
+import { changesOf, hasReviewedBases } from '../../../../src/modules/proposals/details.ts';
 import type { Proposal, ProposedChange } from '../../../../src/modules/proposals/types.ts';
 import type { BindingMode } from '../../../../src/types/change.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
@@ -75,7 +75,7 @@ export function checkedBases(
 ): Promise<readonly CheckedBase[]> {
   const isWaiting = proposal.state === 'OPEN' || (proposal.state === 'APPROVED' && proposal.unused === 'READY');
   const all = details === undefined || !isWaiting ? [] : changesOf(details, sha256);
-  return basesOf(session, identity, { ...proposal, hasReviews: proposal.reviews !== undefined }, all, bodies, uses);
+  return basesOf(session, identity, { ...proposal, hasReviews: hasReviewedBases(proposal) }, all, bodies, uses);
 }
 
 /** The same for what its author is about to propose. */

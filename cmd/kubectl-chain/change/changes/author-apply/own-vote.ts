@@ -1,4 +1,4 @@
-import { isSamePerson } from '../../../../../src/governance/author.ts';
+import { isSamePerson, countsOnlySignatures } from '../../../../../src/governance/author.ts';
 import { idOf } from '../../../../../src/governance/teams/roster.ts';
 import { signAndSubmit, type Identity } from '../../../core/chain/identity.ts';
 import type { Session } from '../../../core/chain/session.ts';
@@ -42,12 +42,15 @@ export async function proposalsToSign(
 /** The claim comes first, because it may exclude the author from the vote. */
 export async function signAsAuthor(session: Session, identity: Identity, terms: Terms): Promise<void> {
   const { terminal, reader } = session;
-  const { id, thresholds } = terms.proposal;
+  const { id } = terms.proposal;
   const standing = async () => standingOf(await loadProposal(reader, id, false), identity);
   try {
     if ((await standing()).lacksClaim) {
       const claim = { kind: 'claim', proposal: id, sequence: terminal.nowMs(), claim: true } as const;
-      await signAndSubmit(session, identity, { ...claim, ...(thresholds && { termsHash: terms.termsHash }) });
+      await signAndSubmit(session, identity, {
+        ...claim,
+        ...(countsOnlySignatures(terms.proposal) && { termsHash: terms.termsHash }),
+      });
       terminal.stdout(`proposal/${id} claimed\n`);
     }
     const { isAuthor, lacksVote } = await standing();
