@@ -61,7 +61,7 @@ export { hasStatedTraits } from './traits.ts';
 export { isEviction } from '../governance/effects.ts';
 export { isObservedOnly, reachOf } from './reach.ts';
 export { replayRequest } from './diff/replay.ts';
-export { admissionUidOf, decodeReview, type DecodedReview, type Review } from './review.ts';
+export { admissionUidOf, decodeReview, type DecodedAdmissionReview, type Review } from './review.ts';
 export {
   RECORD_HOOK,
   webhookConfiguration,

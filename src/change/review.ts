@@ -42,7 +42,7 @@ export interface Review {
 }
 
 /** True if the request had no name, like one DELETE of a deletecollection. */
-export interface DecodedReview extends Review {
+export interface DecodedAdmissionReview extends Review {
   readonly unnamed: boolean;
 }
 
@@ -50,7 +50,7 @@ export interface DecodedReview extends Review {
 const OPERATIONS: readonly Operation[] = ['CREATE', 'UPDATE', 'DELETE', 'CONNECT'];
 
 /** A whole AdmissionReview from its bytes. Throws CODEC_ and CHANGE_ codes only. */
-export function decodeReview(bytes: Uint8Array): DecodedReview {
+export function decodeReview(bytes: Uint8Array): DecodedAdmissionReview {
   const review = object(parseJson(bytes), '');
   if (review['apiVersion'] !== 'admission.k8s.io/v1') throw shape('apiVersion', 'admission.k8s.io/v1');
   if (review['kind'] !== 'AdmissionReview') throw shape('kind', 'AdmissionReview');
@@ -64,11 +64,11 @@ export function admissionUidOf(bytes: Uint8Array): string {
 }
 
 /** The `request` member of an AdmissionReview. */
-export function decodeRequest(json: Json): DecodedReview {
+export function decodeRequest(json: Json): DecodedAdmissionReview {
   return decode({ request: json });
 }
 
-function decode(whole: JsonObject): DecodedReview {
+function decode(whole: JsonObject): DecodedAdmissionReview {
   const request = object(member(whole, 'request'), 'request');
   const operation = OPERATIONS.find((known) => known === request['operation']);
   if (operation === undefined) throw shape('request.operation', OPERATIONS.join(' or '));
@@ -87,7 +87,7 @@ function decode(whole: JsonObject): DecodedReview {
   const requestName = text(request, 'name', 'request.', OBJECT_NAME_CHARS_MAX);
   const subject = objects.object ?? objects.oldObject;
   const unknown = unknownFields(whole, operation);
-  const review: DecodedReview = {
+  const review: DecodedAdmissionReview = {
     admissionUid: requiredText(request, 'uid', 'request.', UID_CHARS_MAX),
     operation,
     group: text(resource, 'group', 'request.resource.', NAME_CHARS_MAX),

@@ -40,7 +40,7 @@ export function attestedTraits(
   const isHarmless =
     isMutator(review) && keepsBehaviour(sides, (match) => reachesAny(mutableEntries(cluster, policies), [match]));
   return {
-    ...(traits.secretType === HELM_RELEASE && namesOtherRelease(review, sides[1]) ? {} : traits),
+    ...(traits.secretType === HELM_RELEASE && namesOtherHelmRelease(review, sides[1]) ? {} : traits),
     ...(isStatusReport(review, sides) && { trait: 'status-report' }),
     ...(isHarmless && { trait: 'harmless-mutator' }),
     ...(review.hasUserUid && accountOf(review.user) && { credential: 'token' }),
@@ -48,7 +48,7 @@ export function attestedTraits(
 }
 
 /** Helm finds revisions by this label, but policies and grants go by name. Without its type, such a Secret needs votes. */
-function namesOtherRelease({ name }: Target, secret: JsonObject | null | undefined): boolean {
+function namesOtherHelmRelease({ name }: Target, secret: JsonObject | null | undefined): boolean {
   return !['', helmReleaseIn(name)].includes(textAt(secret ?? undefined, 'metadata', 'labels', 'name'));
 }
 

@@ -1,13 +1,13 @@
 export {
-  copyStore,
-  type NewStore,
-  openStore,
-  openStoreForReading,
+  copyDatabase,
+  type NewDatabase,
+  openDatabase,
+  openDatabaseForReading,
   repairCompleteMarker,
   repairFolder,
   restoreMarker,
 } from './open-store.ts';
-export { databaseFolder, Store, type CommittedBlock } from './store.ts';
+export { databaseFolder, NodeDatabase, type CommittedBlock } from './store.ts';
 export { LocalValues } from './lmdb/local.ts';
 export { Table, type Write as TableWrite } from './lmdb/table.ts';
 export { ProcessLock } from './lmdb/process-lock.ts';
@@ -19,4 +19,4 @@ export { Spool } from './spool/spool.ts';
 export type { Disk } from './wal/disk.ts';
 export { nodeDisk } from './wal/node-disk.ts';
 export { openWal, type OpenWalOptions } from './wal/open.ts';
-export { checkStore, type LedgerFunctions, type Problem, type ProblemCode } from './integrity.ts';
+export { checkDatabase, type LedgerFunctions, type Problem, type ProblemCode } from './integrity.ts';

@@ -6,7 +6,7 @@ import { chunkProblems } from './lmdb/chunk-check.ts';
 import { hashKey, leafOf, stateSpaces, u48Bytes } from './lmdb/key.ts';
 import { decodeRun } from './lmdb/run-record.ts';
 import type { HistoryGap } from './lmdb/spaces.ts';
-import type { Store } from './store.ts';
+import type { NodeDatabase } from './store.ts';
 import type { AppState } from '../types/chain.ts';
 import type { Hash } from '../types/brand.ts';
 import type { TreeSource } from '../ports/state.ts';
@@ -71,7 +71,11 @@ type OnProgress = (step: string, done: number, total: number) => void;
  * reading and hashing it. The database must be open for reading only, so that the node can keep running. Records that are missing because of a known
  * history gap are not problems.
  */
-export function* checkStore(store: Store, ledger: LedgerFunctions, progress?: OnProgress): Generator<Problem> {
+export function* checkDatabase(
+  store: NodeDatabase,
+  ledger: LedgerFunctions,
+  progress?: OnProgress,
+): Generator<Problem> {
   yield* checkHeights(store, ledger, progress);
   const last = stateAt(store, store.lastHeight());
   const size = typeof last === 'object' ? last.logSize : 0;
@@ -85,7 +89,7 @@ export function* checkStore(store: Store, ledger: LedgerFunctions, progress?: On
   yield* checkNumbers(store);
 }
 
-function* checkHeights(store: Store, ledger: LedgerFunctions, progress?: OnProgress): Generator<Problem> {
+function* checkHeights(store: NodeDatabase, ledger: LedgerFunctions, progress?: OnProgress): Generator<Problem> {
   const last = store.lastHeight();
   if (last < 0) return;
   const first = stateAt(store, 0) === undefined ? 1 : 0;
@@ -119,7 +123,12 @@ function* checkHeights(store: Store, ledger: LedgerFunctions, progress?: OnProgr
   }
 }
 
-function* checkBlock(store: Store, ledger: LedgerFunctions, height: number, state: AppState): Generator<Problem> {
+function* checkBlock(
+  store: NodeDatabase,
+  ledger: LedgerFunctions,
+  height: number,
+  state: AppState,
+): Generator<Problem> {
   const where = `height ${height}`;
   const id = store.blockId(height) as Hash;
   const bytes = attempt(() => store.block(height));
@@ -143,7 +152,7 @@ function* checkBlock(store: Store, ledger: LedgerFunctions, height: number, stat
   yield* checkCertificate(store, ledger, height, id);
 }
 
-function* checkCertificate(store: Store, ledger: LedgerFunctions, height: number, id: Hash): Generator<Problem> {
+function* checkCertificate(store: NodeDatabase, ledger: LedgerFunctions, height: number, id: Hash): Generator<Problem> {
   const where = `height ${height}`;
   const bytes = store.certificate(height);
   if (bytes === undefined) {
@@ -161,7 +170,12 @@ function* checkCertificate(store: Store, ledger: LedgerFunctions, height: number
   }
 }
 
-function* checkLeaves(store: Store, ledger: LedgerFunctions, size: number, progress?: OnProgress): Generator<Problem> {
+function* checkLeaves(
+  store: NodeDatabase,
+  ledger: LedgerFunctions,
+  size: number,
+  progress?: OnProgress,
+): Generator<Problem> {
   let next = 0;
   for (const [key] of entriesOf(store, 'leaf')) {
     const index = leafOf(key);
@@ -185,7 +199,7 @@ function* checkLeaves(store: Store, ledger: LedgerFunctions, size: number, progr
   yield* missingLeaves(store, next, size);
 }
 
-function* missingLeaves(store: Store, from: number, to: number): Generator<Problem> {
+function* missingLeaves(store: NodeDatabase, from: number, to: number): Generator<Problem> {
   const { gap } = store;
   if (gap === null) return yield* missing('LEAF_MISSING', 'leaf', from, to);
   yield* missing('LEAF_MISSING', 'leaf', from, Math.min(to, leavesThrough(store, gap)));
@@ -193,7 +207,7 @@ function* missingLeaves(store: Store, from: number, to: number): Generator<Probl
 }
 
 /** A subtree over leaves of a gap is stored only where the right edge of the log needs it. */
-function* missingNodes(store: Store, level: number, from: number, to: number): Generator<Problem> {
+function* missingNodes(store: NodeDatabase, level: number, from: number, to: number): Generator<Problem> {
   const { gap } = store;
   const what = `node ${level}/`;
   if (gap === null) return yield* missing('NODE_MISSING', what, from, to);
@@ -201,13 +215,18 @@ function* missingNodes(store: Store, level: number, from: number, to: number): G
   yield* missing('NODE_MISSING', what, Math.max(from, Math.ceil(gap.fromLeaf / 2 ** level)), to);
 }
 
-function leavesThrough(store: Store, { through }: HistoryGap): number {
+function leavesThrough(store: NodeDatabase, { through }: HistoryGap): number {
   const state = stateAt(store, through);
   return typeof state === 'object' ? state.logSize : 0;
 }
 
 /** Nodes are sorted by level, then index; of level l there are floor(size / 2^l). */
-function* checkNodes(store: Store, ledger: LedgerFunctions, size: number, progress?: OnProgress): Generator<Problem> {
+function* checkNodes(
+  store: NodeDatabase,
+  ledger: LedgerFunctions,
+  size: number,
+  progress?: OnProgress,
+): Generator<Problem> {
   let level = 0;
   let next = 0;
   for (const [key, hash] of entriesOf(store, 'node')) {
@@ -238,7 +257,7 @@ function* checkNodes(store: Store, ledger: LedgerFunctions, size: number, progre
   }
 }
 
-function* checkState(store: Store, ledger: LedgerFunctions, state: AppState | undefined): Generator<Problem> {
+function* checkState(store: NodeDatabase, ledger: LedgerFunctions, state: AppState | undefined): Generator<Problem> {
   let undecodable = false;
   for (const [key] of entriesOf(store, stateSpaces[store.liveSpace])) {
     const bucket = (key[1] as number) * 256 + (key[2] as number);
@@ -257,7 +276,7 @@ function* checkState(store: Store, ledger: LedgerFunctions, state: AppState | un
 }
 
 /** The state on which the missing heights of a gap will be executed. */
-function* checkHistoryState(store: Store, ledger: LedgerFunctions): Generator<Problem> {
+function* checkHistoryState(store: NodeDatabase, ledger: LedgerFunctions): Generator<Problem> {
   const { gap } = store;
   const before = gap === null ? undefined : stateAt(store, gap.through);
   if (gap === null || typeof before !== 'object') return;
@@ -268,7 +287,7 @@ function* checkHistoryState(store: Store, ledger: LedgerFunctions): Generator<Pr
   yield { code: 'STATE_ROOT_MISMATCH', where: `height ${gap.through}`, detail };
 }
 
-function* checkIndexes(store: Store, size: number): Generator<Problem> {
+function* checkIndexes(store: NodeDatabase, size: number): Generator<Problem> {
   for (const [key] of entriesOf(store, 'index')) {
     const leaf = leafOf(key);
     if (leaf < size) continue;
@@ -289,7 +308,7 @@ function* checkIndexes(store: Store, size: number): Generator<Problem> {
   }
 }
 
-function* checkBodies(store: Store, progress?: OnProgress): Generator<Problem> {
+function* checkBodies(store: NodeDatabase, progress?: OnProgress): Generator<Problem> {
   for (const hash of store.bodyHashes()) {
     // Hashes are spread evenly, so one tells how far this is.
     progress?.('checking contents', Number.parseInt(hash.slice(0, 4), 16), 2 ** 16);
@@ -301,7 +320,7 @@ function* checkBodies(store: Store, progress?: OnProgress): Generator<Problem> {
     if (!store.hasBody(hash)) yield { code: 'BODY_INCOMPLETE', where: `body ${hash}`, detail };
 }
 
-function bodyProblem(store: Store, hash: Hash): Omit<Problem, 'where'> | undefined {
+function bodyProblem(store: NodeDatabase, hash: Hash): Omit<Problem, 'where'> | undefined {
   const { failure } = attempt(() => store.bodyInfo(hash));
   if (failure !== undefined) return { code: 'BODY_INCOMPLETE', detail: failure };
   const bytes = store.getBody(hash);
@@ -312,7 +331,7 @@ function bodyProblem(store: Store, hash: Hash): Omit<Problem, 'where'> | undefin
   return found === hash ? undefined : { code: 'BODY_MISMATCH', detail: `its bytes hash to ${found}` };
 }
 
-function* checkRuns(store: Store): Generator<Problem> {
+function* checkRuns(store: NodeDatabase): Generator<Problem> {
   for (const [key, run] of entriesOf(store, 'run')) {
     const { rows, isWhole } = decodeRun(Buffer.from(run));
     if (isWhole && rows[0]?.[0] === key.toString('latin1', 1)) continue;
@@ -324,7 +343,7 @@ function* checkRuns(store: Store): Generator<Problem> {
   }
 }
 
-function* checkNumbers(store: Store): Generator<Problem> {
+function* checkNumbers(store: NodeDatabase): Generator<Problem> {
   const known = Object.values(buckets).map((bucket) => bucket.number);
   for (let number = 0; number < 256; number++) {
     if (known.includes(number as (typeof known)[number])) continue;
@@ -334,7 +353,7 @@ function* checkNumbers(store: Store): Generator<Problem> {
   }
 }
 
-function entriesOf(store: Store, bucket: BucketName): Generator<readonly [Buffer, Uint8Array]> {
+function entriesOf(store: NodeDatabase, bucket: BucketName): Generator<readonly [Buffer, Uint8Array]> {
   const { number } = buckets[bucket];
   return store.table.entries({ from: Buffer.from([number]), to: upperBound(number) });
 }
@@ -354,7 +373,7 @@ function countAt(size: number, level: number): number {
   return Math.floor(size / 2 ** level);
 }
 
-function stateAt(store: Store, height: number): AppState | string | undefined {
+function stateAt(store: NodeDatabase, height: number): AppState | string | undefined {
   const { value, failure } = attempt(() => store.state(height));
   return failure ?? value;
 }

@@ -9,7 +9,7 @@ import { looksCut, requireReadable } from './lmdb/readable.ts';
 import { requireKnownSchema, SCHEMA, schemaOf, schemaWrite } from './lmdb/schema.ts';
 import { syncDirectory } from '../files/sync-directory.ts';
 import { Table, type Write } from './lmdb/table.ts';
-import { databaseFolder, Store } from './store.ts';
+import { databaseFolder, NodeDatabase } from './store.ts';
 import type { Hash } from '../types/brand.ts';
 
 /**
@@ -26,7 +26,7 @@ const openingMarker = 'opening';
 const freeBytesMin = 256 * 1024;
 const chainKey = nameKey('meta', 'chain');
 
-export interface NewStore {
+export interface NewDatabase {
   readonly chain: Hash;
   /** Node-local values that are written in the first transaction of a new database. */
   readonly local?: readonly (readonly [name: string, value: Uint8Array])[];
@@ -37,7 +37,7 @@ export interface NewStore {
  * STORE_SCHEMA_NEWER, STORE_PERMISSION, STORE_NOT_A_FOLDER, STORE_FULL, STORE_DAMAGED or STORE_IO, and then leaves no lock behind. Call `opened()` of
  * the database after reading what you need: if the process ends before that, the next start checks the whole store first.
  */
-export async function openStore(dataDir: string, options: NewStore): Promise<Store> {
+export async function openDatabase(dataDir: string, options: NewDatabase): Promise<NodeDatabase> {
   prepareFolder(dataDir);
   const lock = await ProcessLock.take(dataDir);
   const path = join(dataDir, databaseFolder);
@@ -53,7 +53,7 @@ export async function openStore(dataDir: string, options: NewStore): Promise<Sto
       onOpened();
       lock.release();
     };
-    const store = await openStoreOver(table, { dir: dataDir, ...options, onOpened, onClose });
+    const store = await openDatabaseOver(table, { dir: dataDir, ...options, onOpened, onClose });
     syncDirectory(dataDir);
     syncDirectory(join(dataDir, databaseFolder));
     return store;
@@ -65,23 +65,23 @@ export async function openStore(dataDir: string, options: NewStore): Promise<Sto
   }
 }
 
-/** Creates a database over an open table that is empty or belongs to this chain. Throws the same errors as `openStore`; the table stays open then. */
-export async function openStoreOver(
+/** Creates a database over an open table that is empty or belongs to this chain. Throws the same errors as `openDatabase`; the table stays open then. */
+export async function openDatabaseOver(
   table: Table,
-  options: NewStore & { readonly dir: string; readonly onOpened?: () => void; readonly onClose: () => void },
-): Promise<Store> {
+  options: NewDatabase & { readonly dir: string; readonly onOpened?: () => void; readonly onClose: () => void },
+): Promise<NodeDatabase> {
   const created = await prepareTable(table, options.dir, options);
-  return new Store({ ...options, created, table });
+  return new NodeDatabase({ ...options, created, table });
 }
 
 /**
  * Opens an existing store for reading, also while a node uses it. It takes no lock and writes nothing. Without `chain`, it uses the chain of the
  * directory. `whole` reads all data first, in a child process. Throws STORE_NOT_FOUND or STORE_DAMAGED.
  */
-export async function openStoreForReading(
+export async function openDatabaseForReading(
   dataDir: string,
   options: { readonly chain?: Hash; readonly whole?: boolean } = {},
-): Promise<Store> {
+): Promise<NodeDatabase> {
   const path = join(dataDir, databaseFolder);
   if (existsSync(dataDir) && !statSync(dataDir).isDirectory())
     throw new ChainError('STORE_NOT_A_FOLDER', { path: dataDir });
@@ -93,7 +93,7 @@ export async function openStoreForReading(
     if (chain === undefined) throw new ChainError('STORE_NOT_FOUND', { dir: dataDir });
     requireKnownSchema(table);
     assertChain(dataDir, options.chain ?? chain, chain);
-    return new Store({ dir: dataDir, chain, created: false, table, onClose: () => {} });
+    return new NodeDatabase({ dir: dataDir, chain, created: false, table, onClose: () => {} });
   } catch (error) {
     await table.close();
     throw storeFailure(dataDir, 'open', error);
@@ -104,7 +104,7 @@ export async function openStoreForReading(
  * Copies all synced data of `dataDir` to the data directory `to`, which must not exist. A node may be using `dataDir`. Throws STORE_NOT_FOUND,
  * STORE_FULL, STORE_DAMAGED or STORE_IO.
  */
-export async function copyStore(dataDir: string, to: string): Promise<void> {
+export async function copyDatabase(dataDir: string, to: string): Promise<void> {
   const from = join(dataDir, databaseFolder);
   if (!existsSync(join(from, 'data.mdb'))) throw new ChainError('STORE_NOT_FOUND', { dir: dataDir });
   const folder = join(to, databaseFolder);
@@ -144,7 +144,7 @@ function prepareFolder(dataDir: string): void {
 }
 
 /** Returns true if the table was empty: then it gets the schema and the chain in one transaction. */
-async function prepareTable(table: Table, dataDir: string, { chain, local = [] }: NewStore): Promise<boolean> {
+async function prepareTable(table: Table, dataDir: string, { chain, local = [] }: NewDatabase): Promise<boolean> {
   if (schemaOf(table) === undefined) {
     const first: Write[] = local.map(([name, value]) => [localKey(name), value]);
     await table.write([schemaWrite(SCHEMA.first), [chainKey, Buffer.from(chain, 'ascii')], ...first]);

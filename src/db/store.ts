@@ -38,10 +38,10 @@ export interface CommittedBlock {
  * Commits become durable in order; under load many share one sync (see lmdb/table.ts). After a failed write the database refuses every further one with
  * the same error.
  */
-export class Store implements TreeSource {
+export class NodeDatabase implements TreeSource {
   readonly dir: string;
   readonly chain: Hash;
-  /** True if openStore created this store. */
+  /** True if openDatabase created this store. */
   readonly created: boolean;
   readonly local: LocalValues;
   readonly table: Table;

@@ -21,7 +21,7 @@ export function effectsOf(change: ChangeAttributes): readonly ChangeAttributes[]
   const ofObject = { ...change, subresource: '' };
   const asDelete = { ...ofObject, operation: 'DELETE' as const };
   if (isEviction(change)) return [change, asDelete];
-  if (isBinding(change)) return [change, { ...ofObject, resource: 'pods', operation: 'UPDATE' }];
+  if (isPodBinding(change)) return [change, { ...ofObject, resource: 'pods', operation: 'UPDATE' }];
   if (change.operation !== 'UPDATE') return [change];
   const writesMetadata = change.subresource !== '' && pathsFit(METADATA_PATHS, change, 'some path');
   const isEnding = pathsFit([...OWNER_PATHS, ...endingPathsOf(change)], change, 'some path');
@@ -51,7 +51,7 @@ function bareName(name: string): string {
   return (parts.length > 2 ? parts[1] : parts[0]) ?? '';
 }
 
-function isBinding({ operation, group, resource, subresource }: ChangeAttributes): boolean {
+function isPodBinding({ operation, group, resource, subresource }: ChangeAttributes): boolean {
   if (operation !== 'CREATE' || group !== '') return false;
   return (resource === 'pods' && subresource === 'binding') || (resource === 'bindings' && subresource === '');
 }

@@ -26,7 +26,7 @@ export function validateGenesis(genesis: Genesis, isRegistrableKey: IsRegistrabl
   checkValidators(genesis);
   checkKeys(genesis, isRegistrableKey);
   checkClusters(genesis);
-  checkBindings(genesis);
+  checkUserBindings(genesis);
   const policies = new FirstSeen();
   genesis.policies.forEach((policy, i) => {
     checkLabel(`/policies/${i}/name`, policy.name);
@@ -212,7 +212,7 @@ function checkHooks(path: string, hooks: Genesis['clusters'][number]['hooks'], k
   });
 }
 
-function checkBindings({ bindings, clusters, orgs }: Genesis): void {
+function checkUserBindings({ bindings, clusters, orgs }: Genesis): void {
   const organisations = new Map<string, Organisation>(orgs.map((org) => [org.name, org]));
   const known = new Set(organisations.keys());
   const clusterNames = new Set<string>(clusters.map((cluster) => cluster.name));

@@ -30,7 +30,7 @@ import type {
   RecordPage,
   RecordQuery,
 } from '../ports/api-backend.ts';
-import { lackedHeights, type HistoryGap, type Store } from '../db/index.ts';
+import { lackedHeights, type HistoryGap, type NodeDatabase } from '../db/index.ts';
 import type { ClusterId, Hash, OrgId } from '../types/brand.ts';
 import type { Certificate, Member } from '../types/chain.ts';
 import type { Json } from '../types/json.ts';
@@ -55,7 +55,7 @@ const draftLifeMs = 3_600_000;
 interface Deps {
   readonly genesis: LoadedGenesis;
   readonly org: OrgId;
-  readonly store: Store;
+  readonly store: NodeDatabase;
   readonly reader: Application & LedgerReader;
   readonly lastCertificate: () => Certificate | null;
   readonly submitter: Submitter;
@@ -143,7 +143,7 @@ export class NodeApiBackend implements ApiBackend {
   }
 
   /** Throws HISTORY_NOT_HERE if the value may belong to a block that is not fetched yet. */
-  #stored(read: (store: Store) => Uint8Array | undefined): Uint8Array | undefined {
+  #stored(read: (store: NodeDatabase) => Uint8Array | undefined): Uint8Array | undefined {
     const { store } = this.#deps;
     const value = read(store);
     if (value === undefined && store.gap !== null) throw notHere(store.gap);

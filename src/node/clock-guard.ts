@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Store } from '../db/index.ts';
+import type { NodeDatabase } from '../db/index.ts';
 import { ChainError } from '../errors/chain-error.ts';
 import { apiServerTimeMs } from '../kube/server-time.ts';
 import type { Condition } from '../notify/conditions.ts';
@@ -25,7 +25,7 @@ interface Deps {
   readonly isNeeded: () => boolean;
   /** Undefined if it does not answer. */
   readonly apiServerTimeMs: () => Promise<number | undefined>;
-  readonly local: Pick<Store['local'], 'json' | 'save'>;
+  readonly local: Pick<NodeDatabase['local'], 'json' | 'save'>;
   /** The clock of the running node has jumped. The node must stop, because its timers, files and signatures go by that clock too. */
   readonly onJump: (jump: Jump) => void;
 }

@@ -14,7 +14,7 @@ import { FINDING_KINDS, type Finding } from '../modules/findings/types.ts';
 import type { CheckName, ObserverStatus } from '../types/observing.ts';
 import type { ObservationPayload, ObservedResult } from '../modules/admission/types.ts';
 import { SINCE_VERSION } from '../types/rules.ts';
-import type { Store } from '../db/index.ts';
+import type { NodeDatabase } from '../db/index.ts';
 import { ObservedApprovals } from '../observer/drift/observed-approvals.ts';
 import { policiesOf } from '../views/current-policies.ts';
 import { nodesOfCluster, type Bodies } from '../replica/bodies.ts';
@@ -69,7 +69,7 @@ export class ObserverService {
   readonly #deps: Deps;
   readonly #health: DetectorHealth;
   readonly #policies: ReturnType<typeof policiesOf>;
-  readonly #local: Store['local'];
+  readonly #local: NodeDatabase['local'];
   #observer: RunningObserver | undefined;
   #timer: NodeJS.Timeout | undefined;
   #isStopped = false;
@@ -337,7 +337,7 @@ function checkLogged(outcome: SubmitOutcome, what: string): void {
 }
 
 /** Where this node stores what it knows about a cluster. */
-function localOf({ local }: Pick<Store, 'local'>, cluster: ClusterSettings | undefined): Store['local'] {
+function localOf({ local }: Pick<NodeDatabase, 'local'>, cluster: ClusterSettings | undefined): NodeDatabase['local'] {
   if (cluster === undefined || !isObserving(cluster)) return local;
   const first = local.text(firstName);
   if (first === undefined) local.save(firstName, cluster.name);

@@ -5,7 +5,7 @@ import { auditKey } from '../schema/audit-keys.ts';
 import { VALIDATORS_MAX } from '../schema/limits.ts';
 import type { LogLeaf, RecordFilter, RecordPage, RecordQuery } from '../ports/api-backend.ts';
 import type { ApplicationInfo } from '../ports/application.ts';
-import type { Store } from '../db/index.ts';
+import type { NodeDatabase } from '../db/index.ts';
 import type { ClusterId } from '../types/brand.ts';
 
 const observationsOfRecordMax = VALIDATORS_MAX;
@@ -14,7 +14,7 @@ const pageBytesMax = 4 * 1024 * 1024;
 
 /** The records that a query finds. Throws API_BAD_PARAMETER. */
 export async function recordPage(
-  store: Store,
+  store: NodeDatabase,
   { height, state: { logSize } }: ApplicationInfo,
   query: RecordQuery,
 ): Promise<RecordPage> {
@@ -61,7 +61,7 @@ export async function recordPage(
 
 /** Leaf indexes, newest first; each filter is one index. */
 function find(
-  store: Store,
+  store: NodeDatabase,
   { filter, sinceMs, untilMs, before, limit }: RecordQuery,
   height: number,
   logSize: number,
@@ -75,7 +75,7 @@ function find(
 }
 
 /** First leaf of the first block whose time is `timeMs` or later; the size of the log if there is none. */
-function firstLeafAt(store: Store, timeMs: number, height: number): number {
+function firstLeafAt(store: NodeDatabase, timeMs: number, height: number): number {
   let low = 1;
   let high = height + 1;
   while (low < high) {
@@ -91,7 +91,7 @@ function firstLeafAt(store: Store, timeMs: number, height: number): number {
 
 /** All leaves except those of blocks, which have no record. */
 function transactionsBelow(
-  store: Store,
+  store: NodeDatabase,
   { before, from, limit }: { before: number; from: number; limit: number },
 ): number[] {
   const found: number[] = [];

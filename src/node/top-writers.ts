@@ -1,4 +1,4 @@
-import type { Store } from '../db/index.ts';
+import type { NodeDatabase } from '../db/index.ts';
 import type { VolumeStatus } from '../ports/api-backend.ts';
 import { payloadOf, recordAt } from '../views/stored-leaf.ts';
 
@@ -9,7 +9,7 @@ const WRITERS_MAX = 3;
 const GOLDEN_RATIO = (Math.sqrt(5) - 1) / 2;
 
 /** The users with the most writes among the leaves `[from, to)`. */
-export function topWriters(store: Pick<Store, 'readLeaf'>, from: number, to: number): VolumeStatus['writers'] {
+export function topWriters(store: Pick<NodeDatabase, 'readLeaf'>, from: number, to: number): VolumeStatus['writers'] {
   const count = to - from;
   const users = Array.from({ length: Math.min(count, LEAVES_READ_MAX) }, (_, i) =>
     usersAt(store, from + (count <= LEAVES_READ_MAX ? i : Math.floor(((i * GOLDEN_RATIO) % 1) * count))),
@@ -20,7 +20,7 @@ export function topWriters(store: Pick<Store, 'readLeaf'>, from: number, to: num
     .slice(0, WRITERS_MAX);
 }
 
-function usersAt(store: Pick<Store, 'readLeaf'>, index: number): readonly string[] {
+function usersAt(store: Pick<NodeDatabase, 'readLeaf'>, index: number): readonly string[] {
   const record = recordAt(store, index);
   const payload = record && payloadOf(record);
   if (payload?.kind === 'mutation') return [payload.attestation.attributes.user];

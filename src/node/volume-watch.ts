@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { storeDirOf, type NodeConfig } from '../config/config.ts';
-import { databaseFolder, type Store } from '../db/index.ts';
+import { databaseFolder, type NodeDatabase } from '../db/index.ts';
 import { diskSpaceAt, fileBytes, quantityText } from '../files/disk-space.ts';
 import { lastBackupMs } from '../files/last-backup.ts';
 import { removeAbandonedScratch } from '../files/scratch-dir.ts';
@@ -20,7 +20,7 @@ const RECOUNT_GROWTH = 0.1;
 
 interface Deps {
   readonly config: Pick<NodeConfig, 'org' | 'dataDir' | 'backup'>;
-  readonly store: Pick<Store, 'local' | 'readLeaf'>;
+  readonly store: Pick<NodeDatabase, 'local' | 'readLeaf'>;
   readonly chain: () => { readonly logSize: number; readonly validators: number };
   readonly now: () => number;
   readonly warn: (message: string, details: object) => void;

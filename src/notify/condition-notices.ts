@@ -1,4 +1,4 @@
-import type { Store } from '../db/index.ts';
+import type { NodeDatabase } from '../db/index.ts';
 import { DAY_MS, type Condition } from './conditions.ts';
 import type { LocalEvent } from './payload.ts';
 
@@ -17,12 +17,12 @@ interface Told {
 
 /** What one receiver has not heard about the conditions of this node, or should be reminded of. */
 export class ConditionNotices {
-  readonly #local: Pick<Store['local'], 'json' | 'save'>;
+  readonly #local: Pick<NodeDatabase['local'], 'json' | 'save'>;
   readonly #name: string;
   readonly #told: Map<string, Told>;
   readonly #missingSinceMs = new Map<string, number>();
 
-  constructor(local: Pick<Store['local'], 'json' | 'save'>, name: string) {
+  constructor(local: Pick<NodeDatabase['local'], 'json' | 'save'>, name: string) {
     this.#local = local;
     this.#name = name;
     this.#told = new Map(local.json<[string, Told][]>(name));

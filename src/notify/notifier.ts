@@ -1,7 +1,7 @@
 import { addressOf, type Receiver } from '../config/receiver.ts';
 import { nativeBackend } from '../crypto/index.ts';
 import { toHex, utf8Encode } from '../codec/index.ts';
-import type { Store } from '../db/index.ts';
+import type { NodeDatabase } from '../db/index.ts';
 import type { Hash, OrgId } from '../types/brand.ts';
 import { ConditionNotices } from './condition-notices.ts';
 import type { Condition } from './conditions.ts';
@@ -21,7 +21,7 @@ interface Deps {
   readonly org: OrgId;
   readonly reader: NoticeReader;
   readonly detailsOf: LocalDetails;
-  readonly local: Pick<Store['local'], 'json' | 'save'>;
+  readonly local: Pick<NodeDatabase['local'], 'json' | 'save'>;
   /** False while the state is old. */
   readonly isCurrent: () => boolean;
   readonly quorum: () => Quorum;

@@ -1,4 +1,4 @@
-import type { Store } from '../db/index.ts';
+import type { NodeDatabase } from '../db/index.ts';
 import type { OrgId } from '../types/brand.ts';
 import type { LocalEvent } from './payload.ts';
 
@@ -20,12 +20,12 @@ interface Outage {
 /** What one receiver has not heard about the quorum. The chain cannot record that it has none, so this is the view of one node. */
 export class QuorumNotices {
   readonly #org: OrgId;
-  readonly #local: Pick<Store['local'], 'json' | 'save'>;
+  readonly #local: Pick<NodeDatabase['local'], 'json' | 'save'>;
   readonly #name: string;
   #outage: Outage | null;
   #seen: { readonly isLost: boolean; readonly sinceMs: number } | undefined;
 
-  constructor(org: OrgId, local: Pick<Store['local'], 'json' | 'save'>, name: string) {
+  constructor(org: OrgId, local: Pick<NodeDatabase['local'], 'json' | 'save'>, name: string) {
     this.#org = org;
     this.#local = local;
     this.#name = name;

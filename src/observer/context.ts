@@ -2,7 +2,7 @@ import type { ClusterOperators, Exclusion, ExclusionSettings } from '../change/i
 import type { ClusterSettings } from '../config/config.ts';
 import type { Policy } from '../governance/policy.ts';
 import type { KubeHttp } from '../kube/kube-http.ts';
-import type { Store } from '../db/index.ts';
+import type { NodeDatabase } from '../db/index.ts';
 import type { OrgId } from '../types/brand.ts';
 import type { ClusterFindings } from './log/cluster-findings.ts';
 import type { GovernedWatches } from './watch/governed-watches.ts';
@@ -15,7 +15,7 @@ export interface DetectorContext {
   /** A function, because the watches are made after the detector that receives their objects. */
   readonly watches: () => Pick<GovernedWatches, 'coverage' | 'closest' | 'allOf' | 'kindOf' | 'resourceOf'>;
   /** What this node stores about the cluster. */
-  readonly local: Store['local'];
+  readonly local: NodeDatabase['local'];
   readonly findings: ClusterFindings;
   /** Policies in force. */
   readonly policies: () => readonly Policy[];

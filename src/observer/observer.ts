@@ -14,7 +14,7 @@ import type { WatchPosition } from './watch/resource-watch.ts';
 import { governsDeletion } from '../governance/match.ts';
 import type { Application } from '../ports/application.ts';
 import type { LedgerReader } from '../ports/ledger-reader.ts';
-import type { Store } from '../db/index.ts';
+import type { NodeDatabase } from '../db/index.ts';
 import type { Hash, LeafIndex, OrgId } from '../types/brand.ts';
 import type { ChangeAttributes, EvictionFacts } from '../types/change.ts';
 import type { CheckName, ObserverStatus } from '../types/observing.ts';
@@ -78,7 +78,7 @@ export interface ObserverDeps extends RecordSources, BypassOutputs {
   readonly org: OrgId;
   readonly reader: LedgerReader & Pick<Application, 'info'>;
   /** What this node stores about the cluster. */
-  readonly local: Store['local'];
+  readonly local: NodeDatabase['local'];
   readonly attestContext: () => AttestContext | undefined;
   readonly approvals: ObservedApprovals;
   /** True if it is on the log. */

@@ -9,7 +9,7 @@ import { isRevealed, resultCommitmentOf } from '../modules/tasks/task.ts';
 import { keyMakerOf } from '../execution/active-config.ts';
 import type { LedgerReader } from '../ports/ledger-reader.ts';
 import { stateDocument } from '../replica/state-document.ts';
-import type { Store } from '../db/index.ts';
+import type { NodeDatabase } from '../db/index.ts';
 import type { ClusterId, Hash, LeafIndex, OrgId } from '../types/brand.ts';
 import type { ChangeAttestation, ChangeAttributes } from '../types/change.ts';
 import type { JsonObject } from '../types/json.ts';
@@ -21,7 +21,7 @@ interface Deps {
   readonly cluster: ClusterId;
   readonly org: OrgId;
   readonly reader: Pick<LedgerReader, 'stateGet' | 'cluster' | 'use'>;
-  readonly local: Pick<Store['local'], 'json' | 'put' | 'delete'>;
+  readonly local: Pick<NodeDatabase['local'], 'json' | 'put' | 'delete'>;
   /** Milliseconds since 1970. */
   readonly now: () => number;
   readonly attestationAt: (leaf: LeafIndex) => ChangeAttestation | undefined;

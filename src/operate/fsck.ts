@@ -5,7 +5,7 @@ import { ChainError } from '../errors/chain-error.ts';
 import { createApplication } from '../state-machine/application.ts';
 import { decodeBlock, decodeCertificate, type LoadedGenesis } from '../ledger/index.ts';
 import type { BlockWrites, TreeSource } from '../ports/state.ts';
-import { checkStore, lackedHeights, openStoreForReading, type Store } from '../db/index.ts';
+import { checkDatabase, lackedHeights, openDatabaseForReading, type NodeDatabase } from '../db/index.ts';
 import { readNodeConfig } from '../config/config.ts';
 import { readGenesis } from './genesis-command.ts';
 import { quorumCheckOf } from './quorum-check.ts';
@@ -36,7 +36,7 @@ interface FsckProblem {
 export async function runFsck(options: FsckOptions): Promise<number> {
   const { dataDir, genesisFile } = pathsOf(options);
   const genesis = await readGenesis(genesisFile);
-  const store = await openStoreForReading(dataDir, { chain: genesis.hash, whole: true });
+  const store = await openDatabaseForReading(dataDir, { chain: genesis.hash, whole: true });
   try {
     const findings: FsckProblem[] = [];
     const second = await checkStoreFolder(dataDir);
@@ -80,15 +80,15 @@ function pathsOf({ config, dataDir, genesis }: FsckOptions): { dataDir: string; 
 }
 
 /** Whoever forges a state could declare a gap, so that its blocks are not executed. */
-function gapProblems({ gap }: Store): readonly FsckProblem[] {
+function gapProblems({ gap }: NodeDatabase): readonly FsckProblem[] {
   if (gap === null) return [];
   const detail = 'the history has a gap here, so the later blocks cannot be executed';
   return [{ code: 'HEIGHT_MISSING', where: `height ${gap.through + 1}`, detail }];
 }
 
-function* problemsOf(store: Store, genesis: LoadedGenesis): Generator<FsckProblem> {
+function* problemsOf(store: NodeDatabase, genesis: LoadedGenesis): Generator<FsckProblem> {
   let isSound = true;
-  for (const problem of checkStore(store, ledgerFunctions)) {
+  for (const problem of checkDatabase(store, ledgerFunctions)) {
     isSound = false;
     yield problem;
   }
@@ -97,7 +97,7 @@ function* problemsOf(store: Store, genesis: LoadedGenesis): Generator<FsckProble
   if (isSound) yield* badExecution(store, genesis);
 }
 
-function* badCertificates(store: Store, genesis: LoadedGenesis): Generator<FsckProblem> {
+function* badCertificates(store: NodeDatabase, genesis: LoadedGenesis): Generator<FsckProblem> {
   const checkQuorum = quorumCheckOf(store, genesis);
   for (let height = 1; height <= store.lastHeight(); height += 1) {
     const bytes = store.certificate(height);
@@ -112,7 +112,7 @@ function* badCertificates(store: Store, genesis: LoadedGenesis): Generator<FsckP
 }
 
 /** Executes every block, beginning with an empty state; stops at the first block with another result. */
-function* badExecution(store: Store, { genesis }: LoadedGenesis): Generator<FsckProblem> {
+function* badExecution(store: NodeDatabase, { genesis }: LoadedGenesis): Generator<FsckProblem> {
   const tree = new ReplayedTree(store);
   const app = createApplication({ genesis, backend: nativeBackend, source: tree, precommitBytes: signBytes });
   for (let height = 1; height <= store.lastHeight(); height += 1) {

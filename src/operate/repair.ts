@@ -14,13 +14,13 @@ import type { Block, Certificate } from '../types/chain.ts';
 import { SINCE_VERSION } from '../types/rules.ts';
 import {
   databaseFolder,
-  openStore,
-  openStoreForReading,
+  openDatabase,
+  openDatabaseForReading,
   ProcessLock,
   repairCompleteMarker,
   repairFolder,
   type Problem,
-  type Store,
+  type NodeDatabase,
 } from '../db/index.ts';
 import { syncDirectory } from '../files/sync-directory.ts';
 import { requireBody } from '../replica/blocks/block-body.ts';
@@ -78,7 +78,7 @@ async function repair(config: NodeConfig, options: RepairOptions): Promise<numbe
   const problem = await firstProblem(options.config);
   if (problem === null) return report(options.output, { height: null, healed: [], ...moved });
   say(`damage: ${problem.text}`);
-  const old = problem.isReadable ? await openStoreForReading(config.dataDir, { chain: genesis.hash }) : null;
+  const old = problem.isReadable ? await openDatabaseForReading(config.dataDir, { chain: genesis.hash }) : null;
   try {
     const { height, healed, bodies } = await rebuild({ config, genesis, old, work, say });
     await old?.close();
@@ -141,7 +141,7 @@ export function problemOf({
 interface Work {
   readonly config: NodeConfig;
   readonly genesis: LoadedGenesis;
-  readonly old: Store | null;
+  readonly old: NodeDatabase | null;
   readonly work: string;
   readonly say: (line: string) => void;
 }
@@ -155,7 +155,7 @@ async function rebuild({
 }: Work): Promise<{ height: number; healed: ReplacedBlock[]; bodies: { kept: number; lost: number } }> {
   mkdirSync(work, { mode: 0o700 });
   const newest = old === null ? undefined : storedSets(old)[0];
-  const store = await openStore(work, { chain: genesis.hash });
+  const store = await openDatabase(work, { chain: genesis.hash });
   const peers = new PeerBlocks(config, genesis.hash, newest?.validators ?? genesis.genesis.validators);
   try {
     const app = createApplication({
@@ -178,8 +178,8 @@ async function rebuild({
 
 interface Replay {
   readonly app: Application;
-  readonly store: Store;
-  readonly old: Store | null;
+  readonly store: NodeDatabase;
+  readonly old: NodeDatabase | null;
   readonly peers: PeerBlocks;
   readonly genesis: LoadedGenesis;
   readonly say: (line: string) => void;
@@ -222,7 +222,7 @@ type Own =
   | { readonly decided: null; readonly reason: string };
 
 function ownBlock(
-  old: Store | null,
+  old: NodeDatabase | null,
   height: number,
   execute: (block: Block, certificate: Certificate) => ExecutedBlock,
 ): Own {
@@ -239,7 +239,7 @@ function ownBlock(
 }
 
 /** The height of the last block. `lastHeight` is that of the last state, which is lower if the newest states are damaged. */
-export function lastOf(old: Store | null): number {
+export function lastOf(old: NodeDatabase | null): number {
   let last = Math.max(0, old?.lastHeight() ?? 0);
   try {
     while ((old?.certificate(last + 1) ?? old?.block(last + 1)) !== undefined) last += 1;
@@ -250,7 +250,7 @@ export function lastOf(old: Store | null): number {
 }
 
 /** Copies bodies that match their hash, and the node-local values. */
-async function copyLocalData(old: Store | null, store: Store): Promise<{ kept: number; lost: number }> {
+async function copyLocalData(old: NodeDatabase | null, store: NodeDatabase): Promise<{ kept: number; lost: number }> {
   let kept = 0;
   let lost = 0;
   try {

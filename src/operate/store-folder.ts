@@ -7,7 +7,7 @@ import type { FolderSummary } from '../etcd/replica/check-folder.ts';
 import { syncDirectory } from '../files/sync-directory.ts';
 import { boundedFence, fenceKey, unboundedFence, walCreatedKey } from '../replica/signing/signing-fence.ts';
 import { forkKey } from '../replica/signing/stored-fork.ts';
-import { copyStore, databaseFolder, LocalValues, requireReadable, Table } from '../db/index.ts';
+import { copyDatabase, databaseFolder, LocalValues, requireReadable, Table } from '../db/index.ts';
 
 const hasStore = (dataDir: string): boolean => existsSync(join(storeDirOf(dataDir), databaseFolder, 'data.mdb'));
 
@@ -46,7 +46,7 @@ export async function repairStoreFolder(
 /** False if there is none. */
 export async function backUpStoreFolder(dataDir: string, out: string): Promise<boolean> {
   if (!hasStore(dataDir)) return false;
-  await copyStore(storeDirOf(dataDir), storeDirOf(out));
+  await copyDatabase(storeDirOf(dataDir), storeDirOf(out));
   return true;
 }
 

@@ -7,7 +7,7 @@ import type { Mesh } from '../net/index.ts';
 import type { Application } from '../ports/application.ts';
 import type { BatchVerifier, CryptoBackend } from '../ports/crypto.ts';
 import type { LedgerReader } from '../ports/ledger-reader.ts';
-import type { Spool, Store } from '../db/index.ts';
+import type { Spool, NodeDatabase } from '../db/index.ts';
 import type { Height } from '../types/brand.ts';
 import type { Certificate } from '../types/chain.ts';
 import { signBytes, verifyCertificate } from '../vote-formats.ts';
@@ -36,7 +36,7 @@ const votesRemembered = 512;
 
 /** What a host has opened in its data directory. */
 export interface Opened {
-  readonly store: Store;
+  readonly store: NodeDatabase;
   readonly createOrdering: CreateOrdering;
   /** Undefined: this node is not configured for CometBFT. */
   readonly createCometBft: CreateExternalEngine | undefined;
@@ -63,7 +63,7 @@ export class ReplicaComponents {
   /** Null: this node knows what it signed. */
   readonly fence: SigningFence | null;
   readonly signatures: Signatures;
-  readonly store: Store;
+  readonly store: NodeDatabase;
   readonly receipts: Receipts;
   readonly readIndex: ReadIndex;
   readonly #options: HostOptions;

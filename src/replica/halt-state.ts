@@ -1,7 +1,7 @@
 import type { Logger } from 'pino';
 import { ChainError } from '../errors/chain-error.ts';
 import type { Application } from '../ports/application.ts';
-import type { Store } from '../db/index.ts';
+import type { NodeDatabase } from '../db/index.ts';
 import type { Height } from '../types/brand.ts';
 import { encodeFork, forkKey, decodeFork } from './signing/stored-fork.ts';
 import type { NodeMetrics } from './metrics.ts';
@@ -9,7 +9,7 @@ import type { Fork, Halt } from './ordering/ordering.ts';
 import { fenceKey, unboundedFence } from './signing/signing-fence.ts';
 
 interface Deps {
-  readonly store: Pick<Store, 'local'>;
+  readonly store: Pick<NodeDatabase, 'local'>;
   readonly metrics: { readonly halted: Pick<NodeMetrics['halted'], 'set'> };
   readonly log: Logger;
   readonly fatal: (error: unknown) => void;

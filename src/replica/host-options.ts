@@ -8,7 +8,7 @@ import type { LoadedGenesis } from '../ledger/index.ts';
 import { createMesh, type Mesh, type MeshOptions } from '../net/index.ts';
 import type { ExecutedBlock } from '../ports/application.ts';
 import type { BatchVerifier, CryptoBackend } from '../ports/crypto.ts';
-import { nodeDisk, openStore, openWal, type NewStore, type Spool, type Store } from '../db/index.ts';
+import { nodeDisk, openDatabase, openWal, type NewDatabase, type Spool, type NodeDatabase } from '../db/index.ts';
 import type { ValidatorId } from '../types/brand.ts';
 import type { Validator } from '../types/chain.ts';
 import type { EpochPayload } from '../modules/receipts/types.ts';
@@ -56,7 +56,7 @@ export interface HostOptions {
 
 /** Disk, network and cryptography of a host. The simulator replaces these, and nothing else. */
 export interface HostWorld {
-  readonly openStore: (dataDir: string, options: NewStore) => Promise<Store>;
+  readonly openDatabase: (dataDir: string, options: NewDatabase) => Promise<NodeDatabase>;
   readonly openWal: typeof openWal;
   /** Opens the list of receipted changes. If it is corrupt, it is replaced by an empty one with another id. */
   readonly openReceiptSpool: (dir: string) => Promise<Spool>;
@@ -73,7 +73,7 @@ export interface HostWorld {
 }
 
 export const realWorld: HostWorld = {
-  openStore,
+  openDatabase,
   openWal,
   openReceiptSpool: (dir) => openReceiptSpool(dir, nodeDisk),
   createMesh,

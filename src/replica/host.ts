@@ -6,7 +6,7 @@ import type { Mesh } from '../net/index.ts';
 import type { Application, ExecutedBlock } from '../ports/application.ts';
 import type { LedgerReader } from '../ports/ledger-reader.ts';
 import type { PeerAddress } from '../ports/network.ts';
-import type { Spool, Store } from '../db/index.ts';
+import type { Spool, NodeDatabase } from '../db/index.ts';
 import type { ValidatorId } from '../types/brand.ts';
 import type { Certificate } from '../types/chain.ts';
 import { ClockCheck } from './clock-check.ts';
@@ -34,7 +34,7 @@ const expiryGraceMs = 10_000;
  */
 export class ConsensusHost {
   readonly app: Application & LedgerReader;
-  readonly store: Store;
+  readonly store: NodeDatabase;
   readonly mesh: Mesh;
   readonly submitter: Submitter;
   readonly mempool: Mempool;
@@ -49,7 +49,7 @@ export class ConsensusHost {
   /** Opens the database and the log and applies all decided blocks. Connects to nobody yet. */
   static async open(options: HostOptions): Promise<ConsensusHost> {
     const { config, genesis, world = realWorld } = options;
-    const store = await world.openStore(config.dataDir, {
+    const store = await world.openDatabase(config.dataDir, {
       chain: genesis.hash,
       local: [[fenceKey, unboundedFence('empty')]],
     });
@@ -303,7 +303,10 @@ export class ConsensusHost {
 }
 
 /** A node without `engine` loads none of its code. */
-async function openCometBft({ config, identity, log }: HostOptions, store: Store): Promise<Opened['createCometBft']> {
+async function openCometBft(
+  { config, identity, log }: HostOptions,
+  store: NodeDatabase,
+): Promise<Opened['createCometBft']> {
   if (config.engine === undefined) return undefined;
   const cometbft = await import('./cometbft/open.ts');
   return cometbft.openCometBft({ settings: config.engine, dataDir: config.dataDir, identity, store, log });

@@ -1,7 +1,7 @@
 import type { LedgerReader } from '../ports/ledger-reader.ts';
 import type { Application } from '../ports/application.ts';
 import type { Channel, PeerHandlers, PeerNetwork } from '../ports/network.ts';
-import type { Store } from '../db/index.ts';
+import type { NodeDatabase } from '../db/index.ts';
 import type { ValidatorId } from '../types/brand.ts';
 import { isOwnFault, isPeersFault } from './blocks/blame.ts';
 import { serveRange } from './blocks/sync.ts';
@@ -15,7 +15,7 @@ import type { SnapshotServer } from './snapshot/snapshot-server.ts';
 
 interface Receivers {
   readonly app: Application & LedgerReader;
-  readonly store: Store;
+  readonly store: NodeDatabase;
   readonly mesh: PeerNetwork;
   readonly engine: Ordering;
   readonly gossip: TransactionGossip;

@@ -1,6 +1,6 @@
 import { fromBase64, utf8Decode } from '../codec/index.ts';
 import { STATEMENT_PAYLOAD_TYPE } from '../ledger/statement.ts';
-import type { Store } from '../db/index.ts';
+import type { NodeDatabase } from '../db/index.ts';
 import type { ChangeAttestation } from '../types/change.ts';
 import type { BlockLeaf, Leaf } from '../types/leaf.ts';
 import type { Payload } from '../types/transaction.ts';
@@ -8,7 +8,7 @@ import type { Payload } from '../types/transaction.ts';
 // This file reads without the checks of `decodeLeaf` and `decodeTransaction`: this node made them when it executed the block, and they cost several times as
 // much as the rest.
 
-type Leaves = Pick<Store, 'readLeaf'>;
+type Leaves = Pick<NodeDatabase, 'readLeaf'>;
 
 /** Undefined if the leaf is that of a block, or not stored here. */
 export function recordAt(store: Leaves, index: number): Leaf | undefined {

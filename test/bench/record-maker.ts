@@ -11,7 +11,7 @@ import { certificateHashOf, decodeCertificate, encodeCertificate } from '../../s
 import { decodeBlock, loadGenesis, signTransaction, type LoadedGenesis } from '../../src/ledger/index.ts';
 import type { Application, ExecutedBlock } from '../../src/ports/application.ts';
 import type { Signer } from '../../src/ports/crypto.ts';
-import { openStore, type Store } from '../../src/db/index.ts';
+import { openDatabase, type NodeDatabase } from '../../src/db/index.ts';
 import type { ClusterId, Hash, Height, Round, ValidatorId } from '../../src/types/brand.ts';
 import type { Certificate } from '../../src/types/chain.ts';
 import type { ChangeAttestation, ChangeAttributes } from '../../src/types/change.ts';
@@ -68,7 +68,7 @@ interface Keys {
 export class RecordMaker {
   readonly #genesis: LoadedGenesis;
   readonly #keys: readonly Keys[];
-  readonly #store: Store;
+  readonly #store: NodeDatabase;
   readonly #app: Application;
   #certificate: Certificate | null;
   #made: number;
@@ -84,14 +84,14 @@ export class RecordMaker {
         decodePrivateKeyPem(readFileSync(`${layout.org(org).nodeDir}/keys/${name}.pem`, 'utf8'), null);
       return { id, vote: read('vote'), tx: read('tx') };
     });
-    const store = await openStore(files.dataDir, { chain: genesis.hash });
+    const store = await openDatabase(files.dataDir, { chain: genesis.hash });
     if (genesis.genesis.appVersion >= SINCE_VERSION.compactSchema) await store.useCompactSchema();
     const maker = new RecordMaker(genesis, keys, store);
     if (maker.#app.info().height === 0) maker.#register(files.dataDir);
     return maker;
   }
 
-  private constructor(genesis: LoadedGenesis, keys: readonly Keys[], store: Store) {
+  private constructor(genesis: LoadedGenesis, keys: readonly Keys[], store: NodeDatabase) {
     this.#genesis = genesis;
     this.#keys = keys;
     this.#store = store;

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { classOf } from '../../src/change/exclusions/exclusion-match.ts';
 import { gateConditions, recordConditions } from '../../src/change/gate/match-conditions.ts';
 import { exclusionsFor, type ExclusionSettings } from '../../src/change/index.ts';
-import type { DecodedReview } from '../../src/change/review.ts';
+import type { DecodedAdmissionReview } from '../../src/change/review.ts';
 import { startCluster, type Cluster } from '../../tools/control-plane/cluster.ts';
 import { RELEASES } from '../../tools/control-plane/releases.ts';
 import { seededRandom } from '../seed.ts';
@@ -47,7 +47,7 @@ afterAll(async () => {
 });
 
 /** A write for the gate may also reach the record hook, which ignores it. */
-async function classesInCel(reviews: readonly DecodedReview[]): Promise<readonly string[]> {
+async function classesInCel(reviews: readonly DecodedAdmissionReview[]): Promise<readonly string[]> {
   const [gated, recorded] = await Promise.all([callsGate(reviews), callsRecordHook(reviews)]);
   return reviews.map((_, i) => (gated[i] ? 'gate' : recorded[i] ? 'record' : 'none'));
 }
@@ -69,7 +69,7 @@ test('P6 large objects and long names stay within the cost limit of a condition'
   const many = Object.fromEntries(Array.from({ length: 2_000 }, (_, i) => [`example.com/key-${i}`, 'value']));
   const long = 'x'.repeat(500_000);
   const node = { metadata: { labels: many, annotations: many }, spec: { podCIDR: '', large: long } };
-  const taint: DecodedReview = {
+  const taint: DecodedAdmissionReview = {
     admissionUid: '', operation: 'UPDATE', group: '', version: 'v1', resource: 'nodes', subresource: '', kind: 'Node', namespace: '', name: 'n1', unnamed: false,
     user: 'system:serviceaccount:kube-system:node-controller', groups: [], dryRun: false, options: null,
     oldObject: node, object: { ...node, spec: { ...node.spec, taints: [] } },

@@ -5,7 +5,7 @@ import { INCLUSION_WINDOW_BLOCKS } from '../../src/modules/receipts/epoch.ts';
 import { storedHead } from '../../src/operate/backup/stored-head.ts';
 import { readGenesis } from '../../src/operate/genesis-command.ts';
 import { walCreatedKey } from '../../src/replica/signing/signing-fence.ts';
-import { openStore, openStoreForReading } from '../../src/db/index.ts';
+import { openDatabase, openDatabaseForReading } from '../../src/db/index.ts';
 import { numberKey } from '../../src/db/lmdb/key.ts';
 import type { Hash } from '../../src/types/brand.ts';
 import { runPlugin } from '../../tools/playground/run-plugin.ts';
@@ -31,7 +31,7 @@ async function start(one: FaultNode): Promise<void> {
 async function stored(one: FaultNode): Promise<void> {
   const { height } = await one.reader.status();
   await waitFor('the database has the last block', async () => {
-    const store = await openStoreForReading(one.files.dataDir);
+    const store = await openDatabaseForReading(one.files.dataDir);
     const isStored = store.lastHeight() >= height;
     await store.close();
     return isStored || undefined;
@@ -68,7 +68,7 @@ describe('P3: the only node', () => {
     const database = (): Buffer => readFileSync(join(node.files.dataDir, 'db', 'data.mdb'));
     const before = database();
     writeFileSync(file('cut.tgz'), readFileSync(file('node.tgz')).subarray(0, -1_000));
-    const copy = await openStore(file('database'), { chain: committee.founded.genesisHash as Hash });
+    const copy = await openDatabase(file('database'), { chain: committee.founded.genesisHash as Hash });
     await copy.table.write([[numberKey('certificate', 1), null]]);
     await copy.close();
     for (const damaged of ['cut.tgz', 'database'])
@@ -111,7 +111,7 @@ describe('P3: the only node', () => {
     expect(await node.command('restore')).toMatchObject(refused('BACKUP_DATA_LOSS'));
     // Like the snapshot of a volume, which is started without the command.
     rmSync(join(node.files.dataDir, 'wal'), { recursive: true });
-    const store = await openStore(node.files.dataDir, { chain: committee.founded.genesisHash as Hash });
+    const store = await openDatabase(node.files.dataDir, { chain: committee.founded.genesisHash as Hash });
     await store.local.delete(walCreatedKey);
     await store.close();
     await start(node);

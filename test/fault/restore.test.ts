@@ -13,7 +13,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { expectDeltaSigns, expectOneLogWith, expectSoundFolders } from './harness/checks.ts';
 import { Committee, type Change, type FaultNode } from './harness/committee.ts';
-import { openStore, openStoreForReading } from '../../src/db/index.ts';
+import { openDatabase, openDatabaseForReading } from '../../src/db/index.ts';
 import { numberKey, stateBucketKey } from '../../src/db/lmdb/key.ts';
 import { Load } from './harness/load.ts';
 import { waitFor } from './harness/wait-for.ts';
@@ -133,10 +133,10 @@ describe('P3: a damaged store', () => {
 
   /** Damages a leaf, a certificate, a block and a part of the state, by changing a bit or deleting them. */
   async function damage(): Promise<void> {
-    const reading = await openStoreForReading(delta.files.dataDir);
+    const reading = await openDatabaseForReading(delta.files.dataDir);
     const { chain } = reading;
     await reading.close();
-    const store = await openStore(delta.files.dataDir, { chain });
+    const store = await openDatabase(delta.files.dataDir, { chain });
     const leaf = Uint8Array.from(store.table.get(numberKey('leaf', 20)) ?? []);
     leaf[40] = (leaf[40] ?? 0) ^ 1;
     await store.table.write([

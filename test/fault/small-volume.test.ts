@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { openStore } from '../../src/db/index.ts';
+import { openDatabase } from '../../src/db/index.ts';
 import type { Hash } from '../../src/types/brand.ts';
 import { NODE } from '../../tools/playground/paths.ts';
 import { shippedNode } from '../../tools/playground/programs.ts';
@@ -34,7 +34,7 @@ async function onVolume(script: string, of = committee): Promise<string> {
 }
 
 async function addBallast(of: Committee): Promise<void> {
-  const store = await openStore(of.node('alpha').files.dataDir, { chain: of.founded.genesisHash as Hash });
+  const store = await openDatabase(of.node('alpha').files.dataDir, { chain: of.founded.genesisHash as Hash });
   await store.local.put('ballast', randomBytes(DATABASE_BYTES));
   await store.close();
 }

@@ -5,7 +5,7 @@ import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { openStore } from '../../src/db/index.ts';
+import { openDatabase } from '../../src/db/index.ts';
 import type { Holder } from '../../src/db/lmdb/lock-holder.ts';
 import { chain, opened, temporaryFolder } from '../unit/db/fixture.ts';
 
@@ -54,13 +54,15 @@ describe('P7: only one process opens a store', () => {
     const dir = temporaryFolder();
     expect(await start(dir).said).toBe('open');
     rmSync(join(dir, name));
-    await expect(openStore(dir, { chain })).rejects.toMatchObject({ code: 'STORE_IN_USE' });
+    await expect(openDatabase(dir, { chain })).rejects.toMatchObject({ code: 'STORE_IN_USE' });
   });
 
   test('also after its own process has tried a second time', async () => {
     const dir = temporaryFolder();
     await opened(dir);
-    await expect(openStore(dir, { chain })).rejects.toThrow(`process ${process.pid} on host ${hostname()}, which is`);
+    await expect(openDatabase(dir, { chain })).rejects.toThrow(
+      `process ${process.pid} on host ${hostname()}, which is`,
+    );
     expect(await start(dir, container).said).toBe('STORE_IN_USE');
   });
 });

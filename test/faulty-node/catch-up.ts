@@ -2,7 +2,7 @@
 import { ByteReader, ByteWriter } from '../../src/codec/index.ts';
 import { decodeRange, serveRange } from '../../src/replica/blocks/sync.ts';
 import { decodeBuckets } from '../../src/replica/snapshot/snapshot-server.ts';
-import type { Store } from '../../src/db/index.ts';
+import type { NodeDatabase } from '../../src/db/index.ts';
 import { forever, withHandlers, withMesh, withWorld, type Fault } from './wrap.ts';
 
 const NO_BLOCKS = new ByteWriter().u16(0).finish();
@@ -11,11 +11,11 @@ const FIRST_REQUESTS = 2;
 
 /** A fault that reads the node's store, once it is open. */
 const withStore =
-  (fault: (store: () => Store) => Fault): Fault =>
+  (fault: (store: () => NodeDatabase) => Fault): Fault =>
   (ports, context) => {
-    let store: Store;
+    let store: NodeDatabase;
     const capturing = withWorld(ports, (world) => ({
-      openStore: async (...args) => (store = await world.openStore(...args)),
+      openDatabase: async (...args) => (store = await world.openDatabase(...args)),
     }));
     return fault(() => store)(capturing, context);
   };

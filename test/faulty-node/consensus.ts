@@ -14,7 +14,7 @@ import type { Database } from '../../src/db/lmdb/database.ts';
 import { DenseDatabase } from '../../src/db/lmdb/dense-database.ts';
 import { RewritableLmdb } from '../../src/db/lmdb/rewrite.ts';
 import { Table } from '../../src/db/lmdb/table.ts';
-import { copyStore, openStoreOver } from '../../src/db/open-store.ts';
+import { copyDatabase, openDatabaseOver } from '../../src/db/open-store.ts';
 import type { Hash } from '../../src/types/brand.ts';
 import type { Block } from '../../src/types/chain.ts';
 import type { TxResult } from '../../src/types/transaction.ts';
@@ -116,20 +116,20 @@ export const forgetsSignatures: Fault = (ports) =>
 /** Its store works on a copy, so the next start finds none of the writes that it acknowledged. */
 export const storeLosesWrites: Fault = (ports) =>
   withWorld(ports, (world) => ({
-    openStore: async (dir, options) => {
+    openDatabase: async (dir, options) => {
       const copy = `${dir}-${randomUUID()}`;
-      await copyStore(dir, copy);
-      return world.openStore(copy, options);
+      await copyDatabase(dir, copy);
+      return world.openDatabase(copy, options);
     },
   }));
 
 /** Its store shows a block at once, like a correct one, but never writes it to disk. */
 export const storeHangs: Fault = (ports) =>
   withWorld(ports, () => ({
-    openStore: (dir, options) => {
+    openDatabase: (dir, options) => {
       const path = join(dir, databaseFolder);
       const table = new Table(path, hangingOnBlocks(new DenseDatabase(new RewritableLmdb(path))));
-      return openStoreOver(table, { dir, ...options, onClose: () => undefined });
+      return openDatabaseOver(table, { dir, ...options, onClose: () => undefined });
     },
   }));
 

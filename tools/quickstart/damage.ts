@@ -1,6 +1,6 @@
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { openStoreForReading } from '../../src/db/index.ts';
+import { openDatabaseForReading } from '../../src/db/index.ts';
 import { numberKey } from '../../src/db/lmdb/key.ts';
 
 /**
@@ -9,7 +9,7 @@ import { numberKey } from '../../src/db/lmdb/key.ts';
  */
 export async function copyWithChangedByte(dataDir: string, copyDir: string, record: number): Promise<void> {
   cpSync(dataDir, copyDir, { recursive: true });
-  const store = await openStoreForReading(copyDir);
+  const store = await openDatabaseForReading(copyDir);
   const stored = store.table.get(numberKey('leaf', record));
   const bytes = stored === undefined ? undefined : Buffer.from(stored);
   await store.close();

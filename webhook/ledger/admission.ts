@@ -4,7 +4,7 @@ import type { Application } from '../../src/ports/application.ts';
 import type { LedgerReader } from '../../src/ports/ledger-reader.ts';
 import type { ChangeAttestation } from '../../src/types/change.ts';
 import type { LoadShedder } from './load-shedder.ts';
-import type { MutationSubmitter, ReviewedChange } from './mutation-submitter.ts';
+import type { MutationSubmitter, RequestedChange } from './mutation-submitter.ts';
 import type { QuorumCheck } from './quorum-check.ts';
 import type { KnownRefusals } from './known-refusals.ts';
 import { Replays } from './replays.ts';
@@ -53,7 +53,7 @@ export function createAdmissionLedger(deps: Deps): AdmissionLedger {
 }
 
 /** The first stage that has an outcome answers. Only the last one makes a transaction. */
-async function decide(deps: Deps, change: ReviewedChange): Promise<AdmissionOutcome> {
+async function decide(deps: Deps, change: RequestedChange): Promise<AdmissionOutcome> {
   const { reader, quorum, knownRefusals, shedder, mutations } = deps;
   const { attestation, command } = change;
   const early = (await quorum.outcomeOf(change)) ?? (await knownRefusals.outcomeOf(change));
@@ -84,7 +84,7 @@ async function decide(deps: Deps, change: ReviewedChange): Promise<AdmissionOutc
 }
 
 /** A change that no policy matches skips the read barrier. If this node lacked the block of a new policy, the chain lets its attestation expire. */
-function hasMissedPolicy({ reader, now }: Deps, change: ReviewedChange, outcome: AdmissionOutcome): boolean {
+function hasMissedPolicy({ reader, now }: Deps, change: RequestedChange, outcome: AdmissionOutcome): boolean {
   const isExpired = outcome.kind === 'unavailable' && outcome.code === 'OUTCOME_TOO_LATE';
   return isExpired && now() < change.deadlineMs && reader.evaluate(change.attestation).kind !== 'unmatched';
 }

@@ -1,7 +1,7 @@
 import type { AdmissionLedger, AdmissionOutcome } from '../../src/ports/admission-ledger.ts';
 import type { LedgerReader } from '../../src/ports/ledger-reader.ts';
 import type { Hash } from '../../src/types/brand.ts';
-import { timeLeftMs, type PutBody, type ReviewedChange } from './mutation-submitter.ts';
+import { timeLeftMs, type PutBody, type RequestedChange } from './mutation-submitter.ts';
 import { brakedOutcome } from './outcome.ts';
 
 /** A request waits for the read barrier for this share of its time; the rest is for a decision of the chain. */
@@ -32,7 +32,7 @@ export class KnownRefusals {
   }
 
   /** Undefined if the chain must decide. */
-  async outcomeOf(change: ReviewedChange): Promise<AdmissionOutcome | undefined> {
+  async outcomeOf(change: RequestedChange): Promise<AdmissionOutcome | undefined> {
     const { reader, readBarrier, now, putBody, hasCommand, refusedAgain } = this.#deps;
     const { attestation, body, command } = change;
     if (reader.evaluate(attestation).kind === 'unmatched') return undefined;

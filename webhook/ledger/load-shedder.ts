@@ -1,5 +1,5 @@
 import type { ChangeAttestation } from '../../src/types/change.ts';
-import { timeLeftMs, type ReviewedChange } from './mutation-submitter.ts';
+import { timeLeftMs, type RequestedChange } from './mutation-submitter.ts';
 import { RefusalBudget } from './refusals.ts';
 
 /**
@@ -41,7 +41,7 @@ export class LoadShedder {
   }
 
   /** Whether the change would not be decided in time. Never true for a user with few waiting changes. */
-  async wouldTimeOut(change: ReviewedChange): Promise<boolean> {
+  async wouldTimeOut(change: RequestedChange): Promise<boolean> {
     const { witnessed, queuedMs, now } = this.#deps;
     const { attestation } = change;
     const isTooLong = (queuedMs(attestation.attributes.user) ?? 0) > timeLeftMs(change, now());

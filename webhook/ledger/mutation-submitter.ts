@@ -10,7 +10,7 @@ import type { Json } from '../../src/types/json.ts';
 import { admissionOutcome, type OutcomeReader } from './outcome.ts';
 
 /** The change of one request, which must be answered by `deadlineMs` (epoch). */
-export interface ReviewedChange {
+export interface RequestedChange {
   readonly attestation: ChangeAttestation;
   readonly body: Uint8Array;
   /** The command line, for the voters; the body does not contain it. */
@@ -48,7 +48,7 @@ interface Deps {
 }
 
 /** How long a change may wait before its decision. */
-export function timeLeftMs({ deadlineMs }: ReviewedChange, nowMs: number): number {
+export function timeLeftMs({ deadlineMs }: RequestedChange, nowMs: number): number {
   return Math.min(deadlineMs - nowMs, mutationLifeMs - lateMs);
 }
 
@@ -68,7 +68,7 @@ export class MutationSubmitter {
 
   /** `isMatched`: by a policy of these rules. Calls `onSent` when a validator may have the transaction. */
   async submit(
-    change: ReviewedChange,
+    change: RequestedChange,
     evaluated: Rules & { readonly isMatched: boolean },
     onSent: () => void,
   ): Promise<AdmissionOutcome> {

@@ -1,6 +1,6 @@
 import type { ChainError } from '../../src/errors/chain-error.ts';
 import type { AdmissionOutcome, Outage } from '../../src/ports/admission-ledger.ts';
-import type { PutBody, ReviewedChange } from './mutation-submitter.ts';
+import type { PutBody, RequestedChange } from './mutation-submitter.ts';
 import type { TicketService } from './tickets.ts';
 
 /** If this node cannot submit now, a request waits for this share of its remaining time, but not longer than this. */
@@ -27,7 +27,7 @@ export class QuorumCheck {
   }
 
   /** Undefined if the chain can decide. */
-  async outcomeOf({ attestation, body, deadlineMs }: ReviewedChange): Promise<AdmissionOutcome | undefined> {
+  async outcomeOf({ attestation, body, deadlineMs }: RequestedChange): Promise<AdmissionOutcome | undefined> {
     const { notReadyReason, waitUntilReady, tickets, outage, putBody, now } = this.#deps;
     // A node that was paused or just lost its peers reconnects within a second. If it refused the change at once, the node of the other webhook would
     // wait for this one's attestation until its deadline. With a ticket, nobody waits for a quorum: a busy object would change meanwhile.

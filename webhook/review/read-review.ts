@@ -14,7 +14,7 @@ import {
   type AttestContext,
   type AttestedChange,
   type ChangeClass,
-  type DecodedReview,
+  type DecodedAdmissionReview,
   type Exclusion,
   type ExclusionSettings,
   type ControllerPrecondition,
@@ -29,7 +29,7 @@ export type Hook = Exclude<ChangeClass, 'none'>;
 
 /** The parts of a request that the steps need, without its objects, which may have many megabytes. */
 export type ReviewSubject = Pick<
-  DecodedReview,
+  DecodedAdmissionReview,
   'admissionUid' | 'operation' | 'group' | 'resource' | 'subresource' | 'namespace' | 'name' | 'user' | 'dryRun'
 >;
 
@@ -124,7 +124,7 @@ export function readReview(bytes: Uint8Array, context: ReadContext): ReadOutcome
 }
 
 /** A configuration before edition 5 sends scrapes to the gate. Under earlier rules, a webhook of an earlier release waits for this one's attestation. */
-function isFreeScrape(review: DecodedReview, context: ReadContext): boolean {
+function isFreeScrape(review: DecodedAdmissionReview, context: ReadContext): boolean {
   if (context.attest === undefined) return false;
   return context.attest.appVersion >= SINCE_VERSION.governedNamespaces && classOf(review, [KUBELET_METRICS]) === 'none';
 }

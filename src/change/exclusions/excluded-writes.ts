@@ -2,7 +2,7 @@ import { sameContentExcept } from './update-conditions.ts';
 import { excludedBy } from './exclusion-match.ts';
 import { textAt } from '../json.ts';
 import { usersOf, type Exclusion } from './exclusion.ts';
-import type { DecodedReview } from '../review.ts';
+import type { DecodedAdmissionReview } from '../review.ts';
 import type { JsonObject } from '../../types/json.ts';
 import type { ApiResource } from '../../types/api-resource.ts';
 
@@ -24,12 +24,12 @@ export function* excludedWrites(
   object: JsonObject | null,
   oldObject: JsonObject | null,
   subresources: readonly string[] = operation === 'UPDATE' ? ['', 'status'] : [''],
-): Generator<{ readonly exclusion: Exclusion; readonly review: DecodedReview }> {
+): Generator<{ readonly exclusion: Exclusion; readonly review: DecodedAdmissionReview }> {
   const shown = object ?? oldObject;
   for (const exclusion of exclusions) {
     if (!exclusion.operations.includes(operation) || exclusion.unnamed || exclusion.isBootstrap) continue;
     for (const subresource of subresources) {
-      const review: DecodedReview = {
+      const review: DecodedAdmissionReview = {
         admissionUid: '',
         operation,
         group: resource.group,

@@ -1,9 +1,9 @@
 import { usersOf, type Actor, type ChangeClass, type Exclusion } from './exclusion.ts';
 import { preconditionFor, type ControllerPrecondition } from './controller-precondition.ts';
-import type { DecodedReview } from '../review.ts';
+import type { DecodedAdmissionReview } from '../review.ts';
 
 /** How the webhooks treat an admission request. If `none` and `record` entries both cover it, no webhook is called, because the record webhook's conditions exclude it. */
-export function classOf(review: DecodedReview, exclusions: readonly Exclusion[]): ChangeClass {
+export function classOf(review: DecodedAdmissionReview, exclusions: readonly Exclusion[]): ChangeClass {
   const covering = exclusions.filter((exclusion) => covers(exclusion, review));
   if (covering.length === 0) return 'gate';
   return covering.every((exclusion) => exclusion.class === 'record') ? 'record' : 'none';
@@ -11,7 +11,7 @@ export function classOf(review: DecodedReview, exclusions: readonly Exclusion[])
 
 /** What must be true in the cluster if the admission request really comes from the actor that it names; undefined if there is no such condition. */
 export function preconditionOf(
-  review: DecodedReview,
+  review: DecodedAdmissionReview,
   exclusions: readonly Exclusion[],
 ): ControllerPrecondition | undefined {
   const covering = exclusions.filter((exclusion) => covers(exclusion, review));
@@ -22,12 +22,12 @@ export function preconditionOf(
 }
 
 /** The first entry that covers the admission request; undefined means that it is for the gate. */
-export function excludedBy(review: DecodedReview, exclusions: readonly Exclusion[]): Exclusion | undefined {
+export function excludedBy(review: DecodedAdmissionReview, exclusions: readonly Exclusion[]): Exclusion | undefined {
   return exclusions.find((exclusion) => covers(exclusion, review));
 }
 
 /** The user, and the type of the resource. */
-export type UserAndResource = Pick<DecodedReview, 'user' | 'groups' | 'group' | 'resource' | 'subresource'>;
+export type UserAndResource = Pick<DecodedAdmissionReview, 'user' | 'groups' | 'group' | 'resource' | 'subresource'>;
 
 /** Whether the entry covers any change of such a resource by this user. */
 export function mayCover({ actor, group, resources }: Exclusion, asked: UserAndResource): boolean {
@@ -38,7 +38,7 @@ export function mayCover({ actor, group, resources }: Exclusion, asked: UserAndR
   );
 }
 
-function covers(exclusion: Exclusion, review: DecodedReview): boolean {
+function covers(exclusion: Exclusion, review: DecodedAdmissionReview): boolean {
   const { names, namePrefixes, namespaces, unnamed, where } = exclusion;
   return (
     mayCover(exclusion, review) &&

@@ -7,7 +7,7 @@ import { blockTimeMs, payloadOf, recordAt } from '../../views/stored-leaf.ts';
 import type { LedgerReader } from '../../ports/ledger-reader.ts';
 import { stateDocument } from '../../replica/state-document.ts';
 import { auditKey } from '../../schema/audit-keys.ts';
-import type { Store } from '../../db/index.ts';
+import type { NodeDatabase } from '../../db/index.ts';
 import type { ValidatorId } from '../../types/brand.ts';
 import type { ChangeAttestation, ChangeAttributes, ObjectPlace } from '../../types/change.ts';
 import type { RecordUse } from '../ports.ts';
@@ -17,7 +17,7 @@ const RECORD_VALID_MS = 60_000;
 /** Of one object within that time. The search does not pause, so it must be short. */
 const LEAVES_MAX = 500;
 
-export type MainLeaves = Pick<Store, 'readLeaf' | 'state'>;
+export type MainLeaves = Pick<NodeDatabase, 'readLeaf' | 'state'>;
 
 export interface RecentRecord {
   readonly use: RecordUse;

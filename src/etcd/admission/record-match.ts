@@ -53,7 +53,7 @@ export function admits(
   const context = { ...keyed, appVersion: 1 };
   const { attributes, commitment } = record.attestation;
   const { operation, subresource, version, options } = attributes;
-  if (subresource === 'binding') return isBinding(attributes, write);
+  if (subresource === 'binding') return isPodBinding(attributes, write);
   if (operation !== write.operation || attributes.uid !== uidOf(write)) return false;
   if (operation === 'UPDATE' && attributes.resourceVersion !== String(write.revision)) return false;
   if (operation === 'UPDATE' && subresource === 'scale') return isScale(record.attestation, write, context);
@@ -159,7 +159,7 @@ function isScale({ attributes, commitment }: ChangeAttestation, write: ObjectWri
 }
 
 /** A Binding gives a Pod its node, and may copy labels and annotations to it. */
-function isBinding({ uid }: ChangeAttributes, write: ObjectWrite): boolean {
+function isPodBinding({ uid }: ChangeAttributes, write: ObjectWrite): boolean {
   if (write.operation !== 'UPDATE' || write.custom !== undefined || write.resource.kind !== 'Pod') return false;
   const [after, before] = normalSides(write);
   const isPlaced = textAt(before, 'spec', 'nodeName') === '' && textAt(after, 'spec', 'nodeName') !== '';

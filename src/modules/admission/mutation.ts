@@ -26,7 +26,7 @@ import { heldDigest, openProposal, type Draft } from '../proposals/proposals.ts'
 import { endIfReplaced, endOutdated } from '../proposals/reconcile.ts';
 import { recordResult } from './results/record-result.ts';
 import { addReviews } from '../proposals/reviews.ts';
-import { recordAdmission, reserve } from './reservation.ts';
+import { endReuseOfOthers, reserve } from './reservation.ts';
 import { noteRefundable } from '../emergency/refund.ts';
 import { endUndoneUses } from '../emergency/repeated-reviews.ts';
 import { isHeightBound } from '../receipts/height-bound.ts';
@@ -107,12 +107,12 @@ function decide(x: Execution, tx: DecodedTransaction, attestation: ChangeAttesta
   const status = permissionOf(x.docs, x.chain.sha256, matched, attestation, x.timeMs);
   switch (status.kind) {
     case 'unmatched':
-      recordAdmission(x, attributes, undefined);
+      endReuseOfOthers(x, attributes, undefined);
       recordResult(x, attestation, leaf, undefined);
       return txResult('ADMITTED', admitted);
     case 'usable': {
       const { index, binding, grant } = status;
-      recordAdmission(x, attributes, { proposal: status.proposal.id, change: index });
+      endReuseOfOthers(x, attributes, { proposal: status.proposal.id, change: index });
       // A recreation may end weeks later, which must not open the other grants again.
       const proposal = grant === undefined ? startGrants(x, status.proposal, attributes) : status.proposal;
       reserve(x, proposal, index, attributes, leaf);
@@ -123,7 +123,7 @@ function decide(x: Execution, tx: DecodedTransaction, attestation: ChangeAttesta
     }
     case 'valid-result': {
       const { proposal, binding, grant } = status;
-      recordAdmission(x, attributes, undefined);
+      endReuseOfOthers(x, attributes, undefined);
       recordResult(x, attestation, leaf, status);
       if (grant !== undefined) useGrant(x, grant, attributes);
       const how = { binding, ...(grant && { grant }) };
@@ -131,14 +131,14 @@ function decide(x: Execution, tx: DecodedTransaction, attestation: ChangeAttesta
       return txResult('ADMITTED', admitted, { proposal, ...how });
     }
     case 'access':
-      recordAdmission(x, attributes, undefined);
+      endReuseOfOthers(x, attributes, undefined);
       // As for a change that needs no votes: the approved result stays valid, so a tool may restore it.
       recordResult(x, attestation, leaf, undefined);
       noteOvertaking(x, attributes, leaf, undefined);
       useAccess(x, status.access, attestation, leaf);
       return txResult('ADMITTED', 'GOVERNANCE_ACCESS', { proposal: status.access.proposal, binding: status.binding });
     case 'emergency':
-      recordAdmission(x, attributes, undefined);
+      endReuseOfOthers(x, attributes, undefined);
       recordResult(x, attestation, leaf, 'emergency');
       noteOvertaking(x, attributes, leaf, undefined);
       noteRecreationStep(x, attributes, undefined);

@@ -81,7 +81,7 @@ export function endReservation(
  * Any admitted change of an object may undo an earlier one. So once another change of the same object is admitted, a
  * reservation allows no further AdmissionReview. Repeated AdmissionReviews of the same request do not count as other changes.
  */
-export function recordAdmission(x: Execution, attributes: ChangeAttributes, own: DecisionDocument | undefined): void {
+export function endReuseOfOthers(x: Execution, attributes: ChangeAttributes, own: DecisionDocument | undefined): void {
   for (const held of reservationsAt(x, reservationKey(x.chain.sha256, attributes))) {
     if (own !== undefined && isSame(held, own.proposal, own.change)) continue;
     const use = useOf(x.docs, held.proposal, held.change);

@@ -28,7 +28,7 @@ import { txResult, type Chain, type Execution, type Outcome } from '../../execut
 import { keysOfMember } from '../committee/member-keys.ts';
 import { chainLeaf, checkContent } from '../admission/mutation.ts';
 import { endUndoneUses } from './repeated-reviews.ts';
-import { recordAdmission } from '../admission/reservation.ts';
+import { endReuseOfOthers } from '../admission/reservation.ts';
 import { recordResult } from '../admission/results/record-result.ts';
 import { STORE_KEY } from '../store/state-keys.ts';
 import { TICKETS_KEY } from './state-keys.ts';
@@ -219,7 +219,7 @@ export function executeTicketUse(
   const partners = ofTicket.filter((one) => one.pair === pair && use.orgs.includes(one.org));
   // It may be in the cluster already, and the other node may be away for days.
   if (partners.length === 0) {
-    recordAdmission(x, attributes, undefined);
+    endReuseOfOthers(x, attributes, undefined);
     endUndoneUses(x, attributes, leaf);
     recordResult(x, payload.attestation, leaf, 'emergency');
     noteOvertaking(x, attributes, leaf, undefined);

@@ -1,7 +1,7 @@
 import { canaryName, hookEntryName, openEntryName, type ZoneName } from '../../change/index.ts';
 import type { KubeHttp } from '../../kube/kube-http.ts';
 import type { ConfigMap } from '../../kube/objects.ts';
-import type { Store } from '../../db/index.ts';
+import type { NodeDatabase } from '../../db/index.ts';
 
 /** The API server waits at most 10 s for a webhook. */
 const TIMEOUT_MS = 15_000;
@@ -12,7 +12,7 @@ export interface SenderDeps {
   readonly http: Pick<KubeHttp, 'send'>;
   /** Where the cluster's record puts the canaries. */
   readonly namespace: () => string;
-  readonly local: Pick<Store['local'], 'text' | 'save'>;
+  readonly local: Pick<NodeDatabase['local'], 'text' | 'save'>;
 }
 
 export interface Canary {

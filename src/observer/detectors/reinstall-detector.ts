@@ -1,6 +1,6 @@
 import { GATE_SUBJECT } from '../../change/index.ts';
 import { canonicalJson, toHex } from '../../codec/index.ts';
-import type { Store } from '../../db/index.ts';
+import type { NodeDatabase } from '../../db/index.ts';
 import type { Finding } from '../../modules/findings/types.ts';
 import type { Sha256 } from '../../ports/crypto.ts';
 import type { WatchProgress } from '../health.ts';
@@ -31,7 +31,7 @@ interface Deps {
   readonly webhookFindings: () => readonly Finding[];
   /** The latest finding of this detector's subject, by any observer. */
   readonly latest: () => Finding | undefined;
-  readonly local: Pick<Store['local'], 'json' | 'save'>;
+  readonly local: Pick<NodeDatabase['local'], 'json' | 'save'>;
   readonly sha256: Sha256;
   /** Milliseconds of a clock that never jumps. */
   readonly now: () => number;

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { withoutReports } from '../../change/index.ts';
 import type { JsonObject } from '../../types/json.ts';
-import type { Store } from '../../db/index.ts';
+import type { NodeDatabase } from '../../db/index.ts';
 import { contentHash, normalisedStored, type NormaliseDeps } from '../watch/normalised-object.ts';
 import type { ObjectVersion } from './tracked-object.ts';
 
@@ -23,10 +23,10 @@ interface Judged {
  * gives such an object a newer resourceVersion, so after a restart only its content shows that nobody has changed it.
  */
 export class AcceptedContents {
-  readonly #local: Store['local'];
+  readonly #local: NodeDatabase['local'];
   readonly #deps: NormaliseDeps;
 
-  constructor(local: Store['local'], deps: NormaliseDeps) {
+  constructor(local: NodeDatabase['local'], deps: NormaliseDeps) {
     this.#local = local;
     this.#deps = deps;
   }

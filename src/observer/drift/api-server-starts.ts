@@ -1,5 +1,5 @@
 import type { ApiServerProcess } from '../../kube/api-server-process.ts';
-import type { Store } from '../../db/index.ts';
+import type { NodeDatabase } from '../../db/index.ts';
 import type { FoundAt } from './tracked-object.ts';
 
 const STORED_AS = 'api-server-starts';
@@ -20,7 +20,7 @@ interface Starts {
 
 interface Deps {
   readonly server: ApiServerProcess;
-  readonly local: Pick<Store['local'], 'text' | 'save'>;
+  readonly local: Pick<NodeDatabase['local'], 'text' | 'save'>;
   /** Whether this observer, or f+1 others, have named the object in an open finding. */
   readonly isReported: (uid: string) => boolean;
   /** Milliseconds of a clock that never jumps. */

@@ -1,7 +1,7 @@
 import { at, isList, isObservedOnly, textAt } from '../../change/index.ts';
 import { matchesAnyGlob } from '../../governance/pattern.ts';
 import type { ApiResource } from '../../kube/discovery.ts';
-import type { Store } from '../../db/index.ts';
+import type { NodeDatabase } from '../../db/index.ts';
 import type { JsonObject } from '../../types/json.ts';
 import { objectNameOf, uidOf, type ObjectVersion } from './tracked-object.ts';
 
@@ -18,11 +18,11 @@ interface Deps {
  * whoever bypasses the gate can forge those. So they count only once: in the list with which this observer begins to compare a namespace.
  */
 export class OlderObjects {
-  readonly #local: Store['local'];
+  readonly #local: NodeDatabase['local'];
   readonly #deps: Deps;
   readonly #older = new WeakSet<JsonObject>();
 
-  constructor(local: Store['local'], deps: Deps) {
+  constructor(local: NodeDatabase['local'], deps: Deps) {
     this.#local = local;
     this.#deps = deps;
   }

@@ -2,7 +2,7 @@ import { canonicalJson, parseJson } from '../../codec/index.ts';
 import { uidOf, type WatchedObject } from './tracked-object.ts';
 import type { Baselines } from './observed-only.ts';
 import type { ApiResource } from '../../kube/discovery.ts';
-import type { Store } from '../../db/index.ts';
+import type { NodeDatabase } from '../../db/index.ts';
 import type { JsonObject } from '../../types/json.ts';
 
 /** The position of a watch, which is kept too, may be this much older: after a restart it shows the object again. */
@@ -10,10 +10,10 @@ const removedAfterMs = 60_000;
 
 /** In the node's own store: `observed/<group>/<version>/<resource>` once it is followed, and below it each object. */
 export class StoredBaselines implements Baselines {
-  readonly #local: Store['local'];
+  readonly #local: NodeDatabase['local'];
   readonly #onSave: (shown: WatchedObject) => void;
 
-  constructor(local: Store['local'], onSave: (shown: WatchedObject) => void) {
+  constructor(local: NodeDatabase['local'], onSave: (shown: WatchedObject) => void) {
     this.#onSave = onSave;
     this.#local = local;
   }

@@ -11,7 +11,7 @@ import { objectKey } from '../../modules/admission/state-keys.ts';
 import type { RecordedChange } from '../../modules/admission/types.ts';
 import type { Payload } from '../../types/transaction.ts';
 import type { LedgerReader } from '../../ports/ledger-reader.ts';
-import type { Store } from '../../db/index.ts';
+import type { NodeDatabase } from '../../db/index.ts';
 import type { ClusterId, Hash, LeafIndex, OrgId, ValidatorId } from '../../types/brand.ts';
 import type { ChangeAttestation, ChangeAttributes } from '../../types/change.ts';
 import { stateDocument } from '../../replica/state-document.ts';
@@ -27,7 +27,7 @@ const leavesPerBatch = 200;
 export interface RecordSources {
   readonly cluster: ClusterId;
   readonly reader: LedgerReader;
-  readonly store: Store;
+  readonly store: NodeDatabase;
   readonly connected: () => readonly ValidatorId[];
   readonly findBody: (hash: Hash, likely?: readonly ValidatorId[]) => Promise<Uint8Array | undefined>;
   readonly keepBody: (hash: Hash, bytes: Uint8Array, orgs: readonly OrgId[]) => Promise<void>;

@@ -6,7 +6,7 @@ import { naturalKeyKey } from '../../execution/state-keys.ts';
 import { decodeLeaf, transactionHash } from '../../ledger/index.ts';
 import type { LedgerReader } from '../../ports/ledger-reader.ts';
 import { stateDocument } from '../../replica/state-document.ts';
-import type { Store } from '../../db/index.ts';
+import type { NodeDatabase } from '../../db/index.ts';
 import type { Hash } from '../../types/brand.ts';
 
 /** The clocks of the API server and of the chain may differ by this much. */
@@ -20,7 +20,7 @@ const leavesMax = 20_000;
  */
 export function leafOfTransaction(
   reader: Pick<LedgerReader, 'stateGet'>,
-  store: Pick<Store, 'readLeaf' | 'state' | 'heightOfLeaf' | 'index' | 'indexRange'>,
+  store: Pick<NodeDatabase, 'readLeaf' | 'state' | 'heightOfLeaf' | 'index' | 'indexRange'>,
   tx: Hash,
   { user, atMs }: NamedWrite,
 ): number | null | undefined {
@@ -36,7 +36,7 @@ export function leafOfTransaction(
   return leaves.find((leaf) => transactionAt(store, leaf) === tx) ?? null;
 }
 
-function transactionAt(store: Pick<Store, 'readLeaf'>, index: number): Hash | undefined {
+function transactionAt(store: Pick<NodeDatabase, 'readLeaf'>, index: number): Hash | undefined {
   const bytes = store.readLeaf(index);
   const decoded = bytes === undefined ? undefined : decodeLeaf(bytes);
   return decoded?.kind === 'transaction' ? transactionHash(decoded.tx, nativeBackend.sha256) : undefined;

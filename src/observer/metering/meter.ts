@@ -4,7 +4,7 @@ import type { KubeHttp } from '../../kube/kube-http.ts';
 import type { ReadDocuments } from '../../execution/documents.ts';
 import { meterKey, readingsKey } from '../../modules/metering/state-keys.ts';
 import { scheduleOf, tariffAt, tariffFrom } from '../../modules/metering/tariff.ts';
-import type { Store } from '../../db/index.ts';
+import type { NodeDatabase } from '../../db/index.ts';
 import type { OrgId } from '../../types/brand.ts';
 import type { DetectorHealth } from '../health.ts';
 import { consumerOfClaim, consumerOfPod, factsOfNode, type Consumer } from './consumers.ts';
@@ -35,7 +35,7 @@ export interface MeterDeps {
   readonly namespaces: readonly string[] | undefined;
   readonly docs: ReadDocuments;
   readonly http: Pick<KubeHttp, 'get' | 'watch' | 'sendRaw'>;
-  readonly local: Pick<Store['local'], 'json' | 'save'>;
+  readonly local: Pick<NodeDatabase['local'], 'json' | 'save'>;
   readonly health: Pick<DetectorHealth, 'run' | 'remove'>;
   /** Rejects unless it is on the log. */
   readonly publishReading: (reading: OwnReading) => Promise<void>;

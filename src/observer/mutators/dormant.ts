@@ -15,7 +15,7 @@ import {
 } from '../../change/index.ts';
 import { canonicalText } from '../../codec/index.ts';
 import { nativeBackend } from '../../crypto/index.ts';
-import type { Store } from '../../db/index.ts';
+import type { NodeDatabase } from '../../db/index.ts';
 import type { Selector } from '../../governance/policy.ts';
 import { revisionOf } from '../../kube/resource-version.ts';
 import type { Json, JsonObject } from '../../types/json.ts';
@@ -37,7 +37,7 @@ interface Dormant {
 }
 
 interface Deps {
-  readonly local: Store['local'];
+  readonly local: NodeDatabase['local'];
   readonly editions: () => readonly Edition[];
   readonly readNamespace: (name: string) => Promise<JsonObject | undefined>;
 }

@@ -1,7 +1,7 @@
 import { mutatorObject, textAt, type MutatorObject } from '../../change/index.ts';
 import { nativeBackend } from '../../crypto/index.ts';
 import { matchesAnyGlob } from '../../governance/pattern.ts';
-import type { Store } from '../../db/index.ts';
+import type { NodeDatabase } from '../../db/index.ts';
 import type { JsonObject } from '../../types/json.ts';
 
 /** Ended editions matter only for objects that are not judged yet, and for a repair that restores one. */
@@ -22,10 +22,10 @@ export interface Edition extends MutatorObject {
 
 /** The editions of all mutators, and which of them a vote has accepted. Kept over restarts. */
 export class MutatorHistory {
-  readonly #local: Store['local'];
+  readonly #local: NodeDatabase['local'];
   #editions: readonly Edition[];
 
-  constructor(local: Store['local']) {
+  constructor(local: NodeDatabase['local']) {
     this.#local = local;
     this.#editions = local.json<readonly Edition[]>(EDITIONS) ?? [];
   }

@@ -2,7 +2,7 @@ import { textAt, workloadPair, withoutNullTimestamps } from '../../change/index.
 import { listAt } from '../../change/json.ts';
 import { canonicalJson, toHex } from '../../codec/index.ts';
 import { nativeBackend } from '../../crypto/index.ts';
-import type { Store } from '../../db/index.ts';
+import type { NodeDatabase } from '../../db/index.ts';
 import type { MutatedObject } from '../drift/template-match.ts';
 
 const PREFIX = 'mutators/verdict/';
@@ -24,10 +24,10 @@ export interface Verdict {
 
 /** What was decided about objects that differ from their template. It is kept over restarts, because a Pod outlives the mutators of its creation. */
 export class Verdicts {
-  readonly #local: Store['local'];
+  readonly #local: NodeDatabase['local'];
   readonly #byUid: Map<string, Verdict>;
 
-  constructor(local: Store['local']) {
+  constructor(local: NodeDatabase['local']) {
     this.#local = local;
     const stored = local.names(PREFIX).flatMap((name) => local.json<Verdict>(name) ?? []);
     const oldestFirst = stored.toSorted((a, b) => Number(BigInt(a.version) - BigInt(b.version)));

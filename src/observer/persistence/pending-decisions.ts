@@ -2,7 +2,7 @@ import { isObserved } from '../../change/index.ts';
 import type { PendingDecision } from './persistence-tracker.ts';
 import { LEASE_MS } from '../../modules/admission/reservation.ts';
 import type { LedgerReader } from '../../ports/ledger-reader.ts';
-import type { Store } from '../../db/index.ts';
+import type { NodeDatabase } from '../../db/index.ts';
 import type { ClusterId, Hash, LeafIndex, OrgId } from '../../types/brand.ts';
 import type { ChangeAttestation } from '../../types/change.ts';
 import type { ChangeUse } from '../../modules/proposals/types.ts';
@@ -14,7 +14,7 @@ interface Deps {
   readonly cluster: ClusterId;
   readonly org: OrgId;
   readonly reader: Pick<LedgerReader, 'liveProposals' | 'use' | 'stateGet'>;
-  readonly store: Pick<Store, 'getBody' | 'readLeaf'>;
+  readonly store: Pick<NodeDatabase, 'getBody' | 'readLeaf'>;
   readonly findBody: (hash: Hash) => Promise<Uint8Array | undefined>;
 }
 

@@ -1,7 +1,7 @@
 import { basisOfResult } from '../../governance/basis.ts';
 import type { RecordedWrite } from './never-stored.ts';
 import { mutationLifeMs } from '../../replica/pool/mempool.ts';
-import type { Store } from '../../db/index.ts';
+import type { NodeDatabase } from '../../db/index.ts';
 import type { ClusterId, LeafIndex } from '../../types/brand.ts';
 import { blockTimeMs, payloadOf, recordAt } from '../../views/stored-leaf.ts';
 
@@ -15,7 +15,7 @@ const leavesPerBatch = 100;
  * that used up an approval: observers report on them earlier.
  */
 export async function* recordedWrites(
-  store: Pick<Store, 'readLeaf' | 'state' | 'heightOfLeaf' | 'index'>,
+  store: Pick<NodeDatabase, 'readLeaf' | 'state' | 'heightOfLeaf' | 'index'>,
   cluster: ClusterId,
   from: number,
   to: number,

@@ -8,7 +8,7 @@ import { describeBackup, HOLDS_KEYS, writeBackupArchive, type BackupSummary } fr
 import { fileBytes } from '../../files/disk-space.ts';
 import { renameDurably } from '../../files/durable-file.ts';
 import { noteBackup } from '../../files/last-backup.ts';
-import { copyStore } from '../../db/index.ts';
+import { copyDatabase } from '../../db/index.ts';
 import { version } from '../../version.ts';
 import { readGenesis } from '../genesis-command.ts';
 import { backUpStoreFolder } from '../store-folder.ts';
@@ -27,7 +27,7 @@ export async function backUpDatabase(configFile: string, out: string): Promise<v
   const config = readNodeConfig(configFile);
   const genesis = await readGenesis(config.genesisFile);
   if (existsSync(out)) throw new ChainError('NODE_FILE_EXISTS', { file: out });
-  await copyStore(config.dataDir, out);
+  await copyDatabase(config.dataDir, out);
   if (await backUpStoreFolder(config.dataDir, out))
     console.log('copied the store; its values are encrypted with the key in cluster-keys, which is not in the backup');
   const { height, validators } = await storedHead(out, genesis);
@@ -66,7 +66,7 @@ async function archive(config: NodeConfig, options: ArchiveOptions, out: Writabl
     DATABASES.reduce((sum, name) => sum + fileBytes(join(dataDir, name)), 0),
   );
   try {
-    await copyStore(dataDir, copy);
+    await copyDatabase(dataDir, copy);
     const databases = (await backUpStoreFolder(dataDir, copy)) ? DATABASES : [DATABASES[0]];
     const summary = { version, chain: genesis.hash, org, ...(await storedHead(copy, genesis)) };
     const paths = new Map([...identityFiles(config, dirname(config.api.key)), ...accessFiles(config)]);

@@ -17,7 +17,7 @@ import {
   walCreatedKey,
 } from '../../replica/signing/signing-fence.ts';
 import { forkKey } from '../../replica/signing/stored-fork.ts';
-import { openStore, ProcessLock } from '../../db/index.ts';
+import { openDatabase, ProcessLock } from '../../db/index.ts';
 import { readGenesis } from '../genesis-command.ts';
 import { fenceStoreFolder } from '../store-folder.ts';
 import { Overflow } from './overflow.ts';
@@ -153,7 +153,7 @@ function planOf(backup: StoredHead, present: StoredHead | undefined, options: Re
 }
 
 async function fence(dataDir: string, genesis: LoadedGenesis, { through, storeThrough, loss }: Plan): Promise<void> {
-  const store = await openStore(dataDir, { chain: genesis.hash });
+  const store = await openDatabase(dataDir, { chain: genesis.hash });
   try {
     // In this order, so that the node is fenced after an interruption, and this command can run again.
     if (loss !== undefined) await notePendingLoss(store.local, loss);

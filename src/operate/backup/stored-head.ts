@@ -1,13 +1,13 @@
 import type { BackupSummary } from '../../files/backup-archive.ts';
 import { decodeBlock, type LoadedGenesis } from '../../ledger/index.ts';
 import { storedSets } from '../../replica/blocks/stored-sets.ts';
-import { openStoreForReading } from '../../db/index.ts';
+import { openDatabaseForReading } from '../../db/index.ts';
 
 export type StoredHead = Pick<BackupSummary, 'height' | 'timeMs' | 'validators'>;
 
-/** Where the chain in a data directory ends. Throws the errors of `openStoreForReading`. */
+/** Where the chain in a data directory ends. Throws the errors of `openDatabaseForReading`. */
 export async function storedHead(dataDir: string, { genesis, hash }: LoadedGenesis): Promise<StoredHead> {
-  const store = await openStoreForReading(dataDir, { chain: hash, whole: true });
+  const store = await openDatabaseForReading(dataDir, { chain: hash, whole: true });
   try {
     const height = Math.max(0, store.lastHeight());
     const block = store.block(height);

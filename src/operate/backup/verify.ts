@@ -4,7 +4,7 @@
  * the archive of the only validator has the key to sign any state, and after a gap in the history only the state names the validators.
  */
 import { nativeBackend } from '../../crypto/index.ts';
-import { checkStore, openStoreForReading, type Store } from '../../db/index.ts';
+import { checkDatabase, openDatabaseForReading, type NodeDatabase } from '../../db/index.ts';
 import { APP_VERSION_NEWEST } from '../../ledger/app-version.ts';
 import {
   certificateHashOf,
@@ -29,15 +29,15 @@ interface Problem {
   readonly detail: string;
 }
 
-/** Undefined for a sound backup. Throws the errors of `openStoreForReading`. */
+/** Undefined for a sound backup. Throws the errors of `openDatabaseForReading`. */
 export async function firstProblemIn(
   dataDir: string,
   genesis: LoadedGenesis,
   progress: Progress,
 ): Promise<string | undefined> {
-  const store = await openStoreForReading(dataDir, { chain: genesis.hash, whole: true });
+  const store = await openDatabaseForReading(dataDir, { chain: genesis.hash, whole: true });
   try {
-    const [inHashes] = checkStore(store, ledgerFunctions, progress);
+    const [inHashes] = checkDatabase(store, ledgerFunctions, progress);
     const problem =
       inHashes ?? firstUnsignedBlock(store, genesis, progress) ?? (await checkStoreFolder(dataDir)).problems[0];
     return problem && `${problem.where}: ${problem.detail}`;
@@ -46,8 +46,8 @@ export async function firstProblemIn(
   }
 }
 
-/** For a database in which `checkStore` has found nothing: each block names the one before, and only those of a gap are missing. */
-function firstUnsignedBlock(store: Store, genesis: LoadedGenesis, progress: Progress): Problem | undefined {
+/** For a database in which `checkDatabase` has found nothing: each block names the one before, and only those of a gap are missing. */
+function firstUnsignedBlock(store: NodeDatabase, genesis: LoadedGenesis, progress: Progress): Problem | undefined {
   const checkQuorum = quorumCheckOf(store, genesis);
   let block = blockAt(store, 1);
   if (block !== undefined && block.header.validatorsHash !== validatorsHashOf(genesis.genesis.validators, sha256))
@@ -65,7 +65,7 @@ function firstUnsignedBlock(store: Store, genesis: LoadedGenesis, progress: Prog
   return undefined;
 }
 
-function blockAt(store: Store, height: number): Block | undefined {
+function blockAt(store: NodeDatabase, height: number): Block | undefined {
   const bytes = store.block(height);
   return bytes === undefined ? undefined : decodeBlock(bytes);
 }

@@ -2,7 +2,7 @@ import { encodeBlock } from '../../ledger/block.ts';
 import { encodeCertificate } from '../../ledger/certificate.ts';
 import type { ExecutedBlock } from '../../ports/application.ts';
 import type { Certificate } from '../../types/chain.ts';
-import type { Store, CommittedBlock } from '../../db/index.ts';
+import type { NodeDatabase, CommittedBlock } from '../../db/index.ts';
 
 /** Decided blocks that are not synced in the database yet. With more of them, consensus waits for the disk. */
 const pendingBlocksMax = 64;
@@ -24,7 +24,7 @@ export function committedBlock(executed: ExecutedBlock, certificate: Certificate
  * LMDB (the database's reads see a commit immediately). The log of a height may be dropped only after `onDurable` was called for it.
  */
 export class CommitPipeline {
-  readonly #store: Pick<Store, 'commitBlock'>;
+  readonly #store: Pick<NodeDatabase, 'commitBlock'>;
   readonly #onDurable: (height: number) => void;
   readonly #onFailure: (error: unknown) => void;
   #tail: Promise<void> = Promise.resolve();
@@ -32,7 +32,7 @@ export class CommitPipeline {
   #waiting: (() => void)[] = [];
 
   constructor(
-    store: Pick<Store, 'commitBlock'>,
+    store: Pick<NodeDatabase, 'commitBlock'>,
     onDurable: (height: number) => void,
     onFailure: (error: unknown) => void,
   ) {

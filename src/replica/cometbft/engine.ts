@@ -2,7 +2,7 @@ import { rm } from 'node:fs/promises';
 import { cometAddressOf } from '../../ledger/cometbft/vote.ts';
 import type { EnginePeriod } from '../../modules/engine/types.ts';
 import type { ExecutedBlock } from '../../ports/application.ts';
-import type { Store } from '../../db/index.ts';
+import type { NodeDatabase } from '../../db/index.ts';
 import type { Height, ValidatorId } from '../../types/brand.ts';
 import type { Block, ChainParams } from '../../types/chain.ts';
 import type { ExternalEngine, SwitchContext } from '../ordering/engine-switch.ts';
@@ -36,7 +36,7 @@ export interface CometOptions extends Pick<CometSettings, 'program' | 'home' | '
   readonly validatorKey: CometSettings['validatorKey'];
   /** If there are any, CometBFT talks only to them. */
   readonly sentries: readonly string[];
-  readonly local: Store['local'];
+  readonly local: NodeDatabase['local'];
 }
 
 /** Lets CometBFT order the blocks of one period. */

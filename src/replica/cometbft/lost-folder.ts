@@ -1,7 +1,7 @@
 import { utf8Decode, utf8Encode } from '../../codec/index.ts';
 import { quorumOf } from '../../math/quorum.ts';
 import type { ApplicationInfo } from '../../ports/application.ts';
-import type { Store } from '../../db/index.ts';
+import type { NodeDatabase } from '../../db/index.ts';
 import { cometFolderKey } from '../signing/signing-fence.ts';
 import { createHome, hasSigningState } from './files.ts';
 
@@ -26,7 +26,7 @@ interface StoredFolder {
  */
 export async function prepareFolder(
   { home, firstHeight, isRestart }: Folder,
-  local: Store['local'],
+  local: NodeDatabase['local'],
   { height, validators: { length } }: Pick<ApplicationInfo, 'height' | 'validators'>,
 ): Promise<number> {
   const bytes = local.get(cometFolderKey);

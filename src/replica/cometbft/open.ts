@@ -3,7 +3,7 @@ import type { Logger } from 'pino';
 import { cometIdOf, loadCometNodeKey } from '../../config/comet-identity.ts';
 import type { EngineSettings } from '../../config/config.ts';
 import type { NodeIdentity } from '../../config/identity.ts';
-import type { Store } from '../../db/index.ts';
+import type { NodeDatabase } from '../../db/index.ts';
 import type { CreateExternalEngine } from '../ordering/engine-switch.ts';
 import { CometEngine } from './engine.ts';
 import { RunFolder } from './files.ts';
@@ -13,7 +13,7 @@ interface Options {
   readonly settings: EngineSettings;
   readonly dataDir: string;
   readonly identity: Pick<NodeIdentity, 'vote' | 'voteSeed' | 'peer'>;
-  readonly store: Pick<Store, 'local'>;
+  readonly store: Pick<NodeDatabase, 'local'>;
   readonly log: Logger;
 }
 

@@ -1,5 +1,5 @@
 import { utf8Decode, utf8Encode } from '../../codec/index.ts';
-import type { Store } from '../../db/index.ts';
+import type { NodeDatabase } from '../../db/index.ts';
 import { fenceKey, decodeFence } from '../signing/signing-fence.ts';
 
 /** Node-local value: which list belongs to this store, and whether it is whole. */
@@ -20,11 +20,11 @@ interface StoredCompleteness {
  * have forgotten.
  */
 export class ReceiptCompleteness {
-  readonly #local: Store['local'];
+  readonly #local: NodeDatabase['local'];
   #stored: StoredCompleteness;
 
   /** `list`: its id, which a new list does not share. */
-  static async open(local: Store['local'], list: string): Promise<ReceiptCompleteness> {
+  static async open(local: NodeDatabase['local'], list: string): Promise<ReceiptCompleteness> {
     const bytes = local.get(completenessKey);
     const past = textAt(local);
     const known =
@@ -35,7 +35,7 @@ export class ReceiptCompleteness {
     return completeness;
   }
 
-  private constructor(local: Store['local'], completeness: StoredCompleteness) {
+  private constructor(local: NodeDatabase['local'], completeness: StoredCompleteness) {
     this.#local = local;
     this.#stored = completeness;
   }
@@ -63,7 +63,7 @@ export class ReceiptCompleteness {
  * For a restore that accepts a data loss, after it has written the fence. The loss on the log covers the forgotten receipts, and no validator is left that
  * could close their epoch.
  */
-export function abandonReceipts(local: Store['local']): Promise<void> {
+export function abandonReceipts(local: NodeDatabase['local']): Promise<void> {
   const stored: StoredCompleteness = { list: null, past: textAt(local), lostIn: -1 };
   return local.put(completenessKey, utf8Encode(JSON.stringify(stored)));
 }
@@ -78,7 +78,7 @@ export function lostAfter({ past: before, lostIn }: Omit<StoredCompleteness, 'li
   return isResolved ? lostIn : null;
 }
 
-function textAt(local: Store['local']): string {
+function textAt(local: NodeDatabase['local']): string {
   const bytes = local.get(fenceKey);
   return bytes === undefined ? '' : utf8Decode(bytes);
 }

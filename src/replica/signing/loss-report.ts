@@ -5,7 +5,7 @@ import type { LossClaim } from '../../modules/gaps/types.ts';
 import type { Application } from '../../ports/application.ts';
 import type { LedgerReader } from '../../ports/ledger-reader.ts';
 import { parseDocument } from '../../execution/documents.ts';
-import type { Store } from '../../db/index.ts';
+import type { NodeDatabase } from '../../db/index.ts';
 import type { ValidatorId } from '../../types/brand.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import type { PolledDuty } from './poller.ts';
@@ -15,9 +15,9 @@ const PENDING_KEY = 'losses/pending';
 
 export type PendingLoss = Omit<LossClaim, 'sinceMs'>;
 
-const pendingIn = (local: Store['local']): readonly PendingLoss[] => local.json(PENDING_KEY) ?? [];
+const pendingIn = (local: NodeDatabase['local']): readonly PendingLoss[] => local.json(PENDING_KEY) ?? [];
 
-export function notePendingLoss(local: Store['local'], loss: PendingLoss): Promise<void> {
+export function notePendingLoss(local: NodeDatabase['local'], loss: PendingLoss): Promise<void> {
   const earlier = pendingIn(local).filter(({ height }) => height < loss.height);
   return local.put(PENDING_KEY, canonicalJson([...earlier, loss]));
 }
@@ -25,7 +25,7 @@ export function notePendingLoss(local: Store['local'], loss: PendingLoss): Promi
 interface Deps {
   readonly self: ValidatorId;
   readonly app: Pick<Application, 'info'> & Pick<LedgerReader, 'stateGet'>;
-  readonly store: Pick<Store, 'local' | 'block'>;
+  readonly store: Pick<NodeDatabase, 'local' | 'block'>;
   readonly publish: (claim: LossClaim) => Promise<unknown>;
 }
 

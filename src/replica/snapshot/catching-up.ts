@@ -4,7 +4,7 @@ import type { LoadedGenesis } from '../../ledger/index.ts';
 import type { Application, ExecutedBlock } from '../../ports/application.ts';
 import type { CryptoBackend, VerifyEd25519 } from '../../ports/crypto.ts';
 import type { PeerNetwork } from '../../ports/network.ts';
-import type { Store } from '../../db/index.ts';
+import type { NodeDatabase } from '../../db/index.ts';
 import type { Height, ValidatorId } from '../../types/brand.ts';
 import type { Block, Certificate } from '../../types/chain.ts';
 import { requireBody } from '../blocks/block-body.ts';
@@ -19,7 +19,7 @@ interface Deps {
   readonly verify: VerifyEd25519;
   readonly ahead: VerifiedAhead | undefined;
   readonly network: PeerNetwork;
-  readonly store: Store;
+  readonly store: NodeDatabase;
   readonly log: Logger;
   readonly snapshotFromBlocks: number;
   readonly isHalted: () => boolean;

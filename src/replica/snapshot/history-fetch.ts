@@ -6,7 +6,7 @@ import { signBytes } from '../../vote-formats.ts';
 import type { Application, ExecutedBlock } from '../../ports/application.ts';
 import type { CryptoBackend } from '../../ports/crypto.ts';
 import type { PeerNetwork } from '../../ports/network.ts';
-import type { HistoryGap, Store } from '../../db/index.ts';
+import type { HistoryGap, NodeDatabase } from '../../db/index.ts';
 import type { Height } from '../../types/brand.ts';
 import type { Block, Certificate, DecidedBlock } from '../../types/chain.ts';
 import { isPeersFault } from '../blocks/blame.ts';
@@ -26,7 +26,7 @@ interface Deps {
   readonly genesis: LoadedGenesis;
   readonly backend: CryptoBackend;
   readonly network: Pick<PeerNetwork, 'connected' | 'request' | 'drop'>;
-  readonly store: Store;
+  readonly store: NodeDatabase;
   readonly requireBody: (block: Block) => void;
   /** While a newer state is fetched, or waits for the next start: the end of the history would change its place in the database, and delete it. */
   readonly isPaused: () => boolean;

@@ -17,7 +17,7 @@ import {
 } from '../../ledger/index.ts';
 import type { CryptoBackend, Sha256 } from '../../ports/crypto.ts';
 import type { PeerNetwork } from '../../ports/network.ts';
-import type { CommittedBlock, Store } from '../../db/index.ts';
+import type { CommittedBlock, NodeDatabase } from '../../db/index.ts';
 import type { ValidatorId } from '../../types/brand.ts';
 import { bucketsAskedMax, decodeBuckets, encodeBucketsRequest } from './snapshot-server.ts';
 import { decodeSets, encodeSetsRequest } from '../blocks/validator-sets.ts';
@@ -53,7 +53,7 @@ interface Deps {
   readonly genesis: LoadedGenesis;
   readonly backend: Pick<CryptoBackend, 'sha256' | 'verifyEd25519' | 'verifyZip215'>;
   readonly network: Pick<PeerNetwork, 'connected' | 'request' | 'drop'>;
-  readonly store: Pick<Store, 'snapshotBuckets' | 'readSnapshotBucket' | 'writeSnapshotBuckets'>;
+  readonly store: Pick<NodeDatabase, 'snapshotBuckets' | 'readSnapshotBucket' | 'writeSnapshotBuckets'>;
   /** Last committed height here. */
   readonly height: () => number;
   /** Fetch a state if this node is at least this many blocks behind. */

@@ -9,7 +9,7 @@ import {
 } from '../../ledger/index.ts';
 import type { ApplicationInfo } from '../../ports/application.ts';
 import type { BlockWrites } from '../../ports/state.ts';
-import type { Store } from '../../db/index.ts';
+import type { NodeDatabase } from '../../db/index.ts';
 
 /** Buckets that one request may name. */
 export const bucketsAskedMax = 1_024;
@@ -35,7 +35,7 @@ interface RetainedState {
 
 interface Deps {
   readonly app: { info(): ApplicationInfo; bucketHashes(): Uint8Array };
-  readonly store: Pick<Store, 'block' | 'certificate' | 'readBucket' | 'readNode' | 'readLeaf'>;
+  readonly store: Pick<NodeDatabase, 'block' | 'certificate' | 'readBucket' | 'readNode' | 'readLeaf'>;
   readonly nowMs: () => number;
 }
 

@@ -1,7 +1,7 @@
 import { decodeWalRecord, type LoggedRecord } from '../../codec/consensus-wal.ts';
 import { BLOCK_BYTES_CAP } from '../../schema/limits.ts';
 import type { SignedTriple, WriteAheadLog } from '../../ports/log-file.ts';
-import type { openWal, Store } from '../../db/index.ts';
+import type { openWal, NodeDatabase } from '../../db/index.ts';
 import { walCreatedKey } from '../signing/signing-fence.ts';
 
 export interface ConsensusLog {
@@ -17,7 +17,7 @@ export interface ConsensusLog {
  * signs nothing, and reports why, until an operator decides. The log is not changed.
  */
 export async function openConsensusLog(
-  store: Pick<Store, 'local'>,
+  store: Pick<NodeDatabase, 'local'>,
   dir: string,
   open: typeof openWal,
 ): Promise<ConsensusLog> {

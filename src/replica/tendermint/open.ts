@@ -1,12 +1,12 @@
 import { restore } from '../../consensus/index.ts';
-import type { openWal, Store } from '../../db/index.ts';
+import type { openWal, NodeDatabase } from '../../db/index.ts';
 import type { CreateOrdering } from '../ordering/ordering.ts';
 import { BlockExchange } from './block-exchange.ts';
 import { openConsensusLog } from './consensus-log.ts';
 import { Engine } from './engine.ts';
 
 interface Options {
-  readonly store: Pick<Store, 'local' | 'block'>;
+  readonly store: Pick<NodeDatabase, 'local' | 'block'>;
   /** Directory of the write-ahead log. */
   readonly dir: string;
   readonly openWal: typeof openWal;

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { appendFileSync, cpSync, mkdirSync, readFileSync, rmSync, statfsSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { openStoreForReading } from '../../../src/db/index.ts';
+import { openDatabaseForReading } from '../../../src/db/index.ts';
 import type { Playground } from '../../../tools/playground/playground.ts';
 import { proposalIn } from '../harness/committee.ts';
 import { fsck } from '../harness/fsck.ts';
@@ -57,7 +57,7 @@ async function createByVote(name: string): Promise<void> {
 test('the contents of an ungoverned write are kept for 30 days, those of a vote for 400', async () => {
   await create('short-lived', 'default');
   await createByVote('long-lived');
-  const store = await openStoreForReading(dataDir);
+  const store = await openDatabaseForReading(dataDir);
   const daysOf = (name: string): number[] =>
     [...store.bodyHashes()]
       .filter((hash) => Buffer.from(store.getBody(hash) ?? []).includes(name))

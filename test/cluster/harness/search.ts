@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import { decodeTransaction, decodeLeaf } from '../../../src/ledger/index.ts';
-import { openStoreForReading } from '../../../src/db/index.ts';
+import { openDatabaseForReading } from '../../../src/db/index.ts';
 import { bodyRecords } from '../../../src/db/lmdb/bodies.ts';
 import { buckets } from '../../../src/db/lmdb/bucket-registry.ts';
 
@@ -32,7 +32,7 @@ export function filesWith(dir: string, forms: readonly Buffer[]): string[] {
 
 /** The bodies that contain one of the forms, compressed as the node's files have them. */
 export async function storedBodiesWith(dataDir: string, forms: readonly Buffer[]): Promise<readonly Buffer[]> {
-  const store = await openStoreForReading(dataDir);
+  const store = await openDatabaseForReading(dataDir);
   try {
     return [...bodyRecords(store.table).map(([hash, record]) => [hash, Buffer.from(record)] as const)]
       .filter(([hash]) => isIn(store.getBody(hash) ?? '', forms))
@@ -44,7 +44,7 @@ export async function storedBodiesWith(dataDir: string, forms: readonly Buffer[]
 
 /** The unpacked content of a store: every leaf with its decoded payload, every block, every body, the state. */
 export async function contentsOfStore(dataDir: string): Promise<{ where: string; bytes: Uint8Array }[]> {
-  const store = await openStoreForReading(dataDir);
+  const store = await openDatabaseForReading(dataDir);
   try {
     const found: { where: string; bytes: Uint8Array }[] = [];
     const size = store.state(store.lastHeight())?.logSize ?? 0;

@@ -4,11 +4,11 @@
  */
 import { vi } from 'vitest';
 import type { MatchCondition } from '../../../src/change/gate/condition-syntax.ts';
-import type { DecodedReview } from '../../../src/change/review.ts';
+import type { DecodedAdmissionReview } from '../../../src/change/review.ts';
 import type { Cluster } from '../../../tools/control-plane/cluster.ts';
 
 /** Whether all conditions are true, for each review. Throws if one cannot be evaluated. */
-export type Judge = (reviews: readonly DecodedReview[]) => Promise<readonly boolean[]>;
+export type Judge = (reviews: readonly DecodedAdmissionReview[]) => Promise<readonly boolean[]>;
 
 const ADMISSION = '/apis/admissionregistration.k8s.io/v1';
 /** A batch shares the cost limit that each request has for itself in a match condition. */
@@ -72,7 +72,7 @@ function validationOf({ name, expression }: MatchCondition): object {
 }
 
 /** As in k8s.io/api/admission/v1, which omits empty fields. */
-function variablesOf(review: DecodedReview): object {
+function variablesOf(review: DecodedAdmissionReview): object {
   const { operation, group, resource, subresource, namespace, name, unnamed, user, groups, object, oldObject } = review;
   const request = {
     operation,

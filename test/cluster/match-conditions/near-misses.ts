@@ -1,13 +1,13 @@
 /** Random writes on both sides of the border of an exclusion. The server's matcher only steers the search; the test compares each result. */
 import { excludedBy } from '../../../src/change/exclusions/exclusion-match.ts';
 import { usersOf, type Exclusion } from '../../../src/change/exclusions/exclusion.ts';
-import type { DecodedReview } from '../../../src/change/review.ts';
+import type { DecodedAdmissionReview } from '../../../src/change/review.ts';
 import type { Json, JsonObject } from '../../../src/types/json.ts';
 import type { Prng } from '../../sim/world/prng.ts';
 
 /** Both objects exist in a draft, whatever its operation. */
 type Draft = Pick<
-  DecodedReview,
+  DecodedAdmissionReview,
   'operation' | 'group' | 'resource' | 'subresource' | 'namespace' | 'name' | 'unnamed' | 'user' | 'groups'
 > & { readonly object: JsonObject; readonly oldObject: JsonObject };
 type Field = readonly [path: readonly string[], value: Json | undefined];
@@ -22,7 +22,7 @@ export function* nearMisses(
   exclusion: Exclusion,
   all: readonly Exclusion[],
   steps: number,
-): Generator<DecodedReview> {
+): Generator<DecodedAdmissionReview> {
   const isCovered = (draft: Draft): boolean => excludedBy(reviewOf(draft), [exclusion]) !== undefined;
   const own = wordsOf(exclusion);
   const edit = (draft: Draft): Draft => edited(prng, draft, prng.chance(0.8) ? own : wordsOf(prng.pick(all)));
@@ -148,7 +148,7 @@ function withField(object: JsonObject, [[key = '', ...rest], value]: Field): Jso
   return next === undefined ? others : { ...others, [key]: next };
 }
 
-function reviewOf(draft: Draft): DecodedReview {
+function reviewOf(draft: Draft): DecodedAdmissionReview {
   const { operation, name } = draft;
   const named = (object: JsonObject): JsonObject => withField(object, [['metadata', 'name'], name]);
   return {

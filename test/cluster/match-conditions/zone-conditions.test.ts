@@ -7,7 +7,12 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import fc from 'fast-check';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { decodeReview, webhookConfiguration, zoneEntries, type DecodedReview } from '../../../src/change/index.ts';
+import {
+  decodeReview,
+  webhookConfiguration,
+  zoneEntries,
+  type DecodedAdmissionReview,
+} from '../../../src/change/index.ts';
 import { isClosed } from '../../../src/governance/zone.ts';
 import { startCluster } from '../../../tools/control-plane/cluster.ts';
 import { createAuthority, issue } from '../../../tools/control-plane/pki.ts';
@@ -55,7 +60,7 @@ test(
     const zones = [[], [{}], [{ names: ['a.b', 'w*'] }], ...fc.sample(randomSelectors, 21)].map((selectors) =>
       zoneFor(...selectors),
     );
-    const calls: { readonly path: string; readonly review: DecodedReview }[] = [];
+    const calls: { readonly path: string; readonly review: DecodedAdmissionReview }[] = [];
     const authority = await createAuthority('zones');
     const { certificate: cert, privateKey: key } = await issue(authority, { commonName: 'hook', hosts: ['127.0.0.1'] });
     const server = createServer({ key, cert }, (request, reply) => {

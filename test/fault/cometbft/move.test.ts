@@ -1,7 +1,7 @@
 import { appendFileSync, existsSync, globSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { openStore, openStoreForReading } from '../../../src/db/index.ts';
+import { openDatabase, openDatabaseForReading } from '../../../src/db/index.ts';
 import { boundedFence, fenceKey } from '../../../src/replica/signing/signing-fence.ts';
 import type { Hash } from '../../../src/types/brand.ts';
 import { expectOneLogWith, expectSoundFolders } from '../harness/checks.ts';
@@ -88,14 +88,14 @@ async function ended(pid: number | undefined): Promise<void> {
 const cometDir = ({ files }: FaultNode): string => join(files.dataDir, 'cometbft');
 
 async function storedHeight({ files }: FaultNode): Promise<number> {
-  const store = await openStoreForReading(files.dataDir, { chain: committee.founded.genesisHash as Hash });
+  const store = await openDatabaseForReading(files.dataDir, { chain: committee.founded.genesisHash as Hash });
   const height = store.lastHeight();
   await store.close();
   return height;
 }
 
 async function fenceThrough({ files }: FaultNode, height: number): Promise<void> {
-  const store = await openStore(files.dataDir, { chain: committee.founded.genesisHash as Hash });
+  const store = await openDatabase(files.dataDir, { chain: committee.founded.genesisHash as Hash });
   store.opened();
   await store.local.put(fenceKey, boundedFence('restored', height));
   await store.close();

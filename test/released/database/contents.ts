@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import type { Store } from '../../../src/db/index.ts';
+import type { NodeDatabase } from '../../../src/db/index.ts';
 
 const ALL = { limit: 10_000 };
 const upTo = (count: number): number[] => Array.from({ length: count }, (_, i) => i);
@@ -12,7 +12,7 @@ export function fingerprint(values: readonly unknown[]): string {
 }
 
 /** What a node reads from a database, by fingerprints. */
-export function contentsOf(store: Store): Readonly<Record<string, string>> {
+export function contentsOf(store: NodeDatabase): Readonly<Record<string, string>> {
   const heights = upTo(store.lastHeight()).map((i) => i + 1);
   const leaves = upTo(store.state(store.lastHeight())?.logSize ?? 0);
   const bodies = [...store.bodyHashes()].sort();

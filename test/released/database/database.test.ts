@@ -3,7 +3,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { brotliDecompressSync } from 'node:zlib';
 import { expect, onTestFinished, test } from 'vitest';
-import { checkStore, openStoreForReading } from '../../../src/db/index.ts';
+import { checkDatabase, openDatabaseForReading } from '../../../src/db/index.ts';
 import { HEADER_DICTIONARY } from '../../../src/db/lmdb/block-record.ts';
 import { BODY_DICTIONARY } from '../../../src/db/lmdb/body-dictionary.ts';
 import { buckets } from '../../../src/db/lmdb/bucket-registry.ts';
@@ -19,10 +19,10 @@ test('P9: a database of release 885e109d, in the compact schema, is sound and re
   mkdirSync(join(dir, 'db'));
   const stored = readFileSync(join(import.meta.dirname, '885e109d.mdb.br'));
   writeFileSync(join(dir, 'db', 'data.mdb'), brotliDecompressSync(stored));
-  const store = await openStoreForReading(dir);
+  const store = await openDatabaseForReading(dir);
   onTestFinished(() => store.close());
   expect(schemaOf(store.table)).toBe(SCHEMA.compact);
-  expect([...checkStore(store, ledgerFunctions)]).toEqual([]);
+  expect([...checkDatabase(store, ledgerFunctions)]).toEqual([]);
   expect(contentsOf(store)).toEqual({
     blocks: '83 8fd8ee5fe6ede26f',
     certificates: '83 aa4319d6fa31ef71',

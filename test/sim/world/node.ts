@@ -8,7 +8,7 @@ import { openReceiptSpool } from '../../../src/replica/receipts/open-spool.ts';
 import type { Channel } from '../../../src/ports/network.ts';
 import type { Signer } from '../../../src/ports/crypto.ts';
 import type { SignedTriple, WriteAheadLog } from '../../../src/ports/log-file.ts';
-import { openStoreOver } from '../../../src/db/open-store.ts';
+import { openDatabaseOver } from '../../../src/db/open-store.ts';
 import { openWal } from '../../../src/db/index.ts';
 import { Table } from '../../../src/db/lmdb/table.ts';
 import type { ValidatorId } from '../../../src/types/brand.ts';
@@ -479,8 +479,8 @@ export class SimNode implements Endpoint {
       ...(this.isOutdated ? { appVersionNewest: world.rules.first } : {}),
       trace: (rule) => world.cover(rule),
       // During faults, a node that does not know its past could prevent a quorum from signing. So such nodes exist only in a founding without faults.
-      openStore: (dir, { chain, local = [] }) =>
-        openStoreOver(new Table(dir, new ModelDatabase(this.database, life, this.health)), {
+      openDatabase: (dir, { chain, local = [] }) =>
+        openDatabaseOver(new Table(dir, new ModelDatabase(this.database, life, this.health)), {
           dir,
           chain,
           local: world.isFoundedSlowly || this.isRecovered ? local : [],

@@ -2,7 +2,7 @@ import { createHash, hash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { Store, TableWrite } from '../../../src/db/index.ts';
+import type { NodeDatabase, TableWrite } from '../../../src/db/index.ts';
 import { BODY_DICTIONARY } from '../../../src/db/lmdb/body-dictionary.ts';
 import { encodePieces } from '../../../src/db/lmdb/body-record.ts';
 import { buckets, type BucketName } from '../../../src/db/lmdb/bucket-registry.ts';
@@ -24,25 +24,25 @@ function update(version: number, data: object = BUNDLE, oldData = data): string 
   return JSON.stringify({ change, salts: hashOf(`salt ${version}`) });
 }
 
-async function compactStore(dir = temporaryFolder()): Promise<Store> {
+async function compactStore(dir = temporaryFolder()): Promise<NodeDatabase> {
   const store = await opened(dir);
   await store.useCompactSchema();
   return store;
 }
 
 let lastExpiryMs = 0;
-const put = (store: Store, text: string): Promise<void> =>
+const put = (store: NodeDatabase, text: string): Promise<void> =>
   store.putBody(hashOf(text), Buffer.from(text), { orgs: [], expiresMs: (lastExpiryMs += 1) });
-const isWhole = (store: Store, text: string): boolean =>
+const isWhole = (store: NodeDatabase, text: string): boolean =>
   Buffer.from(text).equals(store.getBody(hashOf(text)) ?? Buffer.of(0));
-const valuesOf = ({ table }: Store, ...names: BucketName[]): Buffer[] =>
+const valuesOf = ({ table }: NodeDatabase, ...names: BucketName[]): Buffer[] =>
   names.flatMap((name) => {
     const { number } = buckets[name];
     return [...table.entries({ from: Buffer.of(number), to: Buffer.of(number + 1) })].map(([, value]) =>
       Buffer.from(value),
     );
   });
-const storedBytes = (store: Store): number =>
+const storedBytes = (store: NodeDatabase): number =>
   Buffer.concat(valuesOf(store, 'body', 'bodyExpiry', 'chunk', 'chunkUse', 'chunkId')).length;
 
 test('the dictionary of stored bodies never changes', () => {

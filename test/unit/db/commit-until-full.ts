@@ -1,11 +1,11 @@
 // Commits blocks until the disk (here: the limit of a file's size) is full; prints the result as one line of JSON.
 import { setImmediate } from 'node:timers/promises';
-import { openStore } from '../../../src/db/index.ts';
+import { openDatabase } from '../../../src/db/index.ts';
 import { blockOf } from './block-fixture.ts';
 import type { Hash } from '../../../src/types/brand.ts';
 
 const [dir = '', chain = ''] = process.argv.slice(2);
-const store = await openStore(dir, { chain: chain as Hash });
+const store = await openDatabase(dir, { chain: chain as Hash });
 const codes = new Set<string>();
 while (codes.size === 0) {
   // Several commits wait at the same time: none after the failing one may succeed.

@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto';
 import fc from 'fast-check';
 import { expect, onTestFinished, test } from 'vitest';
-import { checkStore, Table, type Store, type TableWrite } from '../../../src/db/index.ts';
+import { checkDatabase, Table, type NodeDatabase, type TableWrite } from '../../../src/db/index.ts';
 import { buckets } from '../../../src/db/lmdb/bucket-registry.ts';
 import { digestsIn, joinDigests, splitDigests } from '../../../src/db/lmdb/digests.ts';
 import { numberKey } from '../../../src/db/lmdb/key.ts';
@@ -86,7 +86,7 @@ test('any bytes come back from their digests and the rest', () => {
   fc.assert(property, { seed: 53, numRuns: 30 });
 });
 
-async function chainOf(blocks: number, compactFrom: number): Promise<Store> {
+async function chainOf(blocks: number, compactFrom: number): Promise<NodeDatabase> {
   const store = await opened(temporaryFolder());
   const chain = new RealChain(store);
   for (let height = 1; height <= blocks; height++) {
@@ -98,16 +98,16 @@ async function chainOf(blocks: number, compactFrom: number): Promise<Store> {
 
 test('a chain that changes its schema has the same blocks, and fsck finds nothing', async () => {
   const [first, mixed] = await Promise.all([chainOf(30, Infinity), chainOf(30, 10)]);
-  const blocks = (store: Store) => Array.from({ length: 30 }, (_, i) => hex(store.block(i + 1)));
+  const blocks = (store: NodeDatabase) => Array.from({ length: 30 }, (_, i) => hex(store.block(i + 1)));
   expect(blocks(mixed)).toEqual(blocks(first));
-  expect([...checkStore(mixed, ledgerFunctions)]).toEqual([]);
+  expect([...checkDatabase(mixed, ledgerFunctions)]).toEqual([]);
 });
 
 test('fsck names a damaged run and what is lost with it, and nothing is written over it', async () => {
   const store = await chainOf(3, 1);
   const key = Buffer.concat([Buffer.of(buckets.run.number), numberKey('certificate', 1)]);
   await store.table.write([[key, store.table.get(key)?.subarray(0, -1) ?? null]]);
-  const problems = [...checkStore(store, ledgerFunctions)].map(({ code, where }) => `${code} ${where}`);
+  const problems = [...checkDatabase(store, ledgerFunctions)].map(({ code, where }) => `${code} ${where}`);
   expect(problems).toEqual(['CERTIFICATE_MISSING height 3', 'RUN_UNDECODABLE run 03000000000001']);
   const next = store.table.write([[numberKey('certificate', 4), Buffer.of(1)]]);
   await expect(next).rejects.toMatchObject({ code: 'STORE_DAMAGED' });

@@ -1,11 +1,11 @@
 // Stores and erases bodies until it is killed, while it commits blocks; prints the text of each body and the height of each durable block.
 import { writeSync } from 'node:fs';
-import { openStore } from '../../../src/db/index.ts';
+import { openDatabase } from '../../../src/db/index.ts';
 import type { Hash } from '../../../src/types/brand.ts';
 import { blockOf, hashOf } from './block-fixture.ts';
 
 const [dir = '', chain = '', life = ''] = process.argv.slice(2);
-const store = await openStore(dir, { chain: chain as Hash });
+const store = await openDatabase(dir, { chain: chain as Hash });
 
 async function commit(): Promise<never> {
   for (;;) {

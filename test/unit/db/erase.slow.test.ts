@@ -2,7 +2,7 @@ import { hash, randomBytes } from 'node:crypto';
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { copyStore, openStoreForReading, type Store } from '../../../src/db/index.ts';
+import { copyDatabase, openDatabaseForReading, type NodeDatabase } from '../../../src/db/index.ts';
 import { encodeBody } from '../../../src/db/lmdb/body-record.ts';
 import { blockOf, chain, hashOf, opened, temporaryFolder } from './fixture.ts';
 import { runAndKill } from './killed-child.ts';
@@ -16,11 +16,11 @@ function filesWith(dir: string, text: string): string[] {
 }
 
 const randomText = (length: number): string => randomBytes(length / 2).toString('hex');
-const put = (store: Store, text: string): Promise<void> => store.putBody(hashOf(text), Buffer.from(text));
+const put = (store: NodeDatabase, text: string): Promise<void> => store.putBody(hashOf(text), Buffer.from(text));
 const inodeOf = (dir: string): number => statSync(join(dir, 'db', 'data.mdb')).ino;
 
 /** More than one step of the copy takes. */
-async function fill(store: Store): Promise<string[]> {
+async function fill(store: NodeDatabase): Promise<string[]> {
   const texts = Array.from({ length: 3_000 }, () => randomText(200));
   await Promise.all(texts.map((text) => put(store, text)));
   return texts;
@@ -106,8 +106,8 @@ test('a backup after an erasure has the later blocks, and not the body', async (
   const [text = ''] = await fill(store);
   await store.eraseBodies([hashOf(text)]);
   await store.commitBlock(blockOf(1));
-  await copyStore(dir, backup);
-  const copy = await openStoreForReading(backup);
+  await copyDatabase(dir, backup);
+  const copy = await openDatabaseForReading(backup);
   expect([copy.lastHeight(), filesWith(backup, text)]).toEqual([1, []]);
   await copy.close();
 });

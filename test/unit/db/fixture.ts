@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
-import { openStore, type Store } from '../../../src/db/index.ts';
+import { openDatabase, type NodeDatabase } from '../../../src/db/index.ts';
 import type { Hash } from '../../../src/types/brand.ts';
 
 export * from './block-fixture.ts';
@@ -16,8 +16,8 @@ export function temporaryFolder(): string {
   return dir;
 }
 
-export async function opened(dir: string): Promise<Store> {
-  const store = await openStore(dir, { chain });
+export async function opened(dir: string): Promise<NodeDatabase> {
+  const store = await openDatabase(dir, { chain });
   onTestFinished(() => store.close());
   return store;
 }

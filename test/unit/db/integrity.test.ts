@@ -2,12 +2,12 @@ import { beforeAll, afterAll, describe, expect, test } from 'vitest';
 import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { checkStore, openStore, openStoreForReading, type Problem } from '../../../src/db/index.ts';
+import { checkDatabase, openDatabase, openDatabaseForReading, type Problem } from '../../../src/db/index.ts';
 import { hashKey, indexPrefix, nodeKey, numberKey, stateBucketKey, withLeaf } from '../../../src/db/lmdb/key.ts';
 import { chain, hashOf, temporaryFolder } from './fixture.ts';
 import { ledgerFunctions } from '../../../src/replica/blocks/ledger-functions.ts';
 import { RealChain } from './real-chain.ts';
-import type { Store } from '../../../src/db/index.ts';
+import type { NodeDatabase } from '../../../src/db/index.ts';
 import type { Write } from '../../../src/db/lmdb/table.ts';
 
 const heights = 6;
@@ -19,7 +19,7 @@ let healthy = '';
 
 beforeAll(async () => {
   healthy = mkdtempSync(join(tmpdir(), 'chain-healthy-'));
-  const store = await openStore(healthy, { chain });
+  const store = await openDatabase(healthy, { chain });
   const blocks = new RealChain(store);
   for (let height = 1; height <= heights; height++) await blocks.commit(2);
   await store.putBody(hashOf('a body'), Buffer.from('a body'), { orgs: ['alpha'], expiresMs: 5 });
@@ -30,15 +30,15 @@ beforeAll(async () => {
 afterAll(() => rmSync(healthy, { recursive: true, force: true }));
 
 /** Problems in a copy of the healthy store after direct writes to its table. */
-async function problemsAfter(damage: (store: Store) => readonly Write[]): Promise<Problem[]> {
+async function problemsAfter(damage: (store: NodeDatabase) => readonly Write[]): Promise<Problem[]> {
   const dir = temporaryFolder();
   cpSync(healthy, dir, { recursive: true });
-  const store = await openStore(dir, { chain });
+  const store = await openDatabase(dir, { chain });
   await store.table.write(damage(store));
   await store.close();
-  const reading = await openStoreForReading(dir, { chain });
+  const reading = await openDatabaseForReading(dir, { chain });
   try {
-    return [...checkStore(reading, ledgerFunctions)];
+    return [...checkDatabase(reading, ledgerFunctions)];
   } finally {
     await reading.close();
   }
@@ -50,7 +50,7 @@ function flipped(bytes: Uint8Array | undefined, at = 0): Uint8Array {
   return copy;
 }
 
-const someBucket = (store: Store): number => {
+const someBucket = (store: NodeDatabase): number => {
   for (let bucket = 0; bucket < 65_536; bucket++) if (store.readBucket(bucket) !== undefined) return bucket;
   return -1;
 };
@@ -64,7 +64,7 @@ describe('the integrity check', () => {
     what: string,
     code: Problem['code'],
     where: string,
-    damage: (store: Store) => readonly Write[],
+    damage: (store: NodeDatabase) => readonly Write[],
   ][] = [
     ['a height without anything', 'HEIGHT_MISSING', 'height 3', () => [[numberKey('state', 3), null]]],
     [

@@ -2,7 +2,7 @@ import { chmodSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { openStore, openStoreForReading } from '../../../src/db/index.ts';
+import { openDatabase, openDatabaseForReading } from '../../../src/db/index.ts';
 import { storeFailure } from '../../../src/db/lmdb/failure.ts';
 import { schemaWrite } from '../../../src/db/lmdb/schema.ts';
 import { blockOf, chain, opened, temporaryFolder } from './fixture.ts';
@@ -13,22 +13,22 @@ const otherChain = '0f'.repeat(32) as Hash;
 describe('a data folder', () => {
   test('of another chain is refused, for writing and for reading, and does not stay locked', async () => {
     const dir = temporaryFolder();
-    await (await openStore(dir, { chain })).close();
+    await (await openDatabase(dir, { chain })).close();
     const refusal = { code: 'STORE_OTHER_CHAIN', payload: { dir, expected: otherChain, found: chain } };
-    await expect(openStore(dir, { chain: otherChain })).rejects.toMatchObject(refusal);
-    await expect(openStoreForReading(dir, { chain: otherChain })).rejects.toMatchObject(refusal);
-    await (await openStore(dir, { chain })).close();
+    await expect(openDatabase(dir, { chain: otherChain })).rejects.toMatchObject(refusal);
+    await expect(openDatabaseForReading(dir, { chain: otherChain })).rejects.toMatchObject(refusal);
+    await (await openDatabase(dir, { chain })).close();
     expect(readdirSync(dir)).toEqual(['db', 'flock']);
   });
 
   test('of a newer schema is refused', async () => {
     const dir = temporaryFolder();
-    const store = await openStore(dir, { chain });
+    const store = await openDatabase(dir, { chain });
     await store.table.write([schemaWrite(99)]);
     await store.close();
     const refusal = { code: 'STORE_SCHEMA_NEWER', payload: { found: 99, supported: 2 } };
-    await expect(openStore(dir, { chain })).rejects.toMatchObject(refusal);
-    await expect(openStoreForReading(dir)).rejects.toMatchObject(refusal);
+    await expect(openDatabase(dir, { chain })).rejects.toMatchObject(refusal);
+    await expect(openDatabaseForReading(dir)).rejects.toMatchObject(refusal);
   });
 
   test('that does not exist is created, with its parents', async () => {
@@ -40,25 +40,25 @@ describe('a data folder', () => {
   test('that is a file, or lies below one, is refused', async () => {
     const file = join(temporaryFolder(), 'file');
     writeFileSync(file, '');
-    await expect(openStore(file, { chain })).rejects.toMatchObject({ code: 'STORE_NOT_A_FOLDER' });
-    await expect(openStore(join(file, 'data'), { chain })).rejects.toMatchObject({ code: 'STORE_NOT_A_FOLDER' });
-    await expect(openStoreForReading(file)).rejects.toMatchObject({ code: 'STORE_NOT_A_FOLDER' });
+    await expect(openDatabase(file, { chain })).rejects.toMatchObject({ code: 'STORE_NOT_A_FOLDER' });
+    await expect(openDatabase(join(file, 'data'), { chain })).rejects.toMatchObject({ code: 'STORE_NOT_A_FOLDER' });
+    await expect(openDatabaseForReading(file)).rejects.toMatchObject({ code: 'STORE_NOT_A_FOLDER' });
   });
 
   test('without a store is reported as missing to a reader, and stays empty', async () => {
     const dir = temporaryFolder();
-    await expect(openStoreForReading(dir)).rejects.toMatchObject({ code: 'STORE_NOT_FOUND' });
-    await expect(openStoreForReading(join(dir, 'none'))).rejects.toMatchObject({ code: 'STORE_NOT_FOUND' });
+    await expect(openDatabaseForReading(dir)).rejects.toMatchObject({ code: 'STORE_NOT_FOUND' });
+    await expect(openDatabaseForReading(join(dir, 'none'))).rejects.toMatchObject({ code: 'STORE_NOT_FOUND' });
     expect(readdirSync(dir)).toEqual([]);
   });
 
   test('without write permission is refused with the path', async () => {
     const dir = temporaryFolder();
-    await (await openStore(dir, { chain })).close();
+    await (await openDatabase(dir, { chain })).close();
     chmodSync(dir, 0o500);
     try {
       // root may write everywhere, so as root only the mapping of the error can be tested.
-      const refused = process.getuid?.() === 0 ? permissionFailure(dir) : openStore(dir, { chain });
+      const refused = process.getuid?.() === 0 ? permissionFailure(dir) : openDatabase(dir, { chain });
       await expect(refused).rejects.toMatchObject({ code: 'STORE_PERMISSION' });
     } finally {
       chmodSync(dir, 0o700);
@@ -71,13 +71,13 @@ describe('a second process', () => {
     const dir = temporaryFolder();
     const store = await opened(dir);
     const refusal = { code: 'STORE_IN_USE', payload: { dir, pid: process.pid, host: hostname() } };
-    await expect(openStore(dir, { chain })).rejects.toMatchObject(refusal);
+    await expect(openDatabase(dir, { chain })).rejects.toMatchObject(refusal);
     await store.commitBlock(blockOf(1));
-    const reading = await openStoreForReading(dir);
+    const reading = await openDatabaseForReading(dir);
     expect(reading.lastHeight()).toBe(1);
     await reading.close();
     await store.close();
-    await (await openStore(dir, { chain })).close();
+    await (await openDatabase(dir, { chain })).close();
   });
 });
 

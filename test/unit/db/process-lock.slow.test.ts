@@ -2,7 +2,7 @@ import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { openStore } from '../../../src/db/index.ts';
+import { openDatabase } from '../../../src/db/index.ts';
 import { mayRun, type Holder } from '../../../src/db/lmdb/lock-holder.ts';
 import { chain, opened, temporaryFolder } from './fixture.ts';
 
@@ -24,7 +24,7 @@ describe('P9: a release without the lock of the kernel', () => {
     const dir = temporaryFolder();
     writeFileSync(join(dir, 'lock'), JSON.stringify({ ...holder, started: '', token: 't' }));
     const refusal = { code: 'STORE_IN_USE', payload: { ...holder, isLocked: false } };
-    await expect(openStore(dir, { chain })).rejects.toMatchObject(refusal);
+    await expect(openDatabase(dir, { chain })).rejects.toMatchObject(refusal);
     rmSync(join(dir, 'lock'));
     await opened(dir);
   });
@@ -36,7 +36,7 @@ describe('P9: a release without the lock of the kernel', () => {
   ])('loses a lock %s', async (_what, holder) => {
     const dir = temporaryFolder();
     writeFileSync(join(dir, 'lock'), holder === undefined ? '{"pid":' : JSON.stringify(holder));
-    await (await openStore(dir, { chain })).close();
+    await (await openDatabase(dir, { chain })).close();
     expect(readdirSync(dir)).toEqual(['db', 'flock']);
   });
 });

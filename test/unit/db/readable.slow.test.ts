@@ -10,7 +10,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { copyStore, openStore, openStoreForReading } from '../../../src/db/index.ts';
+import { copyDatabase, openDatabase, openDatabaseForReading } from '../../../src/db/index.ts';
 import type { Database } from '../../../src/db/lmdb/database.ts';
 import { looksCut, requireReadable } from '../../../src/db/lmdb/readable.ts';
 import { Table } from '../../../src/db/lmdb/table.ts';
@@ -25,7 +25,7 @@ const SILENCE_MS = 5_000;
 /** A valid store of some hundred pages. */
 async function filled(): Promise<{ dir: string; db: string; file: string }> {
   const dir = temporaryFolder();
-  const store = await openStore(dir, { chain });
+  const store = await openDatabase(dir, { chain });
   for (let i = 0; i < ENTRIES; i += 500)
     await store.table.write(
       Array.from({ length: 500 }, (_, j) => [
@@ -61,7 +61,7 @@ describe('P8: a database file', () => {
     const { dir, db } = await filled();
     expect(looksCut(db)).toBe(false);
     await requireReadable(db);
-    await (await openStoreForReading(dir, { whole: true })).close();
+    await (await openDatabaseForReading(dir, { whole: true })).close();
     expect(existsSync(join(dir, 'opening'))).toBe(false);
   });
 
@@ -72,14 +72,14 @@ describe('P8: a database file', () => {
       writeFileSync(file, whole);
       truncateSync(file, size);
       const damaged = { code: 'STORE_DAMAGED', payload: { where: file } };
-      await expect(openStore(dir, { chain }), `cut to ${size}`).rejects.toMatchObject(damaged);
-      await expect(openStoreForReading(dir, { chain })).rejects.toMatchObject(damaged);
-      await expect(copyStore(dir, join(temporaryFolder(), 'copy'))).rejects.toMatchObject(damaged);
+      await expect(openDatabase(dir, { chain }), `cut to ${size}`).rejects.toMatchObject(damaged);
+      await expect(openDatabaseForReading(dir, { chain })).rejects.toMatchObject(damaged);
+      await expect(copyDatabase(dir, join(temporaryFolder(), 'copy'))).rejects.toMatchObject(damaged);
       expect(statSync(file).size).toBe(size);
       expect(existsSync(join(dir, 'lock'))).toBe(false);
     }
     writeFileSync(file, whole);
-    await (await openStore(dir, { chain })).close();
+    await (await openDatabase(dir, { chain })).close();
   });
 
   test('with pages of zeros is detected when all of it is read', async () => {
@@ -90,7 +90,7 @@ describe('P8: a database file', () => {
     for (const page of [root, children[0] ?? 0, children.at(-1) ?? 0]) {
       writeFileSync(file, whole);
       patch(file, page * PAGE, Buffer.alloc(PAGE));
-      await expect(openStoreForReading(dir, { chain, whole: true }), `page ${page}`).rejects.toMatchObject({
+      await expect(openDatabaseForReading(dir, { chain, whole: true }), `page ${page}`).rejects.toMatchObject({
         code: 'STORE_DAMAGED',
       });
     }
@@ -109,14 +109,14 @@ describe('P8: a database file', () => {
     const { dir, file } = await filled();
     patch(file, treeOf(file).root * PAGE, Buffer.alloc(PAGE));
     writeFileSync(join(dir, 'opening'), '');
-    await expect(openStore(dir, { chain })).rejects.toMatchObject({ code: 'STORE_DAMAGED' });
+    await expect(openDatabase(dir, { chain })).rejects.toMatchObject({ code: 'STORE_DAMAGED' });
     // And by the one after it.
     expect(existsSync(join(dir, 'opening'))).toBe(true);
   });
 
   test('is marked from the moment it is opened until the needed parts were read', async () => {
     const { dir } = await filled();
-    const store = await openStore(dir, { chain });
+    const store = await openDatabase(dir, { chain });
     expect(existsSync(join(dir, 'opening'))).toBe(true);
     store.opened();
     expect(existsSync(join(dir, 'opening'))).toBe(false);

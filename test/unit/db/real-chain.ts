@@ -13,7 +13,7 @@ import {
 } from '../../../src/ledger/index.ts';
 import { canonicalJson, encodeEnvelope, toHex, utf8Encode } from '../../../src/codec/index.ts';
 import { hashOf, sha256 } from './block-fixture.ts';
-import type { CommittedBlock, Store } from '../../../src/db/index.ts';
+import type { CommittedBlock, NodeDatabase } from '../../../src/db/index.ts';
 import type { BlockHeader, Certificate } from '../../../src/types/chain.ts';
 import type { Hash, Height, Round, ValidatorId } from '../../../src/types/brand.ts';
 
@@ -72,7 +72,7 @@ export function mutationLine(number: number): Uint8Array {
 
 /** Blocks with the real trees and formats; only the signatures and decisions are invented. */
 export class RealChain {
-  readonly #store: Store;
+  readonly #store: NodeDatabase;
   readonly #tree: StateTree;
   #height = 0;
   #size = 0;
@@ -80,7 +80,7 @@ export class RealChain {
   #previous: Hash = chainHash;
   #certificate: Certificate | null = null;
 
-  constructor(store: Store) {
+  constructor(store: NodeDatabase) {
     this.#store = store;
     this.#tree = StateTree.load(store, sha256);
   }

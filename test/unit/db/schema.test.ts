@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { openStore, openStoreForReading } from '../../../src/db/index.ts';
+import { openDatabase, openDatabaseForReading } from '../../../src/db/index.ts';
 import { buckets, reservedNumbers } from '../../../src/db/lmdb/bucket-registry.ts';
 import { hashKey } from '../../../src/db/lmdb/key.ts';
 import { SCHEMA, schemaOf } from '../../../src/db/lmdb/schema.ts';
@@ -7,7 +7,7 @@ import { chain, hashOf, opened, temporaryFolder } from './fixture.ts';
 
 test('P9: until it is told otherwise, a database stays readable for earlier releases', async () => {
   const dir = temporaryFolder();
-  await (await openStore(dir, { chain })).close();
+  await (await openDatabase(dir, { chain })).close();
   const store = await opened(dir);
   await store.putBody(hashOf('{}'), Buffer.from('{}'));
   expect(schemaOf(store.table)).toBe(SCHEMA.first);
@@ -16,12 +16,12 @@ test('P9: until it is told otherwise, a database stays readable for earlier rele
 
 test('P9: the compact schema keeps earlier releases out, and what they stored stays readable', async () => {
   const dir = temporaryFolder();
-  const store = await openStore(dir, { chain });
+  const store = await openDatabase(dir, { chain });
   const texts = ['{}', JSON.stringify(Array.from({ length: 2_000 }, (_, i) => i))];
   for (const text of texts) await store.putBody(hashOf(text), Buffer.from(text));
   await store.useCompactSchema();
   await store.close();
-  const reading = await openStoreForReading(dir);
+  const reading = await openDatabaseForReading(dir);
   expect(schemaOf(reading.table)).toBe(SCHEMA.compact);
   expect(texts.map((text) => Buffer.from(reading.getBody(hashOf(text)) ?? []).toString())).toEqual(texts);
   await reading.close();

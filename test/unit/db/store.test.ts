@@ -2,7 +2,7 @@ import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import fc from 'fast-check';
-import { openStoreForReading, Table } from '../../../src/db/index.ts';
+import { openDatabaseForReading, Table } from '../../../src/db/index.ts';
 import { hashKey, numberKey, stateBucketKey } from '../../../src/db/lmdb/key.ts';
 import { RewritableLmdb } from '../../../src/db/lmdb/rewrite.ts';
 import { blockOf, chain, hashOf, minuteOf, opened, temporaryFolder } from './fixture.ts';
@@ -37,7 +37,7 @@ describe('a committed block', () => {
     await committed;
     expect(store.durableHeight()).toBe(1);
     check(store);
-    const reading = await openStoreForReading(dir);
+    const reading = await openDatabaseForReading(dir);
     check(reading);
     await reading.close();
     await store.close();

@@ -20,7 +20,7 @@ import {
 } from '../../../src/modules/findings/state-keys.ts';
 import { BypassDetector } from '../../../src/observer/bypass-detector.ts';
 import type { LedgerReader } from '../../../src/ports/ledger-reader.ts';
-import type { Store } from '../../../src/db/index.ts';
+import type { NodeDatabase } from '../../../src/db/index.ts';
 import { APP_VERSION_NEWEST } from '../../../src/ledger/app-version.ts';
 import type { ClusterId, LeafIndex, OrgId } from '../../../src/types/brand.ts';
 import type { ClusterRecord } from '../../../src/types/chain.ts';
@@ -108,7 +108,7 @@ function startObserver(): void {
   const log = {
     cluster,
     reader: reader as unknown as LedgerReader,
-    store: { getBody: () => undefined, readLeaf: () => undefined, index: () => [] } as unknown as Store,
+    store: { getBody: () => undefined, readLeaf: () => undefined, index: () => [] } as unknown as NodeDatabase,
     findBody: async () => undefined,
     connected: () => [],
     bodyOrgs: () => [],
@@ -130,7 +130,7 @@ function startObserver(): void {
       text: () => undefined,
       json: (name: string) => saved[name],
       save: () => undefined,
-    } as unknown as Store['local'],
+    } as unknown as NodeDatabase['local'],
     findings: new ClusterFindings(log.reader, cluster),
     policies: () => [],
     exclusions: { settings: {}, list: EXCLUSIONS, operators: () => clusterOperators() },

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, vi } from 'vitest';
-import { openStoreForReading } from '../../../src/db/index.ts';
+import { openDatabaseForReading } from '../../../src/db/index.ts';
 import { numberKey } from '../../../src/db/lmdb/key.ts';
 import { genesisBytes } from '../../../src/ledger/index.ts';
 import { runFsck } from '../../../src/operate/fsck.ts';
@@ -49,7 +49,7 @@ it('P3: a repair keeps the blocks whose states are lost', async () => {
   const block = store.block(height);
   await store.table.write([height - 1, height].map((at) => [numberKey('state', at), null]));
   await store.close();
-  const old = await openStoreForReading(dir);
+  const old = await openDatabaseForReading(dir);
   const found = [old.lastHeight(), lastOf(old), old.block(height)];
   await old.close();
   expect(found).toEqual([height - 2, height, block]);

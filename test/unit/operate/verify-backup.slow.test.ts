@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { canonicalJson } from '../../../src/codec/index.ts';
 import { signBytes } from '../../../src/consensus/index.ts';
-import { copyStore, openStore } from '../../../src/db/index.ts';
+import { copyDatabase, openDatabase } from '../../../src/db/index.ts';
 import { versionHash } from '../../../src/ledger/version-hash.ts';
 import { APP_VERSION_NEWEST } from '../../../src/ledger/app-version.ts';
 import { blockIdOf, certificateHashOf, txRootOf, validatorsHashOf } from '../../../src/ledger/index.ts';
@@ -31,7 +31,7 @@ const HANDOVER =
 
 async function backupOf(blocks: readonly Stored[]): Promise<string> {
   const dir = temporaryFolder();
-  const store = await openStore(dir, { chain: genesis.hash });
+  const store = await openDatabase(dir, { chain: genesis.hash });
   await Promise.all(blocks.map(([executed, certificate]) => store.commitBlock(committedBlock(executed, certificate))));
   await store.close();
   return dir;
@@ -105,7 +105,7 @@ async function backupWithGap(of: DecidedChain): Promise<string> {
   const { ready } = await fetchState(node, peers, { fromBlocks: 2 });
   await node.store.adoptSnapshot(ready as NonNullable<typeof ready>);
   const copy = join(temporaryFolder(), 'data');
-  await copyStore(node.dir, copy);
+  await copyDatabase(node.dir, copy);
   return copy;
 }
 

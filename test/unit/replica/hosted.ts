@@ -6,7 +6,7 @@ import type { Mesh, MeshOptions } from '../../../src/net/index.ts';
 import { ConsensusHost } from '../../../src/replica/host.ts';
 import { realWorld, type HostOptions } from '../../../src/replica/host-options.ts';
 import type { PeerHandlers } from '../../../src/ports/network.ts';
-import { openStore } from '../../../src/db/index.ts';
+import { openDatabase } from '../../../src/db/index.ts';
 import type { ValidatorId } from '../../../src/types/brand.ts';
 import { quietLogger, quietMetrics } from '../../sim/world/quiet.ts';
 import { alone, signerOf, validatorOf, type TestChain } from '../state-machine/test-chain.ts';
@@ -69,7 +69,7 @@ export async function hosted(
     serve: async () => new Uint8Array(),
     fatal,
     // A node with existing data: an empty one takes part only when it knows the height of the others.
-    world: { ...realWorld, createMesh, openStore: (path, options) => openStore(path, { chain: options.chain }) },
+    world: { ...realWorld, createMesh, openDatabase: (path, options) => openDatabase(path, { chain: options.chain }) },
   });
   let stopped: Promise<void> | undefined;
   const stop = (): Promise<void> => (stopped ??= host.stop());

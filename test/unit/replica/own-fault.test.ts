@@ -11,7 +11,7 @@ import { committedBlock } from '../../../src/replica/blocks/commit-pipeline.ts';
 import { messageKind } from '../../../src/replica/tendermint/inbox.ts';
 import { serveRange, Syncer } from '../../../src/replica/blocks/sync.ts';
 import type { ExecutedBlock } from '../../../src/ports/application.ts';
-import { Store, type CommittedBlock } from '../../../src/db/index.ts';
+import { NodeDatabase, type CommittedBlock } from '../../../src/db/index.ts';
 import { Table } from '../../../src/db/lmdb/table.ts';
 import type { Height, Round, ValidatorId } from '../../../src/types/brand.ts';
 import type { Block, Certificate } from '../../../src/types/chain.ts';
@@ -151,7 +151,7 @@ describe('a store whose disk failed', () => {
       getStats: () => ({}),
       close: () => Promise.resolve(),
     });
-    const store = new Store({
+    const store = new NodeDatabase({
       dir: '/nowhere',
       chain: chain.app.genesisHash,
       created: false,

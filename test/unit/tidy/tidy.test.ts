@@ -124,7 +124,7 @@ describe('each rule finds a planted violation', () => {
   });
 
   it('an import against the direction', () => {
-    expect(wrongImports('src/consensus/x.ts', "import { openStore } from '../db/index.ts';")).toHaveLength(1);
+    expect(wrongImports('src/consensus/x.ts', "import { openDatabase } from '../db/index.ts';")).toHaveLength(1);
     expect(wrongImports('src/unlisted/x.ts', "import { x } from '../db/index.ts';")).toHaveLength(1);
     expect(wrongImports('src/etcd/admission/x.ts', "import { x } from '../../observer/x.ts';")).toHaveLength(1);
     expect(wrongImports('cmd/kubectl-chain/x.ts', "import { x } from '../../src/replica/pool/x.ts';")).toHaveLength(1);

@@ -43,7 +43,7 @@ export function explainDifference(
     return paths.map((path) => {
       const isWritten = (written: string): boolean =>
         isWithin(path, written) || (pathsTruncated && isWithin(written, path));
-      return { path, by: [...writes, ...bindingOf(recorded, now)].filter((write) => write.paths.some(isWritten)) };
+      return { path, by: [...writes, ...podBindingOf(recorded, now)].filter((write) => write.paths.some(isWritten)) };
     });
   });
   const unique = (texts: readonly string[]): readonly string[] => [...new Set(texts)].toSorted();
@@ -57,7 +57,7 @@ export function explainDifference(
 const isWithin = (path: string, parent: string): boolean => path === parent || path.startsWith(`${parent}/`);
 
 /** A pod gets its node only once. */
-function bindingOf(recorded: JsonObject, now: JsonObject): readonly Write[] {
+function podBindingOf(recorded: JsonObject, now: JsonObject): readonly Write[] {
   const hasNode = (pod: JsonObject): boolean => member(member(pod, 'spec'), 'nodeName') !== undefined;
   const isBound = now['apiVersion'] === 'v1' && now['kind'] === 'Pod' && hasNode(now) && !hasNode(recorded);
   return isBound ? [{ user: 'the scheduler', paths: BINDING_PATHS }] : [];

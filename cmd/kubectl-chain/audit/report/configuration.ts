@@ -28,7 +28,7 @@ import type {
 } from '../../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { ERASURE_WEAKENINGS } from '../history/review-erasure.ts';
-import { bindingWeakenings, clusterWeakenings } from '../../configuration/cluster-records/review-cluster.ts';
+import { userBindingWeakenings, clusterWeakenings } from '../../configuration/cluster-records/review-cluster.ts';
 import { memberEffects } from '../../configuration/committee/review-member.ts';
 import {
   joinWeakenings,
@@ -218,7 +218,7 @@ export class Configuration {
         const after = change.type === 'binding-put' ? change.binding : undefined;
         const { cluster, user } = change.type === 'binding-put' ? change.binding : change;
         const before = this.#bindings.put(`${cluster}/${user}`, timeMs, after);
-        return { weakenings: bindingWeakenings(before, after), diff: yamlDiff(before, after) };
+        return { weakenings: userBindingWeakenings(before, after), diff: yamlDiff(before, after) };
       }
       case 'member-put':
         return this.#putMember(change, timeMs);

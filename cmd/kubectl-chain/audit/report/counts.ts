@@ -1,4 +1,4 @@
-import { BASIS_TEXT, EXCEPTIONS, type Basis, type Exception, type Row } from './row.ts';
+import { BASIS_TEXT, EXCEPTIONS, type RowBasis, type Exception, type Row } from './row.ts';
 
 export interface Counts {
   readonly changes: number;
@@ -18,7 +18,7 @@ export interface Counts {
   /** Rows of each kind. */
   readonly exceptions: Readonly<Record<Exception, number>>;
   /** The changes by why they got in. */
-  readonly bases: Readonly<Record<Basis, number>>;
+  readonly bases: Readonly<Record<RowBasis, number>>;
   /** Openings of break-glass, and uses of tickets. */
   readonly incidents: number;
   /** Rejecting ballots. */
@@ -42,7 +42,7 @@ export function countsOf(rows: Iterable<Row>): Counts {
     'events',
     'rejections',
   ]);
-  const [exceptions, bases] = [zeros(EXCEPTIONS), zeros(Object.keys(BASIS_TEXT) as Basis[])];
+  const [exceptions, bases] = [zeros(EXCEPTIONS), zeros(Object.keys(BASIS_TEXT) as RowBasis[])];
   const incidents = new Set<number>();
   const unresolved: Row[] = [];
   const withoutSecondPerson: Record<string, number> = {};

@@ -42,7 +42,7 @@ export const BASIS_TEXT = {
   'no-policy': 'no policy covers it',
   observed: 'only observed: the gate did not decide on it',
 } as const;
-export type Basis = keyof typeof BASIS_TEXT;
+export type RowBasis = keyof typeof BASIS_TEXT;
 
 /** Stands for a person or user whom the log does not know. */
 export const UNKNOWN_AUTHOR = 'unknown';
@@ -73,7 +73,7 @@ export interface Row {
   readonly type: 'change' | 'configuration' | 'event';
   readonly exception: Exception | null;
   /** Empty unless it is a change, or a finding that names objects. */
-  readonly basis: Basis | '';
+  readonly basis: RowBasis | '';
   /** It was still open at the end of the period, even if it has been settled since. */
   readonly unresolved: boolean;
   /** Block time, RFC 3339. */

@@ -49,7 +49,7 @@ export async function verifyReport(
     );
   }
   const { differsAt, expected, found } = result;
-  const release = otherRelease(differsAt, expected, found);
+  const release = otherVersion(differsAt, expected, found);
   if (release !== undefined)
     return say(
       exitCode.couldNot,
@@ -65,7 +65,7 @@ export async function verifyReport(
 }
 
 /** An honest report of another release differs first in its version, or in a header without the later columns. */
-function otherRelease(line: number, expected: string, found: string): string | undefined {
+function otherVersion(line: number, expected: string, found: string): string | undefined {
   const earlier = line === 1 ? EARLIER_HEADERS.find(([, header]) => header.test(found)) : undefined;
   if (earlier !== undefined) return `kubectl chain ${earlier[0]}`;
   const [own, stated] = [expected, found].map((text) => STATED_VERSION.exec(text)?.[1]);

@@ -68,6 +68,7 @@ export const clusterRecordCommands: readonly CommandDefinition[] = [
         .option('--kube-user <name>', 'name of the Kubernetes user')
         .option('--member <org/member>', 'responsible member; only ORG for a service account')
         .option('--delete', 'remove the mapping of --kube-user, or those in the files'),
-    run: async (terminal, _words, options) => (await import('./propose-binding.ts')).proposeBinding(terminal, options),
+    run: async (terminal, _words, options) =>
+      (await import('./propose-binding.ts')).proposeUserBinding(terminal, options),
   },
 ];

@@ -20,13 +20,13 @@ import { documentsOf } from '../../core/terminal/files.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { usageError } from '../../core/terminal/usage-error.ts';
 
-interface BindingOptions extends FileOptions {
+interface UserBindingOptions extends FileOptions {
   readonly kubeUser?: string;
   readonly member?: string;
   readonly delete?: boolean;
 }
 
-export function proposeBinding(terminal: Terminal, options: BindingOptions): Promise<void> {
+export function proposeUserBinding(terminal: Terminal, options: UserBindingOptions): Promise<void> {
   // No error: released versions accept both, and scripts must keep working.
   if (options.kubeUser !== undefined && options.filename !== undefined)
     terminal.stderr('warning: -f is ignored, because --kube-user is given\n');
@@ -43,7 +43,7 @@ export function proposeBinding(terminal: Terminal, options: BindingOptions): Pro
         ? (await documentsOf(terminal, requiredFiles(options), 'binding')).map((document) =>
             document.check(() => decodeWith(schema, document.value, 'Binding').spec as UserBinding),
           )
-        : [bindingOfFlags(await clusterNameOf(session), options.kubeUser, options)];
+        : [userBindingOfFlags(await clusterNameOf(session), options.kubeUser, options)];
     const inForce = await documentsBy(session.reader, wanted, ({ cluster, user }) =>
       userBindingKey(nativeBackend.sha256, cluster, user),
     );
@@ -59,7 +59,7 @@ export function proposeBinding(terminal: Terminal, options: BindingOptions): Pro
 }
 
 /** A deletion uses only its cluster and user. */
-function bindingOfFlags(cluster: ClusterId, user: string, options: BindingOptions): UserBinding {
+function userBindingOfFlags(cluster: ClusterId, user: string, options: UserBindingOptions): UserBinding {
   if (options.member === undefined && options.delete !== true)
     throw usageError('missing flag: --member ORG/NAME, or --member ORG for a service account');
   const [org = '', member = null] = options.member?.split('/') ?? [];

@@ -161,7 +161,7 @@ export function exemption({
   return `new exemption: ${user} may ${operations.join(', ')} ${what}${which}${owned} in ${where} without votes${credential ? ', with its token' : ''}`;
 }
 
-export async function reviewBinding(
+export async function reviewUserBinding(
   context: ReviewContext,
   change: ChangeOf<'binding-put' | 'binding-delete'>,
 ): Promise<PartialReview> {
@@ -178,7 +178,7 @@ export async function reviewBinding(
       for await (const [earlier] of context.earlierChanges()) if (earlier.type === 'binding-put') yield earlier.binding;
     },
     effects: (before) => ({
-      weakenings: bindingWeakenings(before, after),
+      weakenings: userBindingWeakenings(before, after),
       notes: [
         after === undefined
           ? 'no organisation is responsible for this user'
@@ -190,7 +190,10 @@ export async function reviewBinding(
 
 const owner = ({ org, member }: UserBinding): string => (member === null ? org : `${org}/${member}`);
 
-export function bindingWeakenings(before: UserBinding | undefined, after: UserBinding | undefined): readonly string[] {
+export function userBindingWeakenings(
+  before: UserBinding | undefined,
+  after: UserBinding | undefined,
+): readonly string[] {
   return before === undefined || (after !== undefined && owner(after) === owner(before))
     ? []
     : [`${owner(before)} no longer counts as the author of this user's changes`];

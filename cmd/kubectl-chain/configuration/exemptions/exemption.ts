@@ -37,7 +37,7 @@ export function exemptionOf(site: Site, wish: Wish): Exemption {
   const { user, allowed, writes = [], inForce = [] } = wish;
   const { namespace } = site.inventory;
   const profile = wish.profile ?? profileOf(site, user, writes);
-  if ((wish.profile === undefined && isDeployer(user)) || (profile === undefined && writes.some(isRelease)))
+  if ((wish.profile === undefined && isDeployer(user)) || (profile === undefined && writes.some(isDeployersWrite)))
     throw deployerError(user);
 
   const hasRights = site.appVersion >= SINCE_VERSION.addOns;
@@ -75,7 +75,7 @@ export function exemptionOf(site: Site, wish: Wish): Exemption {
   };
 }
 
-const isRelease = ({
+const isDeployersWrite = ({
   operation,
   group,
   resource,

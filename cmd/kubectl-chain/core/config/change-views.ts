@@ -4,7 +4,7 @@ import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { reviewAmendment, reviewErasure } from '../../audit/history/review-erasure.ts';
 import type { Session } from '../chain/session.ts';
-import { reviewBinding, reviewCluster } from '../../configuration/cluster-records/review-cluster.ts';
+import { reviewUserBinding, reviewCluster } from '../../configuration/cluster-records/review-cluster.ts';
 import { reviewMember, reviewVotesRequired } from '../../configuration/committee/review-member.ts';
 import { reviewJoin, reviewRemoval, reviewReplacement } from '../../configuration/committee/review-validator.ts';
 import { yamlDiff, type ChangeOf, type ChangeReview, type PartialReview } from './change-review.ts';
@@ -35,8 +35,8 @@ const CHANGE_VIEWS: { readonly [T in ConfigChange['type']]: ChangeView<ChangeOf<
   'policy-delete': reviewPolicyWithHoles,
   'exemption-put': reviewExemption,
   'cluster-put': reviewCluster,
-  'binding-put': reviewBinding,
-  'binding-delete': reviewBinding,
+  'binding-put': reviewUserBinding,
+  'binding-delete': reviewUserBinding,
   'guard-put': reviewHook,
   'member-put': reviewMember,
   'member-delete': reviewMember,

@@ -120,7 +120,7 @@ export async function predictHelmUninstall(
   { release, storage }: HelmRelease,
 ): Promise<readonly PredictedRequest[]> {
   const { kube, namespace } = how;
-  const stored = await storedRelease(kube, release, storage);
+  const stored = await storedHelmRelease(kube, release, storage);
   if (stored === undefined)
     throw new ChainError('CLI_NOT_FOUND', { what: `the Helm release ${release} in ${storage}` });
   const context: ApplyContext = { ...how, missing: new Set(), flags: [], creates: 'create', recreation: {} };
@@ -198,7 +198,7 @@ export async function previousManifest(
 ): Promise<PreviousManifest> {
   let stored: Json | undefined;
   try {
-    stored = await storedRelease(kube, release, storage);
+    stored = await storedHelmRelease(kube, release, storage);
   } catch (error) {
     if (!isChainError(error, 'CLI_KUBECTL')) throw error;
     terminal.stderr(
@@ -214,7 +214,7 @@ export const objectsIn = async (kube: KubeApi, manifest: string): Promise<readon
   /^[^#\n]*kind/m.test(manifest) ? kube.read(['--filename=-'], manifest) : [];
 
 /** From the Secrets of Helm: the last deployed revision, or else the last attempt. */
-export async function storedRelease(kube: KubeApi, release: string, namespace: string): Promise<Json | undefined> {
+export async function storedHelmRelease(kube: KubeApi, release: string, namespace: string): Promise<Json | undefined> {
   for (const status of ['status=deployed', 'status in (failed,superseded,uninstalling)']) {
     const last = (await revisionSecrets(kube, { release, storage: namespace }, status)).at(-1);
     if (last !== undefined) return revisionIn(last);

@@ -15,7 +15,7 @@ import { ageOf } from '../output/age.ts';
 import type { View } from '../output/print.ts';
 import type { ShownDecision } from './decisions.ts';
 import { proposalFields, type ProposalFields } from './proposal-fields.ts';
-import { bindingKeyOf, isHousekeeping, subjectOf, type State, type Subject } from './transaction-views.ts';
+import { userBindingKeyOf, isHousekeeping, subjectOf, type State, type Subject } from './transaction-views.ts';
 
 /** A record in JSON for scripts; fields may be added, never removed. Strings are empty if there is no value. */
 export interface RecordJson extends Subject, ProposalFields {
@@ -80,7 +80,7 @@ export async function describeRecords(
   const observing = changes.map(({ cluster }) => clusterKey(cluster));
   const asked = new Set([
     AMENDED_KEY,
-    ...changes.map(bindingKeyOf),
+    ...changes.map(userBindingKeyOf),
     ...observing,
     ...(changes.length === 0 ? [] : [KEY.validators]),
   ]);

@@ -38,7 +38,7 @@ const upper = <T extends string>(text: T): Uppercase<T> => text.toUpperCase() as
 /** Verified values of the state, by key. */
 export type State = ReadonlyMap<string, Uint8Array | undefined>;
 
-export function bindingKeyOf({
+export function userBindingKeyOf({
   cluster,
   user,
 }: {
@@ -227,7 +227,7 @@ function spooledFields(entry: SpoolEntry, state: State): Fields<ChangeOperation 
 
 function changeFields(attributes: ChangeAttributes, state: State): Fields<ChangeOperation> {
   const { cluster, operation, paths, group, version, resource, subresource, namespace, name, uid } = attributes;
-  const org = documentOf(state, bindingKeyOf(attributes))?.org ?? '';
+  const org = documentOf(state, userBindingKeyOf(attributes))?.org ?? '';
   const object = { group, version, resource, subresource, namespace, name, uid };
   return { cluster, org, operation, ...object, paths };
 }

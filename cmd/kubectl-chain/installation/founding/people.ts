@@ -69,7 +69,7 @@ export async function choosePeople(
   const ask = async (question: string): Promise<string> =>
     terminal.isInteractive && options.yes !== true ? (await terminal.ask(printable(question), false)).trim() : '';
   const kubeUser = [...(options.kubeUser ?? [])];
-  const stated = kubeUser.map((text) => bindingOf([company], text));
+  const stated = kubeUser.map((text) => userBindingIn([company], text));
   for (const { name } of company.members.filter((one) => !stated.some(({ member }) => member === one.name))) {
     const usual = name === options.me ? (await new KubeApi(terminal, options).whoAmI()).username : '';
     const user = await ask(`Kubernetes user of ${name}, as \`kubectl auth whoami\` shows it? [${usual || 'none'}] `);
@@ -82,7 +82,7 @@ export async function choosePeople(
   return { kubeUser, ...roles };
 }
 
-function bindingOf(orgs: readonly Founder[], text: string): UserBinding {
+function userBindingIn(orgs: readonly Founder[], text: string): UserBinding {
   const [, who, user = ''] = /^([^=]+)=(\P{Cc}*)$/u.exec(text) ?? [];
   if (who === undefined || user.length > USER_MAX || user !== user.trim())
     throw usageError(`--kube-user ${text}: must be MEMBER=USER, with the user name that \`kubectl auth whoami\` shows`);
@@ -97,12 +97,12 @@ function bindingOf(orgs: readonly Founder[], text: string): UserBinding {
 }
 
 /** The user mappings of the genesis. Throws CLI_USAGE, CLI_FOUNDING. */
-export function planBindings(
+export function planUserBindings(
   terminal: Terminal,
   orgs: readonly Founder[],
   options: PeopleOptions & GatePlanOptions,
 ): readonly UserBinding[] {
-  const stated = (options.kubeUser ?? []).map((text) => bindingOf(orgs, text)).filter(({ user }) => user !== '');
+  const stated = (options.kubeUser ?? []).map((text) => userBindingIn(orgs, text)).filter(({ user }) => user !== '');
   const twice = stated.find(({ user }, i) => stated.findIndex((other) => other.user === user) !== i);
   if (twice !== undefined)
     throw usageError(`the Kubernetes user ${twice.user} is given twice: a user belongs to one member (--kube-user)`);

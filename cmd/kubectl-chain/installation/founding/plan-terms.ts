@@ -16,7 +16,7 @@ import { refuse, type Founder, type Terms } from './exchange.ts';
 import { firstPolicy } from './first-policy.ts';
 import { joinedGenesis, type GatePlan, type GatePlanOptions } from './gate-plan.ts';
 import { clusterName, namespaceOf } from './layout.ts';
-import { planBindings, planRecoveryUsers, type PeopleOptions } from './people.ts';
+import { planUserBindings, planRecoveryUsers, type PeopleOptions } from './people.ts';
 import { describeTerms } from './terms.ts';
 
 type Options = GatePlanOptions & GovernOptions & PeopleOptions;
@@ -32,7 +32,7 @@ export async function planTerms(
   const kube = new KubeApi(terminal, options);
   const orgs = founders.toSorted((a, b) => (a.name < b.name ? -1 : 1));
   const names = orgs.map(({ name }) => name);
-  const bindings = planBindings(terminal, orgs, options);
+  const bindings = planUserBindings(terminal, orgs, options);
   const cluster = {
     name: clusterName as ClusterId,
     uid: '',

@@ -71,7 +71,7 @@ function restoring(object: JsonObject): Write {
  * `init` and the chart bind each observer to both roles. After a vote on `chainNamespace`, its RoleBinding is in the wrong namespace. The new one
  * follows the ClusterRoleBinding, because the administrator of any namespace could have written a RoleBinding.
  */
-export async function movedBindings(kube: KubeApi, record: ClusterRecord): Promise<readonly RoleBinding[]> {
+export async function movedRoleBindings(kube: KubeApi, record: ClusterRecord): Promise<readonly RoleBinding[]> {
   if (record.chainNamespace === undefined || record.namespaces !== undefined) return [];
   const namespace = canaryNamespace(record);
   const bindings = async (path: string): Promise<readonly JsonObject[]> =>

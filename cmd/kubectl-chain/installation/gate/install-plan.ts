@@ -28,7 +28,7 @@ import {
   type GateSettings,
 } from '../../core/installed-gate/settings.ts';
 import type { GlobalOptions } from '../../core/output/options.ts';
-import { missingNamespace, movedBindings, type Manifest } from './access-changes.ts';
+import { missingNamespace, movedRoleBindings, type Manifest } from './access-changes.ts';
 import { checkStatic } from './api-server-files.ts';
 import { currentGate } from './founded-gate.ts';
 import { settingsOf, type GateOptions } from './gate-flags.ts';
@@ -104,7 +104,7 @@ export async function planInstall(session: Session, kube: KubeApi, options: Inst
     choosePlatform(session.terminal, options),
     installedGuard(kube),
     missingNamespace(kube, record).catch(unlessOffline),
-    movedBindings(kube, record).catch(unlessOffline),
+    movedRoleBindings(kube, record).catch(unlessOffline),
   ]);
   const hasMirrors = options.mirrors ?? mirrors.length > 0;
   return {

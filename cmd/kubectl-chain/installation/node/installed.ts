@@ -3,7 +3,7 @@ import { at, textAt } from '../../../../src/change/json.ts';
 import { canonicalText, utf8Decode } from '../../../../src/codec/index.ts';
 import type { ConfigMap, Service, StatefulSet } from '../../../../src/kube/objects.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
-import { storedRelease } from '../../core/prediction/helm-release.ts';
+import { storedHelmRelease } from '../../core/prediction/helm-release.ts';
 import { failedWith, ifPermitted } from '../../core/terminal/api-status.ts';
 import { documentIn, liveValues } from './live-values.ts';
 import { mergePatch } from './merge.ts';
@@ -77,7 +77,9 @@ const isHelmManaged = ({ metadata }: StatefulSet): boolean => metadata.labels?.[
 async function earlierValues(kube: KubeApi, set: StatefulSet): Promise<unknown> {
   if (!isHelmManaged(set)) return { networkPolicy: { enabled: false } };
   const { name, namespace = '', annotations } = set.metadata;
-  const release = await ifPermitted(storedRelease(kube, annotations?.['meta.helm.sh/release-name'] ?? name, namespace));
+  const release = await ifPermitted(
+    storedHelmRelease(kube, annotations?.['meta.helm.sh/release-name'] ?? name, namespace),
+  );
   // The values of a parent chart have another shape.
   if (textAt(release, 'chart', 'metadata', 'name') !== 'kubectl-chain') return {};
   return mergePatch(DEFAULT_VALUES, JSON.parse(canonicalText(at(release, 'config') ?? {})));

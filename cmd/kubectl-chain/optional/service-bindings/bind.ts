@@ -52,7 +52,7 @@ export async function bind(terminal: Terminal, name: string, options: BindOption
     const ids = await provision(broker, namespace, options);
     // From the broker: whoever can edit or delete the Secret must not keep an old password alive.
     const known = (await broker.instance())?.bindings ?? [];
-    const { number, credentials, metadata } = await currentBinding(broker, ids, Math.max(0, ...known), options);
+    const { number, credentials, metadata } = await currentServiceBinding(broker, ids, Math.max(0, ...known), options);
     const data = Object.fromEntries(
       Object.entries(credentials).map(([key, value]) => [key, Buffer.from(value).toString('base64')]),
     );
@@ -131,7 +131,7 @@ async function provision(broker: BrokerClient, namespace: string, options: BindO
 }
 
 /** Bindings are numbered from 1. The newest one serves, unless it has expired or the flags ask for another; the next inherits its lifetime. */
-async function currentBinding(
+async function currentServiceBinding(
   broker: BrokerClient,
   ids: Ids,
   newest: number,

@@ -5,7 +5,7 @@ import { addsNoAuthority, dropsOnlyExpired } from './authorities.ts';
 import { bootstrapName, partsOf } from './bootstrap-parts.ts';
 import { changedKeys, keeps, OWNERS, removed, setsOnce, WRITE, type Candidate, type Entry } from './entry.ts';
 
-const RELEASED: ReadonlyMap<string, readonly string[]> = new Map(Object.entries(bootstrap));
+const SHIPPED: ReadonlyMap<string, readonly string[]> = new Map(Object.entries(bootstrap));
 /** The largest built-in role has a few hundred. */
 const PARTS_MAX = 10_000;
 const FLOW_AUTO_UPDATE = 'apf.kubernetes.io/autoupdate-spec';
@@ -32,7 +32,7 @@ export const START_UP: readonly Entry[] = [
     operations: ['CREATE', 'UPDATE'],
     changes: { fields: ['rules', 'subjects', 'aggregationRule'], labels: ['*'], annotations: ['*'] },
     text: 'it only gains what a release of Kubernetes gives the built-in object of this name, and has not opted out with `autoupdate: "false"`',
-    when: (object) => isReconciled(object) && gainsOnlyReleased(object) && losesNothing(object),
+    when: (object) => isReconciled(object) && gainsOnlyShipped(object) && losesNothing(object),
   },
   {
     kinds: ['ClusterRoleBinding', 'RoleBinding'],
@@ -40,7 +40,7 @@ export const START_UP: readonly Entry[] = [
     text: 'it is a built-in binding that names another role than in the releases, and has not opted out',
     when: (binding) =>
       isReconciled(binding) &&
-      partsOf(binding.before).some((part) => part.startsWith('field roleRef') && !isReleased(binding.before, part)),
+      partsOf(binding.before).some((part) => part.startsWith('field roleRef') && !isShipped(binding.before, part)),
   },
   {
     kinds: ['FlowSchema', 'PriorityLevelConfiguration'],
@@ -110,29 +110,29 @@ export const START_UP: readonly Entry[] = [
   { kinds: ['IPAddress', 'StorageVersion'], operations: WRITE, text: 'always' },
 ];
 
-const isReleased = (object: JsonObject, part: string): boolean =>
-  RELEASED.get(bootstrapName(object))?.includes(part) === true;
+const isShipped = (object: JsonObject, part: string): boolean =>
+  SHIPPED.get(bootstrapName(object))?.includes(part) === true;
 
 const isReconciled = ({ write, before, after }: Candidate): boolean =>
-  RELEASED.has(bootstrapName(write.before ?? after)) &&
+  SHIPPED.has(bootstrapName(write.before ?? after)) &&
   annotationOf(before, 'rbac.authorization.kubernetes.io/autoupdate') !== 'false';
 
 /** The reconciler removes only an aggregation that the role should not have. */
 function losesNothing({ before, after }: Candidate): boolean {
   const kept = new Set(partsOf(after));
   const isAggregation = (part: string): boolean => part.startsWith('aggregates ');
-  const mayAggregate = RELEASED.get(bootstrapName(after))?.some(isAggregation);
+  const mayAggregate = SHIPPED.get(bootstrapName(after))?.some(isAggregation);
   return partsOf(before).every(
     (part, i) => i < PARTS_MAX && (kept.has(part) || (isAggregation(part) && !mayAggregate)),
   );
 }
 
-function gainsOnlyReleased({ before, after }: Candidate): boolean {
-  const released = RELEASED.get(bootstrapName(after));
-  if (released === undefined) return false;
-  const allowed = new Set([...released, ...partsOf(before).take(PARTS_MAX)]);
+function gainsOnlyShipped({ before, after }: Candidate): boolean {
+  const shipped = SHIPPED.get(bootstrapName(after));
+  if (shipped === undefined) return false;
+  const allowed = new Set([...shipped, ...partsOf(before).take(PARTS_MAX)]);
   // Without its `roleRef` or `value`, a new object would stop the next API server that starts.
-  const fields = released.flatMap((part) => /^field (\w+)/.exec(part)?.[1] ?? []);
+  const fields = shipped.flatMap((part) => /^field (\w+)/.exec(part)?.[1] ?? []);
   return (
     fields.every((field) => field in after) && partsOf(after).every((part, i) => i < PARTS_MAX && allowed.has(part))
   );
@@ -143,11 +143,11 @@ function isFlowControlUpkeep(object: Candidate): boolean {
   const { write, name, before, after } = object;
   const autoUpdate = annotationOf(before, FLOW_AUTO_UPDATE);
   if (write.operation === 'DELETE')
-    return autoUpdate === 'true' && (!RELEASED.has(bootstrapName(before)) || RETIRED_FLOW_SCHEMAS.includes(name));
+    return autoUpdate === 'true' && (!SHIPPED.has(bootstrapName(before)) || RETIRED_FLOW_SCHEMAS.includes(name));
   // The API server replaces a missing annotation, also by `false`.
   if (!['true', 'false'].includes(autoUpdate) && write.before !== null && keeps(object, 'spec'))
-    return RELEASED.has(bootstrapName(after));
-  return (autoUpdate !== 'false' || ['exempt', 'catch-all'].includes(name)) && gainsOnlyReleased(object);
+    return SHIPPED.has(bootstrapName(after));
+  return (autoUpdate !== 'false' || ['exempt', 'catch-all'].includes(name)) && gainsOnlyShipped(object);
 }
 
 /** Aggregated API servers believe any user name from these authorities. Kubernetes 1.32 added the header of the uid. */

@@ -64,7 +64,7 @@ export const VOLUMES: readonly Entry[] = [
     },
     text: 'a free volume is bound to a waiting claim; or it is freed because it is recycled, or its claim has another volume',
     given: (volume, others) =>
-      keeps(volume, 'spec', 'claimRef') || isBinding(volume, others) || isUnbinding(volume, others),
+      keeps(volume, 'spec', 'claimRef') || isVolumeBinding(volume, others) || isVolumeUnbinding(volume, others),
   },
   {
     kinds: ['PersistentVolume'],
@@ -117,7 +117,7 @@ const isClaimBoundElsewhere = ({ before, name }: Candidate, others: Others): boo
   claimsOf(before, others).some((claim) => !['', name].includes(textAt(claim, 'spec', 'volumeName')));
 
 /** A volume may be reserved for a claim by name. */
-function isBinding(volume: Candidate, others: Others): boolean {
+function isVolumeBinding(volume: Candidate, others: Others): boolean {
   return (
     ['namespace', 'name', 'uid'].every((field) => setsOnce(volume, 'spec', 'claimRef', field)) &&
     claimsOf(volume.after, others).some((claim) => ['', volume.name].includes(textAt(claim, 'spec', 'volumeName')))
@@ -125,7 +125,7 @@ function isBinding(volume: Candidate, others: Others): boolean {
 }
 
 /** A retained volume keeps the uid of its deleted claim, so that nobody else gets its data. */
-function isUnbinding(volume: Candidate, others: Others): boolean {
+function isVolumeUnbinding(volume: Candidate, others: Others): boolean {
   const { before, after } = volume;
   if (claimRef(before, 'uid') === '' || claimRef(after, 'uid') !== '') return false;
   return (

@@ -2,7 +2,7 @@ import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { Verification } from '../../../../cmd/kubectl-chain/audit/evidence/verification.ts';
-import { BASIS_TEXT, EXCEPTIONS, type Basis, type Row } from '../../../../cmd/kubectl-chain/audit/report/row.ts';
+import { BASIS_TEXT, EXCEPTIONS, type RowBasis, type Row } from '../../../../cmd/kubectl-chain/audit/report/row.ts';
 import { notPersisted } from '../../state-machine/test-chain.ts';
 import { attested, updateRequest } from '../chain-fixtures.ts';
 import { cleanUp } from '../fake-terminal.ts';
@@ -104,7 +104,7 @@ describe('a quarter with every kind of event has one account', { timeout: 300_00
     expect(rows).toMatchObject(TRUTH.map((one) => ({ ...fieldsOf(one), unresolved: one.unresolved })));
     expect(EXCEPTIONS.filter((kind) => summary.exceptions[kind] === 0)).toEqual(['incomplete', 'data-loss']);
     // The quarter has no Helm release: ../evidence/grants.slow.test.ts has these two.
-    expect(Object.keys(summary.bases).filter((basis) => summary.bases[basis as Basis] === 0)).toEqual([
+    expect(Object.keys(summary.bases).filter((basis) => summary.bases[basis as RowBasis] === 0)).toEqual([
       'hook',
       'helm-storage',
     ]);
@@ -147,7 +147,7 @@ describe('a quarter with every kind of event has one account', { timeout: 300_00
       .filter((line) => line.startsWith('<script type="application/json">['));
     expect(lines).toHaveLength(TRUTH.length);
     for (const [i, { exception, basis, author, what }] of TRUTH.entries())
-      for (const text of [exception, BASIS_TEXT[basis as Basis] ?? '', author, what])
+      for (const text of [exception, BASIS_TEXT[basis as RowBasis] ?? '', author, what])
         expect(lines[i]?.toLowerCase()).toContain(text.toLowerCase());
   });
 

@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from 'vitest';
-import type { Store } from '../../../../src/db/index.ts';
+import type { NodeDatabase } from '../../../../src/db/index.ts';
 import { DormantChanges } from '../../../../src/observer/mutators/dormant.ts';
 import { MutatorHistory } from '../../../../src/observer/mutators/history.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
@@ -8,7 +8,7 @@ import { BY_LABEL, byNamespace, injector, INJECTORS, rulesFor } from '../../chan
 import { opened, temporaryFolder } from '../../db/fixture.ts';
 import { governing } from '../../governance/governed-namespace.ts';
 
-let local: Store['local'];
+let local: NodeDatabase['local'];
 let history: MutatorHistory;
 let labelled: string;
 

@@ -1,7 +1,7 @@
 import { beforeEach, expect, test } from 'vitest';
 import { excuseOf } from '../../../../src/observer/mutators/excuse.ts';
 import { MutatorHistory } from '../../../../src/observer/mutators/history.ts';
-import type { Store } from '../../../../src/db/index.ts';
+import type { NodeDatabase } from '../../../../src/db/index.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import { opened, temporaryFolder } from '../../db/fixture.ts';
 
@@ -12,7 +12,7 @@ const web = { name: 'web', image: 'web:1' };
 const owner = { spec: { template: { metadata: { labels: { app: 'web' } }, spec: { containers: [web] } } } };
 const [EXCUSED, UNEXCUSED] = [[true], [false]];
 
-let local: Store['local'];
+let local: NodeDatabase['local'];
 let history: MutatorHistory;
 
 beforeEach(async () => {

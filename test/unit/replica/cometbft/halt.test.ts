@@ -8,7 +8,7 @@ import type { Mesh } from '../../../../src/net/index.ts';
 import { committedBlock } from '../../../../src/replica/blocks/commit-pipeline.ts';
 import { serveRange } from '../../../../src/replica/blocks/sync.ts';
 import { heightKind } from '../../../../src/replica/ordering/height-announcer.ts';
-import { openStore } from '../../../../src/db/index.ts';
+import { openDatabase } from '../../../../src/db/index.ts';
 import type { ValidatorId } from '../../../../src/types/brand.ts';
 import { alone, hashOf, type TestChain } from '../../state-machine/test-chain.ts';
 import { onCometBft } from '../../modules/engine/moves.ts';
@@ -43,7 +43,7 @@ const certificateAt = (chain: TestChain, height: number) =>
 /** A node whose store has the blocks of this chain, and whose CometBFT has none yet. */
 async function nodeWith(chain: TestChain, request?: Mesh['request']) {
   const dir = temporaryFolder();
-  const store = await openStore(dir, { chain: chain.app.genesisHash });
+  const store = await openDatabase(dir, { chain: chain.app.genesisHash });
   for (const [i, executed] of chain.blocks.entries())
     await store.commitBlock(committedBlock(executed, certificateAt(chain, i + 1)));
   await store.close();

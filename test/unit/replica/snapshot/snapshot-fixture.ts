@@ -13,7 +13,7 @@ import { SnapshotFetch } from '../../../../src/replica/snapshot/snapshot-fetch.t
 import { SnapshotServer } from '../../../../src/replica/snapshot/snapshot-server.ts';
 import { serveRange } from '../../../../src/replica/blocks/sync.ts';
 import { decodeSetsRequest, encodeSets } from '../../../../src/replica/blocks/validator-sets.ts';
-import { openStore, type Store } from '../../../../src/db/index.ts';
+import { openDatabase, type NodeDatabase } from '../../../../src/db/index.ts';
 import type { Application } from '../../../../src/ports/application.ts';
 import type { LedgerReader } from '../../../../src/ports/ledger-reader.ts';
 import type { ValidatorId } from '../../../../src/types/brand.ts';
@@ -73,7 +73,7 @@ export class Node {
   readonly genesis: LoadedGenesis;
   /** Provides the changes of the validator sets. */
   readonly chain: FakeNode;
-  store!: Store;
+  store!: NodeDatabase;
   app!: Application & LedgerReader;
   server!: SnapshotServer;
   nowMs = 0;
@@ -95,7 +95,7 @@ export class Node {
   /** Opens the node; also again, after `store.close()`. */
   async open(): Promise<void> {
     const { genesis } = this;
-    this.store = await openStore(this.dir, { chain: genesis.hash });
+    this.store = await openDatabase(this.dir, { chain: genesis.hash });
     const height = this.store.lastHeight();
     const bytes = height > 0 ? this.store.block(height) : undefined;
     const state = height > 0 ? this.store.state(height) : undefined;

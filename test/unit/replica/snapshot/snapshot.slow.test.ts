@@ -24,7 +24,7 @@ import { checkedBuckets } from '../../../../src/replica/snapshot/snapshot-fetch.
 import { decodeBuckets, encodeBucketsRequest } from '../../../../src/replica/snapshot/snapshot-server.ts';
 import { encodeSets } from '../../../../src/replica/blocks/validator-sets.ts';
 import { ByteWriter, fromHex, toHex } from '../../../../src/codec/index.ts';
-import { checkStore, openStoreForReading } from '../../../../src/db/index.ts';
+import { checkDatabase, openDatabaseForReading } from '../../../../src/db/index.ts';
 import { numberKey } from '../../../../src/db/lmdb/key.ts';
 import type { PeerNetwork } from '../../../../src/ports/network.ts';
 import type { Hash, Height } from '../../../../src/types/brand.ts';
@@ -229,9 +229,9 @@ async function adopt(node: Node, network: FakePeers): Promise<void> {
 }
 
 async function problemsOf(node: Node): Promise<readonly unknown[]> {
-  const reading = await openStoreForReading(node.dir);
+  const reading = await openDatabaseForReading(node.dir);
   try {
-    return [...checkStore(reading, ledgerFunctions)];
+    return [...checkDatabase(reading, ledgerFunctions)];
   } finally {
     await reading.close();
   }

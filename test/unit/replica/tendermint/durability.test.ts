@@ -15,7 +15,7 @@ import type { ExecutedBlock } from '../../../../src/ports/application.ts';
 import type { PeerNetwork } from '../../../../src/ports/network.ts';
 import { frameHeaderBytes } from '../../../../src/db/wal/frame.ts';
 import { segmentName } from '../../../../src/db/wal/segments.ts';
-import { openStore, openWal, type CommittedBlock } from '../../../../src/db/index.ts';
+import { openDatabase, openWal, type CommittedBlock } from '../../../../src/db/index.ts';
 import type { Hash, Height, Round, ValidatorId } from '../../../../src/types/brand.ts';
 import type { Certificate } from '../../../../src/types/chain.ts';
 import { alone, genesisOf, signerOf, TestChain } from '../../state-machine/test-chain.ts';
@@ -193,7 +193,7 @@ describe('a damaged log', () => {
   it('P7: stops the signing: the node is fenced and reports why', async () => {
     const dir = await mkdtemp(join(tmpdir(), 'kubectl-chain-log-'));
     onTestFinished(() => rm(dir, { recursive: true, force: true }));
-    const store = await openStore(dir, { chain: 'ab'.repeat(32) as Hash });
+    const store = await openDatabase(dir, { chain: 'ab'.repeat(32) as Hash });
     onTestFinished(() => store.close());
     const wal = join(dir, 'wal');
     const first = await openConsensusLog(store, wal, openWal);

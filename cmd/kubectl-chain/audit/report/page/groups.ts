@@ -1,8 +1,8 @@
-import type { Basis, Exception, Row } from '../row.ts';
+import type { RowBasis, Exception, Row } from '../row.ts';
 
 /** The rows that a figure counts, a section lists and the filter of the table selects. All three use `groupsOf`, so they agree. */
 export type Group =
-  Row['type'] | Exception | `by-${Basis}` | 'exception' | 'unresolved' | 'rejection' | 'retracted' | 'not-stored';
+  Row['type'] | Exception | `by-${RowBasis}` | 'exception' | 'unresolved' | 'rejection' | 'retracted' | 'not-stored';
 
 /** A section shows so many rows of its group; the table has all. */
 const SHOWN_MAX = 20;

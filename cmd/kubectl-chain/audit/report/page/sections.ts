@@ -2,7 +2,7 @@ import { when } from '../../../core/config/change-review.ts';
 import { sourceText } from '../../../core/proposals/source.ts';
 import { headline } from '../headline.ts';
 import { numberText } from '../progress.ts';
-import { BASIS_TEXT, ratificationText, shortTime, UNGUARDED, type Basis, type Exception, type Row } from '../row.ts';
+import { BASIS_TEXT, ratificationText, shortTime, UNGUARDED, type RowBasis, type Exception, type Row } from '../row.ts';
 import type { Summary } from '../collect.ts';
 import { linkTo, type Group, type Groups } from './groups.ts';
 import { html, htmlLines, table } from './markup.ts';
@@ -19,7 +19,7 @@ import {
 } from './words.ts';
 
 const UNRESOLVED_SHOWN_MAX = 100;
-const BASES = Object.keys(BASIS_TEXT) as readonly Basis[];
+const BASES = Object.keys(BASIS_TEXT) as readonly RowBasis[];
 
 /** Whether this exception keeps a page from being green although it is settled: the gate or a policy did not hold, or it reaches beyond the period. */
 export function isCaveat({ exception, time, until }: Row, period: Pick<Summary, 'since' | 'until'>): boolean {

@@ -26,7 +26,7 @@ export async function helmOutput({ terminal, env }: Helm, args: readonly string[
 }
 
 /** Runs the command itself. After Ctrl-C it waits for Helm, which may be rolling back. Throws CLI_HELM. */
-export async function runRelease(
+export async function runHelmRelease(
   { terminal, env }: Helm,
   { verb, release, chart, flags, stdin }: HelmCommand,
 ): Promise<void> {

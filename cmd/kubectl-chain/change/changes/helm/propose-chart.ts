@@ -23,9 +23,9 @@ import {
   withoutFlags,
   type HelmCommand,
 } from './command-line.ts';
-import { runRelease, type Helm } from './helm.ts';
+import { runHelmRelease, type Helm } from './helm.ts';
 import { withOciDigest } from './oci-digest.ts';
-import { renderRelease } from './render.ts';
+import { renderHelmRelease } from './render.ts';
 import { storageObstacle } from './storage.ts';
 
 export interface ProposeChartOptions extends ProposeChangeOptions {
@@ -120,7 +120,7 @@ async function chartSource(session: Session, given: HelmCommand, asked: ProposeC
       if (obstacle !== undefined) throw obstacle;
       if (approved.length === 0) await confirmSteps(target.session, steps, options);
       const needless = (await recreatesNamespace(kube, given, options.namespace)) ? ['create-namespace'] : [];
-      await runRelease({ ...helm, terminal: narrator }, withoutFlags(given, needless));
+      await runHelmRelease({ ...helm, terminal: narrator }, withoutFlags(given, needless));
       return steps.length;
     },
   };
@@ -163,7 +163,7 @@ async function readChart(
     );
   const hasHistory = previous === undefined && former !== undefined && release.storage === namespace;
   const { text, again, isServerSide } = await withOciDigest(helm, command, ociDigest, (one) =>
-    renderRelease({ helm, kube, former, hasHistory }, one),
+    renderHelmRelease({ helm, kube, former, hasHistory }, one),
   );
   const source = await objectsIn(kube, text);
   const method = isServerSide ? serverSideBy('helm') : { serverSide: false };

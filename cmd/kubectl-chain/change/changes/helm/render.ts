@@ -44,7 +44,7 @@ const NOT_FOR_TEMPLATE = [
 ];
 
 /** Renders twice, which shows random values. Helm's dry run is exact; `helm template` stands in where that cannot work. Throws CLI_HELM. */
-export async function renderRelease(
+export async function renderHelmRelease(
   renderer: Renderer,
   given: HelmCommand,
 ): Promise<Rendering & { readonly again: string }> {

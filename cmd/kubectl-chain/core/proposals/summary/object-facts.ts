@@ -34,7 +34,7 @@ const roleFacts: FactsOf = (role) => [
   ),
 ];
 
-const bindingFacts: FactsOf = (binding) => {
+const roleBindingFacts: FactsOf = (binding) => {
   const named = (ref: Json | undefined): string =>
     `${textAt(ref, 'kind')} ${[textAt(ref, 'namespace'), textAt(ref, 'name')].filter(Boolean).join('/')}`;
   return listAt(binding, 'subjects').flatMap((subject) =>
@@ -79,8 +79,8 @@ const routeFacts = wholeField('exposure', 'sets routes for', 'hostnames', 'every
 const BY_RESOURCE = new Map<string, FactsOf>([
   ['roles', roleFacts],
   ['clusterroles', roleFacts],
-  ['rolebindings', bindingFacts],
-  ['clusterrolebindings', bindingFacts],
+  ['rolebindings', roleBindingFacts],
+  ['clusterrolebindings', roleBindingFacts],
   ['namespaces', namespaceFacts],
   ['pods', ({ metadata }) => profileFacts(metadata)],
   ['persistentvolumes', ({ spec }) => factIfSet('privilege', 'hostPath', at(spec, 'hostPath', 'path'))],
