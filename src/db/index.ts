@@ -6,8 +6,8 @@ export {
   repairCompleteMarker,
   repairFolder,
   restoreMarker,
-} from './open-store.ts';
-export { databaseFolder, NodeDatabase, type CommittedBlock } from './store.ts';
+} from './open-database.ts';
+export { databaseFolder, NodeDatabase, type CommittedBlock } from './node-database.ts';
 export { LocalValues } from './lmdb/local.ts';
 export { Table, type Write as TableWrite } from './lmdb/table.ts';
 export { ProcessLock } from './lmdb/process-lock.ts';

@@ -6,7 +6,7 @@ import { chunkProblems } from './lmdb/chunk-check.ts';
 import { hashKey, leafOf, stateSpaces, u48Bytes } from './lmdb/key.ts';
 import { decodeRun } from './lmdb/run-record.ts';
 import type { HistoryGap } from './lmdb/spaces.ts';
-import type { NodeDatabase } from './store.ts';
+import type { NodeDatabase } from './node-database.ts';
 import type { AppState } from '../types/chain.ts';
 import type { Hash } from '../types/brand.ts';
 import type { TreeSource } from '../ports/state.ts';

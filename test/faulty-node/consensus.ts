@@ -14,7 +14,7 @@ import type { Database } from '../../src/db/lmdb/database.ts';
 import { DenseDatabase } from '../../src/db/lmdb/dense-database.ts';
 import { RewritableLmdb } from '../../src/db/lmdb/rewrite.ts';
 import { Table } from '../../src/db/lmdb/table.ts';
-import { copyDatabase, openDatabaseOver } from '../../src/db/open-store.ts';
+import { copyDatabase, openDatabaseOver } from '../../src/db/open-database.ts';
 import type { Hash } from '../../src/types/brand.ts';
 import type { Block } from '../../src/types/chain.ts';
 import type { TxResult } from '../../src/types/transaction.ts';

@@ -56,7 +56,7 @@ export const logFaults: readonly Fault[] = [
   },
   {
     fault: 'A height may be skipped.',
-    file: 'src/db/store.ts',
+    file: 'src/db/node-database.ts',
     find: 'if (height !== last + 1 && !(last === -1 && height === 1)) throw',
     replace: 'if (height < 0) throw',
     test: store,

@@ -8,7 +8,7 @@ import { openReceiptSpool } from '../../../src/replica/receipts/open-spool.ts';
 import type { Channel } from '../../../src/ports/network.ts';
 import type { Signer } from '../../../src/ports/crypto.ts';
 import type { SignedTriple, WriteAheadLog } from '../../../src/ports/log-file.ts';
-import { openDatabaseOver } from '../../../src/db/open-store.ts';
+import { openDatabaseOver } from '../../../src/db/open-database.ts';
 import { openWal } from '../../../src/db/index.ts';
 import { Table } from '../../../src/db/lmdb/table.ts';
 import type { ValidatorId } from '../../../src/types/brand.ts';

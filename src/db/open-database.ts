@@ -9,7 +9,7 @@ import { looksCut, requireReadable } from './lmdb/readable.ts';
 import { requireKnownSchema, SCHEMA, schemaOf, schemaWrite } from './lmdb/schema.ts';
 import { syncDirectory } from '../files/sync-directory.ts';
 import { Table, type Write } from './lmdb/table.ts';
-import { databaseFolder, NodeDatabase } from './store.ts';
+import { databaseFolder, NodeDatabase } from './node-database.ts';
 import type { Hash } from '../types/brand.ts';
 
 /**
