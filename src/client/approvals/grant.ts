@@ -1,7 +1,8 @@
 import { isObservedOnly } from '../../change/index.ts';
 import { boundDigest } from '../../codec/change-digest.ts';
 import { nativeBackend } from '../../crypto/index.ts';
-import { isGrantee, isUser } from '../../modules/admission/grants/grantees.ts';
+import { isGrantee } from '../../modules/admission/legacy/grantees.ts';
+import { isUser } from '../../modules/admission/grants/deployers.ts';
 import { isFollowUp, storedRelease } from '../../modules/admission/grants/helm.ts';
 import { actionOf, GRANTS, type GrantRule } from '../../modules/admission/grants/rules.ts';
 import { hasGrantsOf } from '../../modules/proposals/details.ts';

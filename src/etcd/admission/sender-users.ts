@@ -3,7 +3,7 @@ import { accountOf } from '../../governance/accounts.ts';
 import { usedGrant, type Basis } from '../../governance/basis.ts';
 import { holdsForAnybody, matchedPolicies, policyMatches } from '../../governance/match.ts';
 import { userBindingKey } from '../../execution/state-keys.ts';
-import { isGrantee } from '../../modules/admission/grants/grantees.ts';
+import { isGrantee } from '../../modules/admission/legacy/grantees.ts';
 import { GRANTS } from '../../modules/admission/grants/rules.ts';
 import { stateDocument } from '../../replica/state-document.ts';
 import type { OrgId } from '../../types/brand.ts';

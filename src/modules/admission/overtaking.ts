@@ -22,7 +22,8 @@ import { objectHash } from '../proposals/review-hashes.ts';
 import { pathsHash, targetsOfProposal } from '../proposals/targets.ts';
 import type { Proposal, Target } from '../proposals/types.ts';
 import { consumesAtAdmission, LEASE_MS } from './reservation.ts';
-import { historyOf, isOutdated, validResultsOf } from './results/history.ts';
+import { historyOf, validResultsOf } from './results/history.ts';
+import { isOutdated } from './results/accepted-state.ts';
 import { overtakingKey, unconfirmedKey, type OvertakingDocument, type UnconfirmedDocument } from './state-keys.ts';
 
 /**

@@ -3,7 +3,7 @@ import type { Policy } from '../../governance/policy.ts';
 import type { Sha256 } from '../../ports/crypto.ts';
 import type { AttestedChange, BindingMode } from '../../types/change.ts';
 import type { UsedGrant } from '../../types/grant.ts';
-import type { ApprovedResult } from './results/history.ts';
+import type { ApprovedResult } from './results/accepted-state.ts';
 
 /** A change that at least one policy matches, with all that is needed to decide it. */
 export interface Request {

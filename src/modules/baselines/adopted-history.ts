@@ -4,14 +4,8 @@ import { activePolicies } from '../../execution/active-config.ts';
 import type { Execution } from '../../execution/execution.ts';
 import type { Hash } from '../../types/brand.ts';
 import type { ObjectPlace } from '../../types/change.ts';
-import {
-  after,
-  historyOf,
-  type ApprovedRequirement,
-  type ApprovedResult,
-  type HistoryDocument,
-  type HistoryEntry,
-} from '../admission/results/history.ts';
+import { after, historyOf, type HistoryDocument, type HistoryEntry } from '../admission/results/history.ts';
+import type { ApprovedRequirement, ApprovedResult } from '../admission/results/accepted-state.ts';
 import { isRunnable } from '../admission/grants/rules.ts';
 import { isMet } from '../admission/results/valid-result.ts';
 import type { Adoption, BaselineObject } from './types.ts';

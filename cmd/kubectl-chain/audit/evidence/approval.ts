@@ -2,12 +2,8 @@ import { normalDifference, pathsOfChanges, verbOf, statesBase } from '../../../.
 import type { VerifiedRecord } from '../../../../src/client/answer.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { basisOf, grantText, isWarned, type Basis } from '../../../../src/governance/basis.ts';
-import {
-  historyOf,
-  isFormOf,
-  storedResult,
-  validResultsOf,
-} from '../../../../src/modules/admission/results/history.ts';
+import { historyOf, validResultsOf } from '../../../../src/modules/admission/results/history.ts';
+import { isFormOf, storedResult } from '../../../../src/modules/admission/results/accepted-state.ts';
 import type { ChangeAttestation } from '../../../../src/types/change.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import type { Identity } from '../../core/chain/identity.ts';

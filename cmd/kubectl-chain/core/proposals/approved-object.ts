@@ -1,5 +1,5 @@
 import { nativeBackend } from '../../../../src/crypto/index.ts';
-import type { ApprovedResult } from '../../../../src/modules/admission/results/history.ts';
+import type { ApprovedResult } from '../../../../src/modules/admission/results/accepted-state.ts';
 import { changesOf } from '../../../../src/modules/proposals/details.ts';
 import type { ProposedChange } from '../../../../src/modules/proposals/types.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';

@@ -1,6 +1,6 @@
 import { matchedPolicies } from '../../../../src/governance/match.ts';
 import type { Policy } from '../../../../src/governance/policy.ts';
-import { isFormOf, type ValidResults } from '../../../../src/modules/admission/results/history.ts';
+import { isFormOf, type ValidResults } from '../../../../src/modules/admission/results/accepted-state.ts';
 import { isRunnable } from '../../../../src/modules/admission/grants/rules.ts';
 import { hasBaseline } from '../../../../src/modules/admission/results/valid-result.ts';
 import type { Proposal, ProposedChange } from '../../../../src/modules/proposals/types.ts';

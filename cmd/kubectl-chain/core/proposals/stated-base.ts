@@ -11,7 +11,11 @@ import { jsonEqual } from '../../../../src/change/json.ts';
 import { canonicalText } from '../../../../src/codec/index.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { newestVersionFirst } from '../../../../src/execution/resource-version.ts';
-import { isFormOf, storedResults, type ApprovedResult } from '../../../../src/modules/admission/results/history.ts';
+import {
+  isFormOf,
+  storedResults,
+  type ApprovedResult,
+} from '../../../../src/modules/admission/results/accepted-state.ts';
 import { objectStateOf, type ObjectState } from '../../../../src/modules/admission/results/reviewed-base.ts';
 import { isIncomparable, newestRequest } from '../../../../src/modules/admission/results/witnessed.ts';
 import { changesOf, hasReviewedBases } from '../../../../src/modules/proposals/details.ts';

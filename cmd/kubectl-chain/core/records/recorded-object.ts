@@ -1,6 +1,6 @@
 import type { VerifiedRecord } from '../../../../src/client/answer.ts';
 import { clusterKey, KEY } from '../../../../src/execution/state-keys.ts';
-import { REPORTED_MS } from '../../../../src/modules/admission/results/history.ts';
+import { REPORTED_MS } from '../../../../src/modules/admission/results/accepted-state.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import type { Identity } from '../chain/identity.ts';

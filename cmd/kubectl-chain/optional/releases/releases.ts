@@ -5,7 +5,7 @@ import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { observersNeeded } from '../../../../src/execution/active-config.ts';
 import { clusterKey, KEY } from '../../../../src/execution/state-keys.ts';
 import { OBSERVER_HEARTBEAT_MS } from '../../../../src/modules/admission/observation.ts';
-import { storedResult } from '../../../../src/modules/admission/results/history.ts';
+import { storedResult } from '../../../../src/modules/admission/results/accepted-state.ts';
 import {
   objectStateOf,
   type ObjectState as StoredState,

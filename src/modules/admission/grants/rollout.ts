@@ -6,7 +6,7 @@ import type { ChangeAttributes } from '../../../types/change.ts';
 import type { GrantList, UsedGrant } from '../../../types/grant.ts';
 import type { Proposal } from '../../proposals/types.ts';
 import { pausedEndMs } from '../results/rollback-time.ts';
-import type { Grantees } from './grantees.ts';
+import type { Grantees } from '../legacy/grantees.ts';
 import { GRANTS, MONTH_MS, type GrantRule } from './rules.ts';
 import type { StateKey } from '../../../types/brand.ts';
 

@@ -7,7 +7,7 @@ import type { ChangeAttributes } from '../../../types/change.ts';
 import type { Terms } from '../../../types/grant.ts';
 import { dueId, saveProposal } from '../../proposals/proposals.ts';
 import type { Proposal } from '../../proposals/types.ts';
-import { isGrantee } from './grantees.ts';
+import { isGrantee } from '../legacy/grantees.ts';
 import { GRANTS, MONTH_MS } from './rules.ts';
 
 /** Throws GOVERNANCE_WINDOW. */

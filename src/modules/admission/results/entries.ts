@@ -1,14 +1,6 @@
 import type { AttestedChange } from '../../../types/change.ts';
-import {
-  after,
-  REPORTED_MS,
-  type ApprovedResult,
-  type FirstUse,
-  type Granted,
-  type History,
-  type HistoryDocument,
-  type HistoryEntry,
-} from './history.ts';
+import { after, type History, type HistoryDocument, type HistoryEntry } from './history.ts';
+import { REPORTED_MS, type ApprovedResult, type FirstUse, type Granted } from './accepted-state.ts';
 
 // Adds admitted requests to the history of an object, so that each can be taken off again if it was never stored.
 

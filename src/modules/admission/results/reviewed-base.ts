@@ -2,7 +2,8 @@ import type { Sha256 } from '../../../ports/crypto.ts';
 import type { AttestedChange, ObjectPlace } from '../../../types/change.ts';
 import type { Proposal, Review } from '../../proposals/types.ts';
 import type { ReadDocuments } from '../../../execution/documents.ts';
-import { historyOf, validResultsOf, isFormOf, isOutdated, type ValidResults } from './history.ts';
+import { historyOf, validResultsOf } from './history.ts';
+import { isFormOf, isOutdated, type ValidResults } from './accepted-state.ts';
 import { reviewedKey } from '../../proposals/state-keys.ts';
 import {
   absentAt,

@@ -3,7 +3,7 @@ import type { Sha256 } from '../../../ports/crypto.ts';
 import type { Hash } from '../../../types/brand.ts';
 import type { AttestedChange } from '../../../types/change.ts';
 import type { Request } from '../request.ts';
-import { storedResult } from './history.ts';
+import { storedResult } from './accepted-state.ts';
 import type { ObjectState } from './reviewed-base.ts';
 
 /** `by`: what the request has in common with it. */

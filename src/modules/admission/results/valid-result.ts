@@ -6,7 +6,7 @@ import type { Hash } from '../../../types/brand.ts';
 import type { AttestedChange, ChangeAttributes } from '../../../types/change.ts';
 import { isRunnable } from '../grants/rules.ts';
 import type { Request } from '../request.ts';
-import { isFormOf, type ApprovedResult, type ApprovedRequirement } from './history.ts';
+import { isFormOf, type ApprovedResult, type ApprovedRequirement } from './accepted-state.ts';
 import type { ObjectState } from './reviewed-base.ts';
 import { absentAt } from './witnessed.ts';
 import { impliesApprovers } from '../../../governance/approvers.ts';

@@ -7,7 +7,7 @@ import { objectHash } from '../../proposals/review-hashes.ts';
 import type { ReadDocuments } from '../../../execution/documents.ts';
 import type { Execution } from '../../../execution/execution.ts';
 import { newestVersionFirst } from '../../../execution/resource-version.ts';
-import { isFormOf, type ValidResults } from './history.ts';
+import { isFormOf, type ValidResults } from './accepted-state.ts';
 import { SINCE_VERSION } from '../../../types/rules.ts';
 
 /** Enough for the writes of controllers while a prompt waits. A review that is on the chain needs none of them. */

@@ -3,7 +3,11 @@ import { boundDigest } from '../../../../../src/codec/change-digest.ts';
 import { nativeBackend } from '../../../../../src/crypto/index.ts';
 import { matchedPolicies } from '../../../../../src/governance/match.ts';
 import { isRunnable } from '../../../../../src/modules/admission/grants/rules.ts';
-import { isFormOf, storedResult, type ApprovedResult } from '../../../../../src/modules/admission/results/history.ts';
+import {
+  isFormOf,
+  storedResult,
+  type ApprovedResult,
+} from '../../../../../src/modules/admission/results/accepted-state.ts';
 import { objectStateOf } from '../../../../../src/modules/admission/results/reviewed-base.ts';
 import { hasBaseline, isMet, leadsTo } from '../../../../../src/modules/admission/results/valid-result.ts';
 import { replacesUnvoted } from '../../../../../src/modules/admission/results/witnessed.ts';

@@ -1,16 +1,14 @@
 import { isOrphaning } from '../../../codec/change-digest.ts';
-import { unusedCount } from '../../../governance/transitions.ts';
 import type { ChangeGrant } from '../../../types/grant.ts';
-import { readProposal, useOf } from '../../proposals/proposals.ts';
 import type { Request, Standing } from '../request.ts';
-import { REPORTED_MS, storedResult, type ApprovedResult, type Granted } from '../results/history.ts';
+import { storedResult, type ApprovedResult, type Granted } from '../results/accepted-state.ts';
 import type { ObjectState } from '../results/reviewed-base.ts';
 import { holdsFor, isMet, leadsTo } from '../results/valid-result.ts';
-import { absentAt } from '../results/witnessed.ts';
 import { isGrantee } from './grantees.ts';
-import { hasLaterRelease } from './helm.ts';
-import { isOpen, rolloutOf, type Rollout } from './rollout.ts';
-import { actionOf, goesBack, GRANTS, ROLLBACKS } from './rules.ts';
+import { hasLaterRelease } from '../grants/helm.ts';
+import { isOpen, rolloutOf } from '../grants/rollout.ts';
+import { actionOf, goesBack, GRANTS } from '../grants/rules.ts';
+import { canReturnWhole, isConfirmed, isNew, usesOf } from '../grants/progress.ts';
 
 /** The first grant of the object's last approved change that covers a request. `granted` is that of `state`. */
 export function standingGrant(request: Request, state: ObjectState, granted: Granted): Standing | undefined {
@@ -46,26 +44,6 @@ function isAvailable(request: Request, state: ObjectState, granted: Granted, nam
   return (
     isOpen(docs, period, rollout, change.attributes, timeMs) && isGrantee(user, rollout, change.attributes, matched)
   );
-}
-
-/** A retry that could neither finish nor roll back would leave the release half done. */
-function canReturnWhole({ docs }: Request, { proposal, rollbacks }: Granted, { isReverted }: Rollout): boolean {
-  const approved = readProposal(docs, proposal);
-  const hasLostChanges = approved !== undefined && approved.unused !== 'READY' && unusedCount(approved) > 0;
-  return rollbacks < ROLLBACKS && !hasLostChanges && !isReverted;
-}
-
-function usesOf({ change }: Request, { results }: ObjectState, granted: Granted, name: ChangeGrant): number {
-  if (name === 'apply' || name === 'recreate') return 1;
-  // A repeated request belongs to the rollback that is counted already.
-  if (goesBack(name)) return granted.rollbacks - Number(granted.isRolledBack);
-  return actionOf(change) === 'RUN' ? (results.approved[0]?.runs ?? 0) : 0;
-}
-
-/** Until observers could report that a request was never stored, it must not open the result to everybody, at any time. */
-function isConfirmed({ docs, timeMs }: Request, { proposal, change, unconfirmedMs }: Granted): boolean {
-  const leaseMs = useOf(docs, proposal, change)?.leaseMs ?? 0;
-  return timeMs > leaseMs && (unconfirmedMs === undefined || timeMs > unconfirmedMs + REPORTED_MS);
 }
 
 /** The result of the rule, if the request leads there. */
@@ -107,7 +85,3 @@ function reachedResult(
       return undefined;
   }
 }
-
-/** The uid of the request proves that its object was created since the first use, so nobody has to wait for observers. */
-const isNew = ({ change }: Request, { witnessed }: ObjectState, { leaf }: Granted): boolean =>
-  absentAt(witnessed, change.attributes) >= leaf;

@@ -6,11 +6,11 @@ import type { AttestedChange } from '../../../types/change.ts';
 import type { Proposal } from '../../proposals/types.ts';
 import type { Request, Standing } from '../request.ts';
 import { rolledBackKey } from '../state-keys.ts';
-import { isFormOf, type ApprovedResult, type ValidResults } from './history.ts';
-import { reviewedChanges, type ObjectState } from './reviewed-base.ts';
-import { pausedEndMs } from './rollback-time.ts';
-import { holdsFor, isMet, isRun, leadsTo } from './valid-result.ts';
-import { absentAt, witnessedAt } from './witnessed.ts';
+import { isFormOf, type ApprovedResult, type ValidResults } from '../results/accepted-state.ts';
+import { reviewedChanges, type ObjectState } from '../results/reviewed-base.ts';
+import { pausedEndMs } from '../results/rollback-time.ts';
+import { holdsFor, isMet, isRun, leadsTo } from '../results/valid-result.ts';
+import { absentAt, witnessedAt } from '../results/witnessed.ts';
 
 // What an approval without a list of grants admits after its first use. Blocks of app versions 3 to 8 need this file, so it never changes.
 
