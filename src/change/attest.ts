@@ -124,9 +124,10 @@ function contentsOf(
   whole: WholeChange,
   { appVersion, policies = [] }: AttestContext,
 ): ResultContents | undefined {
-  if (appVersion >= SINCE_VERSION.reviewedBases)
-    return transitionContents(attributes, whole, ignoredPaths(policies, attributes, whole));
-  return appVersion < SINCE_VERSION.results ? undefined : resultContents(attributes, whole);
+  if (appVersion < SINCE_VERSION.results) return undefined;
+  if (appVersion < SINCE_VERSION.reviewedBases) return resultContents(attributes, whole);
+  const rules = appVersion < SINCE_VERSION.rights ? 'transition' : 'accepted';
+  return transitionContents(attributes, whole, ignoredPaths(policies, attributes, whole), rules);
 }
 
 function committed(

@@ -24,7 +24,7 @@ import {
 import type { Change } from './diff/difference.ts';
 import { isObject, jsonEqual, member, textAt } from './json.ts';
 import { BODY_BYTES_MAX, BODY_DEPTH_MAX } from './limits.ts';
-import { resultContents, transitionContents } from './canonical/transition.ts';
+import { resultContents, transitionContents, type ResultContents } from './canonical/transition.ts';
 import { hasStatedTraits } from './traits.ts';
 
 const SALT_BYTES = 32;
@@ -98,18 +98,22 @@ export function openBody(bytes: Uint8Array, hash: Hash, sha256: Sha256): Verifie
 function checkResult(whole: WholeChange, salts: Salts, { attributes, commitment }: Attested, sha256: Sha256): void {
   const { diff: _diff, strict: _strict, ...stated } = commitment;
   if (stated.result === undefined && RESULT_PARTS.every((part) => salts[part] === undefined)) return;
-  const derived =
-    stated.base === undefined
-      ? resultContents(attributes, whole)
-      : transitionContents(attributes, whole, stated.ignored ?? []);
-  if (derived === undefined) throw mismatch('result');
-  const opened = RESULT_PARTS.flatMap((part) => {
-    const [bytes, salt] = [derived.bytes[part], salts[part]];
-    if ((bytes === undefined) !== (salt === undefined)) throw mismatch('result');
-    return bytes === undefined || salt === undefined ? [] : [[part, commitmentOf(salt, bytes, sha256)] as const];
-  });
-  if (canonicalText({ ...Object.fromEntries(opened), ...derived.marks }) !== canonicalText(stated))
-    throw mismatch('result');
+  const opens = (derived: ResultContents | undefined): boolean => {
+    if (derived === undefined) return false;
+    if (RESULT_PARTS.some((part) => (derived.bytes[part] === undefined) !== (salts[part] === undefined))) return false;
+    const opened = RESULT_PARTS.flatMap((part) => {
+      const [bytes, salt] = [derived.bytes[part], salts[part]];
+      return bytes === undefined || salt === undefined ? [] : [[part, commitmentOf(salt, bytes, sha256)] as const];
+    });
+    return canonicalText({ ...Object.fromEntries(opened), ...derived.marks }) === canonicalText(stated);
+  };
+  // A body does not say under which rules it was made. Either normal form follows from the change alone.
+  const isDerived = statesBase(stated)
+    ? (['accepted', 'transition'] as const).some((rules) =>
+        opens(transitionContents(attributes, whole, stated.ignored ?? [], rules)),
+      )
+    : opens(resultContents(attributes, whole));
+  if (!isDerived) throw mismatch('result');
 }
 
 /** Name, namespace, version and uid in the object itself. The object of a subresource may name something else. */

@@ -128,3 +128,5 @@ export {
 } from './gate/zone-entries.ts';
 export { installedHook, NARROWED, type InstalledHook } from './gate/installed-hook.ts';
 export { ACCESS_REQUESTS, DEFAULT_REPLICAS, attestedReplicas, verbOf } from './workloads/access-verbs.ts';
+
+export { contentPaths } from './canonical/result.ts';

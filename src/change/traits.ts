@@ -1,5 +1,5 @@
 /** The attributes that come from the content of a change. Without them, every policy applies in its strictest meaning. */
-import type { ChangeAttributes, Trait } from '../types/change.ts';
+import type { AttestedTrait, ChangeAttributes, Trait } from '../types/change.ts';
 import type { Json, JsonObject } from '../types/json.ts';
 import { SINCE_VERSION } from '../types/rules.ts';
 import { accountOf } from '../governance/accounts.ts';
@@ -12,6 +12,8 @@ import { customOwnerOf } from './owners.ts';
 import type { Review } from './review.ts';
 import { isStatusReport } from './status-report.ts';
 import { isMutator, keepsBehaviour, mutableEntries, reachesAny } from './workloads/mutator-reach.ts';
+import { onlyAddsMarks } from './canonical/result.ts';
+import { isObservedOnly } from './reach.ts';
 
 type Target = Pick<ChangeAttributes, 'operation' | 'group' | 'resource' | 'subresource' | 'name'>;
 
@@ -40,12 +42,16 @@ export function attestedTraits(
   const isHarmless =
     isMutator(review) && keepsBehaviour(sides, (match) => reachesAny(mutableEntries(cluster, policies), [match]));
   return {
+    ...(appVersion >= SINCE_VERSION.rights && addsMarks(review, sides) && { trait: 'adds-marks' }),
     ...(traits.secretType === HELM_RELEASE && namesOtherHelmRelease(review, sides[1]) ? {} : traits),
     ...(isStatusReport(review, sides) && { trait: 'status-report' }),
     ...(isHarmless && { trait: 'harmless-mutator' }),
     ...(review.hasUserUid && accountOf(review.user) && { credential: 'token' }),
   };
 }
+
+const addsMarks = (target: Target, sides: readonly (JsonObject | null)[]): boolean =>
+  target.subresource === '' && !isObservedOnly(target.group) && onlyAddsMarks(target, sides);
 
 /** Helm finds revisions by this label, but policies and grants go by name. Without its type, such a Secret needs votes. */
 function namesOtherHelmRelease({ name }: Target, secret: JsonObject | null | undefined): boolean {
@@ -98,8 +104,9 @@ export function hasStatedTraits(attributes: ChangeAttributes, sides: readonly (J
 }
 
 /** Only the cluster can show that an evicted Pod is replaced, and only the policies of its time that a mutator was harmless. */
-function possibleTraits(attributes: ChangeAttributes, sides: readonly (JsonObject | null)[]): readonly Trait[] {
+function possibleTraits(attributes: ChangeAttributes, sides: readonly (JsonObject | null)[]): readonly AttestedTrait[] {
   if (isEviction(attributes)) return ['replaced-pod', 'drain'];
+  if (attributes.trait === 'adds-marks') return addsMarks(attributes, sides) ? ['adds-marks'] : [];
   if (isMutator(attributes)) return ['harmless-mutator'];
   return isStatusReport(attributes, sides) ? ['status-report'] : [];
 }

@@ -50,7 +50,15 @@ const ofChange = {
   owner: z.exactOptional(name),
   scaleTo: z.exactOptional(count),
   trait: z.exactOptional(
-    z.enum(['replaced-pod', 'empty-namespace', 'no-namespaced-objects', 'status-report', 'harmless-mutator', 'drain']),
+    z.enum([
+      'replaced-pod',
+      'empty-namespace',
+      'no-namespaced-objects',
+      'status-report',
+      'harmless-mutator',
+      'drain',
+      'adds-marks',
+    ]),
   ),
   credential: z.exactOptional(z.literal('token')),
 };

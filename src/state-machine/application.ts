@@ -138,7 +138,8 @@ class StateMachine {
   }
 
   committed(): Committed {
-    return { docs: this.#docs, base: this.#base, tree: this.#tree, timeMs: this.#last.timeMs, state: this.#last.state };
+    const { timeMs, state, appVersion } = this.#last;
+    return { docs: this.#docs, base: this.#base, tree: this.#tree, timeMs, appVersion, state };
   }
 
   headerOf(height: Height): BlockHeader | undefined {

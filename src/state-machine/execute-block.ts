@@ -17,6 +17,7 @@ import { KEY } from '../execution/state-keys.ts';
 import { recordLastBlock } from '../modules/committee/validator-sets.ts';
 import { recountAfterUpgrade } from '../modules/proposals/settle.ts';
 import { retireProposals } from '../modules/proposals/retirement.ts';
+import { noteUpgradeToRights } from '../modules/admission/legacy/carried-over.ts';
 
 export interface BlockFacts {
   readonly height: number;
@@ -77,6 +78,7 @@ export function executeTxs(
   dropExpired(x);
   retireProposals(x);
   recountAfterUpgrade(x);
+  noteUpgradeToRights(x);
   runDueTransitions(x);
   const taken: Uint8Array[] = [];
   const hashes: Hash[] = [];

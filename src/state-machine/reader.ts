@@ -51,6 +51,8 @@ export interface Committed {
   readonly base: StateReader;
   readonly tree: StateTree;
   readonly timeMs: number;
+  /** The rules of the next block. */
+  readonly appVersion: number;
   readonly state: AppState;
 }
 
@@ -83,7 +85,7 @@ export function createReader(
   const live = (): readonly Proposal[] => liveProposalIds(docs()).map((id) => readProposal(docs(), id) as Proposal);
   const status = (change: AttestedChange): Permission => {
     const matched = matchedPolicies(readPolicies(docs()), change.attributes);
-    return permissionOf(docs(), chain.sha256, matched, change, committed().timeMs);
+    return permissionOf(docs(), chain.sha256, matched, change, committed().timeMs, committed().appVersion);
   };
   return {
     genesisHash: chain.hash,

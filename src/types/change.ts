@@ -19,6 +19,12 @@ export type Trait =
   | 'harmless-mutator';
 
 /**
+ * Those that a policy can name, and those that only the rules read. From app version 10 on, `adds-marks` is an update that only adds the marks with which
+ * Helm, Argo CD or Flux claim an object.
+ */
+export type AttestedTrait = Trait | 'adds-marks';
+
+/**
  * The complete list of attributes: everything that a policy may read of a change, and that validators see of it. Strings are empty, never absent, if
  * the admission request has no value.
  */
@@ -49,7 +55,7 @@ export interface ChangeAttributes {
   readonly unmet?: readonly Hash[];
   /** The `type` of a Secret. From app version 8 on, as is `trait`. */
   readonly secretType?: string;
-  readonly trait?: Trait;
+  readonly trait?: AttestedTrait;
   /** `Kind.group` of the custom resource that owns the object, both before and after the change. From app version 8 on. */
   readonly owner?: string;
   /** The replicas that a write of the subresource `scale` asks for. From app version 8 on. */

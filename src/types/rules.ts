@@ -90,4 +90,6 @@ export const SINCE_VERSION = {
   blindObservers: 9,
   /** A validator may ask for a new receipt epoch each minute. The last one to join a new chain asks, and a restore soon after must ask again. */
   quickRenewals: 9,
+  /** An object has one accepted state, and an approval gives three rights: apply, roll back, repair drift. */
+  rights: 10,
 } as const;

@@ -5,6 +5,8 @@ import type { WholeChange } from './canonical-change.ts';
 import { at, isList, isObject, jsonEqual, mapAt, member, textAt, withMember, without } from '../json.ts';
 import { ARGO_HOOK_FINALIZER, isToolHook } from './recreated-objects.ts';
 import { replaceTokenVolume, SERVER_MADE, withoutJobUid } from './server-made.ts';
+import { TOKEN_SECRET } from '../../governance/rights.ts';
+import { pointerOf } from '../diff/paths.ts';
 
 /** The result of a change, for approval with `binding: result`. */
 interface Result {
@@ -15,8 +17,8 @@ interface Result {
 
 export type Kind = Pick<ChangeAttributes, 'group' | 'resource'>;
 type Path = readonly string[];
-/** `result`: the rules of app versions 3 to 6, which stored bodies are checked with for ever. */
-type Rules = 'result' | 'transition';
+/** The normal form of app versions 3 to 6 (`result`), 7 to 9 (`transition`), and today. Stored bodies are checked with each for ever. */
+export type Rules = 'result' | 'transition' | 'accepted';
 
 /**
  * The same form of an object for every request that leads to it: CREATE or UPDATE, with any tool. Undefined if the
@@ -33,13 +35,14 @@ export function resultOf(
   if (changed === null) return { object: null, marks: passing };
   if (isHeldByBalancer(old, kind) && !isHeldByBalancer(changed, kind)) return undefined;
   const authorities = CA_BUNDLES[placeOf(kind)] ?? [];
-  const assigned = assignedOf(kind);
+  const assigned = assignedOf(kind, changed, rules).filter((path) => !isCounter(path, kind, rules));
   // The node puts the marker only into the allocations of a Service. Anywhere else it is the text of a user.
   const isMarked = (path: Path): boolean => rules === 'result' || ALLOCATED.includes(path);
   if (assigned.some((path) => isChosen(old, changed, path, isMarked(path)))) return undefined;
   if (old !== null && authorities.some((path) => isChosen(changed, old, path, isMarked(path)))) return undefined;
   if (LEFT_OUT.some((path) => at(old ?? undefined, ...path) !== undefined && at(changed, ...path) === undefined))
     return undefined;
+  if (rules === 'accepted' && restartsWithText(old, changed)) return undefined;
   const replicas = replicasOf(old, changed);
   const hasReport = old !== null && jsonEqual(member(old, 'status'), member(changed, 'status'));
   const restart = old !== null && isRestart(old, changed, rules) ? { restart: true as const } : {};
@@ -52,12 +55,12 @@ export function resultOf(
 }
 
 /** An object without its status, its replicas, and what the cluster and tools add to it. */
-export function normalForm(object: JsonObject, kind: Kind, rules: Rules = 'transition'): JsonObject {
-  const isArgoKnown = rules === 'transition';
+export function normalForm(object: JsonObject, kind: Kind, rules: Rules = 'accepted'): JsonObject {
+  const isArgoKnown = rules !== 'result';
   const left = [
     ...(isArgoKnown ? [ARGO_INSTALLATION] : []),
     ...(isArgoKnown && isToolHook(object) ? DELETION_MARKS : []),
-    ...assignedOf(kind),
+    ...assignedOf(kind, object, rules),
     ...toolMetadataOf(kind),
     ['metadata', 'uid'],
     RESTARTED,
@@ -69,7 +72,9 @@ export function normalForm(object: JsonObject, kind: Kind, rules: Rules = 'trans
     ...(isHeldByBalancer(object, kind) ? [BALANCER] : []),
     ...(isArgoKnown && isToolHook(object) ? HOOK_FINALIZERS : []),
   ];
-  return withoutEmptyMetadata(without(left.reduce(withoutPath, withoutFinalizers(made, finalizers)), ['status']));
+  const rest = without(left.reduce(withoutPath, withoutFinalizers(made, finalizers)), ['status']);
+  const isUnfilled = isTokenSecret(kind, object, rules) && isEmpty(member(rest, 'data'));
+  return withoutEmptyMetadata(isUnfilled ? without(rest, ['data']) : rest);
 }
 
 export const withoutEmptyMetadata = (object: JsonObject): JsonObject =>
@@ -77,11 +82,35 @@ export const withoutEmptyMetadata = (object: JsonObject): JsonObject =>
 
 const placeOf = ({ group, resource }: Kind): string => `${group}/${resource}`;
 
-const assignedOf = (kind: Kind): readonly Path[] => [
+const assignedOf = (kind: Kind, object: JsonObject, rules: Rules): readonly Path[] => [
   ...ASSIGNED_ANNOTATIONS,
   ...(ASSIGNED[placeOf(kind)] ?? []),
   ...(CA_BUNDLES[placeOf(kind)] ?? []),
+  ...(isTokenSecret(kind, object, rules) ? OF_TOKEN : []),
 ];
+
+const isTokenSecret = (kind: Kind, object: JsonObject, rules: Rules): boolean =>
+  rules === 'accepted' && placeOf(kind) === '/secrets' && object['type'] === TOKEN_SECRET;
+
+/** The API server counts the templates of a DaemonSet before admission, so no user has chosen that number. */
+const isCounter = (path: Path, kind: Kind, rules: Rules): boolean =>
+  rules === 'accepted' && placeOf(kind) === 'apps/daemonsets' && path.at(-1) === TEMPLATE_COUNTER;
+
+/** The changed paths that can make a difference to the normal form. A parent counts, and so does a value in a list. */
+export function contentPaths({ paths, secretType = '', ...kind }: ChangeAttributes): readonly string[] {
+  const left = [...assignedOf(kind, { type: secretType }, 'accepted'), ...marksOf(kind), ...LEFT_OUT, RESTARTED];
+  const parents = left.map((path) => `${pointerOf(path)}/`);
+  return paths.filter((path) => !parents.some((parent) => `${path}/`.startsWith(parent)));
+}
+
+/** Whether all that an update does is to add marks with which Helm, Argo CD or Flux claim an object. */
+export function onlyAddsMarks(kind: Kind, [old, changed]: readonly (JsonObject | null)[]): boolean {
+  if (!old || !changed) return false;
+  const added = marksOf(kind).filter((path) => at(old, ...path) === undefined && at(changed, ...path) !== undefined);
+  return (
+    added.length > 0 && jsonEqual(withoutEmptyMetadata(added.reduce(withoutPath, changed)), withoutEmptyMetadata(old))
+  );
+}
 
 /** The result does not show whether these exist, so a request that removes them is a different change. */
 const LEFT_OUT: readonly Path[] = [['spec', 'replicas'], ['status']];
@@ -95,6 +124,15 @@ function replicasOf(old: JsonObject | null, changed: JsonObject): Replicas | und
 
 /** `kubectl rollout restart` sets it to the current time. */
 const RESTARTED: Path = ['spec', 'template', 'metadata', 'annotations', 'kubectl.kubernetes.io/restartedAt'];
+
+const RFC_3339 = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d{1,9})?(?:Z|[+-]\d\d:\d\d)$/;
+
+/** No result shows the annotation, but a container can read it. So only a time may go there unseen. */
+function restartsWithText(old: JsonObject | null, changed: JsonObject): boolean {
+  const asked = at(changed, ...RESTARTED);
+  if (asked === undefined || jsonEqual(asked, at(old ?? undefined, ...RESTARTED))) return false;
+  return typeof asked !== 'string' || !RFC_3339.test(asked);
+}
 
 /** Removing the annotation restarts the pods too. With another change of their template, they restart anyway. */
 function isRestart(old: JsonObject, changed: JsonObject, rules: Rules): boolean {
@@ -146,11 +184,18 @@ const CA_BUNDLES: Readonly<Record<string, readonly Path[]>> = {
   'apiextensions.k8s.io/customresourcedefinitions': [['spec', 'conversion', 'webhook', 'clientConfig', 'caBundle']],
   'apiregistration.k8s.io/apiservices': [['spec', 'caBundle']],
 };
+/** What the cluster writes into a token Secret after its creation, and when the token is used. */
+const OF_TOKEN: readonly Path[] = [
+  ...['ca.crt', 'namespace', 'token'].map((key) => ['data', key]),
+  ['metadata', 'annotations', 'kubernetes.io/service-account.uid'],
+  ['metadata', 'labels', 'kubernetes.io/legacy-token-last-used'],
+];
+const TEMPLATE_COUNTER = 'deprecated.daemonset.template.generation';
 const ASSIGNED_ANNOTATIONS: readonly Path[] = [
   'autoscaling.alpha.kubernetes.io/conditions',
   'autoscaling.alpha.kubernetes.io/current-metrics',
   'deployment.kubernetes.io/revision',
-  'deprecated.daemonset.template.generation',
+  TEMPLATE_COUNTER,
   'pv.kubernetes.io/bind-completed',
   'pv.kubernetes.io/bound-by-controller',
   'pv.kubernetes.io/migrated-to',
@@ -179,6 +224,8 @@ const METADATA_MAPS: readonly Path[] = [['metadata', 'annotations'], ['metadata'
 
 const toolMetadataOf = ({ group, resource }: Kind): readonly Path[] =>
   SELECTED.includes(`${group}/${resource}`) ? TOOL_ANNOTATIONS : [...TOOL_ANNOTATIONS, ...TOOL_LABELS];
+
+const marksOf = (kind: Kind): readonly Path[] => [ARGO_INSTALLATION, ...toolMetadataOf(kind)];
 
 /** Whether the request sets such a value, and it is not the old one. `None` is a choice that stays in the result. */
 function isChosen(old: JsonObject | null, changed: JsonObject, path: Path, isMarked: boolean): boolean {

@@ -9,7 +9,7 @@ import { at, isList, isObject, jsonEqual, mapAt, member, newObject, textAt, with
 import { IGNORED_BYTES_MAX, IGNORED_MAX, PATHS_MAX } from '../limits.ts';
 import { TOOL_HOOK_ANNOTATIONS } from './recreated-objects.ts';
 import { pathsOfChanges, pointerOf } from '../diff/paths.ts';
-import { normalForm, resultOf, withoutEmptyMetadata, type Kind } from './result.ts';
+import { normalForm, resultOf, withoutEmptyMetadata, type Kind, type Rules } from './result.ts';
 
 /** The bytes behind the commitments of the approval scope `result`, and the marks beside them. */
 export interface ResultContents {
@@ -33,12 +33,13 @@ export function transitionContents(
   attributes: ChangeAttributes,
   whole: WholeChange,
   ignored: readonly string[],
+  rules: Exclude<Rules, 'result'>,
 ): ResultContents | undefined {
-  const result = resultOf(attributes, whole, 'transition');
+  const result = resultOf(attributes, whole, rules);
   if (result === undefined) return undefined;
   const free = new Set(ignored);
   const { old } = whole;
-  const base = old && withoutFreeKeys(normalForm(old, attributes), attributes, free);
+  const base = old && withoutFreeKeys(normalForm(old, attributes, rules), attributes, free);
   const object = result.object && withoutFreeKeys(result.object, attributes, free);
   const bytes: Partial<Record<ResultPart, Uint8Array>> = { result: bytesOf(object) };
   if (object !== result.object) bytes.exact = bytesOf(result.object);

@@ -3,14 +3,15 @@ import { boundDigest } from '../../codec/change-digest.ts';
 import { nativeBackend } from '../../crypto/index.ts';
 import { isGrantee } from '../../modules/admission/legacy/grantees.ts';
 import { isUser } from '../../modules/admission/grants/deployers.ts';
-import { isFollowUp, storedRelease } from '../../modules/admission/grants/helm.ts';
-import { actionOf, GRANTS, type GrantRule } from '../../modules/admission/grants/rules.ts';
+import { isFollowUp, helmReleaseOf } from '../../modules/admission/grants/helm.ts';
+import { actionOf } from '../../modules/admission/grants/rules.ts';
 import { hasGrantsOf } from '../../modules/proposals/details.ts';
 import type { Proposal, ProposalDetails } from '../../modules/proposals/types.ts';
 import { auditKey } from '../../schema/audit-keys.ts';
 import type { Hash } from '../../types/brand.ts';
 import type { AttestedChange, BindingMode, ChangeAttributes } from '../../types/change.ts';
 import { FOLLOW_UP_GRANTS, type GrantList, type GrantName, type UsedGrant } from '../../types/grant.ts';
+import { EARLIER_GRANTS, type EarlierGrant } from '../../modules/admission/legacy/grants.ts';
 
 const { sha256 } = nativeBackend;
 
@@ -45,7 +46,7 @@ export function proveGrant(grant: UsedGrant, admitted: Admitted, voted: Voted): 
   if (proposal.id !== grant.proposal) return { ...grant, checks: UNCHECKED };
   const list = proposal.grants;
   if (list === undefined) return { ...grant, checks: { ...UNCHECKED, list: 'failed' } };
-  const rule = GRANTS[grant.name];
+  const rule = EARLIER_GRANTS[grant.name];
   const checks: ProvenGrant['checks'] = {
     list: details === undefined ? 'validators' : checked(hasGrantsOf(proposal, details, sha256)),
     object: checkObject(grant.name, list, admitted, voted),
@@ -62,9 +63,9 @@ function checkObject(
   { proposal: { cluster }, digests, details }: Voted,
 ): GrantCheck {
   const { attributes } = change;
-  if (attributes.cluster !== cluster || !GRANTS[name].actions.includes(actionOf(change))) return 'failed';
+  if (attributes.cluster !== cluster || !EARLIER_GRANTS[name].actions.includes(actionOf(change))) return 'failed';
   if (name === 'helm-storage') {
-    const release = storedRelease(attributes);
+    const release = helmReleaseOf(attributes);
     return checked(helm !== undefined && release?.namespace === helm.namespace && release.name === helm.name);
   }
   if (FOLLOW_UP_GRANTS.some((one) => one === name))
@@ -77,7 +78,7 @@ function checkObject(
   return checked(reviewed.some((one) => auditKey.object({ ...one, cluster: details.cluster }) === object));
 }
 
-function checkUser({ user }: GrantRule, list: GrantList, request: ChangeAttributes): GrantCheck {
+function checkUser({ user }: EarlierGrant, list: GrantList, request: ChangeAttributes): GrantCheck {
   if (user === 'anybody' || user === 'applier') return checked(isGrantee(user, list, request, []));
   // The other deployers follow from earlier records, and from the policies at the time of this one.
   return isObservedOnly(request.group) || isUser(list.deployer, request) ? 'proven' : 'validators';
@@ -85,7 +86,7 @@ function checkUser({ user }: GrantRule, list: GrantList, request: ChangeAttribut
 
 /** Voters sign only the ends of a window. The other periods count from earlier records, and brakes pause them. */
 function checkTime(
-  { period }: GrantRule,
+  { period }: EarlierGrant,
   { notBeforeMs = 0, notAfterMs, helm }: GrantList,
   timeMs: number,
 ): GrantCheck {

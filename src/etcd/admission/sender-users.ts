@@ -4,7 +4,6 @@ import { usedGrant, type Basis } from '../../governance/basis.ts';
 import { holdsForAnybody, matchedPolicies, policyMatches } from '../../governance/match.ts';
 import { userBindingKey } from '../../execution/state-keys.ts';
 import { isGrantee } from '../../modules/admission/legacy/grantees.ts';
-import { GRANTS } from '../../modules/admission/grants/rules.ts';
 import { stateDocument } from '../../replica/state-document.ts';
 import type { OrgId } from '../../types/brand.ts';
 import type { ChangeAttributes } from '../../types/change.ts';
@@ -13,6 +12,7 @@ import { SINCE_VERSION } from '../../types/rules.ts';
 import type { Governance, MainState } from './governance.ts';
 import type { RecentRecord } from './recent-records.ts';
 import { rolloutKey } from '../../modules/admission/grants/rollout.ts';
+import { EARLIER_GRANTS } from '../../modules/admission/legacy/grants.ts';
 
 /**
  * Why the sender may not use this record; undefined if it may. Every API server can claim any user, so a user's break-glass, access, grant or exemption counts only at
@@ -79,7 +79,7 @@ function isPersonal(
   const byToken = withTokenGroups(request);
   // It goes by the user's name alone, and outlasts the rollout.
   if (name === 'helm-storage') return byToken === undefined;
-  const { user } = GRANTS[name];
+  const { user } = EARLIER_GRANTS[name];
   const grantees = stateDocument(main, rolloutKey(proposal)) ?? main.proposal(proposal)?.grants;
   if (grantees === undefined) return user !== 'anybody';
   // What any API server may apply, it may roll back, or a release behind a load balancer would stay half done.

@@ -12,11 +12,10 @@ import { coversPolicies } from '../../governance/requirement.ts';
 import { unusedCount } from '../../governance/transitions.ts';
 import type { ReadDocuments } from '../../execution/documents.ts';
 import { isGrantee } from './legacy/grantees.ts';
-import { followUpGrant, liveReleases, storageGrant } from './grants/helm.ts';
-import { standingGrant } from './legacy/standing.ts';
+import { followUpGrant, liveHelmReleases, storageGrant } from './grants/helm.ts';
 import { obstacleTo } from './grants/window.ts';
 import type { Request, Standing } from './request.ts';
-import { earlierStanding, withBrakes } from './legacy/without-grants.ts';
+import { withBrakes } from './legacy/without-grants.ts';
 import { isOutdated, type ApprovedResult } from './results/accepted-state.ts';
 import { policyKey } from '../../execution/state-keys.ts';
 import { heldDigest, useOf } from '../proposals/proposals.ts';
@@ -27,6 +26,15 @@ import { callerOf, scopedDigest } from '../../codec/caller.ts';
 import { standingRejection } from '../proposals/rejections.ts';
 import { heldFor, type HeldDigest } from './held-digest.ts';
 import { secondStepOf } from './recreation.ts';
+import { SINCE_VERSION } from '../../types/rules.ts';
+import { hasLeft } from './grants/deployers.ts';
+import { holds } from './grants/rights.ts';
+import { actionOf } from './grants/rules.ts';
+import { standingOf, undoesNothing } from './grants/standing.ts';
+import { earlierStandingOf, holdsEarlier, mayRestoreEarlier } from './legacy/standing.ts';
+import { storedResult } from './results/accepted-state.ts';
+import { isRescaled } from './results/reviewed-base.ts';
+import { changesOwners, holdsFor } from './results/valid-result.ts';
 
 /**
  * The state of a change under the policies that match it. Read-only, so that a dry run and an admission get the same
@@ -73,20 +81,36 @@ export function approvalStatus(
   matched: readonly Policy[],
   change: AttestedChange,
   timeMs: number,
+  appVersion: number,
 ): ApprovalStatus {
   if (matched.length === 0) return { kind: 'unmatched' };
   const binding = bindingOf(matched, change.attributes, change.digest.result !== undefined);
-  const request: Request = { docs, sha256, matched, change, binding, timeMs };
+  const request: Request = { docs, sha256, matched, change, binding, timeMs, appVersion };
   const recreation = secondStep(request);
   if (recreation !== undefined) return recreation;
-  const state = withBrakes(request, objectStateOf(docs, sha256, change.attributes));
-  const standing = standingOf(request, state);
+  const { state, standing, followUp } = laterUses(request, objectStateOf(docs, sha256, change.attributes));
   const proposed = binding === 'result' ? proposedResult(request, state, standing?.valid) : proposedChange(request);
   // An available approval is used first, so that observers report when the change is stored.
   if (proposed.kind === 'usable') return proposed;
-  const covered = standing ?? followUpGrant(request, state.results) ?? storageGrant(request);
+  const covered = standing ?? followUp() ?? storageGrant(request);
   if (covered !== undefined) return { kind: 'valid-result', binding, ...covered };
   return proposed.kind === 'unproposed' ? (earlyForHelm(request) ?? proposed) : proposed;
+}
+
+interface LaterUses {
+  readonly state: ObjectState;
+  readonly standing: Standing | undefined;
+  readonly followUp: () => Standing | undefined;
+}
+
+/** What approvals that are in use already admit of the request. */
+function laterUses(request: Request, state: ObjectState): LaterUses {
+  if (request.appVersion < SINCE_VERSION.rights) {
+    const braked = withBrakes(request, state);
+    const followUp = (): Standing | undefined => followUpGrant(request, braked.results, holdsEarlier);
+    return { state: braked, standing: earlierStandingOf(request, braked), followUp };
+  }
+  return { state, standing: standingOf(request, state), followUp: () => followUpGrant(request, state.results, holds) };
 }
 
 function secondStep({ docs, sha256, matched, change, binding, timeMs }: Request): ApprovalStatus | undefined {
@@ -101,12 +125,6 @@ function secondStep({ docs, sha256, matched, change, binding, timeMs }: Request)
     as: { commitment: change.commitment },
     ...(grant && { grant }),
   };
-}
-
-/** By the last approval that was used for the object. */
-function standingOf(request: Request, state: ObjectState): Standing | undefined {
-  const { granted } = state.results;
-  return granted === undefined ? earlierStanding(request, state) : standingGrant(request, state, granted);
 }
 
 function proposedChange(request: Request): ApprovalStatus {
@@ -153,7 +171,30 @@ function isAsReviewed(
     granted?.proposal === held.proposal.id && granted.change === held.index && state.results.by === held.proposal.id;
   if (!isValid && !isOwnUse && isOutdated(state.results, held.proposal, { leaf: held.leaf, isUsed })) return false;
   if (isValid && objectOf(form) === valid.object) return true;
-  return hasReviewedBase(state, held, request.change, { by: form.by, mayRestore: () => mayRestore(request, state) });
+  const { change, appVersion } = request;
+  const { by } = form;
+  if (appVersion < SINCE_VERSION.rights)
+    return hasReviewedBase(state, held, change, { by, mayRestore: () => mayRestoreEarlier(request, state) });
+  if (isRescaled(state.results, held, change.commitment.replicas) || hidesOwners(state, held, change)) return false;
+  return hasReviewedBase(state, held, change, { by, mayRestore: () => mayRestore(request, state, by) });
+}
+
+/** The reviewed result may have an owner that the object has lost since. Voters must have read that it comes back. */
+function hidesOwners(
+  { witnessed }: ObjectState,
+  held: HeldDigest,
+  { attributes, commitment }: AttestedChange,
+): boolean {
+  const review = reviewOf(witnessed, held);
+  return changesOwners(attributes) && review?.base !== commitment.base && review?.delta !== commitment.delta;
+}
+
+/** Whether the accepted state counts as the old object of a request that has another one: a deployer could write it there first. */
+function mayRestore(request: Request, state: ObjectState, by: ReviewedForm['by']): boolean {
+  const [accepted] = state.results.approved;
+  if (accepted === undefined || accepted !== storedResult(state.results)) return false;
+  if (actionOf(request.change) === 'RUN' || !holdsFor(request, state, accepted)) return false;
+  return by === 'delta' || undoesNothing(request, state);
 }
 
 /** For a change without a live proposal. `forms`: each form in which voters may have seen it. */
@@ -171,7 +212,7 @@ function unproposedStatus(
 /** A Helm command that comes too early, or from another user, must not open proposals for its Secret and its hooks. */
 function earlyForHelm(request: Request): ApprovalStatus | undefined {
   const { change, matched, binding, timeMs } = request;
-  const proposal = liveReleases(request).find((one) => unusedCount(one) > 0);
+  const proposal = liveHelmReleases(request).find((one) => unusedCount(one) > 0);
   if (proposal === undefined) return undefined;
   const isDeployer = proposal.grants && isGrantee('named-deployer', proposal.grants, change.attributes, matched);
   const obstacle = isDeployer ? obstacleTo(proposal, change.attributes, timeMs) : 'GOVERNANCE_OTHER_APPLIER';
@@ -198,25 +239,9 @@ function heldAsUpdate(
   };
 }
 
-/** Whether a request of this kind could put the lasting result there without votes. */
-function mayRestore(request: Request, state: ObjectState): boolean {
-  const [lasting] = state.results.approved;
-  if (lasting === undefined) return false;
-  const { attributes, digest } = request.change;
-  const operation = attributes.operation === 'CREATE' ? 'CREATE' : 'UPDATE';
-  const commitment = {
-    diff: digest.diff,
-    strict: digest.strict,
-    result: lasting.object,
-    ...(lasting.passing && { passing: lasting.passing }),
-  };
-  const change: AttestedChange = { attributes: { ...attributes, operation }, commitment, digest };
-  return standingOf({ ...request, change }, state)?.valid === lasting;
-}
-
 /** The grant `apply`: the status of a request by the live proposal that has its digest. */
 function proposalStatus(
-  { docs, matched, change, binding, timeMs }: Request,
+  { docs, sha256, matched, change, binding, timeMs, appVersion }: Request,
   { proposal, index }: HeldDigest,
 ): ApprovalStatus {
   const { attributes, commitment } = change;
@@ -231,6 +256,12 @@ function proposalStatus(
   if (proposal.state === 'OPEN') return pending(pendingReason(proposal));
   const obstacle = obstacleTo(proposal, attributes, timeMs);
   if (obstacle !== undefined) return pending(obstacle);
+  const applier = appVersion < SINCE_VERSION.rights ? undefined : proposal.grants?.applier;
+  if (
+    applier !== undefined &&
+    hasLeft(docs, sha256, proposal.cluster, { user: applier, member: proposal.deployerMember })
+  )
+    return pending('GOVERNANCE_OTHER_APPLIER');
   // Otherwise somebody who repeats a request that never succeeds would keep its approval forever.
   const isInTime = timeMs <= (proposal.deadlineExecutionMs ?? 0);
   if (isInTime && (use === undefined || servesAgain(use, attributes, timeMs)))

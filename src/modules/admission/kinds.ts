@@ -78,8 +78,11 @@ const hasTraits = ({ secretType, trait, owner, scaleTo }: ChangeAttributes): boo
 const isOfAddOns = ({ trait, credential }: ChangeAttributes): boolean =>
   credential !== undefined || trait === 'status-report' || trait === 'harmless-mutator' || trait === 'drain';
 
+const isOfRights = ({ trait }: ChangeAttributes): boolean => trait === 'adds-marks';
+
 function firstVersionOfMutation({ attestation, height, ticket }: MutationPayload): number {
   const { digest, commitment, attributes } = attestation;
+  if (isOfRights(attributes)) return SINCE_VERSION.rights;
   if (isOfAddOns(attributes)) return SINCE_VERSION.addOns;
   if (hasTraits(attributes)) return SINCE_VERSION.governedNamespaces;
   if (ticket !== undefined && ticket.signature.length > 2 * SIGNATURE_BYTES) return SINCE_VERSION.sshSignatures;
@@ -91,6 +94,7 @@ function firstVersionOfMutation({ attestation, height, ticket }: MutationPayload
 }
 
 function firstVersionOfSpool({ entries }: SpooledRecordPayload): number {
+  if (entries.some((entry) => 'attributes' in entry && isOfRights(entry.attributes))) return SINCE_VERSION.rights;
   if (entries.some((entry) => 'attributes' in entry && isOfAddOns(entry.attributes))) return SINCE_VERSION.addOns;
   if (entries.some((entry) => 'attributes' in entry && hasTraits(entry.attributes)))
     return SINCE_VERSION.governedNamespaces;

@@ -104,7 +104,7 @@ function decide(x: Execution, tx: DecodedTransaction, attestation: ChangeAttesta
   const policies = activePolicies(x);
   const matched = matchedPolicies(policies, attributes);
   const admitted = warningPolicies(policies, attributes).length === 0 ? 'OK' : 'GOVERNANCE_VOTES_NOT_ENFORCED';
-  const status = permissionOf(x.docs, x.chain.sha256, matched, attestation, x.timeMs);
+  const status = permissionOf(x.docs, x.chain.sha256, matched, attestation, x.timeMs, x.appVersion);
   switch (status.kind) {
     case 'unmatched':
       endReuseOfOthers(x, attributes, undefined);
@@ -114,7 +114,7 @@ function decide(x: Execution, tx: DecodedTransaction, attestation: ChangeAttesta
       const { index, binding, grant } = status;
       endReuseOfOthers(x, attributes, { proposal: status.proposal.id, change: index });
       // A recreation may end weeks later, which must not open the other grants again.
-      const proposal = grant === undefined ? startGrants(x, status.proposal, attributes) : status.proposal;
+      const proposal = grant === undefined ? startGrants(x, status.proposal, attestation, matched) : status.proposal;
       reserve(x, proposal, index, attributes, leaf);
       recordResult(x, attestation, leaf, { ...status, proposal });
       noteOvertaking(x, attributes, leaf, proposal.id);

@@ -10,6 +10,7 @@ import { approvalStatus, type ApprovalStatus } from './approval-status.ts';
 import { accessFor } from '../access/access.ts';
 import type { Access } from '../access/types.ts';
 import { verbOf } from '../../change/index.ts';
+import { SINCE_VERSION } from '../../types/rules.ts';
 
 /** The state of a change by its votes, unless an act for an emergency decides. */
 export type Permission =
@@ -28,8 +29,9 @@ export function permissionOf(
   matched: readonly Policy[],
   change: AttestedChange,
   timeMs: number,
+  appVersion: number,
 ): Permission {
-  const status = approvalStatus(docs, sha256, matched, change, timeMs);
+  const status = approvalStatus(docs, sha256, matched, change, timeMs, appVersion);
   if (status.kind === 'unmatched') return status;
   const { binding } = status;
   const permission = unlessBraked(withAccess(status));
@@ -42,6 +44,9 @@ export function permissionOf(
 
   function withAccess(voted: ApprovalStatus): Permission {
     if (voted.kind === 'usable' || voted.kind === 'valid-result') return voted;
+    // Without that mark, the annotation of a restart has other text than a time.
+    if (appVersion >= SINCE_VERSION.rights && verbOf(change.attributes) === 'restart' && !change.commitment.restart)
+      return voted;
     const access = accessFor(docs, matched, change, timeMs);
     return access === undefined ? voted : { kind: 'access', binding, access };
   }

@@ -9,13 +9,13 @@ import { SINCE_VERSION } from '../../types/rules.ts';
 import { digestsOfProposal, readProposal, useOf } from '../proposals/proposals.ts';
 import type { Proposal } from '../proposals/types.ts';
 import type { GrantList } from '../../types/grant.ts';
-import { isGrantee } from './legacy/grantees.ts';
 import { groupOf } from './grants/list.ts';
-import { GRANTS, MONTH_MS } from './grants/rules.ts';
+import { MONTH_MS } from './grants/rules.ts';
 import { isOutdated } from './results/accepted-state.ts';
 import { objectStateOf } from './results/reviewed-base.ts';
 import { isMet } from './results/valid-result.ts';
 import { deletedKey, type DeletedDocument } from './state-keys.ts';
+import { isApplier } from './grants/window.ts';
 
 interface Step {
   readonly proposal: Proposal;
@@ -69,7 +69,7 @@ export function secondStepOf(
 }
 
 const mayRecreate = (grants: GrantList, index: number, request: ChangeAttributes): boolean =>
-  groupOf(grants, index)?.names.includes('recreate') === true && isGrantee(GRANTS.recreate.user, grants, request, []);
+  groupOf(grants, index)?.names.includes('recreate') === true && isApplier(grants, request);
 
 /** Whether the unused approvals of a proposal have ended for a reason that spares the second step of a recreation. */
 export const keepsSecondSteps = ({ unused, endCode }: Proposal): boolean =>

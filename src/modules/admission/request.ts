@@ -13,6 +13,8 @@ export interface Request {
   readonly change: AttestedChange;
   readonly binding: BindingMode;
   readonly timeMs: number;
+  /** The rules of the block that decides it. */
+  readonly appVersion: number;
 }
 
 /** What admits a request that is not the first use of an approval. */
@@ -23,7 +25,7 @@ export interface Standing {
   readonly valid: ApprovedResult | undefined;
   /** It is a rollback, or the return from one. */
   readonly switches: boolean;
-  /** It leads to a baseline, so no vote approved its content. */
+  /** It leads to a baseline or a ratified state, so no proposal has its content. */
   readonly isAdopted: boolean;
   /** Absent unless the last approval of the object has a list of grants. */
   readonly grant?: UsedGrant;

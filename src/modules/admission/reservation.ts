@@ -4,9 +4,11 @@ import type { ChangeUse, Proposal } from '../proposals/types.ts';
 import { isEviction } from '../../change/index.ts';
 import { addDue, removeDue } from '../../execution/due.ts';
 import type { Execution } from '../../execution/execution.ts';
-import { noteStoredRelease } from './grants/helm.ts';
+import { noteStoredHelmRelease } from './grants/helm.ts';
 import { decisionKey, reservationKey, type DecisionDocument, type Held } from './state-keys.ts';
 import { dropUse, leaseId, proposalById, putUse, saveProposal, useOf } from '../proposals/proposals.ts';
+import { SINCE_VERSION } from '../../types/rules.ts';
+import { noteOutcome } from './grants/rollout.ts';
 
 /**
  * An API server stores a change within its request timeout (60 s). The rest is for the consistent read of the observers
@@ -36,8 +38,8 @@ export function reserve(
   };
   if (consumesAtAdmission(attributes)) {
     const used: ChangeUse = { ...base, state: 'EXECUTED', leaseMs: null, reusable: false };
-    noteStoredRelease(x, proposal);
-    saveProposal(x, proposal, putUse(x, proposal, index, used));
+    noteStoredHelmRelease(x, proposal);
+    saveOutcome(x, proposal, putUse(x, proposal, index, used));
     return;
   }
   const leaseMs = x.timeMs + LEASE_MS;
@@ -71,10 +73,15 @@ export function endReservation(
   if (left.length > 0) x.docs.put(reservationOf(use), left);
   else x.docs.delete(use.reservation);
   removeDue(x, new Set([leaseId(proposal.id, index)]));
-  if (to !== 'free') noteStoredRelease(x, proposal);
+  if (to !== 'free') noteStoredHelmRelease(x, proposal);
   const ended =
     to === 'free' ? dropUse(x, proposal, index) : putUse(x, proposal, index, { ...use, state: to, leaseMs: null });
-  return saveProposal(x, proposal, ended);
+  return saveOutcome(x, proposal, ended);
+}
+
+function saveOutcome(x: Execution, before: Proposal, after: Proposal): Proposal {
+  if (x.appVersion >= SINCE_VERSION.rights) noteOutcome(x, after);
+  return saveProposal(x, before, after);
 }
 
 /**

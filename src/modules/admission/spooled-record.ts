@@ -11,6 +11,7 @@ import { NO_PREV, txResult, type Execution, type Outcome } from '../../execution
 import { spoolKey, spoolsKey } from './state-keys.ts';
 import { chainLeaf, checkKeyId } from './mutation.ts';
 import { endUndoneUses } from '../emergency/repeated-reviews.ts';
+import { noteRecorded } from './results/explained.ts';
 
 const NO_TOTALS: SpoolTotals = { records: 0, gaps: 0, lost: 0, openSinceMs: null };
 
@@ -35,7 +36,11 @@ export function executeSpooledRecord(
   checkSpoolPlace(x.docs, tx, payload);
   checkKeyId(x.docs, cluster.name, keyId);
   const prevs = entries.map((entry) => ('gap' in entry ? NO_PREV : chainLeaf(x, entry.attributes, leaf)));
-  for (const entry of entries) if (!('gap' in entry)) endUndoneUses(x, entry.attributes, leaf);
+  for (const entry of entries) {
+    if ('gap' in entry) continue;
+    endUndoneUses(x, entry.attributes, leaf);
+    noteRecorded(x, entry, leaf);
+  }
   const hash = entries.reduce<Hash | ''>((before, entry) => spoolHash(x.chain.sha256, before, entry), previous);
   const head: SpoolHead = { next: first + entries.length, hash: hash as Hash, tx: tx.hash, leaf };
   x.docs.put(spoolKey(node, spool), head);

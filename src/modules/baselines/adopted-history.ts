@@ -4,11 +4,13 @@ import { activePolicies } from '../../execution/active-config.ts';
 import type { Execution } from '../../execution/execution.ts';
 import type { Hash } from '../../types/brand.ts';
 import type { ObjectPlace } from '../../types/change.ts';
-import { after, historyOf, type HistoryDocument, type HistoryEntry } from '../admission/results/history.ts';
-import type { ApprovedRequirement, ApprovedResult } from '../admission/results/accepted-state.ts';
+import { after, type HistoryEntry } from '../admission/results/transitions.ts';
+import { historyOf, type HistoryDocument, NO_HISTORY } from '../admission/results/history.ts';
+import { type ApprovedResult, isFormOf, storedResult, type ValidResults } from '../admission/results/accepted-state.ts';
 import { isRunnable } from '../admission/grants/rules.ts';
-import { isMet } from '../admission/results/valid-result.ts';
+import { isMet, requirementOfPolicy } from '../admission/results/valid-result.ts';
 import type { Adoption, BaselineObject } from './types.ts';
+import { SINCE_VERSION } from '../../types/rules.ts';
 
 type Placed = BaselineObject & ObjectPlace;
 
@@ -18,7 +20,9 @@ export function adoptedHistory(x: Execution, adoption: Adoption, object: Placed)
   const policies = activePolicies(x).filter(({ spec }) => governsObject(spec, object));
   if (own.through > adoption.leaf || !policies.some(({ name }) => name === adoption.policy)) return undefined;
   const earlier = recent.filter(({ leaf }) => leaf <= adoption.leaf);
-  const before = earlier.reduce(after, own.before);
+  const known = earlier.reduce(after, own.before);
+  const isStale = x.appVersion >= SINCE_VERSION.rights && wasUngoverned(known, adoption, object, policies);
+  const before = isStale ? { ...NO_HISTORY.before, controllers: known.controllers } : known;
   const [lasting, ...previous] = before.approved;
   // Only the deletion of its namespace or kind frees a name that a vote or break-glass has changed.
   const isUnvoted = before.voted < 0 || earlier.some((one) => one.leaf === before.voted && !own.recent.includes(one));
@@ -35,9 +39,14 @@ export function adoptedHistory(x: Execution, adoption: Adoption, object: Placed)
   };
 }
 
-function requirementOf({ name, spec }: Policy): ApprovedRequirement {
-  const { signedAuthor, ...votes } = spec.require;
-  return { policy: name, ...votes, ...(signedAuthor && { signedAuthor }) };
+/** Whether the policies that voted on its accepted state have ended since, so that anybody could change it. */
+function wasUngoverned(state: ValidResults, adoption: Adoption, object: Placed, policies: readonly Policy[]): boolean {
+  const accepted = storedResult(state);
+  if (accepted === undefined || (accepted.adopted !== undefined && accepted.proposal === adoption.proposal))
+    return false;
+  const isVoter = ({ name }: Policy): boolean =>
+    name !== adoption.policy && accepted.requirements.some(({ policy }) => policy === name);
+  return !policies.some(isVoter) && !object.forms.some((form) => isFormOf(accepted, form));
 }
 
 function baseline(
@@ -47,7 +56,7 @@ function baseline(
 ): ApprovedResult {
   return {
     proposal,
-    requirements: policies.map(requirementOf),
+    requirements: policies.map(requirementOfPolicy),
     executionMs: 0,
     object: forms[0] as Hash,
     replicas,
@@ -56,13 +65,13 @@ function baseline(
   };
 }
 
-/** An approval or baseline is never replaced. If the object still has that content, it counts under the new policy too. */
+/** A further policy replaces no accepted state. If the object still has that content, it counts under the new policy too. */
 function carriedOver(lasting: ApprovedResult, object: Placed, policies: readonly Policy[]): ApprovedResult | undefined {
   const unmet = policies.filter((policy) => !isMet(policy, lasting.requirements));
   if (unmet.length === 0 || !object.forms.includes(lasting.object) || lasting.passing || isRunnable(object))
     return undefined;
   const kept = lasting.requirements.filter(({ policy }) => !unmet.some(({ name }) => name === policy));
-  return { ...lasting, requirements: [...kept, ...unmet.map(requirementOf)] };
+  return { ...lasting, requirements: [...kept, ...unmet.map(requirementOfPolicy)] };
 }
 
 /** A release that came before the attestations could not tell whether its reverse restores something that bypassed the gate. */

@@ -22,6 +22,7 @@ import { userBindingKey } from '../../execution/state-keys.ts';
 import { breakGlassKey } from './state-keys.ts';
 import { openProposal, readProposal, saveProposal } from '../proposals/proposals.ts';
 import { endUses, noteRepeat, noteUse, repeatedUse } from './repeated-reviews.ts';
+import { acceptEmergencies } from '../admission/results/ratification.ts';
 
 /** How long the committee may think about changes that were made without votes. */
 const RATIFICATION_MS = 72 * 3_600_000;
@@ -204,12 +205,13 @@ function openRatification(x: Execution, org: OrgId, used: Omit<Unratified, 'prop
 }
 
 /** The committee accepts the uses. Throws GOVERNANCE_CONFIG_INVALID. */
-export function ratifyBreakGlass(x: Execution, { type, org, id, uses }: Ratify): void {
+export function ratifyBreakGlass(x: Execution, { type, org, id, uses }: Ratify, proposal: number): void {
   const glass = breakGlassOf(x.docs, org);
   const found = glass.unratified.find((one) => one.id === id);
   if (found === undefined) throw invalidConfig(type, `breakglass/${id} of ${org} does not wait for a decision`);
   if (found.uses.join() !== uses.join()) throw invalidConfig(type, `breakglass/${id} had other uses`);
   x.docs.put(breakGlassKey(org), { ...glass, unratified: glass.unratified.filter((one) => one !== found) });
+  acceptEmergencies(x, uses, proposal);
 }
 
 /**

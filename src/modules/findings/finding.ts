@@ -13,6 +13,7 @@ import {
 import { observerNode, observersNeeded } from '../../execution/active-config.ts';
 import { done, type Execution, type Outcome } from '../../execution/execution.ts';
 import { findingKey, findingOfKey, openFindingsKey, type OpenFindings } from './state-keys.ts';
+import { noteFound } from '../admission/results/ratification.ts';
 
 /**
  * The report of one observer: it sees a change that avoided the log, sees more of it, or does not see it any more.
@@ -35,8 +36,21 @@ export function executeFinding(x: Execution, payload: FindingPayload, leaf: Leaf
     throw new ChainError('LEDGER_FINDING_CLOSED', { finding: title });
   const before = known ?? opened(x, cluster, payload, org, leaf);
   if (known === undefined) x.docs.put(key, { id: before.id, episode });
-  saveFinding(x, withCountedState(x, cluster, reported(x, before, payload, org, leaf)));
+  const after = withCountedState(x, cluster, reported(x, before, payload, org, leaf));
+  saveFinding(x, after);
+  const confirmed = confirmedObjects(x, cluster, before);
+  for (const object of confirmedObjects(x, cluster, after))
+    if (!confirmed.some((other) => isSame(other, object)))
+      noteFound(x, { ...object, cluster: cluster.name }, object, leaf);
   return done();
+}
+
+/** The writes around the gate that at least one honest observer has reported. */
+function confirmedObjects(x: Execution, cluster: ClusterRecord, { kind, objects }: Finding): readonly FoundObject[] {
+  const needed = observersNeeded(x.validators.length, cluster);
+  const isConfirmed = (by: readonly OrgId[]): boolean =>
+    by.filter((org) => cluster.observers.includes(org)).length >= needed;
+  return kind === 'unattributed' ? objects.filter(({ by }) => isConfirmed(by)) : [];
 }
 
 /** The open findings of one kind and subject, oldest first. */

@@ -12,6 +12,7 @@ import { openEpisodes, saveFinding } from './finding.ts';
 import { factsHash, factsOf } from './finding-facts.ts';
 import { acceptThrough, expectHook } from './expected-hooks.ts';
 import { findingKey } from './state-keys.ts';
+import { acceptFound } from '../admission/results/ratification.ts';
 
 /**
  * The committee accepts a finding as it is: objects stay, and a changed webhook entry becomes the expected one. The vote
@@ -21,6 +22,7 @@ import { findingKey } from './state-keys.ts';
 export function ratifyFinding(
   x: Execution,
   { type, cluster: name, finding: id, replaces }: Extract<ConfigChange, { type: 'finding-ratify' }>,
+  proposal: number,
 ): void {
   const cluster = clusterRecord(x.docs, name);
   const finding = x.docs.get(findingKey(name, id));
@@ -39,6 +41,7 @@ export function ratifyFinding(
   saveFinding(x, { ...finding, state: 'RATIFIED', closedMs: x.timeMs });
   // A finding that too few organisations have confirmed changes nothing else.
   if (finding.state !== 'CONFIRMED') return;
+  if (facts.kind === 'unattributed') for (const object of facts.objects) acceptFound(x, finding, object, proposal);
   if (facts.kind === 'webhook') expectHook(x, name, facts.subject, facts.value as Hash | '');
   // A refusal because of a later finding would let two block each other. Observers still accept the listed versions.
   if (facts.kind === 'unattributed' && facts.throughVersion !== '' && full.length === 0)

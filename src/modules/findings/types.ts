@@ -1,6 +1,7 @@
 import type { ClusterId, Hash, LeafIndex, OrgId } from '../../types/brand.ts';
 import type { NodePayload } from '../../types/payload-base.ts';
 import type { GateScope } from '../../types/zone.ts';
+import type { BaselineObject } from '../baselines/types.ts';
 
 /**
  * A change that avoided the log, or the end of this state. Signed by the txKey of the node of an observing organisation. Natural key (cluster,
@@ -70,6 +71,8 @@ export interface FoundObject {
   readonly uid: string;
   readonly resourceVersion: string;
   readonly reason: FoundReason;
+  /** What its ratification accepts. From app version 10 on. */
+  readonly content?: Pick<BaselineObject, 'forms' | 'replicas' | 'ignored'>;
 }
 
 /** An object as a finding lists it. */

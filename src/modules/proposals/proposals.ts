@@ -35,6 +35,7 @@ import { KEY } from '../../execution/state-keys.ts';
 import { scopedDigest } from '../../codec/caller.ts';
 import { hasReservedRoom, isAbandoned } from '../committee/proposal-room.ts';
 import { withCurrentRoster } from './roster.ts';
+import { deployerMemberOf } from '../admission/grants/deployers.ts';
 
 /** If nobody could fetch the bodies in ten minutes, they will probably never arrive. The requester is then told so. */
 export const BODIES_WAIT_MS = 600_000;
@@ -137,6 +138,8 @@ export function openProposal(x: Execution, leaf: LeafIndex, { digests, ...draft 
   const isRepeated =
     draft.origin === 'propose' &&
     scoped.some((digest) => failedWith(x, draft.cluster, digest).includes(draft.requester.user));
+  const grants = x.appVersion < SINCE_VERSION.rights ? undefined : draft.grants;
+  const deployerMember = grants && deployerMemberOf(x.docs, x.chain.sha256, draft, grants);
   const opened: Proposal = {
     ...terms,
     state: 'OPEN',
@@ -155,6 +158,7 @@ export function openProposal(x: Execution, leaf: LeafIndex, { digests, ...draft 
     endCode: '',
     ...(x.appVersion >= SINCE_VERSION.signedAuthors && { thresholds: thresholdsFor(orgs, terms) }),
     ...(isRepeated && { repeated: true }),
+    ...(deployerMember && { deployerMember }),
   };
   const { cluster, instance } = opened;
   if (digests.length > 0) x.docs.put(proposalDigestsKey(id), { digests });

@@ -202,6 +202,6 @@ function supersedeOrRefuse(
   }
   const parts = outdated.get(digest);
   const isUsed = useOf(x.docs, other.id, index) !== undefined;
-  if (parts === undefined || !isSuperseded(objectStateOf(x.docs, x.chain.sha256, parts), held, isUsed))
+  if (parts === undefined || !isSuperseded(objectStateOf(x.docs, x.chain.sha256, parts), held, isUsed, parts.replicas))
     throw new ChainError('GOVERNANCE_PROPOSAL_EXISTS', { proposal: other.id });
 }

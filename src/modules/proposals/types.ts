@@ -262,6 +262,8 @@ export interface Proposal {
   readonly reviews?: Hash;
   /** All that its approval admits. Absent if it was opened before app version 9, or by a client of that time. */
   readonly grants?: GrantList;
+  /** The deployer of its grants loses all rights when this member leaves. From app version 10 on. */
+  readonly deployerMember?: { readonly org: OrgId; readonly member: string } | undefined;
   /** Their digests are stored once under `proposal/<id>/digests`. */
   readonly changeCount: number;
   /** State of every change that has no `ChangeUse`. */

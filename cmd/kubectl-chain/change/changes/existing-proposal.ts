@@ -11,7 +11,7 @@ import { useOf } from '../../../../src/modules/proposals/proposals.ts';
 import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import type { Terms } from '../../../../src/types/grant.ts';
 import type { Identity } from '../../core/chain/identity.ts';
-import { policiesInForce } from '../../core/chain/policies-in-force.ts';
+import { attestRulesInForce } from '../../core/chain/policies-in-force.ts';
 import type { Session } from '../../core/chain/session.ts';
 import { evaluateOnState } from '../../core/chain/state-documents.ts';
 import { isRestricted } from '../../core/proposals/window.ts';
@@ -47,14 +47,14 @@ export async function predictAdmissions(
   found: readonly ShownChange[],
   terms?: Terms,
 ): Promise<readonly PredictedAdmission[]> {
-  const policies = await policiesInForce(session);
+  const { policies, appVersion } = await attestRulesInForce(session);
   const nowMs = session.terminal.nowMs();
   const person = { org: identity.org, member: identity.member.name };
   return evaluateOnState(session.reader, (docs) =>
     found.map((one): PredictedAdmission => {
       const { change } = one;
       const at = (timeMs: number): ReturnType<typeof approvalStatus> =>
-        approvalStatus(docs, sha256, matchedPolicies(policies, change.attributes), change, timeMs);
+        approvalStatus(docs, sha256, matchedPolicies(policies, change.attributes), change, timeMs, appVersion);
       const now = at(nowMs);
       if (now.kind === 'valid-result') {
         // Such as the deletion of a hook, which an open proposal lists beside its CREATE.
@@ -90,12 +90,13 @@ export async function predictAdmissions(
 /** The proposal that has the digest of a change, although it would not admit the change. */
 function proposalWithDigest(
   docs: ReadDocuments,
-  { attributes, digest, binding }: ShownChange['change'],
+  { attributes, commitment, digest, binding }: ShownChange['change'],
   isOutrun: boolean,
 ): ExistingProposal | undefined {
   const held = heldFor(docs, sha256, attributes, boundDigest(digest, binding));
   if (held === undefined) return undefined;
   const isUsed = useOf(docs, held.proposal.id, held.index) !== undefined;
-  const isOutdated = binding === 'result' && isSuperseded(objectStateOf(docs, sha256, attributes), held, isUsed);
+  const isOutdated =
+    binding === 'result' && isSuperseded(objectStateOf(docs, sha256, attributes), held, isUsed, commitment.replicas);
   return { proposal: held.proposal, isOutdated, hasOtherBase: isOutrun && !isOutdated };
 }

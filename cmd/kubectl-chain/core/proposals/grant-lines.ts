@@ -1,12 +1,13 @@
 import { isObservedOnly } from '../../../../src/change/index.ts';
 import { changeTitle } from '../../../../src/codec/change-title.ts';
-import { GRANTS, MONTH_MS, type GrantRule } from '../../../../src/modules/admission/grants/rules.ts';
+import { MONTH_MS } from '../../../../src/modules/admission/grants/rules.ts';
 import type { DetailedChange, Proposal, ProposalDetails } from '../../../../src/modules/proposals/types.ts';
 import { GRANT_NAMES, type GrantList, type GrantName } from '../../../../src/types/grant.ts';
 import { exactDuration } from '../output/age.ts';
 import { wrap } from '../output/wrap.ts';
 import { zonedTime } from '../output/zoned-time.ts';
 import { printable } from '../terminal/printable.ts';
+import { EARLIER_GRANTS, type EarlierGrant } from '../../../../src/modules/admission/legacy/grants.ts';
 
 /** One line of a review, also in JSON: fields may be added, never removed. */
 export interface GrantLine {
@@ -55,7 +56,7 @@ export function grantLines(proposal: Granting, details: ProposalDetails): readon
     const covered = coveredBy(name, grants, details);
     const objects = name === 'helm-storage' ? storageOf(grants) : [...new Set(covered.map(titleOf))];
     if (objects.length === 0) return [];
-    const { user, period, times } = GRANTS[name];
+    const { user, period, times } = EARLIER_GRANTS[name];
     const who = name === 'helm-storage' ? grants.deployer : whoOf(user, grants, covered);
     const isNamed = objects.length <= NAMED_MAX || ALWAYS_NAMED.includes(name);
     const named = isNamed ? objects.join(', ') : `${objects.length} objects`;
@@ -112,7 +113,11 @@ const titleOf = (change: DetailedChange): string => changeTitle({ ...change, ope
 const storageOf = ({ helm }: GrantList): readonly string[] =>
   helm === undefined ? [] : [`the Secrets of Helm release ${helm.namespace}/${helm.name}`];
 
-function whoOf(user: GrantRule['user'], { applier, deployer }: GrantList, covered: readonly DetailedChange[]): string {
+function whoOf(
+  user: EarlierGrant['user'],
+  { applier, deployer }: GrantList,
+  covered: readonly DetailedChange[],
+): string {
   const named = `${deployer} or a deployer of the policy`;
   const who = {
     anybody: 'anybody',
@@ -124,7 +129,7 @@ function whoOf(user: GrantRule['user'], { applier, deployer }: GrantList, covere
   return isUnchecked ? `${who} (for webhooks and admission policies: anybody)` : who;
 }
 
-function whenOf(period: GrantRule['period'], { grants, executionMs, rollbackMs = executionMs }: Granting): string {
+function whenOf(period: EarlierGrant['period'], { grants, executionMs, rollbackMs = executionMs }: Granting): string {
   const { notBeforeMs, notAfterMs } = grants;
   const from = notBeforeMs === undefined ? 'the approval' : zonedTime(notBeforeMs);
   const until = notAfterMs === undefined ? undefined : `until ${zonedTime(notAfterMs)}`;

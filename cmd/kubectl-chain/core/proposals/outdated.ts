@@ -26,14 +26,14 @@ export async function outdatedChanges(
   const all = details === undefined || proposal.state !== 'OPEN' ? [] : changesOf(details, sha256);
   if (all.length === 0) return { titles: [], isAll: false };
   const outdated = await evaluateOnState(reader, (docs) =>
-    all.filter(({ attributes, digest, binding }, index) => {
+    all.filter(({ attributes, commitment, digest, binding }, index) => {
       if (binding !== 'result' || digest.result === undefined) return false;
       const latest = docs.get(digestKey(attributes.cluster, digest.result));
       const held = { proposal, index, leaf: latest?.leaf ?? proposal.openedLeaf };
       // A release gets the approvals of others for the same changes when it is approved.
       const isTaken = latest !== undefined && latest.proposal !== proposal.id && proposal.release === undefined;
       return (
-        isSuperseded(objectStateOf(docs, sha256, attributes), held, false) ||
+        isSuperseded(objectStateOf(docs, sha256, attributes), held, false, commitment.replicas) ||
         isTaken ||
         bases[index]?.isReplaced === true
       );

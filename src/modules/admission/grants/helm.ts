@@ -12,13 +12,16 @@ import type { Proposal } from '../../proposals/types.ts';
 import type { Request, Standing } from '../request.ts';
 import { isOutdated, type ValidResults } from '../results/accepted-state.ts';
 import { isMet } from '../results/valid-result.ts';
-import { isGrantee } from '../legacy/grantees.ts';
 import { isUser } from './deployers.ts';
-import { isOpen, rolloutOf, type Rollout } from './rollout.ts';
+import { rolloutOf, type Rollout } from './rollout.ts';
 import { actionOf, GRANTS, MONTH_MS } from './rules.ts';
 import type { Sha256 } from '../../../ports/crypto.ts';
 import type { StateKey, Hash } from '../../../types/brand.ts';
 import { stateKey } from '../../../ledger/state/state-key.ts';
+import { SINCE_VERSION } from '../../../types/rules.ts';
+import type { ReadDocuments } from '../../../execution/documents.ts';
+import type { Holder } from '../results/accepted-state.ts';
+import { isHolder } from './deployers.ts';
 
 // The grants of a Helm release that belong to none of its changes.
 
@@ -26,7 +29,8 @@ import { stateKey } from '../../../ledger/state/state-key.ts';
  * Stored under `helm/<release, policy>`: the proposal whose first change was stored last. The proposer states the name of the release, so a proposal speaks for it only
  * under the policies that voted: votes for a development namespace end no grant in production.
  */
-interface ReleaseDocument extends Pick<Proposal, 'id' | 'requirements'>, Pick<GrantList, 'deployer'> {
+interface HelmReleaseDocument
+  extends Pick<Proposal, 'id' | 'requirements' | 'deployerMember'>, Pick<GrantList, 'deployer'> {
   /** After an uninstallation, no unchanged upgrade needs the Secrets. */
   readonly storageEndMs?: number;
 }
@@ -36,7 +40,7 @@ export function helmReleaseKey(
   cluster: string,
   release: Pick<ObjectPlace, 'namespace' | 'name'>,
   policy: string,
-): StateKey<ReleaseDocument> {
+): StateKey<HelmReleaseDocument> {
   return stateKey(sha256, 'helm', cluster, release.namespace, release.name, policy);
 }
 
@@ -58,7 +62,7 @@ const LISTED_MAX = 4;
 type ReleaseName = Pick<HelmTerms, 'namespace' | 'name'>;
 
 /** The release whose Secret a request writes. */
-export function storedRelease({ namespace, name, secretType }: ChangeAttributes): ReleaseName | undefined {
+export function helmReleaseOf({ namespace, name, secretType }: ChangeAttributes): ReleaseName | undefined {
   const release = secretType === HELM_RELEASE ? helmReleaseIn(name) : undefined;
   return release === undefined ? undefined : { namespace, name: release };
 }
@@ -73,30 +77,45 @@ const standing = (proposal: number, name: GrantName): Standing => ({
 
 /** Helm trusts what its Secrets say, so whoever writes them steers the next Helm command of anybody. */
 export function storageGrant(request: Request): Standing | undefined {
-  const { change, matched, timeMs } = request;
-  const release = storedRelease(change.attributes);
+  const { change, matched, timeMs, appVersion } = request;
+  const release = helmReleaseOf(change.attributes);
   if (release === undefined) return undefined;
   // Helm writes its Secret before any object, and again before observers have confirmed the last one.
-  const underWay = liveReleases(request).flatMap(({ id, requirements, grants, unused, reserved }) =>
-    grants !== undefined && (reserved.length > 0 || (unused === 'READY' && timeMs >= (grants.notBeforeMs ?? 0)))
-      ? [{ id, requirements, deployer: grants.deployer }]
-      : [],
+  const underWay = liveHelmReleases(request).flatMap(
+    ({ id, requirements, grants, unused, reserved, deployerMember }) =>
+      grants !== undefined && (reserved.length > 0 || (unused === 'READY' && timeMs >= (grants.notBeforeMs ?? 0)))
+        ? [{ id, requirements, deployer: grants.deployer, deployerMember }]
+        : [],
   );
-  const stored = storedReleases(request, release).filter(({ storageEndMs = Infinity }) => timeMs <= storageEndMs);
+  const stored = storedHelmReleases(request, release).filter(({ storageEndMs = Infinity }) => timeMs <= storageEndMs);
   const found = [...underWay, ...stored].find(
-    ({ deployer, requirements }) =>
-      isUser(deployer, change.attributes) && matched.every((policy) => isMet(policy, requirements)),
+    ({ deployer: user, deployerMember: member, requirements }) =>
+      (appVersion < SINCE_VERSION.rights ? isUser(user, change.attributes) : isHolder(request, { user, member })) &&
+      matched.every((policy) => isMet(policy, requirements)),
   );
   return found && standing(found.id, 'helm-storage');
 }
 
-const storedReleases = ({ docs, sha256, change, matched }: Request, release: ReleaseName): ReleaseDocument[] =>
+/** The users who may write the Secrets of a Helm release under these policies until its next release, besides the policies' deployers. */
+export function helmHoldersOf(
+  docs: ReadDocuments,
+  sha256: Sha256,
+  cluster: string,
+  release: ReleaseName,
+  policies: readonly string[],
+): readonly (Holder & { readonly proposal: number; readonly untilMs: number | undefined })[] {
+  return policies
+    .flatMap((policy) => docs.get(helmReleaseKey(sha256, cluster, release, policy)) ?? [])
+    .map((one) => ({ user: one.deployer, member: one.deployerMember, proposal: one.id, untilMs: one.storageEndMs }));
+}
+
+const storedHelmReleases = ({ docs, sha256, change, matched }: Request, release: ReleaseName): HelmReleaseDocument[] =>
   matched.flatMap(({ name }) => docs.get(helmReleaseKey(sha256, change.attributes.cluster, release, name)) ?? []);
 
 /** The live proposals, newest first, for which Helm sends this request besides their changes. */
-export function liveReleases(request: Request): readonly Proposal[] {
+export function liveHelmReleases(request: Request): readonly Proposal[] {
   const { docs, change } = request;
-  const release = storedRelease(change.attributes);
+  const release = helmReleaseOf(change.attributes);
   if (release === undefined && !change.commitment.passing) return [];
   const sendsRequest = ({ cluster, grants }: Proposal): boolean => {
     const { helm, followUps = [] } = grants ?? {};
@@ -121,15 +140,23 @@ export function isFollowUp(
   return digest === boundDigest(change.digest, binding);
 }
 
+/** Whether the user of a request has a grant now: `holds`, or its like under earlier rules. */
+export type HoldsTest = (request: Request, results: ValidResults, rollout: Rollout, name: GrantName) => boolean;
+
 /** A test, or a step of a rollback, that the voters of the release read. A later vote on the object or the release ends it. */
-export function followUpGrant(request: Request, results: ValidResults): Standing | undefined {
+export function followUpGrant(request: Request, results: ValidResults, holds: HoldsTest): Standing | undefined {
   const { docs, sha256, change } = request;
   const { listed = [] } = docs.get(followUpKey(objectHash(sha256, change.attributes))) ?? {};
-  return listed.flatMap((one) => listedGrant(request, results, one) ?? [])[0];
+  return listed.flatMap((one) => listedGrant(request, results, holds, one) ?? [])[0];
 }
 
-function listedGrant(request: Request, results: ValidResults, { proposal, uses }: Listed): Standing | undefined {
-  const { docs, change, matched, timeMs } = request;
+function listedGrant(
+  request: Request,
+  results: ValidResults,
+  holds: HoldsTest,
+  { proposal, uses }: Listed,
+): Standing | undefined {
+  const { docs, change, matched } = request;
   const { attributes } = change;
   const rollout = rolloutOf(docs, proposal);
   if (rollout === undefined || wasNeverApplied(request, proposal)) return undefined;
@@ -138,12 +165,11 @@ function listedGrant(request: Request, results: ValidResults, { proposal, uses }
     !isOutdated(results, { id: proposal }, { leaf: rollout.openedLeaf, isUsed: false }) &&
     matched.every((policy) => isMet(policy, rollout.requirements));
   const found = rollout.followUps?.find((one) => {
-    const { user, period, times = Infinity } = GRANTS[one.name];
+    const { times = Infinity } = GRANTS[one.name];
     return (
       isFollowUp(request, one) &&
       (attributes.operation === 'DELETE' || uses < times) &&
-      isOpen(docs, period, rollout, attributes, timeMs) &&
-      isGrantee(user, rollout, attributes, matched)
+      holds(request, results, rollout, one.name)
     );
   });
   return isCurrent && found !== undefined ? standing(proposal, found.name) : undefined;
@@ -153,7 +179,7 @@ const hasStoredChange = ({ executed, uncertain }: Proposal): boolean => executed
 
 /** Until its own first change is confirmed, the stored release is an earlier one. */
 export function hasLaterRelease(request: Request, id: number, { helm }: Rollout): boolean {
-  if (helm === undefined || storedReleases(request, helm).every((stored) => stored.id === id)) return false;
+  if (helm === undefined || storedHelmReleases(request, helm).every((stored) => stored.id === id)) return false;
   const proposal = readProposal(request.docs, id);
   return proposal === undefined || hasStoredChange(proposal);
 }
@@ -186,14 +212,14 @@ export function countFollowUp(x: Execution, proposal: number, request: ChangeAtt
  * Call this before the approval of a change is spent, by whomever. The grants of the release before it end. An admission is not enough: any editor can send a
  * request that is never stored.
  */
-export function noteStoredRelease(x: Execution, proposal: Proposal): void {
-  const { id, cluster, requirements, executionMs, grants } = proposal;
+export function noteStoredHelmRelease(x: Execution, proposal: Proposal): void {
+  const { id, cluster, requirements, executionMs, grants, deployerMember } = proposal;
   if (grants?.helm === undefined) return;
   const end = grants.release ? {} : { storageEndMs: x.timeMs + executionMs };
   for (const { policy } of requirements) {
     const key = helmReleaseKey(x.chain.sha256, cluster, grants.helm, policy);
     // What is left of a release does not bring it back after the next one.
     if (!hasStoredChange(proposal) || x.docs.get(key)?.id === id)
-      x.docs.put(key, { id, requirements, deployer: grants.deployer, ...end });
+      x.docs.put(key, { id, requirements, deployer: grants.deployer, deployerMember, ...end });
   }
 }

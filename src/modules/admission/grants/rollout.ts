@@ -1,112 +1,127 @@
-import { isObservedOnly } from '../../../change/index.ts';
 import type { Expiring, ReadDocuments } from '../../../execution/documents.ts';
 import type { Execution } from '../../../execution/execution.ts';
 import { putExpiring } from '../../../execution/expiry.ts';
+import type { StateKey } from '../../../types/brand.ts';
 import type { ChangeAttributes } from '../../../types/change.ts';
 import type { GrantList, UsedGrant } from '../../../types/grant.ts';
 import type { Proposal } from '../../proposals/types.ts';
+import type { EarlierRolloutFields } from '../legacy/fields.ts';
 import { pausedEndMs } from '../results/rollback-time.ts';
-import type { Grantees } from '../legacy/grantees.ts';
-import { GRANTS, MONTH_MS, type GrantRule } from './rules.ts';
-import type { StateKey } from '../../../types/brand.ts';
+import { GRANTS, MONTH_MS } from './rules.ts';
 
-/** Stored under `rollout/<id>` from the first use of a proposal on. All its objects share these clocks, so that a release rolls back whole. */
-export interface Rollout
-  extends Expiring, Grantees, Omit<GrantList, 'groups'>, Pick<Proposal, 'requirements' | 'openedLeaf' | 'executionMs'> {
+type Terms = Omit<GrantList, 'groups'> &
+  Pick<Proposal, 'requirements' | 'openedLeaf' | 'executionMs' | 'deployerMember'>;
+
+/** The terms and times of a proposal, from its first use on. All its objects share them, so that a release rolls back whole. */
+export interface Rollout extends Expiring, Terms, EarlierRolloutFields {
   readonly rollbackMs: number;
-  /** The last first use of one of its changes. */
+  /** When one of its changes was last applied for the first time. */
   readonly usedMs: number;
-  /** The same, or the last return from a rollback. */
-  readonly forwardMs: number;
+  /** The time for a rollback counts from here, once `startClock` has set it, and at the latest from `windowEndMs`. */
+  readonly clockMs?: number | undefined;
+  readonly windowEndMs?: number;
   /** A Helm command that began in a period may finish until then. */
   readonly finishByMs: { readonly retry?: number; readonly rollback?: number };
   /** The grant `revert` has ended the approval of one of its objects. */
   readonly isReverted?: true;
+  /** Voters have ended applying, and going forward after a rollback. */
+  readonly isStopped?: true;
 }
+
+type Period = keyof Rollout['finishByMs'];
 
 export const rolloutKey = (proposal: number) => `rollout/${proposal}` as StateKey<Rollout>;
 
 export const rolloutOf = (docs: ReadDocuments, proposal: number): Rollout | undefined => docs.get(rolloutKey(proposal));
 
-/** Whether a period of a proposal that is in use includes this time. */
-export function isOpen(
+/** The end of retries, or the deadline for a rollback. A brake that covers the request pauses both. */
+export function endOf(docs: ReadDocuments, period: Period, rollout: Rollout, request: ChangeAttributes): number {
+  const { usedMs, executionMs, rollbackMs, notAfterMs, forwardMs, clockMs, windowEndMs = Infinity } = rollout;
+  if (period === 'retry') return notAfterMs ?? pausedEndMs(docs, usedMs, executionMs, request);
+  return pausedEndMs(docs, forwardMs ?? Math.min(clockMs ?? Infinity, windowEndMs), rollbackMs, request);
+}
+
+export const isInTime = (
   docs: ReadDocuments,
-  period: GrantRule['period'],
+  period: Period,
   rollout: Rollout,
   request: ChangeAttributes,
   timeMs: number,
-): boolean {
-  switch (period) {
-    case 'window':
-      return false;
-    case 'retry':
-    case 'rollback':
-      return timeMs <= Math.max(endOf(docs, period, rollout, request), rollout.finishByMs[period] ?? 0);
-    case 'month':
-      return timeMs <= rollout.usedMs + MONTH_MS;
-    case 'lasting':
-      return true;
-  }
-}
-
-function endOf(docs: ReadDocuments, period: 'retry' | 'rollback', rollout: Rollout, request: ChangeAttributes): number {
-  const { usedMs, forwardMs, executionMs, rollbackMs, notAfterMs } = rollout;
-  if (period === 'rollback') return pausedEndMs(docs, forwardMs, rollbackMs, request);
-  return notAfterMs ?? pausedEndMs(docs, usedMs, executionMs, request);
-}
+): boolean => timeMs <= Math.max(endOf(docs, period, rollout, request), rollout.finishByMs[period] ?? 0);
 
 /** Call this when the grant `apply` admits a request. */
-export function noteFirstUse(x: Execution, proposal: Proposal, grants: GrantList, request: ChangeAttributes): void {
-  const { id, requirements, openedLeaf, executionMs, rollbackMs = executionMs, deadlineExecutionMs } = proposal;
+export function noteFirstUse(x: Execution, proposal: Proposal, grants: GrantList): Rollout {
+  const { id, requirements, openedLeaf, executionMs, rollbackMs = executionMs, deployerMember } = proposal;
   const { groups: _groups, ...terms } = grants;
+  const windowEndMs = proposal.deadlineExecutionMs ?? x.timeMs;
   const before = rolloutOf(x.docs, id);
-  putRollout(x, id, {
+  const rollout: Rollout = {
+    untilMs: 0,
     ...before,
     ...terms,
+    ...(deployerMember && { deployerMember }),
     requirements,
     openedLeaf,
     executionMs,
     rollbackMs,
-    appliedBy: soleApplier(before?.appliedBy, request),
+    windowEndMs,
     usedMs: x.timeMs,
-    forwardMs: x.timeMs,
-    finishByMs: proposal.beginByMs === undefined ? {} : { retry: deadlineExecutionMs ?? 0 },
-    untilMs: before?.untilMs ?? 0,
-  });
-}
-
-function soleApplier(
-  before: Grantees['appliedBy'],
-  { group, user, credential }: ChangeAttributes,
-): Grantees['appliedBy'] {
-  if (isObservedOnly(group)) return before;
-  if (before === undefined) return { user, ...(credential && { credential }) };
-  return before?.user === user && before.credential === credential ? before : null;
+    finishByMs: { ...before?.finishByMs, ...(proposal.beginByMs !== undefined && { retry: windowEndMs }) },
+  };
+  putRollout(x, id, rollout);
+  return rollout;
 }
 
 /** Call this when any other grant admits a request. */
 export function noteLaterUse(x: Execution, { proposal, name }: UsedGrant, request: ChangeAttributes): void {
+  const { right } = GRANTS[name];
+  if (right === 'repair' || name === 'test') return;
+  if (right === 'roll-back') startClock(x, proposal);
   const rollout = rolloutOf(x.docs, proposal);
-  const { period } = GRANTS[name];
-  if (rollout === undefined || (period !== 'retry' && period !== 'rollback')) return;
+  if (rollout?.helm === undefined) return;
   const { helm, executionMs, rollbackMs, finishByMs } = rollout;
-  const isHelmInTime = helm !== undefined && x.timeMs <= endOf(x.docs, period, rollout, request);
-  if (helm === undefined && name !== 'reapply') return;
-  const finishMs = Math.min(helm?.finishMs ?? 0, period === 'retry' ? executionMs : rollbackMs);
+  const [period, lengthMs] =
+    right === 'apply' ? (['retry', executionMs] as const) : (['rollback', rollbackMs] as const);
+  const hasBegunInTime = x.timeMs <= endOf(x.docs, period, rollout, request);
   putRollout(x, proposal, {
     ...rollout,
-    ...(name === 'reapply' && { forwardMs: x.timeMs }),
     ...(name === 'revert' && { isReverted: true }),
-    ...(isHelmInTime && { finishByMs: { ...finishByMs, [period]: x.timeMs + finishMs } }),
+    ...(hasBegunInTime && { finishByMs: { ...finishByMs, [period]: x.timeMs + Math.min(helm.finishMs, lengthMs) } }),
   });
+}
+
+/** The time for a rollback begins, unless it has begun already: nobody restarts it. */
+export function startClock(x: Execution, proposal: number): void {
+  const rollout = rolloutOf(x.docs, proposal);
+  if (rollout !== undefined && rollout.clockMs === undefined)
+    putRollout(x, proposal, { ...rollout, clockMs: x.timeMs });
+}
+
+/** Call this with the proposal as it is after a reservation has ended. */
+export function noteOutcome(x: Execution, { id, changeCount, executed, uncertain, reserved }: Proposal): void {
+  if (executed + uncertain === changeCount) return startClock(x, id);
+  const rollout = rolloutOf(x.docs, id);
+  // A request that was never stored must not use up the time for the rollback of the next attempt.
+  if (executed + uncertain + reserved.length === 0 && rollout?.clockMs !== undefined && !rollout.isStopped)
+    putRollout(x, id, { ...rollout, clockMs: undefined });
+}
+
+/** Call this when voters or the proposer take back an approval. It does nothing before the first use. */
+export function stopRollout(x: Execution, proposal: number): void {
+  const rollout = rolloutOf(x.docs, proposal);
+  if (rollout !== undefined)
+    putRollout(x, proposal, { ...rollout, clockMs: rollout.clockMs ?? x.timeMs, isStopped: true });
 }
 
 /** Longer than a brake pauses a period, unless votes extend it for days. */
 const SPARE_MS = 2 * 86_400_000;
 
 function putRollout(x: Execution, proposal: number, rollout: Rollout): void {
-  const { executionMs, rollbackMs, notAfterMs = 0, followUps } = rollout;
-  const neededMs = Math.max(notAfterMs, x.timeMs + Math.max(executionMs, rollbackMs, followUps ? MONTH_MS : 0));
+  const { executionMs, rollbackMs, notAfterMs = 0, windowEndMs = 0, followUps } = rollout;
+  const neededMs = Math.max(
+    Math.max(notAfterMs, windowEndMs, x.timeMs + executionMs) + rollbackMs,
+    followUps ? x.timeMs + MONTH_MS : 0,
+  );
   // One entry in the queue of expiries serves all objects of a release.
   if (neededMs + SPARE_MS / 2 < rollout.untilMs) x.docs.put(rolloutKey(proposal), rollout);
   else putExpiring(x, rolloutKey(proposal), { ...rollout, untilMs: neededMs + SPARE_MS });

@@ -4,25 +4,27 @@ import type { GrantName } from '../../../types/grant.ts';
 /** Creating a Job, a Pod or a hook runs it, so a grant for CREATE does not cover that. */
 export type Action = Operation | 'RUN';
 
-/** What a grant admits. The gate matches requests with these fields, and the review prints them. */
+/** What an approval lets people do. `holds` in `rights.ts` says who may, and until when. */
+export type Right = 'apply' | 'roll-back' | 'repair';
+
+/** A grant is one use of a right, by whose name records and reviews refer to it. */
 export interface GrantRule {
+  readonly right: Right;
   readonly actions: readonly Action[];
   /**
    * - `reviewed`: the reviewed result or difference;
-   * - `stored`: the approved result that was stored last;
-   * - `previous`: the approval or baseline before this one, or the reverse of the reviewed difference;
+   * - `stored`: the accepted state;
+   * - `previous`: the reviewed old object, or the reverse of the reviewed difference;
    * - `absent`: the object that this proposal created is gone;
    * - `hook`: the reviewed result, or a hook of that name is gone.
    */
   readonly result: 'reviewed' | 'stored' | 'previous' | 'absent' | 'hook' | 'any';
-  /** See `isGrantee`. */
-  readonly user: 'anybody' | 'applier' | 'deployer' | 'named-deployer';
-  /** `window`: until the deadline of the proposal. For the others see `isOpen`. */
-  readonly period: 'window' | 'retry' | 'rollback' | 'month' | 'lasting';
   /** What must have happened to the object. */
   readonly after?: 'applied' | 'confirmed' | 'rolled-back';
   /** It counts rollbacks if the grant goes back, otherwise runs, or the uses of a follow-up. */
   readonly times?: number;
+  /** Only for deployers whom voters have named: any editor's ServiceAccount may have been the first to apply. */
+  readonly isNamed?: true;
 }
 
 /** Nobody may save an approved migration for next year. */
@@ -34,20 +36,22 @@ const HOOK = ['RUN', 'DELETE'] as const;
 
 // prettier-ignore
 export const GRANTS: Readonly<Record<GrantName, GrantRule>> = {
-  apply:           { actions: [...WRITE, 'RUN', 'CONNECT'], result: 'reviewed', user: 'applier', period: 'window', times: 1 },
-  recreate:        { actions: ['CREATE', 'RUN'],    result: 'reviewed', user: 'applier',        period: 'month',    times: 1 },
-  repeat:          { actions: WRITE,                result: 'reviewed', user: 'applier',        period: 'retry',    after: 'applied' },
-  keep:            { actions: WRITE,                result: 'stored',   user: 'anybody',        period: 'lasting',  after: 'confirmed' },
-  rerun:           { actions: HOOK,                 result: 'hook',     user: 'applier',        period: 'retry',    times: RUNS },
-  clear:           { actions: ['DELETE'],           result: 'hook',     user: 'anybody',        period: 'lasting',  after: 'confirmed' },
-  restore:         { actions: ['CREATE', 'UPDATE'], result: 'previous', user: 'deployer',       period: 'rollback', times: ROLLBACKS },
-  remove:          { actions: ['DELETE'],           result: 'absent',   user: 'deployer',       period: 'rollback', times: ROLLBACKS },
-  'remove-data':   { actions: ['DELETE'],           result: 'absent',   user: 'named-deployer', period: 'rollback', times: ROLLBACKS },
-  reapply:         { actions: [...WRITE, 'RUN'],    result: 'reviewed', user: 'deployer',       period: 'retry',    after: 'rolled-back' },
-  test:            { actions: [...HOOK, 'CREATE'],  result: 'hook',     user: 'named-deployer', period: 'month',    times: RUNS },
-  'rollback-hook': { actions: [...HOOK, 'CREATE'],  result: 'hook',     user: 'named-deployer', period: 'rollback', times: RUNS },
-  revert:          { actions: [...WRITE, 'RUN'],    result: 'reviewed', user: 'named-deployer', period: 'rollback', times: RUNS },
-  'helm-storage':  { actions: WRITE,                result: 'any',      user: 'named-deployer', period: 'lasting' },
+  apply:           { right: 'apply',     actions: [...WRITE, 'RUN', 'CONNECT'], result: 'reviewed', times: 1 },
+  recreate:        { right: 'apply',     actions: ['CREATE', 'RUN'],    result: 'reviewed', times: 1 },
+  repeat:          { right: 'apply',     actions: WRITE,                result: 'reviewed', after: 'applied' },
+  rerun:           { right: 'apply',     actions: HOOK,                 result: 'hook',     times: RUNS },
+  test:            { right: 'apply',     actions: [...HOOK, 'CREATE'],  result: 'hook',     times: RUNS,      isNamed: true },
+
+  restore:         { right: 'roll-back', actions: ['CREATE', 'UPDATE'], result: 'previous', times: ROLLBACKS },
+  remove:          { right: 'roll-back', actions: ['DELETE'],           result: 'absent',   times: ROLLBACKS },
+  'remove-data':   { right: 'roll-back', actions: ['DELETE'],           result: 'absent',   times: ROLLBACKS, isNamed: true },
+  revert:          { right: 'roll-back', actions: [...WRITE, 'RUN'],    result: 'reviewed', times: RUNS,      isNamed: true },
+  'rollback-hook': { right: 'roll-back', actions: [...HOOK, 'CREATE'],  result: 'hook',     times: RUNS,      isNamed: true },
+  reapply:         { right: 'roll-back', actions: [...WRITE, 'RUN'],    result: 'reviewed', after: 'rolled-back' },
+
+  keep:            { right: 'repair',    actions: WRITE,                result: 'stored',   after: 'confirmed' },
+  clear:           { right: 'repair',    actions: ['DELETE'],           result: 'hook',     after: 'confirmed' },
+  'helm-storage':  { right: 'repair',    actions: WRITE,                result: 'any' },
 };
 
 export const goesBack = (name: GrantName): boolean => ['previous', 'absent'].includes(GRANTS[name].result);

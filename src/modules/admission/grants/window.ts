@@ -7,8 +7,8 @@ import type { ChangeAttributes } from '../../../types/change.ts';
 import type { Terms } from '../../../types/grant.ts';
 import { dueId, saveProposal } from '../../proposals/proposals.ts';
 import type { Proposal } from '../../proposals/types.ts';
-import { isGrantee } from '../legacy/grantees.ts';
-import { GRANTS, MONTH_MS } from './rules.ts';
+import { MONTH_MS } from './rules.ts';
+import { isObservedOnly } from '../../../change/index.ts';
 
 /** Throws GOVERNANCE_WINDOW. */
 export function checkWindow({ notBeforeMs = 0, notAfterMs }: Terms, nowMs: number): void {
@@ -18,10 +18,14 @@ export function checkWindow({ notBeforeMs = 0, notAfterMs }: Terms, nowMs: numbe
   if ((notAfterMs ?? notBeforeMs) > nowMs + MONTH_MS) throw refuse('is more than 30 days away');
 }
 
+/** The user whom the terms name, or else anybody. Observers, who attest the kinds without a webhook, cannot know the user. */
+export const isApplier = ({ applier }: Terms, { user, group }: ChangeAttributes): boolean =>
+  (applier ?? user) === user || isObservedOnly(group);
+
 /** Why the grant `apply` of an approved proposal does not serve this request yet, or not this user. */
 export function obstacleTo({ grants }: Proposal, request: ChangeAttributes, timeMs: number): ErrorCode | undefined {
   if (grants === undefined) return undefined;
-  if (!isGrantee(GRANTS.apply.user, grants, request, [])) return 'GOVERNANCE_OTHER_APPLIER';
+  if (!isApplier(grants, request)) return 'GOVERNANCE_OTHER_APPLIER';
   return timeMs < (grants.notBeforeMs ?? 0) ? 'GOVERNANCE_WINDOW_NOT_OPEN' : undefined;
 }
 

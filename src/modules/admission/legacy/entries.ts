@@ -49,7 +49,7 @@ function afterResult(
 ): ValidResults {
   const { untilMs, drift } = state;
   const approved = storedResults(state);
-  const { proposal, object, replicas, executionMs } = result;
+  const { proposal, object, replicas, executionMs = 0 } = result;
   const doubt = first?.isDoubted && { unconfirmedMs: first.lastMs };
   const next = { ...state, now: object, drift: undefined, granted: granted && { ...granted, ...doubt } };
   const known = approved.find((one) => one.proposal === proposal && one.object === object);

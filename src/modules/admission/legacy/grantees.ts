@@ -2,13 +2,11 @@ import { isObservedOnly } from '../../../change/index.ts';
 import type { Policy } from '../../../governance/policy.ts';
 import type { ChangeAttributes } from '../../../types/change.ts';
 import type { GrantList } from '../../../types/grant.ts';
-import type { GrantRule } from '../grants/rules.ts';
 import { isUser, namesDeployer } from '../grants/deployers.ts';
+import type { EarlierGrant } from './grants.ts';
+import type { EarlierRolloutFields } from './fields.ts';
 
-export interface Grantees extends Pick<GrantList, 'applier' | 'deployer' | 'helm'> {
-  /** Who made all first uses so far; null if there were several users. */
-  readonly appliedBy?: Pick<ChangeAttributes, 'user' | 'credential'> | null | undefined;
-}
+export type Grantees = Pick<GrantList, 'applier' | 'deployer' | 'helm'> & Pick<EarlierRolloutFields, 'appliedBy'>;
 
 /**
  * - `applier`: the user whom the terms name, or else anybody;
@@ -16,7 +14,7 @@ export interface Grantees extends Pick<GrantList, 'applier' | 'deployer' | 'helm
  * - `deployer`: without a named applier, also the user who made all first uses so far, until another user makes one.
  */
 export function isGrantee(
-  wanted: GrantRule['user'],
+  wanted: EarlierGrant['user'],
   { applier, deployer, appliedBy, helm }: Grantees,
   request: ChangeAttributes,
   matched: readonly Policy[],

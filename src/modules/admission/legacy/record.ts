@@ -10,7 +10,8 @@ import {
   type FirstUse,
   type ValidResults,
 } from '../results/accepted-state.ts';
-import { validResultsOf, type History, type HistoryDocument, type HistoryEntry } from '../results/history.ts';
+import { validResultsOf, type History, type HistoryDocument } from '../results/history.ts';
+import type { HistoryEntry } from '../results/transitions.ts';
 import type { UsedGrant } from '../../../types/grant.ts';
 import { groupOf } from '../grants/list.ts';
 import { actionOf, goesBack } from '../grants/rules.ts';
@@ -20,14 +21,19 @@ import { ENTRIES_MAX, RECENT_MAX, withEntry, withRepeat, withTurn, type At, type
 import { reviewOf, type ObjectState } from '../results/reviewed-base.ts';
 import { isRun, leadsTo, objectOf } from '../results/valid-result.ts';
 import { recordWitnessed, replacesUnvoted } from '../results/witnessed.ts';
-import { isVoted, proposalOf, validOf, type Basis, type Voted } from '../results/admitted-by.ts';
+import { isVoted, proposalOf, validOf, type AdmittedBy, type Voted } from '../results/admitted-by.ts';
 
 /** The history of an object after an admission under app versions 3 to 9. */
-export const earlierHistory = (x: Execution, history: History, change: AttestedChange, at: At, basis: Basis): Next =>
-  (x.appVersion < SINCE_VERSION.reviewedBases ? withChange : withAdmission)(x, history, change, at, basis);
+export const earlierHistory = (
+  x: Execution,
+  history: History,
+  change: AttestedChange,
+  at: At,
+  basis: AdmittedBy,
+): Next => (x.appVersion < SINCE_VERSION.reviewedBases ? withChange : withAdmission)(x, history, change, at, basis);
 
 /** Before app version 7, every admitted change is an entry. */
-function withChange(x: Execution, history: History, change: AttestedChange, at: At, basis: Basis): Next {
+function withChange(x: Execution, history: History, change: AttestedChange, at: At, basis: AdmittedBy): Next {
   const noted = entryOf(validResultsOf(history), change, at, basis);
   if (noted === undefined || (basis === undefined && isOutOfOrder(history.own, change.attributes))) return undefined;
   const { uid, resourceVersion: version } = change.attributes;
@@ -36,7 +42,7 @@ function withChange(x: Execution, history: History, change: AttestedChange, at: 
 }
 
 /** From app version 7 on, only votes and emergencies change what is approved. The other changes only show what the object was. */
-function withAdmission(x: Execution, history: History, change: AttestedChange, at: At, basis: Basis): Next {
+function withAdmission(x: Execution, history: History, change: AttestedChange, at: At, basis: AdmittedBy): Next {
   const state = validResultsOf(history);
   const valid = validOf(state, change, basis);
   const direction = valid === state.approved[0] ? 'restore' : 'rollback';
@@ -116,7 +122,7 @@ function isOutOfOrder({ base }: HistoryDocument, { uid, resourceVersion }: Chang
   return base?.uid === uid && newestVersionFirst(base.version, resourceVersion) < 0;
 }
 
-function entryOf(state: ValidResults, requested: AttestedChange, at: At, basis: Basis): HistoryEntry | undefined {
+function entryOf(state: ValidResults, requested: AttestedChange, at: At, basis: AdmittedBy): HistoryEntry | undefined {
   const change = isVoted(basis) ? { ...requested, ...basis.as } : requested;
   const { attributes, digest } = change;
   if (attributes.operation === 'CONNECT') return undefined;

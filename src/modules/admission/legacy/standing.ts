@@ -3,15 +3,19 @@ import type { ChangeGrant } from '../../../types/grant.ts';
 import type { Request, Standing } from '../request.ts';
 import { storedResult, type ApprovedResult, type Granted } from '../results/accepted-state.ts';
 import type { ObjectState } from '../results/reviewed-base.ts';
-import { holdsFor, isMet, leadsTo } from '../results/valid-result.ts';
+import { isMet, leadsTo } from '../results/valid-result.ts';
 import { isGrantee } from './grantees.ts';
-import { hasLaterRelease } from '../grants/helm.ts';
-import { isOpen, rolloutOf } from '../grants/rollout.ts';
-import { actionOf, goesBack, GRANTS } from '../grants/rules.ts';
+import { hasLaterRelease, type HoldsTest } from '../grants/helm.ts';
+import { isOpen } from './rollout.ts';
+import { rolloutOf } from '../grants/rollout.ts';
+import { actionOf, goesBack } from '../grants/rules.ts';
 import { canReturnWhole, isConfirmed, isNew, usesOf } from '../grants/progress.ts';
+import { EARLIER_GRANTS } from './grants.ts';
+import { heldEarlier, earlierStanding } from './without-grants.ts';
+import type { AttestedChange } from '../../../types/change.ts';
 
 /** The first grant of the object's last approved change that covers a request. `granted` is that of `state`. */
-export function standingGrant(request: Request, state: ObjectState, granted: Granted): Standing | undefined {
+function standingGrant(request: Request, state: ObjectState, granted: Granted): Standing | undefined {
   for (const name of granted.names) {
     if (!isAvailable(request, state, granted, name)) continue;
     const reached = reachedResult(request, state, granted, name);
@@ -31,7 +35,7 @@ export function standingGrant(request: Request, state: ObjectState, granted: Gra
 /** Checks all fields of the rule but its result. */
 function isAvailable(request: Request, state: ObjectState, granted: Granted, name: ChangeGrant): boolean {
   const { docs, change, matched, timeMs } = request;
-  const { actions, user, period, after, times = Infinity } = GRANTS[name];
+  const { actions, user, period, after, times = Infinity } = EARLIER_GRANTS[name];
   if (!actions.includes(actionOf(change)) || usesOf(request, state, granted, name) >= times) return false;
   if (after === 'confirmed' && !isConfirmed(request, granted)) return false;
   if (after === (granted.isRolledBack ? 'applied' : 'rolled-back')) return false;
@@ -58,8 +62,8 @@ function reachedResult(
   if (binding !== 'result' || change.commitment.restart) return undefined;
   const [own, previous] = state.results.approved;
   const reached = (target: ApprovedResult | undefined, isThere: (one: ApprovedResult) => boolean) =>
-    target !== undefined && isThere(target) && holdsFor(request, state, target, goesBack(name)) ? target : undefined;
-  switch (GRANTS[name].result) {
+    target !== undefined && isThere(target) && heldEarlier(request, state, target, goesBack(name)) ? target : undefined;
+  switch (EARLIER_GRANTS[name].result) {
     case 'reviewed':
       // What a rollback created again has another uid than the reviewed deletion.
       if (name === 'reapply' && operation === 'DELETE')
@@ -85,3 +89,30 @@ function reachedResult(
       return undefined;
   }
 }
+
+/** By the last approval that was used for the object. */
+export function earlierStandingOf(request: Request, state: ObjectState): Standing | undefined {
+  const { granted } = state.results;
+  return granted === undefined ? earlierStanding(request, state) : standingGrant(request, state, granted);
+}
+
+/** Whether a request of this kind could put the lasting result there without votes. */
+export function mayRestoreEarlier(request: Request, state: ObjectState): boolean {
+  const [lasting] = state.results.approved;
+  if (lasting === undefined) return false;
+  const { attributes, digest } = request.change;
+  const operation = attributes.operation === 'CREATE' ? 'CREATE' : 'UPDATE';
+  const commitment = {
+    diff: digest.diff,
+    strict: digest.strict,
+    result: lasting.object,
+    ...(lasting.passing && { passing: lasting.passing }),
+  };
+  const change: AttestedChange = { attributes: { ...attributes, operation }, commitment, digest };
+  return earlierStandingOf({ ...request, change }, state)?.valid === lasting;
+}
+
+/** Who has a follow-up of Helm, and until when. */
+export const holdsEarlier: HoldsTest = ({ docs, change: { attributes }, matched, timeMs }, _results, rollout, name) =>
+  isOpen(docs, EARLIER_GRANTS[name].period, rollout, attributes, timeMs) &&
+  isGrantee(EARLIER_GRANTS[name].user, rollout, attributes, matched);

@@ -11,6 +11,7 @@ import { reviewedChanges, type ObjectState } from '../results/reviewed-base.ts';
 import { pausedEndMs } from '../results/rollback-time.ts';
 import { holdsFor, isMet, isRun, leadsTo } from '../results/valid-result.ts';
 import { absentAt, witnessedAt } from '../results/witnessed.ts';
+import { statesBase } from '../../../change/index.ts';
 
 // What an approval without a list of grants admits after its first use. Blocks of app versions 3 to 8 need this file, so it never changes.
 
@@ -34,7 +35,7 @@ export function earlierStanding(request: Request, state: ObjectState): Standing 
 
 /** From app version 7 on, when requests have a base, a brake pauses the time for a rollback. */
 export function withBrakes({ docs, change }: Request, state: ObjectState): ObjectState {
-  if (change.commitment.base === undefined) return state;
+  if (!statesBase(change.commitment)) return state;
   return { ...state, results: { ...state.results, untilMs: rollbackEndMs(docs, state.results, change) } };
 }
 
@@ -59,7 +60,7 @@ function validResultOf(request: Request, state: ObjectState): ApprovedResult | u
     (result, i) =>
       (isCleared ? result.passing : leadsTo(change, result, matched, steps[i])) &&
       !(isRun(change) && (result.runs ?? 0) >= RUNS_MAX) &&
-      holdsFor(request, state, result, i > 0),
+      heldEarlier(request, state, result, i > 0),
   );
 }
 
@@ -71,7 +72,7 @@ function switches(
   timeMs: number,
 ): boolean {
   const { approved, untilMs, voted } = results;
-  if (commitment.base === undefined || approved.length < 2 || timeMs > untilMs) return false;
+  if (!statesBase(commitment) || approved.length < 2 || timeMs > untilMs) return false;
   return valid !== approved[0] || witnessed.rolledBack > Math.max(voted, witnessed.resumed);
 }
 
@@ -120,4 +121,22 @@ function undoneCreation(
   const isAsAdded = commitment.base === added.object && absentAt(witnessed, attributes) >= added.created;
   const isUndone = isAsAdded && docs.get(rolledBackKey(added.proposal)) !== undefined;
   return isUndone && matched.every((policy) => isMet(policy, added.requirements)) ? added : undefined;
+}
+
+/** Whether an approved result or a baseline may admit a request that leads to it. */
+export const heldEarlier = (
+  request: Request,
+  state: ObjectState,
+  result: ApprovedResult,
+  isRollback: boolean,
+): boolean =>
+  (result.adopted === undefined || mayUseBaseline(request.change, isRollback)) && holdsFor(request, state, result);
+
+/**
+ * A baseline is only the target of a rollback, or anybody could revert a rotated Secret. Before the first release it admits what leaves the content as it
+ * is, such as the labels of a tool.
+ */
+function mayUseBaseline(change: AttestedChange, isRollback: boolean): boolean {
+  const { base, result, replicas } = change.commitment;
+  return isRollback || (base === result && replicas?.asked === replicas?.was);
 }

@@ -1,6 +1,8 @@
 import type { Hash, LeafIndex } from '../../../types/brand.ts';
 import type { ChangeGrant } from '../../../types/grant.ts';
 import type { Proposal, Requirement } from '../../proposals/types.ts';
+import type { Person } from '../../../governance/author.ts';
+import type { EarlierResultFields, EarlierStateFields } from '../legacy/fields.ts';
 
 /** The requirements of a policy. An edit of its other fields ends no approval. */
 export type ApprovedRequirement = Pick<
@@ -8,18 +10,14 @@ export type ApprovedRequirement = Pick<
   'policy' | 'approvals' | 'approvers' | 'requiredOrgs' | 'veto' | 'excludeAuthor' | 'signedAuthor'
 >;
 
-/** An object that was approved and then requested. Until a vote changes the object, requesting it again needs no votes. */
-export interface ApprovedResult {
+/** A state of an object that people have accepted: by an approval, its rollback, a baseline or a ratification. */
+export interface ApprovedResult extends EarlierResultFields {
   readonly proposal: number;
   readonly requirements: readonly ApprovedRequirement[];
-  /** The time for a rollback. */
-  readonly executionMs: number;
   /** The object without its replicas; for a deletion, its digest, which contains the uid of the deleted object. */
   readonly object: Hash;
   readonly replicas: number | null;
   readonly removed?: true;
-  /** A release removed it, so a rollback may create it again. From app version 8 on. */
-  readonly pruned?: true;
   /** A hook, which its tool may also delete during the time of a release. */
   readonly passing?: true;
   /** How often it ran without another vote. */
@@ -33,10 +31,10 @@ export interface ApprovedResult {
   /** It admits nothing in this time; see `FirstUse`. */
   readonly suspended?: { readonly afterMs: number; readonly untilMs: number };
   /**
-   * Marks a baseline, which observers attested and nobody approved; `proposal` is then the vote on its policy, or 0 for the genesis. `forms`: the
-   * object in each served version. From app version 8 on.
+   * Marks a baseline or a ratified state, which was accepted as it was and is the result of no proposal. `proposal` is then the vote on the policy (0 for
+   * the genesis), or the ratification. `forms`: the object in each served version. From app version 8 on.
    */
-  readonly adopted?: { readonly policy: string; readonly forms: readonly Hash[] };
+  readonly adopted?: { readonly policy: string; readonly forms: readonly Hash[]; readonly isRatified?: true };
 }
 
 /**
@@ -49,8 +47,10 @@ export interface FirstUse {
   /** Of the approval. If one of the admissions was not stored (`isDoubted`), further ones must not keep it alive after this time. */
   readonly deadlineMs: number;
   readonly isDoubted?: true;
-  /** The old object of the request, which a rollback goes back to. */
+  /** The old object of the request. */
   readonly from?: Hash;
+  /** The controllers among those who sent these admissions. From app version 10 on. */
+  readonly senders?: readonly { readonly leaf: number; readonly user: string }[];
 }
 
 /** Whether a commitment is that of the approved or adopted object. */
@@ -65,38 +65,57 @@ export interface Granted {
   readonly proposal: number;
   readonly change: number;
   readonly names: readonly ChangeGrant[];
-  /** Of its first use. */
+  /** The leaf of its first use. */
   readonly leaf: number;
   readonly isRolledBack: boolean;
   readonly rollbacks: number;
   /** The last request that no reservation follows: a rollback, the return from one, or the retry of a first use that was not stored. */
   readonly unconfirmedMs?: number;
+  /** The user whom the proposal names, who may repair drift after its rollout has left the state. From app version 10 on, as are the next two. */
+  readonly applier?: Holder;
+  /** The replicas that its first use replaced, which a rollback may set again. */
+  readonly oldReplicas?: number | undefined;
+  /** Set unless a rollback leads to the state that was accepted before; see `isBeyondDoubt`. */
+  readonly doubt?: { readonly untilMs: number; readonly sinceLeaf: number };
 }
 
-/** What is valid for one object after its changes. */
-export interface ValidResults {
-  /**
-   * The newest first. The previous one is also valid until `untilMs`: a tool that gives up a release goes back, and
-   * cannot wait for votes.
-   */
+/** A Kubernetes user with a right that ends when this member leaves. */
+export interface Holder {
+  readonly user: string;
+  readonly member?: Person | undefined;
+}
+
+/** Emergency writes since the last accepted state, and what their ratification accepts. */
+export interface Unratified {
+  readonly leaves: readonly number[];
+  /** Absent if they only scaled; null if there is nothing to accept, because the object is gone or has content that no record explains. */
+  readonly content?: ApprovedResult | null | undefined;
+  readonly replicas?: number | undefined;
+}
+
+/** What people have accepted of one object. */
+export interface ValidResults extends EarlierStateFields {
+  /** The newest state, and then the one to which a rollback leads, if there is one. */
   readonly approved: readonly ApprovedResult[];
-  readonly untilMs: number;
-  /** Leaf of the last change by votes, and the proposal. An older proposal showed its voters another object. */
+  /** Leaf of the last change of content by votes, and the proposal. An older proposal showed its voters another object. */
   readonly voted: number;
   readonly by?: number | undefined;
-  /** If present, these say what `approved` admits, in place of `untilMs`. */
+  /** Absent for a baseline, a ratified state, and an approval without a list of grants. */
   readonly granted?: Granted | undefined;
-  /** The object now. Scaling it, or adding notes of a tool, does not change this value. Like `drift`, only followed before app version 7. */
-  readonly now?: Hash | undefined;
-  /** Since the last approved state, somebody changed the object without votes: the last time, and the object before. */
-  readonly drift?: { readonly leaf: number; readonly from: Hash | undefined } | undefined;
+  /** As `voted` and `by`, for the replicas. From app version 10 on, as are the next ones. */
+  readonly scaled?: { readonly leaf: number; readonly by?: number | undefined } | undefined;
+  /** Where the newest state was accepted, and a resourceVersion that it is no older than; empty for a CREATE. */
+  readonly accepted?: { readonly leaf: number; readonly resourceVersion: string } | undefined;
+  /** ServiceAccounts that applied an approval of the object with their own token, the newest last. */
+  readonly controllers?: readonly string[] | undefined;
+  readonly unratified?: Unratified | undefined;
 }
 
 /** Without the newest one if it is rolled back. */
 export const storedResults = ({ approved, granted }: ValidResults): readonly ApprovedResult[] =>
   granted?.isRolledBack === true ? approved.slice(1) : approved;
 
-/** The approval or baseline that was stored last. */
+/** The accepted state. Undefined after an emergency write until its ratification, and if nobody has accepted any. */
 export const storedResult = (results: ValidResults): ApprovedResult | undefined => storedResults(results)[0];
 
 /**

@@ -8,7 +8,7 @@ import { objectOf } from './valid-result.ts';
  * Why a change was admitted: the votes of a proposal, or an approved result that is still valid. Undefined: it needed no votes. `emergency`: it was made
  * without them, and no tool may undo it without them.
  */
-export type Basis = Voted | Standing | 'emergency' | undefined;
+export type AdmittedBy = Voted | Standing | 'emergency' | undefined;
 
 export interface Voted {
   readonly binding: BindingMode;
@@ -18,15 +18,19 @@ export interface Voted {
   readonly as: Pick<AttestedChange, 'commitment'>;
 }
 
-export const isVoted = (basis: Basis): basis is Voted => typeof basis === 'object' && 'index' in basis;
+export const isVoted = (basis: AdmittedBy): basis is Voted => typeof basis === 'object' && 'index' in basis;
 
-export function proposalOf(basis: Basis): number | undefined {
+export function proposalOf(basis: AdmittedBy): number | undefined {
   if (typeof basis !== 'object') return undefined;
   return isVoted(basis) ? basis.proposal.id : basis.proposal;
 }
 
 /** The approved result that admits a change, unless this is its first use. */
-export function validOf({ approved }: ValidResults, change: AttestedChange, basis: Basis): ApprovedResult | undefined {
+export function validOf(
+  { approved }: ValidResults,
+  change: AttestedChange,
+  basis: AdmittedBy,
+): ApprovedResult | undefined {
   if (typeof basis !== 'object' || (isVoted(basis) && basis.binding !== 'result')) return undefined;
   const object = isVoted(basis) ? objectOf({ ...change, ...basis.as }) : basis.valid?.object;
   return approved.find((one) => one.proposal === proposalOf(basis) && one.object === object);

@@ -1,5 +1,6 @@
 import type { AttestedChange } from '../../../types/change.ts';
-import { after, type History, type HistoryDocument, type HistoryEntry } from './history.ts';
+import { after, type HistoryEntry } from './transitions.ts';
+import type { History, HistoryDocument } from './history.ts';
 import { REPORTED_MS, type ApprovedResult, type FirstUse, type Granted } from './accepted-state.ts';
 
 // Adds admitted requests to the history of an object, so that each can be taken off again if it was never stored.
@@ -29,17 +30,19 @@ export function withEntry({ own, recent }: History, noted: HistoryEntry, entries
   };
 }
 
+/** A request that repeats the first use of `valid`, or runs it again. `controller`: its sender, if that makes it a deployer. */
 export function withRepeat(
   history: History,
   valid: ApprovedResult,
   change: AttestedChange,
   at: At,
   isRunAgain: boolean,
+  controller?: string,
 ): Next {
   const { own } = history;
   const entry = own.recent.find(
     (one) =>
-      one.did === 'result' &&
+      'result' in one &&
       one.result.proposal === valid.proposal &&
       one.result.object === valid.object &&
       at.atMs <= (one.first?.lastMs ?? -Infinity) + REPORTED_MS,
@@ -48,7 +51,7 @@ export function withRepeat(
   const countsOn = (change.attributes.operation === 'DELETE') === (valid.removed === true) ? entry?.leaf : undefined;
   if (countsOn === undefined && !isRunAgain) return undefined;
   const next = isRunAgain ? withEntry(history, { ...at, did: 'run', object: valid.object }, ENTRIES_MAX) : own;
-  return { history: countedOn(next, countsOn, at), countsOn };
+  return { history: countedOn(next, countsOn, at, controller), countsOn };
 }
 
 /** A rollback or the return from one, or a request that repeats it. Undefined if the object is settled on that side. */
@@ -65,10 +68,14 @@ export function withTurn(history: History, { proposal, isRolledBack }: Granted, 
   return { history: countedOn(history.own, last.leaf, at), countsOn: last.leaf };
 }
 
-const countedOn = (history: HistoryDocument, leaf: number | undefined, { atMs }: At): HistoryDocument => ({
-  ...history,
-  recent: recounted(history.recent, leaf, (first) => ({ ...first, admissions: first.admissions + 1, lastMs: atMs })),
-});
+function countedOn(history: HistoryDocument, leaf: number | undefined, at: At, controller?: string): HistoryDocument {
+  const counted = (first: FirstUse): FirstUse =>
+    withSender({ ...first, admissions: first.admissions + 1, lastMs: at.atMs }, at, controller);
+  return { ...history, recent: recounted(history.recent, leaf, counted) };
+}
+
+export const withSender = (first: FirstUse, { leaf }: At, user: string | undefined): FirstUse =>
+  user === undefined ? first : { ...first, senders: [...(first.senders ?? []), { leaf, user }].slice(-RECENT_MAX) };
 
 /** Changes the count of the entry at this leaf, and removes it if no admission is left. */
 export function recounted(

@@ -1,23 +1,11 @@
-import type { Hash, LeafIndex, StateKey } from '../../../types/brand.ts';
+import type { LeafIndex, StateKey } from '../../../types/brand.ts';
 import type { ObjectPlace } from '../../../types/change.ts';
 import type { Sha256 } from '../../../ports/crypto.ts';
 import type { ReadDocuments } from '../../../execution/documents.ts';
 import { objectParts } from '../state-keys.ts';
 import { stateKey } from '../../../ledger/state/state-key.ts';
-import { withRun, type ApprovedResult, type Entry, type FirstUse, type ValidResults } from './accepted-state.ts';
-import { afterEarlierEntry, type EarlierEntry } from '../legacy/entries.ts';
-
-/** An admitted change of an object, or of everything in its namespace or of its kind. */
-export type HistoryEntry = Entry &
-  (
-    | EarlierEntry
-    /** From app version 7 on, such a run has an entry of its own. */
-    | { readonly did: 'run'; readonly object: Hash }
-    /** A rollback by a grant, or the return from one. Repetitions count on `first`. */
-    | { readonly did: 'turn'; readonly proposal: number; readonly isBack: boolean; readonly first: FirstUse }
-    /** A vote with another approval scope, break-glass, or a deletion that did not name the object. */
-    | { readonly did: 'end'; readonly by: number | undefined; readonly now?: Hash | undefined }
-  );
+import type { ApprovedResult, ValidResults } from './accepted-state.ts';
+import { after, type HistoryEntry } from './transitions.ts';
 
 /** Stored under `result/<object>` and `emptied/<namespace or kind>`, from app version 3 on. */
 export interface HistoryDocument {
@@ -90,32 +78,4 @@ export const validResultsOf = ({ own, recent }: History): ValidResults => recent
 export function baselineOf(docs: ReadDocuments, sha256: Sha256, object: ObjectPlace): ApprovedResult | undefined {
   const [lasting] = validResultsOf(historyOf(docs, sha256, object)).approved;
   return lasting?.adopted && lasting;
-}
-
-export function after(state: ValidResults, change: HistoryEntry): ValidResults {
-  const { leaf } = change;
-  switch (change.did) {
-    case 'run':
-      return { ...state, approved: withRun(state.approved, change.object) };
-    case 'end':
-      return { approved: [], untilMs: 0, voted: leaf, by: change.by, now: change.now, granted: change.granted };
-    case 'turn':
-      return afterTurn(state, change);
-    case 'free':
-    case 'clear':
-    case 'scale':
-    case 'result':
-      return afterEarlierEntry(state, change);
-  }
-}
-
-function afterTurn(
-  state: ValidResults,
-  { proposal, isBack, first }: Extract<HistoryEntry, { did: 'turn' }>,
-): ValidResults {
-  const { granted } = state;
-  // Its first use was never stored.
-  if (granted?.proposal !== proposal) return state;
-  const rollbacks = granted.rollbacks + Number(isBack);
-  return { ...state, granted: { ...granted, isRolledBack: isBack, rollbacks, unconfirmedMs: first.lastMs } };
 }

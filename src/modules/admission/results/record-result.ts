@@ -9,11 +9,31 @@ import { objectHash } from '../../proposals/review-hashes.ts';
 import { activePolicies } from '../../../execution/active-config.ts';
 import type { Execution } from '../../../execution/execution.ts';
 import { putExpiring } from '../../../execution/expiry.ts';
-import { historyOf, NO_HISTORY, type HistoryDocument, type HistoryEntry, resultKey, emptiedKey } from './history.ts';
-import { countOf, RECENT_MAX, recounted, SETTLED_MS } from './entries.ts';
-import { noteLost } from './witnessed.ts';
-import { proposalOf, type Basis } from './admitted-by.ts';
+import { historyOf, NO_HISTORY, type History, type HistoryDocument, resultKey, emptiedKey } from './history.ts';
+import type { HistoryEntry } from './transitions.ts';
+import {
+  countOf,
+  ENTRIES_MAX,
+  RECENT_MAX,
+  recounted,
+  SETTLED_MS,
+  withEntry,
+  withRepeat,
+  withTurn,
+  type At,
+  type Next,
+} from './entries.ts';
+import { noteLost, recordWitnessed } from './witnessed.ts';
+import { isVoted, proposalOf, validOf, type AdmittedBy } from './admitted-by.ts';
 import { earlierHistory } from '../legacy/record.ts';
+import { controllerOf } from '../grants/deployers.ts';
+import { actionOf, goesBack } from '../grants/rules.ts';
+import { firstUseEntry } from './acceptance.ts';
+import type { ApprovedResult } from './accepted-state.ts';
+import { confirmedUse, isExplained, noteAdmitted } from './explained.ts';
+import { noteEmergency } from './ratification.ts';
+import { objectStateOf, type ObjectState } from './reviewed-base.ts';
+import { onlyRestarts } from './valid-result.ts';
 
 /** Stored under `noted/<leaf>`: where an admitted change is noted, and who reported that it was never stored. */
 interface NotedDocument {
@@ -30,8 +50,8 @@ interface NotedDocument {
 /** Where an admitted change is noted for `binding: result`, while it may turn out that it was never stored. */
 export const notedKey = (leaf: number) => `noted/${leaf}` as StateKey<NotedDocument>;
 
-/** Call this after the admission of a change. An approved result is valid from here on. */
-export function recordResult(x: Execution, change: AttestedChange, leaf: LeafIndex, basis: Basis): void {
+/** Call this after the admission of a change. What it accepts counts from here on, until observers report that it was never stored. */
+export function recordResult(x: Execution, change: AttestedChange, leaf: LeafIndex, basis: AdmittedBy): void {
   if (x.appVersion < SINCE_VERSION.results) return;
   const { attributes } = change;
   const { cluster } = attributes;
@@ -44,7 +64,7 @@ export function recordResult(x: Execution, change: AttestedChange, leaf: LeafInd
   // Before this change ends what is inside of it.
   const history = isNoted ? historyOf(x.docs, sha256, attributes) : undefined;
   const keys = [...noteEmptied(x, attributes, { ...at, did: 'end', by: proposalOf(basis) })];
-  const next = history && earlierHistory(x, history, change, at, basis);
+  const next = history && nextHistory(x, history, change, at, basis);
   if (next !== undefined) {
     x.docs.put(key, next.history);
     keys.push(key);
@@ -81,6 +101,48 @@ function noteEmptied(
   });
 }
 
+/** Only votes and emergencies change what is accepted. Other changes only show what the object was. */
+function nextHistory(x: Execution, history: History, change: AttestedChange, at: At, basis: AdmittedBy): Next {
+  if (x.appVersion < SINCE_VERSION.rights) return earlierHistory(x, history, change, at, basis);
+  const state = objectStateOf(x.docs, x.chain.sha256, change.attributes);
+  const valid = validOf(state.results, change, basis);
+  witness(x, state, change, at, basis, valid);
+  if (basis === undefined) return undefined;
+  const add = (entry: HistoryEntry | undefined): Next =>
+    entry && { history: withEntry(history, entry, ENTRIES_MAX), countsOn: countOf(entry) && at.leaf };
+  if (basis === 'emergency') return add(noteEmergency(x, state, change, at));
+  if (isVoted(basis) && valid === undefined) return add(firstUseEntry(x, state, change, at, basis));
+  const name = isVoted(basis) ? 'repeat' : (basis.grant?.name ?? 'keep');
+  // The object is then neither as approved nor as before.
+  if (name === 'revert') return add({ ...at, did: 'end', by: proposalOf(basis) });
+  const { granted } = state.results;
+  const isTurn = granted !== undefined && (goesBack(name) || name === 'reapply' || name === 'repeat');
+  const turn = isTurn ? withTurn(history, granted, goesBack(name), at) : undefined;
+  if (turn !== undefined || valid === undefined || goesBack(name)) return turn;
+  // Until observers confirm one of them, any attempt may be the one that applies the change.
+  const applies = name === 'repeat' && confirmedUse(x.docs, state.results) === undefined;
+  const controller = applies ? controllerOf(x.docs, x.chain.sha256, change.attributes) : undefined;
+  return withRepeat(history, valid, change, at, !isVoted(basis) && actionOf(change) === 'RUN', controller);
+}
+
+/** Notes what the request shows of its object. `valid`: the accepted state that it leads to. */
+function witness(
+  x: Execution,
+  state: ObjectState,
+  change: AttestedChange,
+  { leaf, atMs }: At,
+  basis: AdmittedBy,
+  valid: ApprovedResult | undefined,
+): void {
+  const { base, result } = change.commitment;
+  const isRead = isVoted(basis) && basis.as.commitment.result === result && !onlyRestarts(change);
+  const isUnexplained = typeof base === 'string' && !isRead && !isExplained(x, state, base);
+  const direction = valid === state.results.approved[0] ? 'restore' : 'rollback';
+  const as = basis === undefined ? 'free' : valid === undefined ? 'other' : direction;
+  const marks = { atMs, ...(isUnexplained && { isUnexplained }) };
+  noteAdmitted(x, recordWitnessed(x, state.results, change, { leaf, as, by: proposalOf(basis), marks }), change, leaf);
+}
+
 /** An observer reports that an admitted change was never stored. If enough of them do, it did not happen. */
 export function recordNotStored(
   x: Execution,
@@ -99,12 +161,18 @@ export function recordNotStored(
   if (noted.object !== undefined) noteLost(x, noted.object, decision);
   for (const place of noted.keys) {
     const history = x.docs.get(place) as HistoryDocument;
-    const left = history.recent.filter((one) => one.leaf !== decision || countOf(one) !== undefined);
+    const left = history.recent.filter(
+      (one) => one.leaf !== decision || countOf(one) !== undefined || isRatification(one),
+    );
     const recent = recounted(left, countsOn, (first) => ({
       ...first,
       admissions: first.admissions - 1,
       isDoubted: true,
+      ...(first.senders && { senders: first.senders.filter(({ leaf }) => leaf !== decision) }),
     }));
     x.docs.put(place, { ...history, recent });
   }
 }
+
+/** It shares the leaf of the entry before it. */
+const isRatification = ({ did }: HistoryEntry): boolean => did === 'ratify-emergency' || did === 'ratify-finding';

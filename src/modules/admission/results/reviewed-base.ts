@@ -1,5 +1,5 @@
 import type { Sha256 } from '../../../ports/crypto.ts';
-import type { AttestedChange, ObjectPlace } from '../../../types/change.ts';
+import type { AttestedChange, ObjectPlace, Replicas } from '../../../types/change.ts';
 import type { Proposal, Review } from '../../proposals/types.ts';
 import type { ReadDocuments } from '../../../execution/documents.ts';
 import { historyOf, validResultsOf } from './history.ts';
@@ -87,11 +87,25 @@ export function hasReviewedBase(
  * Whether no request can use an approval of this change any more, so that a member may propose it again: votes have changed its object since, or had
  * replaced the old object that its proposer states, or its review was displaced.
  */
-export function isSuperseded({ results, witnessed, hadReview }: ObjectState, held: Held, isUsed: boolean): boolean {
-  if (isOutdated(results, held.proposal, { leaf: held.leaf, isUsed })) return true;
+export function isSuperseded(
+  { results, witnessed, hadReview }: ObjectState,
+  held: Held,
+  isUsed: boolean,
+  replicas?: Replicas,
+): boolean {
+  if (isOutdated(results, held.proposal, { leaf: held.leaf, isUsed }) || isRescaled(results, held, replicas))
+    return true;
   const review = reviewOf(witnessed, held);
   if (review === undefined) return hadReview(held);
   if (review.seen < 0 || review.seen >= held.leaf) return false;
   const isThere = [results.approved[0]?.object, newestRequest(witnessed)?.result].includes(review.base);
   return !isThere && review.seen <= Math.max(results.voted, witnessed.resumed);
 }
+
+/** Whether a change sets replicas that a vote or an emergency has set since it was proposed. Scaling outdates no other change. */
+export const isRescaled = (
+  { scaled }: ValidResults,
+  { proposal, leaf }: Held,
+  replicas: Replicas | undefined,
+): boolean =>
+  replicas?.asked !== replicas?.was && scaled !== undefined && scaled.leaf > leaf && scaled.by !== proposal.id;

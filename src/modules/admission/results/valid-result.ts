@@ -11,31 +11,29 @@ import type { ObjectState } from './reviewed-base.ts';
 import { absentAt } from './witnessed.ts';
 import { impliesApprovers } from '../../../governance/approvers.ts';
 
-/** Whether an approved result or a baseline may admit a request that leads to it. */
+/** Whether an accepted state may admit a request that leads to it. */
 export function holdsFor(
   { change, matched, timeMs }: Request,
   { witnessed }: ObjectState,
   { adopted, created = -1, suspended, requirements }: ApprovedResult,
-  isRollback: boolean,
 ): boolean {
+  const { attributes, commitment } = change;
   return (
-    (adopted === undefined || mayUseBaseline(change, matched, isRollback)) &&
+    (adopted === undefined || (!isRun(change) && !commitment.passing && hasBaseline(attributes, matched))) &&
     // Its voters saw a new object. If there was one already, they did not see what an UPDATE would replace.
-    (change.attributes.operation === 'CREATE' || absentAt(witnessed, change.attributes) >= created) &&
+    (attributes.operation === 'CREATE' || absentAt(witnessed, attributes) >= created) &&
     !(suspended !== undefined && suspended.afterMs < timeMs && timeMs <= suspended.untilMs) &&
     matched.every((policy) => isMet(policy, requirements))
   );
 }
 
-/**
- * A baseline is only the target of a rollback, or anybody could revert a rotated Secret. Before the first release it admits what leaves the content as it
- * is, such as the labels of a tool.
- */
-function mayUseBaseline(change: AttestedChange, matched: readonly Policy[], isRollback: boolean): boolean {
-  const { base, result, replicas, passing } = change.commitment;
-  if (isRun(change) || passing || !hasBaseline(change.attributes, matched)) return false;
-  return isRollback || (base === result && replicas?.asked === replicas?.was);
-}
+/** Whether an UPDATE changes this path, or something below it. */
+export const changesPath = ({ operation, paths }: ChangeAttributes, parent: string): boolean =>
+  operation === 'UPDATE' && paths.some((path) => `${path}/`.startsWith(`${parent}/`) || parent.startsWith(`${path}/`));
+
+/** The garbage collector deletes an object whose owner is gone, and nothing undoes that. */
+export const changesOwners = (attributes: ChangeAttributes): boolean =>
+  changesPath(attributes, '/metadata/ownerReferences');
 
 /** Of the kinds for which the API server calls no webhook, only an updated mutator rolls back to one. */
 export const hasBaseline = (change: ChangeAttributes, matched: readonly Policy[]): boolean =>
@@ -86,4 +84,26 @@ function areStillFree(ignored: readonly string[], { attributes }: AttestedChange
 /** The commitment to the object. For a deletion it is the digest, which contains the uid of the deleted object. */
 export function objectOf({ attributes, commitment, digest }: AttestedChange): Hash {
   return (attributes.operation === 'DELETE' ? digest.result : commitment.result) as Hash;
+}
+
+export const isSecret = ({ group, resource }: ChangeAttributes): boolean => group === '' && resource === 'secrets';
+
+/** Whether an UPDATE leaves the normal form as it is. */
+export const keepsContent = ({ commitment: { base, result } }: AttestedChange): boolean =>
+  result !== undefined && base === result;
+
+export const keepsReplicas = ({ commitment: { replicas } }: AttestedChange): boolean =>
+  replicas?.asked === replicas?.was;
+
+export const onlyRestarts = (change: AttestedChange): boolean =>
+  change.commitment.restart === true && keepsContent(change) && keepsReplicas(change);
+
+/** The labels and annotations that a result leaves out, for `ApprovedResult.ignored`. */
+export const ignoredMetadata = ({ commitment: { ignored } }: AttestedChange): Pick<ApprovedResult, 'ignored'> =>
+  ignored ? { ignored: ignored.filter((path) => /\/metadata\/(annotations|labels)\//.test(path)) } : {};
+
+/** What a policy requires today, for a state that is accepted under it without a proposal of changes. */
+export function requirementOfPolicy({ name, spec }: Policy): ApprovedRequirement {
+  const { signedAuthor, ...votes } = spec.require;
+  return { policy: name, ...votes, ...(signedAuthor && { signedAuthor }) };
 }

@@ -35,6 +35,10 @@ interface Request {
   readonly by?: number | undefined;
   /** Observers have reported that it was not stored. */
   readonly isLost?: true;
+  /** When it was admitted. From app version 10 on, as is the next one. */
+  readonly atMs?: number;
+  /** Its result keeps content that no record explains. */
+  readonly isUnexplained?: true;
 }
 
 /**
@@ -56,6 +60,14 @@ export interface Witnessed {
   /** The newest old object: changes that need no votes are recorded in any order. */
   readonly newest: Pick<ChangeAttributes, 'uid' | 'resourceVersion'>;
   readonly reviews: readonly WaitingReview[];
+  /** Leaf of the last recorded deletion. From app version 10 on, as are the next ones; see `explained.ts`. */
+  readonly deleted?: number;
+  /** Leaf of the last record in which the control plane changed its content. Such a record has no result. */
+  readonly controlled?: number;
+  /** The last numbers of replicas that records asked for; null for an unknown one. */
+  readonly replicas?: readonly (number | null)[];
+  /** The last bypass that observers found, until it is ratified. */
+  readonly found?: { readonly leaf: number; readonly resourceVersion: string } | undefined;
 }
 
 export const witnessedKey = (object: Hash) => `witnessed/${object}` as StateKey<Witnessed>;
@@ -76,8 +88,9 @@ export const witnessedAt = (docs: ReadDocuments, object: Hash): Witnessed => doc
 export const witnessedOf = (docs: ReadDocuments, sha256: Sha256, object: ObjectPlace): Witnessed =>
   witnessedAt(docs, objectHash(sha256, object));
 
-export const isBlank = ({ requests, creations, unvoted, reviews }: Witnessed): boolean =>
-  requests.length + creations.length + unvoted.length + reviews.length === 0;
+export const isBlank = ({ requests, creations, unvoted, reviews, ...rest }: Witnessed): boolean =>
+  requests.length + creations.length + unvoted.length + reviews.length === 0 &&
+  (rest.deleted ?? rest.controlled ?? rest.replicas ?? rest.found) === undefined;
 
 /** The last one that may have been stored. */
 export const newestRequest = ({ requests }: Witnessed): Request | undefined =>
@@ -100,6 +113,8 @@ interface Admission {
   readonly leaf: LeafIndex;
   readonly as: 'free' | 'rollback' | 'restore' | 'other';
   readonly by: number | undefined;
+  /** What the request keeps besides its commitments. */
+  readonly marks?: Pick<Request, 'atMs' | 'isUnexplained'>;
 }
 
 /** Call this after the admission of a change. Returns what is stored. */
@@ -122,7 +137,7 @@ function withRequest(
   before: Witnessed,
   state: ValidResults,
   change: AttestedChange,
-  { leaf, as, by }: Admission,
+  { leaf, as, by, marks }: Admission,
 ): Witnessed {
   const { attributes, commitment } = change;
   const { base, next: result = commitment.result } = commitment;
@@ -133,10 +148,11 @@ function withRequest(
   const unvoted = unvotedBefore(before, state, base, isNewest);
   const isResumed = as === 'restore' && before.rolledBack > Math.max(before.resumed, state.voted);
   return {
+    ...before,
     requests:
       subresource !== '' || operation === 'CONNECT'
         ? before.requests
-        : kept.toSpliced(age > 0 && as === 'free' ? -1 : kept.length, 0, { leaf, base, result, by }),
+        : kept.toSpliced(age > 0 && as === 'free' ? -1 : kept.length, 0, { leaf, base, result, by, ...marks }),
     creations: creationsAfter(before, attributes, leaf),
     absent: absentAt(before, attributes),
     rolledBack: as === 'rollback' ? leaf : before.rolledBack,

@@ -50,7 +50,7 @@ export async function planSteps(
       const { attributes } = change;
       const matched = governingPolicies(cluster, rules.policies, attributes);
       const at = (timeMs: number): ApprovalStatus =>
-        approvalStatus(docs, nativeBackend.sha256, matched, change, timeMs);
+        approvalStatus(docs, nativeBackend.sha256, matched, change, timeMs, rules.appVersion);
       const status = at(nowMs);
       const isRollback = status.kind === 'valid-result' && !goesForward(status) && at(Infinity).kind !== 'valid-result';
       const brake = matched.length === 0 ? undefined : brakeOn(docs, attributes, nowMs);

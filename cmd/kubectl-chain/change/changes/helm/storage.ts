@@ -27,7 +27,14 @@ export async function storageObstacle({ session, helm }: ClusterRequests): Promi
   const attributes = { ...change.attributes, ...(hasToken && { credential: 'token' as const }) };
   const matched = governingPolicies(cluster, rules.policies, attributes);
   const { kind } = await evaluateOnState(session.reader, (docs) =>
-    approvalStatus(docs, nativeBackend.sha256, matched, { ...change, attributes }, session.terminal.nowMs()),
+    approvalStatus(
+      docs,
+      nativeBackend.sha256,
+      matched,
+      { ...change, attributes },
+      session.terminal.nowMs(),
+      rules.appVersion,
+    ),
   );
   if (kind === 'unmatched' || kind === 'valid-result') return undefined;
   return new ChainError('CLI_HELM_DEPLOYER', { user: user.username, release: `${namespace}/${name}` });
