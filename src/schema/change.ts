@@ -15,6 +15,7 @@ import { termsSchema } from './grant.ts';
 import {
   CHANGES_MAX,
   FOLLOW_UPS_MAX,
+  FORMS_MAX,
   GROUPS_MAX,
   NAME_MAX,
   OBJECT_NAME_MAX,
@@ -26,6 +27,12 @@ import {
   USER_MAX,
 } from './limits.ts';
 import { clusterId, count, hash, name, text } from './scalars.ts';
+
+export const attestedContentShape = {
+  forms: z.array(hash).min(1).max(FORMS_MAX),
+  replicas: count.nullable(),
+  ignored: z.exactOptional(z.array(text(PATH_MAX)).min(1).max(IGNORED_MAX)),
+};
 
 /** The closed set of attributes. The validators get nothing else of a change. */
 const requested = {

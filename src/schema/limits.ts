@@ -71,6 +71,10 @@ export const FINDING_SUBJECT_MAX = 512;
 export const FINDING_DETAIL_MAX = 1_000;
 /** Objects that one finding lists; the others are only counted. Their names must fit into one transaction. */
 export const FINDING_OBJECTS_MAX = 50;
+/** Characters of the free paths in the content of a found object: each observer can add one content to the state. */
+export const FOUND_IGNORED_CHARS_MAX = 1_000;
+/** Served versions of one resource. */
+export const FORMS_MAX = 8;
 /** Open findings that only one organisation has signed: the maximum that a dishonest observer can add to the state. */
 export const FINDINGS_UNCONFIRMED_MAX = 32;
 /** Open findings of one cluster. */

@@ -114,6 +114,16 @@ export interface Commitments extends PerBinding, ResultMarks, Transition {}
 /** The name of an object of one cluster. */
 export type ObjectPlace = Pick<ChangeAttributes, 'cluster' | 'group' | 'resource' | 'namespace' | 'name'>;
 
+/** What observers attest of a stored object that no record explains, so that a vote can make it the accepted state. */
+export interface AttestedContent {
+  /** The commitments to its normal form in each served version; sorted. */
+  readonly forms: readonly Hash[];
+  /** Null without replicas, and if an autoscaler sets them. */
+  readonly replicas: number | null;
+  /** Paths that need no votes, which the commitments leave out. */
+  readonly ignored?: readonly string[];
+}
+
 /** Everything that the digest of a result contains. */
 export interface ResultParts
   extends

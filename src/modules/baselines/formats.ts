@@ -1,25 +1,17 @@
 import * as z from 'zod';
-import { IGNORED_MAX } from '../../change/limits.ts';
+import { attestedContentShape } from '../../schema/change.ts';
 import { noIndexes, type TransactionFormats } from '../../schema/format.ts';
-import { LABEL_MAX, NAME_MAX, OBJECT_NAME_MAX, PATH_MAX } from '../../schema/limits.ts';
+import { LABEL_MAX, NAME_MAX, OBJECT_NAME_MAX } from '../../schema/limits.ts';
 import { ofNode } from '../../schema/payload-base.ts';
-import { clusterId, count, hash, text } from '../../schema/scalars.ts';
-import {
-  BASELINE_OBJECTS_MAX,
-  FORMS_MAX,
-  REPORT_OBJECTS_MAX,
-  type BaselineObject,
-  type BaselineReportPayload,
-} from './types.ts';
+import { clusterId, count, text } from '../../schema/scalars.ts';
+import { BASELINE_OBJECTS_MAX, REPORT_OBJECTS_MAX, type BaselineObject, type BaselineReportPayload } from './types.ts';
 
 export const baselineObject: z.ZodType<BaselineObject> = z.strictObject({
   group: text(NAME_MAX),
   resource: text(NAME_MAX),
   namespace: text(NAME_MAX),
   name: text(OBJECT_NAME_MAX),
-  forms: z.array(hash).min(1).max(FORMS_MAX),
-  replicas: count.nullable(),
-  ignored: z.exactOptional(z.array(text(PATH_MAX)).min(1).max(IGNORED_MAX)),
+  ...attestedContentShape,
 });
 
 const baselineReport: z.ZodType<BaselineReportPayload> = z.strictObject({

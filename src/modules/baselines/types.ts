@@ -1,12 +1,10 @@
-import type { ClusterId, Hash, OrgId } from '../../types/brand.ts';
-import type { ObjectPlace } from '../../types/change.ts';
+import type { ClusterId, OrgId } from '../../types/brand.ts';
+import type { AttestedContent, ObjectPlace } from '../../types/change.ts';
 import type { NodePayload } from '../../types/payload-base.ts';
 
 /** For one observer, policy and cluster. It bounds the state that a lying observer can fill. */
 export const BASELINE_OBJECTS_MAX = 20_000;
 export const REPORT_OBJECTS_MAX = 200;
-/** Served versions of one resource. */
-export const FORMS_MAX = 8;
 
 /** The vote by which a policy adopts. Stored under `adoption/<policy>`, unless it is the genesis. */
 export interface Adoption {
@@ -17,14 +15,7 @@ export interface Adoption {
   readonly leaf: number;
 }
 
-export interface BaselineObject extends Omit<ObjectPlace, 'cluster'> {
-  /** The commitments to its normal form in each served version; sorted. */
-  readonly forms: readonly Hash[];
-  /** Null without replicas, and if an autoscaler sets them. */
-  readonly replicas: number | null;
-  /** Paths that need no votes, which the commitments leave out. */
-  readonly ignored?: readonly string[];
-}
+export interface BaselineObject extends Omit<ObjectPlace, 'cluster'>, AttestedContent {}
 
 /** An observer's first report states only its revision, for the voters. The objects follow once the policy is enforced. */
 export interface BaselineReportPayload extends NodePayload, Omit<Adoption, 'leaf'> {

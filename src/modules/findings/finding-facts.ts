@@ -1,4 +1,4 @@
-import type { Hash } from '../../types/brand.ts';
+import type { Hash, OrgId } from '../../types/brand.ts';
 import type { ClusterRecord } from '../../types/chain.ts';
 import type { Finding, FindingFacts } from './types.ts';
 import type { Sha256 } from '../../ports/crypto.ts';
@@ -15,6 +15,7 @@ export function factsOf(finding: Finding, observers: ClusterRecord['observers'],
   const reports = finding.reports.filter(({ org, holds }) => holds && observers.includes(org));
   const values = [...new Set(reports.map(({ value }) => value))].sort();
   const nth = <T>(sorted: readonly T[]): T | undefined => sorted[needed - 1];
+  const isAgreed = (by: readonly OrgId[]): boolean => by.filter((org) => observers.includes(org)).length >= needed;
   return {
     id,
     cluster,
@@ -24,13 +25,18 @@ export function factsOf(finding: Finding, observers: ClusterRecord['observers'],
     value: values.find((value) => reports.filter((report) => report.value === value).length >= needed) ?? '',
     objectCount: nth(reports.map(({ objectCount }) => objectCount).sort((a, b) => b - a)) ?? 0,
     throughVersion: nth(reports.map(({ throughVersion }) => throughVersion).sort(newestVersionFirst)) ?? '',
-    objects: finding.objects
-      .filter(({ by }) => by.filter((org) => observers.includes(org)).length >= needed)
-      .map(({ by: _by, ...object }) => object),
+    objects: finding.objects.flatMap(({ by, ...object }, at) => {
+      const content = finding.contents?.find((one) => one.object === at && isAgreed(one.by))?.content;
+      return isAgreed(by) ? [{ ...object, ...(content && { content }) }] : [];
+    }),
   };
 }
 
-/** The value of `replaces` in a finding-ratify. */
+/**
+ * The value of `replaces` in a finding-ratify. An object's uid and version determine its content. With the content in
+ * the hash, an observer could make a vote fail by attesting it late.
+ */
 export function factsHash(sha256: Sha256, facts: FindingFacts): Hash {
-  return domainHashHex(sha256, 'finding', canonicalText(facts));
+  const objects = facts.objects.map(({ content: _content, ...object }) => object);
+  return domainHashHex(sha256, 'finding', canonicalText({ ...facts, objects }));
 }

@@ -1,7 +1,8 @@
 import type { LeafIndex, OrgId } from '../../types/brand.ts';
 import type { ClusterRecord } from '../../types/chain.ts';
-import type { Finding, FindingReport, FoundObject, FindingPayload } from './types.ts';
+import type { Finding, FindingReport, FoundObject, FindingPayload, ListedObject } from './types.ts';
 import { isOpenFinding, isRepairable } from '../../change/index.ts';
+import { canonicalText } from '../../codec/index.ts';
 import { ChainError } from '../../errors/chain-error.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import {
@@ -116,25 +117,30 @@ function reported(x: Execution, finding: Finding, payload: FindingPayload, org: 
   const reports = [...finding.reports.filter((other) => other.org !== org), report].sort((a, b) =>
     a.org < b.org ? -1 : 1,
   );
-  return { ...finding, reports, objects: withObjects(x, finding.objects, payload.objects, org) };
+  return payload.objects.reduce<Finding>((known, object) => withObject(x, known, object, org), { ...finding, reports });
 }
 
-function withObjects(
-  x: Execution,
-  known: Finding['objects'],
-  named: readonly FoundObject[],
-  org: OrgId,
-): Finding['objects'] {
-  const objects = [...known];
+function withObject(x: Execution, finding: Finding, { content, ...object }: FoundObject, org: OrgId): Finding {
+  const known = finding.objects.findIndex((other) => isSame(other, object));
+  const at = known < 0 ? finding.objects.length : known;
   const time = x.appVersion < SINCE_VERSION.separateFindings ? {} : { reportedMs: x.timeMs };
-  for (const object of named) {
-    const at = objects.findIndex((other) => isSame(other, object));
-    const other = objects[at];
-    if (other === undefined) {
-      if (objects.length < FINDING_OBJECTS_MAX) objects.push({ ...object, ...time, by: [org] });
-    } else if (!other.by.includes(org)) objects[at] = { ...other, by: [...other.by, org].sort() };
-  }
-  return objects;
+  const listed: ListedObject = finding.objects[at] ?? { ...object, ...time, by: [] };
+  if (at >= FINDING_OBJECTS_MAX || listed.by.includes(org)) return finding;
+  const objects = finding.objects.toSpliced(at, 1, namedBy(listed, org));
+  if (content === undefined) return { ...finding, objects };
+  const contents = finding.contents ?? [];
+  const same = contents.find((one) => one.object === at && canonicalText(one.content) === canonicalText(content));
+  return {
+    ...finding,
+    objects,
+    contents: same
+      ? contents.map((one) => (one === same ? namedBy(one, org) : one))
+      : [...contents, { object: at, content, by: [org] }],
+  };
+}
+
+function namedBy<T extends { readonly by: readonly OrgId[] }>(listed: T, org: OrgId): T {
+  return { ...listed, by: [...listed.by, org].sort() };
 }
 
 function isSame(a: FoundObject, b: FoundObject): boolean {

@@ -4,6 +4,7 @@ import {
   FINDING_DETAIL_MAX,
   FINDING_OBJECTS_MAX,
   FINDING_SUBJECT_MAX,
+  FOUND_IGNORED_CHARS_MAX,
   HOOKS_MAX,
   NAME_MAX,
   OBJECT_NAME_MAX,
@@ -14,6 +15,7 @@ import {
   ANNOUNCED_MAX,
 } from '../../schema/limits.ts';
 import { gateScopeShape } from '../../schema/chain.ts';
+import { attestedContentShape } from '../../schema/change.ts';
 import { ofNode } from '../../schema/payload-base.ts';
 import { clusterId, count, hash, label, ms, name, positive, text, base64 } from '../../schema/scalars.ts';
 import { noIndexes, type TransactionFormats, type ConfigSchemas } from '../../schema/format.ts';
@@ -23,6 +25,10 @@ const version = z
   .string()
   .max(RESOURCE_VERSION_MAX)
   .regex(/^(?:0|[1-9]\d*)?$/, 'a decimal number, or empty');
+
+export const foundContent = z
+  .strictObject(attestedContentShape)
+  .refine(({ ignored = [] }) => ignored.join('').length <= FOUND_IGNORED_CHARS_MAX, 'shorter ignored paths');
 
 const foundObject = z.strictObject({
   group: text(NAME_MAX),
@@ -41,6 +47,7 @@ const foundObject = z.strictObject({
     'unasked',
     'impersonated',
   ]),
+  content: foundContent.exactOptional(),
 });
 
 const finding: z.ZodType<FindingPayload> = z.strictObject({

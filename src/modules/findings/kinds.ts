@@ -10,7 +10,7 @@ import { executeScopeSeen } from './scope-periods.ts';
 
 export const transactions = {
   finding: {
-    since: 1,
+    since: ({ objects }) => (objects.some(({ content }) => content !== undefined) ? SINCE_VERSION.rights : 1),
     signer: byNode,
     lane: 'reserved',
     isSentByAllNodes: false,

@@ -1,7 +1,7 @@
 import type { ClusterId, Hash, LeafIndex, OrgId } from '../../types/brand.ts';
+import type { AttestedContent } from '../../types/change.ts';
 import type { NodePayload } from '../../types/payload-base.ts';
 import type { GateScope } from '../../types/zone.ts';
-import type { BaselineObject } from '../baselines/types.ts';
 
 /**
  * A change that avoided the log, or the end of this state. Signed by the txKey of the node of an observing organisation. Natural key (cluster,
@@ -71,16 +71,25 @@ export interface FoundObject {
   readonly uid: string;
   readonly resourceVersion: string;
   readonly reason: FoundReason;
-  /** What its ratification accepts. From app version 10 on. */
-  readonly content?: Pick<BaselineObject, 'forms' | 'replicas' | 'ignored'>;
+  /** Of this version of an unattributed object; a ratification makes it the accepted state. From version 10 on. */
+  readonly content?: AttestedContent;
 }
 
 /** An object as a finding lists it. */
-export interface ListedObject extends FoundObject {
+export interface ListedObject extends Omit<FoundObject, 'content'> {
   /** The organisations that named it. */
   readonly by: readonly OrgId[];
   /** The block time of the first report that named it. From version 8 on. */
   readonly reportedMs?: number;
+}
+
+/** Kept apart from the object, so that observers who differ only in the content still confirm the object. */
+export interface ListedContent {
+  /** Its index among the objects of the finding. */
+  readonly object: number;
+  readonly content: AttestedContent;
+  /** The organisations that attested it. */
+  readonly by: readonly OrgId[];
 }
 
 /** What an observer had compared when it signed. */
@@ -126,6 +135,8 @@ export interface Finding {
   readonly reports: readonly FindingReport[];
   /** The first 50 reported objects. The reports contain the total number. */
   readonly objects: readonly ListedObject[];
+  /** At most one for each object and organisation. Absent if there is none. */
+  readonly contents?: readonly ListedContent[];
   /** The proposal that ratified it; null otherwise. */
   readonly proposal: number | null;
 }

@@ -1,24 +1,20 @@
-import { attestRequest, textAt, isTerminating, type AttestContext } from '../../change/index.ts';
+import type { AttestContext } from '../../change/index.ts';
 import { pathOf } from '../../codec/object-path.ts';
-import { isChainError } from '../../errors/chain-error.ts';
 import { governsObject } from '../../governance/governed-object.ts';
 import { governs, policyMatches } from '../../governance/match.ts';
 import { matchesAnyGlob } from '../../governance/pattern.ts';
 import type { PolicySpec } from '../../governance/policy.ts';
-import { HELM_RELEASE } from '../../governance/rights.ts';
 import { withType } from '../../kube/consistent-read.ts';
 import { discoverResources, type ApiResource } from '../../kube/discovery.ts';
 import type { KubeHttp } from '../../kube/kube-http.ts';
 import { listOnce } from '../../kube/reflector.ts';
 import { revisionOf } from '../../kube/resource-version.ts';
 import { baselineObject } from '../../modules/baselines/formats.ts';
-import { FORMS_MAX, type BaselineObject } from '../../modules/baselines/types.ts';
+import type { BaselineObject } from '../../modules/baselines/types.ts';
 import type { JsonObject } from '../../types/json.ts';
-import { SINCE_VERSION } from '../../types/rules.ts';
-import { controllerOf } from '../drift/owner-chain.ts';
 import { objectNameOf, uidOf } from '../drift/tracked-object.ts';
 import { needsNoRecord } from '../governed-resources.ts';
-import { requestOf } from '../watch/normalised-object.ts';
+import { attestStored, inAllVersions } from './attested-content.ts';
 
 export interface ListedObject extends BaselineObject {
   readonly uid: string;
@@ -56,13 +52,7 @@ export async function takeSnapshot(deps: Deps, spec: PolicySpec): Promise<Snapsh
       if (version > revision) revision = version;
     }
   const byObject = Map.groupBy(listed, ({ group, resource, uid }) => `${group}/${resource}/${uid}`);
-  const objects = [...byObject.values()].map((versions) => ({
-    ...(versions.at(-1) as ListedObject),
-    forms: versions
-      .slice(0, FORMS_MAX)
-      .flatMap(({ forms }) => forms)
-      .toSorted(),
-  }));
+  const objects = [...byObject.values()].flatMap((versions) => inAllVersions(versions) ?? []);
   return { revision: String(revision), objects };
 }
 
@@ -91,42 +81,15 @@ function listedObject(
   object: JsonObject,
 ): ListedObject | undefined {
   const name = objectNameOf(resource, object);
-  if (!governsObject(spec, { ...name, cluster: context.cluster }) || isTerminating(object)) return undefined;
-  if (resource.namespaced && controllerOf(resource, name.name, object) !== undefined) return undefined;
-  try {
-    const request = { ...(requestOf(resource, 'UPDATE', object, object) as JsonObject), namespace: name.namespace };
-    const { attributes, commitment } = attestRequest(request, context).attestation;
-    // Adoption would let others than the deployers restore an earlier state of a release's history.
-    if (attributes.secretType === HELM_RELEASE && context.appVersion >= SINCE_VERSION.addOns) return undefined;
-    const { base, replicas, ignored } = commitment;
-    const isFree = !policyMatches(
-      {
-        ...spec,
-        match: [{}],
-        exclude: spec.exclude.filter(
-          ({ paths, traits }) => paths === undefined && !traits?.includes('harmless-mutator'),
-        ),
-      },
-      attributes,
-    );
-    if (typeof base !== 'string' || isFree) return undefined;
-    const content = {
-      forms: [base],
-      replicas: isAutoscaled(object) ? null : (replicas?.asked ?? null),
-      ...(ignored && { ignored }),
-    };
-    // One object beyond the limits of a transaction must not keep the others off the log.
-    const { data } = baselineObject.safeParse({ ...name, ...content });
-    return data && { ...data, uid: uidOf(object), resourceVersion: attributes.resourceVersion };
-  } catch (error) {
-    // No webhook could attest a change of it either.
-    if (isChainError(error)) return undefined;
-    throw error;
-  }
-}
-
-/** Observers would not agree on such replicas. A writer who forges the manager only makes the baseline admit less. */
-function isAutoscaled(object: JsonObject): boolean {
-  const managers = ((object['metadata'] as JsonObject)['managedFields'] ?? []) as readonly JsonObject[];
-  return managers.some((one) => one['subresource'] === 'scale' && !textAt(one, 'manager').startsWith('kubectl'));
+  if (!governsObject(spec, { ...name, cluster: context.cluster })) return undefined;
+  const attested = attestStored({ resource, object }, context);
+  if (attested === undefined) return undefined;
+  const { attributes, content } = attested;
+  const exclude = spec.exclude.filter(
+    ({ paths, traits }) => paths === undefined && !traits?.includes('harmless-mutator'),
+  );
+  if (!policyMatches({ ...spec, match: [{}], exclude }, attributes)) return undefined;
+  // One object beyond the limits of a transaction must not keep the others off the log.
+  const { data } = baselineObject.safeParse({ ...name, ...content });
+  return data && { ...data, uid: uidOf(object), resourceVersion: attributes.resourceVersion };
 }

@@ -4,6 +4,7 @@ import type { FoundObject } from '../../modules/findings/types.ts';
 import type { JsonObject } from '../../types/json.ts';
 import type { StartVerdict } from './api-server-starts.ts';
 import { isBootstrapVersion } from './bootstrap-versions.ts';
+import { contentToRatify } from './found-content.ts';
 import { FoundObjects } from './found-objects.ts';
 import { isSound } from './judge.ts';
 import { ReadProgress } from './read-progress.ts';
@@ -338,8 +339,14 @@ export class Attribution implements ObjectSink {
     // A version that follows from a wrong one is wrong too, but is not reported again.
     const stays = judgement === 'derived' && !version.isDeleted && !this.#isAccepted(tracked.problem, version);
     const kept = stays ? tracked.problem : undefined;
+    const content = isFound ? contentToRatify(version, this.#deps.context()) : undefined;
     const found = isFound
-      ? tracked.found(version, judgement, this.#deps.now(), isBootstrapVersion(tracked, version))
+      ? tracked.found(
+          version,
+          { reason: judgement, ...(content && { content }) },
+          this.#deps.now(),
+          isBootstrapVersion(tracked, version),
+        )
       : kept;
     if (tracked.problem !== undefined && tracked.problem !== found) this.#found.keepPast(tracked.problem);
     tracked.problem = found;

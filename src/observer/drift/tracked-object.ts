@@ -133,10 +133,15 @@ export class TrackedObject {
   }
 
   /** A deletion is reported at the last version that was seen, because each observer sees the deletion at another version. */
-  found(version: ObjectVersion, reason: FoundObject['reason'], foundMs: number, isBootstrap: boolean): FoundAt {
+  found(
+    version: ObjectVersion,
+    facts: Pick<FoundObject, 'reason' | 'content'>,
+    foundMs: number,
+    isBootstrap: boolean,
+  ): FoundAt {
     const { resourceVersion: at, isDeleted, seenMs, behindMs = foundMs } = version;
     const resourceVersion = String(isDeleted ? this.last : at);
-    const object = { ...this.name, uid: this.uid, resourceVersion, reason };
+    const object = { ...this.name, uid: this.uid, resourceVersion, ...facts };
     return { at, object, seenMs, behindMs, foundMs, isBootstrap };
   }
 }

@@ -8,7 +8,7 @@ import { episodesOf, type Episode } from './episodes.ts';
 
 /** A report that is not on the log after this time is sent again. */
 const retryMs = 5_000;
-/** Objects of one report, and the characters of their names: a transaction holds 60,000 bytes. */
+/** Objects of one report, and the characters of their names and contents: a transaction holds 60,000 bytes. */
 const objectsMax = 50;
 const objectCharsMax = 25_000;
 
@@ -237,6 +237,7 @@ function bounded(objects: readonly FoundObject[]): readonly FoundObject[] {
       object.namespace.length +
       object.name.length +
       object.uid.length +
+      JSON.stringify(object.content ?? '').length +
       150;
     if (chars > objectCharsMax && taken.length > 0) break;
     taken.push(object);

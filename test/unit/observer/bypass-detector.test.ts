@@ -252,6 +252,15 @@ describe('a bypass of the log is reported in the log within five seconds after i
   });
 }); // prettier-ignore
 
+test('a finding attests the content of each object that was not deleted', async () => {
+  bypass.attribution.changed(configMaps, configMap('x', 20), false, null);
+  bypass.attribution.listed(configMaps, [configMap('x', 20), configMap('old', 5)], 20n);
+  bypass.attribution.changed(configMaps, configMap('old', 21), true, null);
+  await vi.advanceTimersByTimeAsync(20_000);
+  const objects = about('unattributed').flatMap(({ report }) => report.objects);
+  expect(objects.map(({ name, content }) => [name, content?.forms.length])).toEqual([['x', 1], ['old', undefined]]);
+}); // prettier-ignore
+
 test('P4 a gate that is missing at a restart is reported from its last sighting', async () => {
   const atMs = Date.now() - 86_400_000;
   bypass.stop();
