@@ -11,6 +11,7 @@ import { isRunnable } from '../admission/grants/rules.ts';
 import { isMet, requirementOfPolicy } from '../admission/results/valid-result.ts';
 import type { Adoption, BaselineObject } from './types.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
+import { doubtEndMs } from '../admission/results/way-back.ts';
 
 type Placed = BaselineObject & ObjectPlace;
 
@@ -76,6 +77,14 @@ function carriedOver(lasting: ApprovedResult, object: Placed, policies: readonly
 
 /** A release that came before the attestations could not tell whether its reverse restores something that bypassed the gate. */
 function withCheckedUndo(entry: HistoryEntry, { forms }: Placed): HistoryEntry {
+  if (
+    entry.did === 'accept' &&
+    entry.granted?.doubt !== undefined &&
+    !forms.some((form) => form === entry.old?.object)
+  ) {
+    const doubt = { ...entry.granted.doubt, untilMs: doubtEndMs(entry.atMs) };
+    return { ...entry, granted: { ...entry.granted, doubt } };
+  }
   if (entry.did !== 'result' || entry.result.step === undefined || forms.some((form) => form === entry.first?.from))
     return entry;
   return { ...entry, result: { ...entry.result, step: { delta: entry.result.step.delta } } };

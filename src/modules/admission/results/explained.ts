@@ -40,6 +40,16 @@ function lastStored({ docs, timeMs }: Moment, { results, witnessed }: ObjectStat
   return Math.max(stored?.leaf ?? -1, confirmed ?? -1);
 }
 
+/** The first use may never be stored, and a bystander may have sent it for that. Until observers have told, the object may be as it was reviewed. */
+function awaitsFirstUse(
+  docs: ReadDocuments,
+  { results: { granted }, witnessed }: ObjectState,
+  base: Hash | null,
+): boolean {
+  if (granted === undefined || useOf(docs, granted.proposal, granted.change)?.state !== 'RESERVED') return false;
+  return witnessed.reviews.some((one) => one.proposal === granted.proposal && one.base === base);
+}
+
 /** Whether this old object is the accepted state, or recorded writes lead there from it. Null stands for a missing object. */
 export function isExplained(now: Moment, state: ObjectState, base: Hash | null): boolean {
   const { results, witnessed } = state;
@@ -47,7 +57,7 @@ export function isExplained(now: Moment, state: ObjectState, base: Hash | null):
   const since = lastStored(now, state);
   const recent = witnessed.requests.filter(({ leaf }) => leaf >= since);
   if (known === undefined) return !recent.some(({ result, isUnexplained }) => isUnexplained && result === base);
-  if (isFormOf(known, base)) return true;
+  if (isFormOf(known, base) || awaitsFirstUse(now.docs, state, base)) return true;
   const recorded = base === null ? witnessed.deleted : witnessed.controlled;
   return (
     (recorded !== undefined && recorded >= since) ||
