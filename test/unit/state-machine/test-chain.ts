@@ -360,6 +360,8 @@ export class TestChain {
       /** Null: none, as the plugin sends a proposal that has no room for them. */
       targets?: ReturnType<typeof targetsOf> | null;
       body?: Pick<ProposalDetails, 'terms' | 'followUps'>;
+      /** False: as a plugin before 0.4 sends it. */
+      listsGrants?: boolean;
     } = {},
   ): string {
     this.#reviews += 1;
@@ -382,7 +384,7 @@ export class TestChain {
       ...(reviews.length > 0 && { reviews }),
       ...(appVersion >= SINCE_VERSION.deadProposals && targets !== null && { targets }),
       ...(more.source && { source: more.source }),
-      ...(appVersion >= SINCE_VERSION.grants && { grants: grantsOf(details, sha256) }),
+      ...(appVersion >= SINCE_VERSION.grants && more.listsGrants !== false && { grants: grantsOf(details, sha256) }),
       ...(more.caller !== undefined && { caller: more.caller }),
       config: [],
     });

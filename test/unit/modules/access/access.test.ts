@@ -7,7 +7,15 @@ import { stateDocument } from '../../../../src/replica/state-document.ts';
 import type { OrgId } from '../../../../src/types/brand.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
-import { CLUSTER, sha256, signerOf, TestChain, type ChainOptions } from '../../state-machine/test-chain.ts';
+import {
+  changeOf,
+  CLUSTER,
+  hashOf,
+  sha256,
+  signerOf,
+  TestChain,
+  type ChainOptions,
+} from '../../state-machine/test-chain.ts';
 import { applied, leading, SPEC } from '../admission/results/results.ts';
 import { decide } from '../committee/set-changes.ts';
 import { emergencyGenesis, engageBrake, HOUR_MS, openBreakGlass } from '../emergency/acts.ts';
@@ -124,10 +132,15 @@ describe('P1 an access', () => {
 
   test('ends no approved result', () => {
     const chain = granted();
-    const release = (was: number) => leading({ to: 'v1', replicas: { asked: 2, was } });
+    const release = (was: number) => leading({ to: 'v1', base: hashOf('result v1'), replicas: { asked: 2, was } });
     const proposal = applied(chain, release(1));
     for (const use of [restart(), scale({ scaleTo: 7 }), patchReplicas(5)]) expect(outcome(chain, use)).toBe(ADMITTED);
     expect(chain.review(release(5)).result).toMatchObject({ decision: 'ADMITTED', code: 'OK', proposal });
+  });
+
+  test('admits only a time in the annotation of a restart', () => {
+    const text = changeOf('restart with a shell command', { user: GRANT.user, paths: [RESTARTED_AT] });
+    expect(outcome(granted(), text)).toBe('REFUSED GOVERNANCE_VOTES_REQUIRED');
   });
 
   test('counts each exec, but the reviews of one write once', () => {

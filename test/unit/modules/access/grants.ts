@@ -3,7 +3,8 @@ import type { AccessGrant } from '../../../../src/modules/access/types.ts';
 import { configProposal } from '../../../../src/modules/proposals/config-proposal.ts';
 import type { OrgId } from '../../../../src/types/brand.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
-import { changeOf, CLUSTER, type TestChain } from '../../state-machine/test-chain.ts';
+import { CLUSTER, type TestChain } from '../../state-machine/test-chain.ts';
+import { leading } from '../admission/results/results.ts';
 
 export const GRANT: AccessGrant = {
   type: 'access-grant',
@@ -40,4 +41,7 @@ export const closeAccess = (chain: TestChain, proposal: number, org = 'alpha', m
   chain.verdict({ kind: 'access-close', org: org as OrgId, member, nonce: `close-${chain.blocks.length}`, proposal });
 
 export const restart = (more: Partial<ChangeAttributes> = {}) =>
-  changeOf(`restart ${JSON.stringify(more)}`, { user: GRANT.user, paths: [RESTARTED_AT], ...more });
+  leading(
+    { to: 'v1', by: `restart ${JSON.stringify(more)}`, restart: true },
+    { user: GRANT.user, paths: [RESTARTED_AT], ...more },
+  );

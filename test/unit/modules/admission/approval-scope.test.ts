@@ -64,7 +64,7 @@ describe.each(['result', 'diff'])('P1 the second step of a recreation with the b
     web.pass(70_000);
     expect(web.admits(V2)).toBe(true);
     expect(web.chain.proposal(1).changes.map(({ state }) => state)).toEqual(['EXECUTED', 'EXECUTED', 'LAPSED']);
-    expect(web.put(null).admits(V2)).toBe(binding === 'result');
+    expect(web.put(null).admits(V2)).toBe(false);
     web.pass(61 * DAY_MS);
     expect(web.chain.app.proposal(1)).toBeUndefined();
   });

@@ -62,9 +62,10 @@ function release(chain: TestChain, ...steps: readonly (readonly [GovernedObject,
   for (const [object, wanted] of steps) expect(object.admits(wanted)).toBe(true);
 }
 
+/** Whether a rollback of the next release leads to this content as a baseline. */
 function rollsBack(web: GovernedObject, content: Content): boolean {
   web.voted(V2);
-  return web.admits(content);
+  return web.request(content).code === ADOPTED.code;
 }
 
 describe('P1 a baseline admits the rollback of a first release, and nothing else', () => {
@@ -94,8 +95,8 @@ describe('P1 a baseline admits the rollback of a first release, and nothing else
   });
 
   test.each([
-    ['before', APP_VERSION_NEWEST],
-    ['after', APP_VERSION_NEWEST],
+    ['before', 9],
+    ['after', 9],
     ['after', BEFORE_GRANTS],
   ])('attested %s the release, it does not bring back a bypass under rules %i', (order, appVersion) => {
     const web = existing(ADOPTING, appVersion);
@@ -106,6 +107,14 @@ describe('P1 a baseline admits the rollback of a first release, and nothing else
     web.pass(2 * HOUR_MS);
     // With grants, a release that stays rolled back needs votes again.
     expect(web.admits(V2)).toBe(appVersion === BEFORE_GRANTS);
+  });
+
+  test.each(['before', 'after'])('attested %s a release over a bypass, it leaves no way back at once', (order) => {
+    const web = existing();
+    if (order === 'before') attest(web, V1);
+    web.put(EVIL).voted(V2);
+    if (order === 'after') attest(web, V1);
+    expect([web.admits(EVIL), web.admits(V1)]).toEqual([false, false]);
   });
 
   function released(appVersion?: number) {
@@ -160,9 +169,10 @@ describe('P1 a baseline admits the rollback of a first release, and nothing else
 describe('P1 adoption', () => {
   test('a lying observer neither adopts nor blocks', () => {
     const web = attest(attest(existing(), EVIL, ['delta', 'delta']), V1, ['beta']);
-    expect([rollsBack(web, EVIL), web.admits(V1)]).toEqual([false, false]);
+    expect([rollsBack(web, EVIL), web.request(V1, { isStored: false }).code]).toEqual([false, 'OK']);
+    web.report();
     attest(web, V1, ['gamma']);
-    expect([web.admits(EVIL), web.admits(V1)]).toEqual([false, true]);
+    expect([web.admits(EVIL), web.request(V1).code]).toEqual([false, ADOPTED.code]);
   });
 
   test('an observer cannot restate its revision, or attest more than it listed', () => {
@@ -197,13 +207,24 @@ describe('P1 adoption', () => {
     expect(rollsBack(web, V1)).toBe(false);
   });
 
-  test.each(['baseline', 'approval'])('enforcing again replaces no %s', (earlier) => {
-    const web = earlier === 'baseline' ? attest(existing(), V1) : objectIn(chainWith());
+  test.each(['baseline', 'approval'])('under rules 9, enforcing again replaces no %s', (earlier) => {
+    const web = earlier === 'baseline' ? attest(existing(ADOPTING, 9), V1) : objectIn(chainWith(ADOPTING, 9));
     if (earlier === 'approval') web.voted(V1);
     putPolicy(web.chain, { ...ADOPTING, mode: 'warn' });
     expect(web.admits(EVIL)).toBe(true);
     attest(web, EVIL, HONEST, { proposal: putPolicy(web.chain, ADOPTING) });
     expect([rollsBack(web, EVIL), web.admits(V1)]).toEqual([false, true]);
+  });
+
+  test.each([
+    ['production', 'accepts what the object became while that policy only warned', true],
+    ['second', 'accepts no drift of an object that another policy has governed all along', false],
+  ])('enforcing the policy %s %s', (policy, _what, isAdopted) => {
+    const web = attest(existing(), V1);
+    if (policy === 'production') putPolicy(web.chain, { ...ADOPTING, mode: 'warn' });
+    web.control(EVIL);
+    attest(web, EVIL, HONEST, { policy, proposal: putPolicy(web.chain, ADOPTING, policy) });
+    expect(rollsBack(web, EVIL)).toBe(isAdopted);
   });
 
   test('an approval under an earlier policy counts under the adopting one', () => {

@@ -5,7 +5,7 @@ import type { OrgId } from '../../../../src/types/brand.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
 import type { Brake } from '../../../../src/modules/emergency/types.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
-import { applied, approve, leading, SPEC } from '../admission/results/results.ts';
+import { applied, approve, DEPLOYED, keeping, leading } from '../admission/results/results.ts';
 import {
   alone,
   ORGS,
@@ -20,7 +20,7 @@ import { freeze } from '../committee/member-keys.ts';
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
 const DAY_MS = 24 * HOUR_MS;
-const policies = [{ name: 'production', spec: SPEC }];
+const policies = [{ name: 'production', spec: DEPLOYED }];
 const options = { policies } as const;
 const chainOf = (more: ChainOptions = {}): TestChain => new TestChain({ ...options, ...more }).ready();
 
@@ -50,7 +50,7 @@ function decide(chain: TestChain, change: ConfigChange): string {
   for (const org of ['beta', 'gamma', 'delta']) chain.vote(org, id);
   return chain.state(id);
 }
-const codeOf = (chain: TestChain, change = leading({ to: 'v1' })): string => {
+const codeOf = (chain: TestChain, change = keeping('v1')): string => {
   const { decision, code } = chain.review(change).result;
   return `${decision} ${code}`;
 };
@@ -58,15 +58,15 @@ const codeOf = (chain: TestChain, change = leading({ to: 'v1' })): string => {
 describe('a brake', () => {
   test('of one organisation stops what was approved, without a vote, and ends by itself', () => {
     const chain = chainOf();
-    const id = applied(chain, leading({ to: 'v1' }));
+    const id = applied(chain, keeping('v1'));
     expect(chain.verdict(brake('delta'))).toBe('DONE OK');
-    expect(chain.review(leading({ to: 'v1' })).result).toMatchObject({
+    expect(chain.review(keeping('v1')).result).toMatchObject({
       decision: 'REFUSED',
       code: 'GOVERNANCE_BRAKE',
       proposal: id,
     });
-    expect(chain.app.brakeOn(leading({ to: 'v1' }))).toMatchObject({ org: 'delta', reason: 'odd images' });
-    expect(chain.app.evaluate(leading({ to: 'v1' }))).toMatchObject({ kind: 'braked', brake: { org: 'delta' } });
+    expect(chain.app.brakeOn(keeping('v1'))).toMatchObject({ org: 'delta', reason: 'odd images' });
+    expect(chain.app.evaluate(keeping('v1'))).toMatchObject({ kind: 'braked', brake: { org: 'delta' } });
     chain.advance(HOUR_MS - 10).block();
     expect(codeOf(chain)).toBe('REFUSED GOVERNANCE_BRAKE');
     // A node whose clock has passed its end requests a block, because nodes answer from the last one.
@@ -74,13 +74,13 @@ describe('a brake', () => {
     expect(chain.app.nextDue()).toEqual({ id: 'brake/delta', dueMs: untilMs });
     chain.nowMs = untilMs;
     chain.block();
-    expect(chain.app.brakeOn(leading({ to: 'v1' }))).toBeNull();
+    expect(chain.app.brakeOn(keeping('v1'))).toBeNull();
     expect(codeOf(chain)).toBe('ADMITTED OK');
   });
 
   test('covers what it names, and nothing that no policy matches', () => {
     const chain = chainOf();
-    applied(chain, leading({ to: 'v1' }));
+    applied(chain, keeping('v1'));
     const service = leading({ to: 's' }, { group: '', resource: 'services' });
     applied(chain, service);
     const match = [{ resources: [{ group: 'apps', resource: 'deployments/*' }], namespaces: ['prod-web'] }];
@@ -91,7 +91,7 @@ describe('a brake', () => {
     expect(codeOf(chain, service)).toBe('REFUSED GOVERNANCE_BRAKE');
     expect(codeOf(chain, leading({ to: 'x' }, { namespace: 'dev' }))).toBe('ADMITTED OK');
     const other = chainOf();
-    applied(other, leading({ to: 'v1' }));
+    applied(other, keeping('v1'));
     other.run(brake('beta', { clusters: ['staging'] }));
     expect(codeOf(other)).toBe('ADMITTED OK');
   });
@@ -144,7 +144,7 @@ describe('a brake', () => {
   });
 
   test('is in no block of older rules, also as part of a proposal', () => {
-    const chain = new TestChain({ ...options, appVersion: 3 }, true, 3).ready();
+    const chain = new TestChain({ appVersion: 3 }, true, 3).ready();
     expect(chain.verdict(brake('beta'))).toBe('LEDGER_RULES');
     const replaces = versionHash(sha256, chain.genesis.configPolicy);
     expect(chain.configure('beta', [{ type: 'brake-set', org: 'beta' as OrgId, untilMs: 0, replaces }])).toBe(
@@ -158,7 +158,7 @@ describe('a vote on a brake', () => {
 
   test('releases it without the delay of the configuration, and does not allow the next one sooner', () => {
     const chain = chainOf(slow);
-    applied(chain, leading({ to: 'v1' }));
+    applied(chain, keeping('v1'));
     chain.run(brake('alpha'));
     const { againMs } = brakes(chain)[0]!;
     expect(decide(chain, set(chain, 'alpha', 0))).toBe('EXECUTED');
@@ -170,7 +170,7 @@ describe('a vote on a brake', () => {
 
   test('extends it by up to a day, and the pause with it', () => {
     const chain = chainOf(slow);
-    applied(chain, leading({ to: 'v1' }));
+    applied(chain, keeping('v1'));
     chain.run(brake('alpha'));
     const end = chain.nowMs + 20 * HOUR_MS;
     expect(decide(chain, set(chain, 'alpha', chain.nowMs + DAY_MS + HOUR_MS))).toBe(
@@ -200,7 +200,7 @@ describe('the time to use an approval', () => {
 
   test('is paused during a brake, and two at the same time count once', () => {
     const chain = chainOf();
-    const id = approve(chain, leading({ to: 'v1' }));
+    const id = approve(chain, keeping('v1'));
     expect(deadline(chain, id)).toBe(HOUR_MS);
     chain.advance(50 * MINUTE_MS);
     chain.run(brake('alpha', { forMs: 30 * MINUTE_MS }));
@@ -217,7 +217,7 @@ describe('the time to use an approval', () => {
 
   test('continues when a vote releases the brake, and is over afterwards', () => {
     const chain = chainOf();
-    const id = approve(chain, leading({ to: 'v1' }));
+    const id = approve(chain, keeping('v1'));
     chain.advance(30 * MINUTE_MS);
     chain.run(brake('alpha'));
     chain.advance(10 * MINUTE_MS);
@@ -230,7 +230,7 @@ describe('the time to use an approval', () => {
 
   test('of another cluster is not paused', () => {
     const chain = chainOf();
-    const id = approve(chain, leading({ to: 'v1' }));
+    const id = approve(chain, keeping('v1'));
     chain.run(brake('alpha', { clusters: ['staging'] }));
     expect(Math.round(deadline(chain, id) / MINUTE_MS)).toBe(60);
   });
@@ -257,7 +257,7 @@ test('no sequence of brakes keeps a cluster closed for longer than an hour of ea
       fc.array(step, { minLength: 8, maxLength: 14, size: 'max' }),
       (orgs, steps) => {
         const chain = alone(options).ready();
-        applied(chain, leading({ to: 'v1' }));
+        applied(chain, keeping('v1'));
         const closed: boolean[] = [];
         for (const { org: which, member, forMs, vote, restart, steps: wait } of steps) {
           const org = ORGS[which % orgs]!;
@@ -268,7 +268,7 @@ test('no sequence of brakes keeps a cluster closed for longer than an hour of ea
             if (proposed === 'DONE OK') for (const who of ['ann', 'bob']) chain.vote(org, id, { member: who });
           }
           if (restart) chain.app = chain.restarted();
-          const isClosed = (): boolean => chain.app.brakeOn(leading({ to: 'v1' })) !== null;
+          const isClosed = (): boolean => chain.app.brakeOn(keeping('v1')) !== null;
           for (let i = 0; i < Math.min(wait, OVER); i += 1) {
             closed.push(isClosed());
             chain.advance(STEP_MS).block();
@@ -333,9 +333,9 @@ describe('the times of a brake', () => {
 
   test('it gives no more time to an approval whose deadline has passed', () => {
     const chain = alone(options).ready();
-    const id = applied(chain, leading({ to: 'v1' }));
+    const id = applied(chain, keeping('v1'));
     chain.nowMs = chain.proposal(id).deadlineExecutionMs! - 1;
-    chain.review(leading({ to: 'v1' }));
+    chain.review(keeping('v1'));
     const { deadlineExecutionMs } = chain.proposal(id);
     expect(chain.advance(1).verdict(brake('delta'))).toBe('DONE OK');
     expect(chain.proposal(id).deadlineExecutionMs).toBe(deadlineExecutionMs);

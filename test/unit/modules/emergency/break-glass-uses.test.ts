@@ -6,7 +6,7 @@ import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import type { ProposedChange } from '../../../../src/modules/proposals/types.ts';
 import { emergencyGenesis, HOUR_MS, openBreakGlass } from './acts.ts';
 import { GovernedObject } from '../admission/results/governed-object.ts';
-import { applied, approve, leading } from '../admission/results/results.ts';
+import { applied, approve, leading, keeping } from '../admission/results/results.ts';
 import { alone, hashOf, type ChainOptions, type TestChain } from '../../state-machine/test-chain.ts';
 import { fix, glassOf } from './tickets.ts';
 
@@ -18,7 +18,7 @@ describe('an open break-glass is not used up by', () => {
   test.each<[string, (chain: TestChain) => ProposedChange]>([
     ['a change that no policy matches', () => fix('v1', { namespace: 'dev' })],
     ['an approved change', (chain) => (approve(chain, fix('v1')), fix('v1'))],
-    ['restoring the approved object', (chain) => (applied(chain, fix('v1')), fix('v1', { uid: 'uid-2' }))],
+    ['restoring the approved object', (chain) => (applied(chain, fix('v1')), keeping('v1', { uid: 'uid-2' }))],
   ])('%s', (_what, prepare) => {
     const chain = newChain();
     const change = prepare(chain);

@@ -110,7 +110,7 @@ describe('P1 named approvers', () => {
   ])('after the policy changes to %j, the repetition of an approved result is %s', (approvers, decision) => {
     const genesis = genesisOf({ policies: [{ name: 'production', spec: SPEC }] });
     const { chain, decide, propose, votes } = scene(ONE_OF_EACH, TEAMS, genesis);
-    const created = (uid: string) => leading({ to: 'v1' }, { operation: 'CREATE', uid });
+    const created = (uid: string) => leading({ to: 'v1', base: null }, { operation: 'CREATE', uid });
     votes(propose('alpha/ann', created('a')), 'beta/bob', 'gamma/bob');
     expect(decisionOf(chain, created('a'))).toBe('ADMITTED');
     expect(decide(requiring(chain, { approvers }))).toBe('EXECUTED');

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Hash } from '../../../../src/types/brand.ts';
 import { alone, changeOf, persisted, type ChainOptions } from '../../state-machine/test-chain.ts';
-import { GovernedObject } from '../admission/results/governed-object.ts';
+import { NOON, GovernedObject } from '../admission/results/governed-object.ts';
 import { SPEC } from '../admission/results/results.ts';
 import { emergencyGenesis, HOUR_MS, openBreakGlass } from '../emergency/acts.ts';
 
@@ -51,7 +51,7 @@ describe('an overtaken proposal', () => {
     const web = governed();
     web.voted(V1);
     const waiting = web.request(V2).proposal;
-    web.voted({ ...V1, restartedAt: 'now' });
+    web.voted({ ...V1, restartedAt: NOON });
     web.control({ hash: 'a' });
     web.approve(web.request(V3).proposal);
     web.request(V3, { isStored: false });
@@ -144,7 +144,7 @@ describe('a rejection', () => {
     expect(retry(web)).toBe('GOVERNANCE_REJECTED');
     web.approve(web.propose(V1, V2));
     expect(retry(web)).toBe('OK');
-    web.request(V1);
+    web.request(V1, { user: 'dana' });
     expect([2, 3, 4, 5].map((id) => web.chain.proposal(id).rejections)).toEqual([[1], [1], [1], undefined]);
   });
 

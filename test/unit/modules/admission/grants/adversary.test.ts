@@ -25,7 +25,7 @@ class Adversary {
   constructor(random: Prng, used: Set<string>) {
     this.#random = random;
     this.#used = used;
-    this.#shop = new Shop({ spec: { deadlines: { rollback: random.pick(['10m', '1h', '3h']) } } });
+    this.#shop = new Shop({ appVersion: 9, spec: { deadlines: { rollback: random.pick(['10m', '1h', '3h']) } } });
   }
 
   /** One proposal, and requests that mostly concern it. */
@@ -162,7 +162,7 @@ class Adversary {
   }
 }
 
-test('P1 whatever is admitted is covered by a line that the review printed', () => {
+test('P1 under rules 9, whatever is admitted is covered by a line that the review printed', () => {
   const random = seededRandom();
   const used = new Set<string>();
   // Some seeds need longer to reach every grant, without which the property would prove little.

@@ -16,8 +16,8 @@ describe('P1 the way forward', () => {
     expect(shop.ask(shop.web, V2, CI)).toBe('apply');
   });
 
-  test('repeat keeps what others added, for an hour; keep restores only the approved object, until the next vote', () => {
-    const shop = running();
+  test('under rules 9, repeat keeps what others added, for an hour; keep restores only the approved object, until the next vote', () => {
+    const shop = running({ appVersion: 9 });
     shop.release([[shop.web, V2]]);
     expect(shop.ask(shop.web.put({ ...V1, team: 'a' }), { ...V2, team: 'a' })).toBe('repeat');
     shop.pass(HOUR_MS);
@@ -61,8 +61,8 @@ describe('P1 the way forward', () => {
     expect([shop.ask(hook, null), shop.ask(hook, HOOK)]).toEqual(['rerun', NEEDS_VOTES]);
   });
 
-  test('clear: later, anybody deletes a hook Job, but no other hook, and nobody runs it', () => {
-    const shop = new Shop();
+  test('under rules 9, clear: later, anybody deletes a hook Job, but no other hook, and nobody runs it', () => {
+    const shop = new Shop({ appVersion: 9 });
     shop.release([
       [shop.migration, HOOK],
       [shop.settings, HOOK],
@@ -137,8 +137,8 @@ describe('P1 the way back', () => {
   test.each([
     [true, V1, V2],
     [false, V2, V1],
-  ])('drift correction follows a rollback only if it was stored: %s', (isStored, kept, other) => {
-    const shop = running();
+  ])('under rules 9, drift correction follows a rollback only if it was stored: %s', (isStored, kept, other) => {
+    const shop = running({ appVersion: 9 });
     shop.release([[shop.web, V2]]);
     expect(shop.ask(shop.web, V1, { isStored })).toBe('restore');
     expect(shop.ask(shop.web.put({ image: 'drift' }), V1, EDITOR)).toBe(NEEDS_VOTES);
@@ -179,8 +179,8 @@ describe('P1 the way back', () => {
     expect(shop.ask(shop.firewall, null, EDITOR)).toBe(NEEDS_VOTES);
   });
 
-  test('the sole applier rolls back, but deletes no data', () => {
-    const shop = running();
+  test('under rules 9, the sole applier rolls back, but deletes no data', () => {
+    const shop = running({ appVersion: 9 });
     shop.approve(
       [
         [shop.web, V2],

@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { OrgId } from '../../../../../src/types/brand.ts';
 import { START_MS } from '../../../state-machine/test-chain.ts';
 import { DAY_MS, HOUR_MS, MINUTE_MS, NEEDS_VOTES, RELEASE, running, Shop, V1, V2 } from './shop.ts';
+import { NOON } from '../results/governed-object.ts';
 
 const notBeforeMs = START_MS + 2 * DAY_MS;
 const notAfterMs = notBeforeMs + 4 * HOUR_MS;
@@ -34,8 +35,8 @@ describe('P1 a window', () => {
     expect(shop.propose([[shop.web, V1]], terms)).toContain('GOVERNANCE_WINDOW');
   });
 
-  test('ends the way forward, but neither drift correction nor the rollback', () => {
-    const shop = running();
+  test('under rules 9, ends the way forward, but neither drift correction nor the rollback', () => {
+    const shop = running({ appVersion: 9 });
     shop.release([[shop.web, V2]], { notAfterMs: START_MS + MINUTE_MS });
     shop.pass(5 * MINUTE_MS);
     expect(shop.ask(shop.web.put(V1), V2)).toBe('keep');
@@ -71,8 +72,8 @@ describe('P1 the time for a rollback', () => {
     expect(shop.ask(shop.web, V1)).toBe(outcome);
   });
 
-  test('begins with the last change of a release, and a brake pauses it', () => {
-    const shop = running();
+  test('under rules 9, begins with the last change of a release, and a brake pauses it', () => {
+    const shop = running({ appVersion: 9 });
     shop.approve(
       [
         [shop.web, V2],
@@ -97,7 +98,7 @@ describe('P1 the time for a rollback', () => {
     const shop = running({ spec: { deadlines: { rollback } } });
     shop.release([[shop.web, V2]]);
     shop.pass(minutes * MINUTE_MS);
-    shop.release([[shop.web, { ...V2, restartedAt: 'now' }]]);
-    expect(shop.ask(shop.web, { ...V1, restartedAt: 'now' })).toBe(outcome);
+    shop.release([[shop.web, { ...V2, restartedAt: NOON }]]);
+    expect(shop.ask(shop.web, { ...V1, restartedAt: NOON })).toBe(outcome);
   });
 });

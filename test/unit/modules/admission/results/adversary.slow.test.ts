@@ -265,7 +265,7 @@ class Run {
   }
 }
 
-test.each([7, APP_VERSION_NEWEST])(
+test.each([7, 9, APP_VERSION_NEWEST])(
   'P1 no approval admits more than its review showed, whatever its proposer states, and whenever it is applied: rules %i',
   (appVersion) => {
     const covered: Record<string, number> = {};

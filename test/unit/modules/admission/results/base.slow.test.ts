@@ -15,7 +15,7 @@ import type { OrgId } from '../../../../../src/types/brand.ts';
 import type { ConfigChange } from '../../../../../src/types/config-change.ts';
 import type { Brake } from '../../../../../src/modules/emergency/types.ts';
 import type { ProposalPayload } from '../../../../../src/modules/proposals/types.ts';
-import { GovernedObject, STAMP, type Content } from './governed-object.ts';
+import { GovernedObject, NOON, STAMP, type Content } from './governed-object.ts';
 import { gone, SPEC } from './results.ts';
 import { alone, CLUSTER, genesisOf, notPersisted, sha256, type TestChain } from '../../../state-machine/test-chain.ts';
 import { BRAKES_KEY } from '../../../../../src/modules/emergency/state-keys.ts';
@@ -28,7 +28,7 @@ const EVIL: Content = { image: 'evil', privileged: 'yes' };
 const ALPHA = { org: 'alpha' as OrgId, member: 'ann' };
 const STAMPED = { ...SPEC, exclude: [...SPEC.exclude, { operations: ['UPDATE'], paths: [STAMP] }] };
 
-describe.each([7, APP_VERSION_NEWEST])('under rules %i', (appVersion) => {
+describe.each([7, 9, APP_VERSION_NEWEST])('under rules %i', (appVersion) => {
   /** An object after a vote on each of these. */
   function released(...contents: readonly Content[]): GovernedObject {
     const web = new GovernedObject({ appVersion });
@@ -405,7 +405,7 @@ describe.each([7, APP_VERSION_NEWEST])('under rules %i', (appVersion) => {
     });
 
     test('removing the annotation of a restart needs a vote, unless the pods restart anyway', () => {
-      const web = released(V1, V2, { ...V2, restartedAt: 'noon' });
+      const web = released(V1, V2, { ...V2, restartedAt: NOON });
       expect(web.admits(V2)).toBe(false);
       expect(web.admits(V1)).toBe(true);
     });

@@ -8,6 +8,7 @@ import type { ProposedChange } from '../../../../../src/modules/proposals/types.
 import { SPEC } from './results.ts';
 import {
   alone,
+  changeOf,
   CLUSTER,
   hashOf,
   notPersisted,
@@ -31,6 +32,11 @@ export interface Content {
   readonly restartedAt?: string | undefined;
   readonly status?: string | undefined;
   readonly replicas?: number | undefined;
+  /** The uid of its owner. */
+  readonly owner?: string | undefined;
+  /** The release that Helm's annotation names. */
+  readonly release?: string | undefined;
+  readonly password?: string | undefined;
 }
 
 export interface Kind {
@@ -40,6 +46,7 @@ export interface Kind {
 
 /** It has no status subresource. */
 const CUSTOM: Kind = { group: 'shop.example', resource: 'apps' };
+export const NOON = '2026-01-01T12:00:00Z';
 export const STAMP = '/metadata/annotations/edited-at';
 
 const given = (key: string, values: object): object =>
@@ -52,7 +59,21 @@ function objectOf(
   uid: string,
   version: number,
 ): JsonObject {
-  const { image, team, privileged, hash, hook, stamp, finalizer, restartedAt, status, replicas } = content;
+  const {
+    image,
+    team,
+    privileged,
+    hash,
+    hook,
+    stamp,
+    finalizer,
+    restartedAt,
+    status,
+    replicas,
+    owner,
+    release,
+    password,
+  } = content;
   const annotations = given('annotations', { 'kubectl.kubernetes.io/restartedAt': restartedAt });
   const object = {
     apiVersion,
@@ -60,10 +81,12 @@ function objectOf(
     metadata: {
       ...{ name, namespace: namespace || undefined, uid, resourceVersion: String(version) },
       ...given('labels', { team }),
-      ...given('annotations', { hash, 'helm.sh/hook': hook, 'edited-at': stamp }),
+      ...given('annotations', { hash, 'helm.sh/hook': hook, 'edited-at': stamp, 'meta.helm.sh/release-name': release }),
+      ownerReferences: owner && [{ apiVersion: 'apps/v1', kind: 'StatefulSet', name: 'db', uid: owner }],
       finalizers: finalizer && [finalizer],
     },
     spec: { replicas, template: { metadata: annotations, spec: { image, privileged } } },
+    ...given('data', { password }),
     ...given('status', { phase: status }),
   };
   return JSON.parse(JSON.stringify(object)) as JsonObject;
@@ -181,6 +204,13 @@ export class GovernedObject {
   /** A controller that the policy excludes. */
   control(fields: Partial<Content>): void {
     if (!this.patch(fields, { user: 'admin' })) throw new Error('the policy does not exclude the controller');
+  }
+
+  /** As `kubectl scale`. */
+  scaling(replicas: number, user = 'ann@alpha'): ProposedChange {
+    const { name, namespace, uid } = this;
+    const scale = { ...this.#kind, name, namespace, uid, subresource: 'scale', paths: ['/spec/replicas'] };
+    return changeOf(`scale ${name} to ${replicas}`, { ...scale, scaleTo: replicas, user });
   }
 
   /** A member's proposal with the old object that she states; undefined if the chain refuses it. */

@@ -5,9 +5,10 @@ import { witnessedKey } from '../../../../../src/modules/admission/results/witne
 import { objectHash } from '../../../../../src/modules/proposals/review-hashes.ts';
 import { stateDocument } from '../../../../../src/replica/state-document.ts';
 import type { ChangeAttributes } from '../../../../../src/types/change.ts';
-import { GovernedObject, STAMP, type Content } from './governed-object.ts';
-import { applied, approve, chainOf, decisionOf, leading, SPEC } from './results.ts';
+import { GovernedObject, NOON, STAMP, type Content } from './governed-object.ts';
+import { applied, approve, chainOf, decisionOf, DEPLOYED, leading, SPEC } from './results.ts';
 import { changeOf, notPersisted, sha256 } from '../../../state-machine/test-chain.ts';
+import { SINCE_VERSION } from '../../../../../src/types/rules.ts';
 
 const HOUR_MS = 3_600_000;
 const [V1, V2, V3, EVIL] = ['v1', 'v2', 'v3', 'evil'].map((image): Content => ({ image })) as [
@@ -18,9 +19,17 @@ const [V1, V2, V3, EVIL] = ['v1', 'v2', 'v3', 'evil'].map((image): Content => ({
 ];
 const JOBS = { group: 'batch', resource: 'jobs' };
 
-describe.each([7, APP_VERSION_NEWEST])('under rules %i', (appVersion) => {
+describe.each([7, 9, APP_VERSION_NEWEST])('under rules %i', (appVersion) => {
+  const hasRights = appVersion >= SINCE_VERSION.rights;
+
+  /** Earlier rules also let anybody undo a write around the gate. */
+  function drifted(web: GovernedObject, content: Content | null): GovernedObject {
+    if (hasRights) web.admits(content, { user: 'admin' });
+    return hasRights ? web : web.put(content);
+  }
+
   function released(...contents: readonly Content[]): GovernedObject {
-    const web = new GovernedObject({ appVersion });
+    const web = new GovernedObject({ appVersion, spec: hasRights ? DEPLOYED : SPEC });
     for (const content of contents) web.voted(content);
     return web;
   }
@@ -54,7 +63,7 @@ describe.each([7, APP_VERSION_NEWEST])('under rules %i', (appVersion) => {
       approveSteps(web, [V1, V2], [V2, V3]);
       expect([web.admits(V2), web.admits(V3)]).toEqual([true, true]);
       web.pass(2 * HOUR_MS);
-      web.put(EVIL);
+      drifted(web, EVIL);
       expect([web.admits(V2), web.admits(V3)]).toEqual([false, true]);
     });
 
@@ -63,7 +72,7 @@ describe.each([7, APP_VERSION_NEWEST])('under rules %i', (appVersion) => {
       approveSteps(web, [V1, V2], [V2, V3]);
       expect([web.admits(V2), web.admits(V3, { isStored: false }), web.admits(V3)]).toEqual([true, true, true]);
       web.pass(2 * HOUR_MS);
-      expect(web.put(EVIL).admits(V3)).toBe(true);
+      expect(drifted(web, EVIL).admits(V3)).toBe(true);
     });
 
     test('each counts only for its own old object', () => {
@@ -141,12 +150,12 @@ describe.each([7, APP_VERSION_NEWEST])('under rules %i', (appVersion) => {
 
   describe('a review of the approved object counts although somebody wrote around the gate', () => {
     test.each([
-      ['as a result', V2],
-      ['as a difference', { ...V2, hash: 'a' }],
-    ])('%s', (_how, wanted) => {
+      ['as a result, unless that would undo a repair', V2, !hasRights],
+      ['as a difference', { ...V2, hash: 'a' }, true],
+    ])('%s', (_how, wanted, isAdmitted) => {
       const web = released(V1).put({ ...V1, hash: 'a' });
       web.approve(web.propose(V1, V2));
-      expect(web.admits(wanted)).toBe(true);
+      expect(web.admits(wanted)).toBe(isAdmitted);
     });
   });
 
@@ -168,7 +177,7 @@ describe.each([7, APP_VERSION_NEWEST])('under rules %i', (appVersion) => {
   test('a result that needed a signed author may be restored', () => {
     const web = new GovernedObject({ appVersion, spec: { ...SPEC, require: { approvals: 2, signedAuthor: true } } });
     web.approve(web.propose(null, V1));
-    expect([web.admits(V1), web.put(EVIL).admits(V1)]).toEqual([true, true]);
+    expect([web.admits(V1), drifted(web, EVIL).admits(V1)]).toEqual([true, true]);
   });
 
   test('a new review displaces those of proposals that have ended', () => {
@@ -203,7 +212,7 @@ describe.each([7, APP_VERSION_NEWEST])('under rules %i', (appVersion) => {
     });
 
     test('is possible after a restart', () => {
-      const web = released(V1, V2, { ...V2, restartedAt: 'noon' });
+      const web = released(V1, V2, { ...V2, restartedAt: NOON });
       web.control({ hash: 'a' });
       expect(web.patch(V1)).toBe(true);
     });
@@ -218,18 +227,19 @@ describe.each([7, APP_VERSION_NEWEST])('under rules %i', (appVersion) => {
       expect(mayGoBack(web, { stamp: '3' })).toBe(true);
     });
 
-    test('does not lead to an object that was created without votes', () => {
+    // Today it leads to whatever old object the voters read, if records explain it.
+    test('leads to an object that was created without votes only under rules 10', () => {
       const web = released(V1);
       for (const content of [null, EVIL]) web.admits(content, { user: 'admin' });
-      expect(mayGoBack(web)).toBe(false);
+      expect(mayGoBack(web)).toBe(hasRights);
     });
 
-    test('does not lead to an image without votes because an older write is recorded late', () => {
+    test('leads to an image without votes only under rules 10, also if an older write is recorded late', () => {
       const web = released(V1);
       const late = web.change(V1, { ...V1, hash: 'a' }, 'admin');
       web.control(EVIL);
       web.chain.review(late);
-      expect(mayGoBack(web)).toBe(false);
+      expect(mayGoBack(web)).toBe(hasRights);
     });
 
     const labels = (length: number): string[] => Array.from({ length }, (_, i) => `/metadata/labels/l${i}`).toSorted();
@@ -239,10 +249,10 @@ describe.each([7, APP_VERSION_NEWEST])('under rules %i', (appVersion) => {
       ['65 other fields', labels(65), false],
       ['a field above the image', ['/spec/template'], false],
       ['a field below the image', ['/spec/template/spec/image/tag'], false],
-    ])('is judged by the paths that were written without votes: %s', (_what, paths, isPossible) => {
+    ])('is judged by the paths that were written without votes, before rules 10: %s', (_what, paths, isPossible) => {
       const web = released(V1);
       controlAs(web, { paths });
-      expect(mayGoBack(web)).toBe(isPossible);
+      expect(mayGoBack(web)).toBe(isPossible || hasRights);
     });
   });
 
@@ -253,8 +263,8 @@ describe.each([7, APP_VERSION_NEWEST])('under rules %i', (appVersion) => {
     test('are not used up by updates', () => {
       const job = new GovernedObject({ appVersion, kind: JOBS });
       job.voted(script);
-      for (let i = 0; i < 10; i += 1) expect(job.put(EVIL).admits(script)).toBe(true);
-      expect(job.put(null).admits(script)).toBe(true);
+      for (let i = 0; i < 10; i += 1) expect(drifted(job, EVIL).admits(script)).toBe(true);
+      expect(drifted(job, null).admits(script)).toBe(true);
     });
 
     test('are counted also minutes after the first', () => {
@@ -268,7 +278,7 @@ describe.each([7, APP_VERSION_NEWEST])('under rules %i', (appVersion) => {
   test('an object that runs nothing may be created again at any time', () => {
     const web = released(V1);
     web.pass(2 * HOUR_MS);
-    expect(web.put(null).admits(V1)).toBe(true);
+    expect(drifted(web, null).admits(V1)).toBe(true);
   });
 
   test.each([
@@ -286,8 +296,8 @@ describe.each([7, APP_VERSION_NEWEST])('under rules %i', (appVersion) => {
       web.chain.nowMs = deadlineMs - 5_000;
       web.admits(V2);
       web.report();
-      web.chain.nowMs = deadlineMs + ms;
-      expect(web.put(EVIL).admits(V2)).toBe(isAdmitted);
+      drifted(web, EVIL).chain.nowMs = deadlineMs + ms;
+      expect(web.admits(V2)).toBe(isAdmitted);
     },
   );
 
@@ -299,8 +309,8 @@ describe.each([7, APP_VERSION_NEWEST])('under rules %i', (appVersion) => {
     const usedMs = web.chain.proposal(web.approve(web.propose(V1, V2))).deadlineExecutionMs! - 1_000;
     web.chain.nowMs = usedMs;
     web.admits(V2);
-    web.chain.nowMs = usedMs + ms;
-    web.put(EVIL).admits(V2, { isStored: false });
+    drifted(web, EVIL).chain.nowMs = usedMs + ms;
+    web.admits(V2, { isStored: false });
     web.report();
     expect(web.admits(V2)).toBe(isValid);
   });
@@ -310,7 +320,7 @@ describe.each([7, APP_VERSION_NEWEST])('under rules %i', (appVersion) => {
     const id = web.approve(web.propose(EVIL, V1));
     for (const isStored of [false, true]) web.admits(V1, { isStored });
     web.pass(180_000);
-    expect(web.put(EVIL).request(V1).proposal).toBe(id);
+    expect(drifted(web, EVIL).request(V1).proposal).toBe(id);
   });
 
   test('a repeated request renews its reservation, so that observers report the one that is stored', () => {

@@ -130,8 +130,8 @@ describe.each(RESULT_RULES)('under rules %i, a restart', (appVersion) => {
   });
 });
 
-test('a restart leaves the release before it to go back to', () => {
-  const chain = chainOf();
+test('under rules 9, a restart leaves the release before it to go back to', () => {
+  const chain = chainOf([SPEC], 9);
   for (const to of ['v1', 'v2']) applied(chain, leading({ to }));
   applied(chain, leading({ to: 'v2', by: 'restart', restart: true }));
   expect(decisionOf(chain, leading({ to: 'v1', by: 'rollout undo' }))).toBe('ADMITTED');

@@ -2,7 +2,7 @@ import { expect } from 'vitest';
 import { SINCE_VERSION } from '../../../../../src/types/rules.ts';
 import { APP_VERSION_NEWEST } from '../../../../../src/ledger/app-version.ts';
 import { changeDigests } from '../../../../../src/codec/change-digest.ts';
-import type { ChangeAttributes, ResultMarks } from '../../../../../src/types/change.ts';
+import type { ChangeAttributes, ResultMarks, Transition } from '../../../../../src/types/change.ts';
 import type { ProposedChange } from '../../../../../src/modules/proposals/types.ts';
 import { changeOf, hashOf, sha256, TestChain } from '../../../state-machine/test-chain.ts';
 
@@ -15,10 +15,19 @@ export const SPEC = {
   binding: 'result',
 };
 
-/** The first rules with results admit later requests by code of their own (`earlier-rules.ts`), and the newest by grants. */
-export const RESULT_RULES = [SINCE_VERSION.results, APP_VERSION_NEWEST];
+/** The same, with a deployer: the user who sends a request unless a test names another one. */
+export const DEPLOYED = {
+  ...SPEC,
+  exclude: [
+    ...SPEC.exclude,
+    { users: ['ann@alpha'], resources: [{ group: '', resource: 'secrets' }], secretTypes: ['helm.sh/release.v1'] },
+  ],
+};
 
-interface Leads extends ResultMarks {
+/** The rules that admit later requests without their old object, by the two generations of code in `admission/legacy`. */
+export const RESULT_RULES = [SINCE_VERSION.results, SINCE_VERSION.grants];
+
+interface Leads extends ResultMarks, Transition {
   /** The object without its replicas. */
   readonly to: string;
   /** What the request itself holds: two tools ask for one object in two ways. */
@@ -38,6 +47,10 @@ export function leading(
   };
   return { ...change, commitment, digest: changeDigests(sha256, change.attributes, commitment) };
 }
+/** A request that leaves the object as it is, as a tool does that writes its own marks. */
+export const keeping = (to: string, attributes: Partial<ChangeAttributes> = {}): ProposedChange =>
+  leading({ to, base: hashOf(`result ${to}`) }, attributes);
+
 export const gone = (uid: string, more: Partial<ChangeAttributes> = {}): ProposedChange =>
   leading({ to: 'nothing' }, { operation: 'DELETE', uid, ...more });
 
