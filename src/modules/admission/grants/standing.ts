@@ -13,6 +13,7 @@ import {
   changesPath,
   holdsFor,
   isMet,
+  isRun,
   isSecret,
   keepsContent,
   keepsReplicas,
@@ -133,6 +134,8 @@ function isSafe(request: Request, state: ObjectState, name: ChangeGrant): boolea
   const { delta } = request.change.commitment;
   const { step } = state.results.approved[0] ?? {};
   const { right, result } = GRANTS[name];
+  // Creating a Job or a Pod runs it. Only a hook is meant to run again.
+  if (isRun(request.change) && !request.change.commitment.passing) return false;
   if (changesOwners(request.change.attributes) || !hasExplainedReplicas(state, request.change)) return false;
   // The exact reverse changes only what voters read, whatever else has happened to the object.
   if (result === 'hook' || (name === 'restore' && (delta === undefined || delta === step?.undo))) return true;
