@@ -39,6 +39,7 @@ export function firstUseEntry(
   if (onlyRestarts(change)) return undefined;
   const { base, replicas } = commitment;
   const result = reviewedResult(state, change, at, voted);
+  const reviewed = voted.as.commitment.replicas;
   const back = granted?.names.some(goesBack) ? wayBack(x, state, change, voted, result) : undefined;
   const first = { admissions: 1, lastMs: at.atMs, deadlineMs: voted.proposal.deadlineExecutionMs ?? at.atMs };
   return {
@@ -48,6 +49,7 @@ export function firstUseEntry(
     resourceVersion,
     ...back?.entry,
     ...(replicas?.asked !== replicas?.was && { setsReplicas: true }),
+    ...(reviewed?.asked === reviewed?.was && { inheritsReplicas: true }),
     ...(granted && { granted: { ...granted, ...back?.granted } }),
     first: withSender({ ...first, ...(base && { from: base }) }, at, controllerOf(x.docs, x.chain.sha256, attributes)),
   };
@@ -86,8 +88,7 @@ function reviewedResult(
     proposal: proposal.id,
     requirements: [...own, ...others.filter(({ policy }) => own.every((one) => one.policy !== policy))],
     object,
-    // Nobody voted on replicas that an autoscaler set.
-    replicas: asked === was ? (approved?.replicas ?? shown ?? null) : asked,
+    replicas: asked === was ? (shown ?? null) : asked,
     ...(isRemoved ? { removed: true } : reviewed.commitment.passing && { passing: true }),
     ...ignoredMetadata(change),
     ...(base === null && review === undefined && { created: at.leaf }),

@@ -27,6 +27,8 @@ export interface Acceptance {
   /** The rollback of this deletion creates the state that was accepted before, which a tool's manifest has. */
   readonly recreatesAccepted?: true;
   readonly setsReplicas?: true;
+  /** Its review left the replicas alone. Nobody voted on a number that an autoscaler set, so the approved one stays. */
+  readonly inheritsReplicas?: true;
   readonly resourceVersion: string;
   readonly first: FirstUse;
 }
@@ -102,11 +104,17 @@ const withReplicas = (state: ValidResults, replicas: number | null): ValidResult
 function afterAcceptance(state: ValidResults, entry: EntryThat<'accept'>): ValidResults {
   const { leaf, result, setsReplicas, resourceVersion, first, granted } = entry;
   const suspended = first.isDoubted && { afterMs: first.deadlineMs, untilMs: first.lastMs + REPORTED_MS };
-  const previous = previousOf(storedResult(state), entry);
+  const accepted = storedResult(state);
+  const previous = previousOf(accepted, entry);
+  // Read here, and not at the admission: the approval before may turn out never to have been stored.
+  const inherited = entry.inheritsReplicas && accepted?.adopted === undefined ? accepted?.replicas : undefined;
   const senders = first.senders?.map(({ user }) => user) ?? [];
   const earlier = state.controllers?.filter((user) => !senders.includes(user)) ?? [];
   return {
-    approved: [{ ...result, ...(suspended && { suspended }) }, ...(previous ? [previous] : [])],
+    approved: [
+      { ...result, replicas: inherited ?? result.replicas, ...(suspended && { suspended }) },
+      ...(previous ? [previous] : []),
+    ],
     untilMs: 0,
     // Other proposals stay valid if the content is still what their voters saw.
     ...(first.from === result.object ? { voted: state.voted, by: state.by } : { voted: leaf, by: result.proposal }),
