@@ -37,6 +37,11 @@ export function userBindingKey(sha256: Sha256, cluster: string, user: string): S
   return stateKey(sha256, 'binding', cluster, user);
 }
 
+/** The deleted mapping of a member's user. A removal deletes it with the member, whose rights from approvals must still end. From app version 10 on. */
+export function formerUserBindingKey(sha256: Sha256, cluster: string, user: string): StateKey<UserBinding> {
+  return stateKey(sha256, 'former-binding', cluster, user);
+}
+
 export interface Meta {
   readonly height: number;
   readonly timeMs: number;

@@ -5,11 +5,12 @@ import { checkReplaces, versionAt, invalidConfig } from '../../execution/config-
 import { ChainError } from '../../errors/chain-error.ts';
 import { operatorProblem } from '../../governance/operators.ts';
 import { addToList, listOf, removeFromList } from '../../execution/lists.ts';
-import { KEY, clusterKey, userBindingKey, userBindingsKey } from '../../execution/state-keys.ts';
+import { KEY, clusterKey, formerUserBindingKey, userBindingKey, userBindingsKey } from '../../execution/state-keys.ts';
 import { CLUSTERS_MAX, BINDINGS_MAX } from '../../schema/limits.ts';
 import { keepFirstScope } from '../findings/scope-periods.ts';
 import { keepFormerOperators } from './former-operators.ts';
 import type { ClusterRecord } from '../../types/chain.ts';
+import { SINCE_VERSION } from '../../types/rules.ts';
 
 export function putCluster(x: Execution, { cluster, replaces }: ConfigChanges['cluster-put']): void {
   const before = clusterRecord(x.docs, cluster.name);
@@ -82,7 +83,10 @@ export function deleteUserBinding(
   { type, cluster, user, replaces }: ConfigChanges['binding-delete'],
 ): void {
   const key = userBindingKey(x.chain.sha256, cluster, user);
-  checkReplaces(type, user, versionAt(x, x.docs.get(key)), replaces);
+  const before = x.docs.get(key);
+  checkReplaces(type, user, versionAt(x, before), replaces);
+  if (x.appVersion >= SINCE_VERSION.rights && before?.member)
+    x.docs.put(formerUserBindingKey(x.chain.sha256, cluster, user), before);
   x.docs.delete(key);
   removeFromList(x, userBindingsKey(cluster), user);
 }

@@ -1,13 +1,13 @@
 import { organisation } from '../../../execution/active-config.ts';
 import type { ReadDocuments } from '../../../execution/documents.ts';
-import { userBindingKey } from '../../../execution/state-keys.ts';
+import { formerUserBindingKey, userBindingKey } from '../../../execution/state-keys.ts';
 import { ACCOUNT_PREFIX } from '../../../governance/accounts.ts';
 import type { Person } from '../../../governance/author.ts';
 import { isAbout } from '../../../governance/match.ts';
 import type { Policy } from '../../../governance/policy.ts';
 import { HELM_RELEASE } from '../../../governance/rights.ts';
 import type { Sha256 } from '../../../ports/crypto.ts';
-import type { Member } from '../../../types/chain.ts';
+import type { Member, UserBinding } from '../../../types/chain.ts';
 import type { ChangeAttributes, ObjectPlace } from '../../../types/change.ts';
 import type { GrantList } from '../../../types/grant.ts';
 import type { Proposal } from '../../proposals/types.ts';
@@ -24,10 +24,8 @@ export type Deploying = Pick<GrantList, 'deployer' | 'helm'> & Pick<Proposal, 'd
 export const isUser = (name: string, { user, credential }: ChangeAttributes): boolean =>
   user === name && (credential === 'token' || !user.startsWith(ACCOUNT_PREFIX));
 
-function boundMember(docs: ReadDocuments, sha256: Sha256, cluster: string, user: string): Person | undefined {
-  const binding = docs.get(userBindingKey(sha256, cluster, user));
-  return binding === undefined || binding.member === null ? undefined : { org: binding.org, member: binding.member };
-}
+const personOf = (binding: UserBinding | undefined): Person | undefined =>
+  binding?.member ? { org: binding.org, member: binding.member } : undefined;
 
 const memberNow = (docs: ReadDocuments, { org, member }: Person): Member | undefined =>
   organisation(docs, org)?.members.find(({ name }) => name === member);
@@ -42,12 +40,15 @@ export function deployerMemberOf(
   { cluster, requester: { org, member } }: Pick<Proposal, 'cluster' | 'requester'>,
   { deployer, applier }: GrantList,
 ): Person | undefined {
-  if (docs.get(userBindingKey(sha256, cluster, deployer))) return boundMember(docs, sha256, cluster, deployer);
+  const binding = docs.get(userBindingKey(sha256, cluster, deployer));
+  if (binding !== undefined) return personOf(binding);
   return applier === undefined && org !== null && member !== null ? { org, member } : undefined;
 }
 
 export function hasLeft(docs: ReadDocuments, sha256: Sha256, cluster: string, { user, member }: Holder): boolean {
-  const person = member ?? boundMember(docs, sha256, cluster, user);
+  const binding =
+    docs.get(userBindingKey(sha256, cluster, user)) ?? docs.get(formerUserBindingKey(sha256, cluster, user));
+  const person = member ?? personOf(binding);
   return person !== undefined && memberNow(docs, person) === undefined;
 }
 
@@ -57,7 +58,7 @@ export const isHolder = ({ docs, sha256, change: { attributes } }: Asked, holder
 /** The user of a request, if applying makes it a deployer: a ServiceAccount with its own token. No person becomes one by being the first. */
 export function controllerOf(docs: ReadDocuments, sha256: Sha256, request: ChangeAttributes): string | undefined {
   if (request.credential !== 'token') return undefined;
-  const person = boundMember(docs, sha256, request.cluster, request.user);
+  const person = personOf(docs.get(userBindingKey(sha256, request.cluster, request.user)));
   const isPerson = person !== undefined && (memberNow(docs, person)?.roles.includes('member') ?? true);
   return isPerson ? undefined : request.user;
 }

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { upgradeMark } from '../../../../../src/ledger/app-version.ts';
 import type { ChangeAttributes } from '../../../../../src/types/change.ts';
-import { ORGS, sha256 } from '../../../state-machine/test-chain.ts';
+import { CLUSTER, ORGS, sha256 } from '../../../state-machine/test-chain.ts';
 import { decideByAll, removal } from '../../committee/member-keys.ts';
 import { openBreakGlass } from '../../emergency/acts.ts';
 import { ratify } from '../../findings/findings.ts';
@@ -10,6 +10,7 @@ import { GovernedObject, NOON, type Content, type How } from '../results/governe
 import { DEPLOYED } from '../results/results.ts';
 import { spooled, written } from '../spools.ts';
 import { ARGO, closeBreakGlass, company, HOTFIX, ratifyBreakGlass, reportBypass, V3 } from './company.ts';
+import { versionHash } from '../../../../../src/ledger/version-hash.ts';
 
 /** An exempt controller changes the image, and this user writes the content. */
 function heal(shop: Shop, content: Content, how?: How): string {
@@ -240,6 +241,21 @@ describe('P9 after the upgrade to rules 10', () => {
     expect([shop.ask(shop.web, V1, CI), shop.ask(shop.web, V2, CI)]).toEqual(['restore', 'reapply']);
     shop.pass(HOUR_MS / 2);
     expect(shop.ask(shop.web, V1, CI)).toBe(NEEDS_VOTES);
+  });
+
+  test("a member keeps the right to Helm's Secrets until a vote removes him and his user mapping", () => {
+    const leaver = { user: 'ann@delta' };
+    const shop = upgraded((earlier) => void earlier.release([[earlier.web, V2]], { ...HELM, applier: leaver.user }));
+    const binding = { cluster: CLUSTER, ...leaver, org: 'delta', member: 'ann' };
+    const unmap = {
+      type: 'binding-delete',
+      cluster: CLUSTER,
+      ...leaver,
+      replaces: versionHash(sha256, binding),
+    } as const;
+    expect(shop.store(leaver)).toBe('helm-storage');
+    expect(decideByAll(shop.chain, [removal(shop.chain, 'delta', 'ann'), unmap], ORGS.slice(0, 3))).toBe('EXECUTED');
+    expect(shop.store(leaver)).toBe(NEEDS_VOTES);
   });
 
   test('an approval that was not used yet gives the three rights', () => {
