@@ -263,7 +263,7 @@ function proposalStatus(
   )
     return pending('GOVERNANCE_OTHER_APPLIER');
   // Otherwise somebody who repeats a request that never succeeds would keep its approval forever.
-  const isInTime = timeMs <= (proposal.deadlineExecutionMs ?? 0);
+  const isInTime = timeMs <= (proposal.deadlineExecutionMs ?? 0) && proposal.stop === undefined;
   if (isInTime && (use === undefined || servesAgain(use, attributes, timeMs)))
     return { kind: 'usable', binding, proposal, index, reuse: use !== undefined, as: { commitment } };
   return pending('GOVERNANCE_APPROVAL_IN_USE');

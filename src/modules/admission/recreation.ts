@@ -41,7 +41,7 @@ export function noteRecreationStep(x: Execution, attributes: ChangeAttributes, u
 }
 
 /**
- * The unused approval for this CREATE in the proposal that deleted the object. It outlasts the deadline of the proposal, and an edit of a policy that
+ * The unused approval for this CREATE in the proposal that deleted the object. It outlasts the deadline of the proposal, a stop, and an edit of a policy that
  * requires no more: its voters approved a replacement, not a deletion.
  */
 export function secondStepOf(
@@ -72,5 +72,5 @@ const mayRecreate = (grants: GrantList, index: number, request: ChangeAttributes
   groupOf(grants, index)?.names.includes('recreate') === true && isApplier(grants, request);
 
 /** Whether the unused approvals of a proposal have ended for a reason that spares the second step of a recreation. */
-export const keepsSecondSteps = ({ unused, endCode }: Proposal): boolean =>
-  unused === 'LAPSED' || (unused === 'REVOKED' && endCode === 'GOVERNANCE_POLICY_CHANGED');
+export const keepsSecondSteps = ({ unused, endCode, stop }: Proposal): boolean =>
+  unused === 'LAPSED' || (unused === 'REVOKED' && (endCode === 'GOVERNANCE_POLICY_CHANGED' || endCode === stop?.code));

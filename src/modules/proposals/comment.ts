@@ -4,14 +4,13 @@ import { ChainError } from '../../errors/chain-error.ts';
 import { isSamePerson } from '../../governance/author.ts';
 import { checkRole } from '../../execution/active-config.ts';
 import { done, type Execution, type Outcome } from '../../execution/execution.ts';
+import { excerptOf } from './excerpt.ts';
 import { proposalById, saveProposal } from './proposals.ts';
 import { commentKey, COMMENTS_KEY } from './state-keys.ts';
 
 /** On one proposal. Each organisation has its own share, so none can silence another, and no single member its colleagues. */
 const COMMENTS_PER_MEMBER_MAX = 20;
 const COMMENTS_PER_ORG_MAX = 50;
-/** Characters of a comment that the state has. */
-const EXCERPT_MAX = 200;
 
 /**
  * Possible as long as the proposal is in the state, so that an author can answer a rejection. The proposal lists its comments, which proves to a reader
@@ -30,10 +29,8 @@ export function executeComment(x: Execution, payload: CommentPayload, leaf: Leaf
     throw tooMany(`${org}/${member}`, COMMENTS_PER_MEMBER_MAX);
   if (ofOrg.length >= COMMENTS_PER_ORG_MAX) throw tooMany(org, COMMENTS_PER_ORG_MAX);
   const id = 1 + (x.docs.get(COMMENTS_KEY)?.last ?? 0);
-  const characters = Array.from(text);
-  const excerpt = characters.length > EXCERPT_MAX ? `${characters.slice(0, EXCERPT_MAX - 3).join('')}...` : text;
   x.docs.put(COMMENTS_KEY, { last: id });
-  x.docs.put(commentKey(id), { proposal: proposal.id, org, member, excerpt });
+  x.docs.put(commentKey(id), { proposal: proposal.id, org, member, excerpt: excerptOf(text) });
   saveProposal(x, proposal, { ...proposal, comments: [...comments, { id, org, member, atMs: x.timeMs, leaf }] });
   return done(proposal.id);
 }

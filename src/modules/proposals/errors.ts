@@ -62,7 +62,7 @@ export const proposalsErrors = {
   GOVERNANCE_WITHDRAWAL_NOT_POSSIBLE: entry<{ proposal: number; reason: string }>(
     403,
     (p) => `cannot withdraw proposal ${p.proposal}: ${p.reason}`,
-    'Only its author can withdraw a proposal: while it is open, or from rules 9 on while its approval is unused.',
+    'Only its author can withdraw a proposal: while it is open, from rules 9 on while its approval is unused, and from rules 10 on afterwards too.',
   ),
   GOVERNANCE_POLICY_NOT_IN_FORCE: entry<{ digest: string }>(
     409,
@@ -128,8 +128,8 @@ export const proposalsErrors = {
   ),
   GOVERNANCE_BALLOT_IN_USE: entry<{ proposal: number }>(
     409,
-    (p) => `an approval of proposal ${p.proposal} is in use, so its votes can no longer change`,
-    READ_PROPOSAL,
+    (p) => `an approval of proposal ${p.proposal} is in use or has ended, so this ballot comes too late`,
+    'From rules 10 on, a rejection can still stop an approval in use. Under earlier rules: kubectl chain brake.',
   ),
   GOVERNANCE_APPROVAL_IMPOSSIBLE: entry<{ proposal: number }>(
     409,

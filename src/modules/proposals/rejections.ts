@@ -3,6 +3,7 @@ import type { ReadDocuments } from '../../execution/documents.ts';
 import { addDue } from '../../execution/due.ts';
 import type { Execution } from '../../execution/execution.ts';
 import { KEY } from '../../execution/state-keys.ts';
+import { currentVotes } from '../../governance/later-votes.ts';
 import type { Hash, StateKey } from '../../types/brand.ts';
 import type { ChainParams } from '../../types/chain.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
@@ -20,8 +21,8 @@ const LINKED_MAX = 8;
 const rejectedIn = (docs: ReadDocuments, key: StateKey<RejectedDocument>): number | undefined =>
   docs.get(key)?.proposal;
 
-export const hasObjection = ({ votes }: Proposal): boolean =>
-  votes.some(({ choice, frozen }) => choice === 'reject' && frozen !== true);
+export const hasObjection = (proposal: Proposal): boolean =>
+  currentVotes(proposal).some(({ choice, frozen }) => choice === 'reject' && frozen !== true);
 
 /** The rejected proposal because of which no refusal may open another one for this scoped digest. */
 export function standingRejection(docs: ReadDocuments, digest: Hash, timeMs: number): Proposal | undefined {
@@ -30,7 +31,7 @@ export function standingRejection(docs: ReadDocuments, digest: Hash, timeMs: num
   return timeMs < (proposal?.rejectedUntilMs ?? 0) ? proposal : undefined;
 }
 
-/** Call this when the count has rejected a proposal. Abstentions alone are no rejection that stands. */
+/** Call this when the count has rejected or stopped a proposal. Abstentions alone are no rejection that stands. */
 export function recordRejection(x: Execution, rejected: Proposal): void {
   if (x.appVersion < SINCE_VERSION.deadProposals || rejected.kind !== 'change' || !hasObjection(rejected)) return;
   const { proposalRetentionMs } = x.docs.get(KEY.params) as ChainParams;
@@ -38,8 +39,8 @@ export function recordRejection(x: Execution, rejected: Proposal): void {
   saveProposal(x, rejected, { ...rejected, rejectedUntilMs });
   // Nodes refuse from the last block: without a new one, they would refuse for longer.
   addDue(x, { dueMs: rejectedUntilMs, id: dueId(rejected.id, 'rejection') });
-  // The other parts of a release point to this one, which has the ballots and their reasons.
-  for (const part of [rejected, ...othersOfRelease(x.docs, rejected)])
+  // The other parts of a release point to this one, which has the ballots and their reasons. A stop is for one cluster.
+  for (const part of [rejected, ...(rejected.stop === undefined ? othersOfRelease(x.docs, rejected) : [])])
     for (const key of keysOf(x, part)) x.docs.put(key, { proposal: rejected.id });
 }
 
@@ -60,7 +61,7 @@ export function overruleRejections(x: Execution, approved: Proposal): void {
 
 /** Call this before a proposal leaves the state. */
 export function dropRejection(x: Execution, proposal: Proposal): void {
-  if (x.appVersion < SINCE_VERSION.deadProposals || proposal.state !== 'REJECTED') return;
+  if (x.appVersion < SINCE_VERSION.deadProposals || (proposal.state !== 'REJECTED' && !proposal.stop)) return;
   drop(x, proposal, (id) => (proposal.release?.proposals ?? [proposal.id]).includes(id));
 }
 

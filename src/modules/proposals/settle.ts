@@ -2,7 +2,7 @@ import type { OrgId } from '../../types/brand.ts';
 import type { Proposal } from './types.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { isChainError } from '../../errors/chain-error.ts';
-import type { Person } from '../../governance/author.ts';
+import { isSamePerson, type Person } from '../../governance/author.ts';
 import { formerSigners, frozenVoters } from '../../governance/electors.ts';
 import { awaitsObjections, OBJECTION_PERIOD_MS } from '../../governance/members/frozen-voters.ts';
 import { countRequirement, tally, type Verdict } from '../../governance/tally.ts';
@@ -25,13 +25,16 @@ import {
   liveProposalIds,
   othersOfRelease,
   proposalById,
+  readProposal,
   saveProposal,
   withUnused,
 } from './proposals.ts';
 import { closeExempted, reconcileProposals } from './reconcile.ts';
 import { replaceEarlier, replaceEarlierHelmRelease } from './release.ts';
-import { revoke } from './revoke.ts';
-import { updateSignatures } from './signatures.ts';
+import { asCountedNow, signersOf, updateSignatures } from './signatures.ts';
+import { canBeStopped, endApproval } from './stop.ts';
+import { endedProposalIds } from './ended.ts';
+import { rolloutOf } from '../admission/grants/rollout.ts';
 import { isHandoverPending } from '../committee/validator-sets.ts';
 import { hasObjection, overruleRejections, recordRejection } from './rejections.ts';
 import { revokeAccesses } from '../access/access.ts';
@@ -166,10 +169,20 @@ export function recount(x: Execution, gone: readonly Person[], freezer?: Person)
     if (proposal.state === 'APPROVED') revokeIfLost(x, proposal);
     else settle(x, proposal);
   }
+  if (x.appVersion >= SINCE_VERSION.rights && gone.length > 0) recountRollouts(x, gone);
   if (freezer === undefined) return;
   for (const id of liveProposalIds(x.docs)) {
     const proposal = proposalById(x, id);
     if (lacksObjectionPeriod(x, proposal)) beginObjectionPeriod(x, proposal);
+  }
+}
+
+/** Retries and tests outlast a proposal. Its ballots stay unmarked, so that the evidence of its uses does not change. */
+function recountRollouts(x: Execution, gone: readonly Person[]): void {
+  for (const id of endedProposalIds(x)) {
+    const proposal = rolloutOf(x.docs, id) && readProposal(x.docs, id);
+    if (proposal === undefined || !canBeStopped(x, proposal)) continue;
+    if (signersOf(proposal).some((signer) => gone.some((one) => isSamePerson(one, signer)))) stopIfLost(x, proposal, gone);
   }
 }
 
@@ -184,7 +197,14 @@ export function recountAfterUpgrade(x: Execution): void {
  * is used.
  */
 export function revokeIfLost(x: Execution, proposal: Proposal): Proposal {
+  if (canBeStopped(x, proposal)) return stopIfLost(x, proposal, []);
   if (verdictOn(x, proposal).kind === 'approved') return proposal;
   if (proposal.kind === 'configuration') return closeProposal(x, proposal, 'FAILED', 'GOVERNANCE_APPROVAL_IMPOSSIBLE');
-  return revoke(x, proposal, 'GOVERNANCE_APPROVAL_IMPOSSIBLE');
+  return endApproval(x, proposal, { code: 'GOVERNANCE_APPROVAL_IMPOSSIBLE' });
+}
+
+/** The same for an approval that has begun, without the signatures of `gone`. `by` has just voted. */
+export function stopIfLost(x: Execution, proposal: Proposal, gone: readonly Person[], by?: string): Proposal {
+  if (verdictOn(x, asCountedNow(x, proposal, gone)).kind === 'approved') return proposal;
+  return endApproval(x, proposal, { code: 'GOVERNANCE_APPROVAL_IMPOSSIBLE', ...(by !== undefined && { by }) });
 }

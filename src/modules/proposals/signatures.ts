@@ -2,7 +2,8 @@ import type { Claim, Proposal, Vote } from './types.ts';
 import { canonicalText } from '../../codec/index.ts';
 import { isSamePerson, type Person, countsOnlySignatures } from '../../governance/author.ts';
 import { ignoresFreezesOf, thresholdsFor } from '../../governance/members/recusal.ts';
-import { organisations } from '../../execution/active-config.ts';
+import { currentVotes } from '../../governance/later-votes.ts';
+import { organisation, organisations } from '../../execution/active-config.ts';
 import type { Execution } from '../../execution/execution.ts';
 import { liveProposalIds, proposalById, saveProposal } from './proposals.ts';
 import { withCurrentRoster } from './roster.ts';
@@ -26,21 +27,37 @@ export function updateSignatures(x: Execution, gone: readonly Person[], freezer?
   });
 }
 
+export const signersOf = (proposal: Proposal): readonly Person[] => [...currentVotes(proposal), ...proposal.claims];
+
+/** An approval that has begun, with its later ballots and today's members: nothing updates it once it has ended. */
+export function asCountedNow(x: Execution, proposal: Proposal, gone: readonly Person[]): Proposal {
+  const hasLost = ({ org, member, nonVoting }: Person & Pick<Claim, 'nonVoting'>): boolean => {
+    const now = organisation(x.docs, org)?.members.find(({ name }) => name === member);
+    if (now === undefined || now.frozen === true) return true;
+    return !now.roles.includes('member') && !(nonVoting === true && now.roles.includes('proposer'));
+  };
+  const lost = [...gone, ...signersOf(proposal).filter(hasLost)];
+  const left = withoutSignatures({ ...proposal, votes: currentVotes(proposal) }, lost);
+  const thresholds = proposal.thresholds && thresholdsFor(organisations(x.docs), proposal);
+  return withCurrentRoster(x.docs, { ...left, ...(thresholds && { thresholds }) });
+}
+
 const electorateText = ({ thresholds, roster }: Proposal): string =>
   canonicalText([thresholds ?? null, roster ?? null]);
 
 /** The same object if none of them has signed anything. */
 function withoutSignatures(proposal: Proposal, gone: readonly Person[]): Proposal {
-  const { votes, claims, withdrawnClaims } = proposal;
+  const { votes, laterVotes, claims, withdrawnClaims } = proposal;
   const isGone = (mark: Vote | Claim): boolean =>
     mark.frozen !== true && gone.some((person) => isSamePerson(person, mark));
-  if (![...votes, ...claims, ...withdrawnClaims].some(isGone)) return proposal;
+  if (![...votes, ...(laterVotes ?? []), ...claims, ...withdrawnClaims].some(isGone)) return proposal;
   const marked = <T extends Vote | Claim>(mark: T): T => (isGone(mark) ? { ...mark, frozen: true } : mark);
   // A thief must not exclude the organisation from a vote that goes on, or use up the numbers of the owner.
   const isClaimable = proposal.kind === 'change' && proposal.origin === 'refusal' && proposal.state === 'OPEN';
   return {
     ...proposal,
     votes: votes.map(marked),
+    ...(laterVotes && { laterVotes: laterVotes.map(marked) }),
     claims: isClaimable ? claims.filter((claim) => !isGone(claim)) : claims.map(marked),
     withdrawnClaims: withdrawnClaims.filter((claim) => !isGone(claim)),
   };

@@ -12,6 +12,9 @@ export const RELEASES_KEY = 'releases' as StateKey<readonly Released[]>;
 /** `{last}`: the id of the newest comment. */
 export const COMMENTS_KEY = 'comments' as StateKey<{ readonly last: number }>;
 
+/** For notifications: how many approvals members have stopped, and the last of them, newest first. */
+export const STOPS_KEY = 'stops' as StateKey<{ readonly last: number; readonly proposals: readonly number[] }>;
+
 export const commentKey = (id: number) => `comment/${id}` as StateKey<CommentExcerpt>;
 export const proposalKey = (id: number) => `proposal/${id}` as StateKey<Proposal>;
 /** An entry of the queue `ENDED_KEY`. */

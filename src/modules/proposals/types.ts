@@ -290,12 +290,26 @@ export interface Proposal {
   readonly deadlineExecutionMs: number | null;
   readonly termsHash: Hash;
   readonly votes: readonly Vote[];
+  /**
+   * Rejections and abstentions after the first use, with excerpts of their reasons. They leave `votes` as it is,
+   * because that is the evidence of each use. From app version 10 on, as is `stop`.
+   */
+  readonly laterVotes?: readonly Vote[];
+  readonly stop?: Stop;
   /** Oldest first; absent if there is none. From app version 7 on. */
   readonly comments?: readonly CommentEntry[];
   /** Why it ended, as a code of the registry; empty while it is open. */
   readonly endCode: string;
   /** Only for a move to another engine that failed, because these validators were not ready. */
   readonly notReady?: readonly OrgId[];
+}
+
+/** The end of an approval that had begun. */
+export interface Stop {
+  readonly atMs: number;
+  readonly code: 'GOVERNANCE_APPROVAL_IMPOSSIBLE' | 'GOVERNANCE_WITHDRAWN';
+  /** `ORG/MEMBER` of the deciding ballot or the withdrawal. Absent if earlier signatures no longer sufficed. */
+  readonly by?: string;
 }
 
 /** One release for several clusters. */

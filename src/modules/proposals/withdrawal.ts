@@ -9,11 +9,11 @@ import { checkRole } from '../../execution/active-config.ts';
 import { done, type Execution, type Outcome } from '../../execution/execution.ts';
 import { keepsKey } from '../committee/member-keys.ts';
 import { closeProposal, proposalById, readProposal } from './proposals.ts';
-import { revoke } from './revoke.ts';
+import { canBeStopped, endApproval } from './stop.ts';
 import { removesFromTeam } from '../committee/teams.ts';
 
 /**
- * The proposer withdraws an open proposal, or gives up an unused approval. One that a refusal opened cannot be withdrawn, but a claim on it can. A member
+ * The proposer withdraws an open proposal, or gives up its approval. One that a refusal opened cannot be withdrawn, but a claim on it can. A member
  * whose key would be replaced as lost can end the proposal too.
  */
 export function executeWithdrawal(x: Execution, { org, member, proposal: id }: WithdrawalPayload): Outcome {
@@ -27,10 +27,11 @@ export function executeWithdrawal(x: Execution, { org, member, proposal: id }: W
   const proposal = proposalById(x, id);
   const refuse = (reason: string): ChainError =>
     new ChainError('GOVERNANCE_WITHDRAWAL_NOT_POSSIBLE', { proposal: id, reason });
-  if (proposal.origin !== 'propose') throw refuse('a refusal opened it; withdraw your claim instead');
+  if (proposal.origin !== 'propose')
+    throw refuse(`a refusal opened it; ${proposal.state === 'APPROVED' ? 'its voters can reject it' : 'withdraw your claim instead'}`);
   if (proposal.requester.org !== org || proposal.requester.member !== member) throw refuse('somebody else proposed it');
-  const isGivenUp = x.appVersion >= SINCE_VERSION.pullRequests && isRenounceable(proposal);
-  if (proposal.state !== 'OPEN' && !isGivenUp) throw refuse(`it is ${proposal.state}`);
+  const isGivenUp = (x.appVersion >= SINCE_VERSION.pullRequests && isRenounceable(proposal)) || canBeStopped(x, proposal);
+  if (proposal.state !== 'OPEN' && !isGivenUp) throw refuse(`it is ${proposal.stop ? 'stopped' : proposal.state}`);
   if (x.appVersion >= SINCE_VERSION.signedAuthors && isSupported(proposal)) {
     // Each push repeats most changes of a pull request. Such a proposal gives way instead: see `isReplaceableBy`.
     if (proposal.repeated === true && proposal.source === undefined)
@@ -42,7 +43,7 @@ export function executeWithdrawal(x: Execution, { org, member, proposal: id }: W
     )
       throw refuse('it is about you or your organisation, and others have approved it');
   }
-  if (isGivenUp) revoke(x, proposal, 'GOVERNANCE_WITHDRAWN');
+  if (isGivenUp) endApproval(x, proposal, { code: 'GOVERNANCE_WITHDRAWN', by: `${org}/${member}` });
   else closeProposal(x, proposal, 'WITHDRAWN', 'GOVERNANCE_WITHDRAWN');
   return done(id);
 }
