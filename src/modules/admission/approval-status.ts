@@ -35,6 +35,7 @@ import { earlierStandingOf, holdsEarlier, mayRestoreEarlier } from './legacy/sta
 import { storedResult } from './results/accepted-state.ts';
 import { isRescaled } from './results/reviewed-base.ts';
 import { changesOwners, holdsFor } from './results/valid-result.ts';
+import { attemptsOf, isBystander, takesOver } from './takeover.ts';
 
 /**
  * The state of a change under the policies that match it. Read-only, so that a dry run and an admission get the same
@@ -240,10 +241,8 @@ function heldAsUpdate(
 }
 
 /** The grant `apply`: the status of a request by the live proposal that has its digest. */
-function proposalStatus(
-  { docs, sha256, matched, change, binding, timeMs, appVersion }: Request,
-  { proposal, index }: HeldDigest,
-): ApprovalStatus {
+function proposalStatus(request: Request, { proposal, index }: HeldDigest): ApprovalStatus {
+  const { docs, sha256, matched, change, binding, timeMs, appVersion } = request;
   const { attributes, commitment } = change;
   const use = useOf(docs, proposal.id, index);
   const pending = (code: ErrorCode): ApprovalStatus => ({ kind: 'pending', binding, proposal, code, use });
@@ -262,9 +261,12 @@ function proposalStatus(
     hasLeft(docs, sha256, proposal.cluster, { user: applier, member: proposal.deployerMember })
   )
     return pending('GOVERNANCE_OTHER_APPLIER');
+  if (proposal.forDeployers?.includes(index) && isBystander(request, proposal))
+    return pending('GOVERNANCE_OTHER_APPLIER');
   // Otherwise somebody who repeats a request that never succeeds would keep its approval forever.
   const isInTime = timeMs <= (proposal.deadlineExecutionMs ?? 0) && proposal.stop === undefined;
-  if (isInTime && (use === undefined || servesAgain(use, attributes, timeMs)))
+  const isFree = use === undefined || servesAgain(use, attributes, timeMs) || takesOver(request, proposal, use);
+  if (isInTime && isFree)
     return { kind: 'usable', binding, proposal, index, reuse: use !== undefined, as: { commitment } };
   return pending('GOVERNANCE_APPROVAL_IN_USE');
 }
@@ -274,7 +276,7 @@ function servesAgain(use: ChangeUse, { uid, name }: ChangeAttributes, timeMs: nu
   const leaseHolds = use.leaseMs !== null && timeMs < use.leaseMs;
   // Most evictions name no uid. Two of them at once could delete a StatefulSet's pod and the next one of the same name.
   const isSameObject = use.reservedUid === uid && (uid !== '' || hasRandomSuffix(name));
-  return leaseHolds && isSameObject && use.reusable && use.persistedBy.length === 0;
+  return leaseHolds && isSameObject && use.reusable && attemptsOf(use).every((one) => one.persistedBy.length === 0);
 }
 
 /** A matching policy that came into force after the proposal was opened, so that the proposal could not name it. */

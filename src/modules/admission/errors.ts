@@ -65,7 +65,7 @@ export const admissionErrors = {
   GOVERNANCE_APPROVAL_IN_USE: entry<{ proposal: number }>(
     403,
     (p) => `the approval of proposal ${p.proposal} is reserved for an earlier request`,
-    'Wait until the observers report whether that request was stored, at most two minutes.',
+    'Wait until the observers report whether that request was stored, at most two minutes. From rules 10 on, a named deployer need not wait for a bystander.',
   ),
   GOVERNANCE_WINDOW: entry<{ problem: string }>(
     400,

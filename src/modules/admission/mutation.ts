@@ -115,7 +115,7 @@ function decide(x: Execution, tx: DecodedTransaction, attestation: ChangeAttesta
       endReuseOfOthers(x, attributes, { proposal: status.proposal.id, change: index });
       // A recreation may end weeks later, which must not open the other grants again.
       const proposal = grant === undefined ? startGrants(x, status.proposal, attestation, matched) : status.proposal;
-      reserve(x, proposal, index, attributes, leaf);
+      reserve(x, proposal, index, attestation, leaf, matched);
       recordResult(x, attestation, leaf, { ...status, proposal });
       noteOvertaking(x, attributes, leaf, proposal.id);
       noteRecreationStep(x, attributes, status);

@@ -1,6 +1,6 @@
 import type { OrgId } from '../../types/brand.ts';
 import type { ClusterRecord } from '../../types/chain.ts';
-import type { Proposal, ChangeUse } from '../proposals/types.ts';
+import type { Attempt, Proposal } from '../proposals/types.ts';
 import type { ObservationPayload, ObservedResult } from './types.ts';
 import { ChainError } from '../../errors/chain-error.ts';
 import { observerNode, observersNeeded } from '../../execution/active-config.ts';
@@ -8,6 +8,7 @@ import { done, type Execution, type Outcome } from '../../execution/execution.ts
 import { decisionKey, observerKey } from './state-keys.ts';
 import { proposalById, putUse, saveProposal, useOf } from '../proposals/proposals.ts';
 import { endReservation } from './reservation.ts';
+import { attemptsOf } from './takeover.ts';
 import { recordNotStored } from './results/record-result.ts';
 import { confirmEmergency, overtake } from './overtaking.ts';
 
@@ -43,13 +44,15 @@ function observe(x: Execution, cluster: ClusterRecord, org: OrgId, result: Obser
   const proposal = proposalById(x, held.proposal);
   const use = useOf(x.docs, held.proposal, held.change);
   if (use?.state !== 'RESERVED' || proposal.cluster !== cluster.name) return;
-  const seen = result.persisted ? sawPersisted(use, org, result) : sawNotPersisted(use, org, result);
+  const attempt = use.displaced !== undefined && result.decision <= use.displaced.decision ? use.displaced : use;
+  const seen = result.persisted ? sawPersisted(attempt, org, result) : sawNotPersisted(attempt, org, result);
   if (seen === undefined) return;
-  const noted = saveProposal(x, proposal, putUse(x, proposal, held.change, { ...use, ...seen }));
+  const updated = attempt === use ? { ...use, ...seen } : { ...use, displaced: { ...attempt, ...seen } };
+  const noted = saveProposal(x, proposal, putUse(x, proposal, held.change, updated));
   settleObserved(x, noted, held.change, cluster, needed);
 }
 
-function sawPersisted(change: ChangeUse, org: OrgId, result: ObservedResult): Partial<ChangeUse> | undefined {
+function sawPersisted(change: Attempt, org: OrgId, result: ObservedResult): Partial<Attempt> | undefined {
   // The uid is known at admission, even for a CREATE: another uid is another object. Only an eviction may have none,
   // and then observers find it out.
   if (change.reservedUid !== '' && result.uid !== change.reservedUid) return undefined;
@@ -63,7 +66,7 @@ function sawPersisted(change: ChangeUse, org: OrgId, result: ObservedResult): Pa
  * Counts only for the latest AdmissionReview of the request: the API server may have stored a repeated request and not the
  * earlier one.
  */
-function sawNotPersisted(change: ChangeUse, org: OrgId, result: ObservedResult): Partial<ChangeUse> | undefined {
+function sawNotPersisted(change: Attempt, org: OrgId, result: ObservedResult): Partial<Attempt> | undefined {
   if (result.decision !== change.decision || change.persistedBy.includes(org)) return undefined;
   return { notPersistedBy: withOrg(change.notPersistedBy, org) };
 }
@@ -73,12 +76,15 @@ function settleObserved(x: Execution, proposal: Proposal, index: number, cluster
   if (change === undefined) return;
   // Only organisations that are observers now count, whenever they signed.
   const count = (orgs: readonly OrgId[]): number => orgs.filter((org) => cluster.observers.includes(org)).length;
-  if (count(change.persistedBy) >= needed) {
-    endReservation(x, proposal, index, 'EXECUTED');
-    overtake(x, change.decision);
+  const attempts = attemptsOf(change);
+  const stored = attempts.find(({ persistedBy }) => count(persistedBy) >= needed);
+  if (stored !== undefined) {
+    // Readers find the object by the decision of its use.
+    endReservation(x, putUse(x, proposal, index, { ...change, ...stored }), index, 'EXECUTED');
+    overtake(x, stored.decision);
   }
   // If a single observer saw it stored, the approval must not be used again.
-  else if (count(change.notPersistedBy) >= needed && change.persistedBy.length === 0)
+  else if (attempts.every((one) => count(one.notPersistedBy) >= needed && one.persistedBy.length === 0))
     endReservation(x, proposal, index, 'free');
 }
 

@@ -14,6 +14,7 @@ import { MONTH_MS } from './grants/rules.ts';
 import { isOutdated } from './results/accepted-state.ts';
 import { objectStateOf } from './results/reviewed-base.ts';
 import { isMet } from './results/valid-result.ts';
+import { takesOver } from './takeover.ts';
 import { deletedKey, type DeletedDocument } from './state-keys.ts';
 import { isApplier } from './grants/window.ts';
 
@@ -48,19 +49,27 @@ export function secondStepOf(
   docs: ReadDocuments,
   sha256: Sha256,
   matched: readonly Policy[],
-  { attributes, digest }: AttestedChange,
+  change: AttestedChange,
   binding: BindingMode,
   timeMs: number,
 ): Step | undefined {
+  const { attributes, digest } = change;
   if (attributes.operation !== 'CREATE' || attributes.subresource !== '') return undefined;
   const deleted = docs.get(deletedKey(sha256, attributes));
   if (deleted === undefined || timeMs > deleted.untilMs) return undefined;
   const proposal = readProposal(docs, deleted.proposal);
   // A deletion that was never stored has lost its use.
   const deletion = useOf(docs, deleted.proposal, deleted.index);
-  if (proposal === undefined || deletion === undefined || !keepsSecondSteps(proposal)) return undefined;
+  if (proposal === undefined || deletion === undefined) return undefined;
   const index = digestsOfProposal(docs, proposal.id).indexOf(boundDigest(digest, binding));
-  if (index < 0 || useOf(docs, proposal.id, index) !== undefined) return undefined;
+  const use = useOf(docs, proposal.id, index);
+  // A bystander may have sent the CREATE while the object still existed.
+  const isFree =
+    use === undefined
+      ? keepsSecondSteps(proposal)
+      : takesOver({ docs, sha256, change, matched }, proposal, use) &&
+        (proposal.unused === 'READY' || keepsSecondSteps(proposal));
+  if (index < 0 || !isFree) return undefined;
   if (proposal.grants !== undefined && !mayRecreate(proposal.grants, index, attributes)) return undefined;
   const { results, hadReview } = objectStateOf(docs, sha256, attributes);
   const leaf = deletion.decision;

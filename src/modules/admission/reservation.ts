@@ -1,13 +1,15 @@
 import type { LeafIndex, StateKey } from '../../types/brand.ts';
-import type { ChangeAttributes } from '../../types/change.ts';
+import type { AttestedChange, ChangeAttributes } from '../../types/change.ts';
 import type { ChangeUse, Proposal } from '../proposals/types.ts';
 import { isEviction } from '../../change/index.ts';
+import type { Policy } from '../../governance/policy.ts';
+import { SINCE_VERSION } from '../../types/rules.ts';
 import { addDue, removeDue } from '../../execution/due.ts';
 import type { Execution } from '../../execution/execution.ts';
 import { noteStoredHelmRelease } from './grants/helm.ts';
 import { decisionKey, reservationKey, type DecisionDocument, type Held } from './state-keys.ts';
+import { bystanderTrace, isBystander, provesCreation } from './takeover.ts';
 import { dropUse, leaseId, proposalById, putUse, saveProposal, useOf } from '../proposals/proposals.ts';
-import { SINCE_VERSION } from '../../types/rules.ts';
 import { noteOutcome } from './grants/rollout.ts';
 
 /**
@@ -19,15 +21,20 @@ export const LEASE_MS = 120_000;
 /**
  * Uses the approval for an admitted change. Blocks are ordered, so it is used once. It is spent at once if nobody could
  * observe the result, or if the request can be repeated at will: CONNECT, a generated name, a created subresource such
- * as a token. An eviction can be observed, and a PodDisruptionBudget may still refuse it after its admission.
+ * as a token. An eviction can be observed, and a PodDisruptionBudget may still refuse it after its admission. A bystander's
+ * generated name is observed too, or any editor could spend the approval with a request that is never stored.
  */
 export function reserve(
   x: Execution,
   proposal: Proposal,
   index: number,
-  attributes: ChangeAttributes,
+  change: AttestedChange,
   leaf: LeafIndex,
+  matched: readonly Policy[],
 ): void {
+  const { attributes } = change;
+  const request = { docs: x.docs, sha256: x.chain.sha256, change, matched };
+  const isByBystander = x.appVersion >= SINCE_VERSION.rights && isBystander(request, proposal);
   const key = reservationKey(x.chain.sha256, attributes);
   const base = {
     decision: leaf,
@@ -36,14 +43,15 @@ export function reserve(
     persistedBy: [],
     notPersistedBy: [],
   };
-  if (consumesAtAdmission(attributes)) {
+  if (consumesAtAdmission(attributes) && !(isByBystander && attributes.generatedName)) {
     const used: ChangeUse = { ...base, state: 'EXECUTED', leaseMs: null, reusable: false };
     noteStoredHelmRelease(x, proposal);
     saveOutcome(x, proposal, putUse(x, proposal, index, used));
     return;
   }
   const leaseMs = x.timeMs + LEASE_MS;
-  const reserved = putUse(x, proposal, index, { ...base, state: 'RESERVED', leaseMs, reusable: true });
+  const trace = bystanderTrace(useOf(x.docs, proposal.id, index), attributes, isByBystander);
+  const reserved = putUse(x, proposal, index, { ...base, ...trace, state: 'RESERVED', leaseMs, reusable: true });
   removeDue(x, new Set([leaseId(proposal.id, index)]));
   addDue(x, { dueMs: leaseMs, id: leaseId(proposal.id, index) });
   x.docs.put(decisionKey(leaf), { proposal: proposal.id, change: index });
@@ -76,7 +84,9 @@ export function endReservation(
   if (to !== 'free') noteStoredHelmRelease(x, proposal);
   const ended =
     to === 'free' ? dropUse(x, proposal, index) : putUse(x, proposal, index, { ...use, state: to, leaseMs: null });
-  return saveOutcome(x, proposal, ended);
+  const isMissed = to === 'free' && use.bystander?.generatedName === true;
+  const forDeployers = [...(proposal.forDeployers ?? []), index];
+  return saveOutcome(x, proposal, { ...ended, ...(isMissed && { forDeployers }) });
 }
 
 function saveOutcome(x: Execution, before: Proposal, after: Proposal): Proposal {
@@ -92,9 +102,12 @@ export function endReuseOfOthers(x: Execution, attributes: ChangeAttributes, own
   for (const held of reservationsAt(x, reservationKey(x.chain.sha256, attributes))) {
     if (own !== undefined && isSame(held, own.proposal, own.change)) continue;
     const use = useOf(x.docs, held.proposal, held.change);
-    if (use?.reusable !== true || use.state !== 'RESERVED') continue;
+    if (use?.state !== 'RESERVED') continue;
+    const isStored = provesCreation(use, attributes);
+    if (!use.reusable && !isStored) continue;
+    const { bystander: _bystander, ...kept } = use;
     const proposal = proposalById(x, held.proposal);
-    saveProposal(x, proposal, putUse(x, proposal, held.change, { ...use, reusable: false }));
+    saveProposal(x, proposal, putUse(x, proposal, held.change, { ...(isStored ? kept : use), reusable: false }));
   }
 }
 

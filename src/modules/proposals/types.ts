@@ -191,25 +191,33 @@ export interface Threshold {
   readonly voters: number;
 }
 
+/** An admitted request, and what observers have seen of it. */
+export interface Attempt {
+  /** Leaf of its admission. */
+  readonly decision: LeafIndex;
+  /** While RESERVED: block time at which its lease ends; else null. */
+  readonly leaseMs: number | null;
+  /** uid of its object. */
+  readonly reservedUid: string;
+  /** Organisations whose observers reported that it was stored, or that it was not. */
+  readonly persistedBy: readonly OrgId[];
+  readonly notPersistedBy: readonly OrgId[];
+}
+
 /**
  * The use of one approval, under `proposal/<id>/use/<index>`. The entry exists from the first reservation on, except while the approval is available.
  * So the admission of one change does not write a list of all.
  */
-export interface ChangeUse {
+export interface ChangeUse extends Attempt {
   readonly state: Extract<ChangeState, 'RESERVED' | 'EXECUTED' | 'UNCERTAIN'>;
-  /** While RESERVED: block time at which the lease ends; else null. */
-  readonly leaseMs: number | null;
-  /** Leaf of the admission that used it. */
-  readonly decision: LeafIndex;
-  /** uid of the object that the reservation is for. */
-  readonly reservedUid: string;
   /** State key of the reservations of its object. */
   readonly reservation: string;
   /** False once another change of the object was admitted: the reservation then allows no further review. */
   readonly reusable: boolean;
-  /** Organisations whose observers reported that this change was stored, or that it was not. */
-  readonly persistedBy: readonly OrgId[];
-  readonly notPersistedBy: readonly OrgId[];
+  /** The last request, while only bystanders have sent one: see `takeover.ts`. From app version 10 on. */
+  readonly bystander?: Pick<ChangeAttributes, 'resourceVersion' | 'subresource' | 'generatedName'>;
+  /** The bystander's request, after a deployer has taken over. It may have been stored too. */
+  readonly displaced?: Attempt;
 }
 
 /** As stored in the state tree under `proposal/<id>`. Times are block times in milliseconds. */
@@ -254,6 +262,11 @@ export interface Proposal {
   readonly rejectedUntilMs?: number;
   /** Indexes of the changes that a stored change of their object has overtaken, ascending. */
   readonly overtaken?: readonly number[];
+  /**
+   * Indexes of the changes with a generated name that a bystander has sent in vain. No deployer can take over such a
+   * request, so only named deployers get another attempt. From app version 10 on.
+   */
+  readonly forDeployers?: readonly number[];
   /** Hash of the body that lists the changes (details.ts); empty for a configuration. */
   readonly details: Hash | '';
   /** The first change in words. */

@@ -1,11 +1,12 @@
 import { isObserved } from '../../change/index.ts';
 import type { PendingDecision } from './persistence-tracker.ts';
 import { LEASE_MS } from '../../modules/admission/reservation.ts';
+import { attemptsOf } from '../../modules/admission/takeover.ts';
 import type { LedgerReader } from '../../ports/ledger-reader.ts';
 import type { NodeDatabase } from '../../db/index.ts';
 import type { ClusterId, Hash, LeafIndex, OrgId } from '../../types/brand.ts';
 import type { ChangeAttestation } from '../../types/change.ts';
-import type { ChangeUse } from '../../modules/proposals/types.ts';
+import type { Attempt } from '../../modules/proposals/types.ts';
 import { attestationAt } from '../../views/stored-leaf.ts';
 import { unconfirmedKey } from '../../modules/admission/state-keys.ts';
 import { stateDocument } from '../../replica/state-document.ts';
@@ -62,10 +63,11 @@ export class PendingDecisions {
       .liveProposals()
       .filter((proposal) => proposal.cluster === cluster)
       .flatMap(({ id, reserved }) => reserved.flatMap((index) => reader.use(id, index) ?? []))
-      .flatMap((use) =>
-        use.leaseMs === null || hasReported(use, org)
+      .flatMap(attemptsOf)
+      .flatMap((one) =>
+        one.leaseMs === null || hasReported(one, org)
           ? []
-          : { decision: use.decision, decidedMs: use.leaseMs - LEASE_MS },
+          : { decision: one.decision, decidedMs: one.leaseMs - LEASE_MS },
       );
   }
 
@@ -89,6 +91,6 @@ export class PendingDecisions {
   }
 }
 
-function hasReported({ persistedBy, notPersistedBy }: ChangeUse, org: OrgId): boolean {
+function hasReported({ persistedBy, notPersistedBy }: Attempt, org: OrgId): boolean {
   return persistedBy.includes(org) || notPersistedBy.includes(org);
 }

@@ -15,7 +15,7 @@ import type { Request } from '../request.ts';
 import { storedResult, type Holder, type ValidResults } from '../results/accepted-state.ts';
 import { historyOf, validResultsOf } from '../results/history.ts';
 
-type Asked = Pick<Request, 'docs' | 'sha256' | 'change' | 'matched'>;
+export type Asked = Pick<Request, 'docs' | 'sha256' | 'change' | 'matched'>;
 
 /** What a proposal says about its deployer, also as its rollout keeps it. */
 export type Deploying = Pick<GrantList, 'deployer' | 'helm'> & Pick<Proposal, 'deployerMember'>;

@@ -1,7 +1,9 @@
 import { expect, test } from 'vitest';
 import { PendingDecisions } from '../../../../src/observer/persistence/pending-decisions.ts';
 import type { Hash, OrgId } from '../../../../src/types/brand.ts';
-import { alone, changeOf, CLUSTER, persisted } from '../../state-machine/test-chain.ts';
+import { SINCE_VERSION } from '../../../../src/types/rules.ts';
+import { approve } from '../../modules/admission/results/results.ts';
+import { alone, changeOf, CLUSTER, notPersisted, persisted } from '../../state-machine/test-chain.ts';
 import { DecidedChain, Node } from '../../replica/snapshot/snapshot-fixture.ts';
 import { emergencyGenesis, openBreakGlass } from '../../modules/emergency/acts.ts';
 
@@ -46,4 +48,18 @@ test('a change by break-glass that overtakes a proposal is pending for the obser
   const deps = { cluster: CLUSTER, reader, store, findBody: () => Promise.resolve(undefined) };
   const lists = ['alpha', 'beta'].map((org) => new PendingDecisions({ ...deps, org: org as OrgId }).list());
   expect(lists).toMatchObject([[{ decision: leaf, isEmergency: true }], []]);
+});
+
+test("a bystander's request stays pending after a deployer has taken over", async () => {
+  const chain = alone({ appVersion: SINCE_VERSION.rights }).ready();
+  const creation = (user: string) => changeOf('job', { operation: 'CREATE', user, uid: user });
+  approve(chain, creation('ann@alpha'));
+  const [hers, his] = [chain.review(creation('dana')).leaf, chain.review(creation('ann@alpha')).leaf];
+  chain.observe('beta', [notPersisted(hers)]);
+  const decided = new DecidedChain(chain);
+  decided.note();
+  const { store, app: reader } = await Node.of(decided);
+  const deps = { cluster: CLUSTER, reader, store, findBody: () => Promise.resolve(undefined) };
+  const lists = ['alpha', 'beta'].map((org) => new PendingDecisions({ ...deps, org: org as OrgId }).list());
+  expect(lists).toMatchObject([[{ decision: his }, { decision: hers }], [{ decision: his }]]);
 });
