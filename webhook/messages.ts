@@ -8,6 +8,7 @@ import type { ChangeAttestation, ChangeAttributes } from '../src/types/change.ts
 import { registry, type ErrorCode } from '../src/errors/registry.ts';
 import { awaitsClaim } from '../src/governance/author.ts';
 import { totalForPrograms, totalOf, type Total } from '../src/governance/progress/progress.ts';
+import { stopText } from '../src/governance/progress/stop.ts';
 import { progressText } from '../src/governance/progress/text.ts';
 import type { AdmissionOutcome, Count, Outage, Warned } from '../src/ports/admission-ledger.ts';
 import type { Answer, Cause } from './answer.ts';
@@ -31,7 +32,9 @@ export function refusedAnswer(
   passing?: string,
   hints: readonly string[] = [],
 ): Answer {
-  const { code, proposal, counts, otherApproved, previous = null, binding, leaseMs, height, leaf } = outcome;
+  const { code, proposal, counts, otherApproved, previous = null, binding, height, leaf } = outcome;
+  // The approval of a stopped proposal does not become free again.
+  const leaseMs = proposal?.stop === undefined ? outcome.leaseMs : null;
   const shownDigest = boundDigest(digest, binding ?? 'diff');
   const annotations = annotationsOf({ proposal: proposal?.id ?? null, digest: shownDigest, height, leaf });
   if (proposal === null) {
@@ -281,6 +284,7 @@ function freeText(leaseMs: number | null): string | undefined {
 
 function headlineOf(proposal: Proposal, counts: readonly Count[]): string {
   if (proposal.state === 'REJECTED') return 'was rejected';
+  if (proposal.stop !== undefined) return `is no longer approved: proposal/${proposal.id} ${stopText(proposal.stop)}`;
   if (proposal.state === 'APPROVED') return 'is approved, but not for this request';
   if (proposal.state !== 'OPEN') return 'is not approved';
   const most = Math.max(0, ...counts.map(({ progress }) => progress.missing));

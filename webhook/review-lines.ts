@@ -1,4 +1,5 @@
 import { visibleText } from '../src/codec/visible-text.ts';
+import { currentVotes } from '../src/governance/later-votes.ts';
 import type { Proposal } from '../src/modules/proposals/types.ts';
 import type { ChangeAttributes } from '../src/types/change.ts';
 
@@ -10,13 +11,11 @@ const NAME_CHARS_MAX = 100;
 const cut = (text: string, max: number): string => (text.length > max ? `${text.slice(0, max)}...` : text);
 
 /** What reviewers said about a proposal. An author who only uses kubectl learns it nowhere else. */
-export function reviewLines(
-  { id, state, votes, comments = [], executed }: Proposal,
-  isCurrent: boolean,
-): readonly string[] {
+export function reviewLines(proposal: Proposal, isCurrent: boolean): readonly string[] {
+  const { id, state, comments = [], executed } = proposal;
   // An earlier proposal that was used is no news.
   if (!isCurrent && executed > 0) return [];
-  const rejections = votes.filter(({ choice, frozen }) => choice === 'reject' && frozen !== true);
+  const rejections = currentVotes(proposal).filter(({ choice, frozen }) => choice === 'reject' && frozen !== true);
   const lines = rejections.slice(-REJECTIONS_MAX).map(({ org, member, reason }) => {
     const why = reason.trim() === '' ? 'no reason given' : `"${cut(visibleText(reason), REASON_CHARS_MAX)}"`;
     const verb = state === 'OPEN' ? 'votes against' : state === 'REJECTED' ? 'rejected' : 'voted against';
@@ -39,11 +38,12 @@ export function standingLines({ rejectedUntilMs }: Proposal): readonly string[] 
 
 /** Of a list, only this object is proposed: voters may have objected to another one. */
 export function reopeningCommands(
-  { id, changeCount, release }: Proposal,
+  { id, changeCount, release, stop }: Proposal,
   { resource, name, generatedName }: ChangeAttributes,
 ): readonly { who: string; command: string }[] {
   // People paste this into a shell, and the names of some kinds may contain any character.
   const object = changeCount > 1 && !generatedName && /^[\w.:-]+$/.test(name) ? ` ${resource}/${name}` : '';
-  const what = release === undefined ? `again ${id}${object}` : 'change -f FILE';
+  // `again` leaves out what was applied before a stop.
+  const what = release === undefined && stop === undefined ? `again ${id}${object}` : 'change -f FILE';
   return [{ who: 'a member can ask for another vote', command: `kubectl chain propose ${what}` }];
 }

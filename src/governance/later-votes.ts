@@ -14,3 +14,7 @@ export const currentVotes = ({ votes, laterVotes = [] }: Pick<Proposal, 'votes' 
   ...votes.filter((vote) => !laterVotes.some((later) => isSamePerson(later, vote))),
   ...laterVotes,
 ];
+
+/** Whether the ballot of this record stopped it. A stopped proposal takes no further ballot. */
+export const isStoppedBy = ({ stop, laterVotes }: Proposal, record: number): boolean =>
+  stop?.code === 'GOVERNANCE_APPROVAL_IMPOSSIBLE' && stop.by !== undefined && laterVotes?.at(-1)?.leaf === record;

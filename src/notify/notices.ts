@@ -1,5 +1,6 @@
 import { isOpenFinding } from '../change/index.ts';
 import { describeRestriction } from '../governance/progress/restriction.ts';
+import { STOP_ENDS, STOP_LEAVES, stopText } from '../governance/progress/stop.ts';
 import { progressText } from '../governance/progress/text.ts';
 import { isAsked } from '../governance/tally.ts';
 import { isLive, unusedCount } from '../governance/transitions.ts';
@@ -14,14 +15,14 @@ import type { Json } from '../types/json.ts';
 import type { CommentExcerpt, Proposal } from '../modules/proposals/types.ts';
 import { escapeForChat, escapeProseForChat } from './escape.ts';
 import { statementsOf, summaryOf, titlesOf } from './summary.ts';
-import { COMMENTS_KEY, LIVE_PROPOSALS_KEY } from '../modules/proposals/state-keys.ts';
+import { COMMENTS_KEY, LIVE_PROPOSALS_KEY, STOPS_KEY } from '../modules/proposals/state-keys.ts';
 
 export type NoticeReader = Pick<LedgerReader, 'stateGet' | 'proposal' | 'organisation' | 'countsOf'>;
 
 /** The details of a proposal, if this node has them. */
 export type LocalDetails = (proposal: Proposal) => Uint8Array | undefined;
 
-/** Proposals, comments, or the findings of a cluster. The key of an entry is `<name>/<id>`, also in the state; ids rise from 1. */
+/** Proposals, comments, stops, or the findings of a cluster. The key of an entry is `<name>/<id>`; ids rise from 1. */
 interface List {
   readonly name: string;
   readonly last: number;
@@ -49,6 +50,7 @@ export function listsOf(reader: NoticeReader): readonly List[] {
   return [
     { name: 'proposal', last, open },
     { name: 'comment', last: stateDocument(reader, COMMENTS_KEY)?.last ?? 0, open: [] },
+    { name: 'stop', last: stateDocument(reader, STOPS_KEY)?.last ?? 0, open: [] },
     ...clusters.map((cluster) => ({
       name: `finding/${cluster}`,
       ...(stateDocument(reader, openFindingsKey(cluster)) ?? { last: 0, open: [] }),
@@ -68,6 +70,7 @@ export function noticeOf(
     const comment = stateDocument(reader, key as StateKey<CommentExcerpt>);
     return comment && { eventType: 'added', isLast: true, message: () => aboutComment(comment) };
   }
+  if (key.startsWith('stop/')) return noticeOfStop(reader, Number(key.slice('stop/'.length)));
   const [, id] = /^proposal\/(\d+)$/.exec(key) ?? [];
   if (id === undefined) {
     const finding = stateDocument(reader, key as StateKey<Finding>);
@@ -83,6 +86,17 @@ export function noticeOf(
     isLast: !isLive(proposal),
     message: () => aboutProposal(reader, proposal, org, eventType, detailsOf?.(proposal)),
   };
+}
+
+/** A stop has its own list, because it may come after the last notice about its proposal. */
+function noticeOfStop(reader: NoticeReader, number: number): Notice | undefined {
+  const { last = 0, proposals = [] } = stateDocument(reader, STOPS_KEY) ?? {};
+  const proposal = reader.proposal(proposals[last - number] ?? 0);
+  if (proposal?.stop === undefined) return undefined;
+  const { id, cluster, stop } = proposal;
+  const text = `proposal/${id} ${stopText(stop, escapeForChat)}: ${summaryOf(proposal, [], escapeForChat)}. Ended: ${STOP_ENDS}. Remains: ${STOP_LEAVES}`;
+  const data = { proposal: id, cluster, by: stop.by ?? '', code: stop.code };
+  return { ...notice('added', text, `show proposal/${id}`, data), isLast: true };
 }
 
 const time = (ms: number): string => new Date(ms).toJSON();

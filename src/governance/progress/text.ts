@@ -1,5 +1,6 @@
 import type { BallotChoice, Proposal } from '../../modules/proposals/types.ts';
 import { awaitsClaim, type Person } from '../author.ts';
+import { currentVotes } from '../later-votes.ts';
 import type { TallyInput } from '../tally.ts';
 import type { Progress, VoterGroup } from '../../types/progress.ts';
 
@@ -7,7 +8,7 @@ import type { Progress, VoterGroup } from '../../types/progress.ts';
 export const PROGRESS_CHARS_MAX = 256;
 const LISTED_MAX = 8;
 
-type Voted = TallyInput & Pick<Proposal, 'state'>;
+type Voted = TallyInput & Pick<Proposal, 'state' | 'laterVotes' | 'stop'>;
 
 interface Style {
   readonly isOpen: boolean;
@@ -39,10 +40,11 @@ function sentences(proposal: Voted, progress: readonly Progress[], style: Style)
     (one) => policyText(one, style),
   );
   const ballots = (label: string, choice: BallotChoice): readonly string[] => {
-    const people = proposal.votes.filter((vote) => vote.choice === choice && vote.frozen !== true);
+    const people = currentVotes(proposal).filter((vote) => vote.choice === choice && vote.frozen !== true);
     return people.length === 0 ? [] : [`${label}: ${allOf(people, style)}`];
   };
   return [
+    ...(proposal.stop === undefined ? [] : ['Stopped']),
     ...[...byText].map(([text, policies]) =>
       byText.size === 1 ? text : `policy ${policies.map(({ policy }) => style.escape(policy)).join(', ')}: ${text}`,
     ),

@@ -182,7 +182,8 @@ function recountRollouts(x: Execution, gone: readonly Person[]): void {
   for (const id of endedProposalIds(x)) {
     const proposal = rolloutOf(x.docs, id) && readProposal(x.docs, id);
     if (proposal === undefined || !canBeStopped(x, proposal)) continue;
-    if (signersOf(proposal).some((signer) => gone.some((one) => isSamePerson(one, signer)))) stopIfLost(x, proposal, gone);
+    if (signersOf(proposal).some((signer) => gone.some((one) => isSamePerson(one, signer))))
+      stopIfLost(x, proposal, gone);
   }
 }
 

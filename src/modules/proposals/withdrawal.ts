@@ -28,9 +28,12 @@ export function executeWithdrawal(x: Execution, { org, member, proposal: id }: W
   const refuse = (reason: string): ChainError =>
     new ChainError('GOVERNANCE_WITHDRAWAL_NOT_POSSIBLE', { proposal: id, reason });
   if (proposal.origin !== 'propose')
-    throw refuse(`a refusal opened it; ${proposal.state === 'APPROVED' ? 'its voters can reject it' : 'withdraw your claim instead'}`);
+    throw refuse(
+      `a refusal opened it; ${proposal.state === 'APPROVED' ? 'its voters can reject it' : 'withdraw your claim instead'}`,
+    );
   if (proposal.requester.org !== org || proposal.requester.member !== member) throw refuse('somebody else proposed it');
-  const isGivenUp = (x.appVersion >= SINCE_VERSION.pullRequests && isRenounceable(proposal)) || canBeStopped(x, proposal);
+  const isGivenUp =
+    (x.appVersion >= SINCE_VERSION.pullRequests && isRenounceable(proposal)) || canBeStopped(x, proposal);
   if (proposal.state !== 'OPEN' && !isGivenUp) throw refuse(`it is ${proposal.stop ? 'stopped' : proposal.state}`);
   if (x.appVersion >= SINCE_VERSION.signedAuthors && isSupported(proposal)) {
     // Each push repeats most changes of a pull request. Such a proposal gives way instead: see `isReplaceableBy`.

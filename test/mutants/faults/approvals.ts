@@ -59,10 +59,10 @@ export const approvalFaults: readonly Fault[] = [
     test: voting,
   },
   {
-    fault: 'A ballot is taken back after the approval was used.',
+    fault: 'An approval is added after the first use.',
     file: 'src/modules/proposals/ballot.ts',
-    find: "state === 'APPROVED' && !isUntouched(proposal)",
-    replace: "state === 'APPROVED' && id < 0",
+    find: 'if (isTooLate) throw',
+    replace: 'if (isTooLate && id < 0) throw',
     test: voting,
   },
   {

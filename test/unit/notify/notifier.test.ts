@@ -6,8 +6,17 @@ import type { Receiver } from '../../../src/config/receiver.ts';
 import type { Condition } from '../../../src/notify/conditions.ts';
 import { Notifier } from '../../../src/notify/notifier.ts';
 import type { OrgId } from '../../../src/types/brand.ts';
+import { SINCE_VERSION } from '../../../src/types/rules.ts';
 import { findingBy } from '../modules/findings/findings.ts';
-import { alone, changeOf, CLUSTER, genesisOf, signerOf, type TestChain } from '../state-machine/test-chain.ts';
+import {
+  alone,
+  changeOf,
+  CLUSTER,
+  genesisOf,
+  persisted,
+  signerOf,
+  type TestChain,
+} from '../state-machine/test-chain.ts';
 import { ReceiverServer } from './receiver.ts';
 import { closeAccess, grantAccess, restart } from '../modules/access/grants.ts';
 
@@ -491,6 +500,21 @@ test('a comment is sent once, as text, also on a proposal that has ended', async
       text: `proposal/1 has a new comment. Run: kubectl chain show proposal/1. beta/ann wrote: "Wär's 'so'? ?!channel? ?all ?see??https[:]//evil[.]example? пример[.]рф"`,
     },
   });
+});
+
+test('a stop is sent once, also after all changes were applied', async () => {
+  chain = alone({ appVersion: SINCE_VERSION.rights }).ready();
+  const id = asked('v2');
+  for (const org of ['alpha', 'gamma']) chain.vote(org, id);
+  const { leaf } = chain.review(changeOf('v2', { user: 'ann@beta' }));
+  for (const org of ['beta', 'gamma']) chain.observe(org, [persisted(leaf)]);
+  start();
+  await until(() => local.size > 0);
+  chain.vote('gamma', id, { choice: 'reject', sequence: 2 });
+  await until(() => server.received.length === 1);
+  await quiet();
+  expect(server.heard).toEqual(['stop/1/added']);
+  expect(server.received[0]?.body).toMatchObject({ data: { proposal: id, by: 'gamma/ann' } });
 });
 
 test('a condition is told once, also across a restart; then each day, when it gets worse, and when it has ended', async () => {

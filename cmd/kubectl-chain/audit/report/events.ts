@@ -2,6 +2,7 @@ import type { LoggedRecord } from '../../../../src/client/log-range.ts';
 import { configTitle } from '../../../../src/client/config-title.ts';
 import { timeOf } from '../../../../src/client/time-text.ts';
 import { matchesAnyGlob } from '../../../../src/governance/pattern.ts';
+import { isStoppedBy } from '../../../../src/governance/later-votes.ts';
 import { unusedCount } from '../../../../src/governance/transitions.ts';
 import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import { scopeText } from '../../core/cluster/scope.ts';
@@ -85,12 +86,17 @@ export function oppositionOf(
   const fields = { record: index, author, proposal: payload.proposal };
   if (payload.kind === 'withdrawal')
     return eventOf(proposal, timeMs, { ...fields, operation: 'WITHDRAW', notes: ['withdrawn'] });
-  const { state, endCode, votes = [] } = proposal ?? {};
+  const { state, endCode, votes = [], stop } = proposal ?? {};
   const isLost =
-    endCode === 'GOVERNANCE_APPROVAL_IMPOSSIBLE' || (state === 'REJECTED' && endCode !== 'GOVERNANCE_VOTING_OVER');
+    (endCode === 'GOVERNANCE_APPROVAL_IMPOSSIBLE' && stop === undefined) ||
+    (state === 'REJECTED' && endCode !== 'GOVERNANCE_VOTING_OVER');
   const notes = [
     `${author} rejected it`,
     ...when(isLost && votes.every(({ leaf }) => leaf <= index), 'this ballot ended the proposal'),
+    ...when(
+      proposal !== undefined && isStoppedBy(proposal, index),
+      'this ballot stopped the approval after its first use',
+    ),
   ];
   return eventOf(proposal, timeMs, { ...fields, operation: 'REJECT', reason: payload.reason, notes });
 }
@@ -104,6 +110,7 @@ const ENDS: Readonly<Record<string, string>> = {
   GOVERNANCE_RELEASE_REPLACED: 'it was overtaken by a later release',
   GOVERNANCE_POLICY_CHANGED: 'its policy changed',
   GOVERNANCE_APPROVAL_IMPOSSIBLE: 'it lost its approvals',
+  GOVERNANCE_WITHDRAWN: 'its proposer withdrew it',
 };
 
 /** For a proposal that ended without its full effect, unless a record says so. The chain does not keep when that was, so the row has the time of its deadline. */

@@ -19,6 +19,7 @@ import { otherRecreationStep } from '../../core/proposals/recreation-steps.ts';
 import { checkApplier, checkWindowOpen, isRestricted, restrictionText } from '../../core/proposals/window.ts';
 import { fetchBody } from '../../core/records/bodies.ts';
 import { failedWith } from '../../core/terminal/api-status.ts';
+import { endedError } from '../../core/proposals/rejections.ts';
 import { confirm } from '../../core/terminal/confirm.ts';
 import { pollUntil } from '../../core/terminal/poll.ts';
 import { printable } from '../../core/terminal/printable.ts';
@@ -64,6 +65,7 @@ export async function apply(terminal: Terminal, word: string, options: SigningOp
     });
     if (ready.length === 0 && proposal.endCode === 'GOVERNANCE_OBJECT_CHANGED')
       throw new ChainError('GOVERNANCE_OBJECT_CHANGED', { proposal: id });
+    if (ready.length === 0 && proposal.stop !== undefined) throw endedError(proposal);
     if (ready.length === 0) throw new ChainError('CLI_NOTHING', { what: 'all approvals of the proposal are used' });
     const there = await sessionForWrite(session, proposal.cluster);
     const context = there.context.name || '(none)';

@@ -1,4 +1,6 @@
 import { timeOf } from '../../../../src/client/time-text.ts';
+import { currentVotes, isStoppedBy } from '../../../../src/governance/later-votes.ts';
+import { stopText } from '../../../../src/governance/progress/stop.ts';
 import { tally } from '../../../../src/governance/tally.ts';
 import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import type { Session } from '../../core/chain/session.ts';
@@ -26,11 +28,11 @@ interface BallotEffect {
 export async function ballotEffect(session: Session, before: Proposal, record: number): Promise<BallotEffect> {
   const { id } = before;
   const loaded = await loadAfterBallot(session, id, record).catch(orUndefined);
-  if (loaded?.proposal.votes.some(({ leaf }) => leaf === record) !== true)
+  if (loaded === undefined || !currentVotes(loaded.proposal).some(({ leaf }) => leaf === record))
     return { text: `note: to see the state of the vote: kubectl chain proposals ${id}\n` };
   const { proposal } = loaded;
   const { progress } = describeProposal(loaded);
-  const deciding = before.state === 'OPEN' && isDeciding(loaded, record);
+  const deciding = before.state === 'OPEN' ? isDeciding(loaded, record) : isStoppedBy(proposal, record);
   const next = nextStep(proposal, deciding);
   const lines = [
     `proposal/${id}: ${progress}`,
@@ -43,10 +45,11 @@ export async function ballotEffect(session: Session, before: Proposal, record: n
   };
 }
 
-const isOverruled = ({ state, kind, unused, votes }: Proposal, record: number): boolean =>
-  state === 'APPROVED' &&
-  (kind === 'configuration' || unused === 'READY') &&
-  votes.some(({ leaf, choice }) => leaf === record && choice === 'reject');
+const isOverruled = (proposal: Proposal, record: number): boolean =>
+  proposal.state === 'APPROVED' &&
+  proposal.stop === undefined &&
+  (proposal.kind === 'configuration' || proposal.unused === 'READY' || proposal.laterVotes !== undefined) &&
+  currentVotes(proposal).some(({ leaf, choice }) => leaf === record && choice === 'reject');
 
 /** With receipts, a configuration takes effect some blocks after the deciding ballot. The voter's next command may rely on it, so this waits. */
 function loadAfterBallot({ reader, terminal }: Session, id: number, record: number): Promise<LoadedProposal> {
@@ -93,9 +96,11 @@ function nextStep(proposal: Proposal, hasItsVotes: boolean): string | undefined 
 }
 
 function afterApproval(proposal: Proposal): string {
-  const { id, kind, unused, origin, release, caller, executed, reserved } = proposal;
+  const { id, kind, unused, origin, release, caller, executed, reserved, laterVotes, stop } = proposal;
   const deadline = timeOf(proposal.deadlineExecutionMs ?? 0);
   if (kind === 'configuration') return `is approved, and takes effect by itself, not before ${deadline}`;
+  if (stop !== undefined) return stopText(stop);
+  if (laterVotes !== undefined) return 'still has its approvals';
   if (unused !== 'READY') return `has lost its approval: it is ${executionOf(proposal)}`;
   if (isRestricted(proposal.grants) && executed + reserved.length === 0)
     return `is approved, and may be applied ${restrictionText({ notAfterMs: proposal.deadlineExecutionMs ?? 0, ...proposal.grants })}`;

@@ -1,5 +1,6 @@
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { isRenounceable } from '../../../../src/governance/transitions.ts';
+import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import { identityOf, type Identity } from '../../core/chain/identity.ts';
 import { withSession, type Session } from '../../core/chain/session.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
@@ -10,6 +11,7 @@ import { proposalReview } from '../../core/proposals/proposal-review.ts';
 import { checkedTerms, loadProposal, proposalNumber } from '../../core/proposals/proposal.ts';
 import { confirm } from '../../core/terminal/confirm.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
+import { canBeStopped, stopNote } from './stopping.ts';
 import { review } from './vote.ts';
 import { grantOf } from '../../../../src/modules/access/coverage.ts';
 import { submitAndPrint } from '../../core/chain/submit-and-print.ts';
@@ -76,15 +78,18 @@ export async function withdraw(terminal: Terminal, word: string, options: Signin
       return closeAccess(session, identity, id, options);
     // The chain would refuse a second withdrawal only as a repeated transaction, which does not explain the problem.
     // The owner of a key that is not lost can still end the vote that replaces it.
+    const isStop = await canBeStopped(session, proposal);
     const mayEnd =
+      isStop ||
       proposal.state === 'OPEN' ||
       isRenounceable(proposal) ||
       (proposal.state === 'APPROVED' && proposal.kind === 'configuration');
     if (!mayEnd)
       throw new ChainError('GOVERNANCE_WITHDRAWAL_NOT_POSSIBLE', {
         proposal: id,
-        reason: proposal.state === 'APPROVED' ? `its changes are ${executionOf(proposal)}` : `it is ${proposal.state}`,
+        reason: whyNotWithdrawable(proposal),
       });
+    if (isStop) terminal.stderr(stopNote(proposal, 'withdraw'));
     const { org, member } = identity;
     if (options.dryRun === true)
       return printOutcome(terminal, options, `proposal/${id}`, `would be withdrawn as ${org}/${member.name} (dry run)`);
@@ -92,4 +97,9 @@ export async function withdraw(terminal: Terminal, word: string, options: Signin
     const content = { kind: 'withdrawal', proposal: id } as const;
     await submitAndPrint(session, identity, options, content, `proposal/${id}`, 'withdrawn');
   });
+}
+
+function whyNotWithdrawable(proposal: Proposal): string {
+  if (proposal.stop !== undefined) return 'it is stopped';
+  return proposal.state === 'APPROVED' ? `its changes are ${executionOf(proposal)}` : `it is ${proposal.state}`;
 }

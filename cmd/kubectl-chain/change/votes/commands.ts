@@ -5,10 +5,10 @@ import { reviewFlags, signingFlags } from '../../core/terminal/flags.ts';
 
 const reasonFlag = ['-m, --reason <text>', 'reason for your vote, stored in the log'] as const;
 
-const ballotCommand = (choice: 'approve' | 'reject', example: Example): CommandDefinition => ({
+const ballotCommand = (choice: 'approve' | 'reject', ...examples: [Example, ...Example[]]): CommandDefinition => ({
   usage: `${choice} <proposal...>`,
   description: `review proposals and ${choice} them; the same as vote --${choice}`,
-  examples: [example],
+  examples,
   flags: (command) => reviewFlags(signingFlags(command).option(...reasonFlag)),
   run: async (terminal, words, options: object) =>
     (await import('./vote.ts')).vote(terminal, words, { ...options, [choice]: true }),
@@ -38,7 +38,11 @@ export const voteCommands: readonly CommandDefinition[] = [
         : (await import('./vote.ts')).vote(terminal, words, options),
   },
   ballotCommand('approve', ['Review proposal 7 and approve it', 'approve 7']),
-  ballotCommand('reject', ['Reject proposal 7, and tell its author why', 'reject 7 -m "the image is not pinned"']),
+  ballotCommand(
+    'reject',
+    ['Reject proposal 7, and tell its author why', 'reject 7 -m "the image is not pinned"'],
+    ['Vote to stop proposal 8, which is being applied', 'reject 8 -m "the image is bad"'],
+  ),
   {
     usage: 'comment <proposal>',
     description: 'ask or answer a question about a proposal; signed, and stored in the log permanently',
@@ -59,7 +63,8 @@ export const voteCommands: readonly CommandDefinition[] = [
   },
   {
     usage: 'withdraw [proposal]',
-    description: 'withdraw your proposal or its unused approval, or close the access that a proposal granted',
+    description:
+      'withdraw your proposal, stop what is left of its approval, or close the access that a proposal granted',
     examples: [
       ['Withdraw your own proposal 7', 'withdraw 7'],
       ['Withdraw what you proposed for a pull request', 'withdraw --source https://git.example.org/shop/pull/12'],

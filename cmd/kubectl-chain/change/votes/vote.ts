@@ -34,6 +34,7 @@ import { printable } from '../../core/terminal/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { usageError } from '../../core/terminal/usage-error.ts';
 import { ballotEffect } from './ballot-effect.ts';
+import { canBeStopped, stopNote } from './stopping.ts';
 
 export interface VoteOptions extends SigningOptions, PagerOptions {
   readonly approve?: boolean;
@@ -100,11 +101,15 @@ export async function review(
     throw new ChainError('GOVERNANCE_OBJECT_CHANGED', { proposal: id });
   if (loaded.lastInState !== null)
     throw new ChainError('GOVERNANCE_PROPOSAL_CLOSED', { proposal: id, state: proposal.state });
+  if (proposal.stop !== undefined)
+    throw new ChainError('GOVERNANCE_PROPOSAL_CLOSED', { proposal: id, state: 'stopped' });
   if (proposal.kind === 'change' && loaded.details === undefined) throw missingBody(proposal);
   const termsHash = checkedTerms(chain.genesisHash, proposal, loaded.details);
   if (proposal.kind === 'configuration')
     return { proposal, termsHash, ...(await configReview(session, identity, loaded, isFull)) };
   const { text, note: ofContent, bases } = await reviewFor(session, identity, loaded, choice, isFull);
+  if (choice !== 'approve' && (await canBeStopped(session, proposal)))
+    return { proposal, termsHash, text, note: stopNote(proposal, 'reject') };
   const outdated = await outdatedChanges(reader, loaded, bases);
   // The other clusters of a release need the approval of an overtaken part too.
   const isNeeded = proposal.release !== undefined && proposal.overtaken !== undefined;

@@ -1,4 +1,5 @@
 import { isChainError } from '../../../../src/errors/chain-error.ts';
+import { currentVotes } from '../../../../src/governance/later-votes.ts';
 import type { BallotChoice, BallotPayload, Proposal } from '../../../../src/modules/proposals/types.ts';
 import type { Hash } from '../../../../src/types/brand.ts';
 import type { MemberPayload } from '../../../../src/types/payload-base.ts';
@@ -12,7 +13,7 @@ export function ballotOf(
   choice: BallotChoice,
   reason: string,
 ): Omit<BallotPayload, Exclude<keyof MemberPayload, 'kind'>> {
-  const mine = proposal.votes.find((ballot) => ballot.org === org && ballot.member === member.name);
+  const mine = currentVotes(proposal).find((ballot) => ballot.org === org && ballot.member === member.name);
   // After a key freeze, a timestamp is the sequence number: a thief may have used any small one.
   const sequence = mine?.frozen === true ? terminal.nowMs() : 1 + (mine?.sequence ?? 0);
   return { kind: 'ballot', proposal: proposal.id, sequence, choice, reason, termsHash };

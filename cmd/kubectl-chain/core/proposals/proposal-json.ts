@@ -14,7 +14,7 @@ import { strictest } from '../../../../src/governance/requirement.ts';
 import { countRequirement } from '../../../../src/governance/tally.ts';
 import { unusedCount } from '../../../../src/governance/transitions.ts';
 import { changesOf, digestsOf } from '../../../../src/modules/proposals/details.ts';
-import type { Proposal, ProposalSource, Requirement } from '../../../../src/modules/proposals/types.ts';
+import type { Proposal, ProposalSource, Requirement, Stop, Vote } from '../../../../src/modules/proposals/types.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import type { FollowUpGrant } from '../../../../src/types/grant.ts';
 import type { Progress } from '../../../../src/types/progress.ts';
@@ -79,6 +79,10 @@ export interface ProposalJson {
     /** True if its key was frozen afterwards, or lost its vote: then it does not count. */
     readonly frozen: boolean;
   }[];
+  /** Rejections and abstentions after the first use, with excerpts of their reasons. They replace those of `votes`. */
+  readonly laterVotes?: ProposalJson['votes'];
+  /** If its approval was ended after the first use. */
+  readonly stop?: Omit<Stop, 'atMs'> & { readonly time: string };
   /** Oldest first. */
   readonly comments: readonly CommentJson[];
   /** All that its approval admits. Absent under earlier rules; empty if the body is unavailable. */
@@ -207,16 +211,9 @@ export function describeProposal(loaded: LoadedProposal): ProposalJson {
     })),
     progress: progressText(proposal, ofPolicies),
     electors: proposal.electors,
-    votes: proposal.votes.map(({ org, member, choice, reason, atMs, leaf, sequence, frozen = false }) => ({
-      org,
-      member,
-      choice,
-      reason,
-      time: timeOf(atMs),
-      record: leaf,
-      sequence,
-      frozen,
-    })),
+    votes: proposal.votes.map(voteJson),
+    ...(proposal.laterVotes && { laterVotes: proposal.laterVotes.map(voteJson) }),
+    ...(proposal.stop && { stop: stopJson(proposal.stop) }),
     comments: describeComments(proposal, loaded.commentTexts),
     ...grantsJson(loaded),
     ...(proposal.caller !== undefined && { caller: proposal.caller }),
@@ -249,6 +246,13 @@ export function describeProposal(loaded: LoadedProposal): ProposalJson {
     lastInState: lastInState === null ? null : { height: lastInState.height, time: timeOf(lastInState.timeMs) },
   };
 }
+
+function voteJson(vote: Vote): ProposalJson['votes'][number] {
+  const { org, member, choice, reason, atMs, leaf, sequence, frozen = false } = vote;
+  return { org, member, choice, reason, time: timeOf(atMs), record: leaf, sequence, frozen };
+}
+
+const stopJson = ({ atMs, ...why }: Stop): NonNullable<ProposalJson['stop']> => ({ ...why, time: timeOf(atMs) });
 
 function grantsJson({
   proposal,

@@ -1,4 +1,5 @@
 import { approversText } from '../../../../src/governance/approvers.ts';
+import { STOP_ENDS, STOP_LEAVES, stopText } from '../../../../src/governance/progress/stop.ts';
 import { idOf } from '../../../../src/governance/teams/roster.ts';
 import { changeTitle } from '../../../../src/codec/change-title.ts';
 import { exactDuration, humanDuration } from '../output/age.ts';
@@ -50,6 +51,7 @@ export function proposalReview(
         ? briefTitle(proposal, now)
         : `proposal/${proposal.id}, instance ${proposal.instance}, ${proposal.state}${proposal.endCode === '' ? '' : ` ${proposal.endCode}`}`,
     ],
+    ...stopFields(proposal),
     ['Requested by', `${authorLine(proposal.author, proposal.authorOrg)}${SIGNATURE[proposal.authorSignature]}`],
     ['Claimed by', claimedBy === proposal.author ? detail(claimedBy) : claimedBy],
     ['Reason', proposal.reason],
@@ -76,13 +78,8 @@ export function proposalReview(
     // The progress names those who only approve.
     ...proposal.votes
       .filter(({ choice, reason, frozen }) => !isBrief || choice !== 'approve' || reason !== '' || frozen)
-      .map(
-        ({ org, member, choice, reason, frozen }) =>
-          [
-            'Vote',
-            `${org}/${member}: ${choice}${reason === '' ? '' : ` (${reason})`}${frozen ? '; does not count: the key is frozen or has lost its vote' : ''}`,
-          ] as const,
-      ),
+      .map((vote) => ['Vote', voteText(vote)] as const),
+    ...(proposal.laterVotes ?? []).map((vote) => ['Later vote', voteText(vote)] as const),
     ['Not voted', proposal.state === 'OPEN' && proposal.electors.length > 1 ? detail(missing.notVoted.join(', ')) : ''],
     ['Progress', proposal.progress],
     [
@@ -124,6 +121,18 @@ export function proposalReview(
     ...(proposal.followUps ?? []).map((one, i) => followUpReview(terminal, one, diffs[changes.length + i] ?? [])),
     ...unnamed,
   ].join('');
+}
+
+const voteText = ({ org, member, choice, reason, frozen }: ProposalJson['votes'][number]): string =>
+  `${org}/${member}: ${choice}${reason === '' ? '' : ` (${reason})`}${frozen ? '; does not count: the key is frozen or has lost its vote' : ''}`;
+
+function stopFields({ stop }: ProposalJson): readonly (readonly [string, string])[] {
+  if (stop === undefined) return [];
+  return [
+    ['Stopped', `${stop.time}: it ${stopText(stop)}`],
+    ['Ended', STOP_ENDS],
+    ['Remains', STOP_LEAVES],
+  ];
 }
 
 function briefTitle({ id, cluster, policy, deadlineVoting }: ProposalJson, nowMs: number): string {

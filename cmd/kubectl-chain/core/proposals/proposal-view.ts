@@ -41,8 +41,9 @@ function missingCell(proposal: ProposalJson): string {
   return (parts.length > 0 ? parts : others).join('; ');
 }
 
-function executionCell({ state, execution, notBefore, applier }: ProposalJson, nowMs: number): string {
+function executionCell({ state, execution, notBefore, applier, stop }: ProposalJson, nowMs: number): string {
   if (state !== 'APPROVED') return '';
+  if (stop !== undefined) return `${execution} (stopped)`;
   const waitMs = notBefore === undefined ? 0 : Date.parse(notBefore) - nowMs;
   const when = waitMs > 0 ? ` in ${humanDuration(waitMs)}` : '';
   return (
@@ -74,8 +75,10 @@ export const proposalView: View<ProposalJson> = {
     { header: 'POLICY', cell: ({ policy }) => policy },
     {
       header: 'VOTES',
-      cell: ({ votes, electors }) =>
-        votes.map(({ org, member, choice }) => `${electors.length > 1 ? org : member}:${choice}`).join(','),
+      cell: ({ votes, laterVotes = [], electors }) =>
+        [...votes, ...laterVotes]
+          .map(({ org, member, choice }) => `${electors.length > 1 ? org : member}:${choice}`)
+          .join(','),
       watchWidth: 44,
     },
     { header: 'MISSING', cell: missingCell },

@@ -1,4 +1,6 @@
 import { ChainError } from '../../../../src/errors/chain-error.ts';
+import { currentVotes } from '../../../../src/governance/later-votes.ts';
+import { stopText } from '../../../../src/governance/progress/stop.ts';
 import { printable } from '../terminal/printable.ts';
 import type { Proposal, Vote } from '../../../../src/modules/proposals/types.ts';
 
@@ -10,9 +12,9 @@ export interface RejectionJson {
 
 export const isObjection = ({ choice, frozen }: Vote): boolean => choice === 'reject' && frozen !== true;
 
-export function describeRejection({ id, votes }: Pick<Proposal, 'id' | 'votes'>): RejectionJson {
-  const against = votes.filter(isObjection);
-  return { proposal: id, votes: against.map(({ org, member, reason }) => ({ org, member, reason })) };
+export function describeRejection(proposal: Pick<Proposal, 'id' | 'votes' | 'laterVotes'>): RejectionJson {
+  const against = currentVotes(proposal).filter(isObjection);
+  return { proposal: proposal.id, votes: against.map(({ org, member, reason }) => ({ org, member, reason })) };
 }
 
 /** One line for each ballot. The words of the member come last, so that they cannot pass for ours. */
@@ -27,8 +29,9 @@ export const endedError = (proposal: Proposal): ChainError =>
   new ChainError('CLI_NOT_APPLIED', { reason: printable(whyEnded(proposal)) });
 
 export function whyEnded(proposal: Proposal): string {
-  const { id, state, unused, endCode } = proposal;
+  const { id, state, unused, endCode, stop } = proposal;
   const against = rejectionLines(describeRejection(proposal));
+  if (stop !== undefined) return [`proposal/${id} ${stopText(stop)}`, ...against].join('; ');
   if (endCode === 'GOVERNANCE_OBJECT_CHANGED') return `another change of the same object has overtaken proposal/${id}`;
   if ((state === 'REJECTED' || unused === 'REVOKED') && against.length > 0) return `rejected in ${against.join('; ')}`;
   if (state === 'EXPIRED' || endCode === 'GOVERNANCE_VOTING_OVER')

@@ -65,6 +65,8 @@ export async function wait(terminal: Terminal, words: readonly string[], options
         const { proposal, opensMs } = found;
         const state = stateOf(proposal);
         // A pipeline runs its tool next.
+        if (proposal.stop !== undefined && wanted === 'APPROVED')
+          throw new ChainError('CLI_WAIT_ENDED', { what, state: `stopped (${executionOf(proposal)})`, wanted });
         if (hasReached(wanted, proposal) && opensMs === undefined) return state;
         if (!isLive(proposal)) throw new ChainError('CLI_WAIT_ENDED', { what, state, wanted });
         if (terminal.nowMs() >= deadline)

@@ -117,6 +117,16 @@ describe('a release for several clusters', () => {
     expect([chain.state(1), chain.state(2)]).toEqual(['APPROVED RESERVED', 'APPROVED REVOKED']);
   });
 
+  test('that has begun is stopped only in the cluster of the ballot', () => {
+    release([to(CLUSTER, 'v2'), to(SHOP, 'v2')]);
+    vote([1, 2]);
+    chain.review(to(CLUSTER, 'v2'));
+    chain.vote('beta', 1, { choice: 'reject', sequence: 2 });
+    expect([chain.proposal(1).stop?.by, chain.state(2)]).toEqual(['beta/ann', 'APPROVED READY']);
+    chain.withdraw('alpha', 2);
+    expect(chain.review(to(SHOP, 'v2')).result.code).toBe('GOVERNANCE_VOTES_REQUIRED');
+  });
+
   test('is listed with its clusters, and recorded under each of its proposals', () => {
     release([to(CLUSTER, 'v2'), to(SHOP, 'v2')]);
     expect(listed()).toEqual([

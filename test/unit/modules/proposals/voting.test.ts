@@ -143,12 +143,12 @@ describe('a ballot', () => {
     expect(chain.review(byAnn).result).toMatchObject({ decision: 'REFUSED', proposal: 2 });
   });
 
-  test('changes nothing once the approval is in use', () => {
+  test('adds no approval once the approval is in use', () => {
     const chain = voting();
     chain.vote('beta', 1);
     chain.vote('gamma', 1);
     chain.review(byAnn);
-    expect(chain.vote('gamma', 1, { choice: 'reject', sequence: 2 })).toBe('REFUSED GOVERNANCE_BALLOT_IN_USE');
+    expect(chain.vote('delta', 1)).toBe('REFUSED GOVERNANCE_BALLOT_IN_USE');
   });
 
   test('that is cast late does not move the deadline, nor does an organisation that gets the bodies late', () => {
