@@ -79,6 +79,7 @@ export interface ProvenRecord {
   readonly leaf: Leaf;
   readonly transaction: DecodedTransaction;
   readonly timeMs: number;
+  readonly appVersion: number;
   /** Null if this key was replaced since, so that the bundle cannot prove whose it was. A quorum verified the signature when it was recorded. */
   readonly signer: PublicKeyHex | null;
 }
@@ -289,7 +290,7 @@ function recordIn(
   if (decoded.kind !== 'transaction' || decoded.leaf.index !== index)
     throw wrong(BUNDLE.record, 'it is not the leaf of a record');
   const { leaf, tx } = decoded;
-  const timeMs = timeOf(block.leaf, leaf.height);
+  const { timeMs, appVersion } = blockAt(block.leaf, leaf.height);
   const transaction = decodeTransaction(tx, sha256);
   const { payload, keyId } = transaction;
   const candidates =
@@ -300,13 +301,13 @@ function recordIn(
         );
   const signer = candidates.find((key) => keyIdOfPublicKey(key, sha256) === keyId) ?? null;
   if (signer !== null) verifyTransaction(transaction, signer, nativeBackend);
-  return { index, leaf, transaction, timeMs, signer };
+  return { index, leaf, transaction, timeMs, appVersion, signer };
 }
 
-function timeOf(block: DecodedLeaf, height: number): number {
+function blockAt(block: DecodedLeaf, height: number): BlockLeaf['block'] {
   if (block.kind !== 'block' || (block.leaf as BlockLeaf).block.height !== height)
     throw wrong(BUNDLE.block, 'it is not the block of the record');
-  return block.leaf.block.timeMs;
+  return block.leaf.block;
 }
 
 function organisationIn(values: Proven['values'], org: string): readonly Organisation[] {

@@ -5,7 +5,7 @@ import type { Payload, TxResult } from '../types/transaction.ts';
 
 interface ByGrant<Kind> {
   readonly kind: Kind;
-  /** Whose voters approved it. After a rollback that is the previous approval, and `grant.proposal` is the release. */
+  /** Whose voters approved it. After a rollback to an earlier approval it is that one, and `grant.proposal` is the release. */
   readonly proposal: number;
   readonly grant: UsedGrant;
 }
@@ -19,14 +19,15 @@ export type Basis =
   /** The first use of an approval, or any use of one without a list of grants. */
   | { readonly kind: 'approval'; readonly proposal: number; readonly grant?: UsedGrant }
   | ByGrant<'repetition'>
-  /** A rollback to the previous approval. */
+  /** A rollback to an earlier approval. */
   | ByGrant<'restoration'>
-  /** Any other step of a rollback. */
+  /** Any other step of a rollback, also to a reviewed old object that no vote had approved. */
   | ByGrant<'reversal'>
   /** A test or rollback hook of Helm. */
   | ByGrant<'hook'>
   /** A write of Helm's release Secret. Voters approved its user, and saw no content. */
   | ByGrant<'helm-storage'>
+  /** It leads to content that voters accepted without a review of it as a change: adopted, or ratified. */
   | { readonly kind: 'baseline'; readonly grant?: UsedGrant }
   | { readonly kind: 'access'; readonly proposal: number }
   | { readonly kind: 'break-glass' }
@@ -74,8 +75,11 @@ export function basisOfResult({ decision, code, proposal, grant }: Result): Basi
   return basisOfUse(proposal, grant);
 }
 
-export const basisOfUse = (proposal: number, grant: UsedGrant | undefined): Basis =>
-  grant === undefined ? { kind: 'approval', proposal } : { kind: KIND_OF_GRANT[grant.name], proposal, grant };
+export function basisOfUse(proposal: number, grant: UsedGrant | undefined): Basis {
+  if (grant === undefined) return { kind: 'approval', proposal };
+  const isOwnOldObject = grant.name === 'restore' && grant.proposal === proposal;
+  return { kind: isOwnOldObject ? 'reversal' : KIND_OF_GRANT[grant.name], proposal, grant };
+}
 
 /** Whether a policy in mode `warn` would have refused it. That is no basis: another policy may have had its votes. */
 export const isWarned = ({ code }: Pick<Result, 'code'>): boolean => code === 'GOVERNANCE_VOTES_NOT_ENFORCED';

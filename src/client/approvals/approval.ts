@@ -25,7 +25,7 @@ import { isEmergency, type ApprovalFile, type Subject } from './approval-file.ts
 import { grantCovers, grantOf, policyRequirements } from '../../modules/access/coverage.ts';
 import { countApprovers } from '../../governance/approvers.ts';
 import { rosterAtApproval } from '../../governance/teams/roster.ts';
-import { proveGrant, type ProvenGrant } from './grant.ts';
+import { proveGrant, type DecidedAt, type ProvenGrant } from './grant.ts';
 
 const { sha256 } = nativeBackend;
 
@@ -80,12 +80,7 @@ function documentIn<T>({ entries }: ApprovalFile, key: StateKey<T>): T | undefin
 }
 
 /** Counts the votes on a record again, with the code of the chain. Throws CLIENT_BUNDLE. */
-export function approvalOf(
-  record: Subject,
-  timeMs: number,
-  file: ApprovalFile,
-  genesis: LoadedGenesis,
-): ProvenApproval {
+export function approvalOf(record: Subject, at: DecidedAt, file: ApprovalFile, genesis: LoadedGenesis): ProvenApproval {
   if (isEmergency(record)) return ratificationOf(record, file, genesis);
   const terms = termsIn(file, record.leaf.result.proposal ?? 0, genesis);
   // Ballots could have been cast between an earlier state and the record.
@@ -93,18 +88,22 @@ export function approvalOf(
   const { payload } = record.transaction;
   if (payload.kind !== 'mutation') return decided(terms);
   const [votes, access] = [counted(terms, record.index), grantOf(terms.proposal)];
-  if (access === undefined) return withGrant({ ...votes, covers: coverOf(record, terms) }, record, timeMs, terms);
+  if (access === undefined) return withGrant({ ...votes, covers: coverOf(record, terms) }, record, at, terms);
   return terms.proposal.state === 'EXECUTED' && grantCovers(access, payload.attestation)
     ? { ...votes, covers: 'access' }
     : { ...votes, status: 'UNPROVEN', approvers: [] };
 }
 
-function withGrant(approval: ProvenApproval, record: Subject, timeMs: number, terms: Terms): ProvenApproval {
+function withGrant(approval: ProvenApproval, record: Subject, at: DecidedAt, terms: Terms): ProvenApproval {
   const [basis, { payload }] = [basisOf(record), record.transaction];
   const used = usedGrant(basis, terms.proposal);
   if (used === undefined || payload.kind !== 'mutation') return approval;
   const binding = record.leaf.result.binding ?? 'diff';
-  const grant = proveGrant(used, { change: payload.attestation, binding, timeMs }, terms);
+  const grant = proveGrant(
+    used,
+    { change: payload.attestation, binding, timeMs: at.timeMs, appVersion: at.appVersion },
+    terms,
+  );
   if (Object.values(grant.checks).includes('failed'))
     return { ...approval, status: 'UNPROVEN', approvers: [], covers: null, grant };
   return { ...approval, covers: reviewedAs(basis) === 'change' ? approval.covers : 'grant', grant };

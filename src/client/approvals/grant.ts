@@ -1,17 +1,19 @@
 import { isObservedOnly } from '../../change/index.ts';
 import { boundDigest } from '../../codec/change-digest.ts';
 import { nativeBackend } from '../../crypto/index.ts';
-import { isGrantee } from '../../modules/admission/legacy/grantees.ts';
 import { isUser } from '../../modules/admission/grants/deployers.ts';
 import { isFollowUp, helmReleaseOf } from '../../modules/admission/grants/helm.ts';
-import { actionOf } from '../../modules/admission/grants/rules.ts';
+import { actionOf, GRANTS } from '../../modules/admission/grants/rules.ts';
+import { isApplier } from '../../modules/admission/grants/window.ts';
 import { hasGrantsOf } from '../../modules/proposals/details.ts';
 import type { Proposal, ProposalDetails } from '../../modules/proposals/types.ts';
 import { auditKey } from '../../schema/audit-keys.ts';
 import type { Hash } from '../../types/brand.ts';
-import type { AttestedChange, BindingMode, ChangeAttributes } from '../../types/change.ts';
+import type { AttestedChange, BindingMode } from '../../types/change.ts';
 import { FOLLOW_UP_GRANTS, type GrantList, type GrantName, type UsedGrant } from '../../types/grant.ts';
-import { EARLIER_GRANTS, type EarlierGrant } from '../../modules/admission/legacy/grants.ts';
+import { EARLIER_GRANTS } from '../../modules/admission/legacy/grants.ts';
+import type { BlockLeaf } from '../../types/leaf.ts';
+import { SINCE_VERSION } from '../../types/rules.ts';
 
 const { sha256 } = nativeBackend;
 
@@ -30,10 +32,12 @@ interface Voted {
   readonly details: ProposalDetails | undefined;
 }
 
-interface Admitted {
+/** Of the block of a record. */
+export type DecidedAt = Pick<BlockLeaf['block'], 'timeMs' | 'appVersion'>;
+
+interface Admitted extends DecidedAt {
   readonly change: AttestedChange;
   readonly binding: BindingMode;
-  readonly timeMs: number;
 }
 
 const UNCHECKED = { list: 'validators', object: 'validators', user: 'validators', time: 'validators' } as const;
@@ -42,16 +46,15 @@ const checked = (holds: boolean): GrantCheck => (holds ? 'proven' : 'failed');
 
 export function proveGrant(grant: UsedGrant, admitted: Admitted, voted: Voted): ProvenGrant {
   const { proposal, details } = voted;
-  // After a rollback, the file has the approval of the restored object, not the release.
+  // After a rollback to an earlier approval, the file has that one, not the release.
   if (proposal.id !== grant.proposal) return { ...grant, checks: UNCHECKED };
   const list = proposal.grants;
   if (list === undefined) return { ...grant, checks: { ...UNCHECKED, list: 'failed' } };
-  const rule = EARLIER_GRANTS[grant.name];
   const checks: ProvenGrant['checks'] = {
     list: details === undefined ? 'validators' : checked(hasGrantsOf(proposal, details, sha256)),
     object: checkObject(grant.name, list, admitted, voted),
-    user: checkUser(rule, list, admitted.change.attributes),
-    time: checkTime(rule, list, admitted.timeMs),
+    user: checkUser(grant.name, list, admitted),
+    time: checkTime(grant.name, list, admitted),
   };
   return { ...grant, checks };
 }
@@ -63,7 +66,7 @@ function checkObject(
   { proposal: { cluster }, digests, details }: Voted,
 ): GrantCheck {
   const { attributes } = change;
-  if (attributes.cluster !== cluster || !EARLIER_GRANTS[name].actions.includes(actionOf(change))) return 'failed';
+  if (attributes.cluster !== cluster || !GRANTS[name].actions.includes(actionOf(change))) return 'failed';
   if (name === 'helm-storage') {
     const release = helmReleaseOf(attributes);
     return checked(helm !== undefined && release?.namespace === helm.namespace && release.name === helm.name);
@@ -78,20 +81,22 @@ function checkObject(
   return checked(reviewed.some((one) => auditKey.object({ ...one, cluster: details.cluster }) === object));
 }
 
-function checkUser({ user }: EarlierGrant, list: GrantList, request: ChangeAttributes): GrantCheck {
-  if (user === 'anybody' || user === 'applier') return checked(isGrantee(user, list, request, []));
+const isForApplier = (name: GrantName): boolean => GRANTS[name].right === 'apply' && !GRANTS[name].isNamed;
+
+function checkUser(name: GrantName, list: GrantList, { change: { attributes }, appVersion }: Admitted): GrantCheck {
+  if (appVersion < SINCE_VERSION.rights && EARLIER_GRANTS[name].user === 'anybody') return 'proven';
+  if (isForApplier(name)) return checked(isApplier(list, attributes));
   // The other deployers follow from earlier records, and from the policies at the time of this one.
-  return isObservedOnly(request.group) || isUser(list.deployer, request) ? 'proven' : 'validators';
+  return isObservedOnly(attributes.group) || isUser(list.deployer, attributes) ? 'proven' : 'validators';
 }
 
 /** Voters sign only the ends of a window. The other periods count from earlier records, and brakes pause them. */
-function checkTime(
-  { period }: EarlierGrant,
-  { notBeforeMs = 0, notAfterMs, helm }: GrantList,
-  timeMs: number,
-): GrantCheck {
+function checkTime(name: GrantName, list: GrantList, { timeMs, appVersion }: Admitted): GrantCheck {
+  const { notBeforeMs = 0, notAfterMs, helm } = list;
   if (timeMs < notBeforeMs) return 'failed';
-  if (notAfterMs === undefined || (period !== 'window' && period !== 'retry')) return 'validators';
+  const endsWithWindow =
+    name === 'reapply' ? appVersion < SINCE_VERSION.rights : isForApplier(name) && name !== 'recreate';
+  if (notAfterMs === undefined || !endsWithWindow) return 'validators';
   if (timeMs <= notAfterMs) return 'proven';
   return timeMs <= notAfterMs + (helm?.finishMs ?? 0) ? 'validators' : 'failed';
 }

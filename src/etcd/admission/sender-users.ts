@@ -1,9 +1,12 @@
+import { isObservedOnly } from '../../change/index.ts';
 import { nativeBackend } from '../../crypto/index.ts';
 import { accountOf } from '../../governance/accounts.ts';
 import { usedGrant, type Basis } from '../../governance/basis.ts';
 import { holdsForAnybody, matchedPolicies, policyMatches } from '../../governance/match.ts';
 import { userBindingKey } from '../../execution/state-keys.ts';
-import { isGrantee } from '../../modules/admission/legacy/grantees.ts';
+import { isPolicyDeployer, isUser } from '../../modules/admission/grants/deployers.ts';
+import { GRANTS } from '../../modules/admission/grants/rules.ts';
+import { isApplier } from '../../modules/admission/grants/window.ts';
 import { stateDocument } from '../../replica/state-document.ts';
 import type { OrgId } from '../../types/brand.ts';
 import type { ChangeAttributes } from '../../types/change.ts';
@@ -12,7 +15,6 @@ import { SINCE_VERSION } from '../../types/rules.ts';
 import type { Governance, MainState } from './governance.ts';
 import type { RecentRecord } from './recent-records.ts';
 import { rolloutKey } from '../../modules/admission/grants/rollout.ts';
-import { EARLIER_GRANTS } from '../../modules/admission/legacy/grants.ts';
 
 /**
  * Why the sender may not use this record; undefined if it may. Every API server can claim any user, so a user's break-glass, access, grant or exemption counts only at
@@ -61,10 +63,14 @@ function privilegeOf(basis: Basis, main: MainState, isForUser: (grant: UsedGrant
     case 'restoration':
     case 'reversal':
     case 'hook':
-    case 'helm-storage':
-    case 'baseline': {
+    case 'helm-storage': {
       const grant = usedGrant(basis, basis.kind === 'approval' ? main.proposal(basis.proposal) : undefined);
       return grant !== undefined && isForUser(grant) ? `${grant.name} grant` : undefined;
+    }
+    case 'baseline': {
+      // Drift repair needs no approval, and then names none.
+      const grant = basis.grant ?? { proposal: 0, name: 'keep' };
+      return isForUser(grant) ? `${grant.name} grant` : undefined;
     }
   }
 }
@@ -79,13 +85,22 @@ function isPersonal(
   const byToken = withTokenGroups(request);
   // It goes by the user's name alone, and outlasts the rollout.
   if (name === 'helm-storage') return byToken === undefined;
-  const { user } = EARLIER_GRANTS[name];
-  const grantees = stateDocument(main, rolloutKey(proposal)) ?? main.proposal(proposal)?.grants;
-  if (grantees === undefined) return user !== 'anybody';
-  // What any API server may apply, it may roll back, or a release behind a load balancer would stay half done.
-  if (user === 'deployer' && grantees.applier === undefined) return false;
-  const stranger = { ...request, user: 'system:anonymous', groups: [] };
-  return !isGrantee(user, grantees, byToken ?? stranger, matchedPolicies(policies, request));
+  // The next release begins by deleting a finished hook, whoever applies it.
+  if (name === 'clear' || (name === 'keep' && main.info().appVersion < SINCE_VERSION.rights)) return false;
+  if (isObservedOnly(request.group)) return false;
+  const { right, isNamed } = GRANTS[name];
+  const terms = stateDocument(main, rolloutKey(proposal)) ?? main.proposal(proposal)?.grants;
+  const anywhere = byToken ?? { ...request, user: 'system:anonymous', groups: [] };
+  if (right === 'apply' && !isNamed) return terms === undefined || !isApplier(terms, anywhere);
+  // What any API server may apply, it may roll back or repair, or a release behind a load balancer would stay half done.
+  if (terms !== undefined && (isUser(terms.deployer, anywhere) || (terms.applier === undefined && !isNamed)))
+    return false;
+  const matched = matchedPolicies(policies, request);
+  const isOfPolicy = (attributes: ChangeAttributes): boolean =>
+    isPolicyDeployer({ change: { attributes }, matched }, terms?.helm?.namespace);
+  if (isOfPolicy(anywhere)) return false;
+  // Any other ServiceAccount is a controller, unless its request claims a group of deployers.
+  return byToken === undefined || isOfPolicy(request);
 }
 
 /** The change with the groups that a token of its ServiceAccount gives, whichever the admission request claims. Undefined for any other user. */

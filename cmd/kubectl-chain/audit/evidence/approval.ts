@@ -94,6 +94,14 @@ async function approvalOfContent(
     if (baseline === lasting)
       return { proposal, text: `not ${adoptedText(baseline)}: ${writer} changed it without votes` };
   }
+  // A rollback to the reviewed old object, which has no approval of its own.
+  if (
+    lasting &&
+    lasting !== approved[0] &&
+    lasting.proposal === approved[0]?.proposal &&
+    forms.includes(lasting.object)
+  )
+    return { proposal: lasting.proposal, text: `as the review showed it before the change${rolledBack}` };
   const kept = isAccess ? approved.find((one) => forms.includes(one.object)) : undefined;
   const result = proposal === null ? (kept ?? lasting) : approved.find((one) => one.proposal === proposal);
   if (result === undefined) return fallback;

@@ -9,6 +9,7 @@ import {
   type Subject,
 } from '../../../../src/client/approvals/approval-file.ts';
 import { approvalOf, type ProvenApproval } from '../../../../src/client/approvals/approval.ts';
+import type { DecidedAt } from '../../../../src/client/approvals/grant.ts';
 import { PERIOD, type Period } from '../../../../src/client/approvals/period.ts';
 import { at, wrong } from '../../../../src/client/bundle.ts';
 import type { LoadedGenesis } from '../../../../src/ledger/index.ts';
@@ -33,7 +34,7 @@ export class Approvals {
   }
 
   /** Undefined if no vote belongs to the record. Throws CLIENT_BUNDLE. */
-  of(record: Subject, timeMs: number): ProvenApproval | undefined {
+  of(record: Subject, decidedAt: DecidedAt): ProvenApproval | undefined {
     const name = approvalFileOf(record);
     if (name === undefined) return undefined;
     const path = join(this.#folder, name);
@@ -43,7 +44,7 @@ export class Approvals {
       if (this.#open.size >= filesKept) this.#open.clear();
       this.#open.set(name, file);
       this.#used.add(name);
-      return approvalOf(record, timeMs, file, this.#genesis);
+      return approvalOf(record, decidedAt, file, this.#genesis);
     });
   }
 
@@ -75,14 +76,14 @@ export class PeriodApprovals extends Approvals {
   }
 
   /** Like `of`, for all records in the order of the log. */
-  next(record: Subject, timeMs: number): ProvenApproval | undefined {
+  next(record: Subject, decidedAt: DecidedAt): ProvenApproval | undefined {
     const { payload } = record.transaction;
     if ((payload.kind === 'ballot' || payload.kind === 'withdrawal') && record.leaf.result.decision === 'DONE') {
       const file = this.#undecided.get(payload.proposal);
-      if (file !== undefined && file.asOfMs < timeMs)
+      if (file !== undefined && file.asOfMs < decidedAt.timeMs)
         throw wrong(file.name, `it lacks the ${payload.kind} in record ${record.index} of ${PERIOD.log}`);
     }
-    const [approval, name = ''] = [this.of(record, timeMs), approvalFileOf(record)];
+    const [approval, name = ''] = [this.of(record, decidedAt), approvalFileOf(record)];
     if (approval === undefined) return undefined;
     const { status, state, proposal, asOfMs } = approval;
     const isUndecided = payload.kind === 'proposal' && (state === 'OPEN' || state === 'APPROVED');

@@ -100,7 +100,7 @@ export async function verifyBundleIn(
   const proven = verifyBundle(files, trustedHash(files, pinned, options));
   const { record, atMs } = proven;
   const approvals = hasApprovals ? new Approvals(folder, proven) : undefined;
-  const approval = record && approvals?.of(record, record.timeMs);
+  const approval = record && approvals?.of(record, record);
   await approvals?.checkAllUsed();
   const isOld = terminal.nowMs() - atMs > maxAgeMs;
   const content =

@@ -67,7 +67,7 @@ export async function verifyPeriod(
     const counts = new RecordCounts(retries, report?.reads ?? new Set());
     for await (const { block, records } of blocksIn(leaves()))
       for (const record of records) {
-        const approval = approvals.next(record, block.timeMs);
+        const approval = approvals.next(record, block);
         if (block.timeMs < sinceMs || block.timeMs > untilMs) continue;
         counts.add(record, approval);
         const texts = hasAccount ? [] : exceptionsIn(record, block.timeMs);

@@ -69,7 +69,10 @@ export const isNamedDeployer = (request: Asked, { deployer, deployerMember, helm
 
 /** `release`: the namespace of the Helm release, to which its cluster-scoped objects belong. */
 export function isPolicyDeployer(
-  { change: { attributes }, matched }: Pick<Asked, 'change' | 'matched'>,
+  {
+    change: { attributes },
+    matched,
+  }: Pick<Asked, 'matched'> & { readonly change: Pick<Asked['change'], 'attributes'> },
   release = '',
 ): boolean {
   const inNamespace = { ...attributes, namespace: attributes.namespace || release };

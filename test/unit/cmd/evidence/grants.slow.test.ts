@@ -5,6 +5,7 @@ import { encodeDetails } from '../../../../src/modules/proposals/details.ts';
 import type { ProposalDetails, ProposedChange } from '../../../../src/modules/proposals/types.ts';
 import { recordedWrites } from '../../../../src/observer/persistence/recorded-writes.ts';
 import type { GrantName } from '../../../../src/types/grant.ts';
+import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import type { Plain } from '../../change/reviews.ts';
 import { objectOf } from '../../etcd/admission/signer.ts';
 import { DecidedChain, Node } from '../../replica/snapshot/snapshot-fixture.ts';
@@ -175,12 +176,41 @@ describe('readers name the grants of a release that was rolled back', { timeout:
   });
 });
 
+test('a rollback to an old object without an approval is covered by its grant', { timeout: 120_000 }, async () => {
+  const [old, next] = [app('unvoted', '1'), app('unvoted', '2')];
+  const { id } = approve([request(old, next)]).proposal;
+  admit(request(old, next));
+  audited.later(120_000);
+  const record = admit(request(next, old));
+  const folder = join(world.home, 'back');
+  await printed('export', '--since=1h', `--out=${folder}`);
+  const lines = linesOf(await printed('verify', '--bundle', folder, '--offline', '--lines'));
+  expect(lines.find((line) => line['record'] === record)).toMatchObject({
+    approval: { status: 'APPROVED', proposal: id, covers: 'grant', grant: { name: 'restore', proposal: id } },
+  });
+
+  // Drift repair, once observers could have reported the rollback.
+  audited.later(130_000);
+  admit(request(old, old));
+  canonicalisesForMembers(audited);
+  world.kubectl = clusterOf(new Map([['/apis/apps/v1/namespaces/shop/deployments/unvoted', old]]));
+  expect(await printed('verify', 'deployments/unvoted', '-n=shop', key)).toContain(
+    `as the review showed it before the change, rolled back from proposal/${id}`,
+  );
+});
+
 describe('P1 offline evidence contradicts validators who admit more than the list', () => {
   const update = request(before, after);
-  const checksOf = (name: GrantName, change: ProposedChange, timeMs = notAfterMs, voted: object = {}) =>
+  const checksOf = (
+    name: GrantName,
+    change: ProposedChange,
+    timeMs = notAfterMs,
+    voted: object = {},
+    appVersion: number = SINCE_VERSION.rights,
+  ) =>
     proveGrant(
       { proposal: 2, name },
-      { change, binding: name === 'test' ? 'diff' : 'result', timeMs },
+      { change, binding: name === 'test' ? 'diff' : 'result', timeMs, appVersion },
       { ...release, ...voted },
     ).checks;
 
@@ -201,6 +231,15 @@ describe('P1 offline evidence contradicts validators who admit more than the lis
   test('another time', () => {
     const times = [notBeforeMs - 1, notBeforeMs, notAfterMs, notAfterMs + 1, notAfterMs + helm.finishMs + 1];
     expect(times.map((ms) => checksOf('apply', update, ms).time).join()).toBe('failed,proven,proven,validators,failed');
+  });
+
+  test.each([
+    [SINCE_VERSION.grants, 'proven', 'failed'],
+    [SINCE_VERSION.rights, 'validators', 'validators'],
+  ])("under rules %i, a stranger's `keep` is %s, and `reapply` after the window is %s", (rules, user, time) => {
+    const lateMs = notAfterMs + helm.finishMs + 1;
+    expect(checksOf('keep', request(before, after, 'eve'), lateMs, {}, rules).user).toBe(user);
+    expect(checksOf('reapply', update, lateMs, {}, rules).time).toBe(time);
   });
 
   test('another list', () => {

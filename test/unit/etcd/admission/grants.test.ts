@@ -2,6 +2,8 @@ import { expect, test } from 'vitest';
 import type { ProposedChange } from '../../../../src/modules/proposals/types.ts';
 import type { OrgId } from '../../../../src/types/brand.ts';
 import type { Terms } from '../../../../src/types/grant.ts';
+import { SINCE_VERSION } from '../../../../src/types/rules.ts';
+import { persisted } from '../../state-machine/test-chain.ts';
 import { objectOf, Signer, withMetadata } from './signer.ts';
 
 const MAP = 'configmaps/shop/a';
@@ -58,6 +60,26 @@ test("with an applier, a rollback and Helm's Secret count only for the deployer'
   expect(await signer.review('configmaps', map, null)).toBe('ADMITTED');
   expect(await signer.verdict(MAP, null)).toContain('not bound to gamma');
   expect(await signer.verdict(MAP, null, FROM_ALPHA)).toBe('recorded');
+});
+
+test.each([
+  ['ann@alpha', SINCE_VERSION.grants, 'recorded'],
+  ['ann@alpha', SINCE_VERSION.rights, 'keep grant of ann@alpha, who is not bound to gamma'],
+  [ACCOUNT, SINCE_VERSION.rights, 'recorded'],
+])("drift repair by %s under rules %i, at another organisation's API server: %s", async (user, appVersion, verdict) => {
+  const policy = { match: [{ namespaces: ['shop'] }], exclude: [{ users: ['admin'] }], binding: 'result' };
+  const signer = await Signer.start([policy], { appVersion });
+  const { chain } = signer;
+  const sender = { user, ...(user === ACCOUNT && { credential: 'token' as const }) };
+  approve(signer, signer.change('configmaps', null, map), user === ACCOUNT ? { release: true } : { applier: user });
+  const { leaf } = chain.review(signer.change('configmaps', null, map, sender));
+  for (const org of ['beta', 'gamma']) chain.observe(org, [persisted(leaf, 'uid-a')]);
+  const drifted = { ...map, data: { key: 'two' } };
+  await signer.review('configmaps', map, drifted, { user: 'admin' });
+  // The proposal and its rollout leave the state.
+  chain.advance(400 * 86_400_000).block();
+  expect(await signer.review('configmaps', drifted, map, sender)).toBe('ADMITTED');
+  expect(await signer.has(MAP, drifted).verdict(MAP, map)).toContain(verdict);
 });
 
 test('a rollback restores a pruned webhook configuration, and removes a created one', async () => {
