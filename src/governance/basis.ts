@@ -5,7 +5,7 @@ import type { Payload, TxResult } from '../types/transaction.ts';
 
 interface ByGrant<Kind> {
   readonly kind: Kind;
-  /** Whose voters approved it. After a rollback to an earlier approval it is that one, and `grant.proposal` is the release. */
+  /** Whose voters approved it. After a rollback that may be an earlier proposal than `grant.proposal`. */
   readonly proposal: number;
   readonly grant: UsedGrant;
 }

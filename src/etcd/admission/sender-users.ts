@@ -92,7 +92,7 @@ function isPersonal(
   const terms = stateDocument(main, rolloutKey(proposal)) ?? main.proposal(proposal)?.grants;
   const anywhere = byToken ?? { ...request, user: 'system:anonymous', groups: [] };
   if (right === 'apply' && !isNamed) return terms === undefined || !isApplier(terms, anywhere);
-  // What any API server may apply, it may roll back or repair, or a release behind a load balancer would stay half done.
+  // What any API server may apply, it may also undo, or a release behind a load balancer would stay half done.
   if (terms !== undefined && (isUser(terms.deployer, anywhere) || (terms.applier === undefined && !isNamed)))
     return false;
   const matched = matchedPolicies(policies, request);

@@ -42,8 +42,8 @@ export function noteRecreationStep(x: Execution, attributes: ChangeAttributes, u
 }
 
 /**
- * The unused approval for this CREATE in the proposal that deleted the object. It outlasts the deadline of the proposal, a stop, and an edit of a policy that
- * requires no more: its voters approved a replacement, not a deletion.
+ * The unused approval for this CREATE in the proposal that deleted the object. It outlasts the deadline of the
+ * proposal, a stop, and an edit of a policy that requires no more: its voters approved a replacement, not a deletion.
  */
 export function secondStepOf(
   docs: ReadDocuments,

@@ -21,8 +21,8 @@ export const LEASE_MS = 120_000;
 /**
  * Uses the approval for an admitted change. Blocks are ordered, so it is used once. It is spent at once if nobody could
  * observe the result, or if the request can be repeated at will: CONNECT, a generated name, a created subresource such
- * as a token. An eviction can be observed, and a PodDisruptionBudget may still refuse it after its admission. A bystander's
- * generated name is observed too, or any editor could spend the approval with a request that is never stored.
+ * as a token. An eviction can be observed, and a PodDisruptionBudget may still refuse it after its admission.
+ * A bystander's generated name is observed too, or any editor could spend the approval without storing anything.
  */
 export function reserve(
   x: Execution,

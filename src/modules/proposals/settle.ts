@@ -177,7 +177,7 @@ export function recount(x: Execution, gone: readonly Person[], freezer?: Person)
   }
 }
 
-/** Retries and tests outlast a proposal. Its ballots stay unmarked, so that the evidence of its uses does not change. */
+/** Retries and tests outlast a proposal. Its ballots stay unmarked, so that its evidence does not change. */
 function recountRollouts(x: Execution, gone: readonly Person[]): void {
   for (const id of endedProposalIds(x)) {
     const proposal = rolloutOf(x.docs, id) && readProposal(x.docs, id);

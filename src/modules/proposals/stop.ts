@@ -14,7 +14,7 @@ const LISTED_MAX = 100;
 export const canBeStopped = (x: Execution, proposal: Proposal): boolean =>
   x.appVersion >= SINCE_VERSION.rights && isStoppable(proposal);
 
-/** Its voters or its proposer no longer stand behind an approval, so it applies nothing more. Rollback and drift repair remain. */
+/** Voters or the proposer take back an approval, so it applies nothing more. Rollback and drift repair remain. */
 export function endApproval(x: Execution, proposal: Proposal, why: Omit<Stop, 'atMs'>): Proposal {
   if (x.appVersion < SINCE_VERSION.rights) return revoke(x, proposal, why.code);
   if (proposal.stop !== undefined) return proposal;

@@ -13,8 +13,8 @@ import { canBeStopped, endApproval } from './stop.ts';
 import { removesFromTeam } from '../committee/teams.ts';
 
 /**
- * The proposer withdraws an open proposal, or gives up its approval. One that a refusal opened cannot be withdrawn, but a claim on it can. A member
- * whose key would be replaced as lost can end the proposal too.
+ * The proposer withdraws an open proposal, or gives up its approval. One that a refusal opened cannot be withdrawn,
+ * but a claim on it can. A member whose key would be replaced as lost can end the proposal too.
  */
 export function executeWithdrawal(x: Execution, { org, member, proposal: id }: WithdrawalPayload): Outcome {
   const named = readProposal(x.docs, id);

@@ -1,4 +1,5 @@
 /** Finds the votes that a change without votes has overridden. */
+import { currentVotes } from '../../../../src/governance/later-votes.ts';
 import type { LoggedRecord } from '../../../../src/client/log-range.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { previousLeaf } from '../../../../src/ledger/audit-index.ts';
@@ -23,7 +24,8 @@ interface Records {
 
 type Overlap = 'this change' | 'a change of this object';
 
-export const isOpposed = ({ kind, votes }: Proposal): boolean => kind === 'change' && votes.some(isObjection);
+export const isOpposed = (proposal: Proposal): boolean =>
+  proposal.kind === 'change' && currentVotes(proposal).some(isObjection);
 
 /** A line for each recent ballot against this change, or against another one of its object, whether or not it ended the proposal. */
 export async function objectionsTo(
@@ -38,7 +40,8 @@ export async function objectionsTo(
   const recent = [...opposed]
     .map((one) => ({
       ...one,
-      votes: one.votes.filter(
+      laterVotes: [],
+      votes: [...one.votes, ...(one.laterVotes ?? [])].filter(
         (vote) => isObjection(vote) && vote.leaf < record.index && vote.atMs > timeMs - OBJECTION_MS,
       ),
     }))

@@ -70,7 +70,7 @@ test.each([
   const policy = { match: [{ namespaces: ['shop'] }], exclude: [{ users: ['admin'] }], binding: 'result' };
   const signer = await Signer.start([policy], { appVersion });
   const { chain } = signer;
-  const sender = { user, ...(user === ACCOUNT && { credential: 'token' as const }) };
+  const sender = { user, ...(user === ACCOUNT && { hasUserUid: true as const }) };
   approve(signer, signer.change('configmaps', null, map), user === ACCOUNT ? { release: true } : { applier: user });
   const { leaf } = chain.review(signer.change('configmaps', null, map, sender));
   for (const org of ['beta', 'gamma']) chain.observe(org, [persisted(leaf, 'uid-a')]);
