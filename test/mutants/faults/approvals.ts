@@ -75,14 +75,14 @@ export const approvalFaults: readonly Fault[] = [
   {
     fault: 'An approval is used again after its change was reported as stored.',
     file: 'src/modules/admission/approval-status.ts',
-    find: ' && use.persistedBy.length === 0',
+    find: ' && attemptsOf(use).every((one) => one.persistedBy.length === 0)',
     replace: '',
     test: admission,
   },
   {
     fault: 'An approval is not reserved when it is used.',
     file: 'src/modules/admission/mutation.ts',
-    find: 'reserve(x, proposal, index, attributes, leaf);',
+    find: 'reserve(x, proposal, index, attestation, leaf, matched);',
     replace: '',
     test: admission,
   },

@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { askedSource } from '../../../../cmd/kubectl-chain/core/proposals/source.ts';
 import { termsHashOf } from '../../../../src/modules/proposals/terms.ts';
 import { sourceSchema } from '../../../../src/schema/source.ts';
+import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import { alone, sha256 } from '../../state-machine/test-chain.ts';
 import { NEEDS_VOTES, running, Shop, V1, V2 } from '../admission/grants/shop.ts';
 
@@ -56,8 +57,8 @@ describe('an approval', () => {
     expect(shop.ask(shop.web, V2)).toBe(NEEDS_VOTES);
   });
 
-  test('cannot be given up in the middle of a release', () => {
-    const shop = running();
+  test('cannot be given up in the middle of a release under rules 9', () => {
+    const shop = running({ appVersion: SINCE_VERSION.pullRequests });
     const id = shop.approve([
       [shop.web, V2],
       [shop.settings, V1],
