@@ -47,6 +47,7 @@ export {
   isAsVoted,
   isInstallable,
   OPERATORS_NOT_INSTALLED,
+  revokedOperators,
   withoutOperators,
   type ClusterOperators,
 } from './gate/operator-exemptions.ts';

@@ -17,6 +17,8 @@ export interface ConditionSyntax {
   readonly anyOf: (exclusions: readonly Exclusion[]) => string;
   /** Whether `anyOf` may have written this exclusion into the expression. */
   readonly mentions: (expression: string, exclusion: Exclusion) => boolean;
+  /** The text of each write that `anyOf` has written into the expression for this user. */
+  readonly writesOf: (expression: string, user: string) => readonly string[];
   /** Captures the names of users in an expression. */
   readonly userPattern: RegExp;
 }

@@ -3,6 +3,7 @@ import { CLOUD_USERS } from '../exclusions/cloud-controllers.ts';
 import { usersOf, type Actor, type Exclusion } from '../exclusions/exclusion.ts';
 import { EXCLUSIONS } from '../exclusions/exclusion-list.ts';
 import { plainName, type ConditionSyntax, type MatchCondition } from './condition-syntax.ts';
+import { textsBetween } from './table-layouts.ts';
 
 const USER = 'request.userInfo.username';
 /**
@@ -17,6 +18,7 @@ export const inlineSyntax: ConditionSyntax = {
   record: recordConditions,
   anyOf: (exclusions) => [...new Set(exclusions.map((exclusion) => anyEntry([exclusion])))].sort().join(' ||\n'),
   mentions: (expression, exclusion) => expression.includes(anyEntry([exclusion])),
+  writesOf: (expression, user) => textsBetween(expression, `(${oneOf(USER, [user])} && (\n`, '\n))'),
   userPattern: /username == '([^']+)'/g,
 };
 

@@ -35,9 +35,11 @@ export function recordConditions(settings: ExclusionSettings): readonly MatchCon
   return conditions.with(-1, { ...last, expression: last.expression + orOperators(syntax, operators) });
 }
 
+export const OPERATOR_CONDITION = 'left-to-operators';
+
 /** The gate's one condition for all operators. */
 export function operatorCondition(syntax: ConditionSyntax, operators: readonly OperatorWrites[]): MatchCondition {
-  return { name: 'left-to-operators', expression: `!(\n${syntax.anyOf(operators.map(operatorExclusion))}\n)` };
+  return { name: OPERATOR_CONDITION, expression: `!(\n${syntax.anyOf(operators.map(operatorExclusion))}\n)` };
 }
 
 /** The same for the end of the record entry's last condition. */

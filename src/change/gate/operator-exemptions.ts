@@ -5,8 +5,9 @@ import { CLOUD_USERS } from '../exclusions/cloud-controllers.ts';
 import { usersOf } from '../exclusions/exclusion.ts';
 import { EDITIONS, EXCLUSIONS } from '../exclusions/exclusion-list.ts';
 import { operatorExclusion } from '../exclusions/operator-writes.ts';
-import { isList, jsonEqual, textAt } from '../json.ts';
-import { operatorCondition, orOperators, recordConditions, SYNTAXES } from './match-conditions.ts';
+import { isList, jsonEqual, listAt, textAt } from '../json.ts';
+import { isPlainName } from './condition-syntax.ts';
+import { OPERATOR_CONDITION, operatorCondition, orOperators, recordConditions, SYNTAXES } from './match-conditions.ts';
 
 /** github.com/google/cel-go, parser/parser.go: the API server refuses a longer expression. */
 const EXPRESSION_MAX = 100_000;
@@ -69,6 +70,19 @@ export function withoutOperators(
     return { entry: { ...entry, matchConditions: [...others, rest] }, operators };
   }
   return { entry, operators: [] };
+}
+
+/** The users to whom a gate's entry leaves more than was voted for. It reads the entry, because the chain forgets revoked exemptions. */
+export function revokedOperators(entry: JsonObject, voted: readonly OperatorWrites[]): readonly string[] {
+  const condition = listAt(entry, 'matchConditions').find((one) => textAt(one, 'name') === OPERATOR_CONDITION);
+  const installed = textAt(condition, 'expression');
+  return SYNTAXES.flatMap(({ anyOf, writesOf, userPattern }) => {
+    const expected = anyOf(voted.map(operatorExclusion));
+    const users = new Set(Array.from(installed.matchAll(userPattern), ([, user = '']) => user).filter(isPlainName));
+    return [...users].filter((user) =>
+      writesOf(installed, user).some((one) => !writesOf(expected, user).includes(one)),
+    );
+  });
 }
 
 /** False after a vote until `kubectl chain install` has run. */

@@ -79,7 +79,7 @@ function forRequester(byActor: Table['byActor'], lookUp: (actor: string) => stri
 const prefixesIn = (byActor: Table['byActor']): readonly string[] =>
   [...byActor.keys()].filter((actor) => actor !== ANY && actor.endsWith(ANY)).map((actor) => actor.slice(0, -1));
 
-const textsBetween = (text: string, start: string, end: string): readonly string[] =>
+export const textsBetween = (text: string, start: string, end: string): readonly string[] =>
   text
     .split(start)
     .slice(1)

@@ -48,6 +48,7 @@ export const tableSyntax = (layout: TableLayout): ConditionSyntax => ({
     rowsOf(exclusion).every((row) =>
       layout.read(expression, row.actor).some((rows) => rows.split(';').includes(rowText(row))),
     ),
+  writesOf: (expression, user) => layout.read(expression, user).flatMap((rows) => rows.split(';')),
   userPattern: layout.userPattern,
 });
 

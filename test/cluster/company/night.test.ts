@@ -96,7 +96,12 @@ describe('the node is down', () => {
     expect(await chain('alice', 'keys freeze bob --yes')).toContain('frozen');
     expect(await chain('alice', 'status')).toContain('does not fail closed yet for user bob, user carol:');
     expect(await run('alice', 'check zone')).toMatchObject({ code: 1 });
+    const repairers = async (member: string) =>
+      (await chain(member, 'who-can shop')).match(/^User \w+(?= +still repair .* kubectl chain install$)/gm);
+    // Bob cannot read the gate.
+    for (const member of ['alice', 'bob']) expect(await repairers(member)).toEqual(['User bob', 'User carol']);
     await chain('alice', 'install');
+    expect(await repairers('alice')).toBeNull();
     await healthy();
     expect(await run('alice', 'check zone')).toMatchObject({ code: 0 });
     await whileDown(async () => {

@@ -50,8 +50,11 @@ async function forbidServices(actor: Actor): Promise<void> {
   expect(await actor.send('POST', `${SHOP}/resourcequotas`, quota)).toMatchObject(quota);
 }
 
+/** These need an outage: see `company/night.test.ts`. */
+type TestedElsewhere = 'installed-gate' | 'repair';
+
 /** In the order in which they are taken: after the last one, there is no gate. */
-export const CASES: Readonly<Record<WayName, Case>> = {
+export const CASES: Readonly<Record<Exclude<WayName, TestedElsewhere>, Case>> = {
   'policy-hole': {
     holders: { 'User quota-setter': [[rule('create', '', 'resourcequotas'), 'shop']] },
     end: 'shop has a new quota',

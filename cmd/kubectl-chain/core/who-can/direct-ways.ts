@@ -17,8 +17,9 @@ import { inGroup, isOutsideNamespaces, overlaps, resourceText } from '../coverag
 import { DEFAULT_GATE_NAME, entriesOf } from '../installed-gate/configurations.ts';
 import { permissionFor, POD_CONTROL, POD_STARTS, type Abilities } from './abilities.ts';
 import type { Facts } from './facts.ts';
+import { installedWays } from './installed-ways.ts';
 import { escalators, KUBELET_API } from './stand-ins.ts';
-import type { Way } from './ways.ts';
+import { open, type Way } from './ways.ts';
 
 const requests = (operations: readonly Operation[], group: string, ...resources: readonly string[]): Probe[] =>
   resources.flatMap((resource) => operations.map((operation) => ({ operation, group, resource })));
@@ -30,9 +31,6 @@ const RELABELLING = requests(['UPDATE'], '', 'namespaces', 'namespaces/status', 
   ...probe,
   paths: ['/metadata/labels/*'],
 }));
-
-const open = (way: Omit<Way, 'subject'>, subjects: readonly Subject[]): readonly Way[] =>
-  subjects.map((subject) => ({ ...way, subject }));
 
 export function directWays(facts: Facts, abilities: Abilities, namespace: string): readonly Way[] {
   const { rbac, gate, chainNamespace } = facts;
@@ -49,6 +47,7 @@ export function directWays(facts: Facts, abilities: Abilities, namespace: string
     ),
     ...policyHoles(facts, namespace),
     ...exemptions(facts, namespace),
+    ...installedWays(facts, namespace),
     ...freeHelmSecrets(facts, namespace),
     ...open({ way: 'mutator' }, rbac.holders(mutation.map(permissionFor))),
     ...mutatorBackends(facts, abilities, namespace),

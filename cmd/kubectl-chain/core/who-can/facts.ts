@@ -4,15 +4,17 @@ import { utf8Decode } from '../../../../src/codec/index.ts';
 import { ACCOUNT_PREFIX } from '../../../../src/governance/accounts.ts';
 import { TOKEN_SECRET } from '../../../../src/governance/rights.ts';
 import type { ClusterId } from '../../../../src/types/brand.ts';
-import type { Member, UserBinding } from '../../../../src/types/chain.ts';
+import type { ClusterRecord, Member, UserBinding } from '../../../../src/types/chain.ts';
 import type { Json, JsonObject } from '../../../../src/types/json.ts';
+import type { GateScopes } from '../../../../src/types/zone.ts';
+import { gateScopesOf, type ProvenScopes } from '../chain/gate-scopes.ts';
 import { organisations } from '../chain/identity.ts';
 import type { Session } from '../chain/session.ts';
 import { userBindings } from '../chain/state-documents.ts';
 import type { KubeApi } from '../cluster/kube-api.ts';
 import { listerOf } from '../cluster/list-of.ts';
 import { nameOf } from '../cluster/objects.ts';
-import type { Survey } from '../cluster/survey.ts';
+import { surveyOf, type Survey } from '../cluster/survey.ts';
 import type { Rules } from '../coverage/requests.ts';
 import { ADMISSION, CONFIGURATIONS, entriesOf, isGate } from '../installed-gate/configurations.ts';
 
@@ -31,6 +33,8 @@ export interface Facts extends Survey {
   readonly namespaces: ReadonlyMap<string, Json | undefined>;
   /** Undefined before its installation. */
   readonly gate: JsonObject | undefined;
+  /** Absent if the rules are only planned, so that no gate can have them yet. */
+  readonly scopes?: GateScopes;
   /** Where the pods that answer the gate run. */
   readonly chainNamespace: string | undefined;
   /** Those of `chainNamespace`. */
@@ -45,6 +49,22 @@ export interface Facts extends Survey {
 export async function peopleOf(session: Session, cluster: ClusterId): Promise<People> {
   const bindings = await userBindings(session.reader, cluster);
   return { orgs: await organisations(session), bindings };
+}
+
+/** The facts under the rules in force, for these namespaces. */
+export async function presentFacts(
+  session: Session,
+  kube: KubeApi,
+  rules: Rules & { readonly cluster: ClusterRecord },
+  namespaces: readonly string[],
+): Promise<Facts & { readonly scopes: ProvenScopes }> {
+  const facts = await readFacts(
+    kube,
+    rules,
+    await peopleOf(session, rules.cluster.name),
+    await surveyOf(kube, namespaces),
+  );
+  return { ...facts, scopes: await gateScopesOf(session.reader, rules.cluster) };
 }
 
 export async function readFacts(

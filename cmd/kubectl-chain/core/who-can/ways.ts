@@ -7,6 +7,7 @@ export const WAYS = {
   'chain-node': { title: "take over the chain's node", remedy: 'revoke, or run the node on a host' },
   'policy-hole': { title: 'write what no policy governs', remedy: 'propose govern' },
   exemption: { title: 'use an exemption', remedy: 'narrow it, or propose exemption --remove' },
+  'installed-gate': { title: 'pass a gate that is not installed as voted', remedy: 'run kubectl chain install' },
   'helm-release': {
     title: "steer Helm's next command through a release Secret",
     remedy: 'keep few deployers: propose govern',
@@ -19,6 +20,7 @@ export const WAYS = {
   token: { title: 'get the token of somebody who can', remedy: "revoke, or govern the account's namespace" },
   certificate: { title: 'issue a client certificate', remedy: 'limit approve to other signers' },
   'break-glass': { title: 'break the glass, and get votes later', remedy: 'remove the role emergency' },
+  repair: { title: 'repair while the chain is down', remedy: 'propose cluster --revoke-repair, then install' },
   volumes: { title: 'rebind or delete volumes', remedy: 'propose govern --cover volumes' },
   nodes: { title: 'stop Pods by tainting or deleting Nodes', remedy: 'revoke' },
   status: { title: 'report a false status', remedy: 'revoke, unless it is that controller' },
@@ -38,3 +40,6 @@ export interface Way {
   /** Default: `name`. Null: nobody can take it in the subject's place. */
   readonly needs?: Proof | null;
 }
+
+export const open = (way: Omit<Way, 'subject'>, subjects: readonly Subject[]): readonly Way[] =>
+  subjects.map((subject) => ({ ...way, subject }));

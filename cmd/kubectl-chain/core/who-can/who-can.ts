@@ -2,7 +2,6 @@ import { policiesInForce } from '../chain/policies-in-force.ts';
 import { clusterOf, withClusterContext, withReadSession } from '../chain/session.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
 import { checkNamespace } from '../cluster/resource-types.ts';
-import { surveyOf } from '../cluster/survey.ts';
 import { when } from '../config/change-review.ts';
 import { coveredNamespaces } from '../coverage/holes.ts';
 import { overlaps } from '../coverage/requests.ts';
@@ -11,7 +10,7 @@ import { printList, type View } from '../output/print.ts';
 import { didYouMean } from '../terminal/nearest.ts';
 import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
-import { peopleOf, readFacts } from './facts.ts';
+import { presentFacts } from './facts.ts';
 import { whoCanChange, type Answer } from './search.ts';
 import { NEVER_SEEN, unreadLines } from './summary.ts';
 
@@ -33,12 +32,7 @@ export async function whoCan(terminal: Terminal, [word]: readonly string[], opti
     const namespace = word ?? options.namespace ?? session.context.namespace;
     const rules = { cluster: await clusterOf(session), policies: await policiesInForce(session) };
     const kube = new KubeApi(terminal, { requestTimeout: '30s', ...session.options });
-    const facts = await readFacts(
-      kube,
-      rules,
-      await peopleOf(session, rules.cluster.name),
-      await surveyOf(kube, [namespace]),
-    );
+    const facts = await presentFacts(session, kube, rules, [namespace]);
     await printList(terminal, options, view, whoCanChange(facts, namespace), { namespace, unread: facts.unread });
     const covered = coveredNamespaces(rules);
     const remarks = [

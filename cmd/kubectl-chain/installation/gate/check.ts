@@ -3,15 +3,13 @@ import { observersNeeded } from '../../../../src/execution/active-config.ts';
 import { formerOperatorsKey } from '../../../../src/modules/committee/state-keys.ts';
 import { expectedHooksKey } from '../../../../src/modules/findings/state-keys.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
-import { gateScopesOf } from '../../core/chain/gate-scopes.ts';
 import { policiesInForce } from '../../core/chain/policies-in-force.ts';
 import { clusterOf, withReadSession, type Session } from '../../core/chain/session.ts';
 import { documentOf } from '../../core/chain/state-documents.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
 import { listerOf } from '../../core/cluster/list-of.ts';
-import { surveyOf } from '../../core/cluster/survey.ts';
 import { coveredNamespaces } from '../../core/coverage/holes.ts';
-import { peopleOf, readFacts } from '../../core/who-can/facts.ts';
+import { presentFacts } from '../../core/who-can/facts.ts';
 import { describeFinding, findingLine, openFindings } from '../../audit/findings/findings.ts';
 import { controllerLayers } from './controller-layer.ts';
 import { driverLayer } from './driver-layer.ts';
@@ -102,8 +100,8 @@ async function layersOf(session: Session, options: ListOptions): Promise<readonl
   const policies = await policiesInForce(session);
   const rules = { cluster: record, policies };
   const covered = coveredNamespaces(rules);
-  const facts = await readFacts(kube, rules, await peopleOf(session, record.name), await surveyOf(kube, covered));
-  const scopes = await gateScopesOf(session.reader, record);
+  const facts = await presentFacts(session, kube, rules, covered);
+  const { scopes } = facts;
   return [
     ...(await hookLayers(list, record, { guard, operators, scopes }, validators)),
     ...zoneLayers(record, scopes),

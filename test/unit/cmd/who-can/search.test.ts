@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { Rbac } from '../../../../cmd/kubectl-chain/core/cluster/rbac.ts';
 import { whoCanChange, type Answer } from '../../../../cmd/kubectl-chain/core/who-can/search.ts';
-import type { ClusterId } from '../../../../src/types/brand.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import { deployerEntry } from '../../../../cmd/kubectl-chain/configuration/policies/namespace-policy.ts';
 import { shopExcluding } from '../../governance/governed-namespace.ts';
+import { FACTS } from './facts.ts';
 
 const on = (verb: string, resource: string) => (name: string) => ({
   apiGroups: [''],
@@ -17,20 +17,6 @@ const impersonate = on('impersonate', 'serviceaccounts');
 const readSecret = on('get', 'secrets');
 const GATE = { apiGroups: ['*'], verbs: ['delete'], resources: ['validatingwebhookconfigurations'] };
 const NODES = { apiGroups: [''], verbs: ['delete'], resources: ['nodes'] };
-
-const FACTS = {
-  rbac: new Rbac({}),
-  rules: { cluster: { name: 'production' as ClusterId }, policies: [] },
-  people: { orgs: [], bindings: [] },
-  clusterScoped: new Set<string>(),
-  namespaces: new Map<string, undefined>(),
-  gate: undefined,
-  chainNamespace: undefined,
-  networkPolicies: [],
-  mutatingWebhooks: [],
-  tokenSecrets: new Map([['system:serviceaccount:ops:root', ['root-token']]]),
-  unread: [],
-};
 
 /** For accounts of the namespace ops, by name. Rules with names hold there, the others in the whole cluster. */
 function search(accounts: Readonly<Record<string, readonly JsonObject[]>>): Record<string, Answer> {
