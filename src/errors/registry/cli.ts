@@ -181,6 +181,11 @@ export const cliErrors = {
     (p) => `${p.user} may not write the Secrets of Helm release ${p.release}, so the gate would refuse Helm`,
     "Run Helm as the user whom the release's last proposal names, or as a deployer of the policy.",
   ),
+  CLI_HELM_REVISION: entry<{ secret: string; reason: string }>(
+    409,
+    (p) => `the Helm revision in Secret ${p.secret} ${p.reason}`,
+    'Do not run Helm on this release. Find out who wrote the Secret (kubectl chain audit), then restore or delete it.',
+  ),
   CLI_TICKET: entry<{ reason: string }>(
     409,
     (p) => `no ticket is ready: ${p.reason}`,

@@ -30,6 +30,7 @@ import {
   type ObjectWithLive,
 } from '../../core/prediction/predict-request.ts';
 import { withRecreations } from '../../core/prediction/recreation.ts';
+import { checkStoredRevisions } from '../../core/prediction/stored-revisions.ts';
 import { readText } from '../../core/terminal/files.ts';
 
 export interface ProposeChangeOptions extends ApplyOptions, SourceOptions, RecreationOptions {
@@ -77,6 +78,8 @@ export async function predictionOf(
   const applied = options.apply === true ? options : await asAppliedLast(session, kube, namespace, source, options);
   const { appliedBy, trackingLabel } = applied;
   const release = helmReleaseOf(appliedBy, namespace);
+  if (release !== undefined && options.appliedBy !== undefined)
+    await checkStoredRevisions(session, kube, release, namespace);
   const helm = release && { ...release, ...(await chart(release)) };
   const how: Omit<ApplyContext, 'missing'> = {
     kube,

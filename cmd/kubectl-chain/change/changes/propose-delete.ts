@@ -9,6 +9,7 @@ import { helmReleaseOf } from '../../core/prediction/applied-by.ts';
 import { deletionRequest, type DeletionOptions } from '../../core/prediction/deletion.ts';
 import { helmTermsOf } from '../../core/prediction/helm-aftermath.ts';
 import { predictHelmUninstall } from '../../core/prediction/helm-release.ts';
+import { checkStoredRevisions } from '../../core/prediction/stored-revisions.ts';
 import { locateObjects, withLive, type ObjectWithLive } from '../../core/prediction/predict-request.ts';
 import { printable } from '../../core/terminal/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
@@ -41,6 +42,7 @@ export async function proposeDelete(
       const helm = helmReleaseOf(options.appliedBy, own);
       if (helm === undefined)
         throw usageError('--applied-by must be helm/RELEASE or helmrelease/NAMESPACE/NAME[/RELEASE]');
+      await checkStoredRevisions(session, kube, helm, own);
       return {
         predict: () => predictHelmUninstall({ kube, user, namespace: own }, helm),
         helm: { terms: helmTermsOf(helm), user: options.appliedBy.startsWith('helm/') ? user : undefined },

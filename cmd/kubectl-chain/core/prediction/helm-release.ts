@@ -266,18 +266,18 @@ export async function rollbackTarget(
 const versionOf = (secret: JsonObject): number => Number(textAt(secret, 'metadata', 'labels', 'version'));
 
 /** Oldest first. */
-async function revisionSecrets(
+export async function revisionSecrets(
   kube: KubeApi,
   { release, storage }: HelmRelease,
-  labels: string,
+  ...labels: readonly string[]
 ): Promise<readonly JsonObject[]> {
   const secrets = pathOf({ group: '', version: 'v1', resource: 'secrets' }, storage, '');
-  const selector = encodeURIComponent(`owner=helm,name=${release},${labels}`);
+  const selector = encodeURIComponent(['owner=helm', `name=${release}`, ...labels].join());
   const found = await kube.items(`${secrets}?labelSelector=${selector}`);
   return found.toSorted((a, b) => versionOf(a) - versionOf(b));
 }
 
-function revisionIn(secret: JsonObject): Json {
+export function revisionIn(secret: JsonObject): Json {
   // The Secret encodes the base64 text of Helm, which contains gzip, in base64 again.
   const packed = fromBase64(utf8Decode(fromBase64(textAt(secret, 'data', 'release'))));
   return parseJson(gunzipSync(packed, { maxOutputLength: RELEASE_BYTES_MAX }), { bytesMax: RELEASE_BYTES_MAX });

@@ -5,6 +5,7 @@ import { KubeApi } from '../../../core/cluster/kube-api.ts';
 import { helmReleaseOf, type HelmRelease } from '../../../core/prediction/applied-by.ts';
 import type { PredictedRequest } from '../../../core/prediction/canonical.ts';
 import { definitionsIn, objectsIn, previousManifest } from '../../../core/prediction/helm-release.ts';
+import { checkStoredRevisions } from '../../../core/prediction/stored-revisions.ts';
 import { readText } from '../../../core/terminal/files.ts';
 import type { Terminal } from '../../../core/terminal/terminal.ts';
 import { usageError } from '../../../core/terminal/usage-error.ts';
@@ -120,6 +121,9 @@ async function chartSource(session: Session, given: HelmCommand, asked: ProposeC
       if (obstacle !== undefined) throw obstacle;
       if (approved.length === 0) await confirmSteps(target.session, steps, options);
       const needless = (await recreatesNamespace(kube, given, options.namespace)) ? ['create-namespace'] : [];
+      // The question above may have waited for long.
+      const stored = { release: given.release, storage: options.namespace };
+      await checkStoredRevisions(session, kube, stored, options.namespace);
       await runHelmRelease({ ...helm, terminal: narrator }, withoutFlags(given, needless));
       return steps.length;
     },
