@@ -6,7 +6,7 @@ import { accountOf } from '../governance/accounts.ts';
 import { HELM_RELEASE, helmReleaseIn } from '../governance/rights.ts';
 import { isEviction } from '../governance/effects.ts';
 import type { Policy } from '../governance/policy.ts';
-import { at, isList, isObject, textAt } from './json.ts';
+import { at, isList, isObject, jsonEqual, listAt, textAt } from './json.ts';
 import { NAME_CHARS_MAX } from './limits.ts';
 import { customOwnerOf } from './owners.ts';
 import type { Review } from './review.ts';
@@ -43,6 +43,7 @@ export function attestedTraits(
     isMutator(review) && keepsBehaviour(sides, (match) => reachesAny(mutableEntries(cluster, policies), [match]));
   return {
     ...(appVersion >= SINCE_VERSION.rights && addsMarks(review, sides) && { trait: 'adds-marks' }),
+    ...(appVersion >= SINCE_VERSION.rights && hasNewOwners(review, sides) && { trait: 'new-owners' }),
     ...(traits.secretType === HELM_RELEASE && namesOtherHelmRelease(review, sides[1]) ? {} : traits),
     ...(isStatusReport(review, sides) && { trait: 'status-report' }),
     ...(isHarmless && { trait: 'harmless-mutator' }),
@@ -52,6 +53,13 @@ export function attestedTraits(
 
 const addsMarks = (target: Target, sides: readonly (JsonObject | null)[]): boolean =>
   target.subresource === '' && !isObservedOnly(target.group) && onlyAddsMarks(target, sides);
+
+/** Not for the kinds without a webhook: observers read any trait of these as harmless. */
+function hasNewOwners({ operation, group }: Target, sides: readonly (JsonObject | null)[]): boolean {
+  if (operation !== 'UPDATE' || isObservedOnly(group)) return false;
+  const [before, after = []] = sides.map((side) => listAt(side, 'metadata', 'ownerReferences'));
+  return after.length > 0 && !jsonEqual(before, after);
+}
 
 /** Helm finds revisions by this label, but policies and grants go by name. Without its type, such a Secret needs votes. */
 function namesOtherHelmRelease({ name }: Target, secret: JsonObject | null | undefined): boolean {
@@ -108,6 +116,7 @@ function possibleTraits(attributes: ChangeAttributes, sides: readonly (JsonObjec
   if (isEviction(attributes)) return ['replaced-pod', 'drain'];
   if (attributes.trait === 'adds-marks') return addsMarks(attributes, sides) ? ['adds-marks'] : [];
   if (isMutator(attributes)) return ['harmless-mutator'];
+  if (hasNewOwners(attributes, sides)) return ['new-owners'];
   return isStatusReport(attributes, sides) ? ['status-report'] : [];
 }
 

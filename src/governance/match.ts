@@ -75,7 +75,9 @@ export function policyMatches(spec: PolicySpec, change: ChangeAttributes): boole
  */
 export function isAbout(spec: Matching, change: ChangeAttributes): boolean {
   if (!matchesAnyGlob(spec.clusters, change.cluster)) return false;
-  if (spec.exclude.some((entry) => excludesEffects(entry) && selects(entry, change, 'all paths'))) return false;
+  const isExcludedWhole = (entry: Selector): boolean => excludesEffects(entry) && selects(entry, change, 'all paths');
+  // As in Kubernetes' OwnerReferencesPermissionEnforcement, only those who may delete an object may set its owners.
+  if (change.trait !== 'new-owners' && spec.exclude.some(isExcludedWhole)) return false;
   return effectsOf(change).some((effect) => {
     const names = namesOf(effect);
     if (isExcluded(spec, names)) return false;
@@ -83,7 +85,7 @@ export function isAbout(spec: Matching, change: ChangeAttributes): boolean {
   });
 }
 
-/** The eviction of a replaced Pod is no deletion to vote on, and neither is a trusted controller's adoption of an object. */
+/** The eviction of a replaced Pod is no deletion to vote on, and neither is a trusted controller's report that a Pod has ended. */
 export const excludesEffects = ({ traits, rights }: Selector): boolean => (traits ?? rights) !== undefined;
 
 /**

@@ -65,6 +65,7 @@ const ofChange = {
       'harmless-mutator',
       'drain',
       'adds-marks',
+      'new-owners',
     ]),
   ),
   credential: z.exactOptional(z.literal('token')),

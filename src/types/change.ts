@@ -20,9 +20,9 @@ export type Trait =
 
 /**
  * Those that a policy can name, and those that only the rules read. From app version 10 on, `adds-marks` is an update that only adds the marks with which
- * Helm, Argo CD or Flux claim an object.
+ * Helm, Argo CD or Flux claim an object, and `new-owners` one that changes the owners and leaves one: if none exists, the object is deleted.
  */
-export type AttestedTrait = Trait | 'adds-marks';
+export type AttestedTrait = Trait | 'adds-marks' | 'new-owners';
 
 /**
  * The complete list of attributes: everything that a policy may read of a change, and that validators see of it. Strings are empty, never absent, if

@@ -78,7 +78,7 @@ const hasTraits = ({ secretType, trait, owner, scaleTo }: ChangeAttributes): boo
 const isOfAddOns = ({ trait, credential }: ChangeAttributes): boolean =>
   credential !== undefined || trait === 'status-report' || trait === 'harmless-mutator' || trait === 'drain';
 
-const isOfRights = ({ trait }: ChangeAttributes): boolean => trait === 'adds-marks';
+const isOfRights = ({ trait }: ChangeAttributes): boolean => trait === 'adds-marks' || trait === 'new-owners';
 
 function firstVersionOfMutation({ attestation, height, ticket }: MutationPayload): number {
   const { digest, commitment, attributes } = attestation;

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { verifyBody } from '../../../src/change/index.ts';
 import { groupedSpec } from '../../../src/governance/exemptions.ts';
 import { policyMatches } from '../../../src/governance/match.ts';
 import { parseExemptions, parsePolicySpec } from '../../../src/governance/policy-parse.ts';
@@ -6,6 +7,7 @@ import type { Selector } from '../../../src/governance/policy.ts';
 import { HELM_RELEASE, RBAC_GROUP, RIGHTS, TOKEN_SECRET, type Right } from '../../../src/governance/rights.ts';
 import { APP_VERSION_NEWEST } from '../../../src/ledger/app-version.ts';
 import type { ChangeAttributes } from '../../../src/types/change.ts';
+import { attestReview, bytesOf, context, review } from '../change/reviews.ts';
 import { shopExcluding } from './governed-namespace.ts';
 import { change, fullSpec } from './policy-fixtures.ts';
 import { resources } from './random-policies.ts';
@@ -43,10 +45,37 @@ test.each<[string, readonly Right[], Partial<ChangeAttributes>]>([
   expect(RIGHTS.filter((right) => isExempt({ rights: [right] }, write))).toEqual(rights);
 });
 
-test('only an entry with rights lets an update adopt an object', () => {
-  const adoption = { paths: ['/metadata/ownerReferences'] };
-  expect(isExempt({ operations: ['UPDATE'], rights: ['objects'] }, adoption)).toBe(true);
-  expect(isExempt({ operations: ['UPDATE'] }, adoption)).toBe(false);
+const owner = (uid: string) => ({ apiVersion: 'v1', kind: 'ConfigMap', name: 'parent', uid });
+const patching: Selector = { operations: ['UPDATE'], rights: ['objects'] };
+
+function ownerChange(before: readonly object[], after: readonly object[], appVersion = APP_VERSION_NEWEST) {
+  const [oldObject, object] = [before, after].map((ownerReferences) => ({
+    type: 'Opaque',
+    metadata: { name: 'db', namespace: 'shop', uid: 'u', resourceVersion: '1', ownerReferences },
+  }));
+  const target = { resource: 'secrets', kind: 'Secret', namespace: 'shop', name: 'db' };
+  const sent = review('UPDATE', target, { oldObject, object, userInfo: { username: change.user, groups: [] } });
+  const { attestation, body } = attestReview(bytesOf(sent), { ...context, cluster: change.cluster, appVersion });
+  verifyBody(body, attestation, context.sha256);
+  return attestation.attributes;
+}
+
+test.each([
+  ['adds an owner', [], [owner('false')]],
+  ['leaves only a false owner', [owner('true'), owner('false')], [owner('false')]],
+])('P1 an update that %s needs an exemption for DELETE too', (_what, before, after) => {
+  const attributes = ownerChange(before, after);
+  expect(isExempt(patching, attributes)).toBe(false);
+  expect(isExempt({ ...patching, operations: ['UPDATE', 'DELETE'] }, attributes)).toBe(true);
+});
+
+test('an entry with rights may remove the last owner', () => {
+  expect(isExempt(patching, ownerChange([owner('true')], []))).toBe(true);
+});
+
+test('P9 under rules 9, an entry with rights lets an update adopt an object', () => {
+  const adoption = ownerChange([], [owner('false')], 9);
+  expect([isExempt(patching, adoption), isExempt({ operations: ['UPDATE'] }, adoption)]).toEqual([true, false]);
 });
 
 test.each<[Selector, Partial<ChangeAttributes>, boolean]>([
