@@ -19,7 +19,13 @@ import { conditionEvaluator } from './cel/evaluator.ts';
 import type { ClusterKeys } from './cluster-key.ts';
 import { GROUPS_BYTES_MAX, OPTIONS_CHARS_MAX } from './limits.ts';
 import { withGeneratedNamespace } from './canonical/generated-namespace.ts';
-import { changesLastApplied, isDryRun, normalise, normaliseDeleteOptions } from './canonical/normalise.ts';
+import {
+  isDryRun,
+  lastAppliedChange,
+  normalise,
+  normaliseDeleteOptions,
+  type LastAppliedChange,
+} from './canonical/normalise.ts';
 import { recreationHint } from './canonical/recreated-objects.ts';
 import { commandOf, redact, redactUnknown, type RedactionMac } from './canonical/redact.ts';
 import { baseVersion, decodeRequest, targetUid, type Review } from './review.ts';
@@ -49,8 +55,8 @@ export interface AttestedChange {
   readonly passing?: string;
   /** An UPDATE that changes only bookkeeping: allowed without a vote, not recorded. */
   readonly empty: boolean;
-  /** From app version 8 on: it changes kubectl's last-applied-configuration, which is recorded even if the change is empty. */
-  readonly setsLastApplied?: true;
+  /** From app version 8 on: the change is empty but for kubectl's last-applied-configuration, and is recorded. */
+  readonly lastApplied?: LastAppliedChange;
   /** Nothing will be stored: evaluate the change, but do not record it. */
   readonly dryRun: boolean;
 }
@@ -100,6 +106,8 @@ export function attest(sent: Review, context: AttestContext): AttestedChange {
   };
   const body = encodeBody(canonical.bytes, salts);
   const [command, passing] = [commandOf(review), recreationHint(review)];
+  const empty = isEmpty(review, canonical);
+  const lastApplied = empty && appVersion >= SINCE_VERSION.governedNamespaces ? lastAppliedChange(review) : undefined;
   return {
     attestation: {
       attributes,
@@ -112,9 +120,8 @@ export function attest(sent: Review, context: AttestContext): AttestedChange {
     body,
     ...(command === undefined ? {} : { command }),
     ...(passing === undefined ? {} : { passing }),
-    empty: isEmpty(review, canonical),
-    ...(context.appVersion >= SINCE_VERSION.governedNamespaces &&
-      changesLastApplied(review) && { setsLastApplied: true }),
+    empty,
+    ...(lastApplied && { lastApplied }),
     dryRun: isDryRun(review),
   };
 }

@@ -119,6 +119,8 @@ export interface AdmissionLedger {
   evaluate(change: AttestedChange): Evaluation;
   /** Policies that only warn, and would match the change if they were enforced. */
   warnedBy(attributes: ChangeAttributes): readonly Warned[];
+  /** A live proposal of somebody else that has yet to change the object of this request. */
+  waitingProposal(attributes: ChangeAttributes): number | undefined;
   /** Whether it is a port-forward to the pod of one of the chain's nodes. */
   isNodeConnection?(attributes: ChangeAttributes): boolean;
   /** Key of the cluster with its id, or undefined while the node does not have it. Without it the node serves no webhook. */

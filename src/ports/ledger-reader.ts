@@ -41,6 +41,8 @@ export interface LedgerReader {
   evaluate(change: AttestedChange): Evaluation;
   /** Policies that only warn, and would match the change if they were enforced. */
   warnedBy(attributes: ChangeAttributes): readonly Warned[];
+  /** A live proposal of somebody else that has yet to change the object of this request. */
+  waitingProposal(attributes: ChangeAttributes): number | undefined;
   /**
    * The answer to a repeated refusal, without a transaction: there is an open proposal, a standing rejection, or an approval for a later time or another
    * user, for exactly this change, and `code` says what it lacks. Null if a transaction could change anything.

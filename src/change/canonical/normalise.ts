@@ -36,10 +36,18 @@ export function isDryRun(review: Review): boolean {
   return Array.isArray(dryRun) && dryRun.length > 0 && dryRun.every((stage: Json) => stage === 'All');
 }
 
+export type LastAppliedChange = 'readable' | 'malformed';
+
 /** The annotation is in no digest, but decides which fields the next `kubectl apply` removes. */
-export function changesLastApplied({ object, oldObject }: Review): boolean {
+export function lastAppliedChange({ object, oldObject }: Review): LastAppliedChange | undefined {
   const path = ['metadata', 'annotations', LAST_APPLIED];
-  return textAt(object, ...path) !== textAt(oldObject, ...path);
+  const text = textAt(object, ...path);
+  if (text === textAt(oldObject, ...path)) return undefined;
+  try {
+    return text === '' || isObject(JSON.parse(text) as Json) ? 'readable' : 'malformed';
+  } catch {
+    return 'malformed';
+  }
 }
 
 /** DeleteOptions without dry run and preconditions, which never allow more than was approved. */

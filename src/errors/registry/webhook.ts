@@ -61,6 +61,16 @@ export const webhookErrors = {
     (p) => `the limit of ${p.max} changes in progress for this user is reached`,
     'Wait a second and try again; most clients retry automatically.',
   ),
+  WEBHOOK_LAST_APPLIED_MALFORMED: entry<Record<never, never>>(
+    403,
+    () => "kubectl's last-applied-configuration must be a JSON object, or the next kubectl apply fails",
+    'Set it with kubectl apply set-last-applied -f FILE, or remove it.',
+  ),
+  WEBHOOK_LAST_APPLIED_IN_USE: entry<{ proposal: number }>(
+    403,
+    (p) => `this changes only kubectl's last-applied-configuration, on which proposal/${p.proposal} relies`,
+    'The object is already as you ask. Repeat the request when that proposal is applied or has ended.',
+  ),
   WEBHOOK_REVIEW_COSTLY: entry<{ timeoutMs: number }>(
     503,
     (p) => `timed out after ${p.timeoutMs} ms reading the AdmissionReview; nothing was recorded`,

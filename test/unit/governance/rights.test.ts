@@ -50,6 +50,8 @@ const patching: Selector = { operations: ['UPDATE'], rights: ['objects'] };
 
 function ownerChange(before: readonly object[], after: readonly object[], appVersion = APP_VERSION_NEWEST) {
   const [oldObject, object] = [before, after].map((ownerReferences) => ({
+    apiVersion: 'v1',
+    kind: 'Secret',
     type: 'Opaque',
     metadata: { name: 'db', namespace: 'shop', uid: 'u', resourceVersion: '1', ownerReferences },
   }));
