@@ -50,8 +50,8 @@ async function forbidServices(actor: Actor): Promise<void> {
   expect(await actor.send('POST', `${SHOP}/resourcequotas`, quota)).toMatchObject(quota);
 }
 
-/** These need an outage: see `company/night.test.ts`. */
-type TestedElsewhere = 'installed-gate' | 'repair';
+/** See `company/night.test.ts` for the ways that need an outage, and the unit tests for an access. */
+type TestedElsewhere = 'installed-gate' | 'repair' | 'access';
 
 /** In the order in which they are taken: after the last one, there is no gate. */
 export const CASES: Readonly<Record<Exclude<WayName, TestedElsewhere>, Case>> = {

@@ -1,21 +1,30 @@
 /** The answer of `who-can`, compared with what the API server lets each subject do. The last test removes the gate. */
 import { randomUUID } from 'node:crypto';
+import { gunzipSync, gzipSync } from 'node:zlib';
 import { expect, onTestFinished, test } from 'vitest';
 import { userOf, type Subject } from '../../../cmd/kubectl-chain/core/cluster/rbac.ts';
+import {
+  CONFIGURATION_TYPE,
+  DEFAULT_GATE_NAME,
+} from '../../../cmd/kubectl-chain/core/installed-gate/configurations.ts';
 import type { Answer } from '../../../cmd/kubectl-chain/core/who-can/search.ts';
 import { WAYS } from '../../../cmd/kubectl-chain/core/who-can/ways.ts';
+import { ensureBinaries } from '../../../tools/control-plane/build.ts';
 import { createHttpsClient } from '../../../tools/control-plane/request.ts';
 import { hookUrl } from '../../../tools/playground/hooks.ts';
 import type { Playground } from '../../../tools/playground/playground.ts';
 import { configMapReview } from '../../fault/harness/review.ts';
+import { manifest, Pipeline, TIMEOUT_MS } from '../harness/pipeline.ts';
 import { withCompany } from '../harness/with-playground.ts';
+import { configMap, writeChart } from '../helm/chart.ts';
 import { Actor, Refusal } from './actor.ts';
 import { CASES, NEAR_MISSES } from './cases.ts';
-import { createObjects, enrol, loosenPolicy, requestToken } from './site.ts';
+import { createObjects, enrol, loosenPolicy, requestToken, SHOP } from './site.ts';
 
 const HOLDERS = Object.entries(CASES).flatMap(([way, { holders, ...rest }]) =>
   Object.keys(holders).map((subject) => ({ way, subject, ...rest })),
 );
+const LONG = { timeout: TIMEOUT_MS };
 const OBSERVER = 'ServiceAccount chain:acme';
 const IN_EVERY_PLAYGROUND = ['Group system:masters', 'User alice', 'Network *'];
 
@@ -90,6 +99,48 @@ test('whoever reaches the webhook port and knows its path forges a record, witho
   const sent = await client.request(url, { method: 'POST', body: configMapReview('forged', randomUUID(), 'invented') });
   expect(sent.json()).toMatchObject({ response: { allowed: true } });
   await expect.poll(async () => (await committee.records({ actor: 'invented' })).records).toHaveLength(1);
+});
+
+test('whoever released with Helm is listed, and cannot lead the next release to the gate', LONG, async () => {
+  const programs = await ensureBinaries(['helm']);
+  const [carol, alice] = [new Pipeline(world, 'carol', programs), new Pipeline(world, 'alice', programs)];
+  const release = 'kubectl chain propose change --apply --yes --helm -- upgrade --install tea ./chart -n shop';
+  writeChart(carol, configMap('settings', '1'));
+  const { id } = await carol.oneRound(release);
+  await world.committee.until(id, ({ executed }) => executed > 0);
+  const { stdout } = await plugin('alice', 'who-can', 'shop');
+  for (const row of [`steer Helm's next command, as the deployer of`, 'roll back'])
+    expect(stdout).toMatch(new RegExp(`^User carol +${row} proposal/${id} `, 'm'));
+
+  const addGate = async (): Promise<void> => {
+    const [editor, path] = [actors.get('User carol')!, `${SHOP}/secrets/sh.helm.release.v1.tea.v1`];
+    const { data } = await editor.send<{ data: { release: string } }>('GET', path);
+    const stored = JSON.parse(gunzipSync(Buffer.from(atob(data.release), 'base64')).toString()) as { manifest: string };
+    stored.manifest += `\n---\n${JSON.stringify({ ...CONFIGURATION_TYPE, metadata: { name: DEFAULT_GATE_NAME } })}`;
+    await editor.patch(path, { stringData: { release: gzipSync(JSON.stringify(stored)).toString('base64') } });
+  };
+  writeChart(alice, configMap('settings', '2'));
+  const { shown } = await alice.oneRound(`! ${release}`, addGate);
+  expect(shown).toMatch(/ValidatingWebhookConfiguration kubectl-chain, .*CLI_HELM_REVISION/s);
+  await alice.passes(`kubectl get validatingwebhookconfiguration ${DEFAULT_GATE_NAME}`);
+});
+
+test('an editor who is not listed cannot spoil an approved kubectl apply', LONG, async () => {
+  const carol = new Pipeline(world, 'carol');
+  const apply = async (data: object, meanwhile?: () => Promise<void>) => {
+    carol.write('menu.yaml', manifest('v1', 'ConfigMap', { name: 'menu', namespace: 'shop' }, { data }));
+    const { id } = await carol.oneRound('kubectl chain propose change --apply --yes -f menu.yaml', meanwhile);
+    await world.committee.until(id, ({ executed }) => executed > 0);
+  };
+  const annotate = (value: string) =>
+    actors.get('User mallory')!.patch(`${SHOP}/configmaps/menu`, {
+      metadata: { annotations: { 'kubectl.kubernetes.io/last-applied-configuration': value } },
+    });
+  await apply({ tea: '1', coffee: '2' });
+  await expect(annotate('{')).rejects.toThrow('WEBHOOK_LAST_APPLIED_MALFORMED');
+  await apply({ tea: '1' }, () => expect(annotate('{}')).rejects.toThrow('WEBHOOK_LAST_APPLIED_IN_USE'));
+  await annotate('{}');
+  await carol.passes('kubectl apply -f menu.yaml');
 });
 
 for (const { subject, way, end, take } of HOLDERS)

@@ -37,7 +37,8 @@ const STEPS: Readonly<Record<StandIns['way'], (name: string) => Omit<Way, 'subje
 
 const abilitiesOf = new WeakMap<Facts, Abilities>();
 
-export function whoCanChange(facts: Facts, namespace: string): readonly Answer[] {
+/** `granted`: the ways that approvals have opened. */
+export function whoCanChange(facts: Facts, namespace: string, granted: readonly Way[] = []): readonly Answer[] {
   const abilities = abilitiesOf.get(facts) ?? new Abilities(facts);
   abilitiesOf.set(facts, abilities);
   const found = new Map<Subject, Way[]>();
@@ -49,7 +50,7 @@ export function whoCanChange(facts: Facts, namespace: string): readonly Answer[]
     found.set(subject, [...own, way]);
     if (!own.some(({ needs }) => needs === step.needs)) queue.push(way);
   };
-  for (const way of directWays(facts, abilities, namespace).toSorted(byDanger)) add(way.subject, way);
+  for (const way of [...directWays(facts, abilities, namespace), ...granted].sort(byDanger)) add(way.subject, way);
   // The loop also visits what it appends.
   for (const { subject, needs = 'name' } of queue) {
     const name = shortUser(userOf(subject) ?? subject.replace('Group', 'the group'));
@@ -73,8 +74,8 @@ function standIns(abilities: Abilities, subject: Subject, needs: Proof): readonl
 }
 
 function answerOf([first, ...others]: readonly Way[]): Answer {
-  const { subject, way, how = WAYS[way].title } = first as Way;
+  const { subject, way, how = WAYS[way].title, remedy: usual = WAYS[way].remedy } = first as Way;
   // RBAC cannot take anything from this group.
-  const remedy = subject === MASTERS ? 'lock its credentials away' : WAYS[way].remedy;
+  const remedy = subject === MASTERS ? 'lock its credentials away' : usual;
   return { subject, way, how, remedy, otherWays: others.map((other) => other.way) };
 }

@@ -12,7 +12,7 @@ export const SUBJECTS_MAX = 25;
 export const NEVER_SEEN =
   'the members of groups; other authorizers and admission webhooks; credentials and privileged Pods that exist already; who can instruct a listed controller or mutator; access to machines, etcd, the cloud account and image registries';
 
-export const unreadLines = ({ unread }: Facts): readonly string[] =>
+export const unreadLines = ({ unread }: Pick<Facts, 'unread'>): readonly string[] =>
   when(unread.length > 0, `the answer is partial, because you cannot list ${unread.join(', ')}`);
 
 /** `patterns`: namespaces as policies name them. Those with the same answer share their lines. */

@@ -21,6 +21,7 @@ export const WAYS = {
   certificate: { title: 'issue a client certificate', remedy: 'limit approve to other signers' },
   'break-glass': { title: 'break the glass, and get votes later', remedy: 'remove the role emergency' },
   repair: { title: 'repair while the chain is down', remedy: 'propose cluster --revoke-repair, then install' },
+  access: { title: 'use an access', remedy: 'withdraw its proposal' },
   volumes: { title: 'rebind or delete volumes', remedy: 'propose govern --cover volumes' },
   nodes: { title: 'stop Pods by tainting or deleting Nodes', remedy: 'revoke' },
   status: { title: 'report a false status', remedy: 'revoke, unless it is that controller' },
@@ -37,6 +38,8 @@ export interface Way {
   readonly way: WayName;
   /** Default: the title. */
   readonly how?: string;
+  /** Default: that of the way. */
+  readonly remedy?: string;
   /** Default: `name`. Null: nobody can take it in the subject's place. */
   readonly needs?: Proof | null;
 }

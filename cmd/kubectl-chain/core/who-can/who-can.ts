@@ -6,11 +6,13 @@ import { when } from '../config/change-review.ts';
 import { coveredNamespaces } from '../coverage/holes.ts';
 import { overlaps } from '../coverage/requests.ts';
 import type { ListOptions } from '../output/options.ts';
-import { printList, type View } from '../output/print.ts';
+import { isTable, printList, type View } from '../output/print.ts';
 import { didYouMean } from '../terminal/nearest.ts';
 import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { presentFacts } from './facts.ts';
+import { readApprovalRights } from './read-approvals.ts';
+import { grantedWays, rightRows, rightsTable } from './right-rows.ts';
 import { whoCanChange, type Answer } from './search.ts';
 import { NEVER_SEEN, unreadLines } from './summary.ts';
 
@@ -32,15 +34,22 @@ export async function whoCan(terminal: Terminal, [word]: readonly string[], opti
     const namespace = word ?? options.namespace ?? session.context.namespace;
     const rules = { cluster: await clusterOf(session), policies: await policiesInForce(session) };
     const kube = new KubeApi(terminal, { requestTimeout: '30s', ...session.options });
-    const facts = await presentFacts(session, kube, rules, [namespace]);
-    await printList(terminal, options, view, whoCanChange(facts, namespace), { namespace, unread: facts.unread });
+    const [facts, { rights, ...read }] = await Promise.all([
+      presentFacts(session, kube, rules, [namespace]),
+      readApprovalRights(session, kube, rules, namespace),
+    ]);
+    const [unread, rows] = [[...facts.unread, ...read.unread], rightRows(rights)];
+    const answers = whoCanChange(facts, namespace, grantedWays(rights));
+    await printList(terminal, options, view, answers, { namespace, unread, rights: rows });
+    // Scripts that read the rows take each for somebody who can act alone.
+    if (isTable(options) && options.headers !== false && rows.length > 0) terminal.stdout(`\n${rightsTable(rows)}`);
     const covered = coveredNamespaces(rules);
     const remarks = [
       ...when(
         overlaps(namespace, covered).length === 0,
         `warning: no enforced policy covers the workloads of ${namespace}${didYouMean(namespace, covered)}`,
       ),
-      ...unreadLines(facts).map((line) => `warning: ${line}`),
+      ...unreadLines({ unread }).map((line) => `warning: ${line}`),
       `note: this cannot show ${NEVER_SEEN}`,
       'note: not listed are the control plane, and what governed namespaces leave free: evictions, Leases and Events',
     ];

@@ -1,0 +1,65 @@
+import type { ChainReader } from '../../../../src/client/reader.ts';
+import type { ReadDocuments } from '../../../../src/execution/documents.ts';
+import { isLive } from '../../../../src/governance/transitions.ts';
+import { rolloutOf } from '../../../../src/modules/admission/grants/rollout.ts';
+import { keepsSecondSteps } from '../../../../src/modules/admission/recreation.ts';
+import { proposalKey } from '../../../../src/modules/proposals/state-keys.ts';
+import type { Proposal } from '../../../../src/modules/proposals/types.ts';
+import { appVersionInForce } from '../chain/app-version.ts';
+import { mapConcurrently } from '../chain/concurrency.ts';
+import type { Session } from '../chain/session.ts';
+import { documentsBy, evaluateOnState } from '../chain/state-documents.ts';
+import type { KubeApi } from '../cluster/kube-api.ts';
+import type { Rules } from '../coverage/requests.ts';
+import { proposalIds } from '../proposals/proposal.ts';
+import { usableSecondSteps } from '../proposals/second-steps.ts';
+import { heldRights, type HeldRight, type RecentApproval } from './approval-rights.ts';
+import { namespaceObjects } from './namespace-objects.ts';
+
+const PAGE = 100;
+const BODIES_AT_ONCE_MAX = 8;
+
+/** `unread`: what the answer lacks. */
+export async function readApprovalRights(
+  { reader, terminal }: Session,
+  kube: KubeApi,
+  rules: Rules,
+  namespace: string,
+): Promise<{ readonly rights: readonly HeldRight[]; readonly unread: readonly string[] }> {
+  const [{ isPartial, ...found }, proposals, appVersion] = await Promise.all([
+    namespaceObjects(kube, namespace),
+    proposalsInState(reader),
+    appVersionInForce(reader),
+  ]);
+  const own = proposals.filter(({ cluster }) => cluster === rules.cluster.name);
+  const inUse = await evaluateOnState(reader, (docs) => own.filter((one) => mayAdmit(docs, one)));
+  const unread = isPartial ? [`all objects of ${namespace}`] : [];
+  const recent: RecentApproval[] = [];
+  await mapConcurrently(inUse, BODIES_AT_ONCE_MAX, async (proposal) => {
+    const details = proposal.details === '' ? undefined : await reader.details(proposal.details);
+    if (details === undefined) return unread.push(`the changes of proposal/${proposal.id}`);
+    const isRecreating = (await usableSecondSteps(reader, proposal, details)).length > 0;
+    return recent.push({ proposal, details, isRecreating });
+  });
+  const approvals = { ...found, rules, namespace, appVersion, nowMs: terminal.nowMs(), recent };
+  return { rights: await evaluateOnState(reader, (docs) => heldRights(docs, approvals)), unread };
+}
+
+/** Most have ended days ago, and need no body. */
+const mayAdmit = (docs: ReadDocuments, proposal: Proposal): boolean =>
+  (proposal.state === 'APPROVED' && isLive(proposal)) ||
+  (keepsSecondSteps(proposal) && proposal.executed > 0) ||
+  rolloutOf(docs, proposal.id) !== undefined;
+
+/** Ended proposals leave the state roughly in the order of their ids. */
+async function proposalsInState(reader: ChainReader): Promise<readonly Proposal[]> {
+  const { last, live } = await proposalIds(reader);
+  const found = new Map(await documentsBy(reader, live, proposalKey));
+  for (let newest = last; newest > 0; newest -= PAGE) {
+    const ids = Array.from({ length: Math.min(PAGE, newest) }, (_, i) => newest - i);
+    const page = await documentsBy(reader, ids, proposalKey);
+    if (page.size === 0) break;
+    for (const [id, proposal] of page) found.set(id, proposal);
+  }
+  return [...found.values()];
+}

@@ -1,0 +1,65 @@
+/** The rights from approvals as `who-can` prints them. */
+import { timeOf } from '../../../../src/client/time-text.ts';
+import type { Subject } from '../cluster/rbac.ts';
+import { someOf } from '../coverage/listing.ts';
+import { table } from '../output/table.ts';
+import { zonedTime } from '../output/zoned-time.ts';
+import type { HeldRight } from './approval-rights.ts';
+import type { Way } from './ways.ts';
+
+/** These admit only what people have accepted. The keys are in the JSON for scripts. */
+const RIGHTS = {
+  apply: 'apply',
+  test: 'run the tests of',
+  'roll-back': 'roll back',
+  'repair-drift': 'repair drift',
+} as const;
+
+/** Fields may be added, never removed. */
+export interface RightRow {
+  readonly subject: Subject;
+  readonly right: keyof typeof RIGHTS;
+  /** The latest deadline; null if there is none. */
+  readonly until: string | null;
+  readonly proposals: readonly number[];
+}
+
+const PROPOSALS_MAX = 3;
+
+/** One for each subject and right. */
+export function rightRows(rights: readonly HeldRight[]): readonly RightRow[] {
+  const bySubject = [...Map.groupBy(rights, ({ subject }) => subject)].sort(([a], [b]) => (a < b ? -1 : 1));
+  return bySubject.flatMap(([subject, own]) =>
+    (Object.keys(RIGHTS) as RightRow['right'][]).flatMap((right) => {
+      const same = own.filter((one) => one.right === right);
+      if (same.length === 0) return [];
+      const untilMs = same.reduce((latest, one) => Math.max(latest, one.untilMs), 0);
+      const proposals = [...new Set(same.flatMap(({ proposal }) => proposal ?? []))].sort((a, b) => b - a);
+      return [{ subject, right, until: untilMs === Infinity ? null : timeOf(untilMs), proposals }];
+    }),
+  );
+}
+
+export const rightsTable = (rows: readonly RightRow[]): string =>
+  table(
+    ['SUBJECT', 'RIGHT FROM APPROVALS', 'UNTIL'],
+    rows.map(({ subject, right, until, proposals }) => [
+      subject,
+      `${RIGHTS[right]} ${someOf(
+        proposals.map((id) => `proposal/${id}`),
+        PROPOSALS_MAX,
+      )}`.trim(),
+      until === null ? 'no deadline' : zonedTime(Date.parse(until)),
+    ]),
+    true,
+  );
+
+/** Nobody reviews what is written to Helm's Secrets, or done under an access, so these rights are ways. */
+export const grantedWays = (rights: readonly HeldRight[]): readonly Way[] =>
+  rights.flatMap(({ subject, right, proposal }): readonly Way[] => {
+    if (right === 'access') return [{ subject, way: 'access', how: `use the access of proposal/${proposal}` }];
+    if (right !== 'helm-storage') return [];
+    const how = `steer Helm's next command, as the deployer of proposal/${proposal}`;
+    const needs = subject.startsWith('ServiceAccount ') ? 'uid' : 'name';
+    return [{ subject, way: 'helm-release', how, remedy: 'release again, with another --applier', needs }];
+  });

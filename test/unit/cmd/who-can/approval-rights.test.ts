@@ -1,0 +1,133 @@
+import { expect, test } from 'vitest';
+import { deployerEntry } from '../../../../cmd/kubectl-chain/configuration/policies/namespace-policy.ts';
+import type { RightRow } from '../../../../cmd/kubectl-chain/core/who-can/right-rows.ts';
+import type { Answer } from '../../../../cmd/kubectl-chain/core/who-can/search.ts';
+import { upgradeMark } from '../../../../src/ledger/app-version.ts';
+import { versionHash } from '../../../../src/ledger/version-hash.ts';
+import { encodeDetails, hashOfDetails } from '../../../../src/modules/proposals/details.ts';
+import type { OrgId } from '../../../../src/types/brand.ts';
+import { SINCE_VERSION } from '../../../../src/types/rules.ts';
+import { FakeNode, FakeTransport } from '../../client/fake-node.ts';
+import {
+  DAY_MS,
+  HELM,
+  HOOK,
+  HOUR_MS,
+  NEEDS_VOTES,
+  running,
+  Shop,
+  V1,
+  V2,
+} from '../../modules/admission/grants/shop.ts';
+import { grantAccess } from '../../modules/access/grants.ts';
+import { decideByAll } from '../../modules/committee/member-keys.ts';
+import { ORGS, sha256 } from '../../state-machine/test-chain.ts';
+import { cleanUp, newWorld, pin } from '../fake-terminal.ts';
+
+cleanUp();
+
+const ANYBODY = 'Group system:authenticated';
+const ARGO = { user: 'system:serviceaccount:argocd:controller', hasToken: true };
+
+/** The cluster has the Deployment web of the release shop, and no RBAC. */
+async function whoCan({ chain, bodies }: Shop, ...args: readonly string[]): Promise<string> {
+  const world = newWorld();
+  const node = new FakeNode(chain);
+  for (const body of bodies.values().map(encodeDetails)) node.bodies.set(hashOfDetails(body, sha256), body);
+  world.transport = new FakeTransport().add('https://a.example', node);
+  world.nowMs = () => chain.nowMs;
+  pin(world, chain, ['https://a.example']);
+  const printed = (words: readonly string[]): string => {
+    if (words.includes('--namespaced')) return 'deployments  deploy  apps/v1  true  Deployment\n';
+    if (words.includes('--namespace=prod-web')) return 'apps/v1\tDeployment\tweb\tshop\n';
+    return words.includes('--raw') ? '{}' : '';
+  };
+  world.kubectl = (words) => ({ code: 0, stdout: Buffer.from(printed(words)), stderr: '' });
+  const { code, out, err } = await world.run('who-can', ...args);
+  expect(code, err).toBe(0);
+  return out;
+}
+
+/** Each right, and each way that an approval can open. */
+async function rights(shop: Shop, namespace = 'prod-web'): Promise<readonly string[]> {
+  const answer = JSON.parse(await whoCan(shop, namespace, '-o=json')) as { items: Answer[]; rights: RightRow[] };
+  const left = (until: string | null): string =>
+    until === null ? '' : ` for ${Math.round((Date.parse(until) - shop.chain.nowMs) / HOUR_MS)}h`;
+  return [
+    ...answer.items
+      .filter(({ way }) => ['helm-release', 'access'].includes(way))
+      .map(({ subject, way }) => `${subject} ${way}`),
+    ...answer.rights.map(({ subject, right, until }) => `${subject} ${right}${left(until)}`),
+  ];
+}
+
+function removeAnn({ chain }: Shop): void {
+  const org = 'alpha' as OrgId;
+  const replaces = versionHash(sha256, chain.app.organisation(org)!.members[0]!);
+  const removal = { type: 'member-delete', org, name: 'ann', replaces } as const;
+  expect(decideByAll(chain, [removal], ORGS.slice(1))).toBe('EXECUTED');
+}
+
+test('an approval is listed from the vote until its deadlines, and only in its namespace', async () => {
+  const shop = running();
+  shop.pass(DAY_MS);
+  const id = shop.propose([[shop.web, V2]]) as number;
+  expect(await rights(shop)).toEqual([]);
+  shop.web.approve(id);
+  expect([await rights(shop), await rights(shop, 'prod-other')]).toEqual([[`${ANYBODY} apply for 1h`], []]);
+  shop.ask(shop.web, V2);
+  expect(await rights(shop)).toEqual([
+    `${ANYBODY} apply for 1h`,
+    'User ann@alpha roll-back for 1h',
+    'User ann@alpha repair-drift for 1h',
+  ]);
+  expect(await whoCan(shop, 'prod-web')).toMatch(/\n\nSUBJECT +RIGHT.*\nUser ann@alpha +roll back proposal\/2 /s);
+  expect(await whoCan(shop, 'prod-web', '--no-headers')).not.toContain('ann@alpha');
+  shop.pass(2 * HOUR_MS);
+  expect(await rights(shop)).toEqual([]);
+});
+
+test('an applier, a controller and a deployer of the policy repair drift when the proposal has left the state', async () => {
+  const shop = new Shop({ spec: { exclude: [deployerEntry('prod-web', 'dana')] } });
+  shop.approve([[shop.web, V1]]);
+  shop.ask(shop.web, V1, ARGO);
+  shop.release([[shop.web, V2]], { applier: 'ci' });
+  for (const days of [1, 100]) shop.pass(days * DAY_MS);
+  expect(await rights(shop)).toEqual([
+    'User dana helm-release',
+    'ServiceAccount argocd:controller repair-drift',
+    'User ci repair-drift',
+    'User dana repair-drift',
+  ]);
+});
+
+test("Helm's Secrets are a way, and tests a right for 30 days, until the member leaves", async () => {
+  const shop = running();
+  shop.release([[shop.web, V2]], HELM, { test: [shop.probe, HOOK] });
+  shop.pass(DAY_MS);
+  expect(await rights(shop)).toEqual(['User ann@alpha helm-release', `User ann@alpha test for ${29 * 24}h`]);
+  removeAnn(shop);
+  expect([await rights(shop), shop.store()]).toEqual([[], NEEDS_VOTES]);
+});
+
+test('an access is a way in its namespace, while it is open', async () => {
+  const shop = new Shop();
+  grantAccess(shop.chain);
+  expect([await rights(shop), await rights(shop, 'prod-other')]).toEqual([['User ann@alpha access'], []]);
+  shop.pass(HOUR_MS);
+  expect(await rights(shop)).toEqual([]);
+});
+
+test('P9 under rules 9 a leaver keeps the Secrets and anybody repairs drift; then controllers do, for 30 days', async () => {
+  const shop = running({ appVersion: 9 });
+  shop.release([[shop.web, V2]], HELM);
+  shop.pass(DAY_MS);
+  removeAnn(shop);
+  expect(await rights(shop)).toEqual(['User ann@alpha helm-release', `${ANYBODY} repair-drift`]);
+  const upgrade = { type: 'tombstone', body: upgradeMark(sha256, SINCE_VERSION.rights), replaces: null } as const;
+  expect(decideByAll(shop.chain, [upgrade], ORGS.slice(1))).toBe('EXECUTED');
+  shop.pass(1);
+  expect(await rights(shop)).toEqual([`Group system:serviceaccounts repair-drift for ${30 * 24}h`]);
+  shop.pass(31 * DAY_MS);
+  expect(await rights(shop)).toEqual([]);
+});
