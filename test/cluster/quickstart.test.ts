@@ -64,7 +64,7 @@ test(
     expect(shownBefore).toMatch(/alice .* cart +REFUSED/);
     expect(shownBefore).toMatch(/alice .* cart +ADMITTED/);
     expect(output.stdout.trimEnd().split('\n').length, output.stdout).toBeLessThanOrEqual(LINES_MAX);
-    expect(output.stdout.match(/^Grants:/gm)).toHaveLength(1);
+    expect(output.stdout.match(/^Roll back /gm)).toHaveLength(1);
     expect(output.stdout).not.toContain('--yes');
     const summary = JSON.parse(output.stdout.trimEnd().split('\n').at(-1) ?? '') as Summary;
     expect(summary.ok).toBe(true);

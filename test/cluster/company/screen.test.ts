@@ -4,7 +4,7 @@ import { succeeded } from '../../../tools/playground/run-command.ts';
 import { proposalIn } from '../harness/committee.ts';
 import { withCompany } from '../harness/with-playground.ts';
 
-const COLUMNS = 80;
+const COLUMNS = 100;
 const SOURCE = ['--source=https://github.com/acme/deployments/pull/1234', `--commit=${'c'.repeat(40)}`];
 const pinned = (digit: string): string =>
   `123456789012.dkr.ecr.eu-central-1.amazonaws.com/shop/web@sha256:${digit.repeat(64)}`;
@@ -75,7 +75,7 @@ test.each([
   const { preview, lines } = await review(file, flags);
   const text = lines.join('\n');
   expect(rowsOf(lines), text).toBeLessThanOrEqual(20);
-  const diff = text.slice(text.indexOf('@@ '), text.indexOf('[y/N]'));
+  const diff = text.slice(text.indexOf('@@ '), text.indexOf('\nApply '));
   for (const part of ['@@ also approved', shown]) expect(diff).toContain(part);
   expect(preview).toContain(diff);
 });

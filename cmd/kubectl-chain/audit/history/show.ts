@@ -31,7 +31,8 @@ import { isReview, printReview, type ReviewOptions } from '../../core/proposals/
 import { describeProposal, type ProposalJson } from '../../core/proposals/proposal-json.ts';
 import { authorLine, proposalReview } from '../../core/proposals/proposal-review.ts';
 import { proposalView } from '../../core/proposals/proposal-view.ts';
-import { loadProposal, proposalNumber, terminalStates, type LoadedProposal } from '../../core/proposals/proposal.ts';
+import { proposalNumber, terminalStates, type LoadedProposal } from '../../core/proposals/proposal.ts';
+import { loadWithRights } from '../../core/proposals/rights/load.ts';
 import { sourceText } from '../../core/proposals/source.ts';
 import { checkedBases } from '../../core/proposals/stated-base.ts';
 import { proposalHighlights } from '../../core/proposals/summary/summary.ts';
@@ -137,7 +138,7 @@ async function ownersInBody(
 
 async function showProposal(session: Session, id: number, options: ShowOptions): Promise<void> {
   const { terminal } = session;
-  const loaded = await loadProposal(session.reader, id);
+  const loaded = await loadWithRights(session.reader, id);
   if (loaded.proposal.kind === 'configuration') return showConfig(session, loaded, options);
   const described = describeProposal(loaded);
   const attested = loaded.details === undefined ? [] : reviewedRequests(loaded.details, nativeBackend.sha256);

@@ -9,6 +9,8 @@ import { policiesInForce } from '../../core/chain/policies-in-force.ts';
 import type { Session } from '../../core/chain/session.ts';
 import { PHASES } from '../../core/prediction/helm-aftermath.ts';
 import { grantLines, grantsText } from '../../core/proposals/grant-lines.ts';
+import { rightsOf } from '../../core/proposals/rights/load.ts';
+import { rightsText } from '../../core/proposals/rights/rows.ts';
 import { bodyOf, type ProposalPlan } from './submit-proposal.ts';
 
 /** What the chain will store of the approval of a plan. */
@@ -33,5 +35,8 @@ export async function plannedGrants(session: Session, plan: ProposalPlan, isFull
     grants.release && (grants.helm?.finishMs ?? 0) / PHASES >= rollbackMs
       ? "warning: the time for a rollback can end while Helm still waits; lower Helm's --timeout, or raise deadlines.rollback in the policy\n"
       : '';
-  return `\n${grantsText(grantLines({ ...deadlines, grants }, bodyOf(plan)), isFull)}${warning}`;
+  const details = bodyOf(plan);
+  const [rights] = await rightsOf(session.reader, [{ ...deadlines, grants, details, uses: [] }]);
+  if (rights !== undefined) return rightsText(rights, isFull) + warning;
+  return `\n${grantsText(grantLines({ ...deadlines, grants }, details), isFull)}${warning}`;
 }

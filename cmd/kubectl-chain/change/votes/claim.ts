@@ -9,6 +9,7 @@ import { printPaged, type PagerOptions } from '../../core/output/pager.ts';
 import { describeProposal, executionOf } from '../../core/proposals/proposal-json.ts';
 import { proposalReview } from '../../core/proposals/proposal-review.ts';
 import { checkedTerms, loadProposal, proposalNumber } from '../../core/proposals/proposal.ts';
+import { loadWithRights } from '../../core/proposals/rights/load.ts';
 import { confirm } from '../../core/terminal/confirm.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { canBeStopped, stopNote } from './stopping.ts';
@@ -39,7 +40,7 @@ export async function claim(terminal: Terminal, words: readonly string[], option
 
 async function claimOne(session: Session, identity: Identity, id: number, options: ClaimOptions): Promise<void> {
   const { terminal } = session;
-  const loaded = await loadProposal(session.reader, id);
+  const loaded = await loadWithRights(session.reader, id);
   const { proposal } = loaded;
   if (loaded.details !== undefined) checkedTerms(session.chain.genesisHash, proposal, loaded.details);
   const { org, member } = identity;

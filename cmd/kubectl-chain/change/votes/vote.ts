@@ -20,13 +20,8 @@ import { proposalDependents } from '../../core/proposals/dependents.ts';
 import { outdatedChanges, outdatedNote } from '../../core/proposals/outdated.ts';
 import { describeProposal } from '../../core/proposals/proposal-json.ts';
 import { proposalReview } from '../../core/proposals/proposal-review.ts';
-import {
-  checkedTerms,
-  loadProposal,
-  missingBody,
-  proposalNumber,
-  type LoadedProposal,
-} from '../../core/proposals/proposal.ts';
+import { checkedTerms, missingBody, proposalNumber, type LoadedProposal } from '../../core/proposals/proposal.ts';
+import { loadWithRights } from '../../core/proposals/rights/load.ts';
 import { checkedBases, type CheckedBase } from '../../core/proposals/stated-base.ts';
 import { allBodies } from '../../core/records/bodies.ts';
 import { confirm } from '../../core/terminal/confirm.ts';
@@ -91,7 +86,7 @@ export async function review(
   isFull: boolean,
 ): Promise<Reviewed> {
   const { reader, chain } = session;
-  const loaded = await loadProposal(reader, id);
+  const loaded = await loadWithRights(reader, id);
   const { proposal } = loaded;
   if (
     proposal.state === 'SUPERSEDED' &&

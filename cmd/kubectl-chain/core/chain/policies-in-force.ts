@@ -5,7 +5,7 @@ import type { Session } from './session.ts';
 import { listedDocuments } from './state-documents.ts';
 
 /** All policies in force, proven. */
-export function policiesInForce({ reader }: Session): Promise<readonly Policy[]> {
+export function policiesInForce({ reader }: Pick<Session, 'reader'>): Promise<readonly Policy[]> {
   return listedDocuments(reader, KEY.policies, policyKey);
 }
 

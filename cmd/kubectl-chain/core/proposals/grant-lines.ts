@@ -1,6 +1,6 @@
 import { isObservedOnly } from '../../../../src/change/index.ts';
 import { changeTitle } from '../../../../src/codec/change-title.ts';
-import { MONTH_MS } from '../../../../src/modules/admission/grants/rules.ts';
+import { GRANTS, MONTH_MS, type Right } from '../../../../src/modules/admission/grants/rules.ts';
 import type { DetailedChange, Proposal, ProposalDetails } from '../../../../src/modules/proposals/types.ts';
 import { GRANT_NAMES, type GrantList, type GrantName } from '../../../../src/types/grant.ts';
 import { exactDuration } from '../output/age.ts';
@@ -12,6 +12,7 @@ import { EARLIER_GRANTS, type EarlierGrant } from '../../../../src/modules/admis
 /** One line of a review, also in JSON: fields may be added, never removed. */
 export interface GrantLine {
   readonly name: GrantName;
+  readonly right: Right;
   /** All that it covers, also if the text only counts them. */
   readonly objects: readonly string[];
   readonly text: string;
@@ -48,7 +49,7 @@ const DEEDS: Readonly<Record<GrantName, (objects: string) => string>> = {
   'helm-storage': (release) => `write anything into ${release}, which steers the next Helm command of anybody`,
 };
 
-/** What an approval admits, from the list and the rules that the gate enforces. */
+/** What an approval admits under app version 9. `rights/` has today's rules. */
 export function grantLines(proposal: Granting, details: ProposalDetails): readonly GrantLine[] {
   const { grants } = proposal;
   const changed = new Set(details.changes.map(titleOf));
@@ -69,7 +70,7 @@ export function grantLines(proposal: Granting, details: ProposalDetails): readon
         ? 'while the changes may be applied, and then until its next release'
         : whenOf(period, proposal) + more;
     const what = deed(isAll ? pronounOf(name, objects.length) : named);
-    return [{ name, objects, text: `${who} may ${deed(named)}, ${when}`, who, what, when }];
+    return [{ name, right: GRANTS[name].right, objects, text: `${who} may ${deed(named)}, ${when}`, who, what, when }];
   });
 }
 
@@ -110,7 +111,7 @@ function coveredBy(
 
 const titleOf = (change: DetailedChange): string => changeTitle({ ...change, operation: '' }).trimStart();
 
-const storageOf = ({ helm }: GrantList): readonly string[] =>
+export const storageOf = ({ helm }: GrantList): readonly string[] =>
   helm === undefined ? [] : [`the Secrets of Helm release ${helm.namespace}/${helm.name}`];
 
 function whoOf(
@@ -129,7 +130,10 @@ function whoOf(
   return isUnchecked ? `${who} (for webhooks and admission policies: anybody)` : who;
 }
 
-function whenOf(period: EarlierGrant['period'], { grants, executionMs, rollbackMs = executionMs }: Granting): string {
+export function whenOf(
+  period: EarlierGrant['period'],
+  { grants, executionMs, rollbackMs = executionMs }: Granting,
+): string {
   const { notBeforeMs, notAfterMs } = grants;
   const from = notBeforeMs === undefined ? 'the approval' : zonedTime(notBeforeMs);
   const until = notAfterMs === undefined ? undefined : `until ${zonedTime(notAfterMs)}`;
@@ -148,7 +152,7 @@ function whenOf(period: EarlierGrant['period'], { grants, executionMs, rollbackM
   }
 }
 
-function timeToFinish({ grants: { helm }, executionMs, rollbackMs = 0 }: Granting): string {
+export function timeToFinish({ grants: { helm }, executionMs, rollbackMs = 0 }: Granting): string {
   if (helm === undefined) return '';
   const longestMs = Math.min(helm.finishMs, Math.max(executionMs, rollbackMs));
   return ` (a Helm command that begins in time gets up to ${exactDuration(longestMs)} to finish)`;

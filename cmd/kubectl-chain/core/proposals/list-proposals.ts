@@ -16,6 +16,7 @@ import {
   terminalStates,
   type LoadedProposal,
 } from './proposal.ts';
+import { loadWithRights, withRights } from './rights/load.ts';
 import { poll } from '../terminal/poll.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { usageError } from '../terminal/usage-error.ts';
@@ -38,19 +39,25 @@ export async function proposals(
   await withReadSession(terminal, options, async (session) => {
     const [word] = words;
     if (options.clusterName !== undefined) await clusterNameOf(session);
+    // No column of a table shows them.
+    const completed = async (loaded: readonly LoadedProposal[]): Promise<readonly LoadedProposal[]> =>
+      isTable(options) ? loaded : withRights(session.reader, loaded);
     if (word !== undefined) {
       const id = Number(proposalNumber(word));
-      const loaded = await loadProposal(session.reader, id);
+      const loaded = await (isTable(options) ? loadProposal : loadWithRights)(session.reader, id);
       await printOne(terminal, options, proposalView, describeProposal(loaded));
       if (options.watch === true)
-        await watch(session, options, [loaded], () => loadProposals(session.reader, [id], true));
+        await watch(session, options, [loaded], async () => completed(await loadProposals(session.reader, [id], true)));
       return;
     }
     // A table needs neither bodies nor the use of each change, unless it shows the digest.
     const inFull = !isTable(options) || options.output === 'wide';
     const limit = limitOf(options.limit);
     const fits = await filterOf(session, options);
-    const load = (): Promise<Found> => find(session, limit, inFull, options.awaitingMe === true, fits);
+    const load = async (): Promise<Found> => {
+      const page = await find(session, limit, inFull, options.awaitingMe === true, fits);
+      return { ...page, found: await completed(page.found) };
+    };
     const { found, truncated, unavailable } = await load();
     await printList(terminal, options, proposalView, found.map(describeProposal), { truncated, unavailable });
     if (truncated) terminal.stderr(`note: only the newest ${limit} proposals are shown; use --limit to show more\n`);

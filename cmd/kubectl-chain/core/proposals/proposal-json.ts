@@ -22,6 +22,7 @@ import { describeComments, type CommentJson } from './comments.ts';
 import { grantLines, type GrantLine } from './grant-lines.ts';
 import type { LoadedProposal } from './proposal.ts';
 import type { Subject } from '../records/transaction-views.ts';
+import type { RightRows } from './rights/rows.ts';
 import { describeRejection, type RejectionJson } from './rejections.ts';
 
 /** A proposal in JSON for scripts; fields may be added, never removed. */
@@ -87,6 +88,8 @@ export interface ProposalJson {
   readonly comments: readonly CommentJson[];
   /** All that its approval admits. Absent under earlier rules; empty if the body is unavailable. */
   readonly grants?: readonly GrantLine[];
+  /** The same as the three rows of a review. From version 10 of the rules on. */
+  readonly rights?: RightRows;
   readonly notBefore?: string;
   readonly notAfter?: string;
   /** The only Kubernetes user who may apply it. */
@@ -257,13 +260,14 @@ const stopJson = ({ atMs, ...why }: Stop): NonNullable<ProposalJson['stop']> => 
 function grantsJson({
   proposal,
   details,
-}: LoadedProposal): Pick<ProposalJson, 'grants' | 'notBefore' | 'notAfter' | 'applier'> {
+  admits,
+}: LoadedProposal): Pick<ProposalJson, 'grants' | 'rights' | 'notBefore' | 'notAfter' | 'applier'> {
   const { grants, caller } = proposal;
-  if (grants === undefined) return {};
+  if (grants === undefined) return { ...admits };
   const { notBeforeMs, notAfterMs, applier } = grants;
   const served = caller === undefined ? grants : { ...grants, applier: caller };
   return {
-    grants: details === undefined ? [] : grantLines({ ...proposal, grants: served }, details),
+    ...(admits ?? { grants: details === undefined ? [] : grantLines({ ...proposal, grants: served }, details) }),
     ...(notBeforeMs !== undefined && { notBefore: timeOf(notBeforeMs) }),
     ...(notAfterMs !== undefined && { notAfter: timeOf(notAfterMs) }),
     ...(applier !== undefined && { applier }),

@@ -7,6 +7,7 @@ import { commentsText } from './comments.ts';
 import { grantsText } from './grant-lines.ts';
 import type { FollowUpJson, ProposalJson } from './proposal-json.ts';
 import { recreationLine } from './recreation-steps.ts';
+import { rightsText } from './rights/rows.ts';
 import { rollbackNote } from './rollback-notes.ts';
 import { sourceText } from './source.ts';
 import { printable } from '../terminal/printable.ts';
@@ -36,7 +37,7 @@ export function proposalReview(
   summary = '',
   isFull = false,
 ): string {
-  const { missing } = proposal;
+  const { missing, grants = [], rights } = proposal;
   const now = terminal.nowMs();
   const until = (deadline: string | null): string =>
     deadline === null ? '' : `${deadline} (${left(Date.parse(deadline) - now)})`;
@@ -64,7 +65,7 @@ export function proposalReview(
     ['Opened', detail(`${proposal.opened} at record ${proposal.record}`)],
     ['Voting until', missing.body ? 'starts when enough organisations have the content' : detail(votingUntil)],
     // The grants say the same.
-    ...(isBrief && proposal.grants?.length && proposal.binding === 'result'
+    ...(isBrief && grants.length > 0 && proposal.binding === 'result'
       ? []
       : effectFields(proposal, until(proposal.deadlineExecution))),
     [
@@ -114,12 +115,13 @@ export function proposalReview(
   return [
     head,
     commentsText(proposal.comments),
-    grantsText(proposal.grants ?? [], isFull),
+    rights ? '' : grantsText(grants, isFull),
     summary,
     // A single change needs no line to set it apart.
     ...(isBrief && changes.length === 1 ? changes.map((text) => text.trimStart()) : changes),
     ...(proposal.followUps ?? []).map((one, i) => followUpReview(terminal, one, diffs[changes.length + i] ?? [])),
     ...unnamed,
+    rights ? rightsText({ grants, rights }, isFull) : '',
   ].join('');
 }
 

@@ -15,6 +15,7 @@ import { documentOf, readDocument } from '../chain/state-documents.ts';
 import { usageError } from '../terminal/usage-error.ts';
 import { archivedUses, type Use } from './archived-uses.ts';
 import { commentTexts } from './comments.ts';
+import type { Rights } from './rights/rows.ts';
 import { usableSecondSteps } from './second-steps.ts';
 
 export const terminalStates: ReadonlySet<string> = new Set([
@@ -41,6 +42,8 @@ export interface LoadedProposal {
   readonly rejections?: readonly LoadedProposal[];
   /** It is part of a task; undefined if that was not requested. */
   readonly isTask?: boolean;
+  /** See `withRights`. */
+  readonly admits?: Rights;
   /** See `usableSecondSteps`. */
   readonly secondSteps?: readonly number[];
   /** Its last state, if it has left the state of the chain. */

@@ -1,13 +1,14 @@
 import { matchedPolicies } from '../../../../src/governance/match.ts';
 import type { Policy } from '../../../../src/governance/policy.ts';
-import { isFormOf, type ValidResults } from '../../../../src/modules/admission/results/accepted-state.ts';
+import { isFormOf, storedResult, type ValidResults } from '../../../../src/modules/admission/results/accepted-state.ts';
 import { isRunnable } from '../../../../src/modules/admission/grants/rules.ts';
-import { hasBaseline } from '../../../../src/modules/admission/results/valid-result.ts';
+import { hasBaseline, isSecret } from '../../../../src/modules/admission/results/valid-result.ts';
 import type { Proposal, ProposedChange } from '../../../../src/modules/proposals/types.ts';
+import type { GrantName } from '../../../../src/types/grant.ts';
 import { exactDuration } from '../output/age.ts';
 import type { ProposalJson } from './proposal-json.ts';
 
-/** What an approval without a list of grants admits besides its changes; empty if it replaces no object. */
+/** Before app version 10: what an approval without a list of grants admits besides its changes; empty if it replaces no object. */
 export function rollbackNote({ state, changes, executionMs, grants }: ProposalJson): string {
   const replaces = changes.some(
     ({ operation, subresource, binding }) => binding === 'result' && operation === 'UPDATE' && subresource === '',
@@ -21,7 +22,19 @@ export function rollbackNote({ state, changes, executionMs, grants }: ProposalJs
   );
 }
 
-/** To show after the diff of an adopted object. `all`: the changes of the proposal. */
+/** To show after the diff of a deletion that can be rolled back. A Secret comes back with the data that it had, and an update leads to its old object. */
+export function recreationLines(
+  { attributes, commitment }: ProposedChange,
+  names: readonly GrantName[],
+  results: ValidResults,
+): readonly string[] {
+  const accepted = storedResult(results);
+  if (attributes.operation !== 'DELETE' || !names.includes('restore') || isSecret(attributes)) return [];
+  if (accepted === undefined || accepted.removed || isFormOf(accepted, commitment.base)) return [];
+  return ['@@ a rollback creates it as it was last accepted, which differs from the old object above'];
+}
+
+/** Before app version 10: to show after the diff of an adopted object. `all`: the changes of the proposal. */
 export function baselineLines(
   { executionMs, grants }: Pick<Proposal, 'executionMs' | 'grants'>,
   all: readonly ProposedChange[],

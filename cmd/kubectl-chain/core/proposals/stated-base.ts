@@ -17,6 +17,8 @@ import {
   type ApprovedResult,
 } from '../../../../src/modules/admission/results/accepted-state.ts';
 import { objectStateOf, type ObjectState } from '../../../../src/modules/admission/results/reviewed-base.ts';
+import { groupOf } from '../../../../src/modules/admission/grants/list.ts';
+import { onlyRestarts } from '../../../../src/modules/admission/results/valid-result.ts';
 import { isIncomparable, newestRequest } from '../../../../src/modules/admission/results/witnessed.ts';
 import { changesOf, hasReviewedBases } from '../../../../src/modules/proposals/details.ts';
 import type { Proposal, ProposedChange } from '../../../../src/modules/proposals/types.ts';
@@ -32,7 +34,7 @@ import { evaluateOnState } from '../chain/state-documents.ts';
 import { approvedObjects } from './approved-object.ts';
 import type { LoadedProposal } from './proposal.ts';
 import { otherRecreationStep } from './recreation-steps.ts';
-import { baselineLines } from './rollback-notes.ts';
+import { baselineLines, recreationLines } from './rollback-notes.ts';
 import { recordedObjects, type RecordedObject } from '../records/recorded-object.ts';
 import { restOfWorkload } from './folding/rest-of-workload.ts';
 
@@ -125,12 +127,19 @@ async function basesOf(
     linked.map(({ change }) => objectStateOf(docs, sha256, change.attributes)),
   );
   const policies = linked.some(({ change }) => isMutator(change.attributes)) ? await policiesInForce(session) : [];
+  const hasRights = linked.length > 0 && (await appVersionInForce(session.reader)) >= SINCE_VERSION.rights;
   const approved = approvedObjects(session, identity);
   const checked = new Map<number, CheckedBase>();
   await mapConcurrently([...linked.entries()], checkedAtOnceMax, async ([i, one]) => {
     const state = states[i] as ObjectState;
     const found = await checkAgainstState(proposal, one, state, approved);
-    checked.set(one.index, withLines(found, baselineLines(proposal, all, one.change, state.results, policies)));
+    const names = (proposal.grants && groupOf(proposal.grants, one.index)?.names) ?? [];
+    const wayBack = hasRights
+      ? recreationLines(one.change, names, state.results)
+      : baselineLines(proposal, all, one.change, state.results, policies);
+    // A restart accepts nothing of its object.
+    const isRestart = hasRights && onlyRestarts(one.change);
+    checked.set(one.index, isRestart ? { ...CONFIRMED, warning: found.warning } : withLines(found, wayBack));
   });
   const unlinked = waiting.filter(({ isLinked }) => !isLinked);
   const recorded = unlinked.length === 0 ? undefined : await recordedObjects(session, identity, proposal.cluster);

@@ -181,7 +181,7 @@ test('verify lists what was kept beside an approved difference', async () => {
 
 describe.each([5, APP_VERSION_NEWEST])('P1 under version %i, the author reads what the voters will', (appVersion) => {
   const diffsIn = (text: string): string | undefined =>
-    /^@@ [^]*?(?=\n*^(?:warning|note|Grants)|$(?![^]))/m.exec(text)?.[0].trimEnd();
+    /^@@ [^]*?(?=\n*^(?:warning|note|Grants|Apply)|$(?![^]))/m.exec(text)?.[0].trimEnd();
 
   test.each(['is older than the log', 'has changed without votes'])('of an object that %s', async (past) => {
     const { release, store, stored, world, run, review } = shop(appVersion);

@@ -1,0 +1,35 @@
+import type { ChainReader } from '../../../../../src/client/reader.ts';
+import { KEY } from '../../../../../src/execution/state-keys.ts';
+import { SINCE_VERSION } from '../../../../../src/types/rules.ts';
+import { appVersionInForce } from '../../chain/app-version.ts';
+import { policiesInForce } from '../../chain/policies-in-force.ts';
+import { evaluateOnState } from '../../chain/state-documents.ts';
+import { loadProposal, type LoadedProposal } from '../proposal.ts';
+import { heldRights, type Granting } from './held.ts';
+import { describeRights, type Rights } from './rows.ts';
+
+/** By the proven state. Empty on a chain whose rules are older than the three rights. */
+export async function rightsOf(reader: ChainReader, proposals: readonly Granting[]): Promise<readonly Rights[]> {
+  if (proposals.length === 0 || (await appVersionInForce(reader)) < SINCE_VERSION.rights) return [];
+  const policies = await policiesInForce({ reader });
+  return evaluateOnState(reader, (docs) => {
+    const now = { docs, timeMs: docs.get(KEY.meta)?.timeMs ?? 0 };
+    return proposals.map((one) => describeRights(one, heldRights(now, policies, one)));
+  });
+}
+
+/** Call this before a proposal is shown with what its approval admits. */
+export async function withRights(
+  reader: ChainReader,
+  loaded: readonly LoadedProposal[],
+): Promise<readonly LoadedProposal[]> {
+  const granting = loaded.flatMap(({ proposal, details, uses }) => (details ? { ...proposal, details, uses } : []));
+  const rights = await rightsOf(reader, granting);
+  return loaded.map((one) => {
+    const admits = rights[granting.findIndex(({ id }) => id === one.proposal.id)];
+    return admits === undefined ? one : { ...one, admits };
+  });
+}
+
+export const loadWithRights = async (reader: ChainReader, id: number): Promise<LoadedProposal> =>
+  (await withRights(reader, [await loadProposal(reader, id)]))[0] as LoadedProposal;

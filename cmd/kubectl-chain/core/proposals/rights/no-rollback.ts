@@ -1,0 +1,72 @@
+import { GRANTS, isRunnable } from '../../../../../src/modules/admission/grants/rules.ts';
+import { onlyRestarts } from '../../../../../src/modules/admission/results/valid-result.ts';
+import { doubtEndMs } from '../../../../../src/modules/admission/results/way-back.ts';
+import { exactDuration } from '../../output/age.ts';
+import { zonedTime } from '../../output/zoned-time.ts';
+import { otherRecreationStep } from '../recreation-steps.ts';
+import type { Granting, Held, HeldRights } from './held.ts';
+import { namedOrCounted, titlesOf } from './lines.ts';
+
+const REASONS: Partial<Record<NonNullable<Held['way']>, string>> = {
+  owners: 'it changes who owns the object',
+  unratified: 'the old object has an emergency write, unless that is ratified first',
+  bypass: 'the old object was written around the gate, unless that is ratified first',
+  unguarded: 'the gate cannot check who writes this kind, and no vote has approved the old object',
+  replaced: 'the object has changed since',
+  none: 'the old object could not be accepted when the change was applied',
+};
+
+/** Where there is no way back, or only a late one or a part of it, and why. */
+export function rollbackLimits(proposal: Granting, rights: HeldRights): readonly string[] {
+  if (proposal.grants === undefined)
+    return ['no rollback, and nothing runs again: it comes from an earlier plugin or rules, and lists no grants'];
+  const { changes, followUps } = rights;
+  const of = (some: readonly Held[], titles = namedOrCounted(titlesOf(some))): string =>
+    titlesOf(some).length === titlesOf(changes).length ? '' : ` of ${titles}`;
+  const reverted = titlesOf(followUps.filter(({ names }) => names.includes('revert')));
+  const without = changes.filter(
+    (one) =>
+      !one.names.some((name) => GRANTS[name].right === 'roll-back') && !reverted.includes(titlesOf([one])[0] ?? ''),
+  );
+  // Nobody expects a hook to be undone.
+  const lasting = without.filter(({ change }) => !change.commitment.passing || without.length === changes.length);
+  const doubted = changes.filter(({ way }) => way === 'unexplained');
+  const rescaled = changes.filter(({ losesReplicas }) => losesReplicas);
+  const opens =
+    proposal.openedMs === undefined
+      ? `${exactDuration(doubtEndMs(0))} after proposing`
+      : `at ${zonedTime(doubtEndMs(proposal.openedMs))}`;
+  return [
+    ...[...Map.groupBy(lasting, (one) => reasonOf(one, rights))].map(
+      // No diff says which objects have these reasons.
+      ([why, some]) => `no rollback${of(some, some[0]?.way && titlesOf(some).join(', '))}: ${why}`,
+    ),
+    ...(doubted.length === 0
+      ? []
+      : [
+          `no record explains the old object${of(doubted)}: its rollback opens only ${opens}, and not if it turns out to be written around the gate`,
+        ]),
+    ...(rescaled.length === 0
+      ? []
+      : [`a rollback does not restore the replicas${of(rescaled)}: nobody has accepted the old number`]),
+  ];
+}
+
+/** The reasons of `grantsOf`, unless the state of the object has one. */
+function reasonOf({ change, way }: Held, { list, changes }: HeldRights): string {
+  const { attributes, commitment, binding } = change;
+  const { operation, subresource, generatedName } = attributes;
+  const known = way && REASONS[way];
+  if (known !== undefined) return known;
+  if (subresource === 'scale') return 'scaling back needs another vote';
+  if (subresource !== '' || operation === 'CONNECT') return 'nothing can undo this request';
+  if (binding === 'result' && onlyRestarts(change)) return 'a restart changes no content';
+  if (commitment.passing) return 'a hook only runs';
+  const steps = changes.map((one) => one.change.attributes);
+  if (otherRecreationStep(steps, attributes) >= 0) return 'the old object is deleted, and a new one takes its place';
+  if (binding !== 'result' && (operation === 'UPDATE' || list.release))
+    return `the approval scope is ${binding}, not result`;
+  if (operation === 'DELETE')
+    return isRunnable(attributes) ? 'creating it again would run it' : 'creating it again needs another vote';
+  return generatedName ? 'its name is not known yet' : 'deleting it needs another vote';
+}

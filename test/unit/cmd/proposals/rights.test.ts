@@ -1,0 +1,203 @@
+import { expect, test } from 'vitest';
+import type { ProposalJson } from '../../../../cmd/kubectl-chain/core/proposals/proposal-json.ts';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
+import { encodeDetails, hashOfDetails } from '../../../../src/modules/proposals/details.ts';
+import { SINCE_VERSION } from '../../../../src/types/rules.ts';
+import { FakeNode, FakeTransport } from '../../client/fake-node.ts';
+import { HELM, HOOK, MINUTE_MS, NEEDS_VOTES, Shop, V1, V2 } from '../../modules/admission/grants/shop.ts';
+import { SPEC } from '../../modules/admission/results/results.ts';
+import { emergencyGenesis, openBreakGlass } from '../../modules/emergency/acts.ts';
+import { alone, sha256 } from '../../state-machine/test-chain.ts';
+import { cleanUp, newWorld, pin } from '../fake-terminal.ts';
+
+const ENDPOINT = 'https://a.example';
+const ARGO = { user: 'system:serviceaccount:argocd:argo', hasToken: true };
+const V3 = { image: 'v3' };
+cleanUp();
+
+/** A shop whose `web` is approved as V1, and what the plugin says about its proposals. */
+function reviewed(spec: object = {}, appVersion = APP_VERSION_NEWEST) {
+  const policies = [{ name: 'production', spec: { ...SPEC, ...spec } }];
+  const chain = alone(emergencyGenesis({ appVersion, policies })).ready();
+  const node = new FakeNode(chain);
+  const shop = new Shop({ chain });
+  shop.release([[shop.web, V1]]);
+  const world = newWorld();
+  world.transport = new FakeTransport().add(ENDPOINT, node);
+  world.nowMs = () => chain.nowMs;
+  pin(world, chain, [ENDPOINT]);
+  const run = async (...words: string[]): Promise<string> => {
+    for (const details of shop.bodies.values().map(encodeDetails))
+      node.bodies.set(hashOfDetails(details, sha256), details);
+    const { code, out, err } = await world.run(...words);
+    expect(code, err).toBe(0);
+    return out;
+  };
+  const show = (id: number, ...flags: string[]) => run('show', `proposal/${id}`, ...flags);
+  const rows = async (id: number): Promise<string> => /^Apply [^]*/m.exec(await show(id))?.[0] ?? '';
+  const json = async (id: number) => JSON.parse(await show(id, '-o=json')) as Required<ProposalJson>;
+  const names = async (id: number) => (await json(id)).grants.map(({ name }) => name);
+  return { shop, chain, run, show, rows, json, names };
+}
+
+test('the review of an update ends with its three rights', async () => {
+  const { shop, show, rows, json, run } = reviewed();
+  const id = shop.approve([[shop.settings.put({ ...V1, replicas: 3 }), { ...V2, replicas: 3 }]]);
+  expect(await rows(id)).toMatchInlineSnapshot(`
+    "Apply       anybody, once, within 1h of the approval; retries for 1h after applying
+    Roll back   ann@alpha or a controller that applies it, for 1h after applying; back and forth 5 times
+    Drift       ann@alpha (only for 1h after applying) or a controller that applies it may write this
+                  state again (replicas: 3), until another is accepted
+    "
+  `);
+  expect(await show(id)).not.toContain('Grants');
+  expect(await show(id, '-o=markdown')).toContain(await rows(id));
+  expect(await show(id, '--full')).toMatch(/^ +restore +ann@alpha or a controller .* roll back configmaps/m);
+  const { grants } = await json(id);
+  expect(grants.map(({ name, right }) => `${name} ${right}`).join()).toBe(
+    'apply apply,repeat apply,keep repair,restore roll-back,reapply roll-back',
+  );
+  expect(JSON.parse(await run('proposals', String(id), '-o=json'))).toMatchObject({ grants });
+  expect(JSON.parse(await run('proposals', '--limit=1', '-o=json'))).toMatchObject({ items: [{ grants }] });
+});
+
+test('under earlier rules it lists the grants above the change', async () => {
+  const { shop, show } = reviewed({}, SINCE_VERSION.grants);
+  const text = await show(shop.approve([[shop.web, V2]]));
+  expect(text).toMatch(/^Grants:\n {2}anybody may apply the change once[^]*^UPDATE/m);
+  expect(text).not.toContain('Drift');
+});
+
+test('the review of a Helm release names what its rollback deletes, its hooks, its tests and its Secrets', async () => {
+  const deployer = { secretTypes: ['helm.sh/release.v1'], users: ['flux'], namespaces: ['prod-web'] };
+  const elsewhere = { ...deployer, users: ['staging'], namespaces: ['prod-test'] };
+  const { shop, rows } = reviewed({ exclude: [deployer, elsewhere], deadlines: { rollback: '24h' } });
+  const id = shop.approve(
+    [
+      [shop.migration, HOOK],
+      [shop.web, V2],
+      [shop.firewall, V1],
+      [shop.database, V1],
+    ],
+    { ...HELM, applier: 'ci' },
+    { test: [shop.probe, HOOK], 'rollback-hook': [shop.cleanup, HOOK], revert: [shop.settings, V1] },
+  );
+  expect(await rows(id)).toMatchInlineSnapshot(`
+    "Apply       ci, once, within 1h of the approval (a Helm command that begins in time gets up to 15m
+                  to finish); retries for 1h after applying
+                they may delete and run again jobs.batch prod-web/migration (up to 10 times), for 1h
+                  after applying
+                ci or flux may run and delete the test jobs.batch prod-web/probe (up to 10 times), for
+                  30d after applying
+    Roll back   ci or flux, for 1d after a deployer begins to apply, or all is applied; back and forth 5
+                  times
+                they may delete networkpolicies.networking.k8s.io prod-web/firewall (up to 5 times)
+                they may delete, WITH ALL DATA in it, databases.shop.example prod-web/database (up to 5
+                  times)
+                they may run and delete jobs.batch prod-web/cleanup, even if nothing failed (up to 10
+                  times)
+                they may take the step back that is shown for configmaps prod-web/settings (up to 10
+                  times)
+    Drift       ci or flux may write this state again, until another is accepted
+                ci, flux or whoever may apply its next approval may delete the hook jobs.batch
+                  prod-web/migration
+                ci may write anything into the Secrets of Helm release prod-web/shop, which steers the
+                  next Helm command, while the changes may be applied, and then until its next release
+    "
+  `);
+});
+
+test('a controller that applied an earlier approval is named, for that object', async () => {
+  const { shop, json } = reviewed();
+  shop.approve([[shop.web, V2]]);
+  expect(shop.ask(shop.web, V2, ARGO)).toBe('apply');
+  shop.settings.put(V1);
+  const id = shop.approve([
+    [shop.web, V3],
+    [shop.settings, V2],
+  ]);
+  const { rights } = await json(id);
+  for (const [row] of [rights['roll-back'], rights.repair])
+    expect(row).toContain(`${ARGO.user} (only for deployments.apps prod-web/web)`);
+  expect([shop.ask(shop.web, V3), shop.ask(shop.settings, V2)]).toEqual(['apply', 'apply']);
+  expect([shop.ask(shop.web, V2, ARGO), shop.ask(shop.settings, V1, ARGO)]).toEqual(['restore', NEEDS_VOTES]);
+});
+
+test('an emergency write leaves no rollback, unless it is ratified first', async () => {
+  const { shop, chain, json, names } = reviewed();
+  openBreakGlass(chain);
+  expect(shop.web.request(V2).code).toBe('GOVERNANCE_BREAK_GLASS');
+  const ratification = chain.app.liveProposals().at(-1)!.id;
+  const id = shop.approve([[shop.web, V3]]);
+  expect((await json(id)).rights['roll-back']).toEqual([
+    'no rollback: the old object has an emergency write, unless that is ratified first',
+  ]);
+  expect(await names(id)).toEqual(['apply', 'repeat', 'keep']);
+  for (const org of ['beta', 'gamma']) chain.vote(org, ratification);
+  expect(await names(id)).toContain('restore');
+  expect([shop.ask(shop.web, V3), shop.ask(shop.web, V2)]).toEqual(['apply', 'restore']);
+});
+
+test('an old object that no record explains can be rolled back to only later', async () => {
+  const { shop, json } = reviewed();
+  const id = shop.approve([[shop.web.put(V2), V3]]);
+  for (const step of ['before', 'after']) {
+    expect((await json(id)).rights['roll-back'][1], step).toMatch(/^no record explains .* opens only at \w+ 2025-/);
+    if (step === 'before') expect(shop.ask(shop.web, V3)).toBe('apply');
+  }
+  shop.pass(2 * MINUTE_MS);
+  expect(shop.ask(shop.web, V2)).toBe('restore');
+});
+
+test('a restart promises nothing but itself', async () => {
+  const { shop, rows, names } = reviewed();
+  const id = shop.approve([[shop.web, { ...V1, restartedAt: '2025-10-09T10:00:00Z' }]]);
+  expect(await rows(id)).toMatchInlineSnapshot(`
+    "Apply       anybody, once, within 1h of the approval
+    Roll back   no rollback: a restart changes no content
+    Drift       this approval lets nobody write anything again
+    "
+  `);
+  expect(await names(id)).toEqual(['apply']);
+});
+
+test('a creation, a deletion and another approval scope have no rollback', async () => {
+  const { shop, json } = reviewed();
+  const whyNot = async (id: number) => (await json(id)).rights['roll-back'];
+  expect(await whyNot(shop.approve([[shop.settings, V1]]))).toEqual(['no rollback: deleting it needs another vote']);
+  expect(await whyNot(shop.approve([[shop.web, null]]))).toEqual(['no rollback: creating it again needs another vote']);
+  const strict = reviewed({ binding: 'strict' });
+  expect((await strict.json(strict.shop.approve([[strict.shop.web, V2]]))).rights).toMatchObject({
+    'roll-back': ['no rollback: the approval scope is strict, not result'],
+    repair: ['this approval lets nobody write anything again'],
+  });
+});
+
+test('an approval that a later one has replaced keeps no right', async () => {
+  const { shop, names } = reviewed();
+  const id = shop.release([[shop.web, V2]]);
+  expect(await names(id)).toContain('restore');
+  shop.release([[shop.web, V3]]);
+  expect(await names(id)).toEqual(['apply']);
+});
+
+test('a proposal without a list of grants gets its first use, and deployers repair its drift', async () => {
+  const { shop, chain, rows } = reviewed();
+  const changes = [shop.web.change(V1, V2)];
+  expect(chain.propose('alpha', changes, { listsGrants: false })).toBe('DONE OK');
+  shop.bodies.set(2, chain.details(changes));
+  expect(await rows(2)).toMatchInlineSnapshot(`
+    "Apply       anybody, once, within 1h of the approval; retries for 1h after applying
+    Roll back   ann@alpha or a controller that applies it, for 1h after applying; back and forth 5 times
+    Drift       ann@alpha (only for 1h after applying) or a controller that applies it may write this
+                  state again, until another is accepted
+    "
+  `);
+});
+
+test('the name of an applier stays text', async () => {
+  const { shop, rows } = reviewed();
+  const text = await rows(shop.approve([[shop.web, V2]], { applier: 'ci\u001b[2K\nforged' }));
+  expect(text).toContain('forged');
+  for (const control of ['\u001b', '\nforged']) expect(text).not.toContain(control);
+});
