@@ -123,6 +123,13 @@ test('a controller that applied an earlier approval is named, for that object', 
   expect([shop.ask(shop.web, V2, ARGO), shop.ask(shop.settings, V1, ARGO)]).toEqual(['restore', NEEDS_VOTES]);
 });
 
+test('an applier that is a ServiceAccount needs its own token to roll back', async () => {
+  const { shop, json } = reviewed();
+  const id = shop.release([[shop.web, V2]], { applier: ARGO.user });
+  expect((await json(id)).rights['roll-back'][0]).toContain(`${ARGO.user} with its own token, for 1h`);
+  expect([shop.ask(shop.web, V1, { user: ARGO.user }), shop.ask(shop.web, V1, ARGO)]).toEqual([NEEDS_VOTES, 'restore']);
+});
+
 test('an emergency write leaves no rollback, unless it is ratified first', async () => {
   const { shop, chain, json, names } = reviewed();
   openBreakGlass(chain);
@@ -187,10 +194,10 @@ test('a proposal without a list of grants gets its first use, and deployers repa
   expect(chain.propose('alpha', changes, { listsGrants: false })).toBe('DONE OK');
   shop.bodies.set(2, chain.details(changes));
   expect(await rows(2)).toMatchInlineSnapshot(`
-    "Apply       anybody, once, within 1h of the approval; retries for 1h after applying
-    Roll back   ann@alpha or a controller that applies it, for 1h after applying; back and forth 5 times
-    Drift       ann@alpha (only for 1h after applying) or a controller that applies it may write this
-                  state again, until another is accepted
+    "Apply       anybody, once, within 1h of the approval
+    Roll back   no rollback, and nothing runs again: it comes from an earlier plugin or rules, and lists
+                  no grants
+    Drift       a controller that applies it may write this state again, until another is accepted
     "
   `);
 });

@@ -16,7 +16,6 @@ import { reviewedRequests } from '../../../../../src/modules/proposals/details.t
 import type { Proposal, ProposalDetails } from '../../../../../src/modules/proposals/types.ts';
 import type { AttestedChange } from '../../../../../src/types/change.ts';
 import type { GrantList, GrantName } from '../../../../../src/types/grant.ts';
-import { isForHelm } from '../../coverage/deployers.ts';
 import type { Use } from '../archived-uses.ts';
 import type { BoundChange } from '../stated-base.ts';
 
@@ -132,8 +131,7 @@ function afterUse(docs: ReadDocuments, { results }: ObjectState, id: number, nam
   return { ...(names.includes('restore') && { way }), ...(endMs !== undefined && { transitionEndMs: endMs }) };
 }
 
-const isOpen = (way: NonNullable<Held['way']>): boolean =>
-  way !== 'replaced' && way !== 'none' && hasWayBack(way);
+const isOpen = (way: NonNullable<Held['way']>): boolean => way !== 'replaced' && way !== 'none' && hasWayBack(way);
 
 function withoutLapsed(held: Held): Held {
   const { way, change, names } = held;
@@ -149,7 +147,7 @@ function withoutLapsed(held: Held): Held {
 /** Users, and groups, whom all policies of a change name. */
 function policyDeployersOf(matched: readonly Policy[], change: BoundChange, { helm }: GrantList): readonly string[] {
   const candidates = matched
-    .flatMap(({ spec }) => spec.exclude.filter(isForHelm))
+    .flatMap(({ spec }) => spec.exclude.filter(({ secretTypes }) => secretTypes !== undefined))
     .flatMap(({ users, groups = [] }) =>
       users === undefined
         ? groups.map((group) => ({ name: `group ${group}`, user: '', groups: [group] }))

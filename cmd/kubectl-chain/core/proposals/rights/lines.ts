@@ -1,5 +1,6 @@
 import { isObservedOnly } from '../../../../../src/change/index.ts';
 import { changeTitle } from '../../../../../src/codec/change-title.ts';
+import { ACCOUNT_PREFIX } from '../../../../../src/governance/accounts.ts';
 import { GRANTS, MONTH_MS } from '../../../../../src/modules/admission/grants/rules.ts';
 import { GRANT_NAMES, type GrantName } from '../../../../../src/types/grant.ts';
 import { exactDuration } from '../../output/age.ts';
@@ -62,7 +63,8 @@ function usersOf(name: GrantName, proposal: Granting, rights: HeldRights, covere
   const { right, isNamed } = GRANTS[name];
   const { list, hasDeployerLeft } = rights;
   const own = hasDeployerLeft ? [] : [list.deployer];
-  if (name === 'helm-storage') return own;
+  const asHolder = (user: string): string => (needsToken(user, rights) ? `${user} with its own token` : user);
+  if (name === 'helm-storage') return own.map(asHolder);
   if (right === 'apply' && !isNamed) {
     if (proposal.caller !== undefined) return [proposal.caller];
     return list.applier === undefined ? ['anybody'] : own;
@@ -79,14 +81,19 @@ function usersOf(name: GrantName, proposal: Granting, rights: HeldRights, covere
   const endMs = right === 'repair' ? covered.find((one) => one.transitionEndMs)?.transitionEndMs : undefined;
   const isUnnamed = !isLasting && proposal.grants !== undefined && !hasDeployerLeft && !others.includes(list.deployer);
   return [
-    ...first,
-    ...(isUnnamed ? [`${list.deployer} (only ${afterApplying(proposal)})`] : []),
+    ...first.map(asHolder),
+    ...(isUnnamed ? [`${asHolder(list.deployer)} (only ${afterApplying(proposal)})`] : []),
     ...others,
     ...(isNamed || list.applier !== undefined ? [] : ['a controller that applies it']),
     ...(endMs === undefined ? [] : [`any controller (until ${zonedTime(endMs)})`]),
     ...(name === 'clear' ? ['whoever may apply its next approval'] : []),
   ];
 }
+
+/** Whoever impersonates a ServiceAccount gets none of its rights, unless a policy says so. Worth saying if the proposal shows no token. */
+const needsToken = (user: string, { changes }: HeldRights): boolean =>
+  user.startsWith(ACCOUNT_PREFIX) &&
+  changes.some((one) => one.change.attributes.credential !== 'token' && !one.policyDeployers.includes(user));
 
 const afterApplying = ({ executionMs, rollbackMs = executionMs }: Granting): string =>
   `for ${exactDuration(rollbackMs)} after applying`;
