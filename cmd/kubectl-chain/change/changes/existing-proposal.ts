@@ -1,15 +1,18 @@
 import { boundDigest } from '../../../../src/codec/change-digest.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
+import { ACCOUNT_PREFIX } from '../../../../src/governance/accounts.ts';
 import { isReplaceableBy } from '../../../../src/governance/transitions.ts';
 import { matchedPolicies } from '../../../../src/governance/match.ts';
 import type { ReadDocuments } from '../../../../src/execution/documents.ts';
-import { approvalStatus } from '../../../../src/modules/admission/approval-status.ts';
+import { approvalStatus, type ApprovalStatus } from '../../../../src/modules/admission/approval-status.ts';
 import { isSuperseded, objectStateOf } from '../../../../src/modules/admission/results/reviewed-base.ts';
+import { lastingDeployersOf } from '../../../../src/modules/admission/grants/deployers.ts';
 import { obstacleTo } from '../../../../src/modules/admission/grants/window.ts';
 import { heldFor } from '../../../../src/modules/admission/held-digest.ts';
 import { useOf } from '../../../../src/modules/proposals/proposals.ts';
 import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import type { Terms } from '../../../../src/types/grant.ts';
+import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import type { Identity } from '../../core/chain/identity.ts';
 import { attestRulesInForce } from '../../core/chain/policies-in-force.ts';
 import type { Session } from '../../core/chain/session.ts';
@@ -32,7 +35,7 @@ interface ExistingProposal {
 export interface PredictedAdmission extends ShownChange {
   /** Undefined if there is none, or if a proposal of this person replaces it anyway. Only one active proposal may contain a change. */
   readonly existing: ExistingProposal | undefined;
-  /** An approved result admits it without votes; `for now`: only during the time for a rollback. */
+  /** An approved result admits it without votes; `for now`: only during the time for a rollback, or not for everybody who may apply the proposal. */
   readonly admitted: 'for now' | 'lasting' | undefined;
   /** What admits it is a baseline. */
   readonly isAdopted?: true;
@@ -40,12 +43,19 @@ export interface PredictedAdmission extends ShownChange {
   readonly rejectedIn?: Proposal;
 }
 
+/** Who will apply the changes, as far as the flags say. */
+interface Applying {
+  readonly terms?: Terms;
+  readonly appliedBy?: string;
+  readonly apply?: boolean;
+}
+
 /** For each change, by the rules that the chain itself applies. */
 export async function predictAdmissions(
   session: Session,
   identity: Identity,
   found: readonly ShownChange[],
-  terms?: Terms,
+  applying: Applying = {},
 ): Promise<readonly PredictedAdmission[]> {
   const { policies, appVersion } = await attestRulesInForce(session);
   const nowMs = session.terminal.nowMs();
@@ -53,20 +63,26 @@ export async function predictAdmissions(
   return evaluateOnState(session.reader, (docs) =>
     found.map((one): PredictedAdmission => {
       const { change } = one;
-      const at = (timeMs: number): ReturnType<typeof approvalStatus> =>
-        approvalStatus(docs, sha256, matchedPolicies(policies, change.attributes), change, timeMs, appVersion);
+      const at = (timeMs: number, sent = change): ApprovalStatus =>
+        approvalStatus(docs, sha256, matchedPolicies(policies, change.attributes), sent, timeMs, appVersion);
       const now = at(nowMs);
-      if (now.kind === 'valid-result') {
+      // Under earlier rules, anybody may write an approved state again.
+      const { sent, isCertain } =
+        appVersion < SINCE_VERSION.rights ? { sent: change, isCertain: true } : asApplied(docs, change, applying);
+      const later = sent === change ? now : at(nowMs, sent);
+      if (later.kind === 'valid-result') {
         // Such as the deletion of a hook, which an open proposal lists beside its CREATE.
         const open = proposalWithDigest(docs, change, false);
-        const admitted = at(Infinity).kind === 'valid-result' ? 'lasting' : 'for now';
+        // Whoever applies the proposal may delete the last run of its hooks.
+        const isForApplier = isCertain || later.grant?.name === 'clear';
+        const admitted = isForApplier && at(Infinity, sent).kind === 'valid-result' ? 'lasting' : 'for now';
         const isHeld =
           open?.proposal.state === 'OPEN'
             ? open.proposal.origin !== 'refusal'
             : open !== undefined && obstacleTo(open.proposal, change.attributes, nowMs) !== undefined;
         // What this user may do for now says nothing about a later time, or about another user.
-        if (admitted === 'lasting' || !isRestricted(terms))
-          return { ...one, existing: isHeld ? open : undefined, admitted, ...(now.isAdopted && { isAdopted: true }) };
+        if (admitted === 'lasting' || !isRestricted(applying.terms))
+          return { ...one, existing: isHeld ? open : undefined, admitted, ...(later.isAdopted && { isAdopted: true }) };
       }
       const existing =
         now.kind === 'usable' || now.kind === 'pending'
@@ -85,6 +101,23 @@ export async function predictAdmissions(
       };
     }),
   );
+}
+
+/** The change as its applier will send it. `isCertain`: nobody else will. */
+function asApplied(
+  docs: ReadDocuments,
+  change: ShownChange['change'],
+  { terms, appliedBy = '', apply = false }: Applying,
+): { readonly sent: ShownChange['change']; readonly isCertain: boolean } {
+  const { attributes } = change;
+  const isByController = /^(?:argocd|flux|helmrelease)\//.test(appliedBy);
+  // Without a known controller, it is a user who has no right.
+  const controller = (): string => lastingDeployersOf(docs, sha256, attributes).controllers.at(-1) ?? '';
+  const user = terms?.applier ?? (isByController ? controller() : undefined);
+  if (user === undefined || user === attributes.user) return { sent: change, isCertain: user !== undefined || apply };
+  const { credential: _credential, ...own } = attributes;
+  const other = { ...own, user, groups: [], ...(user.startsWith(ACCOUNT_PREFIX) && { credential: 'token' as const }) };
+  return { sent: { ...change, attributes: other }, isCertain: true };
 }
 
 /** The proposal that has the digest of a change, although it would not admit the change. */

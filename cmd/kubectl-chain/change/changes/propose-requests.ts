@@ -57,6 +57,7 @@ interface ClusterChanges extends RenderedPart {
 
 export interface ProposeOptions extends SigningOptions, PagerOptions, TermFlags {
   readonly full?: boolean;
+  readonly appliedBy?: string;
   /** It is one Job, whose results in all clusters are compared. */
   readonly isTask?: true;
   /** It only says whether the changes are approved. */
@@ -240,15 +241,15 @@ async function partOf(
   identity: Identity,
   cluster: ClusterId,
   found: readonly ShownChange[],
-  { apply, terms }: ProposeOptions,
+  options: ProposeOptions,
 ): Promise<RenderedPart> {
-  const answers = await predictAdmissions(session, identity, found, terms);
+  const answers = await predictAdmissions(session, identity, found, options);
   for (const { change, existing } of answers)
     if (existing?.hasOtherBase === true)
       session.terminal.stderr(
         `warning: proposal/${existing.proposal.id} states another old object for ${shortTitle(change)}, so its approval may not count; withdraw or reject it, and propose the change again\n`,
       );
-  if (apply === true) checkEarlierProposals(session.terminal, answers);
+  if (options.apply === true) checkEarlierProposals(session.terminal, answers);
   return { cluster, found: answers };
 }
 
@@ -270,7 +271,11 @@ function withoutAdmitted(terminal: Terminal, parts: readonly ClusterChanges[]): 
       voted.has(objectOf(one)) ? 'voted' : one.isAdopted ? 'adopted' : 'approved',
     );
     printTitles(terminal, groups.approved?.map(titleOf) ?? [], 'is already approved');
-    printTitles(terminal, groups.adopted?.map(titleOf) ?? [], 'leads to the adopted baseline, and needs no vote');
+    printTitles(
+      terminal,
+      groups.adopted?.map(titleOf) ?? [],
+      'leads to the adopted baseline or a ratified state, and needs no vote',
+    );
     return { ...part, found: groups.voted ?? [] };
   });
 }

@@ -11,6 +11,7 @@ import { FakeTransport, type FakeNode } from '../../client/fake-node.ts';
 import type { ChainOptions, TestChain } from '../../state-machine/test-chain.ts';
 import { canonicalisesForMembers, clusterOf } from '../fake-cluster.ts';
 import { cleanUp, keyFile, newWorld, pin, type Ran, type World } from '../fake-terminal.ts';
+import { emergencyGenesis, openBreakGlass } from '../../modules/emergency/acts.ts';
 import { attested, deployment, newChain, updateRequest } from '../chain-fixtures.ts';
 
 const endpoint = 'https://a.example';
@@ -27,7 +28,7 @@ const named = (name: string, image: string): JsonObject => ({
 
 beforeEach(() => begin());
 
-function begin(options: ChainOptions = {}): void {
+function begin(options: Parameters<typeof newChain>[0] = {}): void {
   world = newWorld();
   made = newChain(options);
   stored = new Map(
@@ -426,6 +427,32 @@ describe('for a release that Helm will upgrade, propose change', () => {
     expect(await proposed()).toEqual(['UPDATE web', 'DELETE api']);
   });
 
+  describe('lists a step back only where a rollback leads elsewhere than to the old object', () => {
+    const WEB = '/apis/apps/v1/namespaces/prod-web/deployments/web';
+    const released = named('web', 'v1');
+    const fixed = named('web', 'fix');
+    const labelled = { ...fixed, metadata: { ...(fixed['metadata'] as JsonObject), labels: { debug: 'on' } } };
+
+    test.each<[string, JsonObject, user: string | undefined, steps: number, isWarned: boolean]>([
+      ['not for the object as Helm left it', released, undefined, 0, false],
+      ["after an exempt controller's write", fixed, 'admin', 1, false],
+      ['after an emergency write that it undoes', fixed, 'ann@alpha', 1, false],
+      ['never one that keeps an unratified emergency write', labelled, 'ann@alpha', 0, true],
+    ])('%s', async (_, object, user, steps, isWarned) => {
+      begin(emergencyGenesis({ policies: [{ name: 'production', spec }] }));
+      store([released]);
+      stored.set(WEB, object);
+      if (user !== undefined) {
+        openBreakGlass(made.chain);
+        const request = { ...(updateRequest('', '', user) as JsonObject), oldObject: released, object };
+        expect(made.chain.review(attested(request).change).result.decision).toBe('ADMITTED');
+      }
+      const { err } = await helm([named('web', 'v2')]);
+      const { grants } = made.chain.app.liveProposals().at(-1)!;
+      expect([grants?.followUps?.length ?? 0, err.includes('nobody has ratified')], err).toEqual([steps, isWarned]);
+    });
+  });
+
   describe('with grants', () => {
     const check = (name: string): JsonObject => ({
       ...hook('test'),
@@ -435,10 +462,11 @@ describe('for a release that Helm will upgrade, propose change', () => {
       world.run(...words, '--yes', '--key', keyFile(world, person));
     beforeEach(() => {
       begin({ policies: [{ name: 'production', spec }] });
-      store([named('web', 'v1')]);
+      // The object has drifted from it, so the way back is a step of its own.
+      store([named('web', 'v0')]);
     });
 
-    test('adds tests and the way back of an unapproved object, which nobody approves unseen', async () => {
+    test('adds tests and the way back to a manifest, which nobody approves unseen', async () => {
       const { err } = await helm([named('web', 'v2'), check('check')]);
       expect(made.chain.proposal(1).grants, err).toMatchObject({
         release: true,

@@ -8,6 +8,7 @@ import { brakeOn } from '../../../../../src/modules/emergency/brake.ts';
 import type { Proposal } from '../../../../../src/modules/proposals/types.ts';
 import type { ChangeAttributes } from '../../../../../src/types/change.ts';
 import type { UsedGrant } from '../../../../../src/types/grant.ts';
+import { SINCE_VERSION } from '../../../../../src/types/rules.ts';
 import type { Identity } from '../../../core/chain/identity.ts';
 import { attestRulesInForce } from '../../../core/chain/policies-in-force.ts';
 import { clusterOf } from '../../../core/chain/session.ts';
@@ -52,7 +53,11 @@ export async function planSteps(
       const at = (timeMs: number): ApprovalStatus =>
         approvalStatus(docs, nativeBackend.sha256, matched, change, timeMs, rules.appVersion);
       const status = at(nowMs);
-      const isRollback = status.kind === 'valid-result' && !goesForward(status) && at(Infinity).kind !== 'valid-result';
+      const isRollback =
+        status.kind === 'valid-result' &&
+        !goesForward(status) &&
+        // From these rules on, each rollback has a grant, and drift repair can end too.
+        (rules.appVersion >= SINCE_VERSION.rights ? status.grant !== undefined : at(Infinity).kind !== 'valid-result');
       const brake = matched.length === 0 ? undefined : brakeOn(docs, attributes, nowMs);
       return { request, attributes, status, isRollback, brake };
     }),

@@ -1,30 +1,19 @@
-import { at } from '../../../../../src/change/json.ts';
 import { boundDigest } from '../../../../../src/codec/change-digest.ts';
-import { nativeBackend } from '../../../../../src/crypto/index.ts';
 import { matchedPolicies } from '../../../../../src/governance/match.ts';
-import { isRunnable } from '../../../../../src/modules/admission/grants/rules.ts';
-import {
-  isFormOf,
-  storedResult,
-  type ApprovedResult,
-} from '../../../../../src/modules/admission/results/accepted-state.ts';
-import { objectStateOf } from '../../../../../src/modules/admission/results/reviewed-base.ts';
-import { hasBaseline, isMet, leadsTo } from '../../../../../src/modules/admission/results/valid-result.ts';
-import { replacesUnvoted } from '../../../../../src/modules/admission/results/witnessed.ts';
+import { leadsTo } from '../../../../../src/modules/admission/results/valid-result.ts';
 import { FOLLOW_UPS_MAX } from '../../../../../src/schema/limits.ts';
-import type { Hash } from '../../../../../src/types/brand.ts';
 import type { FollowUpGrant } from '../../../../../src/types/grant.ts';
 import { SINCE_VERSION } from '../../../../../src/types/rules.ts';
 import { appVersionInForce } from '../../../core/chain/app-version.ts';
 import type { Identity } from '../../../core/chain/identity.ts';
 import { policiesInForce } from '../../../core/chain/policies-in-force.ts';
 import { clusterOf, type Session } from '../../../core/chain/session.ts';
-import { evaluateOnState } from '../../../core/chain/state-documents.ts';
 import type { PredictedRequest } from '../../../core/prediction/canonical.ts';
 import type { ClusterRequests } from '../../../core/prediction/cluster-requests.ts';
 import { requestKey, type Aftermath, type LaterStep } from '../../../core/prediction/helm-aftermath.ts';
 import { changesToVoteOn, shortTitle, type GovernedChange } from '../governed-changes.ts';
 import type { ProposalPlan, ShownFollowUp } from '../submit-proposal.ts';
+import { waysBack } from './ways-back.ts';
 
 /** If not all fit, the way back comes first. */
 const BY_PRIORITY: readonly (readonly [FollowUpGrant, what: string, command: string])[] = [
@@ -55,15 +44,20 @@ async function followUpsOf(
   forward: ReadonlyMap<string, GovernedChange>,
   { steps, predict, unknown }: Aftermath,
 ): Promise<Pick<ProposalPlan, 'followUps' | 'warnings'>> {
-  const restorable = await restorableResults(
+  const { restorable, tainted } = await waysBack(
     session,
     steps.flatMap(({ key }) => forward.get(key) ?? []),
   );
   const policies = await policiesInForce(session);
   const isRestored = ({ request, change }: GovernedChange): boolean => {
-    const { previous, undo } = restorable.get(requestKey(request)) ?? {};
+    const { targets = [], undo } = restorable.get(requestKey(request)) ?? {};
     const matched = matchedPolicies(policies, change.attributes);
-    return previous !== undefined && change.binding === 'result' && leadsTo(change, previous, matched, undo);
+    return change.binding === 'result' && targets.some((target) => leadsTo(change, target, matched, undo));
+  };
+  // Helm keeps what its manifests do not name.
+  const mayKeepTaint = ({ request, change: { attributes, commitment } }: GovernedChange): boolean => {
+    const clean = tainted.get(requestKey(request));
+    return attributes.operation === 'UPDATE' && clean?.some((form) => form === commitment.result) === false;
   };
   // An inverse step is as free as the step that it undoes, or else `restore` may admit it.
   const isCovered = ({ key, isInverse }: LaterStep): boolean =>
@@ -83,9 +77,11 @@ async function followUpsOf(
     const needed = steps.filter((step) => step.grant === grant && !isCovered(step));
     const certain = needed.filter(({ key }) => forward.has(key) && !restorable.has(key));
     if (needed.length === 0 || !fits(certain.length)) continue;
-    const changes = (await distinctChanges(session, identity, await predict(needed, warn), warn)).filter(
-      (one) => grant !== 'revert' || !isRestored(one),
+    const predicted = await distinctChanges(session, identity, await predict(needed, warn), warn);
+    const { changes = [], unsafe = [] } = Object.groupBy(predicted, (one) =>
+      grant !== 'revert' ? 'changes' : isRestored(one) ? 'restored' : mayKeepTaint(one) ? 'unsafe' : 'changes',
     );
+    for (const { change } of unsafe) warn(`that of ${shortTitle(change)} may keep a write that nobody has ratified`);
     if (!fits(changes.length)) continue;
     followUps.push(...changes.map((one) => ({ ...one, grant })));
     for (const { change } of changes)
@@ -109,41 +105,4 @@ async function distinctChanges(
   const stable = requests.filter(({ randomPaths }) => randomPaths === undefined);
   const found = await changesToVoteOn(quiet, identity, await clusterOf(session), stable);
   return [...new Map(found.map((one) => [boundDigest(one.change.digest, one.change.binding), one])).values()];
-}
-
-/** Where the grant `restore` of a change will lead. */
-interface Restorable {
-  readonly previous: ApprovedResult;
-  readonly undo: Hash | undefined;
-  /** It admits the object as it is now. */
-  readonly isLive: boolean;
-}
-
-async function restorableResults(
-  session: Session,
-  forward: readonly GovernedChange[],
-): Promise<ReadonlyMap<string, Restorable>> {
-  const policies = await policiesInForce(session);
-  const granted = forward.filter(
-    ({ change: { binding, attributes }, isRecreated }) =>
-      binding === 'result' &&
-      !isRecreated &&
-      (attributes.operation === 'UPDATE' || (attributes.operation === 'DELETE' && !isRunnable(attributes))),
-  );
-  const states = await evaluateOnState(session.reader, (docs) =>
-    granted.map((one) => ({ ...one, ...objectStateOf(docs, nativeBackend.sha256, one.change.attributes) })),
-  );
-  const found = new Map<string, Restorable>();
-  for (const { request, change, results, witnessed } of states) {
-    const { attributes, commitment } = change;
-    const [previous, matched] = [storedResult(results), matchedPolicies(policies, attributes)];
-    if (previous === undefined || !matched.every((policy) => isMet(policy, previous.requirements))) continue;
-    if (previous.adopted !== undefined && !hasBaseline(attributes, matched)) continue;
-    const undo = request.object === null || replacesUnvoted(witnessed, change) ? undefined : commitment.undo;
-    const [was, asked] = [request.old, request.object].map((object) => at(object, 'spec', 'replicas'));
-    const hasReplicas = was === asked || was === previous.replicas;
-    const isLive = hasReplicas && (undo !== undefined || isFormOf(previous, commitment.base));
-    found.set(requestKey(request), { previous, undo, isLive });
-  }
-  return found;
 }

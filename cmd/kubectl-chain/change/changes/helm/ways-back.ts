@@ -1,0 +1,120 @@
+import { at } from '../../../../../src/change/json.ts';
+import { nativeBackend } from '../../../../../src/crypto/index.ts';
+import { matchedPolicies } from '../../../../../src/governance/match.ts';
+import type { Policy } from '../../../../../src/governance/policy.ts';
+import { isRunnable } from '../../../../../src/modules/admission/grants/rules.ts';
+import {
+  isFormOf,
+  storedResult,
+  type ApprovedResult,
+} from '../../../../../src/modules/admission/results/accepted-state.ts';
+import type { Moment } from '../../../../../src/modules/admission/results/explained.ts';
+import { objectStateOf, type ObjectState } from '../../../../../src/modules/admission/results/reviewed-base.ts';
+import { hasBaseline, isMet, isSecret } from '../../../../../src/modules/admission/results/valid-result.ts';
+import { hasWayBack, wayBackOf } from '../../../../../src/modules/admission/results/way-back.ts';
+import { replacesUnvoted } from '../../../../../src/modules/admission/results/witnessed.ts';
+import type { Hash } from '../../../../../src/types/brand.ts';
+import { SINCE_VERSION } from '../../../../../src/types/rules.ts';
+import { attestRulesInForce } from '../../../core/chain/policies-in-force.ts';
+import type { Session } from '../../../core/chain/session.ts';
+import { evaluateOnState } from '../../../core/chain/state-documents.ts';
+import { requestKey } from '../../../core/prediction/helm-aftermath.ts';
+import { restoresReplicas } from '../../../core/proposals/rights/held.ts';
+import type { GovernedChange } from '../governed-changes.ts';
+
+/** Where the grant `restore` of a change will lead. */
+interface Restorable {
+  readonly targets: readonly ApprovedResult[];
+  readonly undo: Hash | undefined;
+  /** It admits the object as it is now. */
+  readonly isLive: boolean;
+}
+
+/** By the key of each request. */
+interface WaysBack {
+  readonly restorable: ReadonlyMap<string, Restorable>;
+  /** For objects with a bypass or an unratified emergency write: what they are known to have been without it. */
+  readonly tainted: ReadonlyMap<string, readonly Hash[]>;
+}
+
+/** What the gate will admit by itself after these changes of a release. */
+export async function waysBack(session: Session, forward: readonly GovernedChange[]): Promise<WaysBack> {
+  const { policies, appVersion } = await attestRulesInForce(session);
+  const hasRights = appVersion >= SINCE_VERSION.rights;
+  const timeMs = session.terminal.nowMs();
+  return evaluateOnState(session.reader, (docs) => {
+    const [restorable, tainted] = [new Map<string, Restorable>(), new Map<string, readonly Hash[]>()];
+    for (const one of forward) {
+      const { attributes, commitment } = one.change;
+      const state = objectStateOf(docs, nativeBackend.sha256, attributes);
+      const matched = matchedPolicies(policies, attributes);
+      const way = hasRights
+        ? restorableOf({ docs, timeMs }, state, matched, one)
+        : earlierRestorableOf(state, matched, one);
+      if (way !== undefined && listsRestore(one)) restorable.set(requestKey(one.request), way);
+      const clean = hasRights ? formsWithoutTaint(state, commitment.base) : undefined;
+      if (clean !== undefined) tainted.set(requestKey(one.request), clean);
+    }
+    return { restorable, tainted };
+  });
+}
+
+const listsRestore = ({ change: { binding, attributes }, isRecreated }: GovernedChange): boolean =>
+  binding === 'result' &&
+  !isRecreated &&
+  (attributes.operation === 'UPDATE' || (attributes.operation === 'DELETE' && !isRunnable(attributes)));
+
+/** As `wayBack` in `results/acceptance.ts` and `previousOf` in `results/transitions.ts` will decide. */
+function restorableOf(
+  now: Moment,
+  state: ObjectState,
+  matched: readonly Policy[],
+  { request, change }: GovernedChange,
+): Restorable | undefined {
+  const { attributes, commitment } = change;
+  const { base, undo, replicas } = commitment;
+  if (typeof base !== 'string' || !hasWayBack(wayBackOf(now, state, matched, change, base))) return undefined;
+  const stored = storedResult(state.results);
+  const accepted = stored?.removed ? undefined : stored;
+  const old = { proposal: 0, requirements: [], object: base, replicas: accepted?.replicas ?? null };
+  const isDeletion = attributes.operation === 'DELETE';
+  const previous = isDeletion && !isSecret(attributes) ? (accepted ?? old) : old;
+  const keepsOld = restoresReplicas(state, change);
+  const was = keepsOld && replicas?.was !== replicas?.asked ? (replicas?.was ?? null) : null;
+  const hasReplicas = isDeletion ? (at(request.old, 'spec', 'replicas') ?? null) === previous.replicas : keepsOld;
+  return {
+    targets: [previous, { ...previous, replicas: was }],
+    undo: isDeletion ? undefined : undo,
+    isLive: hasReplicas && isFormOf(previous, base),
+  };
+}
+
+function earlierRestorableOf(
+  { results, witnessed }: ObjectState,
+  matched: readonly Policy[],
+  { request, change }: GovernedChange,
+): Restorable | undefined {
+  const { attributes, commitment } = change;
+  const previous = storedResult(results);
+  if (previous === undefined || !matched.every((policy) => isMet(policy, previous.requirements))) return undefined;
+  if (previous.adopted !== undefined && !hasBaseline(attributes, matched)) return undefined;
+  const undo = request.object === null || replacesUnvoted(witnessed, change) ? undefined : commitment.undo;
+  const [was, asked] = [request.old, request.object].map((object) => at(object, 'spec', 'replicas'));
+  const hasReplicas = was === asked || was === previous.replicas;
+  const isLive = hasReplicas && (undo !== undefined || isFormOf(previous, commitment.base));
+  return { targets: [previous], undo, isLive };
+}
+
+/** Undefined if the old object has neither a bypass nor an unratified emergency write. */
+function formsWithoutTaint(
+  { results, witnessed }: ObjectState,
+  old: Hash | null | undefined,
+): readonly Hash[] | undefined {
+  const accepted = storedResult(results);
+  if (accepted !== undefined && isFormOf(accepted, old)) return undefined;
+  if ((witnessed.found?.leaf ?? -1) > (results.accepted?.leaf ?? -1))
+    return accepted === undefined ? [] : (accepted.adopted?.forms ?? [accepted.object]);
+  if (results.unratified?.content === undefined) return undefined;
+  const first = witnessed.requests.find(({ leaf }) => leaf === results.unratified?.leaves[0]);
+  return first?.base && !first.isUnexplained ? [first.base] : [];
+}
