@@ -4,8 +4,11 @@ import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { basisOf, grantText, isWarned, type Basis } from '../../../../src/governance/basis.ts';
 import { historyOf, validResultsOf } from '../../../../src/modules/admission/results/history.ts';
 import { isFormOf, storedResult } from '../../../../src/modules/admission/results/accepted-state.ts';
+import { onlyRestarts } from '../../../../src/modules/admission/results/valid-result.ts';
 import type { ChangeAttestation } from '../../../../src/types/change.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
+import { SINCE_VERSION } from '../../../../src/types/rules.ts';
+import { appVersionInForce } from '../../core/chain/app-version.ts';
 import type { Identity } from '../../core/chain/identity.ts';
 import type { Session } from '../../core/chain/session.ts';
 import { evaluateOnState } from '../../core/chain/state-documents.ts';
@@ -36,6 +39,10 @@ export async function approvalOf(
     case 'approval':
     case 'repetition':
     case 'restoration':
+      if (result.binding === 'result' && onlyRestarts(attestation) && (await hasRights(session))) {
+        const content = await approvalOfContent(session, identity, UNCHANGED, attestation, object);
+        return { ...content, text: `restarted ${asApproved(basis.proposal).text}, otherwise ${content.text}` };
+      }
       return result.binding === 'result' && statesBase(commitment)
         ? compared(asApproved(basis.proposal))
         : asApproved(basis.proposal);
@@ -46,7 +53,7 @@ export async function approvalOf(
       return unvoted(`written by ${attributes.user} under the ${grantText(basis.grant)}; no voter saw its content`);
     case 'access': {
       // The voters of an access saw no content, and its use changes nothing that a result contains.
-      const content = await compared(unvoted('as it was before'));
+      const content = await approvalOfContent(session, identity, UNCHANGED, attestation, object);
       const did = verbOf(attributes) === 'scale' ? 'scaled' : 'restarted';
       return { ...content, text: `${did} under the access of proposal/${basis.proposal}, otherwise ${content.text}` };
     }
@@ -65,6 +72,12 @@ export async function approvalOf(
 const asApproved = (proposal: number): Approval => ({ proposal, text: `as approved by proposal/${proposal}` });
 
 const unvoted = (text: string): Approval => ({ proposal: null, text });
+
+/** For a write that changes no content, and accepts none. */
+const UNCHANGED = { kind: 'access', fallback: unvoted('as it was before') } as const;
+
+const hasRights = async ({ reader }: Session): Promise<boolean> =>
+  (await appVersionInForce(reader)) >= SINCE_VERSION.rights;
 
 /** `fallback`: what the record says by itself. */
 async function approvalOfContent(
@@ -103,24 +116,29 @@ async function approvalOfContent(
   )
     return { proposal: lasting.proposal, text: `as the review showed it before the change${rolledBack}` };
   const kept = isAccess ? approved.find((one) => forms.includes(one.object)) : undefined;
-  const result = proposal === null ? (kept ?? lasting) : approved.find((one) => one.proposal === proposal);
+  // The old object that a review showed has the number of the proposal that replaced it.
+  const result =
+    proposal === null ? (kept ?? lasting) : [lasting, ...approved].find((one) => one?.proposal === proposal);
   if (result === undefined) return fallback;
+  const isOld = result !== approved[0] && result.proposal === approved[0]?.proposal && results.accepted !== undefined;
+  const as = isOld
+    ? `as it was before proposal/${result.proposal}, which was rolled back`
+    : asApproved(result.proposal).text;
   const isNewest = result.proposal === approved[0]?.proposal;
   const since = isNewest
     ? ''
     : result === lasting
       ? rolledBack
       : `, which proposal/${approved[0]?.proposal} has replaced`;
-  if (forms.includes(result.object))
-    return { proposal: result.proposal, text: `${asApproved(result.proposal).text}${since}` };
+  if (forms.includes(result.object)) return { proposal: result.proposal, text: `${as}${since}` };
   const voted = await approvedObjects(session, identity)(result);
   const paths = voted && pathsOfChanges(normalDifference(attributes, voted, object)).paths;
   // It differs only in a status that somebody has reported.
-  if (paths?.length === 0) return asApproved(result.proposal);
+  if (paths?.length === 0) return { proposal: result.proposal, text: as };
   const where = paths === undefined ? '' : `: ${paths.join(', ')}`;
   const text =
     proposal === null
-      ? `not as approved by proposal/${result.proposal}: ${writer} changed it without votes${where}`
-      : `${asApproved(proposal).text}${since}, except for what others wrote without votes${where}`;
+      ? `not ${as}: ${writer} changed it without votes${where}`
+      : `${as}${since}, except for what others wrote without votes${where}`;
   return { proposal, text, ...(paths && { unapproved: paths }) };
 }

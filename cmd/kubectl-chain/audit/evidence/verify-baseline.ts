@@ -2,8 +2,12 @@ import type { VerifiedRecord } from '../../../../src/client/answer.ts';
 import { pathOf } from '../../../../src/codec/object-path.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { isChainError } from '../../../../src/errors/chain-error.ts';
-import { baselineOf } from '../../../../src/modules/admission/results/history.ts';
-import { isFormOf, type ApprovedResult } from '../../../../src/modules/admission/results/accepted-state.ts';
+import { baselineOf, historyOf, validResultsOf } from '../../../../src/modules/admission/results/history.ts';
+import {
+  isFormOf,
+  storedResult,
+  type ApprovedResult,
+} from '../../../../src/modules/admission/results/accepted-state.ts';
 import { adoptionKey } from '../../../../src/modules/baselines/state-keys.ts';
 import type { ChangeAttestation } from '../../../../src/types/change.ts';
 import { identityIfAny } from '../../core/chain/identity.ts';
@@ -20,9 +24,11 @@ import { mayChangeUnrecorded } from './harmless-change.ts';
 import type { Verdict } from './verification.ts';
 
 export const adoptedText = ({ adopted, proposal }: ApprovedResult): string =>
-  `as adopted when policy ${adopted?.policy} began (${proposal === 0 ? 'genesis' : `proposal/${proposal}`})`;
+  adopted?.isRatified
+    ? `as ratified by proposal/${proposal}`
+    : `as adopted when policy ${adopted?.policy} began (${proposal === 0 ? 'genesis' : `proposal/${proposal}`})`;
 
-/** Whether observers adopted the object after this record, and not as the record left it: it may have changed in a gap. */
+/** Whether the object was adopted or ratified after this record, and not as the record left it: it may have changed in a gap, or around the gate. */
 export function isAdoptedSince(
   session: Session,
   record: number,
@@ -34,21 +40,29 @@ export function isAdoptedSince(
     const isAsRecorded =
       attributes.operation !== 'DELETE' &&
       [commitment.result, commitment.exact, commitment.next].some((form) => isFormOf(baseline, form));
-    return !isAsRecorded && record < (docs.get(adoptionKey(baseline.adopted.policy))?.leaf ?? -1);
+    const since = baseline.adopted.isRatified
+      ? validResultsOf(historyOf(docs, nativeBackend.sha256, attributes)).accepted
+      : docs.get(adoptionKey(baseline.adopted.policy));
+    return !isAsRecorded && record < (since?.leaf ?? -1);
   });
 }
 
-/** Compares an object whose content is not in the log with its baseline; undefined if it has none. `records`: its history. */
+/** Compares an object whose content is not in the log with its baseline or ratified state, or after a scaling with its accepted state; undefined if it has none. `records`: its history, whose last change is `newest`. */
 export async function verifyBaseline(
   session: Session,
   object: ObjectName,
   records: readonly VerifiedRecord[],
+  newest: number | undefined,
   options: KeyOptions,
 ): Promise<Verdict | undefined> {
-  const baseline = await evaluateOnState(session.reader, (docs) => baselineOf(docs, nativeBackend.sha256, object));
+  const baseline = await evaluateOnState(session.reader, (docs) => {
+    const results = validResultsOf(historyOf(docs, nativeBackend.sha256, object));
+    const isScaled = results.scaled !== undefined && results.scaled.leaf === newest && results.unratified === undefined;
+    return isScaled ? storedResult(results) : baselineOf(docs, nativeBackend.sha256, object);
+  });
   if (baseline === undefined) return undefined;
   const { cluster, namespace, name } = object;
-  const adopted = adoptedText(baseline);
+  const adopted = baseline.adopted ? adoptedText(baseline) : `as accepted by proposal/${baseline.proposal}`;
   const kube = new KubeApi(session.terminal, session.options);
   const resource = await kube.servedResource(object.group, object.resource);
   const live = await kube.get(pathOf(resource, resource.isNamespaced ? namespace : '', name));
@@ -76,9 +90,8 @@ export async function verifyBaseline(
   if (isFormOf(baseline, base) || isFormOf(baseline, exact))
     return {
       outcome: 'MATCH',
-      proposal: null,
-      adopted: true,
-      reason: `the object is ${adopted}; nobody voted on its content`,
+      ...(baseline.adopted ? { proposal: null, adopted: true } : { proposal: baseline.proposal }),
+      reason: `the object is ${adopted}${baseline.adopted && !baseline.adopted.isRatified ? '; nobody voted on its content' : ''}`,
     };
   const isFound = async (): Promise<boolean> =>
     (await openFindings(session.reader, [cluster])).some(({ objects }) =>

@@ -72,7 +72,7 @@ async function verifyObject(
     latest.attributes.subresource === '' &&
     undecided === '' &&
     !(await isAdoptedSince(session, latest.record.index, latest.attestation));
-  const adopted = isInLog ? undefined : await verifyBaseline(session, object, records, options);
+  const adopted = isInLog ? undefined : await verifyBaseline(session, object, records, latest?.record.index, options);
   if (latest === undefined)
     return {
       subject,
@@ -88,7 +88,7 @@ async function verifyObject(
     record: record.index,
     reason: why + undecided,
   });
-  if (adopted?.outcome === 'MATCH') return { ...result('MATCH', adopted.reason), proposal: null, adopted: true };
+  if (adopted?.outcome === 'MATCH') return { ...adopted, ...result('MATCH', adopted.reason) };
   const live = await liveObject(new KubeApi(session.terminal, session.options), attributes);
   if (isAutoRegistered(live))
     return result('BODY_UNAVAILABLE', 'the API server maintains this APIService itself, without records');

@@ -85,7 +85,7 @@ export class Admissions {
       case 'baseline':
         return withoutVotes({
           basis: isNoOp(attestation) ? 'baseline' : 'rollback',
-          reason: 'leads to the adopted baseline',
+          reason: 'leads to the adopted baseline, or to a ratified state',
         });
       case 'free':
         return { row: withWarning({ ...row, ...this.#unmatched(attributes, timeMs) }) };

@@ -33,7 +33,7 @@ export const BASIS_TEXT = {
   rollback: 'rollback without a new vote',
   hook: 'reviewed test or rollback hook of an approved release',
   'helm-storage': 'release Secret of Helm, whose content no voter saw',
-  baseline: 'leaves an adopted object as it was',
+  baseline: 'leaves an adopted or ratified object as it was',
   exemption: 'its user is exempt from the policy',
   access: 'covered by an approved access for an incident',
   emergency: 'emergency, without votes',

@@ -18,9 +18,12 @@ export function approvedObjects(
   return async ({ proposal, object }) => {
     const changes = proposals.get(proposal) ?? changesIn(session, proposal);
     proposals.set(proposal, changes);
-    const change = (await changes.catch(orUndefined))?.find(({ commitment }) => commitment.result === object);
+    const all = (await changes.catch(orUndefined)) ?? [];
+    const approved = all.find(({ commitment }) => commitment.result === object);
+    // A rollback accepts the old object.
+    const change = approved ?? all.find(({ commitment }) => commitment.base === object);
     const body = change && (await fetchBody(session, identity, change).catch(orUndefined));
-    return body?.whole.new ?? undefined;
+    return body?.whole[approved ? 'new' : 'old'] ?? undefined;
   };
 }
 

@@ -4,6 +4,9 @@ import { NearApprovals } from '../../../../src/node/near-approvals.ts';
 import { encodeDetails, hashOfDetails } from '../../../../src/modules/proposals/details.ts';
 import type { Hash } from '../../../../src/types/brand.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
+import type { Terms } from '../../../../src/types/grant.ts';
+import { SINCE_VERSION } from '../../../../src/types/rules.ts';
+import { emergencyGenesis, openBreakGlass } from '../../modules/emergency/acts.ts';
 import { FakeTransport } from '../../client/fake-node.ts';
 import { SPEC } from '../../modules/admission/results/results.ts';
 import { persisted, sha256 } from '../../state-machine/test-chain.ts';
@@ -23,7 +26,7 @@ function web(image: string, labels: JsonObject = {}, version = 1, name = 'web'):
 
 /** A chain whose policy approves results, the plugin, and the objects of its cluster. */
 function shop(appVersion = APP_VERSION_NEWEST) {
-  const made = newChain({ appVersion, policies: [{ name: 'production', spec: SPEC }] as never });
+  const made = newChain(emergencyGenesis({ appVersion, policies: [{ name: 'production', spec: SPEC }] }));
   const { chain, node } = made;
   const world = newWorld();
   const stored = new Map<string, JsonObject>();
@@ -53,11 +56,12 @@ function shop(appVersion = APP_VERSION_NEWEST) {
     node.bodies.set(one.change.bodyHash, one.body);
     return one;
   };
-  const propose = (old: JsonObject | null, object: JsonObject): number => {
+  const propose = (old: JsonObject | null, object: JsonObject, terms?: Terms): number => {
     const { change } = written(old, object);
-    const details = encodeDetails(chain.details([change]));
+    const body = terms && { terms };
+    const details = encodeDetails({ ...chain.details([change]), ...body });
     node.bodies.set(hashOfDetails(details, sha256), details);
-    expect(chain.propose('alpha', [change])).toBe('DONE OK');
+    expect(chain.propose('alpha', [change], body && { body })).toBe('DONE OK');
     const id = chain.app.liveProposals().at(-1)?.id as number;
     chain.held(id);
     return id;
@@ -179,6 +183,48 @@ test('verify lists what was kept beside an approved difference', async () => {
   expect(JSON.parse(out)).toMatchObject({ outcome: 'MATCH', proposal: 2, unapproved: ['/metadata/labels/by'] });
 });
 
+describe('verify names the accepted state', () => {
+  const verified = async ({ run }: ReturnType<typeof shop>): Promise<string> =>
+    (await run('verify', 'deploy/web', '-n=prod-web')).out;
+
+  test('after a restart, whose review approves nothing else', async () => {
+    const made = shop();
+    made.release(null, web('v1'));
+    const { template } = web('v1')['spec'] as { template: JsonObject };
+    const labelled = (more: JsonObject): JsonObject => ({
+      ...web('v1', {}, 2),
+      spec: { replicas: 2, template: { ...template, metadata: { labels: { by: 'operator' }, ...more } } },
+    });
+    const old = labelled({});
+    made.store(web('v1'), old, 'admin');
+    const restarted = labelled({ annotations: { 'kubectl.kubernetes.io/restartedAt': '2025-10-09T10:00:00Z' } });
+    const id = made.propose(old, restarted);
+    expect((await made.review(id)).err).not.toContain('also approved');
+    made.approve(id);
+    made.store(old, restarted);
+    expect(await verified(made)).toMatch(
+      /restarted as approved by proposal\/2, otherwise not as approved by proposal\/1/,
+    );
+  });
+
+  test('after a rollback to the reviewed old object', async () => {
+    const made = shop();
+    made.release(web('v1'), web('v2', {}, 2));
+    made.store(web('v2', {}, 2), web('v1', {}, 3));
+    expect(await verified(made)).toMatch(/MATCH.*as it was before proposal\/1, which was rolled back$/m);
+  });
+
+  test('after a ratified emergency write', async () => {
+    const made = shop();
+    made.release(null, web('v1'));
+    openBreakGlass(made.chain);
+    made.store(web('v1'), web('fix', {}, 2));
+    expect(await verified(made)).toContain('without the votes');
+    made.approve(2);
+    expect(await verified(made)).toMatch(/MATCH.*as ratified by proposal\/2$/m);
+  });
+});
+
 describe.each([5, APP_VERSION_NEWEST])('P1 under version %i, the author reads what the voters will', (appVersion) => {
   const diffsIn = (text: string): string | undefined =>
     /^@@ [^]*?(?=\n*^(?:warning|note|Grants|Apply)|$(?![^]))/m.exec(text)?.[0].trimEnd();
@@ -203,12 +249,25 @@ describe('propose change', () => {
     return out === '' ? { err } : (JSON.parse(out) as object);
   };
 
-  test.each([5, APP_VERSION_NEWEST])('opens nothing for what the gate of version %i admits', async (appVersion) => {
+  test.each([5, SINCE_VERSION.grants])('opens nothing for what the gate of version %i admits', async (appVersion) => {
     const made = shop(appVersion);
     made.release(null, web('v1'));
     made.store(web('v1'), web('drift'), 'admin');
     expect(await proposed(made, web('v1'))).toMatchObject({ outcome: 'unchanged', proposals: [] });
     expect(await proposed(made, web('v1'), web('v1', {}, 1, 'api'))).toMatchObject({ proposals: [2], changes: 1 });
+  });
+
+  test('leaves out a drift repair only if whoever applies the proposal may make it', async () => {
+    const made = shop();
+    made.approve(made.propose(null, web('v1'), { applier: 'ann@alpha' }));
+    made.store(null, web('v1'));
+    made.store(web('v1'), web('drift'), 'admin');
+    made.world.stdin = JSON.stringify({ apiVersion: 'v1', kind: 'List', items: [web('v1'), web('v1', {}, 1, 'api')] });
+    const changesFor = async (...flags: string[]): Promise<string> =>
+      (await made.run('propose', 'change', '-f=-', '--dry-run', '-o=jsonpath={.changes}', ...flags)).out.trim();
+    const counts = [await changesFor('--applier=ann@alpha'), await changesFor('--applier=ci'), await changesFor()];
+    expect(counts).toEqual(['1', '2', '2']);
+    expect(await proposed(made, web('v1'))).toMatchObject({ outcome: 'unchanged', proposals: [] });
   });
 
   test('keeps a rollback beside changes that need votes, because its time may be over by then', async () => {

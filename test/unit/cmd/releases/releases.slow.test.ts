@@ -313,7 +313,8 @@ describe('kubectl chain releases', () => {
     const ratify = await world.run('propose', 'ratify', '2', `--cluster-name=${SHOP}`, '--yes', '--key', key);
     for (const org of ['alpha', 'beta', 'gamma']) made.chain.vote(org, Number(/\d+/.exec(ratify.out)?.[0]));
     expect((await releases())[0]).toMatchObject({ cluster: SHOP, state: 'different' });
-    apply(SHOP, 'hacked', 'v2');
-    expect((await releases())[0]).toMatchObject({ cluster: SHOP, state: 'applied' });
+    // The release's approval has ended with the ratification.
+    const { change } = attested(updateRequest('hacked', 'v2', 'ann@alpha'), APP_VERSION_NEWEST, SHOP);
+    expect(made.chain.review(change).result.decision).toBe('REFUSED');
   });
 });

@@ -28,8 +28,9 @@ import { closeAccess, grantAccess, restart } from '../../modules/access/grants.t
 
 const MUTATORS = { group: 'admissionregistration.k8s.io', resource: 'mutatingwebhookconfigurations' };
 const inNamespace = (name: string): object => ({ ...SPEC, match: [{ namespaces: [name] }], binding: 'diff' });
+const DEPLOYERS = { secretTypes: ['helm.sh/release.v1'], users: ['ann@beta', 'ann@delta', 'ann@gamma', 'helm'] };
 const POLICIES = {
-  production: { ...SPEC, baseline: 'adopt' },
+  production: { ...SPEC, exclude: [...SPEC.exclude, DEPLOYERS], baseline: 'adopt' },
   staging: { ...inNamespace('staging'), mode: 'warn' },
   lax: { ...inNamespace('lab'), require: { approvals: 1, excludeAuthor: 'none' } },
   mutators: { ...SPEC, match: [{ resources: [MUTATORS] }], exclude: [], binding: 'diff' },
@@ -130,7 +131,6 @@ export function everyEvent(): { audited: Audited; since: string; until: string }
   const since = now();
   put('v1', 'ann@delta');
   opened(app.change(app.live, { image: 'overtaken' }), 'beta');
-  // Whoever applied a change may roll it back.
   release('v2', app, 'ann@beta');
   put('v1', 'ann@beta');
   put('v0', 'helm', adopted);

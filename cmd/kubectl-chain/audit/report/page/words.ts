@@ -67,7 +67,10 @@ export const GLOSSARY: readonly Explained[] = [
   ['Proposal', 'A numbered request for approval. Voters are named as organisation/person.'],
   ['Observer', "An organisation's program that compares the cluster with the log."],
   ['Open zone', 'What no policy covers. It can be changed even while the gate is down.'],
-  ['Rollback', 'A return to an earlier state, which was approved or is older than the policy.'],
+  [
+    'Rollback',
+    'A return to an earlier state, which was approved or ratified, which the voters saw as the old object, or which is older than the policy.',
+  ],
 ];
 
 const FINDINGS: Readonly<Record<FindingKind, string>> = {
