@@ -19,7 +19,7 @@ export const governFlags = (command: Command): Command =>
     )
     .option(
       '--deployer <user>',
-      "Kubernetes user who may write Helm's release Secrets; repeat for several (default for a new policy: you)",
+      "Kubernetes user who may roll back, repair drift and write Helm's release Secrets; repeat for several (default for a new policy: you)",
       collect,
     )
     .option(

@@ -16,6 +16,18 @@ import { printable } from '../../core/terminal/printable.ts';
 const RECEIPTS = `note: this turns receipts on, permanently. The API server's audit log then names the record of a change that no policy matches by \`transaction\`, not by \`height\` and \`leaf\`. Check scripts that read these annotations: docs/operate/upgrade.md
 `;
 
+/** `admission/legacy/carried-over.ts` has the rules. */
+const RIGHTS = `note: what changes for approvals that were used before:
+  - editors may no longer write them again. For 30 days any controller with its own token may repair
+    their drift; then only the policy's deployers, until the object's next approval
+  - a running time for a retry or a rollback goes on, unless the approval lists no grants
+  - Helm's Secret stays with the user of the last release, until that member leaves
+note: a deployer that impersonates, or has no ServiceAccount token, must be named to roll back or
+  repair drift: kubectl chain propose govern NAMESPACE --deployer USER, or --applier in a proposal.
+  An impersonated ServiceAccount needs --deployer, with --allow USER=impersonation
+note: unused approvals of DaemonSets and of token Secrets need a new vote
+`;
+
 const POWERS_BEGAN = 4;
 
 /** Roles without an effect before that version of the rules, and what they allow since. */
@@ -39,6 +51,7 @@ export async function upgradeNote(session: Session, changes: readonly ConfigChan
       ? `note: version ${waiting.join(', ')} comes into force without another vote as soon as the versions before it do\n`
       : '',
     from < POWERS_BEGAN && to >= POWERS_BEGAN ? await powersNote(session) : '',
+    from < SINCE_VERSION.rights && to >= SINCE_VERSION.rights ? RIGHTS : '',
     getsReceipts ? RECEIPTS : '',
     ...conditionWarnings(to > from ? await policiesInForce(session) : [], from).map(
       (line) => `warning: ${printable(line)}\n`,

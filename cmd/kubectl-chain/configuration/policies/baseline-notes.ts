@@ -8,6 +8,8 @@ import { faultyMax } from '../../../../src/math/quorum.ts';
 import { enforcedAdoptions } from '../../../../src/modules/baselines/adoption.ts';
 import { baselineProgress, hasFinished } from '../../../../src/modules/baselines/baseline-report.ts';
 import type { BaselineProgress } from '../../../../src/modules/baselines/types.ts';
+import { SINCE_VERSION } from '../../../../src/types/rules.ts';
+import { appVersionInForce } from '../../core/chain/app-version.ts';
 import { clusterRecords, evaluateOnState } from '../../core/chain/state-documents.ts';
 import { counted, when } from '../../core/config/change-review.ts';
 import type { ReviewContext } from '../../core/config/review-context.ts';
@@ -25,9 +27,13 @@ export async function baselineNotes(
   const moment =
     proposal === undefined ? 'exists when this proposal opens' : `existed at record ${proposal.openedLeaf}`;
   const { execution, rollback } = spec.deadlines;
+  // The review of an ended proposal must not change with the rules.
+  const hasRights = context.isPending && (await appVersionInForce(reader)) >= SINCE_VERSION.rights;
   const effect =
     spec.binding === 'result'
-      ? `deployers${rollback === undefined ? ' (before rules 9, anybody)' : ''} may roll an object back to it for ${rollback ?? execution} after its first approved change`
+      ? hasRights
+        ? 'deployers may write an object back to it, until another state is accepted'
+        : `deployers${rollback === undefined ? ' (before rules 9, anybody)' : ''} may roll an object back to it for ${rollback ?? execution} after its first approved change`
       : 'a rollback to it still needs votes, because the approval scope (binding) is not result';
   const summary = `baseline: adopts what ${moment}, unless it changes before the vote ends or has a finding; ${effect}`;
   // The review of an ended proposal is part of reports, which must not change afterwards.

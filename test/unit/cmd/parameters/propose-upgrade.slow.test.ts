@@ -59,6 +59,14 @@ describe('P9: propose upgrade', () => {
     expect((await world.run('vote', '1', '--approve', '--dry-run', '--key', key)).err).toContain(note);
   });
 
+  test('tells voters what the three rights leave of earlier approvals', async () => {
+    serve(newChain({ appVersion: 9 }).chain);
+    expect((await ask('upgrade')).out).toBe('proposal/1 proposed\n');
+    const key = keyFile(world, 'ann of gamma');
+    const { err } = await world.run('vote', '1', '--approve', '--dry-run', '--key', key);
+    expect(err).toMatch(/For 30 days any controller[^]*--deployer[^]*DaemonSets/);
+  });
+
   test('proposes the named rules when every node knows them, and their features can then be used', async () => {
     world.stdin = policy('warn');
     expect((await ask('policy', '-f', '-')).err).toContain('propose upgrade');
