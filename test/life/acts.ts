@@ -1,0 +1,160 @@
+/** What happens in a company, as plain data that fast-check draws and shrinks. An act that is impossible at its time does nothing. */
+import fc from 'fast-check';
+import type { Name, User } from './company.ts';
+
+/** Any edit of an absent object creates it. One that its kind lacks sets the content, or else the label. */
+export interface Edit {
+  readonly name: Name;
+  readonly what: 'content' | 'label' | 'replicas' | 'restart' | 'owner' | 'delete' | 'orphan';
+  readonly value: number;
+}
+
+/** `author`: the applier of the approval, or else its user. */
+export type Actor = User | 'author';
+
+/** Who sends the requests of an approval. `only`: the position of the one change that is sent. */
+export interface Sending {
+  readonly by: Actor;
+  readonly only?: number;
+  /** The API server stores nothing. `insisting`: the sender tries again as soon as observers have reported that. */
+  readonly unstored?: 'once' | 'insisting';
+}
+
+/** `approval` counts back from the newest one. */
+export type Act =
+  | {
+      readonly act: 'release';
+      readonly author: 'alice' | 'bob';
+      readonly edits: readonly Edit[];
+      readonly applier?: User;
+      /** With `--not-after`, long after the policy's deadlines. */
+      readonly isLong?: boolean;
+      readonly helm?: { readonly hook: boolean; readonly test: boolean };
+      readonly applied?: Sending;
+    }
+  /** A refused request opens the proposal. Replicas change through `scale`. */
+  | { readonly act: 'ask'; readonly user: User; readonly edit: Edit; readonly applied?: Sending }
+  | ({ readonly act: 'apply' | 'roll back' | 'go forward'; readonly approval: number } & Sending)
+  | { readonly act: 'reject' | 'withdraw'; readonly approval: number }
+  | { readonly act: 'helm test'; readonly by: Actor }
+  /** A deployer writes what was approved last, as a self-healing tool does. */
+  | { readonly act: 'heal'; readonly name: Name; readonly by: Actor }
+  | { readonly act: 'exempt write'; readonly name: Name; readonly what: 'injected' | 'content' | 'delete' }
+  | { readonly act: 'autoscale'; readonly name: Name; readonly value: number }
+  | { readonly act: 'access'; readonly name: Name; readonly what: 'restart' | 'replicas'; readonly value: number }
+  | {
+      readonly act: 'break-glass' | 'outage' | 'bypass';
+      readonly name: Name;
+      readonly what: 'content' | 'label';
+      readonly isRatified: boolean;
+    }
+  | { readonly act: 'ratify' | 'leave' }
+  /** The policy ends, Mallory edits, and the namespace is governed again. */
+  | { readonly act: 'ungovern'; readonly edits: readonly Edit[] }
+  | { readonly act: 'wait'; readonly for: 'reports' | 'most of a rollback period' | 'a deadline' | 'all deadlines' };
+
+export interface Life {
+  /** They exist before the namespace is governed. */
+  readonly founded: readonly Name[];
+  readonly acts: readonly Act[];
+}
+
+/** A life has few objects, so that its acts meet. */
+const SCENES: readonly (readonly Name[])[] = [
+  ['web'],
+  ['web', 'settings'],
+  ['agent', 'settings'],
+  ['db', 'data'],
+  ['db', 'settings'],
+  ['password', 'token'],
+  ['settings', 'migrate'],
+  ['front', 'nightly'],
+];
+
+/** Shrinks towards the first. A repeated value is drawn more often. */
+const among = <const T>(...values: readonly T[]): fc.Arbitrary<T> => fc.constantFrom(...values);
+const sometimes = <T>(arbitrary: fc.Arbitrary<T>, oneIn: number): fc.Arbitrary<T | undefined> =>
+  fc.oneof(
+    { withCrossShrink: true },
+    { arbitrary: fc.constant(undefined), weight: oneIn - 1 },
+    { arbitrary, weight: 1 },
+  );
+const mostly = <T>(arbitrary: fc.Arbitrary<T>): fc.Arbitrary<T | undefined> =>
+  fc.option(arbitrary, { nil: undefined, freq: 4 });
+
+/** Without its undefined fields, so that a shrunk life is short to read and valid JSON. */
+const record = <T>(model: { [K in keyof T]-?: fc.Arbitrary<T[K] | undefined> }): fc.Arbitrary<T> =>
+  fc.record<object>(model).map((all) => JSON.parse(JSON.stringify(all)) as T);
+
+function actsOn(names: readonly Name[]): fc.Arbitrary<Act> {
+  const name = among(...names);
+  const value = among(2, 3, 1);
+  const what = among(
+    'content',
+    'content',
+    'content',
+    'label',
+    'label',
+    'replicas',
+    'restart',
+    'owner',
+    'delete',
+    'orphan',
+  );
+  const edit = record<Edit>({ name, what, value });
+  const edits = fc.uniqueArray(edit, { minLength: 1, maxLength: names.length, selector: (one) => one.name });
+  const by = among<Actor>('author', 'author', 'author', 'author', 'argo', 'argo', 'mallory', 'mallory', 'alice');
+  const sending = { by, only: sometimes(among(0, 1), 4), unstored: sometimes(among('once', 'insisting'), 8) };
+  const applied = mostly(record<Sending>(sending));
+  const approval = among(0, 0, 0, 1, 2);
+  const weighted = (weight: number, model: Record<string, fc.Arbitrary<unknown>>) => ({
+    weight,
+    arbitrary: record<Record<string, unknown>>(model) as fc.Arbitrary<Act>,
+  });
+  return fc.oneof(
+    weighted(12, {
+      act: among('release'),
+      author: among('bob', 'bob', 'alice'),
+      edits,
+      applier: sometimes(among('pipeline', 'bob', 'argo'), 3),
+      isLong: sometimes(among(true), 3),
+      helm: sometimes(record({ hook: fc.boolean(), test: fc.boolean() }), 3),
+      applied,
+    }),
+    weighted(6, {
+      act: among('ask'),
+      user: among('mallory', 'bob', 'argo'),
+      edit: record<Edit>({ name, what: fc.oneof(what, among('restart', 'replicas')), value }),
+      applied,
+    }),
+    weighted(9, { act: among('apply', 'roll back', 'roll back', 'go forward'), approval, ...sending }),
+    weighted(2, { act: among('reject', 'withdraw'), approval }),
+    weighted(1, { act: among('helm test'), by }),
+    weighted(2, { act: among('heal'), name, by: among('argo', 'alice', 'author') }),
+    weighted(4, { act: among('exempt write'), name, what: among('injected', 'content', 'content', 'delete') }),
+    weighted(1, { act: among('autoscale'), name, value: among(5, 6) }),
+    weighted(2, { act: among('access'), name, what: among('restart', 'replicas'), value: among(7, 8) }),
+    weighted(5, {
+      act: among('break-glass', 'outage', 'bypass'),
+      name,
+      what: among('content', 'content', 'label'),
+      isRatified: fc.boolean(),
+    }),
+    weighted(2, { act: among('ratify', 'leave') }),
+    weighted(1, { act: among('ungovern'), edits: fc.array(edit, { maxLength: 2 }) }),
+    weighted(6, {
+      act: among('wait'),
+      for: among('reports', 'most of a rollback period', 'most of a rollback period', 'a deadline', 'all deadlines'),
+    }),
+  );
+}
+
+export const lives = (maxActs: number): fc.Arbitrary<Life> =>
+  fc.oneof(
+    ...SCENES.map((names) =>
+      record<Life>({
+        founded: fc.oneof(fc.subarray([...names]), fc.constant(names)),
+        acts: fc.array(actsOn(names), { minLength: 1, maxLength: maxActs, size: 'max' }),
+      }),
+    ),
+  );

@@ -1,0 +1,386 @@
+/** What the oracle remembers: one accepted state for each object, and how far each approval is used. It judges nothing. */
+import {
+  changedFields,
+  isSame,
+  OBJECTS,
+  withFields,
+  type Field,
+  type Name,
+  type Sender,
+  type State,
+  type User,
+} from './company.ts';
+import type { Change, Plan, Request, Review, Timing } from './world.ts';
+
+/** A time that is known only between these bounds. */
+export interface Span {
+  earliest: number;
+  latest: number;
+}
+
+export interface Approval extends Pick<Plan, 'applier' | 'helm'> {
+  readonly id: number;
+  /** Who proposed it, or was refused. */
+  readonly user: User;
+  readonly review: Review;
+  readonly steps: Step[];
+  readonly windowEndMs: number;
+  readonly isLong: boolean;
+  /** The start of its one clock. */
+  readonly clock: Span;
+  /** The last first use of one of its changes. */
+  readonly lastUse: Span;
+  /** Of its hook, and of its test. */
+  readonly runs: { hook: number; test: number };
+  /** Controllers that applied a part of it with their own token. */
+  readonly controllers: Set<Sender>;
+  isStopped?: true;
+  /** The namespace was not governed for a while since. */
+  isOfFormerPolicy?: true;
+}
+
+/** One reviewed change. */
+export interface Step extends Change {
+  readonly approval: Approval;
+  readonly kind: 'change' | 'restart' | 'scale';
+  readonly from: State | null;
+  readonly incarnation: number;
+  /** Who had written the values that it replaces, if nobody had accepted them. */
+  replaces: readonly Writer[];
+  /** Only controllers had changed its object since a state was accepted, and no Secret's data. */
+  readonly isBaseExplained: boolean;
+  state: 'waiting' | 'applied' | 'rolled back';
+  rollbacks: number;
+  /** What was accepted before its first use. */
+  before?: Accepted | undefined;
+  /** What has happened to its object since the review, or since its first use. */
+  overtaken?: 'surely' | 'perhaps' | undefined;
+}
+
+export interface Accepted {
+  readonly state: State | null;
+  /** Other readings of what people accepted, such as with the replicas that an autoscaler had set. */
+  readonly variants: readonly (State | null)[];
+  /** The newest first. None for a baseline or a ratification. */
+  readonly approvals: readonly Approval[];
+  readonly source: 'an approval' | 'a rollback' | 'a baseline' | 'a ratification';
+  /** `state` is no more than one of the readings. */
+  readonly isUncertain?: boolean;
+}
+
+/** `shown`: an emergency write or a bypass that voters have since seen beside another change. */
+export type Writer = 'emergency' | 'bypass' | 'shown' | 'operator' | 'cluster' | 'access';
+
+export interface Tracked {
+  live: State | null;
+  incarnation: number;
+  /** Each state that it had, the newest last. */
+  readonly states: State[];
+  accepted?: Accepted | undefined;
+  /** Who wrote each value that nobody has accepted. */
+  writers: Map<Field, Writer>;
+  /** The last emergency write or bypass, until people accept a state. */
+  unratified?: { readonly state: State | null; readonly writer: Writer; readonly isShown?: true } | undefined;
+  readonly controllers: Set<Sender>;
+  /** Until then, the gate cannot know whether the last request was stored. */
+  unreportedMs: number;
+  /** Who has sent a request that was not stored, and whether the last one was a repetition. */
+  readonly unstored: { readonly senders: Set<Sender>; isRepeated: boolean };
+}
+
+/** No approval is about the time of a restart, and replicas may always stay as they are. */
+export const essentialFields = (from: State | null, to: State | null): readonly Field[] =>
+  changedFields(from, to).filter((field) => field !== 'replicas' && field !== 'restartedAt');
+
+export const isAlike = (one: State | null, other: State | null): boolean =>
+  (one === null) === (other === null) && essentialFields(one, other).length === 0;
+
+export class History {
+  readonly timing: Timing;
+  readonly now: () => number;
+  readonly approvals: Approval[] = [];
+  readonly left = new Set<Sender>();
+  /** The Helm proposal whose first change was stored last. */
+  release: Approval | undefined;
+  readonly #objects = new Map<Name, Tracked>();
+
+  constructor(timing: Timing, now: () => number) {
+    this.timing = timing;
+    this.now = now;
+  }
+
+  of(name: Name): Tracked {
+    const known = this.#objects.get(name) ?? {
+      live: null,
+      incarnation: 0,
+      states: [],
+      writers: new Map(),
+      controllers: new Set(),
+      unreportedMs: 0,
+      unstored: { senders: new Set(), isRepeated: false },
+    };
+    this.#objects.set(name, known);
+    return known;
+  }
+
+  stepsOn(name: Name): readonly Step[] {
+    return this.approvals.flatMap(({ steps }) => steps).filter((step) => step.name === name);
+  }
+
+  approved(id: number, { author, changes, applier, notAfterMs, helm }: Plan, review: Review): Approval {
+    const windowEndMs = notAfterMs ?? this.now() + this.timing.executionMs;
+    const approval: Approval = {
+      ...{
+        id,
+        user: author,
+        review,
+        windowEndMs,
+        isLong: notAfterMs !== undefined,
+        ...(applier && { applier }),
+        ...(helm && { helm }),
+      },
+      steps: [],
+      clock: { earliest: windowEndMs, latest: windowEndMs },
+      lastUse: { earliest: -Infinity, latest: -Infinity },
+      runs: { hook: 0, test: 0 },
+      controllers: new Set(),
+    };
+    for (const change of changes) {
+      const { live, incarnation, writers, unratified } = this.of(change.name);
+      const from = approval.steps.some(({ name }) => name === change.name) ? null : live;
+      const fields = changedFields(from, change.to);
+      const kind = change.via === 'scale' ? 'scale' : fields.join() === 'restartedAt' ? 'restart' : 'change';
+      const replaces = fields.flatMap((field) => writers.get(field) ?? []);
+      const isBaseExplained =
+        unratified === undefined && !(OBJECTS[change.name].kind === 'Secret' && writers.has('content'));
+      approval.steps.push({
+        ...change,
+        approval,
+        kind,
+        from,
+        incarnation,
+        replaces,
+        isBaseExplained,
+        state: 'waiting',
+        rollbacks: 0,
+      });
+    }
+    // A Helm proposal that repeats a change of an earlier one takes its place.
+    for (const earlier of this.approvals.filter((one) => helm && one.helm))
+      for (const step of earlier.steps) if (step.state === 'waiting') step.overtaken ??= 'perhaps';
+    this.approvals.push(approval);
+    return approval;
+  }
+
+  /** A write that nobody has accepted. */
+  written({ name, to }: Change, writer: Writer): void {
+    const object = this.of(name);
+    for (const field of this.stored({ name, to })) object.writers.set(field, writer);
+    const { accepted, writers } = object;
+    if (accepted && writer !== 'emergency')
+      for (const field of writers.keys()) if (to?.[field] === accepted.state?.[field]) writers.delete(field);
+    if (writer === 'emergency' || writer === 'bypass') object.unratified = { state: to, writer };
+    if (writer === 'emergency') this.#overtake(name, () => 'surely');
+  }
+
+  /** Returns the fields that have changed. */
+  stored({ name, to }: Change): readonly Field[] {
+    const object = this.of(name);
+    const fields = changedFields(object.live, to);
+    if (object.live === null || to === null) object.writers.clear();
+    else for (const field of fields) object.writers.delete(field);
+    if (object.live === null) object.incarnation += 1;
+    if (to !== null && !object.states.some((one) => isSame(one, to))) object.states.push(to);
+    object.live = to;
+    return to === null ? [] : fields;
+  }
+
+  /** It accepts only the field that it changed. */
+  accessed(change: Change): void {
+    const object = this.of(change.name);
+    const { accepted } = object;
+    const isScaled = object.live?.replicas !== change.to?.replicas;
+    this.written(change, 'access');
+    if (!isScaled) return;
+    this.#overtake(change.name, ({ kind, state }) =>
+      state === 'waiting' && kind !== 'restart' ? 'perhaps' : undefined,
+    );
+    if (accepted?.state)
+      object.accepted = {
+        ...accepted,
+        variants: [...accepted.variants, withFields(accepted.state, change.to ?? {}, ['replicas'])],
+      };
+  }
+
+  applied(step: Step, request: Request, mayRollBack: boolean): void {
+    const { approval, name } = step;
+    const object = this.of(name);
+    const wasAsReviewed = step.overtaken === undefined && object.unratified?.state === undefined;
+    step.before = object.accepted;
+    step.overtaken = wasAsReviewed || isAlike(object.live, step.from) ? undefined : 'perhaps';
+    step.state = 'applied';
+    if (approval.helm && approval.steps.every((one) => one === step || one.state === 'waiting'))
+      this.release = approval;
+    if (request.user === 'argo') for (const set of [object.controllers, approval.controllers]) set.add('argo');
+    approval.lastUse.earliest = approval.lastUse.latest = this.now();
+    if (name === 'hook' && request.to !== null) approval.runs.hook += 1;
+    if (mayRollBack || request.user === 'argo' || approval.steps.every(({ state }) => state !== 'waiting'))
+      this.startClock(approval);
+    this.stored(request);
+    if (step.kind === 'change') this.#acceptChange(step);
+    else this.#acceptField(step);
+  }
+
+  rolledBack(step: Step, request: Request): void {
+    const { before, from, approval } = step;
+    const approvals = [approval, ...(before?.approvals ?? [])];
+    step.state = 'rolled back';
+    step.rollbacks += 1;
+    this.startClock(approval);
+    this.stored(request);
+    const isKnown = before !== undefined && isAlike(before.state, from) && step.overtaken === undefined;
+    const variants = [from, request.to, ...(before ? [before.state, ...before.variants] : [])];
+    const known = isKnown
+      ? { state: before.state, isUncertain: before.isUncertain === true }
+      : { state: from, isUncertain: from !== null };
+    this.#accept(step.name, { ...known, variants, approvals, source: 'a rollback' }, step);
+    this.#overtake(step.name, (other) => (other === step ? undefined : 'perhaps'));
+    this.#awaitReport(step.name);
+  }
+
+  wentForward(step: Step, request: Request): void {
+    step.state = 'applied';
+    this.stored(request);
+    this.#acceptChange(step);
+    this.#awaitReport(step.name);
+  }
+
+  startClock({ clock }: Approval, bounds: readonly (keyof Span)[] = ['earliest', 'latest']): void {
+    for (const bound of bounds) clock[bound] = Math.min(clock[bound], this.now());
+  }
+
+  notStored({ name, user }: Request, approval: Approval | undefined, mayRollBack: boolean): void {
+    const { unstored } = this.of(name);
+    unstored.isRepeated = unstored.senders.has(user) && this.now() >= this.of(name).unreportedMs;
+    unstored.senders.add(user);
+    this.#awaitReport(name);
+    if (approval === undefined) return;
+    approval.lastUse.latest = this.now();
+    if (mayRollBack || user === 'argo') this.startClock(approval, ['earliest']);
+  }
+
+  ratified(): void {
+    for (const [name, { unratified, live }] of this.#objects) {
+      if (unratified === undefined) continue;
+      const { state, isShown } = unratified;
+      const isUncertain = isShown === true || !isAlike(live, state);
+      const replicas = this.#withReplicas(name, state);
+      this.#accept(name, {
+        ...replicas,
+        variants: [...replicas.variants, live],
+        approvals: [],
+        source: 'a ratification',
+        isUncertain,
+      });
+      this.#overtake(name, (step) => (step.state === 'waiting' ? 'perhaps' : 'surely'));
+    }
+    for (const step of this.approvals.flatMap(({ steps }) => steps))
+      step.replaces = step.replaces.map((writer) => (writer === 'emergency' || writer === 'bypass' ? 'shown' : writer));
+  }
+
+  governed(): void {
+    for (const approval of this.approvals) approval.isOfFormerPolicy = true;
+    for (const name of Object.keys(OBJECTS) as Name[]) {
+      const object = this.of(name);
+      const { live, accepted } = object;
+      if (accepted !== undefined && isAlike(accepted.state, live)) {
+        this.#accept(name, {
+          ...accepted,
+          variants: [...accepted.variants, live],
+          isUncertain: !isSame(accepted.state, live) || accepted.isUncertain === true,
+        });
+        continue;
+      }
+      this.#accept(name, { state: live, variants: [], approvals: [], source: 'a baseline' });
+      this.#overtake(name, () => 'surely');
+      // Nothing adopts an object that has a controller.
+      if (live === null || live.owner !== undefined) object.accepted = undefined;
+    }
+  }
+
+  #awaitReport(name: Name): void {
+    this.of(name).unreportedMs = this.now() + this.timing.reportMs;
+  }
+
+  #acceptChange(step: Step): void {
+    const { name, from, to, approval } = step;
+    const keepsReplicas = from !== null && from.replicas === to?.replicas;
+    const { state, variants } = keepsReplicas ? this.#withReplicas(name, to) : { state: to, variants: [] };
+    this.#accept(
+      name,
+      { state, variants: [...variants, this.of(name).live], approvals: [approval], source: 'an approval' },
+      step,
+    );
+    this.#overtake(name, (other) => {
+      if (other.approval === approval) return undefined;
+      return other.state === 'waiting' && (other.kind !== 'change' || name === 'hook') ? 'perhaps' : 'surely';
+    });
+  }
+
+  /** A vote on a restart or on `scale` leaves the rest of the accepted state, and the way back from it, as they are. */
+  #acceptField(step: Step): void {
+    const { name, kind, to, approval } = step;
+    const object = this.of(name);
+    const { accepted, live, writers, unratified } = object;
+    const scaled = (state: State | null) =>
+      state && (kind === 'scale' ? withFields(state, to ?? {}, ['replicas']) : state);
+    object.accepted = {
+      state: scaled(accepted?.state ?? live),
+      variants: [to, live, ...(accepted?.variants ?? []).map(scaled)],
+      approvals: [approval, ...(accepted?.approvals ?? [])],
+      source: accepted?.source ?? 'an approval',
+      isUncertain:
+        accepted === undefined || accepted.isUncertain === true || (kind === 'restart' && !isAlike(accepted.state, to)),
+    };
+    if (kind === 'restart') {
+      for (const [field, writer] of writers)
+        if (writer === 'emergency' || writer === 'bypass') writers.set(field, 'shown');
+      object.unratified = unratified && { ...unratified, isShown: true };
+    }
+    this.#overtake(name, (other) => {
+      const isAffected =
+        other.state === 'waiting' ? (other.kind === 'restart') === (kind === 'restart') : other.kind !== 'change';
+      return other !== step && isAffected ? 'perhaps' : undefined;
+    });
+  }
+
+  /** Nobody votes on the replicas that an autoscaler has set, so the approved ones stay. */
+  #withReplicas(name: Name, state: State | null): Pick<Accepted, 'state' | 'variants'> {
+    const { accepted } = this.of(name);
+    const earlier = accepted?.state?.replicas;
+    const variants = (accepted?.variants ?? []).map((one) => state && withFields(state, { replicas: one?.replicas }));
+    if (state === null || earlier === state.replicas) return { state, variants };
+    const approved = withFields(state, { replicas: earlier });
+    const isApproved = accepted?.source === 'an approval' && accepted.isUncertain !== true;
+    return {
+      state: isApproved ? approved : withFields(state, { replicas: undefined }),
+      variants: [state, approved, ...variants],
+    };
+  }
+
+  #accept(name: Name, accepted: Accepted, by?: Step): void {
+    const object = this.of(name);
+    const { live, writers } = object;
+    object.accepted = accepted;
+    for (const field of writers.keys()) if (live?.[field] === accepted.state?.[field]) writers.delete(field);
+    const isLeft = writers.values().some((writer) => writer === 'emergency' || writer === 'bypass');
+    // A step that was applied as a difference keeps what its voters did not see.
+    if (by === undefined || !isLeft) object.unratified = undefined;
+    else if (object.unratified) object.unratified = { ...object.unratified, state: live, isShown: true };
+  }
+
+  #overtake(name: Name, how: (step: Step) => Step['overtaken']): void {
+    for (const step of this.stepsOn(name))
+      if (step.overtaken !== 'surely') step.overtaken = how(step) ?? step.overtaken;
+  }
+}

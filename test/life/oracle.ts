@@ -1,0 +1,494 @@
+/**
+ * One accepted state and three rights, as people are told them: apply, roll back, repair drift. This imports nothing of
+ * the product, so that the two can disagree.
+ */
+import { changedFields, OBJECTS, withFields, type Name, type Sender, type State } from './company.ts';
+import { essentialFields, History, isAlike, type Approval, type Span, type Step, type Writer } from './history.ts';
+import type { Request } from './world.ts';
+
+export type Right =
+  | 'apply'
+  | 'retry'
+  | 'hook'
+  | 'test'
+  | 'Helm storage'
+  | 'roll back'
+  | 'go forward'
+  | 'repair drift'
+  | 'access'
+  | 'no right';
+
+export interface Verdict {
+  readonly must: 'admit' | 'refuse' | 'either';
+  /** For a refusal, the right that comes closest. */
+  readonly right: Right;
+  /** The conditions that are not met, or else those about which the model says nothing. */
+  readonly why: readonly string[];
+  readonly approval?: Approval | undefined;
+  /** Call this when the request is stored. */
+  readonly take: () => void;
+}
+
+/** Named, so that a report can say which one holds. */
+type Conditions = Readonly<Record<string, boolean | undefined>>;
+interface Terms {
+  readonly refuse?: Conditions;
+  readonly either?: Conditions;
+}
+
+const ROLLBACKS_MAX = 5;
+const RUNS_MAX = 10;
+const POLICY_DEPLOYER = 'alice';
+const isTime = (text: string): boolean => /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ$/.test(text);
+const isUnaccepted = (writer: Writer | undefined): boolean => writer === 'emergency' || writer === 'bypass';
+
+function verdict(right: Right, approval: Approval | undefined, take: () => void, ...terms: readonly Terms[]): Verdict {
+  const [refuse = [], either = []] = (['refuse', 'either'] as const).map((part) =>
+    terms.flatMap((one) => Object.entries(one[part] ?? {}).flatMap(([name, holds]) => (holds === true ? [name] : []))),
+  );
+  if (refuse.length > 0) return { must: 'refuse', right, why: refuse, approval, take };
+  return { must: either.length > 0 ? 'either' : 'admit', right, why: either, approval, take };
+}
+
+/** The live object with the difference between two states, and all else as it is. */
+export const shifted = (live: State | null, from: State | null, to: State | null): State | null =>
+  live === null || from === null || to === null ? to : withFields(live, to, changedFields(from, to));
+
+export class Oracle extends History {
+  /** Who has an access now. */
+  access: Sender | undefined;
+
+  /** Every right that could cover the request: first those that do, and last the one that is furthest from it. */
+  judge(request: Request): readonly [Verdict, ...Verdict[]] {
+    const steps = this.stepsOn(request.name).toReversed();
+    const all = [
+      ...steps.map((step) => this.#apply(step, request)),
+      ...steps.flatMap((step) => [
+        this.#rollBack(step, request),
+        this.#goForward(step, request),
+        this.#retry(step, request),
+      ]),
+      this.#repair(request),
+      ...this.approvals.toReversed().flatMap((one) => (one.helm ? this.#helm(one, request) : [])),
+      this.#free(request),
+    ].flatMap((one) => one ?? []);
+    const rank = ({ must, why }: Verdict): number => (must === 'admit' ? 0 : must === 'either' ? 1 : 1 + why.length);
+    const none = verdict('no right', undefined, () => undefined, { refuse: { 'nobody approved it': true } });
+    const [first = none, ...others] = all.toSorted((one, other) => rank(one) - rank(other));
+    return [first, ...others];
+  }
+
+  /** Whether its review must promise a rollback, or must not. Call this before the step is applied. */
+  mustPromise({ name, kind, from, to, replaces }: Step): { readonly must: boolean; readonly why: string } | undefined {
+    if (replaces.some(isUnaccepted))
+      return { must: false, why: 'it leads to a bypass or an unratified emergency write' };
+    if (from?.owner !== undefined && from.owner !== to?.owner) return { must: false, why: 'it adds an owner' };
+    const { accepted, unratified } = this.of(name);
+    const isKnown =
+      accepted?.state && accepted.isUncertain !== true && unratified === undefined && replaces.length === 0;
+    return isKnown && kind === 'change' && from !== null && to !== null
+      ? { must: true, why: `to ${accepted.source}` }
+      : undefined;
+  }
+
+  /** Whether people have accepted the object as it is now; undefined if only controllers have changed it since. */
+  isAccepted(name: Name): boolean | undefined {
+    const { live, accepted, writers, unreportedMs } = this.of(name);
+    if (live === null || this.now() < unreportedMs) return undefined;
+    if (writers.values().some(isUnaccepted)) return false;
+    return accepted && accepted.isUncertain !== true && isAlike(accepted.state, live) ? true : undefined;
+  }
+
+  /** Whether every deadline of the approval has passed. */
+  isOver(approval: Approval): boolean {
+    const { executionMs, rollbackMs, finishMs, marginMs } = this.timing;
+    const endMs = Math.max(
+      approval.clock.latest + rollbackMs,
+      approval.lastUse.latest + executionMs,
+      approval.windowEndMs,
+    );
+    return this.now() > endMs + finishMs + marginMs;
+  }
+
+  mayRollBack(approval: Approval, { user, name }: Request): boolean {
+    return this.#isDeployer(approval, name, user) || (user === approval.user && approval.applier === undefined);
+  }
+
+  #isDeployer(approval: Approval | undefined, name: Name, user: Sender): boolean {
+    return user === POLICY_DEPLOYER || user === approval?.applier || this.of(name).controllers.has(user);
+  }
+
+  // --- apply
+
+  #apply(step: Step, request: Request): Verdict | undefined {
+    const { approval, name, kind, from, to } = step;
+    const { live, incarnation, writers, unstored, unreportedMs } = this.of(name);
+    const way = step.state === 'waiting' ? this.#way(request, from, to, kind) : undefined;
+    if (way === undefined || (step.via === 'orphan') !== (request.via === 'orphan')) return undefined;
+    const since = essentialFields(from, live).map((field) => writers.get(field));
+    const isSameObject = from === null ? live === null : live !== null && incarnation === step.incarnation;
+    const mayRollBack = this.mayRollBack(approval, request);
+    const take = (): void => this.applied(step, request, mayRollBack);
+    return verdict(
+      'apply',
+      approval,
+      take,
+      this.#applier(approval, request),
+      this.#until(approval, approval.windowEndMs),
+      {
+        refuse: {
+          'another state is accepted': step.overtaken === 'surely' && !isAlike(live, from),
+          'it deletes another object than the reviewed one': to === null && !isSameObject,
+          'the policy has changed': approval.isOfFormerPolicy,
+          ...this.#restart(request, kind === 'restart'),
+        },
+        either: {
+          'the object has changed since the review':
+            step.overtaken !== undefined || !isSameObject || since.some((writer) => writer !== 'operator'),
+          'a controller has changed what is deleted': to === null && since.length > 0,
+          "it replaces an exempt controller's Secret data": since.length > 0 && this.#undoes(request).secretData,
+          'replicas have changed since the review':
+            live?.replicas !== from?.replicas && request.to?.replicas !== live?.replicas,
+          'scale and UPDATE are different requests': (step.via === 'scale') !== (request.via === 'scale'),
+          // A bystander who repeats such a request gains no more time.
+          'observers have not reported yet': this.now() < unreportedMs && !(unstored.isRepeated && mayRollBack),
+          'its sender has blocked it before': unstored.senders.has(request.user),
+        },
+      },
+    );
+  }
+
+  #retry(step: Step, request: Request): Verdict | undefined {
+    const { approval, name, kind, from, to } = step;
+    if (step.state !== 'applied' || kind !== 'change' || to === null || name === 'hook') return undefined;
+    const way = this.#way(request, from, to);
+    if (way === undefined) return undefined;
+    const { live, accepted } = this.of(name);
+    return verdict(
+      'retry',
+      approval,
+      () => void this.stored(request),
+      this.#retrying(approval, request),
+      this.#later(request),
+      {
+        refuse: { 'another state is accepted': step.overtaken === 'surely' },
+        either: {
+          'the object has changed since the review': step.overtaken !== undefined,
+          'other replicas are approved':
+            request.to?.replicas !== live?.replicas && request.to?.replicas !== accepted?.state?.replicas,
+          'a later vote has accepted a field': accepted?.approvals[0] !== approval,
+        },
+      },
+    );
+  }
+
+  #helm(approval: Approval, request: Request): Verdict | undefined {
+    const { name, user, to } = request;
+    const { live } = this.of(name);
+    const store = (): void => void this.stored(request);
+    const run = (what: 'hook' | 'test') => (): void => {
+      store();
+      if (to !== null) approval.runs[what] += 1;
+    };
+    const isRelease = this.release === approval;
+    const hasLeft = { 'the member has left': this.left.has(user) };
+    const hook = approval.steps.find((step) => step.name === 'hook' && step.to !== null);
+    if (name === 'hook' && hook !== undefined && (to === null || (live === null && isAlike(hook.to, to)))) {
+      if (hook.state === 'waiting') return undefined;
+      const terms = this.#retrying(approval, request);
+      const isLeftOver = to === null && (this.#isDeployer(approval, name, user) || user === approval.user);
+      // The next Helm command begins by deleting it.
+      return verdict(
+        'hook',
+        approval,
+        run('hook'),
+        isLeftOver ? { either: { ...terms.refuse, ...terms.either } } : terms,
+        {
+          refuse: { 'a later release has its own hook': hook.overtaken === 'surely' && !isLeftOver },
+          either: {
+            'it has run ten times': approval.runs.hook >= RUNS_MAX,
+            'a later release has begun': !isRelease || hook.overtaken !== undefined,
+            ...this.#unreported(request),
+          },
+        },
+      );
+    }
+    const { test } = approval.helm ?? {};
+    const isPending = approval.steps.some((step) => this.now() < this.of(step.name).unreportedMs);
+    if (name === 'test' && test !== undefined && (to === null || isAlike(test, to)))
+      return verdict('test', approval, run('test'), {
+        refuse: {
+          'it is not the release that runs': !isRelease && !isPending,
+          'the user is no deployer':
+            !this.#isDeployer(approval, name, user) && user !== approval.user && !approval.controllers.has(user),
+          ...hasLeft,
+        },
+        either: {
+          "the user is the proposal's, or applied it": !this.#isDeployer(approval, name, user),
+          'observers have not reported yet': !isRelease,
+          'voters have stopped it': approval.isStopped,
+          'the policy has changed': approval.isOfFormerPolicy,
+          'it has run ten times': approval.runs.test >= RUNS_MAX,
+        },
+      });
+    if (name !== 'revision') return undefined;
+    const waiting = approval.steps.filter(({ state }) => state === 'waiting');
+    const underWay = verdict('apply', approval, store, this.#until(approval, approval.windowEndMs), {
+      refuse: { ended: waiting.length === 0 || approval.isStopped || approval.isOfFormerPolicy },
+      either: { overtaken: waiting.some(({ overtaken }) => overtaken !== undefined) },
+    });
+    return verdict('Helm storage', approval, store, {
+      refuse: {
+        'it is not the release that runs': !isRelease && underWay.must === 'refuse' && !isPending,
+        'another user deploys it': user !== (approval.applier ?? approval.user),
+        ...hasLeft,
+      },
+      either: {
+        'the approval may have ended': !isRelease && underWay.must !== 'admit',
+        'the policy has changed': approval.isOfFormerPolicy,
+      },
+    });
+  }
+
+  #applier({ applier, isStopped }: Approval, { user }: Request): Terms {
+    return {
+      refuse: {
+        'it names another applier': applier !== undefined && user !== applier,
+        'voters have stopped it': isStopped,
+      },
+      either: { 'its applier has left': applier !== undefined && this.left.has(applier) },
+    };
+  }
+
+  #retrying(approval: Approval, request: Request): Terms {
+    const { isLong, windowEndMs, lastUse } = approval;
+    const period = isLong
+      ? this.#until(approval, windowEndMs)
+      : this.#until(approval, lastUse, this.timing.executionMs);
+    const applier = this.#applier(approval, request);
+    return {
+      refuse: { ...applier.refuse, ...period.refuse },
+      either: { ...applier.either, ...period.either, 'the policy has changed': approval.isOfFormerPolicy },
+    };
+  }
+
+  // --- roll back, and go forward again
+
+  #rollBack(step: Step, request: Request): Verdict | undefined {
+    const { name, kind, from, to, before, approval, replaces } = step;
+    if (step.state !== 'applied' || name === 'hook') return undefined;
+    const way = this.#way(request, to, from, kind);
+    const repairsToo =
+      way === undefined && before !== undefined && kind === 'change' && this.#isAt(request, before.state);
+    if (way === undefined && !repairsToo) return undefined;
+    const isBaseAccepted = before !== undefined && before.isUncertain !== true && isAlike(before.state, from);
+    return verdict('roll back', approval, () => this.rolledBack(step, request), ...this.#turning(step, request, way), {
+      refuse: {
+        'it leads to a bypass or an unratified emergency write': !repairsToo && replaces.some(isUnaccepted),
+        'it reverses more than was reviewed': repairsToo && !step.isBaseExplained,
+      },
+      either: {
+        'it repairs drift too': repairsToo || (way === 'result' && from !== null && !isBaseAccepted),
+        'it was rolled back five times': step.rollbacks >= ROLLBACKS_MAX,
+      },
+    });
+  }
+
+  #goForward(step: Step, request: Request): Verdict | undefined {
+    const { approval, from, to, kind } = step;
+    const way = step.state === 'rolled back' ? this.#way(request, from, to, kind) : undefined;
+    if (way === undefined) return undefined;
+    const waiting = approval.steps.filter(({ state }) => state === 'waiting');
+    return verdict(
+      'go forward',
+      approval,
+      () => this.wentForward(step, request),
+      ...this.#turning(step, request, way),
+      {
+        refuse: { 'voters have stopped it': approval.isStopped },
+        either: {
+          'it was rolled back five times': step.rollbacks >= ROLLBACKS_MAX,
+          'the rest can no longer be applied':
+            waiting.some(({ overtaken }) => overtaken !== undefined) ||
+            (waiting.length > 0 && this.now() > approval.windowEndMs - this.timing.marginMs),
+        },
+      },
+    );
+  }
+
+  /** What both directions have in common. */
+  #turning(step: Step, request: Request, way: Way | undefined): readonly Terms[] {
+    const { approval, name, kind, overtaken } = step;
+    const { live, incarnation, accepted } = this.of(name);
+    const mayRollBack = this.mayRollBack(approval, request);
+    const isReplaced = approval.helm !== undefined && this.release !== approval;
+    const scales = request.to !== null && live !== null && request.to.replicas !== live.replicas;
+    const terms: Terms = {
+      refuse: {
+        'the user may not roll back': !mayRollBack && !approval.controllers.has(request.user),
+        'the member has left': this.left.has(request.user),
+        'the review promises no rollback': !approval.review.rollbacks.includes(name),
+        'another state is accepted': overtaken === 'surely' && (way !== 'difference' || request.to === null),
+        'it orphans': request.via === 'orphan' && step.via !== 'orphan',
+      },
+      either: {
+        'the controller applied only other objects': !mayRollBack,
+        'the object has changed since the review': overtaken !== undefined,
+        'somebody has created the object again':
+          incarnation !== step.incarnation + Number(step.from === null) && step.to !== null && step.from !== null,
+        'somebody has created the deleted object again':
+          live !== null && (step.state === 'applied' ? step.to : step.from) === null,
+        'a later Helm release has begun': isReplaced,
+        'the policy has changed': approval.isOfFormerPolicy,
+        'replicas have changed since the review':
+          scales &&
+          (accepted?.approvals[0] !== approval ||
+            ![step.from?.replicas, step.to?.replicas].includes(live.replicas) ||
+            step.from?.replicas === step.to?.replicas),
+        'it is the rollback of a restart': kind === 'restart',
+        'it repeats an orphaning deletion': request.to === null && step.via === 'orphan',
+      },
+    };
+    return [
+      terms,
+      this.#until(approval, approval.clock, this.timing.rollbackMs),
+      this.#later(request, kind === 'restart'),
+    ];
+  }
+
+  // --- repair drift
+
+  #repair(request: Request): Verdict | undefined {
+    const { name, user, to } = request;
+    const { accepted, unratified } = this.of(name);
+    if (accepted === undefined || ['hook', 'test', 'revision'].includes(name)) return undefined;
+    const { state, variants, approvals, isUncertain } = accepted;
+    const keepsAdditions =
+      to !== null && state !== null && this.#isAt({ ...request, to: withFields(to, state, ['injected']) }, state);
+    if (![state, ...variants].some((one) => this.#isAt(request, one)) && !keepsAdditions) return undefined;
+    const [approval] = approvals;
+    const isDeployer = this.#isDeployer(approval, name, user);
+    const ofUser = approvals.find((one) => one.user === user);
+    const isOtherDeployer = approvals.some((one) => one.applier === user || one.controllers.has(user));
+    const period =
+      isDeployer || isOtherDeployer || ofUser === undefined
+        ? {}
+        : this.#until(ofUser, ofUser.clock, this.timing.rollbackMs);
+    return verdict('repair drift', approval, () => void this.stored(request), period, this.#later(request), {
+      refuse: {
+        'the user is no deployer': !isDeployer && !isOtherDeployer && ofUser === undefined,
+        'the member has left': this.left.has(user),
+        'it follows an emergency write': unratified?.writer === 'emergency' && unratified.isShown !== true,
+        'it orphans': request.via === 'orphan',
+      },
+      either: {
+        'the state is only one reading of what was accepted': isUncertain === true || !this.#isAt(request, state),
+        'no approval accepted the state': approval === undefined,
+        'the right is from an earlier approval': !isDeployer && ofUser !== approval,
+        "the proposal's user named another applier": !isDeployer && approval?.applier !== undefined,
+        'it deletes another object than the reviewed one': to === null,
+        'the policy has changed': approval?.isOfFormerPolicy,
+      },
+    });
+  }
+
+  #free(request: Request): Verdict | undefined {
+    const { name, user, to } = request;
+    const store = (): void => void this.stored(request);
+    if (name === 'revision') return user === POLICY_DEPLOYER ? verdict('Helm storage', undefined, store) : undefined;
+    const { live } = this.of(name);
+    const fields = changedFields(live, to).join();
+    if (user !== this.access || live === null || to === null || !['replicas', 'restartedAt'].includes(fields))
+      return undefined;
+    return verdict('access', undefined, () => this.accessed(request), {
+      refuse: this.#restart(request, true),
+      either: { 'it removes the time of a restart': fields === 'restartedAt' && to.restartedAt === undefined },
+    });
+  }
+
+  // --- conditions that several rights have
+
+  /** For every write but the first apply. */
+  #later(request: Request, isRestart = false): Terms {
+    const { name, to } = request;
+    const { live, unratified } = this.of(name);
+    const undone = this.#undoes(request);
+    return {
+      refuse: {
+        'it adds an owner': to?.owner !== undefined && to.owner !== live?.owner,
+        'it runs a Job': live === null && OBJECTS[name].kind === 'Job',
+        'it undoes an emergency write': undone.writers.includes('emergency'),
+        'it undoes a write that no record explains': undone.writers.includes('bypass'),
+        "it undoes an exempt controller's Secret data": undone.secretData,
+        ...this.#restart(request, isRestart),
+      },
+      either: {
+        'the object has an unratified write': unratified !== undefined,
+        'a request for the object goes through scale': request.via === 'scale',
+        ...this.#unreported(request),
+      },
+    };
+  }
+
+  #unreported({ name }: Request): Conditions {
+    return { 'observers have not reported yet': this.now() < this.of(name).unreportedMs };
+  }
+
+  #undoes({ name, to }: Request): { readonly writers: readonly (Writer | undefined)[]; readonly secretData: boolean } {
+    const { live, writers } = this.of(name);
+    const fields = live === null || to === null ? [] : changedFields(live, to);
+    const isRotated = OBJECTS[name].kind === 'Secret' && writers.get('content') === 'operator';
+    return { writers: fields.map((field) => writers.get(field)), secretData: isRotated && fields.includes('content') };
+  }
+
+  /** With another change of the template, the Pods restart anyway. */
+  #restart({ name, to }: Request, isApproved: boolean): Conditions {
+    const { live } = this.of(name);
+    const fields = changedFields(live, to);
+    if (to === null || !fields.includes('restartedAt')) return {};
+    return {
+      'it restarts': !isApproved && live !== null && !fields.includes('content') && !fields.includes('injected'),
+      'the time of the restart is other text': to.restartedAt !== undefined && !isTime(to.restartedAt),
+    };
+  }
+
+  #until({ helm }: Approval, start: Span | number, forMs = 0): Terms {
+    const { earliest, latest } = typeof start === 'number' ? { earliest: start, latest: start } : start;
+    const { marginMs, finishMs } = this.timing;
+    return {
+      refuse: { 'its deadline has passed': this.now() > latest + forMs + marginMs + (helm ? finishMs : 0) },
+      either: { 'its deadline is near': this.now() > earliest + forMs - marginMs },
+    };
+  }
+
+  #isAt({ name, to }: Request, state: State | null): boolean {
+    const { live } = this.of(name);
+    return (
+      isAlike(to, state) && (to?.replicas === state?.replicas || (live !== null && to?.replicas === live.replicas))
+    );
+  }
+
+  /** How a request makes the change between two states, if it does. */
+  #way(request: Request, from: State | null, to: State | null, kind: Step['kind'] = 'change'): Way | undefined {
+    const { live } = this.of(request.name);
+    if (kind !== 'change') {
+      const field = kind === 'scale' ? 'replicas' : 'restartedAt';
+      const isThere =
+        kind === 'scale'
+          ? request.to?.replicas === to?.replicas
+          : (request.to?.restartedAt === undefined) === (to?.restartedAt === undefined);
+      if (isThere && live !== null && changedFields(live, request.to).join() === field) return 'difference';
+      return kind === 'restart' && isThere && request.to?.restartedAt !== live?.restartedAt && this.#isAt(request, to)
+        ? 'result'
+        : undefined;
+    }
+    if (from?.replicas !== to?.replicas && request.to?.replicas !== to?.replicas) return undefined;
+    const fits =
+      live !== null && from !== null && essentialFields(from, to).every((field) => live[field] === from[field]);
+    if (fits && this.#isAt(request, shifted(live, from, to))) return 'difference';
+    return this.#isAt(request, to) ? 'result' : undefined;
+  }
+}
+
+/** `difference` keeps what others have changed in other fields. `result` replaces that too. */
+type Way = 'difference' | 'result';

@@ -1,0 +1,101 @@
+import type { Name, Sender, State, User } from './company.ts';
+
+/** The change of an object from what it is now. */
+export interface Change {
+  readonly name: Name;
+  /** Null deletes it. An UPDATE keeps what the cluster has added outside the fields of `State`. */
+  readonly to: State | null;
+  /** `scale`: through that subresource. `orphan`: a deletion with `--cascade=orphan`. */
+  readonly via?: 'scale' | 'orphan';
+}
+
+export interface Request extends Change {
+  readonly user: Sender;
+}
+
+export interface Answer {
+  readonly isAdmitted: boolean;
+  /** The proposal whose approval admits it, or the one that this refusal has opened. */
+  readonly proposal?: number;
+}
+
+/** What a member asks for with `propose change`. */
+export interface Plan {
+  readonly author: User;
+  /** In the order in which a tool applies them. A hook that exists is deleted, and then created. */
+  readonly changes: readonly Change[];
+  readonly applier?: User;
+  readonly notAfterMs?: number;
+  /** It is for the Helm release, whose chart may have this `test`. */
+  readonly helm?: { readonly test?: State };
+}
+
+/** What the voters read. */
+export interface Review {
+  /** The objects for which it promises a rollback, also by deleting or creating them. */
+  readonly rollbacks: readonly Name[];
+  /** Whether its rows name this user, or a group such as "anybody" or "deployers" to which the user may belong. */
+  readonly names: (user: User) => boolean;
+}
+
+/** In milliseconds. */
+export interface Timing {
+  /** `deadlines.execution` and `deadlines.rollback` of the policy. */
+  readonly executionMs: number;
+  readonly rollbackMs: number;
+  /** How long a Helm command that began in time may go on. */
+  readonly finishMs: number;
+  /** Until observers have reported a request that was admitted but not stored. */
+  readonly reportMs: number;
+  /** How far the chain's time of an event may be from `now()` just after it. */
+  readonly marginMs: number;
+}
+
+/**
+ * One namespace of one company, not governed at first. Each method returns when the cluster's controllers have reacted,
+ * and observers have reported what was stored. Only findings may wait until `pass` or `ratify`.
+ */
+export interface World {
+  readonly timing: Timing;
+  now(): number;
+  pass(ms: number): Promise<void>;
+
+  read(name: Name): Promise<State | null>;
+  uid(name: Name): Promise<string | undefined>;
+  /** What the gate would answer. It changes nothing, as a dry run. */
+  probe(request: Request): Promise<Answer>;
+  send(request: Request): Promise<Answer>;
+  /** The API server refuses it after its admission. */
+  sendUnstored(request: Request): Promise<Answer>;
+  /** The HorizontalPodAutoscaler's controller. */
+  autoscale(name: Name, replicas: number): Promise<void>;
+
+  /** Undefined if the chain refuses it, because another proposal has one of its changes. */
+  propose(plan: Plan): Promise<number | undefined>;
+  /** Two members other than Bob read the review, and approve. */
+  approve(proposal: number): Promise<Review>;
+  /** All members but Bob vote against it, whatever they voted before. The chain may refuse their ballots. */
+  reject(proposal: number): Promise<void>;
+  /** The chain may refuse this too. */
+  withdraw(proposal: number, author: User): Promise<void>;
+
+  /** Members grant this user restarts and scaling, until the returned function is called. */
+  grantAccess(user: User): Promise<() => Promise<void>>;
+  /** Carol opens break-glass, makes the change, and closes it. False if she could not open it. */
+  breakGlass(change: Change): Promise<boolean>;
+  /** A write of which the log has no record: Carol's repair while the node is down, or one to etcd. */
+  writeAround(change: Change, how: 'outage' | 'etcd'): Promise<void>;
+  /** Members ratify every use of break-glass and every finding. */
+  ratify(): Promise<void>;
+
+  /** Bob is voted out, and keeps his permissions in the cluster. */
+  removeBob(): Promise<void>;
+  /** With Alice as deployer and the operator exempt. It returns when the baseline is adopted. */
+  govern(): Promise<void>;
+  ungovern(): Promise<void>;
+
+  /** Whom `who-can` lists for the namespace. */
+  whoCan(): Promise<readonly User[]>;
+  /** Whether the product takes the object, as it is now, for accepted. */
+  isAccepted(name: Name): Promise<boolean>;
+}
