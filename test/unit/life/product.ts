@@ -1,0 +1,296 @@
+/** All that the life knows of the product's internals: what its webhook, its observer and its plugin would send and read. */
+import { namespacePolicy } from '../../../cmd/kubectl-chain/configuration/policies/namespace-policy.ts';
+import { grantLines } from '../../../cmd/kubectl-chain/core/proposals/grant-lines.ts';
+import {
+  attest,
+  classOf,
+  deriveClusterKeys,
+  EXCLUSIONS,
+  ownersOf,
+  type AttestContext,
+} from '../../../src/change/index.ts';
+import { decodeRequest } from '../../../src/change/review.ts';
+import { nativeBackend } from '../../../src/crypto/index.ts';
+import type { Policy } from '../../../src/governance/policy.ts';
+import { isLive } from '../../../src/governance/transitions.ts';
+import { versionHash } from '../../../src/ledger/version-hash.ts';
+import { mixesOperations } from '../../../src/modules/admission/grants/list.ts';
+import { isFormOf, storedResult } from '../../../src/modules/admission/results/history.ts';
+import { objectStateOf } from '../../../src/modules/admission/results/reviewed-base.ts';
+import type { FoundObject } from '../../../src/modules/findings/types.ts';
+import { configProposal } from '../../../src/modules/proposals/config-proposal.ts';
+import type { ProposalDetails, ProposedChange } from '../../../src/modules/proposals/types.ts';
+import { committedDocuments } from '../../../src/replica/state-document.ts';
+import type { OrgId, ValidatorId } from '../../../src/types/brand.ts';
+import type { ConfigChange } from '../../../src/types/config-change.ts';
+import type { Terms } from '../../../src/types/grant.ts';
+import type { Json } from '../../../src/types/json.ts';
+import type { Answer, Timing } from '../../life/world.ts';
+import { GRANT } from '../modules/access/grants.ts';
+import { SPOOL, spooled } from '../modules/admission/spools.ts';
+import { baselineReport, baseOf } from '../modules/baselines/reports.ts';
+import { company, newestProposal } from '../modules/committee/company.ts';
+import { findingAt, findingBy, openAt } from '../modules/findings/findings.ts';
+import { factsHash, factsOf } from '../../../src/modules/findings/finding-facts.ts';
+import { CLUSTER, hashOf, notPersisted, persisted, sha256, type TestChain } from '../state-machine/test-chain.ts';
+
+export const NAMESPACE = 'shop';
+const ORG = 'alpha' as OrgId;
+const NODE = 'alpha' as ValidatorId;
+/** Dave only votes, so that two colleagues can ratify what Carol did after Bob has left. */
+const MEMBERS = ['alice', 'bob', 'carol', 'dave'];
+const VOTERS = ['alice', 'dave'];
+const { hmacSha256 } = nativeBackend;
+const keys = deriveClusterKeys(new Uint8Array(32).fill(7), sha256, hmacSha256);
+
+/** The `request` of an AdmissionReview. */
+export type AdmissionRequest = Readonly<Record<string, unknown>>;
+
+export interface Decision extends Answer {
+  /** Absent if the log has no decision, as for the write of a built-in controller. */
+  readonly leaf?: number;
+}
+
+/** The rows of a review. `objects`: titles that end with `NAMESPACE/NAME`. */
+export interface Rows {
+  readonly rollbackObjects: readonly string[];
+  readonly text: string;
+}
+
+export class Product {
+  readonly #chain: TestChain;
+  readonly #timing: Timing;
+  readonly #bodies = new Map<number, ProposalDetails>();
+  #context: AttestContext;
+  #sequence = 0;
+  #episodes = 0;
+
+  constructor(appVersion: number, timing: Timing) {
+    this.#chain = company(MEMBERS, { appVersion });
+    this.#timing = timing;
+    this.#context = { cluster: CLUSTER, keys, sha256, hmacSha256, appVersion, policies: [] };
+  }
+
+  get nowMs(): number {
+    return this.#chain.nowMs;
+  }
+
+  pass(ms: number): void {
+    this.#chain.advance(ms).block();
+  }
+
+  // --- the webhook
+
+  /** It holds until the object or the policies change. */
+  attest(request: AdmissionRequest): ProposedChange {
+    const { admissionUid: _admissionUid, ...change } = attest(
+      decodeRequest(request as Json),
+      this.#context,
+    ).attestation;
+    return { ...change, keyId: hashOf('cluster key') };
+  }
+
+  /** As for a dry run. */
+  evaluate(change: ProposedChange): Answer {
+    const answer = this.#chain.app.evaluate(change);
+    if (answer.kind === 'approved') return { isAdmitted: true, proposal: answer.grant?.proposal ?? answer.proposal };
+    return { isAdmitted: answer.kind !== 'needs-votes' && answer.kind !== 'braked' };
+  }
+
+  decide(request: AdmissionRequest): Decision {
+    const change = this.attest(request);
+    const { leaf, result } = this.#chain.review(change);
+    const proposal = result.grant?.proposal ?? result.proposal;
+    if (result.decision === 'ADMITTED') return { isAdmitted: true, leaf, ...(proposal !== null && { proposal }) };
+    if (result.code !== 'GOVERNANCE_VOTES_REQUIRED' || proposal === null) return { isAdmitted: false };
+    this.#bodies.set(proposal, this.#chain.details([change]));
+    return { isAdmitted: false, proposal };
+  }
+
+  /** The write of a built-in controller, which the API server does not send to the gate. */
+  record(request: AdmissionRequest): void {
+    const review = decodeRequest(request as Json);
+    const kind = classOf(review, EXCLUSIONS);
+    if (kind === 'gate') throw new Error(`no exclusion covers ${review.user} on ${review.resource}`);
+    if (kind === 'none') return;
+    const { attributes, commitment } = attest(review, { ...this.#context, appVersion: 1, policies: [] }).attestation;
+    const { next = 0, hash = '' } = this.#chain.app.spoolHead(NODE, SPOOL) ?? {};
+    this.#submit(spooled(next, hash, [{ attributes, commitment, owners: ownersOf(review), receivedMs: this.nowMs }]));
+  }
+
+  // --- the observer
+
+  /** `uid`: that of the stored object; undefined if nothing was stored. */
+  observe(leaf: number, uid: string | undefined): void {
+    this.#chain.observe(NODE, [uid === undefined ? notPersisted(leaf) : persisted(leaf, uid)]);
+  }
+
+  /** Each request is an UPDATE of an object that changes nothing. None: all that the finding lists is repaired. */
+  reportFinding(objects: readonly AdmissionRequest[], throughVersion: string): void {
+    const isOpen = openAt(this.#chain).length > 0;
+    if (!isOpen && objects.length === 0) return;
+    if (!isOpen) this.#episodes += 1;
+    const found = objects.map((request): FoundObject => {
+      const { group, resource, namespace, name, uid, resourceVersion } = this.attest(request).attributes;
+      return { group, resource, namespace, name, uid, resourceVersion, reason: 'other-content' };
+    });
+    const report = {
+      finding: 'unattributed',
+      subject: 'objects',
+      episode: this.#episodes,
+      sequence: (this.#sequence += 1),
+    } as const;
+    this.#submit(
+      findingBy(NODE, {
+        ...report,
+        holds: found.length > 0,
+        objects: found,
+        objectCount: found.length,
+        throughVersion,
+      }),
+    );
+  }
+
+  // --- the plugin
+
+  /** `tests`: the CREATEs of a chart's tests. */
+  propose(
+    author: string,
+    requests: readonly AdmissionRequest[],
+    asked: Terms,
+    tests: readonly AdmissionRequest[],
+  ): number | undefined {
+    const chain = this.#chain;
+    const changes = requests.map((request) => this.attest(request));
+    const details = chain.details(changes);
+    const terms: Terms = {
+      ...asked,
+      ...((asked.helm !== undefined || mixesOperations(details.changes)) && { release: true }),
+    };
+    const followUps = tests.flatMap((test) =>
+      chain.details([this.attest(test)]).changes.map((one) => ({ ...one, grant: 'test' as const })),
+    );
+    const body = { ...(Object.keys(terms).length > 0 && { terms }), ...(followUps.length > 0 && { followUps }) };
+    const verdict = chain.propose(ORG, changes, { member: author, body });
+    if (verdict.endsWith('GOVERNANCE_PROPOSAL_EXISTS')) return undefined;
+    if (verdict !== 'DONE OK') throw new Error(`the proposal is refused: ${verdict}`);
+    const id = newestProposal(chain);
+    this.#bodies.set(id, { ...details, ...body });
+    return id;
+  }
+
+  review(id: number): Rows {
+    const proposal = this.#chain.proposal(id);
+    const lines = grantLines({ ...proposal, grants: proposal.grants! }, this.#bodies.get(id)!);
+    const back = lines.filter(({ name }) => ['restore', 'remove', 'remove-data'].includes(name));
+    return { rollbackObjects: back.flatMap(({ objects }) => objects), text: lines.map(({ text }) => text).join('\n') };
+  }
+
+  approve(id: number): void {
+    this.#chain.held(id, [NODE]);
+    this.#vote(id, VOTERS, 'approve');
+    const { state } = this.#chain.proposal(id);
+    if (state !== 'APPROVED') throw new Error(`proposal/${id} is ${state}`);
+  }
+
+  reject(id: number): void {
+    this.#vote(id, [...VOTERS, 'carol'], 'reject');
+  }
+
+  withdraw(id: number, member: string): void {
+    this.#chain.withdraw(ORG, id, member);
+  }
+
+  grantAccess(member: string, user: string): () => void {
+    const grant = { ...GRANT, member, user, namespaces: [NAMESPACE], verbs: ['restart', 'scale'] } as const;
+    const proposal = this.#configure([grant], member);
+    return () => this.#submit({ kind: 'access-close', ...this.#signedBy(member), proposal });
+  }
+
+  /** False if an earlier use blocks it. */
+  openBreakGlass(member: string, group: string, resource: string): boolean {
+    const match = [{ resources: [{ group, resource }], namespaces: [NAMESPACE] }];
+    const open = { cluster: CLUSTER, match, incident: 'INC-7', forMs: 3_600_000, uses: 1 };
+    return this.#chain.verdict({ kind: 'breakglass', ...this.#signedBy(member), open }) === 'DONE OK';
+  }
+
+  ratify(): void {
+    const chain = this.#chain;
+    for (const { id, config } of chain.app.liveProposals().filter(isLive))
+      if (config[0]?.type === 'breakglass-ratify') this.#decide(id);
+    for (const finding of openAt(chain)) {
+      const replaces = factsHash(sha256, factsOf(findingAt(chain, finding)!, [ORG], 1));
+      this.#configure([{ type: 'finding-ratify', cluster: CLUSTER, finding, replaces }]);
+    }
+  }
+
+  removeMember(name: string): void {
+    const member = this.#chain.app.organisation(ORG)?.members.find((one) => one.name === name);
+    this.#configure([{ type: 'member-delete', org: ORG, name, replaces: versionHash(sha256, member!) }]);
+  }
+
+  /** `objects`: for each object that an observer adopts, an UPDATE that changes nothing. */
+  govern(deployer: string, exempt: string, objects: readonly AdmissionRequest[]): void {
+    const require = { approvals: 1, excludeAuthor: 'none' };
+    const { name, spec } = namespacePolicy(NAMESPACE, require, this.#context.appVersion, [deployer]);
+    const { executionMs, rollbackMs } = this.#timing;
+    const deadlines = { execution: `${executionMs / 1000}s`, rollback: `${rollbackMs / 1000}s` };
+    const exclude = [
+      ...(spec as Policy['spec']).exclude,
+      { users: [exempt], namespaces: [NAMESPACE], credentials: ['token'] },
+    ];
+    const proposal = this.#configure([
+      { type: 'policy-put', name, spec: { ...spec, exclude, deadlines }, replaces: null },
+    ]);
+    const adopted = objects.map((request) => baseOf(this.attest(request)));
+    this.#submit(baselineReport(this.#chain, NODE, adopted, { policy: name, proposal, listed: adopted.length }));
+  }
+
+  ungovern(): void {
+    this.#configure(
+      this.#chain.policies().map(({ name, digest }) => ({ type: 'policy-delete', name, replaces: digest })),
+    );
+  }
+
+  /** The Kubernetes users to whom `who-can` gives a way that concerns a life. */
+  whoCan(): readonly string[] {
+    return this.#chain.policies().flatMap(({ spec }) => spec.exclude.flatMap(({ users = [] }) => users));
+  }
+
+  /** `request`: an UPDATE of the object that changes nothing. */
+  isAccepted(request: AdmissionRequest): boolean {
+    const { attributes, commitment } = this.attest(request);
+    const accepted = storedResult(objectStateOf(committedDocuments(this.#chain.app), sha256, attributes).results);
+    return accepted !== undefined && isFormOf(accepted, commitment.base);
+  }
+
+  #signedBy(member: string): { org: OrgId; member: string; nonce: string } {
+    return { org: ORG, member, nonce: `nonce-of-${(this.#sequence += 1)}` };
+  }
+
+  #submit(payload: Parameters<TestChain['verdict']>[0]): void {
+    const verdict = this.#chain.verdict(payload);
+    if (!verdict.endsWith(' OK')) throw new Error(`${payload.kind}: ${verdict}`);
+  }
+
+  #configure(config: readonly ConfigChange[], member = 'alice'): number {
+    const signed = this.#signedBy(member);
+    this.#submit({ ...configProposal(config, signed.nonce, 'INC-7'), ...signed });
+    const id = newestProposal(this.#chain);
+    this.#decide(id);
+    this.#context = { ...this.#context, policies: this.#chain.policies() };
+    return id;
+  }
+
+  #decide(id: number): void {
+    this.#vote(id, VOTERS, 'approve');
+    const { state, endCode } = this.#chain.proposal(id);
+    if (state !== 'EXECUTED') throw new Error(`proposal/${id} is ${state} (${endCode})`);
+  }
+
+  #vote(id: number, members: readonly string[], choice: 'approve' | 'reject'): void {
+    const chain = this.#chain;
+    const sequence = (this.#sequence += 1);
+    chain.block(...members.map((member) => chain.sign(chain.ballot(ORG, id, { member, choice, sequence }))));
+  }
+}

@@ -1,0 +1,216 @@
+import { OBJECTS, USERS, type Name, type Sender, type State, type User } from '../../life/company.ts';
+import { KINDS, manifestOf, RELEASE, stateOf, valueAt } from '../../life/manifests.ts';
+import type { Answer, Change, Plan, Request, Review, Timing, World } from '../../life/world.ts';
+import { account, ApiServer, type UserInfo } from './api-server.ts';
+import { NAMESPACE, Product } from './product.ts';
+
+const MINUTE_MS = 60_000;
+/** When observers report that a request was not stored. */
+const NOT_STORED_MS = 65_000;
+const NAMES = Object.keys(OBJECTS) as readonly Name[];
+
+const person = (name: string): UserInfo => ({ username: `${name}@alpha`, groups: ['system:authenticated'] });
+const { uid: _uid, ...IMPERSONATED } = account(NAMESPACE, 'argo');
+const USER_INFO: Readonly<Record<Sender, UserInfo>> = {
+  alice: person('alice'),
+  bob: person('bob'),
+  carol: person('carol'),
+  mallory: person('mallory'),
+  pipeline: person('pipeline'),
+  argo: account(NAMESPACE, 'argo'),
+  impostor: IMPERSONATED,
+  operator: account('operators', 'operator'),
+};
+
+const objectName = (name: Name): string => String(valueAt(manifestOf(name, NAMESPACE, {}), 'metadata', 'name'));
+
+/** The real state machine of one node, beside an imitated API server. Its clock moves only in `pass`. */
+export class StateMachineWorld implements World {
+  /** The two periods differ, so that a rule which takes the wrong one shows. */
+  readonly timing: Timing = {
+    executionMs: 60 * MINUTE_MS,
+    rollbackMs: 80 * MINUTE_MS,
+    finishMs: 6 * MINUTE_MS,
+    reportMs: 2 * MINUTE_MS + 1_000,
+    marginMs: 1_000,
+  };
+  readonly #product: Product;
+  readonly #server: ApiServer;
+  /** Most probes are repeated after the next act, and attesting them takes most of the time. */
+  readonly #attested = new Map<string, ReturnType<Product['attest']>>();
+  readonly #notStored: { readonly leaf: number; readonly dueMs: number }[] = [];
+  /** Objects that were written around the gate, and whether a finding lists them as they are. */
+  readonly #found = new Map<Name, boolean>();
+
+  constructor(appVersion: number) {
+    this.#product = new Product(appVersion, this.timing);
+    this.#server = new ApiServer((request) => this.#product.record(request));
+  }
+
+  now(): number {
+    return this.#product.nowMs;
+  }
+
+  async pass(ms: number): Promise<void> {
+    const endMs = this.now() + ms;
+    this.#reportFindings();
+    while ((this.#notStored[0]?.dueMs ?? Infinity) <= endMs) {
+      const { leaf, dueMs } = this.#notStored.shift()!;
+      this.#product.pass(Math.max(0, dueMs - this.now()));
+      this.#product.observe(leaf, undefined);
+    }
+    this.#product.pass(Math.max(0, endMs - this.now()));
+  }
+
+  async read(name: Name): Promise<State | null> {
+    const object = this.#server.get(name);
+    return object && stateOf(name, object);
+  }
+
+  async uid(name: Name): Promise<string | undefined> {
+    return this.#server.uid(name);
+  }
+
+  async probe(request: Request): Promise<Answer> {
+    const version =
+      valueAt(this.#server.get(request.name), 'metadata', 'resourceVersion') ?? `before ${this.#server.version}`;
+    const key = JSON.stringify([version, request]);
+    const change =
+      this.#attested.get(key) ?? this.#product.attest(this.#server.prepare(request, USER_INFO[request.user]).request);
+    this.#attested.set(key, change);
+    return this.#product.evaluate(change);
+  }
+
+  async send(request: Request): Promise<Answer> {
+    const write = this.#server.prepare(request, USER_INFO[request.user]);
+    const uid = valueAt(write.object ?? this.#server.get(request.name), 'metadata', 'uid') as string;
+    const { leaf, ...answer } = this.#product.decide(write.request);
+    if (leaf === undefined) return answer;
+    this.#server.store(write);
+    this.#product.observe(leaf, uid);
+    this.#reviseFinding(request, answer);
+    return answer;
+  }
+
+  async sendUnstored(request: Request): Promise<Answer> {
+    const { leaf, ...answer } = this.#product.decide(this.#server.prepare(request, USER_INFO[request.user]).request);
+    if (leaf !== undefined) this.#notStored.push({ leaf, dueMs: this.now() + NOT_STORED_MS });
+    return answer;
+  }
+
+  async autoscale(name: Name, replicas: number): Promise<void> {
+    this.#server.autoscale(name, replicas);
+  }
+
+  async propose({ author, changes, applier, notAfterMs, helm }: Plan): Promise<number | undefined> {
+    const user = USER_INFO[author];
+    const requests = changes.map((change, i) => {
+      const isRecreated = changes.slice(0, i).some(({ name }) => name === change.name);
+      return this.#server.prepare(change, user, isRecreated ? null : undefined).request;
+    });
+    const terms = {
+      ...(applier && { applier: USER_INFO[applier].username }),
+      ...(notAfterMs !== undefined && { notAfterMs }),
+      ...(helm && { helm: { namespace: NAMESPACE, name: RELEASE, finishMs: this.timing.finishMs } }),
+    };
+    const tests = helm?.test ? [this.#server.prepare({ name: 'test', to: helm.test }, user, null).request] : [];
+    return this.#product.propose(author, requests, terms, tests);
+  }
+
+  async approve(proposal: number): Promise<Review> {
+    const { rollbackObjects, text } = this.#product.review(proposal);
+    this.#product.approve(proposal);
+    return {
+      rollbacks: NAMES.filter((name) => rollbackObjects.some((title) => title.endsWith(`/${objectName(name)}`))),
+      names: (user) =>
+        text.includes(USER_INFO[user].username) ||
+        text.includes('anybody') ||
+        (['alice', 'argo'].includes(user) && text.includes('deployer')),
+    };
+  }
+
+  async reject(proposal: number): Promise<void> {
+    this.#product.reject(proposal);
+  }
+
+  async withdraw(proposal: number, author: User): Promise<void> {
+    this.#product.withdraw(proposal, author);
+  }
+
+  async grantAccess(user: User): Promise<() => Promise<void>> {
+    const close = this.#product.grantAccess(user, USER_INFO[user].username);
+    return async () => close();
+  }
+
+  async breakGlass(change: Change): Promise<boolean> {
+    const { apiVersion, resource } = KINDS[change.name];
+    // Its only use closes it.
+    if (!this.#product.openBreakGlass('carol', apiVersion.split('/').at(-2) ?? '', resource)) return false;
+    const { isAdmitted } = await this.send({ ...change, user: 'carol' });
+    if (!isAdmitted) throw new Error(`break-glass does not admit a change of ${change.name}`);
+    return true;
+  }
+
+  /** The state machine cannot tell an outage from a write to etcd. */
+  async writeAround(change: Change): Promise<void> {
+    this.#server.store(this.#server.prepare(change, USER_INFO.carol));
+    this.#found.set(change.name, false);
+  }
+
+  async ratify(): Promise<void> {
+    this.#reportFindings();
+    this.#product.ratify();
+    this.#found.clear();
+  }
+
+  async removeBob(): Promise<void> {
+    this.#product.removeMember('bob');
+  }
+
+  async govern(): Promise<void> {
+    const adopted = NAMES.filter((name) => {
+      const object = this.#server.get(name);
+      return object !== null && name !== 'revision' && stateOf(name, object).owner === undefined;
+    });
+    this.#product.govern(
+      USER_INFO.alice.username,
+      USER_INFO.operator.username,
+      adopted.map((name) => this.#server.unchanged(name)),
+    );
+    this.#attested.clear();
+  }
+
+  async ungovern(): Promise<void> {
+    this.#product.ungovern();
+  }
+
+  async whoCan(): Promise<readonly User[]> {
+    const listed = this.#product.whoCan();
+    return USERS.filter((user) => user !== 'impostor' && listed.includes(USER_INFO[user].username));
+  }
+
+  async isAccepted(name: Name): Promise<boolean> {
+    return this.#product.isAccepted(this.#server.unchanged(name));
+  }
+
+  #reportFindings(): void {
+    const fresh = [...this.#found].flatMap(([name, isListed]) =>
+      isListed || this.#server.get(name) === null ? [] : [name],
+    );
+    if (fresh.length > 0)
+      this.#product.reportFinding(
+        fresh.map((name) => this.#server.unchanged(name)),
+        String(this.#server.version),
+      );
+    for (const name of fresh) this.#found.set(name, true);
+  }
+
+  /** An observer takes an object for repaired when votes have replaced it. */
+  #reviseFinding({ name, via }: Request, { proposal }: Answer): void {
+    const isBypassLeft = /hotfix/.test(
+      JSON.stringify(this.#server.get(name) && stateOf(name, this.#server.get(name)!)),
+    );
+    if (proposal === undefined || via === 'scale' || isBypassLeft || !this.#found.delete(name)) return;
+    if (this.#found.size === 0) this.#product.reportFinding([], String(this.#server.version));
+  }
+}
