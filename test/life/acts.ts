@@ -30,7 +30,11 @@ export type Act =
       /** With `--not-after`, long after the policy's deadlines. */
       readonly isLong?: boolean;
       readonly helm?: { readonly hook: boolean; readonly test: boolean };
+      /** It lists no grants. Of the fields above, only the hook counts then. */
+      readonly isOfEarlierPlugin?: boolean;
       readonly applied?: Sending;
+      /** It fails at once. */
+      readonly rolledBack?: Sending;
     }
   /** A refused request opens the proposal. Replicas change through `scale`. */
   | { readonly act: 'ask'; readonly user: User; readonly edit: Edit; readonly applied?: Sending }
@@ -119,7 +123,9 @@ function actsOn(names: readonly Name[]): fc.Arbitrary<Act> {
       applier: sometimes(among('pipeline', 'bob', 'argo'), 3),
       isLong: sometimes(among(true), 3),
       helm: sometimes(record({ hook: fc.boolean(), test: fc.boolean() }), 3),
+      isOfEarlierPlugin: sometimes(among(true), 12),
       applied,
+      rolledBack: sometimes(record<Sending>(sending), 4),
     }),
     weighted(6, {
       act: among('ask'),

@@ -64,7 +64,7 @@ export const isSame = (one: State | null, other: State | null): boolean =>
 export function withFields(
   state: State,
   source: { readonly [F in Field]?: State[F] | undefined },
-  fields = Object.keys(source),
+  fields: readonly string[] = Object.keys(source),
 ): State {
   const values = FIELDS.map((field) => [field, (fields.includes(field) ? source : state)[field]] as const);
   return Object.fromEntries(values.filter(([, value]) => value !== undefined));

@@ -18,7 +18,7 @@ export interface Span {
   latest: number;
 }
 
-export interface Approval extends Pick<Plan, 'applier' | 'helm'> {
+export interface Approval extends Pick<Plan, 'applier' | 'helm' | 'isOfEarlierPlugin'> {
   readonly id: number;
   /** Who proposed it, or was refused. */
   readonly user: User;
@@ -32,8 +32,6 @@ export interface Approval extends Pick<Plan, 'applier' | 'helm'> {
   readonly lastUse: Span;
   /** Of its hook, and of its test. */
   readonly runs: { hook: number; test: number };
-  /** Controllers that applied a part of it with their own token. */
-  readonly controllers: Set<Sender>;
   isStopped?: true;
   /** The namespace was not governed for a while since. */
   isOfFormerPolicy?: true;
@@ -47,8 +45,6 @@ export interface Step extends Change {
   readonly incarnation: number;
   /** Who had written the values that it replaces, if nobody had accepted them. */
   replaces: readonly Writer[];
-  /** Only controllers had changed its object since a state was accepted, and no Secret's data. */
-  readonly isBaseExplained: boolean;
   state: 'waiting' | 'applied' | 'rolled back';
   rollbacks: number;
   /** What was accepted before its first use. */
@@ -61,15 +57,15 @@ export interface Accepted {
   readonly state: State | null;
   /** Other readings of what people accepted, such as with the replicas that an autoscaler had set. */
   readonly variants: readonly (State | null)[];
-  /** The newest first. None for a baseline or a ratification. */
-  readonly approvals: readonly Approval[];
+  /** None for a baseline or a ratification. */
+  readonly approval?: Approval;
   readonly source: 'an approval' | 'a rollback' | 'a baseline' | 'a ratification';
   /** `state` is no more than one of the readings. */
   readonly isUncertain?: boolean;
 }
 
-/** `shown`: an emergency write or a bypass that voters have since seen beside another change. */
-export type Writer = 'emergency' | 'bypass' | 'shown' | 'operator' | 'cluster' | 'access';
+/** `ratified`: an emergency write or a bypass that was ratified only after a review had shown it. */
+export type Writer = 'emergency' | 'bypass' | 'ratified' | 'operator' | 'cluster' | 'access';
 
 export interface Tracked {
   live: State | null;
@@ -84,6 +80,8 @@ export interface Tracked {
   readonly controllers: Set<Sender>;
   /** Until then, the gate cannot know whether the last request was stored. */
   unreportedMs: number;
+  /** Its last rollback, or the return from one. Observers report these only if they are not stored. */
+  turnedMs: number;
   /** Who has sent a request that was not stored, and whether the last one was a repetition. */
   readonly unstored: { readonly senders: Set<Sender>; isRepeated: boolean };
 }
@@ -117,6 +115,7 @@ export class History {
       writers: new Map(),
       controllers: new Set(),
       unreportedMs: 0,
+      turnedMs: 0,
       unstored: { senders: new Set(), isRepeated: false },
     };
     this.#objects.set(name, known);
@@ -127,32 +126,21 @@ export class History {
     return this.approvals.flatMap(({ steps }) => steps).filter((step) => step.name === name);
   }
 
-  approved(id: number, { author, changes, applier, notAfterMs, helm }: Plan, review: Review): Approval {
+  approved(id: number, { author: user, changes, notAfterMs, ...terms }: Plan, review: Review): Approval {
     const windowEndMs = notAfterMs ?? this.now() + this.timing.executionMs;
     const approval: Approval = {
-      ...{
-        id,
-        user: author,
-        review,
-        windowEndMs,
-        isLong: notAfterMs !== undefined,
-        ...(applier && { applier }),
-        ...(helm && { helm }),
-      },
+      ...{ id, user, review, windowEndMs, isLong: notAfterMs !== undefined, ...terms },
       steps: [],
       clock: { earliest: windowEndMs, latest: windowEndMs },
       lastUse: { earliest: -Infinity, latest: -Infinity },
       runs: { hook: 0, test: 0 },
-      controllers: new Set(),
     };
     for (const change of changes) {
-      const { live, incarnation, writers, unratified } = this.of(change.name);
+      const { live, incarnation, writers } = this.of(change.name);
       const from = approval.steps.some(({ name }) => name === change.name) ? null : live;
       const fields = changedFields(from, change.to);
       const kind = change.via === 'scale' ? 'scale' : fields.join() === 'restartedAt' ? 'restart' : 'change';
       const replaces = fields.flatMap((field) => writers.get(field) ?? []);
-      const isBaseExplained =
-        unratified === undefined && !(OBJECTS[change.name].kind === 'Secret' && writers.has('content'));
       approval.steps.push({
         ...change,
         approval,
@@ -160,13 +148,12 @@ export class History {
         from,
         incarnation,
         replaces,
-        isBaseExplained,
         state: 'waiting',
         rollbacks: 0,
       });
     }
     // A Helm proposal that repeats a change of an earlier one takes its place.
-    for (const earlier of this.approvals.filter((one) => helm && one.helm))
+    for (const earlier of this.approvals.filter((one) => terms.helm && one.helm))
       for (const step of earlier.steps) if (step.state === 'waiting') step.overtaken ??= 'perhaps';
     this.approvals.push(approval);
     return approval;
@@ -202,9 +189,7 @@ export class History {
     const isScaled = object.live?.replicas !== change.to?.replicas;
     this.written(change, 'access');
     if (!isScaled) return;
-    this.#overtake(change.name, ({ kind, state }) =>
-      state === 'waiting' && kind !== 'restart' ? 'perhaps' : undefined,
-    );
+    this.#scaled(change.name);
     if (accepted?.state)
       object.accepted = {
         ...accepted,
@@ -221,38 +206,54 @@ export class History {
     step.state = 'applied';
     if (approval.helm && approval.steps.every((one) => one === step || one.state === 'waiting'))
       this.release = approval;
-    if (request.user === 'argo') for (const set of [object.controllers, approval.controllers]) set.add('argo');
+    if (request.user === 'argo' && step.kind === 'change') object.controllers.add(request.user);
     approval.lastUse.earliest = approval.lastUse.latest = this.now();
     if (name === 'hook' && request.to !== null) approval.runs.hook += 1;
-    if (mayRollBack || request.user === 'argo' || approval.steps.every(({ state }) => state !== 'waiting'))
-      this.startClock(approval);
+    if (mayRollBack || approval.steps.every(({ state }) => state !== 'waiting')) this.startClock(approval);
+    // A controller may roll back only from this write on.
+    else if (request.user === 'argo') this.startClock(approval, ['earliest']);
     this.stored(request);
     if (step.kind === 'change') this.#acceptChange(step);
     else this.#acceptField(step);
   }
 
   rolledBack(step: Step, request: Request): void {
-    const { before, from, approval } = step;
-    const approvals = [approval, ...(before?.approvals ?? [])];
+    const { name, before, from, to, approval } = step;
     step.state = 'rolled back';
     step.rollbacks += 1;
     this.startClock(approval);
     this.stored(request);
-    const isKnown = before !== undefined && isAlike(before.state, from) && step.overtaken === undefined;
-    const variants = [from, request.to, ...(before ? [before.state, ...before.variants] : [])];
-    const known = isKnown
-      ? { state: before.state, isUncertain: before.isUncertain === true }
-      : { state: from, isUncertain: from !== null };
-    this.#accept(step.name, { ...known, variants, approvals, source: 'a rollback' }, step);
+    if (step.kind !== 'change') return;
+    const { accepted } = this.of(name);
+    const earlier = [accepted, before].flatMap((one) => (one ? [one.state, ...one.variants] : []));
+    const hasReplicas =
+      (before?.state?.replicas ?? from?.replicas) === from?.replicas &&
+      (to === null || accepted?.state?.replicas === to.replicas);
+    this.#accept(
+      name,
+      {
+        state: from && (hasReplicas ? from : withFields(from, { replicas: undefined })),
+        variants: [
+          from,
+          request.to,
+          ...earlier.map((one) => from && withFields(from, { replicas: one?.replicas })),
+          ...(to === null && before ? [before.state] : []),
+        ],
+        approval,
+        source: 'a rollback',
+        isUncertain: step.overtaken !== undefined || (to === null && !isAlike(before?.state ?? from, from)),
+      },
+      step,
+    );
     this.#overtake(step.name, (other) => (other === step ? undefined : 'perhaps'));
-    this.#awaitReport(step.name);
+    this.of(step.name).turnedMs = this.now();
   }
 
   wentForward(step: Step, request: Request): void {
     step.state = 'applied';
     this.stored(request);
     this.#acceptChange(step);
-    this.#awaitReport(step.name);
+    this.of(step.name).turnedMs = this.now();
   }
 
   startClock({ clock }: Approval, bounds: readonly (keyof Span)[] = ['earliest', 'latest']): void {
@@ -263,7 +264,7 @@ export class History {
     const { unstored } = this.of(name);
     unstored.isRepeated = unstored.senders.has(user) && this.now() >= this.of(name).unreportedMs;
     unstored.senders.add(user);
-    this.#awaitReport(name);
+    this.of(name).unreportedMs = this.now() + this.timing.reportMs;
     if (approval === undefined) return;
     approval.lastUse.latest = this.now();
     if (mayRollBack || user === 'argo') this.startClock(approval, ['earliest']);
@@ -278,14 +279,15 @@ export class History {
       this.#accept(name, {
         ...replicas,
         variants: [...replicas.variants, live],
-        approvals: [],
         source: 'a ratification',
         isUncertain,
       });
       this.#overtake(name, (step) => (step.state === 'waiting' ? 'perhaps' : 'surely'));
     }
     for (const step of this.approvals.flatMap(({ steps }) => steps))
-      step.replaces = step.replaces.map((writer) => (writer === 'emergency' || writer === 'bypass' ? 'shown' : writer));
+      step.replaces = step.replaces.map((writer) =>
+        writer === 'emergency' || writer === 'bypass' ? 'ratified' : writer,
+      );
   }
 
   governed(): void {
@@ -301,57 +303,40 @@ export class History {
         });
         continue;
       }
-      this.#accept(name, { state: live, variants: [], approvals: [], source: 'a baseline' });
+      this.#accept(name, { state: live, variants: [], source: 'a baseline' });
       this.#overtake(name, () => 'surely');
       // Nothing adopts an object that has a controller.
       if (live === null || live.owner !== undefined) object.accepted = undefined;
     }
   }
 
-  #awaitReport(name: Name): void {
-    this.of(name).unreportedMs = this.now() + this.timing.reportMs;
-  }
-
   #acceptChange(step: Step): void {
     const { name, from, to, approval } = step;
     const keepsReplicas = from !== null && from.replicas === to?.replicas;
     const { state, variants } = keepsReplicas ? this.#withReplicas(name, to) : { state: to, variants: [] };
-    this.#accept(
-      name,
-      { state, variants: [...variants, this.of(name).live], approvals: [approval], source: 'an approval' },
-      step,
-    );
+    this.#accept(name, { state, variants: [...variants, this.of(name).live], approval, source: 'an approval' }, step);
     this.#overtake(name, (other) => {
       if (other.approval === approval) return undefined;
       return other.state === 'waiting' && (other.kind !== 'change' || name === 'hook') ? 'perhaps' : 'surely';
     });
   }
 
-  /** A vote on a restart or on `scale` leaves the rest of the accepted state, and the way back from it, as they are. */
+  /** A vote on `scale` accepts only the replicas, and one on a restart nothing. The way back stays as it is. */
   #acceptField(step: Step): void {
-    const { name, kind, to, approval } = step;
+    const { name, kind, to } = step;
     const object = this.of(name);
-    const { accepted, live, writers, unratified } = object;
-    const scaled = (state: State | null) =>
-      state && (kind === 'scale' ? withFields(state, to ?? {}, ['replicas']) : state);
-    object.accepted = {
-      state: scaled(accepted?.state ?? live),
-      variants: [to, live, ...(accepted?.variants ?? []).map(scaled)],
-      approvals: [approval, ...(accepted?.approvals ?? [])],
-      source: accepted?.source ?? 'an approval',
-      isUncertain:
-        accepted === undefined || accepted.isUncertain === true || (kind === 'restart' && !isAlike(accepted.state, to)),
-    };
-    if (kind === 'restart') {
-      for (const [field, writer] of writers)
-        if (writer === 'emergency' || writer === 'bypass') writers.set(field, 'shown');
-      object.unratified = unratified && { ...unratified, isShown: true };
-    }
-    this.#overtake(name, (other) => {
-      const isAffected =
-        other.state === 'waiting' ? (other.kind === 'restart') === (kind === 'restart') : other.kind !== 'change';
-      return other !== step && isAffected ? 'perhaps' : undefined;
-    });
+    const { accepted } = object;
+    const scaled = (state: State | null) => state && withFields(state, to ?? {}, ['replicas']);
+    if (accepted && kind === 'scale')
+      object.accepted = { ...accepted, state: scaled(accepted.state), variants: accepted.variants.map(scaled) };
+    if (kind === 'scale') this.#scaled(name);
+    else this.#overtake(name, (other) => (other !== step && other.kind === 'restart' ? 'perhaps' : undefined));
+  }
+
+  #scaled(name: Name): void {
+    this.#overtake(name, ({ state, from, to }) =>
+      state === 'waiting' && from?.replicas !== to?.replicas ? 'perhaps' : undefined,
+    );
   }
 
   /** Nobody votes on the replicas that an autoscaler has set, so the approved ones stay. */

@@ -41,6 +41,8 @@ class Player {
   readonly journal: string[] = [];
   readonly #world: World;
   readonly #oracle: Oracle;
+  /** Nobody can withdraw these proposals. */
+  readonly #ofRefusals = new Set<number>();
   #position = -1;
   #uniques = 0;
 
@@ -87,10 +89,10 @@ class Player {
       case 'heal': {
         const { accepted, live: now } = oracle.of(act.name);
         if (accepted === undefined) return;
-        const { state, approvals } = accepted;
+        const { state, approval } = accepted;
         const to =
           state && withFields(state, { restartedAt: now?.restartedAt, replicas: state.replicas ?? now?.replicas });
-        return void (await this.#attempt({ name: act.name, to, user: actorOf(act.by, approvals[0]) }));
+        return void (await this.#attempt({ name: act.name, to, user: actorOf(act.by, approval) }));
       }
       case 'exempt write':
         return this.#exemptWrite(act);
@@ -132,14 +134,8 @@ class Player {
     this.#oracle.governed();
   }
 
-  async #release({
-    author: asked,
-    edits,
-    applier,
-    isLong,
-    helm,
-    applied,
-  }: Extract<Act, { act: 'release' }>): Promise<void> {
+  async #release(act: Extract<Act, { act: 'release' }>): Promise<void> {
+    const { edits, applier, isLong, helm, isOfEarlierPlugin, rolledBack } = act;
     const { executionMs } = this.#world.timing;
     const changes: Change[] = [];
     for (const edit of edits) {
@@ -154,14 +150,18 @@ class Player {
       changes.unshift({ name: 'hook', to: script });
       if (this.#oracle.of('hook').live !== null) changes.unshift({ name: 'hook', to: null });
     }
-    const plan: Plan = {
-      author: this.#oracle.left.has(asked) ? 'alice' : asked,
-      changes,
+    const terms = {
       ...(applier && !this.#oracle.left.has(applier) && { applier }),
       ...(isLong && { notAfterMs: this.#world.now() + 5 * executionMs }),
       ...(helm && { helm: helm.test ? { test: script } : {} }),
     };
-    await this.#approve(await this.#world.propose(plan), plan, applied);
+    const author = this.#oracle.left.has(act.author) ? 'alice' : act.author;
+    const plan: Plan = { author, changes, ...(isOfEarlierPlugin ? { isOfEarlierPlugin } : terms) };
+    const id = await this.#world.propose(plan);
+    await this.#approve(id, plan, act.applied);
+    if (id === undefined || rolledBack === undefined) return;
+    await this.#check();
+    await this.#deploy(this.#oracle.approvals.at(-1), rolledBack, 'roll back');
   }
 
   async #ask({ user, edit, applied }: Extract<Act, { act: 'ask' }>): Promise<void> {
@@ -197,8 +197,6 @@ class Player {
     await this.#deploy(approval, applied, 'apply');
   }
 
-  readonly #ofRefusals = new Set<number>();
-
   async #deploy(
     approval: Approval | undefined,
     { by, only, unstored }: Sending,
@@ -233,6 +231,8 @@ class Player {
       await this.#world.withdraw(id, user);
     else await this.#world.reject(id);
     approval.isStopped = true;
+    // Nothing is left to apply, which may count as all being applied.
+    this.#oracle.startClock(approval, ['earliest']);
   }
 
   async #exemptWrite({ name, what }: Extract<Act, { act: 'exempt write' }>): Promise<void> {

@@ -63,13 +63,10 @@ export class Oracle extends History {
     const steps = this.stepsOn(request.name).toReversed();
     const all = [
       ...steps.map((step) => this.#apply(step, request)),
-      ...steps.flatMap((step) => [
-        this.#rollBack(step, request),
-        this.#goForward(step, request),
-        this.#retry(step, request),
-      ]),
+      ...steps.flatMap((step) => [this.#rollBack(step, request), this.#goForward(step, request)]),
       this.#repair(request),
-      ...this.approvals.toReversed().flatMap((one) => (one.helm ? this.#helm(one, request) : [])),
+      ...steps.map((step) => this.#retry(step, request)),
+      ...this.approvals.toReversed().map((one) => this.#helm(one, request)),
       this.#free(request),
     ].flatMap((one) => one ?? []);
     const rank = ({ must, why }: Verdict): number => (must === 'admit' ? 0 : must === 'either' ? 1 : 1 + why.length);
@@ -79,14 +76,22 @@ export class Oracle extends History {
   }
 
   /** Whether its review must promise a rollback, or must not. Call this before the step is applied. */
-  mustPromise({ name, kind, from, to, replaces }: Step): { readonly must: boolean; readonly why: string } | undefined {
+  mustPromise({
+    name,
+    kind,
+    from,
+    to,
+    replaces,
+    approval,
+  }: Step): { readonly must: boolean; readonly why: string } | undefined {
     if (replaces.some(isUnaccepted))
       return { must: false, why: 'it leads to a bypass or an unratified emergency write' };
     if (from?.owner !== undefined && from.owner !== to?.owner) return { must: false, why: 'it adds an owner' };
+    if (approval.isOfEarlierPlugin) return undefined;
     const { accepted, unratified } = this.of(name);
     const isKnown =
       accepted?.state && accepted.isUncertain !== true && unratified === undefined && replaces.length === 0;
-    return isKnown && kind === 'change' && from !== null && to !== null
+    return isKnown && kind === 'change' && from !== null && to !== null && from.owner === to.owner
       ? { must: true, why: `to ${accepted.source}` }
       : undefined;
   }
@@ -145,6 +150,7 @@ export class Oracle extends History {
         either: {
           'the object has changed since the review':
             step.overtaken !== undefined || !isSameObject || since.some((writer) => writer !== 'operator'),
+          "the restart undoes a controller's write": kind === 'restart' && way === 'result',
           'a controller has changed what is deleted': to === null && since.length > 0,
           "it replaces an exempt controller's Secret data": since.length > 0 && this.#undoes(request).secretData,
           'replicas have changed since the review':
@@ -176,7 +182,6 @@ export class Oracle extends History {
           'the object has changed since the review': step.overtaken !== undefined,
           'other replicas are approved':
             request.to?.replicas !== live?.replicas && request.to?.replicas !== accepted?.state?.replicas,
-          'a later vote has accepted a field': accepted?.approvals[0] !== approval,
         },
       },
     );
@@ -202,12 +207,18 @@ export class Oracle extends History {
         'hook',
         approval,
         run('hook'),
-        isLeftOver ? { either: { ...terms.refuse, ...terms.either } } : terms,
+        isLeftOver
+          ? {
+              either: {
+                'a deployer deletes a hook that is left over': verdict('hook', approval, store, terms).must !== 'admit',
+              },
+            }
+          : terms,
         {
           refuse: { 'a later release has its own hook': hook.overtaken === 'surely' && !isLeftOver },
           either: {
             'it has run ten times': approval.runs.hook >= RUNS_MAX,
-            'a later release has begun': !isRelease || hook.overtaken !== undefined,
+            'a later release has begun': (approval.helm !== undefined && !isRelease) || hook.overtaken !== undefined,
             ...this.#unreported(request),
           },
         },
@@ -219,19 +230,18 @@ export class Oracle extends History {
       return verdict('test', approval, run('test'), {
         refuse: {
           'it is not the release that runs': !isRelease && !isPending,
-          'the user is no deployer':
-            !this.#isDeployer(approval, name, user) && user !== approval.user && !approval.controllers.has(user),
+          'the user is no deployer': !this.#isDeployer(approval, name, user) && !this.mayRollBack(approval, request),
+          'voters have stopped it': approval.isStopped,
           ...hasLeft,
         },
         either: {
-          "the user is the proposal's, or applied it": !this.#isDeployer(approval, name, user),
+          "the proposal's user runs a test": !this.#isDeployer(approval, name, user),
           'observers have not reported yet': !isRelease,
-          'voters have stopped it': approval.isStopped,
           'the policy has changed': approval.isOfFormerPolicy,
           'it has run ten times': approval.runs.test >= RUNS_MAX,
         },
       });
-    if (name !== 'revision') return undefined;
+    if (name !== 'revision' || approval.helm === undefined) return undefined;
     const waiting = approval.steps.filter(({ state }) => state === 'waiting');
     const underWay = verdict('apply', approval, store, this.#until(approval, approval.windowEndMs), {
       refuse: { ended: waiting.length === 0 || approval.isStopped || approval.isOfFormerPolicy },
@@ -253,10 +263,11 @@ export class Oracle extends History {
   #applier({ applier, isStopped }: Approval, { user }: Request): Terms {
     return {
       refuse: {
+        'it impersonates the applier': applier === 'argo' && user === 'impostor',
         'it names another applier': applier !== undefined && user !== applier,
         'voters have stopped it': isStopped,
+        'the member has left': user === applier && this.left.has(user),
       },
-      either: { 'its applier has left': applier !== undefined && this.left.has(applier) },
     };
   }
 
@@ -267,8 +278,8 @@ export class Oracle extends History {
       : this.#until(approval, lastUse, this.timing.executionMs);
     const applier = this.#applier(approval, request);
     return {
-      refuse: { ...applier.refuse, ...period.refuse },
-      either: { ...applier.either, ...period.either, 'the policy has changed': approval.isOfFormerPolicy },
+      refuse: { 'it lists no grants': approval.isOfEarlierPlugin, ...applier.refuse, ...period.refuse },
+      either: { ...period.either, 'the policy has changed': approval.isOfFormerPolicy },
     };
   }
 
@@ -277,18 +288,20 @@ export class Oracle extends History {
   #rollBack(step: Step, request: Request): Verdict | undefined {
     const { name, kind, from, to, before, approval, replaces } = step;
     if (step.state !== 'applied' || name === 'hook') return undefined;
-    const way = this.#way(request, to, from, kind);
-    const repairsToo =
-      way === undefined && before !== undefined && kind === 'change' && this.#isAt(request, before.state);
-    if (way === undefined && !repairsToo) return undefined;
-    const isBaseAccepted = before !== undefined && before.isUncertain !== true && isAlike(before.state, from);
+    // What a release has deleted comes back as it was accepted, or as it was reviewed.
+    const returned = to === null && before?.state ? before.state : from;
+    const way = this.#way(request, to, from, kind) ?? this.#way(request, to, returned, kind);
+    if (way === undefined) return undefined;
+    const holdsData = OBJECTS[name].kind === 'StatefulSet' || OBJECTS[name].kind === 'PersistentVolumeClaim';
+    const isNamed = [POLICY_DEPLOYER, approval.applier ?? approval.user].includes(request.user);
     return verdict('roll back', approval, () => this.rolledBack(step, request), ...this.#turning(step, request, way), {
       refuse: {
-        'it leads to a bypass or an unratified emergency write': !repairsToo && replaces.some(isUnaccepted),
-        'it reverses more than was reviewed': repairsToo && !step.isBaseExplained,
+        'it leads to a bypass or an unratified emergency write':
+          replaces.some(isUnaccepted) && isAlike(request.to, shifted(request.to, to, from)),
       },
       either: {
-        'it repairs drift too': repairsToo || (way === 'result' && from !== null && !isBaseAccepted),
+        'the deleted object had drifted': !isAlike(returned, from),
+        'a controller deletes data': request.to === null && holdsData && !isNamed,
         'it was rolled back five times': step.rollbacks >= ROLLBACKS_MAX,
       },
     });
@@ -317,22 +330,21 @@ export class Oracle extends History {
   }
 
   /** What both directions have in common. */
-  #turning(step: Step, request: Request, way: Way | undefined): readonly Terms[] {
+  #turning(step: Step, request: Request, way: Way): readonly Terms[] {
     const { approval, name, kind, overtaken } = step;
-    const { live, incarnation, accepted } = this.of(name);
+    const { live, incarnation } = this.of(name);
     const mayRollBack = this.mayRollBack(approval, request);
     const isReplaced = approval.helm !== undefined && this.release !== approval;
     const scales = request.to !== null && live !== null && request.to.replicas !== live.replicas;
     const terms: Terms = {
       refuse: {
-        'the user may not roll back': !mayRollBack && !approval.controllers.has(request.user),
+        'the user may not roll back': !mayRollBack,
         'the member has left': this.left.has(request.user),
         'the review promises no rollback': !approval.review.rollbacks.includes(name),
         'another state is accepted': overtaken === 'surely' && (way !== 'difference' || request.to === null),
         'it orphans': request.via === 'orphan' && step.via !== 'orphan',
       },
       either: {
-        'the controller applied only other objects': !mayRollBack,
         'the object has changed since the review': overtaken !== undefined,
         'somebody has created the object again':
           incarnation !== step.incarnation + Number(step.from === null) && step.to !== null && step.from !== null,
@@ -342,7 +354,7 @@ export class Oracle extends History {
         'the policy has changed': approval.isOfFormerPolicy,
         'replicas have changed since the review':
           scales &&
-          (accepted?.approvals[0] !== approval ||
+          (this.stepsOn(name).some((other) => other.kind === 'scale' && other.state !== 'waiting') ||
             ![step.from?.replicas, step.to?.replicas].includes(live.replicas) ||
             step.from?.replicas === step.to?.replicas),
         'it is the rollback of a restart': kind === 'restart',
@@ -362,30 +374,24 @@ export class Oracle extends History {
     const { name, user, to } = request;
     const { accepted, unratified } = this.of(name);
     if (accepted === undefined || ['hook', 'test', 'revision'].includes(name)) return undefined;
-    const { state, variants, approvals, isUncertain } = accepted;
+    const { state, variants, approval, isUncertain } = accepted;
     const keepsAdditions =
       to !== null && state !== null && this.#isAt({ ...request, to: withFields(to, state, ['injected']) }, state);
     if (![state, ...variants].some((one) => this.#isAt(request, one)) && !keepsAdditions) return undefined;
-    const [approval] = approvals;
     const isDeployer = this.#isDeployer(approval, name, user);
-    const ofUser = approvals.find((one) => one.user === user);
-    const isOtherDeployer = approvals.some((one) => one.applier === user || one.controllers.has(user));
-    const period =
-      isDeployer || isOtherDeployer || ofUser === undefined
-        ? {}
-        : this.#until(ofUser, ofUser.clock, this.timing.rollbackMs);
+    const isUser = approval !== undefined && this.mayRollBack(approval, request);
+    const period = isUser && !isDeployer ? this.#until(approval, approval.clock, this.timing.rollbackMs) : {};
     return verdict('repair drift', approval, () => void this.stored(request), period, this.#later(request), {
       refuse: {
-        'the user is no deployer': !isDeployer && !isOtherDeployer && ofUser === undefined,
+        'the user is no deployer': !isDeployer && !isUser,
         'the member has left': this.left.has(user),
         'it follows an emergency write': unratified?.writer === 'emergency' && unratified.isShown !== true,
         'it orphans': request.via === 'orphan',
       },
       either: {
+        'a rollback may not be stored': this.now() < this.of(name).turnedMs + this.timing.reportMs,
+        'it lists no grants': user !== POLICY_DEPLOYER && approval?.isOfEarlierPlugin,
         'the state is only one reading of what was accepted': isUncertain === true || !this.#isAt(request, state),
-        'no approval accepted the state': approval === undefined,
-        'the right is from an earlier approval': !isDeployer && ofUser !== approval,
-        "the proposal's user named another applier": !isDeployer && approval?.applier !== undefined,
         'it deletes another object than the reviewed one': to === null,
         'the policy has changed': approval?.isOfFormerPolicy,
       },
@@ -424,6 +430,7 @@ export class Oracle extends History {
       },
       either: {
         'the object has an unratified write': unratified !== undefined,
+        'it removes an owner': to !== null && to.owner !== live?.owner,
         'a request for the object goes through scale': request.via === 'scale',
         ...this.#unreported(request),
       },

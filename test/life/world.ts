@@ -28,6 +28,8 @@ export interface Plan {
   readonly notAfterMs?: number;
   /** It is for the Helm release, whose chart may have this `test`. */
   readonly helm?: { readonly test?: State };
+  /** It lists no grants, and so has none of the terms above. */
+  readonly isOfEarlierPlugin?: boolean;
 }
 
 /** What the voters read. */
@@ -53,7 +55,7 @@ export interface Timing {
 
 /**
  * One namespace of one company, not governed at first. Each method returns when the cluster's controllers have reacted,
- * and observers have reported what was stored. Only findings may wait until `pass` or `ratify`.
+ * and observers have reported what was stored. Only findings may wait until `pass`, `approve` or `ratify`.
  */
 export interface World {
   readonly timing: Timing;
@@ -70,7 +72,7 @@ export interface World {
   /** The HorizontalPodAutoscaler's controller. */
   autoscale(name: Name, replicas: number): Promise<void>;
 
-  /** Undefined if the chain refuses it, because another proposal has one of its changes. */
+  /** Undefined if another proposal has one of its changes, or if this world has no earlier plugin. */
   propose(plan: Plan): Promise<number | undefined>;
   /** Two members other than Bob read the review, and approve. */
   approve(proposal: number): Promise<Review>;

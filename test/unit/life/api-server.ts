@@ -3,14 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Name } from '../../life/company.ts';
 import { KINDS, manifestOf, stateOf, valueAt, withValue, type Manifest } from '../../life/manifests.ts';
 import type { Change } from '../../life/world.ts';
-import { NAMESPACE, type AdmissionRequest } from './product.ts';
-
-export interface UserInfo {
-  readonly username: string;
-  /** Impersonation by a name gives none. */
-  readonly uid?: string;
-  readonly groups: readonly string[];
-}
+import { NAMESPACE, type AdmissionRequest, type UserInfo } from './product.ts';
 
 /** A request on its way to storage. */
 export interface Write {

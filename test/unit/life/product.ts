@@ -46,6 +46,13 @@ const keys = deriveClusterKeys(new Uint8Array(32).fill(7), sha256, hmacSha256);
 /** The `request` of an AdmissionReview. */
 export type AdmissionRequest = Readonly<Record<string, unknown>>;
 
+export interface UserInfo {
+  readonly username: string;
+  /** Impersonation by a name gives none. */
+  readonly uid?: string;
+  readonly groups: readonly string[];
+}
+
 export interface Decision extends Answer {
   /** Absent if the log has no decision, as for the write of a built-in controller. */
   readonly leaf?: number;
@@ -90,9 +97,15 @@ export class Product {
     return { ...change, keyId: hashOf('cluster key') };
   }
 
-  /** As for a dry run. */
-  evaluate(change: ProposedChange): Answer {
-    const answer = this.#chain.app.evaluate(change);
+  /** As for a dry run of this user. No digest depends on the user. */
+  evaluate(change: ProposedChange, { username: user, groups, uid }: UserInfo): Answer {
+    const attributes = {
+      ...change.attributes,
+      user,
+      groups,
+      ...(uid !== undefined && { credential: 'token' as const }),
+    };
+    const answer = this.#chain.app.evaluate({ ...change, attributes });
     if (answer.kind === 'approved') return { isAdmitted: true, proposal: answer.grant?.proposal ?? answer.proposal };
     return { isAdmitted: answer.kind !== 'needs-votes' && answer.kind !== 'braked' };
   }
@@ -153,25 +166,23 @@ export class Product {
 
   // --- the plugin
 
-  /** `tests`: the CREATEs of a chart's tests. */
+  /** `asked`: undefined for a plugin that lists no grants. `tests`: the CREATEs of a chart's tests. */
   propose(
     author: string,
     requests: readonly AdmissionRequest[],
-    asked: Terms,
+    asked: Terms | undefined,
     tests: readonly AdmissionRequest[],
   ): number | undefined {
     const chain = this.#chain;
     const changes = requests.map((request) => this.attest(request));
     const details = chain.details(changes);
-    const terms: Terms = {
-      ...asked,
-      ...((asked.helm !== undefined || mixesOperations(details.changes)) && { release: true }),
-    };
+    const isRelease = asked !== undefined && (asked.helm !== undefined || mixesOperations(details.changes));
+    const terms: Terms = { ...asked, ...(isRelease && { release: true }) };
     const followUps = tests.flatMap((test) =>
       chain.details([this.attest(test)]).changes.map((one) => ({ ...one, grant: 'test' as const })),
     );
     const body = { ...(Object.keys(terms).length > 0 && { terms }), ...(followUps.length > 0 && { followUps }) };
-    const verdict = chain.propose(ORG, changes, { member: author, body });
+    const verdict = chain.propose(ORG, changes, { member: author, body, listsGrants: asked !== undefined });
     if (verdict.endsWith('GOVERNANCE_PROPOSAL_EXISTS')) return undefined;
     if (verdict !== 'DONE OK') throw new Error(`the proposal is refused: ${verdict}`);
     const id = newestProposal(chain);
@@ -181,7 +192,10 @@ export class Product {
 
   review(id: number): Rows {
     const proposal = this.#chain.proposal(id);
-    const lines = grantLines({ ...proposal, grants: proposal.grants! }, this.#bodies.get(id)!);
+    const { grants } = proposal;
+    // Without grants, the review has only the change.
+    if (grants === undefined) return { rollbackObjects: [], text: 'anybody' };
+    const lines = grantLines({ ...proposal, grants }, this.#bodies.get(id)!);
     const back = lines.filter(({ name }) => ['restore', 'remove', 'remove-data'].includes(name));
     return { rollbackObjects: back.flatMap(({ objects }) => objects), text: lines.map(({ text }) => text).join('\n') };
   }

@@ -1,8 +1,8 @@
 import { OBJECTS, USERS, type Name, type Sender, type State, type User } from '../../life/company.ts';
 import { KINDS, manifestOf, RELEASE, stateOf, valueAt } from '../../life/manifests.ts';
 import type { Answer, Change, Plan, Request, Review, Timing, World } from '../../life/world.ts';
-import { account, ApiServer, type UserInfo } from './api-server.ts';
-import { NAMESPACE, Product } from './product.ts';
+import { account, ApiServer } from './api-server.ts';
+import { NAMESPACE, Product, type UserInfo } from './product.ts';
 
 const MINUTE_MS = 60_000;
 /** When observers report that a request was not stored. */
@@ -36,7 +36,7 @@ export class StateMachineWorld implements World {
   };
   readonly #product: Product;
   readonly #server: ApiServer;
-  /** Most probes are repeated after the next act, and attesting them takes most of the time. */
+  /** Each user sends the same probes, and most again after the next act. Attesting them would take most of the time. */
   readonly #attested = new Map<string, ReturnType<Product['attest']>>();
   readonly #notStored: { readonly leaf: number; readonly dueMs: number }[] = [];
   /** Objects that were written around the gate, and whether a finding lists them as they are. */
@@ -74,11 +74,12 @@ export class StateMachineWorld implements World {
   async probe(request: Request): Promise<Answer> {
     const version =
       valueAt(this.#server.get(request.name), 'metadata', 'resourceVersion') ?? `before ${this.#server.version}`;
-    const key = JSON.stringify([version, request]);
-    const change =
-      this.#attested.get(key) ?? this.#product.attest(this.#server.prepare(request, USER_INFO[request.user]).request);
-    this.#attested.set(key, change);
-    return this.#product.evaluate(change);
+    const { user, ...change } = request;
+    const key = JSON.stringify([version, change]);
+    const attested =
+      this.#attested.get(key) ?? this.#product.attest(this.#server.prepare(change, USER_INFO.mallory).request);
+    this.#attested.set(key, attested);
+    return this.#product.evaluate(attested, USER_INFO[user]);
   }
 
   async send(request: Request): Promise<Answer> {
@@ -102,7 +103,7 @@ export class StateMachineWorld implements World {
     this.#server.autoscale(name, replicas);
   }
 
-  async propose({ author, changes, applier, notAfterMs, helm }: Plan): Promise<number | undefined> {
+  async propose({ author, changes, applier, notAfterMs, helm, isOfEarlierPlugin }: Plan): Promise<number | undefined> {
     const user = USER_INFO[author];
     const requests = changes.map((change, i) => {
       const isRecreated = changes.slice(0, i).some(({ name }) => name === change.name);
@@ -114,10 +115,11 @@ export class StateMachineWorld implements World {
       ...(helm && { helm: { namespace: NAMESPACE, name: RELEASE, finishMs: this.timing.finishMs } }),
     };
     const tests = helm?.test ? [this.#server.prepare({ name: 'test', to: helm.test }, user, null).request] : [];
-    return this.#product.propose(author, requests, terms, tests);
+    return this.#product.propose(author, requests, isOfEarlierPlugin ? undefined : terms, tests);
   }
 
   async approve(proposal: number): Promise<Review> {
+    this.#reportFindings();
     const { rollbackObjects, text } = this.#product.review(proposal);
     this.#product.approve(proposal);
     return {
