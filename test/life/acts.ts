@@ -66,6 +66,7 @@ export interface Life {
 /** A life has few objects, so that its acts meet. */
 const SCENES: readonly (readonly Name[])[] = [
   ['web'],
+  ['db'],
   ['web', 'settings'],
   ['agent', 'settings'],
   ['db', 'data'],
@@ -109,7 +110,8 @@ function actsOn(names: readonly Name[]): fc.Arbitrary<Act> {
   const edits = fc.uniqueArray(edit, { minLength: 1, maxLength: names.length, selector: (one) => one.name });
   const by = among<Actor>('author', 'author', 'author', 'author', 'argo', 'argo', 'mallory', 'mallory', 'alice');
   const sending = { by, only: sometimes(among(0, 1), 4), unstored: sometimes(among('once', 'insisting'), 8) };
-  const applied = mostly(record<Sending>(sending));
+  const blocking = record<Sending>({ by: among('mallory'), only: sending.only, unstored: among('insisting') });
+  const applied = fc.oneof({ arbitrary: record<Sending>(sending), weight: 9 }, { arbitrary: blocking, weight: 1 });
   const approval = among(0, 0, 0, 1, 2);
   const weighted = (weight: number, model: Record<string, fc.Arbitrary<unknown>>) => ({
     weight,
@@ -124,14 +126,18 @@ function actsOn(names: readonly Name[]): fc.Arbitrary<Act> {
       isLong: sometimes(among(true), 3),
       helm: sometimes(record({ hook: fc.boolean(), test: fc.boolean() }), 3),
       isOfEarlierPlugin: sometimes(among(true), 12),
-      applied,
+      applied: mostly(applied),
       rolledBack: sometimes(record<Sending>(sending), 4),
     }),
-    weighted(6, {
+    weighted(8, {
       act: among('ask'),
       user: among('mallory', 'bob', 'argo'),
-      edit: record<Edit>({ name, what: fc.oneof(what, among('restart', 'replicas')), value }),
-      applied,
+      edit: record<Edit>({
+        name,
+        what: fc.oneof(what, among('restart', 'replicas'), among('restart', 'replicas')),
+        value,
+      }),
+      applied: fc.option(applied, { nil: undefined, freq: 3 }),
     }),
     weighted(9, { act: among('apply', 'roll back', 'roll back', 'go forward'), approval, ...sending }),
     weighted(2, { act: among('reject', 'withdraw'), approval }),

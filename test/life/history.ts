@@ -82,7 +82,7 @@ export interface Tracked {
   unreportedMs: number;
   /** Its last rollback, or the return from one. Observers report these only if they are not stored. */
   turnedMs: number;
-  /** Who has sent a request that was not stored, and whether the last one was a repetition. */
+  /** Who has sent a request that was not stored, and whether the last one was a bystander's repetition. */
   readonly unstored: { readonly senders: Set<Sender>; isRepeated: boolean };
 }
 
@@ -262,7 +262,7 @@ export class History {
 
   notStored({ name, user }: Request, approval: Approval | undefined, mayRollBack: boolean): void {
     const { unstored } = this.of(name);
-    unstored.isRepeated = unstored.senders.has(user) && this.now() >= this.of(name).unreportedMs;
+    unstored.isRepeated = !mayRollBack && unstored.senders.has(user) && this.now() >= this.of(name).unreportedMs;
     unstored.senders.add(user);
     this.of(name).unreportedMs = this.now() + this.timing.reportMs;
     if (approval === undefined) return;

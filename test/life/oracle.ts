@@ -226,17 +226,18 @@ export class Oracle extends History {
     }
     const { test } = approval.helm ?? {};
     const isPending = approval.steps.some((step) => this.now() < this.of(step.name).unreportedMs);
+    const hasBegun = approval.lastUse.latest > approval.lastUse.earliest && (isPending || !this.isOver(approval));
     if (name === 'test' && test !== undefined && (to === null || isAlike(test, to)))
       return verdict('test', approval, run('test'), {
         refuse: {
-          'it is not the release that runs': !isRelease && !isPending,
+          'it is not the release that runs': !isRelease && !hasBegun,
           'the user is no deployer': !this.#isDeployer(approval, name, user) && !this.mayRollBack(approval, request),
           'voters have stopped it': approval.isStopped,
           ...hasLeft,
         },
         either: {
           "the proposal's user runs a test": !this.#isDeployer(approval, name, user),
-          'observers have not reported yet': !isRelease,
+          'its first use was not stored': !isRelease,
           'the policy has changed': approval.isOfFormerPolicy,
           'it has run ten times': approval.runs.test >= RUNS_MAX,
         },
