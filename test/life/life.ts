@@ -19,6 +19,8 @@ export interface Outcome {
   readonly violations: readonly Violation[];
   /** How often the oracle said what, such as `admit: roll back` or `either: its deadline is near`. */
   readonly verdicts: ReadonlyMap<string, number>;
+  /** The right of each request that was stored, and `break-glass` or `exempt` for those writes. */
+  readonly stored: readonly string[];
   /** Each act, and each request that was sent. */
   readonly journal: readonly string[];
 }
@@ -27,7 +29,8 @@ export async function live(world: World, life: Life): Promise<Outcome> {
   const player = new Player(world);
   await player.found(life.founded);
   for (const act of life.acts) await player.play(act);
-  return { violations: [...player.violations.values()], verdicts: player.verdicts, journal: player.journal };
+  const { violations, verdicts, stored, journal } = player;
+  return { violations: [...violations.values()], verdicts, stored, journal };
 }
 
 const NAMES = Object.keys(OBJECTS) as readonly Name[];
@@ -38,6 +41,7 @@ const text = (state: State | null): string => JSON.stringify(state);
 class Player {
   readonly violations = new Map<string, Violation>();
   readonly verdicts = new Map<string, number>();
+  readonly stored: string[] = [];
   readonly journal: string[] = [];
   readonly #world: World;
   readonly #oracle: Oracle;
@@ -241,6 +245,7 @@ class Player {
     if (now === null) return;
     const change = { name, to: what === 'delete' ? null : withFields(now, { [field]: this.#unique('managed') }) };
     await this.#sendFree({ ...change, user: 'operator' });
+    this.stored.push('exempt');
     this.#oracle.written(change, 'operator');
     await this.#observe();
   }
@@ -263,6 +268,7 @@ class Player {
     const change = { name, to: withFields(now, { [hasField(name, what) ? what : 'label']: this.#unique('hotfix') }) };
     if (act !== 'break-glass') await this.#world.writeAround(change, act === 'outage' ? 'outage' : 'etcd');
     else if (!(await this.#world.breakGlass(change))) return;
+    if (act === 'break-glass') this.stored.push(act);
     this.journal.push(`   ${name} -> ${text(change.to)}`);
     this.#oracle.written(change, act === 'break-glass' ? 'emergency' : 'bypass');
     await this.#observe();
@@ -356,10 +362,13 @@ class Player {
     if (!isSent) return false;
     const sent = await (isStored ? this.#world.send(request) : this.#world.sendUnstored(request));
     if (!sent.isAdmitted) {
-      this.#report('one truth', 'a dry run is admitted, and the request is not', this.#describe(request));
+      // A deadline may have passed in between.
+      if ((await this.#world.probe(request)).isAdmitted)
+        this.#report('one truth', 'a dry run is admitted, and the request is not', this.#describe(request));
       return false;
     }
     const { approval, right } = verdict;
+    if (isStored) this.stored.push(right);
     const mayRollBack = approval !== undefined && oracle.mayRollBack(approval, request);
     if (!isStored) oracle.notStored(request, approval, mayRollBack);
     else verdict.take();

@@ -45,7 +45,8 @@ const core = (kind: string, fixed: object, content?: Path): Kind => ({
 const batch = (app: string, hook?: string): Kind => ({
   ...workload('Job', job(app)),
   apiVersion: 'batch/v1',
-  ...(hook && { metadata: { annotations: { 'helm.sh/hook': hook } } }),
+  // A Job without labels gets those of its template.
+  metadata: { labels: { app }, ...(hook && { annotations: { 'helm.sh/hook': hook } }) },
 });
 
 export const KINDS: Readonly<Record<Name, Kind>> = {
@@ -53,6 +54,8 @@ export const KINDS: Readonly<Record<Name, Kind>> = {
   agent: workload('DaemonSet', selected('agent')),
   db: workload('StatefulSet', {
     ...selected('db'),
+    // Otherwise its controller adopts no claim while a Pod is pending.
+    podManagementPolicy: 'Parallel',
     volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: CLAIM }],
     persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Delete', whenScaled: 'Retain' },
   }),
