@@ -1,6 +1,10 @@
 /** All that the life knows of the product's internals: what its webhook, its observer and its plugin would send and read. */
 import { namespacePolicy } from '../../../cmd/kubectl-chain/configuration/policies/namespace-policy.ts';
-import { grantLines } from '../../../cmd/kubectl-chain/core/proposals/grant-lines.ts';
+import { userOf } from '../../../cmd/kubectl-chain/core/cluster/rbac.ts';
+import { grantLines, type GrantLine } from '../../../cmd/kubectl-chain/core/proposals/grant-lines.ts';
+import { heldRights as rightsInReview } from '../../../cmd/kubectl-chain/core/proposals/rights/held.ts';
+import { describeRights } from '../../../cmd/kubectl-chain/core/proposals/rights/rows.ts';
+import { heldRights } from '../../../cmd/kubectl-chain/core/who-can/approval-rights.ts';
 import {
   attest,
   classOf,
@@ -14,24 +18,29 @@ import { nativeBackend } from '../../../src/crypto/index.ts';
 import type { Policy } from '../../../src/governance/policy.ts';
 import { isLive } from '../../../src/governance/transitions.ts';
 import { versionHash } from '../../../src/ledger/version-hash.ts';
+import type { ApiResource } from '../../../src/kube/discovery.ts';
 import { mixesOperations } from '../../../src/modules/admission/grants/list.ts';
-import { isFormOf, storedResult } from '../../../src/modules/admission/results/history.ts';
+import { isFormOf, storedResult } from '../../../src/modules/admission/results/accepted-state.ts';
 import { objectStateOf } from '../../../src/modules/admission/results/reviewed-base.ts';
+import { factsHash, factsOf } from '../../../src/modules/findings/finding-facts.ts';
 import type { FoundObject } from '../../../src/modules/findings/types.ts';
 import { configProposal } from '../../../src/modules/proposals/config-proposal.ts';
 import type { ProposalDetails, ProposedChange } from '../../../src/modules/proposals/types.ts';
+import { attestStored } from '../../../src/observer/baseline/attested-content.ts';
 import { committedDocuments } from '../../../src/replica/state-document.ts';
 import type { OrgId, ValidatorId } from '../../../src/types/brand.ts';
+import type { AttestedContent } from '../../../src/types/change.ts';
 import type { ConfigChange } from '../../../src/types/config-change.ts';
 import type { Terms } from '../../../src/types/grant.ts';
-import type { Json } from '../../../src/types/json.ts';
+import type { Json, JsonObject } from '../../../src/types/json.ts';
+import { SINCE_VERSION } from '../../../src/types/rules.ts';
 import type { Answer, Timing } from '../../life/world.ts';
 import { GRANT } from '../modules/access/grants.ts';
 import { SPOOL, spooled } from '../modules/admission/spools.ts';
-import { baselineReport, baseOf } from '../modules/baselines/reports.ts';
+import { baselineReport } from '../modules/baselines/reports.ts';
 import { company, newestProposal } from '../modules/committee/company.ts';
 import { findingAt, findingBy, openAt } from '../modules/findings/findings.ts';
-import { factsHash, factsOf } from '../../../src/modules/findings/finding-facts.ts';
+
 import { CLUSTER, hashOf, notPersisted, persisted, sha256, type TestChain } from '../state-machine/test-chain.ts';
 
 export const NAMESPACE = 'shop';
@@ -61,7 +70,8 @@ export interface Decision extends Answer {
 /** The rows of a review. `objects`: titles that end with `NAMESPACE/NAME`. */
 export interface Rows {
   readonly rollbackObjects: readonly string[];
-  readonly text: string;
+  /** All that they say about who may act. */
+  readonly users: string;
 }
 
 export class Product {
@@ -76,6 +86,10 @@ export class Product {
     this.#chain = company(MEMBERS, { appVersion });
     this.#timing = timing;
     this.#context = { cluster: CLUSTER, keys, sha256, hmacSha256, appVersion, policies: [] };
+  }
+
+  get #hasRights(): boolean {
+    return this.#context.appVersion >= SINCE_VERSION.rights;
   }
 
   get nowMs(): number {
@@ -145,7 +159,17 @@ export class Product {
     if (!isOpen) this.#episodes += 1;
     const found = objects.map((request): FoundObject => {
       const { group, resource, namespace, name, uid, resourceVersion } = this.attest(request).attributes;
-      return { group, resource, namespace, name, uid, resourceVersion, reason: 'other-content' };
+      const content = this.#hasRights ? this.#contentOf(request) : undefined;
+      return {
+        group,
+        resource,
+        namespace,
+        name,
+        uid,
+        resourceVersion,
+        reason: 'other-content',
+        ...(content && { content }),
+      };
     });
     const report = {
       finding: 'unattributed',
@@ -162,6 +186,15 @@ export class Product {
         throughVersion,
       }),
     );
+  }
+
+  #contentOf(request: AdmissionRequest): AttestedContent | undefined {
+    const resource = {
+      ...(request['resource'] as object),
+      ...(request['kind'] as object),
+      namespaced: true,
+    } as ApiResource;
+    return attestStored({ resource, object: request['object'] as JsonObject }, this.#context)?.content;
   }
 
   // --- the plugin
@@ -191,13 +224,18 @@ export class Product {
   }
 
   review(id: number): Rows {
-    const proposal = this.#chain.proposal(id);
-    const { grants } = proposal;
-    // Without grants, the review has only the change.
-    if (grants === undefined) return { rollbackObjects: [], text: 'anybody' };
-    const lines = grantLines({ ...proposal, grants }, this.#bodies.get(id)!);
+    const lines = this.#linesOf(id);
     const back = lines.filter(({ name }) => ['restore', 'remove', 'remove-data'].includes(name));
-    return { rollbackObjects: back.flatMap(({ objects }) => objects), text: lines.map(({ text }) => text).join('\n') };
+    return { rollbackObjects: back.flatMap(({ objects }) => objects), users: lines.map(({ who }) => who).join('\n') };
+  }
+
+  #linesOf(id: number): readonly Pick<GrantLine, 'name' | 'objects' | 'who'>[] {
+    const chain = this.#chain;
+    const proposal = { ...chain.proposal(id), details: this.#bodies.get(id)!, uses: [] };
+    const { grants, details } = proposal;
+    const now = { docs: committedDocuments(chain.app), timeMs: this.nowMs };
+    if (this.#hasRights) return describeRights(proposal, rightsInReview(now, chain.policies(), proposal)).grants;
+    return grants ? grantLines({ ...proposal, grants }, details) : [{ name: 'apply', objects: [], who: 'anybody' }];
   }
 
   approve(id: number): void {
@@ -243,7 +281,7 @@ export class Product {
     this.#configure([{ type: 'member-delete', org: ORG, name, replaces: versionHash(sha256, member!) }]);
   }
 
-  /** `objects`: for each object that an observer adopts, an UPDATE that changes nothing. */
+  /** `objects`: for each object, an UPDATE that changes nothing. */
   govern(deployer: string, exempt: string, objects: readonly AdmissionRequest[]): void {
     const require = { approvals: 1, excludeAuthor: 'none' };
     const { name, spec } = namespacePolicy(NAMESPACE, require, this.#context.appVersion, [deployer]);
@@ -256,7 +294,11 @@ export class Product {
     const proposal = this.#configure([
       { type: 'policy-put', name, spec: { ...spec, exclude, deadlines }, replaces: null },
     ]);
-    const adopted = objects.map((request) => baseOf(this.attest(request)));
+    const adopted = objects.flatMap((request) => {
+      const { group, resource, namespace, name: objectName } = this.attest(request).attributes;
+      const content = this.#contentOf(request);
+      return content === undefined ? [] : [{ group, resource, namespace, name: objectName, ...content }];
+    });
     this.#submit(baselineReport(this.#chain, NODE, adopted, { policy: name, proposal, listed: adopted.length }));
   }
 
@@ -266,9 +308,21 @@ export class Product {
     );
   }
 
-  /** The Kubernetes users to whom `who-can` gives a way that concerns a life. */
-  whoCan(): readonly string[] {
-    return this.#chain.policies().flatMap(({ spec }) => spec.exclude.flatMap(({ users = [] }) => users));
+  /** The users whom `who-can` lists because of the policy and, since it reads them, because of approvals. */
+  whoCan(objects: readonly Pick<FoundObject, 'group' | 'resource' | 'name'>[], release: string): readonly string[] {
+    const chain = this.#chain;
+    const policies = chain.policies();
+    const exempt = policies.flatMap(({ spec }) => spec.exclude.flatMap(({ users = [] }) => users));
+    if (!this.#hasRights) return exempt;
+    const recent = [...this.#bodies].flatMap(([id, details]) => {
+      const proposal = chain.app.proposal(id);
+      return proposal === undefined ? [] : [{ proposal, details, isRecreating: false }];
+    });
+    const rights = heldRights(committedDocuments(chain.app), {
+      ...{ objects, releases: [release], recent, rules: { cluster: { name: CLUSTER }, policies } },
+      ...{ namespace: NAMESPACE, appVersion: this.#context.appVersion, nowMs: this.nowMs },
+    });
+    return [...exempt, ...rights.flatMap(({ subject }) => userOf(subject) ?? [])];
   }
 
   /** `request`: an UPDATE of the object that changes nothing. */

@@ -22,6 +22,13 @@ const USER_INFO: Readonly<Record<Sender, UserInfo>> = {
   operator: account('operators', 'operator'),
 };
 
+/** How a review names them if it cannot know their names. */
+const GROUPS: Partial<Record<User, readonly string[]>> = {
+  alice: ['a deployer of the policy'],
+  argo: ['a controller that applies it'],
+};
+
+const groupOf = (name: Name): string => KINDS[name].apiVersion.split('/').at(-2) ?? '';
 const objectName = (name: Name): string => String(valueAt(manifestOf(name, NAMESPACE, {}), 'metadata', 'name'));
 
 /** The real state machine of one node, beside an imitated API server. Its clock moves only in `pass`. */
@@ -120,14 +127,12 @@ export class StateMachineWorld implements World {
 
   async approve(proposal: number): Promise<Review> {
     this.#reportFindings();
-    const { rollbackObjects, text } = this.#product.review(proposal);
+    const { rollbackObjects, users } = this.#product.review(proposal);
     this.#product.approve(proposal);
     return {
       rollbacks: NAMES.filter((name) => rollbackObjects.some((title) => title.endsWith(`/${objectName(name)}`))),
       names: (user) =>
-        text.includes(USER_INFO[user].username) ||
-        text.includes('anybody') ||
-        (['alice', 'argo'].includes(user) && text.includes('deployer')),
+        [USER_INFO[user].username, 'anybody', ...(GROUPS[user] ?? [])].some((one) => users.includes(one)),
     };
   }
 
@@ -145,9 +150,8 @@ export class StateMachineWorld implements World {
   }
 
   async breakGlass(change: Change): Promise<boolean> {
-    const { apiVersion, resource } = KINDS[change.name];
     // Its only use closes it.
-    if (!this.#product.openBreakGlass('carol', apiVersion.split('/').at(-2) ?? '', resource)) return false;
+    if (!this.#product.openBreakGlass('carol', groupOf(change.name), KINDS[change.name].resource)) return false;
     const { isAdmitted } = await this.send({ ...change, user: 'carol' });
     if (!isAdmitted) throw new Error(`break-glass does not admit a change of ${change.name}`);
     return true;
@@ -170,14 +174,10 @@ export class StateMachineWorld implements World {
   }
 
   async govern(): Promise<void> {
-    const adopted = NAMES.filter((name) => {
-      const object = this.#server.get(name);
-      return object !== null && name !== 'revision' && stateOf(name, object).owner === undefined;
-    });
     this.#product.govern(
       USER_INFO.alice.username,
       USER_INFO.operator.username,
-      adopted.map((name) => this.#server.unchanged(name)),
+      this.#existing().map((name) => this.#server.unchanged(name)),
     );
     this.#attested.clear();
   }
@@ -187,12 +187,21 @@ export class StateMachineWorld implements World {
   }
 
   async whoCan(): Promise<readonly User[]> {
-    const listed = this.#product.whoCan();
+    const objects = this.#existing().map((name) => ({
+      group: groupOf(name),
+      resource: KINDS[name].resource,
+      name: objectName(name),
+    }));
+    const listed = this.#product.whoCan(objects, RELEASE);
     return USERS.filter((user) => user !== 'impostor' && listed.includes(USER_INFO[user].username));
   }
 
   async isAccepted(name: Name): Promise<boolean> {
     return this.#product.isAccepted(this.#server.unchanged(name));
+  }
+
+  #existing(): readonly Name[] {
+    return NAMES.filter((name) => this.#server.get(name) !== null);
   }
 
   #reportFindings(): void {
