@@ -83,7 +83,7 @@ export interface Tracked {
   /** Its last rollback, or the return from one. Observers report these only if they are not stored. */
   turnedMs: number;
   /** Who has sent a request that was not stored, and whether the last one was a bystander's repetition. */
-  readonly unstored: { readonly senders: Set<Sender>; isRepeated: boolean };
+  readonly unstored: { readonly senders: Set<Sender>; isRepeated: boolean; approval?: Approval | undefined };
 }
 
 /** No approval is about the time of a restart, and replicas may always stay as they are. */
@@ -264,6 +264,7 @@ export class History {
     const { unstored } = this.of(name);
     unstored.isRepeated = !mayRollBack && unstored.senders.has(user) && this.now() >= this.of(name).unreportedMs;
     unstored.senders.add(user);
+    unstored.approval = approval;
     this.of(name).unreportedMs = this.now() + this.timing.reportMs;
     if (approval === undefined) return;
     approval.lastUse.latest = this.now();
@@ -303,10 +304,11 @@ export class History {
         });
         continue;
       }
-      this.#accept(name, { state: live, variants: [], source: 'a baseline' });
-      this.#overtake(name, () => 'surely');
-      // Nothing adopts an object that has a controller.
-      if (live === null || live.owner !== undefined) object.accepted = undefined;
+      // Nothing adopts an object that is gone, or has a controller.
+      const isAdopted = live !== null && live.owner === undefined;
+      if (isAdopted) this.#accept(name, { state: live, variants: [], source: 'a baseline' });
+      else object.accepted = accepted && { ...accepted, isUncertain: true };
+      this.#overtake(name, () => (isAdopted ? 'surely' : 'perhaps'));
     }
   }
 

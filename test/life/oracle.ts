@@ -68,6 +68,7 @@ export class Oracle extends History {
       ...steps.map((step) => this.#retry(step, request)),
       ...this.approvals.toReversed().map((one) => this.#helm(one, request)),
       this.#free(request),
+      this.#ofUnstored(request),
     ].flatMap((one) => one ?? []);
     const rank = ({ must, why }: Verdict): number => (must === 'admit' ? 0 : must === 'either' ? 1 : 1 + why.length);
     const none = verdict('no right', undefined, () => undefined, { refuse: { 'nobody approved it': true } });
@@ -86,7 +87,8 @@ export class Oracle extends History {
   }: Step): { readonly must: boolean; readonly why: string } | undefined {
     if (replaces.some(isUnaccepted))
       return { must: false, why: 'it leads to a bypass or an unratified emergency write' };
-    if (from?.owner !== undefined && from.owner !== to?.owner) return { must: false, why: 'it adds an owner' };
+    if (from?.owner !== undefined && to !== null && from.owner !== to.owner)
+      return { must: false, why: 'it adds an owner' };
     if (approval.isOfEarlierPlugin) return undefined;
     const { accepted, unratified } = this.of(name);
     const isKnown =
@@ -262,10 +264,12 @@ export class Oracle extends History {
   }
 
   #applier({ applier, isStopped }: Approval, { user }: Request): Terms {
+    // Flux applies under the name of a ServiceAccount, without its token.
+    const isImpersonated = applier === 'argo' && user === 'impostor';
     return {
+      either: { 'it impersonates the applier': isImpersonated },
       refuse: {
-        'it impersonates the applier': applier === 'argo' && user === 'impostor',
-        'it names another applier': applier !== undefined && user !== applier,
+        'it names another applier': applier !== undefined && user !== applier && !isImpersonated,
         'voters have stopped it': isStopped,
         'the member has left': user === applier && this.left.has(user),
       },
@@ -280,18 +284,18 @@ export class Oracle extends History {
     const applier = this.#applier(approval, request);
     return {
       refuse: { 'it lists no grants': approval.isOfEarlierPlugin, ...applier.refuse, ...period.refuse },
-      either: { ...period.either, 'the policy has changed': approval.isOfFormerPolicy },
+      either: { ...applier.either, ...period.either, 'the policy has changed': approval.isOfFormerPolicy },
     };
   }
 
   // --- roll back, and go forward again
 
   #rollBack(step: Step, request: Request): Verdict | undefined {
-    const { name, kind, from, to, before, approval, replaces } = step;
+    const { name, from, to, before, approval, replaces } = step;
     if (step.state !== 'applied' || name === 'hook') return undefined;
     // What a release has deleted comes back as it was accepted, or as it was reviewed.
     const returned = to === null && before?.state ? before.state : from;
-    const way = this.#way(request, to, from, kind) ?? this.#way(request, to, returned, kind);
+    const way = this.#turn(step, request, to, from) ?? this.#turn(step, request, to, returned);
     if (way === undefined) return undefined;
     const holdsData = OBJECTS[name].kind === 'StatefulSet' || OBJECTS[name].kind === 'PersistentVolumeClaim';
     const isNamed = [POLICY_DEPLOYER, approval.applier ?? approval.user].includes(request.user);
@@ -309,8 +313,8 @@ export class Oracle extends History {
   }
 
   #goForward(step: Step, request: Request): Verdict | undefined {
-    const { approval, from, to, kind } = step;
-    const way = step.state === 'rolled back' ? this.#way(request, from, to, kind) : undefined;
+    const { approval, from, to } = step;
+    const way = step.state === 'rolled back' ? this.#turn(step, request, from, to) : undefined;
     if (way === undefined) return undefined;
     const waiting = approval.steps.filter(({ state }) => state === 'waiting');
     return verdict(
@@ -330,13 +334,26 @@ export class Oracle extends History {
     );
   }
 
+  /** As `#way`, but it may also keep the replicas, or set a number that people have accepted. */
+  #turn(step: Step, request: Request, from: State | null, to: State | null): Way | undefined {
+    const { live, accepted } = this.of(step.name);
+    const way = this.#way(request, from, to, step.kind);
+    if (way !== undefined || request.to === null || to === null || isAlike(from, to)) return way;
+    const known = [live, ...[accepted, step.before].flatMap((one) => (one ? [one.state, ...one.variants] : []))];
+    if (!known.some((state) => state?.replicas === request.to?.replicas)) return undefined;
+    return this.#way({ ...request, to: withFields(request.to, to, ['replicas']) }, from, to);
+  }
+
   /** What both directions have in common. */
   #turning(step: Step, request: Request, way: Way): readonly Terms[] {
     const { approval, name, kind, overtaken } = step;
     const { live, incarnation } = this.of(name);
     const mayRollBack = this.mayRollBack(approval, request);
     const isReplaced = approval.helm !== undefined && this.release !== approval;
-    const scales = request.to !== null && live !== null && request.to.replicas !== live.replicas;
+    const [from, to] = step.state === 'applied' ? [step.to, step.from] : [step.from, step.to];
+    const isScaled = this.stepsOn(name).some((other) => other.kind === 'scale' && other.state !== 'waiting');
+    const keepsReplicas = live !== null && from?.replicas === to?.replicas && request.to?.replicas === live.replicas;
+    const isReviewedNumber = request.to?.replicas === to?.replicas && live?.replicas === from?.replicas && !isScaled;
     const terms: Terms = {
       refuse: {
         'the user may not roll back': !mayRollBack,
@@ -353,11 +370,7 @@ export class Oracle extends History {
           live !== null && (step.state === 'applied' ? step.to : step.from) === null,
         'a later Helm release has begun': isReplaced,
         'the policy has changed': approval.isOfFormerPolicy,
-        'replicas have changed since the review':
-          scales &&
-          (this.stepsOn(name).some((other) => other.kind === 'scale' && other.state !== 'waiting') ||
-            ![step.from?.replicas, step.to?.replicas].includes(live.replicas) ||
-            step.from?.replicas === step.to?.replicas),
+        'the replicas are not as reviewed': request.to !== null && !keepsReplicas && !isReviewedNumber,
         'it is the rollback of a restart': kind === 'restart',
         'it repeats an orphaning deletion': request.to === null && step.via === 'orphan',
       },
@@ -413,6 +426,23 @@ export class Oracle extends History {
     });
   }
 
+  /** Until observers have reported, the gate must act as if the last request was stored. It gives no more than that would. */
+  #ofUnstored(request: Request): Verdict | undefined {
+    const { name, user } = request;
+    const { unreportedMs, unstored, accepted } = this.of(name);
+    const { approval } = unstored;
+    if (approval === undefined || this.now() >= unreportedMs) return undefined;
+    if (!this.mayRollBack(approval, request) && !(user === 'argo' && unstored.senders.has(user))) return undefined;
+    const states = approval.steps.flatMap((step) => (step.name === name ? [step.from, step.to] : []));
+    const isReviewed = states.some(
+      (one) =>
+        this.#isAt(request, one) || this.#isAt(request, one && withFields(one, accepted?.state ?? {}, ['replicas'])),
+    );
+    return isReviewed
+      ? verdict('retry', approval, () => this.written(request, 'cluster'), this.#later(request))
+      : undefined;
+  }
+
   // --- conditions that several rights have
 
   /** For every write but the first apply. */
@@ -422,7 +452,7 @@ export class Oracle extends History {
     const undone = this.#undoes(request);
     return {
       refuse: {
-        'it adds an owner': to?.owner !== undefined && to.owner !== live?.owner,
+        'it adds an owner': live !== null && to?.owner !== undefined && to.owner !== live.owner,
         'it runs a Job': live === null && OBJECTS[name].kind === 'Job',
         'it undoes an emergency write': undone.writers.includes('emergency'),
         'it undoes a write that no record explains': undone.writers.includes('bypass'),
@@ -431,7 +461,8 @@ export class Oracle extends History {
       },
       either: {
         'the object has an unratified write': unratified !== undefined,
-        'it removes an owner': to !== null && to.owner !== live?.owner,
+        // Neither can cost an object that exists.
+        'it removes an owner, or creates an object that has one': to !== null && to.owner !== live?.owner,
         'a request for the object goes through scale': request.via === 'scale',
         ...this.#unreported(request),
       },
