@@ -167,7 +167,7 @@ export class History {
     if (accepted && writer !== 'emergency')
       for (const field of writers.keys()) if (to?.[field] === accepted.state?.[field]) writers.delete(field);
     if (writer === 'emergency' || writer === 'bypass') object.unratified = { state: to, writer };
-    if (writer === 'emergency') this.#overtake(name, () => 'surely');
+    if (writer === 'emergency') this.#overtake(name, ({ kind }) => (kind === 'change' ? 'surely' : 'perhaps'));
   }
 
   /** Returns the fields that have changed. */
@@ -179,6 +179,7 @@ export class History {
     if (object.live === null) object.incarnation += 1;
     if (to !== null && !object.states.some((one) => isSame(one, to))) object.states.push(to);
     object.live = to;
+    object.unstored.isRepeated = false;
     return to === null ? [] : fields;
   }
 
@@ -274,8 +275,10 @@ export class History {
   ratified(): void {
     for (const [name, { unratified, live }] of this.#objects) {
       if (unratified === undefined) continue;
-      const { state, isShown } = unratified;
-      const isUncertain = isShown === true || !isAlike(live, state);
+      const { state, isShown, writer } = unratified;
+      // Observers attest no object that has a controller.
+      const isUnattested = writer === 'bypass' && state?.owner !== undefined;
+      const isUncertain = isShown === true || isUnattested || !isAlike(live, state);
       const replicas = this.#withReplicas(name, state);
       this.#accept(name, {
         ...replicas,

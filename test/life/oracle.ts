@@ -3,7 +3,16 @@
  * the product, so that the two can disagree.
  */
 import { changedFields, OBJECTS, withFields, type Name, type Sender, type State } from './company.ts';
-import { essentialFields, History, isAlike, type Approval, type Span, type Step, type Writer } from './history.ts';
+import {
+  essentialFields,
+  History,
+  isAlike,
+  type Accepted,
+  type Approval,
+  type Span,
+  type Step,
+  type Writer,
+} from './history.ts';
 import type { Request } from './world.ts';
 
 export type Right =
@@ -146,12 +155,14 @@ export class Oracle extends History {
         refuse: {
           'another state is accepted': step.overtaken === 'surely' && !isAlike(live, from),
           'it deletes another object than the reviewed one': to === null && !isSameObject,
-          'the policy has changed': approval.isOfFormerPolicy,
+          'the policy has changed': approval.isOfFormerPolicy && !this.#unreportedSteps(name).includes(step),
           ...this.#restart(request, kind === 'restart'),
         },
         either: {
           'the object has changed since the review':
             step.overtaken !== undefined || !isSameObject || since.some((writer) => writer !== 'operator'),
+          'it removes the time of a restart': kind === 'restart' && request.to?.restartedAt === undefined,
+          'the policy has changed': approval.isOfFormerPolicy,
           "the restart undoes a controller's write": kind === 'restart' && way === 'result',
           'a controller has changed what is deleted': to === null && since.length > 0,
           "it replaces an exempt controller's Secret data": since.length > 0 && this.#undoes(request).secretData,
@@ -159,7 +170,8 @@ export class Oracle extends History {
             live?.replicas !== from?.replicas && request.to?.replicas !== live?.replicas,
           'scale and UPDATE are different requests': (step.via === 'scale') !== (request.via === 'scale'),
           // A bystander who repeats such a request gains no more time.
-          'observers have not reported yet': this.now() < unreportedMs && !(unstored.isRepeated && mayRollBack),
+          'observers have not reported yet':
+            this.now() < unreportedMs && !(unstored.isRepeated && unstored.approval === approval && mayRollBack),
           'its sender has blocked it before': unstored.senders.has(request.user),
         },
       },
@@ -169,8 +181,7 @@ export class Oracle extends History {
   #retry(step: Step, request: Request): Verdict | undefined {
     const { approval, name, kind, from, to } = step;
     if (step.state !== 'applied' || kind !== 'change' || to === null || name === 'hook') return undefined;
-    const way = this.#way(request, from, to);
-    if (way === undefined) return undefined;
+    if (this.#turn(step, request, from, to) === undefined) return undefined;
     const { live, accepted } = this.of(name);
     return verdict(
       'retry',
@@ -182,8 +193,10 @@ export class Oracle extends History {
         refuse: { 'another state is accepted': step.overtaken === 'surely' },
         either: {
           'the object has changed since the review': step.overtaken !== undefined,
-          'other replicas are approved':
-            request.to?.replicas !== live?.replicas && request.to?.replicas !== accepted?.state?.replicas,
+          'the replicas are not as reviewed':
+            request.to?.replicas !== to.replicas
+              ? request.to?.replicas !== live?.replicas || from?.replicas !== to.replicas
+              : to.replicas !== live?.replicas && to.replicas !== accepted?.state?.replicas,
         },
       },
     );
@@ -338,8 +351,15 @@ export class Oracle extends History {
   #turn(step: Step, request: Request, from: State | null, to: State | null): Way | undefined {
     const { live, accepted } = this.of(step.name);
     const way = this.#way(request, from, to, step.kind);
-    if (way !== undefined || request.to === null || to === null || isAlike(from, to)) return way;
-    const known = [live, ...[accepted, step.before].flatMap((one) => (one ? [one.state, ...one.variants] : []))];
+    if (way !== undefined || request.to === null || to === null) return way;
+    const statesOf = (one: Accepted | undefined) => (one ? [one.state, ...one.variants] : []);
+    const isBack = step.state === 'applied' && to === step.from;
+    const known = [
+      ...(isBack ? statesOf(step.before) : []),
+      ...(isAlike(from, to)
+        ? []
+        : [live, ...statesOf(accepted), ...this.#unreportedSteps(step.name).map(({ to: sent }) => sent)]),
+    ];
     if (!known.some((state) => state?.replicas === request.to?.replicas)) return undefined;
     return this.#way({ ...request, to: withFields(request.to, to, ['replicas']) }, from, to);
   }
@@ -349,6 +369,9 @@ export class Oracle extends History {
     const { approval, name, kind, overtaken } = step;
     const { live, incarnation } = this.of(name);
     const mayRollBack = this.mayRollBack(approval, request);
+    // Until observers have reported, the gate takes it for the retry of a return that a deployer has sent.
+    const mayRetry =
+      step.state === 'rolled back' && this.#unreportedSteps(name).includes(step) && approval.applier === undefined;
     const isReplaced = approval.helm !== undefined && this.release !== approval;
     const [from, to] = step.state === 'applied' ? [step.to, step.from] : [step.from, step.to];
     const isScaled = this.stepsOn(name).some((other) => other.kind === 'scale' && other.state !== 'waiting');
@@ -356,7 +379,7 @@ export class Oracle extends History {
     const isReviewedNumber = request.to?.replicas === to?.replicas && live?.replicas === from?.replicas && !isScaled;
     const terms: Terms = {
       refuse: {
-        'the user may not roll back': !mayRollBack,
+        'the user may not roll back': !mayRollBack && !mayRetry,
         'the member has left': this.left.has(request.user),
         'the review promises no rollback': !approval.review.rollbacks.includes(name),
         'another state is accepted': overtaken === 'surely' && (way !== 'difference' || request.to === null),
@@ -429,18 +452,23 @@ export class Oracle extends History {
   /** Until observers have reported, the gate must act as if the last request was stored. It gives no more than that would. */
   #ofUnstored(request: Request): Verdict | undefined {
     const { name, user } = request;
-    const { unreportedMs, unstored, accepted } = this.of(name);
-    const { approval } = unstored;
-    if (approval === undefined || this.now() >= unreportedMs) return undefined;
+    const { live, unstored, accepted } = this.of(name);
+    const steps = this.#unreportedSteps(name);
+    const approval = steps[0]?.approval;
+    if (approval === undefined) return undefined;
     if (!this.mayRollBack(approval, request) && !(user === 'argo' && unstored.senders.has(user))) return undefined;
-    const states = approval.steps.flatMap((step) => (step.name === name ? [step.from, step.to] : []));
-    const isReviewed = states.some(
-      (one) =>
-        this.#isAt(request, one) || this.#isAt(request, one && withFields(one, accepted?.state ?? {}, ['replicas'])),
-    );
+    const states = steps.flatMap(({ from, to }) => [from, to]);
+    if (accepted) states.push(accepted.state);
+    const hasReplicas = [live, ...states].some((one) => one?.replicas === request.to?.replicas);
+    const isReviewed = hasReplicas && states.some((one) => isAlike(one, request.to));
     return isReviewed
       ? verdict('retry', approval, () => this.written(request, 'cluster'), this.#later(request))
       : undefined;
+  }
+
+  #unreportedSteps(name: Name): readonly Step[] {
+    const { unreportedMs, unstored } = this.of(name);
+    return this.now() < unreportedMs ? this.stepsOn(name).filter(({ approval }) => approval === unstored.approval) : [];
   }
 
   // --- conditions that several rights have
@@ -515,7 +543,7 @@ export class Oracle extends History {
       const isThere =
         kind === 'scale'
           ? request.to?.replicas === to?.replicas
-          : (request.to?.restartedAt === undefined) === (to?.restartedAt === undefined);
+          : request.to?.restartedAt === undefined || to?.restartedAt !== undefined;
       if (isThere && live !== null && changedFields(live, request.to).join() === field) return 'difference';
       return kind === 'restart' && isThere && request.to?.restartedAt !== live?.restartedAt && this.#isAt(request, to)
         ? 'result'
