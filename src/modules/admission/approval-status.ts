@@ -167,9 +167,12 @@ function isAsReviewed(
   const isUsed = useOf(request.docs, held.proposal.id, held.index) !== undefined;
   const isValid = held.proposal.id === valid?.proposal;
   // Its own reservation does not outdate a change, or the refusal of a bystander would take it from the proposal.
-  const { granted } = state.results;
-  const isOwnUse =
-    granted?.proposal === held.proposal.id && granted.change === held.index && state.results.by === held.proposal.id;
+  const { granted, approved } = state.results;
+  const isLastUse =
+    granted === undefined
+      ? request.appVersion >= SINCE_VERSION.rights && approved[0]?.object === objectOf(form)
+      : granted.proposal === held.proposal.id && granted.change === held.index;
+  const isOwnUse = isLastUse && state.results.by === held.proposal.id;
   if (!isValid && !isOwnUse && isOutdated(state.results, held.proposal, { leaf: held.leaf, isUsed })) return false;
   if (isValid && objectOf(form) === valid.object) return true;
   const { change, appVersion } = request;

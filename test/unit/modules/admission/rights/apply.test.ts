@@ -52,3 +52,12 @@ test('P1 a proposal without a list of grants, as an earlier plugin sends it, has
   expect([web.admits(V2), migration.admits(HOOK)]).toEqual([true, true]);
   expect([web.admits(V1), migration.admits(null), migration.put(null).admits(HOOK)]).toEqual([false, false, false]);
 });
+
+test('P1 the API server may repeat the admission of a first use whose proposal has no list of grants', () => {
+  const shop = running();
+  const { chain, web } = shop;
+  chain.propose('alpha', [web.change(V1, V2)], { listsGrants: false });
+  web.approve(chain.app.liveProposals().at(-1)?.id);
+  expect(shop.ask(web, V2, { isStored: false })).toBe('apply');
+  expect(shop.ask(web, V2)).toBe('apply');
+});
