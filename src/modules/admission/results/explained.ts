@@ -2,6 +2,7 @@ import { contentPaths } from '../../../change/index.ts';
 import type { ReadDocuments } from '../../../execution/documents.ts';
 import type { Execution } from '../../../execution/execution.ts';
 import { newestVersionFirst } from '../../../execution/resource-version.ts';
+import { TOKEN_SECRET } from '../../../governance/rights.ts';
 import type { Hash, LeafIndex } from '../../../types/brand.ts';
 import type { AttestedChange, ChangeAttributes } from '../../../types/change.ts';
 import { SINCE_VERSION } from '../../../types/rules.ts';
@@ -92,9 +93,11 @@ export function noteRecorded(x: Execution, { attributes, undecided }: RecordedCh
   const { newest } = witnessed;
   const isStale = newest.uid === uid && newestVersionFirst(newest.resourceVersion, resourceVersion) < 0;
   const writes = operation === 'UPDATE' || (operation === 'CREATE' && subresource === '');
+  // A record has no type of its Secret. Filling a token changes no content, and must not explain whatever comes next.
+  const changed = contentPaths({ ...attributes, secretType: TOKEN_SECRET });
   note(x, witnessed, attributes, leaf, {
     replicas: scaleTo ?? (paths.includes('/spec/replicas') ? null : undefined),
-    isControlled: writes && !isStale && contentPaths(attributes).length > 0,
+    isControlled: writes && !isStale && changed.length > 0,
   });
 }
 
