@@ -1,4 +1,5 @@
 import type { Sha256 } from '../../../ports/crypto.ts';
+import type { Hash } from '../../../types/brand.ts';
 import type { AttestedChange, ObjectPlace, Replicas } from '../../../types/change.ts';
 import type { Proposal, Review } from '../../proposals/types.ts';
 import type { ReadDocuments } from '../../../execution/documents.ts';
@@ -20,13 +21,21 @@ export interface ObjectState {
   readonly witnessed: Witnessed;
   /** Whether a change was proposed with a review, even if the object has no room for it any more. */
   readonly hadReview: (held: Held) => boolean;
+  /** The results if no recent first use that replaces this old object was stored. */
+  readonly withoutUsesOf: (old: Hash) => ValidResults;
 }
 
 export function objectStateOf(docs: ReadDocuments, sha256: Sha256, object: ObjectPlace): ObjectState {
+  const history = historyOf(docs, sha256, object);
   return {
-    results: validResultsOf(historyOf(docs, sha256, object)),
+    results: validResultsOf(history),
     witnessed: witnessedOf(docs, sha256, object),
     hadReview: ({ proposal, index }) => reviewedChanges(docs, proposal.id).some(({ change }) => change === index),
+    withoutUsesOf: (old) =>
+      validResultsOf({
+        ...history,
+        recent: history.recent.filter((one) => one.did !== 'accept' || one.first.from !== old),
+      }),
   };
 }
 

@@ -34,8 +34,13 @@ export function wayBackOf(
   if (changesOwners(attributes)) return 'owners';
   if (!hasBaseline(attributes, matched) && !(isAccepted && accepted.adopted === undefined)) return 'unguarded';
   if (isAccepted) return 'accepted';
-  if (results.unratified?.content !== undefined) return 'unratified';
-  if ((witnessed.found?.leaf ?? -1) > (results.accepted?.leaf ?? -1)) return 'bypass';
+  // A bystander's first use that is never stored must not hide who wrote the old object.
+  for (const known of [results, state.withoutUsesOf(old)]) {
+    const before = storedResult(known);
+    if (before !== undefined && isFormOf(before, old)) continue;
+    if (known.unratified?.content !== undefined) return 'unratified';
+    if ((witnessed.found?.leaf ?? -1) > (known.accepted?.leaf ?? -1)) return 'bypass';
+  }
   return isExplained(now, state, old) ? 'recorded' : 'unexplained';
 }
 
