@@ -43,6 +43,8 @@ export interface Step extends Change {
   readonly kind: 'change' | 'restart' | 'scale';
   readonly from: State | null;
   readonly incarnation: number;
+  /** At its review, the gate took a request for stored that was not. */
+  readonly followsUnreported: boolean;
   /** Who had written the values that it replaces, if nobody had accepted them. */
   replaces: readonly Writer[];
   state: 'waiting' | 'applied' | 'rolled back';
@@ -76,7 +78,9 @@ export interface Tracked {
   /** Who wrote each value that nobody has accepted. */
   writers: Map<Field, Writer>;
   /** The last emergency write or bypass, until people accept a state. */
-  unratified?: { readonly state: State | null; readonly writer: Writer; readonly isShown?: true } | undefined;
+  unratified?:
+    | { readonly state: State | null; readonly writer: Writer; readonly isShown?: true; readonly isMixed: boolean }
+    | undefined;
   readonly controllers: Set<Sender>;
   /** Until then, the gate cannot know whether the last request was stored. */
   unreportedMs: number;
@@ -136,7 +140,7 @@ export class History {
       runs: { hook: 0, test: 0 },
     };
     for (const change of changes) {
-      const { live, incarnation, writers } = this.of(change.name);
+      const { live, incarnation, writers, unreportedMs } = this.of(change.name);
       const from = approval.steps.some(({ name }) => name === change.name) ? null : live;
       const fields = changedFields(from, change.to);
       const kind = change.via === 'scale' ? 'scale' : fields.join() === 'restartedAt' ? 'restart' : 'change';
@@ -147,6 +151,7 @@ export class History {
         kind,
         from,
         incarnation,
+        followsUnreported: this.now() < unreportedMs,
         replaces,
         state: 'waiting',
         rollbacks: 0,
@@ -166,7 +171,10 @@ export class History {
     const { accepted, writers } = object;
     if (accepted && writer !== 'emergency')
       for (const field of writers.keys()) if (to?.[field] === accepted.state?.[field]) writers.delete(field);
-    if (writer === 'emergency' || writer === 'bypass') object.unratified = { state: to, writer };
+    // Whoever ratifies it reads the emergency write, and not the bypass below it.
+    const isMixed =
+      writer === 'emergency' && (object.unratified?.writer === 'bypass' || object.unratified?.isMixed === true);
+    if (writer === 'emergency' || writer === 'bypass') object.unratified = { state: to, writer, isMixed };
     if (writer === 'emergency') this.#overtake(name, ({ kind }) => (kind === 'change' ? 'surely' : 'perhaps'));
   }
 
@@ -275,10 +283,10 @@ export class History {
   ratified(): void {
     for (const [name, { unratified, live }] of this.#objects) {
       if (unratified === undefined) continue;
-      const { state, isShown, writer } = unratified;
+      const { state, isShown, isMixed, writer } = unratified;
       // Observers attest no object that has a controller.
       const isUnattested = writer === 'bypass' && state?.owner !== undefined;
-      const isUncertain = isShown === true || isUnattested || !isAlike(live, state);
+      const isUncertain = isShown === true || isMixed || isUnattested || !isAlike(live, state);
       const replicas = this.#withReplicas(name, state);
       this.#accept(name, {
         ...replicas,
@@ -322,6 +330,8 @@ export class History {
     this.#accept(name, { state, variants: [...variants, this.of(name).live], approval, source: 'an approval' }, step);
     this.#overtake(name, (other) => {
       if (other.approval === approval) return undefined;
+      if (other.state === 'waiting' && isAlike(from, to))
+        return other.from?.replicas === other.to?.replicas ? undefined : 'perhaps';
       return other.state === 'waiting' && (other.kind !== 'change' || name === 'hook') ? 'perhaps' : 'surely';
     });
   }

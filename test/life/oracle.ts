@@ -138,13 +138,16 @@ export class Oracle extends History {
 
   #apply(step: Step, request: Request): Verdict | undefined {
     const { approval, name, kind, from, to } = step;
-    const { live, incarnation, writers, unstored, unreportedMs } = this.of(name);
+    const { live, incarnation, writers, unratified, unstored, unreportedMs } = this.of(name);
     const way = step.state === 'waiting' ? this.#way(request, from, to, kind) : undefined;
     if (way === undefined || (step.via === 'orphan') !== (request.via === 'orphan')) return undefined;
     const since = essentialFields(from, live).map((field) => writers.get(field));
     const isSameObject = from === null ? live === null : live !== null && incarnation === step.incarnation;
     const mayRollBack = this.mayRollBack(approval, request);
     const take = (): void => this.applied(step, request, mayRollBack);
+    // Without a list of grants, the gate cannot tell a bystander from the author.
+    const mayTakeOver =
+      unstored.isRepeated && unstored.approval === approval && mayRollBack && !approval.isOfEarlierPlugin;
     return verdict(
       'apply',
       approval,
@@ -153,14 +156,16 @@ export class Oracle extends History {
       this.#until(approval, approval.windowEndMs),
       {
         refuse: {
-          'another state is accepted': step.overtaken === 'surely' && !isAlike(live, from),
+          'another state is accepted': step.overtaken === 'surely' && !isAlike(live, from) && !step.followsUnreported,
           'it deletes another object than the reviewed one': to === null && !isSameObject,
           'the policy has changed': approval.isOfFormerPolicy && !this.#unreportedSteps(name).includes(step),
           ...this.#restart(request, kind === 'restart'),
         },
         either: {
           'the object has changed since the review':
-            step.overtaken !== undefined || !isSameObject || since.some((writer) => writer !== 'operator'),
+            step.overtaken !== undefined ||
+            !isSameObject ||
+            since.some((writer) => writer !== 'operator' || unratified !== undefined),
           'it removes the time of a restart': kind === 'restart' && request.to?.restartedAt === undefined,
           'the policy has changed': approval.isOfFormerPolicy,
           "the restart undoes a controller's write": kind === 'restart' && way === 'result',
@@ -170,8 +175,7 @@ export class Oracle extends History {
             live?.replicas !== from?.replicas && request.to?.replicas !== live?.replicas,
           'scale and UPDATE are different requests': (step.via === 'scale') !== (request.via === 'scale'),
           // A bystander who repeats such a request gains no more time.
-          'observers have not reported yet':
-            this.now() < unreportedMs && !(unstored.isRepeated && unstored.approval === approval && mayRollBack),
+          'observers have not reported yet': this.now() < unreportedMs && !mayTakeOver,
           'its sender has blocked it before': unstored.senders.has(request.user),
         },
       },
@@ -182,7 +186,7 @@ export class Oracle extends History {
     const { approval, name, kind, from, to } = step;
     if (step.state !== 'applied' || kind !== 'change' || to === null || name === 'hook') return undefined;
     if (this.#turn(step, request, from, to) === undefined) return undefined;
-    const { live, accepted } = this.of(name);
+    const { live, accepted, incarnation } = this.of(name);
     return verdict(
       'retry',
       approval,
@@ -193,6 +197,7 @@ export class Oracle extends History {
         refuse: { 'another state is accepted': step.overtaken === 'surely' },
         either: {
           'the object has changed since the review': step.overtaken !== undefined,
+          'somebody has created the object again': incarnation !== step.incarnation + Number(from === null),
           'the replicas are not as reviewed':
             request.to?.replicas !== to.replicas
               ? request.to?.replicas !== live?.replicas || from?.replicas !== to.replicas

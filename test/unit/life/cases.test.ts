@@ -1,0 +1,45 @@
+import { expect, test } from 'vitest';
+import { APP_VERSION_NEWEST } from '../../../src/ledger/app-version.ts';
+import type { Act, Edit, Life } from '../../life/acts.ts';
+import { live } from '../../life/life.ts';
+import { StateMachineWorld } from './state-machine-world.ts';
+
+const applied = { by: 'author' } as const;
+const release = (edits: readonly Edit[], more: Partial<Extract<Act, { act: 'release' }>> = {}): Act => ({
+  ...{ act: 'release', author: 'bob', edits, applied },
+  ...more,
+});
+const content = (name: Edit['name'], value = 2): Edit => ({ name, what: 'content', value });
+
+/** Shrunk lives that a short random run would miss. */
+const CASES: Readonly<Record<string, Life>> = {
+  'going forward after a rollback runs no Job again': {
+    founded: ['settings'],
+    acts: [release([content('migrate'), content('settings')], { rolledBack: applied })],
+  },
+  'replicas that were never stored are not approved': {
+    founded: ['web'],
+    acts: [
+      release([{ name: 'web', what: 'replicas', value: 2 }], { applied: { by: 'mallory', unstored: 'once' } }),
+      release([content('web')]),
+      { act: 'wait', for: 'all deadlines' },
+    ],
+  },
+  'a first use that is never stored opens no way back to an unratified hotfix': {
+    founded: ['settings'],
+    acts: [
+      { act: 'break-glass', name: 'settings', what: 'content', isRatified: false },
+      release([{ name: 'settings', what: 'label', value: 1 }], { applied: { by: 'mallory', unstored: 'once' } }),
+      release([content('settings')]),
+    ],
+  },
+  'the filling of a token Secret explains no later bypass': {
+    founded: [],
+    acts: [release([content('token')]), { act: 'outage', name: 'token', what: 'label', isRatified: false }],
+  },
+};
+
+test.each(Object.entries(CASES))('P1 %s', async (_title, life) => {
+  const { violations, journal } = await live(new StateMachineWorld(APP_VERSION_NEWEST), life);
+  expect(violations, journal.join('\n')).toEqual([]);
+});
