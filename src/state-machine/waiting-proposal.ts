@@ -12,8 +12,10 @@ export function waitingProposal(docs: ReadDocuments, sha256: Sha256, request: Ch
   const object = objectHash(sha256, request);
   const bound = docs.get(userBindingKey(sha256, request.cluster, request.user));
   return liveProposalIds(docs).find((id) => {
-    const { requester, votes, overtaken = [] } = readProposal(docs, id) as Proposal;
-    const isOwn = [request.user, bound && `${bound.org}/${bound.member}`].includes(requester.user);
+    const { requester, grants, votes, overtaken = [] } = readProposal(docs, id) as Proposal;
+    const isOwn =
+      grants?.deployer === request.user ||
+      [request.user, bound && `${bound.org}/${bound.member}`].includes(requester.user);
     // Any editor opens a proposal by being refused.
     const isBacked = requester.org !== null || votes.some(({ choice }) => choice === 'approve');
     const isUnused = (change: number): boolean => !overtaken.includes(change) && useOf(docs, id, change) === undefined;

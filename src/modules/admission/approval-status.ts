@@ -35,7 +35,8 @@ import { earlierStandingOf, holdsEarlier, mayRestoreEarlier } from './legacy/sta
 import { storedResult } from './results/accepted-state.ts';
 import { isRescaled } from './results/reviewed-base.ts';
 import { changesOwners, holdsFor } from './results/valid-result.ts';
-import { attemptsOf, isBystander, takesOver } from './takeover.ts';
+import { attemptsOf, isTooLate, takesOver } from './takeover.ts';
+import { beforeUnconfirmedUse } from './results/explained.ts';
 
 /**
  * The state of a change under the policies that match it. Read-only, so that a dry run and an admission get the same
@@ -111,7 +112,10 @@ function laterUses(request: Request, state: ObjectState): LaterUses {
     const followUp = (): Standing | undefined => followUpGrant(request, braked.results, holdsEarlier);
     return { state: braked, standing: earlierStandingOf(request, braked), followUp };
   }
-  return { state, standing: standingOf(request, state), followUp: () => followUpGrant(request, state.results, holds) };
+  const before = beforeUnconfirmedUse(request.docs, state, request.change);
+  const back = before && standingOf(request, before);
+  const standing = standingOf(request, state) ?? (back?.switches ? back : undefined);
+  return { state, standing, followUp: () => followUpGrant(request, state.results, holds) };
 }
 
 function secondStep({ docs, sha256, matched, change, binding, timeMs }: Request): ApprovalStatus | undefined {
@@ -264,11 +268,10 @@ function proposalStatus(request: Request, { proposal, index }: HeldDigest): Appr
     hasLeft(docs, sha256, proposal.cluster, { user: applier, member: proposal.deployerMember })
   )
     return pending('GOVERNANCE_OTHER_APPLIER');
-  if (proposal.forDeployers?.includes(index) && isBystander(request, proposal))
-    return pending('GOVERNANCE_OTHER_APPLIER');
+  if (isTooLate(request, proposal, index)) return pending('GOVERNANCE_OTHER_APPLIER');
   // Otherwise somebody who repeats a request that never succeeds would keep its approval forever.
   const isInTime = timeMs <= (proposal.deadlineExecutionMs ?? 0) && proposal.stop === undefined;
-  const isFree = use === undefined || servesAgain(use, attributes, timeMs) || takesOver(request, proposal, use);
+  const isFree = use === undefined || servesAgain(use, attributes, timeMs) || takesOver(request, proposal, index, use);
   if (isInTime && isFree)
     return { kind: 'usable', binding, proposal, index, reuse: use !== undefined, as: { commitment } };
   return pending('GOVERNANCE_APPROVAL_IN_USE');

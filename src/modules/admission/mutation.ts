@@ -125,7 +125,7 @@ function decide(x: Execution, tx: DecodedTransaction, attestation: ChangeAttesta
       const { proposal, binding, grant } = status;
       endReuseOfOthers(x, attributes, undefined);
       recordResult(x, attestation, leaf, status);
-      if (grant !== undefined) useGrant(x, grant, attributes);
+      if (grant !== undefined) useGrant(x, grant, attestation, matched);
       const how = { binding, ...(grant && { grant }) };
       if (status.isAdopted) return txResult('ADMITTED', 'GOVERNANCE_BASELINE', how);
       return txResult('ADMITTED', admitted, { proposal, ...how });

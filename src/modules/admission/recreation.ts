@@ -67,7 +67,7 @@ export function secondStepOf(
   const isFree =
     use === undefined
       ? keepsSecondSteps(proposal)
-      : takesOver({ docs, sha256, change, matched }, proposal, use) &&
+      : takesOver({ docs, sha256, change, matched }, proposal, index, use) &&
         (proposal.unused === 'READY' || keepsSecondSteps(proposal));
   if (index < 0 || !isFree) return undefined;
   if (proposal.grants !== undefined && !mayRecreate(proposal.grants, index, attributes)) return undefined;

@@ -8,7 +8,7 @@ import { addDue, removeDue } from '../../execution/due.ts';
 import type { Execution } from '../../execution/execution.ts';
 import { noteStoredHelmRelease } from './grants/helm.ts';
 import { decisionKey, reservationKey, type DecisionDocument, type Held } from './state-keys.ts';
-import { bystanderTrace, isBystander, provesCreation } from './takeover.ts';
+import { bystanderTrace, isBystander, provesCreation, withMissed } from './takeover.ts';
 import { dropUse, leaseId, proposalById, putUse, saveProposal, useOf } from '../proposals/proposals.ts';
 import { noteOutcome } from './grants/rollout.ts';
 
@@ -34,7 +34,7 @@ export function reserve(
 ): void {
   const { attributes } = change;
   const request = { docs: x.docs, sha256: x.chain.sha256, change, matched };
-  const isByBystander = x.appVersion >= SINCE_VERSION.rights && isBystander(request, proposal);
+  const isByBystander = x.appVersion >= SINCE_VERSION.rights && isBystander(request, proposal, index);
   const key = reservationKey(x.chain.sha256, attributes);
   const base = {
     decision: leaf,
@@ -84,9 +84,7 @@ export function endReservation(
   if (to !== 'free') noteStoredHelmRelease(x, proposal);
   const ended =
     to === 'free' ? dropUse(x, proposal, index) : putUse(x, proposal, index, { ...use, state: to, leaseMs: null });
-  const isMissed = to === 'free' && use.bystander?.generatedName === true;
-  const forDeployers = [...(proposal.forDeployers ?? []), index];
-  return saveOutcome(x, proposal, { ...ended, ...(isMissed && { forDeployers }) });
+  return saveOutcome(x, proposal, to === 'free' ? withMissed(ended, index, use) : ended);
 }
 
 function saveOutcome(x: Execution, before: Proposal, after: Proposal): Proposal {

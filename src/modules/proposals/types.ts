@@ -215,7 +215,7 @@ export interface ChangeUse extends Attempt {
   /** False once another change of the object was admitted: the reservation then allows no further review. */
   readonly reusable: boolean;
   /** The last request, while only bystanders have sent one: see `takeover.ts`. From app version 10 on. */
-  readonly bystander?: Pick<ChangeAttributes, 'resourceVersion' | 'subresource' | 'generatedName'>;
+  readonly bystander?: Pick<ChangeAttributes, 'user' | 'resourceVersion' | 'subresource' | 'generatedName'>;
   /** The bystander's request, after a deployer has taken over. It may have been stored too. */
   readonly displaced?: Attempt;
 }
@@ -262,11 +262,8 @@ export interface Proposal {
   readonly rejectedUntilMs?: number;
   /** Indexes of the changes that a stored change of their object has overtaken, ascending. */
   readonly overtaken?: readonly number[];
-  /**
-   * Indexes of the changes with a generated name that a bystander has sent in vain. No deployer can take over such a
-   * request, so only named deployers get another attempt. From app version 10 on.
-   */
-  readonly forDeployers?: readonly number[];
+  /** The bystanders who have sent one of its changes in vain; see `takeover.ts`. From app version 10 on. */
+  readonly missed?: readonly { readonly change: number; readonly user: string }[];
   /** Hash of the body that lists the changes (details.ts); empty for a configuration. */
   readonly details: Hash | '';
   /** The first change in words. */

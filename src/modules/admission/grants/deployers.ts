@@ -65,7 +65,13 @@ export function controllerOf(docs: ReadDocuments, sha256: Sha256, request: Chang
 
 /** The applier of a proposal or else its user, or a deployer of the policies. */
 export const isNamedDeployer = (request: Asked, { deployer, deployerMember, helm }: Deploying): boolean =>
-  isHolder(request, { user: deployer, member: deployerMember }) || isPolicyDeployer(request, helm?.namespace);
+  isHolder(request, { user: deployer, member: deployerMember }) || deploysForPolicy(request, helm?.namespace);
+
+/** A policy may still name the user of a member who has left. */
+export function deploysForPolicy(request: Asked, release?: string): boolean {
+  const { cluster, user } = request.change.attributes;
+  return isPolicyDeployer(request, release) && !hasLeft(request.docs, request.sha256, cluster, { user });
+}
 
 /** `release`: the namespace of the Helm release, to which its cluster-scoped objects belong. */
 export function isPolicyDeployer(

@@ -3,7 +3,7 @@ import type { GrantName } from '../../../types/grant.ts';
 import { repairsInTransition, wasSoleApplier } from '../legacy/carried-over.ts';
 import type { Request } from '../request.ts';
 import type { ValidResults } from '../results/accepted-state.ts';
-import { hasLeft, isController, isHolder, isNamedDeployer, isPolicyDeployer } from './deployers.ts';
+import { hasLeft, isController, isHolder, isNamedDeployer, deploysForPolicy } from './deployers.ts';
 import { isInTime, type Rollout } from './rollout.ts';
 import { GRANTS, MONTH_MS } from './rules.ts';
 import { isApplier } from './window.ts';
@@ -39,13 +39,13 @@ function mayRollBack(request: Request, results: ValidResults, rollout: Rollout, 
   if (!isInTime(docs, 'rollback', rollout, change.attributes, timeMs)) return false;
   if (name === 'reapply' && rollout.isStopped) return false;
   if (isUnchecked(request) || isNamedDeployer(request, rollout)) return true;
-  return !GRANTS[name].isNamed && (isController(request, results) || wasSoleApplier(rollout, change.attributes));
+  return !GRANTS[name].isNamed && (isController(request, results) || wasSoleApplier(request, rollout));
 }
 
 function mayRepair(request: Request, results: ValidResults, rollout: Rollout | undefined): boolean {
   return (
     isUnchecked(request) ||
-    isPolicyDeployer(request, rollout?.helm?.namespace) ||
+    deploysForPolicy(request, rollout?.helm?.namespace) ||
     isHolder(request, results.granted?.applier) ||
     isController(request, results) ||
     // The proposal's user, until the deadline.

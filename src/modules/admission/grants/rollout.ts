@@ -76,7 +76,6 @@ export function noteFirstUse(x: Execution, proposal: Proposal, grants: GrantList
 export function noteLaterUse(x: Execution, { proposal, name }: UsedGrant, request: ChangeAttributes): void {
   const { right } = GRANTS[name];
   if (right === 'repair' || name === 'test') return;
-  if (right === 'roll-back') startClock(x, proposal);
   const rollout = rolloutOf(x.docs, proposal);
   if (rollout?.helm === undefined) return;
   const { helm, executionMs, rollbackMs, finishByMs } = rollout;

@@ -9,14 +9,13 @@ import { isFormOf, storedResult, type ApprovedResult } from '../results/accepted
 import { confirmedUse, hasExplainedReplicas, isExplained } from '../results/explained.ts';
 import type { ObjectState } from '../results/reviewed-base.ts';
 import {
+  changesOnlyMarks,
   changesOwners,
   changesPath,
   holdsFor,
   isMet,
   isRun,
   isSecret,
-  keepsContent,
-  keepsReplicas,
   leadsTo,
 } from '../results/valid-result.ts';
 import { isBeyondDoubt } from '../results/way-back.ts';
@@ -113,7 +112,7 @@ function isGrantee(request: Request, { results }: ObjectState, name: ChangeGrant
   const rollout = results.granted && rolloutOf(docs, results.granted.proposal);
   const has = (grant: ChangeGrant): boolean => holds(request, results, rollout, grant);
   if (name === 'clear') return has(name) || replacesHook(request);
-  if (!keepsContent(change) || !keepsReplicas(change)) return has(name);
+  if (!changesOnlyMarks(change)) return has(name);
   // It applies nothing, but may change which tool manages the object. A controller may claim one that nobody has.
   const claims =
     change.attributes.trait === 'adds-marks' && controllerOf(docs, sha256, change.attributes) !== undefined;
@@ -154,7 +153,8 @@ export function undoesNothing(request: Request, state: ObjectState, isReviewed =
   // Such a write has happened already, and observers have judged the object before it.
   if (attributes.operation === 'DELETE' || isObservedOnly(attributes.group)) return true;
   if (!isExplained(request, state, base)) return false;
-  const writesData = isSecret(attributes) && (base === null || changesPath(attributes, '/data'));
+  const writesData =
+    isSecret(attributes) && (base === null || attributes.paths.includes('') || changesPath(attributes, '/data'));
   if (!writesData || isReviewed) return true;
   const last = newestRequest(state.witnessed);
   const replaced = base ?? (last?.leaf === state.witnessed.deleted ? last?.base : last?.result);

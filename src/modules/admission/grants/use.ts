@@ -1,5 +1,5 @@
 import type { Execution } from '../../../execution/execution.ts';
-import type { AttestedChange, ChangeAttributes } from '../../../types/change.ts';
+import type { AttestedChange } from '../../../types/change.ts';
 import { FOLLOW_UP_GRANTS, type UsedGrant } from '../../../types/grant.ts';
 import { readProposal } from '../../proposals/proposals.ts';
 import type { Proposal } from '../../proposals/types.ts';
@@ -11,6 +11,7 @@ import { SINCE_VERSION } from '../../../types/rules.ts';
 import { noteEarlierFirstUse, noteEarlierUse } from '../legacy/rollout.ts';
 import { historyOf, validResultsOf } from '../results/history.ts';
 import { isController, isNamedDeployer } from './deployers.ts';
+import { GRANTS } from './rules.ts';
 
 /** Call this before the grant `apply` reserves a change. Returns the proposal as it is stored now. */
 export function startGrants(
@@ -39,9 +40,19 @@ export function startGrants(
 }
 
 /** Call this when any later grant admits a request. */
-export function useGrant(x: Execution, grant: UsedGrant, request: ChangeAttributes): void {
-  (x.appVersion < SINCE_VERSION.rights ? noteEarlierUse : noteLaterUse)(x, grant, request);
+export function useGrant(x: Execution, grant: UsedGrant, change: AttestedChange, matched: readonly Policy[]): void {
+  const request = change.attributes;
+  if (x.appVersion < SINCE_VERSION.rights) noteEarlierUse(x, grant, request);
+  else noteUse(x, grant, change, matched);
   if (FOLLOW_UP_GRANTS.some((name) => name === grant.name)) countFollowUp(x, grant.proposal, request);
   const proposal = grant.name === 'helm-storage' ? readProposal(x.docs, grant.proposal) : undefined;
   if (proposal !== undefined && request.operation === 'CREATE') withTimeToFinish(x, proposal);
+}
+
+function noteUse(x: Execution, grant: UsedGrant, change: AttestedChange, matched: readonly Policy[]): void {
+  const rollout = GRANTS[grant.name].right === 'roll-back' ? rolloutOf(x.docs, grant.proposal) : undefined;
+  // As for a first use: a controller may be a bystander who applied one harmless change.
+  if (rollout && isNamedDeployer({ docs: x.docs, sha256: x.chain.sha256, change, matched }, rollout))
+    startClock(x, grant.proposal);
+  noteLaterUse(x, grant, change.attributes);
 }

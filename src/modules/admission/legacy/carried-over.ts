@@ -2,9 +2,8 @@ import { metaOf } from '../../../execution/active-config.ts';
 import type { ReadDocuments } from '../../../execution/documents.ts';
 import type { Execution } from '../../../execution/execution.ts';
 import type { StateKey } from '../../../types/brand.ts';
-import type { ChangeAttributes } from '../../../types/change.ts';
 import { SINCE_VERSION } from '../../../types/rules.ts';
-import { controllerOf } from '../grants/deployers.ts';
+import { controllerOf, hasLeft } from '../grants/deployers.ts';
 import type { Rollout } from '../grants/rollout.ts';
 import { MONTH_MS } from '../grants/rules.ts';
 import type { Request } from '../request.ts';
@@ -37,5 +36,8 @@ export const repairsInTransition = ({ docs, sha256, change, timeMs }: Request, r
   controllerOf(docs, sha256, change.attributes) !== undefined;
 
 /** Its review promised this user a rollback. */
-export const wasSoleApplier = ({ applier, appliedBy }: Rollout, { user, credential }: ChangeAttributes): boolean =>
-  applier === undefined && appliedBy?.user === user && appliedBy.credential === credential;
+export function wasSoleApplier(request: Request, { applier, appliedBy }: Rollout): boolean {
+  const { cluster, user, credential } = request.change.attributes;
+  const isSole = applier === undefined && appliedBy?.user === user && appliedBy.credential === credential;
+  return isSole && !hasLeft(request.docs, request.sha256, cluster, { user });
+}

@@ -51,15 +51,35 @@ function awaitsFirstUse(
   return witnessed.reviews.some((one) => one.proposal === granted.proposal && one.base === base);
 }
 
+/**
+ * The state without a first use that observers have not confirmed, if this request shows that the object is still as before it. Otherwise any editor
+ * could block a rollback, by sending the next approval so that it is never stored.
+ */
+export function beforeUnconfirmedUse(
+  docs: ReadDocuments,
+  state: ObjectState,
+  change: AttestedChange,
+): ObjectState | undefined {
+  const { base } = change.commitment;
+  if (typeof base !== 'string' || confirmedUse(docs, state.results) !== undefined) return undefined;
+  const results = state.withoutUsesOf(base);
+  return results.accepted?.leaf === state.results.accepted?.leaf ? undefined : { ...state, results };
+}
+
 /** Whether this old object is the accepted state, or recorded writes lead there from it. Null stands for a missing object. */
 export function isExplained(now: Moment, state: ObjectState, base: Hash | null): boolean {
   const { results, witnessed } = state;
   const known = storedResult(results) ?? results.unratified?.content ?? undefined;
-  const since = lastStored(now, state);
+  const stored = lastStored(now, state);
+  const found = witnessed.found?.leaf ?? -1;
+  // Once observers have found a bypass, no earlier record explains the object, and neither does the control plane.
+  const since = Math.max(stored, found);
   const recent = witnessed.requests.filter(({ leaf }) => leaf >= since);
-  if (known === undefined) return !recent.some(({ result, isUnexplained }) => isUnexplained && result === base);
+  if (known === undefined)
+    return !witnessed.requests.some(({ result, isUnexplained }) => isUnexplained && result === base);
   if (isFormOf(known, base) || awaitsFirstUse(now.docs, state, base)) return true;
-  const recorded = base === null ? witnessed.deleted : witnessed.controlled;
+  const controlled = found > stored ? undefined : witnessed.controlled;
+  const recorded = base === null ? witnessed.deleted : controlled;
   return (
     (recorded !== undefined && recorded >= since) ||
     recent.some(

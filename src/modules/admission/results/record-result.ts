@@ -30,10 +30,10 @@ import { controllerOf } from '../grants/deployers.ts';
 import { actionOf, goesBack } from '../grants/rules.ts';
 import { firstUseEntry } from './acceptance.ts';
 import type { ApprovedResult } from './accepted-state.ts';
-import { confirmedUse, isExplained, noteAdmitted } from './explained.ts';
+import { beforeUnconfirmedUse, confirmedUse, isExplained, noteAdmitted } from './explained.ts';
 import { noteEmergency } from './ratification.ts';
 import { objectStateOf, type ObjectState } from './reviewed-base.ts';
-import { onlyRestarts } from './valid-result.ts';
+import { changesOnlyMarks } from './valid-result.ts';
 
 /** Stored under `noted/<leaf>`: where an admitted change is noted, and who reported that it was never stored. */
 interface NotedDocument {
@@ -104,7 +104,10 @@ function noteEmptied(
 /** Only votes and emergencies change what is accepted. Other changes only show what the object was. */
 function nextHistory(x: Execution, history: History, change: AttestedChange, at: At, basis: AdmittedBy): Next {
   if (x.appVersion < SINCE_VERSION.rights) return earlierHistory(x, history, change, at, basis);
-  const state = objectStateOf(x.docs, x.chain.sha256, change.attributes);
+  const newest = objectStateOf(x.docs, x.chain.sha256, change.attributes);
+  const grant = typeof basis === 'object' && !isVoted(basis) ? basis.grant : undefined;
+  const isOfEarlier = grant !== undefined && grant.proposal !== newest.results.granted?.proposal;
+  const state = (isOfEarlier && beforeUnconfirmedUse(x.docs, newest, change)) || newest;
   const valid = validOf(state.results, change, basis);
   witness(x, state, change, at, basis, valid);
   if (basis === undefined) return undefined;
@@ -112,7 +115,7 @@ function nextHistory(x: Execution, history: History, change: AttestedChange, at:
     entry && { history: withEntry(history, entry, ENTRIES_MAX), countsOn: countOf(entry) && at.leaf };
   if (basis === 'emergency') return add(noteEmergency(x, state, change, at));
   if (isVoted(basis) && valid === undefined) return add(firstUseEntry(x, state, change, at, basis));
-  const name = isVoted(basis) ? 'repeat' : (basis.grant?.name ?? 'keep');
+  const name = isVoted(basis) ? 'repeat' : (grant?.name ?? 'keep');
   // The object is then neither as approved nor as before.
   if (name === 'revert') return add({ ...at, did: 'end', by: proposalOf(basis) });
   const { granted } = state.results;
@@ -120,7 +123,7 @@ function nextHistory(x: Execution, history: History, change: AttestedChange, at:
   const turn = isTurn ? withTurn(history, granted, goesBack(name), at) : undefined;
   if (turn !== undefined || valid === undefined || goesBack(name)) return turn;
   // Until observers confirm one of them, any attempt may be the one that applies the change.
-  const applies = name === 'repeat' && confirmedUse(x.docs, state.results) === undefined;
+  const applies = name === 'repeat' && !changesOnlyMarks(change) && confirmedUse(x.docs, state.results) === undefined;
   const controller = applies ? controllerOf(x.docs, x.chain.sha256, change.attributes) : undefined;
   return withRepeat(history, valid, change, at, !isVoted(basis) && actionOf(change) === 'RUN', controller);
 }
@@ -134,9 +137,8 @@ function witness(
   basis: AdmittedBy,
   valid: ApprovedResult | undefined,
 ): void {
-  const { base, result } = change.commitment;
-  const isRead = isVoted(basis) && basis.as.commitment.result === result && !onlyRestarts(change);
-  const isUnexplained = typeof base === 'string' && !isRead && !isExplained(x, state, base);
+  const { base } = change.commitment;
+  const isUnexplained = typeof base === 'string' && !isExplained(x, state, base);
   const direction = valid === state.results.approved[0] ? 'restore' : 'rollback';
   const as = basis === undefined ? 'free' : valid === undefined ? 'other' : direction;
   const marks = { atMs, ...(isUnexplained && { isUnexplained }) };

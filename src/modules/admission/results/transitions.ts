@@ -170,5 +170,14 @@ function afterRatifiedFinding(
   const newest = state.accepted?.resourceVersion ?? '';
   // An approval may have replaced the found version before observers reported it.
   if (state.voted > found || (newest !== '' && newestVersionFirst(newest, resourceVersion) <= 0)) return state;
-  return { ...ended(state, found), approved: content ? [content] : [], accepted: { leaf: found, resourceVersion } };
+  const ratified = {
+    ...ended(state, found),
+    approved: content ? [content] : [],
+    accepted: { leaf: found, resourceVersion },
+  };
+  const { scaled, unratified } = state;
+  // A scaling since the report is the later decision.
+  if (scaled === undefined || scaled.leaf < found) return ratified;
+  const scaling = unratified && { leaves: unratified.leaves, replicas: unratified.replicas };
+  return { ...withReplicas(ratified, storedResult(state)?.replicas ?? null), scaled, unratified: scaling };
 }

@@ -27,13 +27,13 @@ export function holdsFor(
   );
 }
 
-/** Whether an UPDATE changes this path, or something below it. */
-export const changesPath = ({ operation, paths }: ChangeAttributes, parent: string): boolean =>
-  operation === 'UPDATE' && paths.some((path) => `${path}/`.startsWith(`${parent}/`) || parent.startsWith(`${path}/`));
+/** Whether an UPDATE lists this path, or one below it. */
+export const changesPath = ({ paths }: ChangeAttributes, parent: string): boolean =>
+  paths.some((path) => `${path}/`.startsWith(`${parent}/`));
 
-/** The garbage collector deletes an object whose owner is gone, and nothing undoes that. */
+/** The garbage collector deletes an object whose owner is gone, and nothing undoes that. The trait also holds if the paths were too many to list. */
 export const changesOwners = (attributes: ChangeAttributes): boolean =>
-  changesPath(attributes, '/metadata/ownerReferences');
+  attributes.trait === 'new-owners' || changesPath(attributes, '/metadata/ownerReferences');
 
 /** Of the kinds for which the API server calls no webhook, only an updated mutator rolls back to one. */
 export const hasBaseline = (change: ChangeAttributes, matched: readonly Policy[]): boolean =>
@@ -95,8 +95,11 @@ export const keepsContent = ({ commitment: { base, result } }: AttestedChange): 
 export const keepsReplicas = ({ commitment: { replicas } }: AttestedChange): boolean =>
   replicas?.asked === replicas?.was;
 
+/** All that it changes is what no comparison sees, such as the marks of tools. */
+export const changesOnlyMarks = (change: AttestedChange): boolean => keepsContent(change) && keepsReplicas(change);
+
 export const onlyRestarts = (change: AttestedChange): boolean =>
-  change.commitment.restart === true && keepsContent(change) && keepsReplicas(change);
+  change.commitment.restart === true && changesOnlyMarks(change);
 
 /** The labels and annotations that a result leaves out, for `ApprovedResult.ignored`. */
 export const ignoredMetadata = ({ commitment: { ignored } }: AttestedChange): Pick<ApprovedResult, 'ignored'> =>

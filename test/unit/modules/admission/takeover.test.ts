@@ -120,10 +120,10 @@ describe("P1 a bystander's reservation", () => {
     expect(send(DEPLOYER, { resourceVersion: version }).code).toBe(code);
   });
 
-  test('of an eviction is taken over once', () => {
+  test('of an eviction is not taken over, because a second one could hit the next Pod of that name', () => {
     const pod = { group: '', resource: 'pods', subresource: 'eviction', name: 'db-0', uid: '' };
     const { send } = approved({ ...JOB, ...pod });
-    expect([BYSTANDER, DEPLOYER, DEPLOYER].map((user) => send(user).code)).toEqual(['OK', 'OK', IN_USE]);
+    expect([BYSTANDER, DEPLOYER].map((user) => send(user).code)).toEqual(['OK', IN_USE]);
   });
 });
 

@@ -68,6 +68,7 @@ export function heldRights(now: Moment, policies: readonly Policy[], proposal: G
   const { id, details, uses, grants, deployerMember: member } = proposal;
   const list = grants ?? grantsOf(details, sha256);
   const isStopped = id !== undefined && rolloutOf(docs, id)?.isStopped === true;
+  const stays = (user: string): boolean => !hasLeft(docs, sha256, details.cluster, { user });
   const all = reviewedRequests(details, sha256).map((change, index): Held => {
     const state = objectStateOf(docs, sha256, change.attributes);
     const matched = matchedPolicies(policies, change.attributes);
@@ -79,10 +80,8 @@ export function heldRights(now: Moment, policies: readonly Policy[], proposal: G
     const held: Held = {
       change,
       names: listed,
-      policyDeployers: policyDeployersOf(matched, change, list),
-      controllers: (state.results.controllers ?? []).filter(
-        (user) => !hasLeft(docs, sha256, details.cluster, { user }),
-      ),
+      policyDeployers: policyDeployersOf(matched, change, list).filter(stays),
+      controllers: (state.results.controllers ?? []).filter(stays),
     };
     if (followUp) return held;
     if (change.binding === 'result' && onlyRestarts(change)) return { ...held, names: ['apply'] };

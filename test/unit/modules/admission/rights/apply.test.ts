@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { EDITOR, HOOK, NEEDS_VOTES, running, Shop, V1, V2 } from '../grants/shop.ts';
 import { NOON } from '../results/governed-object.ts';
-import { voteScale } from './company.ts';
+import { ARGO, MALLORY, voteScale } from './company.ts';
 
 describe('P1 an approved restart', () => {
   const awaitingRestart = (): Shop => {
@@ -60,4 +60,16 @@ test('P1 the API server may repeat the admission of a first use whose proposal h
   web.approve(chain.app.liveProposals().at(-1)?.id);
   expect(shop.ask(web, V2, { isStored: false })).toBe('apply');
   expect(shop.ask(web, V2)).toBe('apply');
+});
+
+test('P1 an editor who sends an approved Job in vain holds it against Argo CD only once', () => {
+  const shop = new Shop();
+  shop.approve([[shop.migration, V1]]);
+  const round = (): string[] => [
+    shop.ask(shop.migration, V1, { ...MALLORY, isStored: false }),
+    shop.ask(shop.migration, V1, ARGO),
+  ];
+  expect(round()).toEqual(['apply', 'GOVERNANCE_APPROVAL_IN_USE']);
+  shop.pass(70_000);
+  expect(round()).toEqual(['apply', 'apply']);
 });

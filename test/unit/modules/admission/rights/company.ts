@@ -4,11 +4,13 @@ import { alone, ORGS, persisted, type TestChain } from '../../../state-machine/t
 import { emergencyGenesis } from '../../emergency/acts.ts';
 import { findingBy, found } from '../../findings/findings.ts';
 import { running, type Shop } from '../grants/shop.ts';
-import type { GovernedObject } from '../results/governed-object.ts';
+import type { Content, GovernedObject, How } from '../results/governed-object.ts';
 import { approve, SPEC } from '../results/results.ts';
 
 /** A controller that no policy and no proposal names. */
 export const ARGO = { user: 'system:serviceaccount:argocd:controller', hasToken: true };
+/** The ServiceAccount of an editor. */
+export const MALLORY = { user: 'system:serviceaccount:prod-web:default', hasToken: true };
 export const V3 = { image: 'v3' };
 export const HOTFIX = { image: 'hotfix' };
 
@@ -46,4 +48,12 @@ export function voteScale(web: GovernedObject, replicas: number): void {
   expect(result.decision).toBe('ADMITTED');
   for (const org of ['beta', 'gamma']) chain.observe(org, [persisted(leaf, web.uid)]);
   web.put({ ...web.live!, replicas });
+}
+
+/** Stored, and not yet reported by observers; returns its leaf. */
+export function writeUnreported({ web, chain }: Shop, content: Content, { user, hasToken }: How): number {
+  const { leaf, result } = chain.review(web.change(web.live, content, user, hasToken));
+  expect(result.decision).toBe('ADMITTED');
+  web.put(content);
+  return leaf;
 }

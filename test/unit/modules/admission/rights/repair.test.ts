@@ -9,8 +9,9 @@ import { CI, DAY_MS, EDITOR, HELM, HOOK, HOUR_MS, NEEDS_VOTES, running, Shop, V1
 import { GovernedObject, NOON, type Content, type How } from '../results/governed-object.ts';
 import { DEPLOYED } from '../results/results.ts';
 import { spooled, written } from '../spools.ts';
-import { ARGO, closeBreakGlass, company, HOTFIX, ratifyBreakGlass, reportBypass, V3 } from './company.ts';
+import { ARGO, closeBreakGlass, company, HOTFIX, ratifyBreakGlass, reportBypass, V3, voteScale } from './company.ts';
 import { versionHash } from '../../../../../src/ledger/version-hash.ts';
+import type { OrgId } from '../../../../../src/types/brand.ts';
 
 /** An exempt controller changes the image, and this user writes the content. */
 function heal(shop: Shop, content: Content, how?: How): string {
@@ -113,6 +114,21 @@ describe('P1 drift repair undoes no repair', () => {
     expect(shop.ask(shop.web, V2, ARGO)).toBe(NEEDS_VOTES);
   });
 
+  test('also if an approval on top of it was admitted, and never stored', () => {
+    const shop = synced();
+    shop.approve([[shop.web.put(HOTFIX), { ...HOTFIX, team: 'ops' }]]);
+    expect(shop.ask(shop.web, { ...HOTFIX, team: 'ops' }, { ...EDITOR, isStored: false })).toBe('apply');
+    shop.pass(300_000);
+    expect(shop.ask(shop.web, V2, ARGO)).toBe(NEEDS_VOTES);
+  });
+
+  test('also if the control plane has written the object, once observers have found it', () => {
+    const shop = synced();
+    controlPlaneWrites(shop, { paths: ['/metadata/finalizers/0'] });
+    reportBypass(shop.web.put(HOTFIX));
+    expect(shop.ask(shop.web, V2, ARGO)).toBe(NEEDS_VOTES);
+  });
+
   test('but any number of recorded writes explain an object', () => {
     const shop = synced();
     for (let i = 0; i < 20; i += 1) shop.web.control({ hash: `${i}` });
@@ -197,6 +213,14 @@ describe('P1 the accepted state', () => {
     expect(shop.web.request(HOTFIX, ARGO).code).toBe('GOVERNANCE_BASELINE');
   });
 
+  test('but not a later vote on the replicas', () => {
+    const shop = synced({ ...V2, replicas: 2 });
+    reportBypass(shop.web.put({ ...HOTFIX, replicas: 2 }));
+    voteScale(shop.web, 10);
+    expect(ratify(shop.chain, 1)).toBe('EXECUTED');
+    expect(shop.ask(shop.web, { ...HOTFIX, replicas: 2 }, ARGO)).toBe(NEEDS_VOTES);
+  });
+
   test('but not an approval after it', () => {
     const shop = synced();
     reportBypass(shop.web.put(HOTFIX));
@@ -246,7 +270,7 @@ describe('P9 after the upgrade to rules 10', () => {
   test("a member keeps the right to Helm's Secrets until a vote removes him and his user mapping", () => {
     const leaver = { user: 'ann@delta' };
     const shop = upgraded((earlier) => void earlier.release([[earlier.web, V2]], { ...HELM, applier: leaver.user }));
-    const binding = { cluster: CLUSTER, ...leaver, org: 'delta', member: 'ann' };
+    const binding = { cluster: CLUSTER, ...leaver, org: 'delta' as OrgId, member: 'ann' };
     const unmap = {
       type: 'binding-delete',
       cluster: CLUSTER,

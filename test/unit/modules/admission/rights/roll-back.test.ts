@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { START_MS } from '../../../state-machine/test-chain.ts';
+import { ORGS, persisted, START_MS } from '../../../state-machine/test-chain.ts';
 import { openBreakGlass } from '../../emergency/acts.ts';
 import { ratify } from '../../findings/findings.ts';
 import {
@@ -17,7 +17,21 @@ import {
   type Step,
 } from '../grants/shop.ts';
 import { GovernedObject, NOON } from '../results/governed-object.ts';
-import { ARGO, closeBreakGlass, company, HOTFIX, ratifyBreakGlass, reportBypass, V3, voteScale } from './company.ts';
+import {
+  ARGO,
+  closeBreakGlass,
+  company,
+  HOTFIX,
+  MALLORY,
+  writeUnreported,
+  ratifyBreakGlass,
+  reportBypass,
+  V3,
+  voteScale,
+} from './company.ts';
+import { changesOwners } from '../../../../../src/modules/admission/results/valid-result.ts';
+import { decideByAll, removal } from '../../committee/member-keys.ts';
+import { DEPLOYED } from '../results/results.ts';
 
 describe('P1 a rollback reverses what was reviewed', () => {
   test('after an exempt write it leads to that, and not to the approval before', () => {
@@ -78,6 +92,14 @@ describe('P1 a rollback reverses what was reviewed', () => {
     shop.release([[shop.web, { ...V1, owner: 'gone' }]]);
     shop.release([[shop.web, V1]]);
     expect(shop.ask(shop.web, { ...V1, owner: 'gone' })).toBe(NEEDS_VOTES);
+  });
+
+  test('also of a release with too many paths to list', () => {
+    const { attributes } = running().web.change(V1, V2);
+    expect(changesOwners({ ...attributes, paths: ['/data', '/metadata'], pathsTruncated: true })).toBe(false);
+    expect(
+      changesOwners({ ...running().web.change(V1, { ...V1, owner: 'db' }).attributes, paths: ['/metadata'] }),
+    ).toBe(true);
   });
 
   test('and undoes no later vote on the replicas', () => {
@@ -143,6 +165,39 @@ describe('P1 who rolls back', () => {
     expect(back).toEqual([NEEDS_VOTES, NEEDS_VOTES, 'remove']);
   });
 
+  test('no controller that only adds its mark before observers have confirmed the release', () => {
+    const shop = running();
+    shop.approve([[shop.web, V2]]);
+    const leaves = [writeUnreported(shop, V2, {}), writeUnreported(shop, { ...V2, release: 'x' }, MALLORY)];
+    for (const org of ['beta', 'gamma'])
+      shop.chain.observe(
+        org,
+        leaves.map((leaf) => persisted(leaf, shop.web.uid)),
+      );
+    expect(shop.ask(shop.web, { ...V1, release: 'x' }, MALLORY)).toBe(NEEDS_VOTES);
+  });
+
+  test('no deployer of the policy who has left', () => {
+    const shop = company(DEPLOYED);
+    shop.release([[shop.web, V2]], { applier: 'ci' });
+    const isAdmitted = (): boolean => shop.chain.app.evaluate(shop.web.change(V2, V1)).kind === 'approved';
+    expect(isAdmitted()).toBe(true);
+    expect(decideByAll(shop.chain, [removal(shop.chain, 'alpha', 'ann')], ORGS.slice(1))).toBe('EXECUTED');
+    expect(isAdmitted()).toBe(false);
+  });
+
+  test('a deployer, although a bystander sends the next approval so that it is never stored', () => {
+    const shop = running();
+    shop.release([[shop.web, V2]]);
+    shop.approve([[shop.web, V3]]);
+    expect([shop.ask(shop.web, V3, { ...EDITOR, isStored: false }), shop.ask(shop.web, V1)]).toEqual([
+      'apply',
+      'restore',
+    ]);
+    shop.pass(5 * MINUTE_MS);
+    expect(shop.ask(shop.web, V2)).toBe('reapply');
+  });
+
   test('no controller whose request was never stored', () => {
     const shop = running();
     shop.approve([[shop.web, V2]]);
@@ -180,6 +235,13 @@ describe('P1 one clock', () => {
   ])('is not started by %s who applies a part', (_who, how) => {
     const shop = approved();
     shop.ask(shop.firewall, V1, how);
+    shop.pass(DAY_MS);
+    expect([shop.ask(shop.web, V2), shop.ask(shop.web, V1)]).toEqual(['apply', 'restore']);
+  });
+
+  test("is not started by a bystander's rollback of the part that he applied", () => {
+    const shop = approved();
+    expect([shop.ask(shop.firewall, V1, MALLORY), shop.ask(shop.firewall, null, MALLORY)]).toEqual(['apply', 'remove']);
     shop.pass(DAY_MS);
     expect([shop.ask(shop.web, V2), shop.ask(shop.web, V1)]).toEqual(['apply', 'restore']);
   });
