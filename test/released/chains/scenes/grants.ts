@@ -1,7 +1,19 @@
 import type { GrantName } from '../../../../src/types/grant.ts';
 import { SINCE_VERSION } from '../../../../src/types/rules.ts';
-import { CI, EDITOR, HELM, HOOK, Shop, V1, V2, type Step } from '../../../unit/modules/admission/grants/shop.ts';
+import {
+  CI,
+  EDITOR,
+  HELM,
+  HOOK,
+  NEEDS_VOTES,
+  RELEASE,
+  Shop,
+  V1,
+  V2,
+  type Step,
+} from '../../../unit/modules/admission/grants/shop.ts';
 import { HOUR_MS, MINUTE_MS, policyFor, type Recorder, type Scene } from '../recorder.ts';
+import { ARGO } from '../../../unit/modules/admission/rights/company.ts';
 
 function helmRelease(chain: Recorder): void {
   const name = chain.fresh('chart');
@@ -34,9 +46,8 @@ function helmRelease(chain: Recorder): void {
   chain.must(shop.store(EDITOR, name), 'GOVERNANCE_OTHER_APPLIER');
   chain.must(shop.store(CI, name), 'helm-storage');
   for (const step of steps) use('apply', step);
-  use('repeat', [settings.put(V1), V2]);
-  use('keep', [settings.put(V1), V2], EDITOR);
-  use('clear', [migration, null], EDITOR);
+  use('repeat', [settings, { ...V2, release: name }]);
+  use('rerun', [migration, null]);
   use('rerun', [migration, HOOK]);
   use('test', [probe, HOOK]);
   chain.must(shop.ask(settings, V1, { ...CI, isStored: false }), 'restore');
@@ -45,6 +56,9 @@ function helmRelease(chain: Recorder): void {
   use('reapply', [settings, V2]);
 
   chain.pass(2 * HOUR_MS);
+  use('keep', [settings, { ...V2, release: name }]);
+  chain.must(shop.ask(settings, V2, EDITOR), NEEDS_VOTES);
+  use('clear', [migration, null]);
   use('rollback-hook', [cleanup, HOOK]);
   use('revert', [settings, { image: 'v0' }]);
   use('remove', [firewall, null]);
@@ -53,6 +67,33 @@ function helmRelease(chain: Recorder): void {
   chain.decide({ type: 'policy-delete', name, replaces: digest });
 }
 
+/** A controller takes a Job over from a bystander and rolls back; then the proposer stops the rest. */
+function stoppedRelease(chain: Recorder): void {
+  const name = chain.fresh('stopped');
+  const spec = policyFor('*', { match: [{ names: [`${name}-*`] }], binding: 'result' });
+  chain.decide({ type: 'policy-put', name, spec, replaces: null });
+  const shop = new Shop({ chain, prefix: `${name}-` });
+  const { settings, firewall, migration } = shop;
+  settings.voted(V1);
+  const steps: Step[] = [
+    [migration, V1],
+    [settings, V2],
+    [firewall, V1],
+  ];
+  const id = shop.approve(steps, RELEASE);
+  chain.must(shop.ask(migration, V1, { ...EDITOR, isStored: false }), 'apply');
+  migration.report();
+  chain.must(shop.ask(migration, V1, { ...EDITOR, isStored: false }), 'apply');
+  chain.must(shop.ask(migration, V1, ARGO), 'apply');
+  chain.must(shop.ask(settings, V2, ARGO), 'apply');
+  chain.must(chain.withdraw('alpha', id), 'DONE OK');
+  chain.must(shop.ask(settings, V1, ARGO), 'restore');
+  chain.must(shop.ask(firewall, V1), NEEDS_VOTES);
+  const { digest } = chain.policies().find((policy) => policy.name === name)!;
+  chain.decide({ type: 'policy-delete', name, replaces: digest });
+}
+
 export const GRANTS: readonly Scene[] = [
-  { name: 'the grants of a Helm release', since: SINCE_VERSION.grants, play: helmRelease },
+  { name: 'the grants of a Helm release', since: SINCE_VERSION.rights, play: helmRelease },
+  { name: 'a release that is stopped', since: SINCE_VERSION.rights, play: stoppedRelease },
 ];
