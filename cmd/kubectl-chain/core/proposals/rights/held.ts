@@ -17,11 +17,12 @@ import type { Proposal, ProposalDetails } from '../../../../../src/modules/propo
 import type { AttestedChange } from '../../../../../src/types/change.ts';
 import type { GrantList, GrantName } from '../../../../../src/types/grant.ts';
 import type { Use } from '../archived-uses.ts';
-import type { BoundChange } from '../stated-base.ts';
 
 // From app version 10 on, a list of grants is only an upper bound. The state of each object decides which of them hold, and for whom.
 
 const { sha256 } = nativeBackend;
+
+type BoundChange = ReturnType<typeof reviewedRequests>[number];
 
 /** A proposal, or a draft, which has no id. */
 export interface Granting
