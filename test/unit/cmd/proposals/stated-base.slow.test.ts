@@ -7,6 +7,7 @@ import type { JsonObject } from '../../../../src/types/json.ts';
 import type { Terms } from '../../../../src/types/grant.ts';
 import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import { emergencyGenesis, openBreakGlass } from '../../modules/emergency/acts.ts';
+import { findingBy, found } from '../../modules/findings/findings.ts';
 import { FakeTransport } from '../../client/fake-node.ts';
 import { SPEC } from '../../modules/admission/results/results.ts';
 import { persisted, sha256 } from '../../state-machine/test-chain.ts';
@@ -184,8 +185,8 @@ test('verify lists what was kept beside an approved difference', async () => {
 });
 
 describe('verify names the accepted state', () => {
-  const verified = async ({ run }: ReturnType<typeof shop>): Promise<string> =>
-    (await run('verify', 'deploy/web', '-n=prod-web')).out;
+  const verified = async ({ world }: ReturnType<typeof shop>): Promise<string> =>
+    (await world.run('verify', 'deploy/web', '-n=prod-web', '--key', keyFile(world, 'ann of alpha'))).out;
 
   test('after a restart, whose review approves nothing else', async () => {
     const made = shop();
@@ -212,6 +213,22 @@ describe('verify names the accepted state', () => {
     made.release(web('v1'), web('v2', {}, 2));
     made.store(web('v2', {}, 2), web('v1', {}, 3));
     expect(await verified(made)).toMatch(/MATCH.*as it was before proposal\/1, which was rolled back$/m);
+  });
+
+  test('after a ratified bypass', async () => {
+    const made = shop();
+    const { chain, written } = made;
+    made.release(null, web('v1'));
+    const fixed = web('fix', {}, 7);
+    made.stored.set(`${PATH}/web`, fixed);
+    const content = { forms: [written(fixed, fixed).change.commitment.base as Hash], replicas: 2 };
+    const objects = [found('web', { group: 'apps', resource: 'deployments', uid: 'uid-1', content })];
+    const bypass = { finding: 'unattributed', subject: 'objects', objects, objectCount: 1 } as const;
+    for (const org of ['beta', 'gamma']) expect(chain.verdict(findingBy(org, bypass))).toBe('DONE OK');
+    expect(await verified(made)).toContain('DRIFT');
+    expect((await made.run('propose', 'ratify', '1', '--yes')).out).toBe('proposal/2 proposed\n');
+    for (const org of ['alpha', 'beta', 'gamma']) chain.vote(org, 2);
+    expect(await verified(made)).toMatch(/MATCH.*as ratified by proposal\/2$/m);
   });
 
   test('after a ratified emergency write', async () => {
