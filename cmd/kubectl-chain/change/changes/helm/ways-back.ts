@@ -52,7 +52,7 @@ export async function waysBack(session: Session, forward: readonly GovernedChang
         ? restorableOf({ docs, timeMs }, state, matched, one)
         : earlierRestorableOf(state, matched, one);
       if (way !== undefined && listsRestore(one)) restorable.set(requestKey(one.request), way);
-      const clean = hasRights ? formsWithoutTaint(state, commitment.base) : undefined;
+      const clean = hasRights && commitment.base ? formsWithoutTaint(state, commitment.base) : undefined;
       if (clean !== undefined) tainted.set(requestKey(one.request), clean);
     }
     return { restorable, tainted };
@@ -106,15 +106,16 @@ function earlierRestorableOf(
 }
 
 /** Undefined if the old object has neither a bypass nor an unratified emergency write. */
-function formsWithoutTaint(
-  { results, witnessed }: ObjectState,
-  old: Hash | null | undefined,
-): readonly Hash[] | undefined {
-  const accepted = storedResult(results);
-  if (accepted !== undefined && isFormOf(accepted, old)) return undefined;
-  if ((witnessed.found?.leaf ?? -1) > (results.accepted?.leaf ?? -1))
-    return accepted === undefined ? [] : (accepted.adopted?.forms ?? [accepted.object]);
-  if (results.unratified?.content === undefined) return undefined;
-  const first = witnessed.requests.find(({ leaf }) => leaf === results.unratified?.leaves[0]);
-  return first?.base && !first.isUnexplained ? [first.base] : [];
+function formsWithoutTaint(state: ObjectState, old: Hash): readonly Hash[] | undefined {
+  const { witnessed } = state;
+  for (const results of [state.results, state.withoutUsesOf(old)]) {
+    const accepted = storedResult(results);
+    if (accepted !== undefined && isFormOf(accepted, old)) continue;
+    if ((witnessed.found?.leaf ?? -1) > (results.accepted?.leaf ?? -1))
+      return accepted === undefined ? [] : (accepted.adopted?.forms ?? [accepted.object]);
+    if (results.unratified?.content === undefined) continue;
+    const first = witnessed.requests.find(({ leaf }) => leaf === results.unratified?.leaves[0]);
+    return first?.base && !first.isUnexplained ? [first.base] : [];
+  }
+  return undefined;
 }
