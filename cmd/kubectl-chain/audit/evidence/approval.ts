@@ -47,8 +47,11 @@ export async function approvalOf(
         ? compared(asApproved(basis.proposal))
         : asApproved(basis.proposal);
     case 'reversal':
-    case 'hook':
-      return { proposal: basis.proposal, text: `as reviewed for the ${grantText(basis.grant)}` };
+    case 'hook': {
+      const reviewed = { proposal: basis.proposal, text: `as reviewed for the ${grantText(basis.grant)}` };
+      // Only this step back leads to an accepted state, and it may keep what others wrote.
+      return basis.grant.name === 'restore' ? compared(reviewed) : reviewed;
+    }
     case 'helm-storage':
       return unvoted(`written by ${attributes.user} under the ${grantText(basis.grant)}; no voter saw its content`);
     case 'access': {

@@ -212,7 +212,9 @@ describe('verify names the accepted state', () => {
     const made = shop();
     made.release(web('v1'), web('v2', {}, 2));
     made.store(web('v2', {}, 2), web('v1', {}, 3));
-    expect(await verified(made)).toMatch(/MATCH.*as it was before proposal\/1, which was rolled back$/m);
+    expect(await verified(made)).toMatch(
+      /MATCH.*as the review showed it before the change, rolled back from proposal\/1$/m,
+    );
   });
 
   test('after a ratified bypass', async () => {
