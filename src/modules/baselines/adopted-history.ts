@@ -42,12 +42,14 @@ export function adoptedHistory(x: Execution, adoption: Adoption, object: Placed)
 
 /** Whether the policies that voted on its accepted state have ended since, so that anybody could change it. */
 function wasUngoverned(state: ValidResults, adoption: Adoption, object: Placed, policies: readonly Policy[]): boolean {
-  const accepted = storedResult(state);
+  const stored = storedResult(state);
+  // After the rollback of a creation nothing is stored, but its approval could still go forward.
+  const accepted = stored ?? state.approved[0];
   if (accepted === undefined || (accepted.adopted !== undefined && accepted.proposal === adoption.proposal))
     return false;
   const isVoter = ({ name }: Policy): boolean =>
     name !== adoption.policy && accepted.requirements.some(({ policy }) => policy === name);
-  return !policies.some(isVoter) && !object.forms.some((form) => isFormOf(accepted, form));
+  return !policies.some(isVoter) && !object.forms.some((form) => stored !== undefined && isFormOf(stored, form));
 }
 
 function baseline(
