@@ -287,7 +287,7 @@ export class History {
       // Observers attest no object that has a controller.
       const isUnattested = writer === 'bypass' && state?.owner !== undefined;
       const isUncertain = isShown === true || isMixed || isUnattested || !isAlike(live, state);
-      const replicas = this.#withReplicas(name, state);
+      const replicas = this.#withReplicas(name, state, 'a ratification');
       this.#accept(name, {
         ...replicas,
         variants: [...replicas.variants, live],
@@ -326,7 +326,9 @@ export class History {
   #acceptChange(step: Step): void {
     const { name, from, to, approval } = step;
     const keepsReplicas = from !== null && from.replicas === to?.replicas;
-    const { state, variants } = keepsReplicas ? this.#withReplicas(name, to) : { state: to, variants: [] };
+    const { state, variants } = keepsReplicas
+      ? this.#withReplicas(name, to, 'an approval')
+      : { state: to, variants: [] };
     this.#accept(name, { state, variants: [...variants, this.of(name).live], approval, source: 'an approval' }, step);
     this.#overtake(name, (other) => {
       if (other.approval === approval) return undefined;
@@ -354,14 +356,14 @@ export class History {
     );
   }
 
-  /** Nobody votes on the replicas that an autoscaler has set, so the approved ones stay. */
-  #withReplicas(name: Name, state: State | null): Pick<Accepted, 'state' | 'variants'> {
+  /** Nobody votes on the replicas that an autoscaler has set, so the approved ones stay. A ratification may accept either. */
+  #withReplicas(name: Name, state: State | null, by: Accepted['source']): Pick<Accepted, 'state' | 'variants'> {
     const { accepted } = this.of(name);
     const earlier = accepted?.state?.replicas;
     const variants = (accepted?.variants ?? []).map((one) => state && withFields(state, { replicas: one?.replicas }));
     if (state === null || earlier === state.replicas) return { state, variants };
     const approved = withFields(state, { replicas: earlier });
-    const isApproved = accepted?.source === 'an approval' && accepted.isUncertain !== true;
+    const isApproved = by === 'an approval' && accepted?.source === by && accepted.isUncertain !== true;
     return {
       state: isApproved ? approved : withFields(state, { replicas: undefined }),
       variants: [state, approved, ...variants],

@@ -33,6 +33,21 @@ const CASES: Readonly<Record<string, Life>> = {
       release([content('settings')]),
     ],
   },
+  'a first use that is never stored explains no bypass': {
+    founded: ['settings'],
+    acts: [
+      { act: 'bypass', name: 'settings', what: 'label', isRatified: false },
+      release([content('settings')], { applied: { by: 'mallory', unstored: 'once' } }),
+      { act: 'wait', for: 'reports' },
+    ],
+  },
+  'a new baseline ends the approval of a creation that was rolled back': {
+    founded: [],
+    acts: [
+      release([content('settings')], { helm: { hook: false, test: false }, rolledBack: applied }),
+      { act: 'ungovern', edits: [content('settings', 1)] },
+    ],
+  },
   'the filling of a token Secret explains no later bypass': {
     founded: [],
     acts: [release([content('token')]), { act: 'outage', name: 'token', what: 'label', isRatified: false }],
