@@ -48,6 +48,16 @@ const CASES: Readonly<Record<string, Life>> = {
       { act: 'ungovern', edits: [content('settings', 1)] },
     ],
   },
+  'an approval without grants deletes no hook that it has run': {
+    founded: ['settings'],
+    acts: [
+      release([content('settings')], {
+        helm: { hook: true, test: false },
+        isOfEarlierPlugin: true,
+        applied: { ...applied, only: 0 },
+      }),
+    ],
+  },
   'the filling of a token Secret explains no later bypass': {
     founded: [],
     acts: [release([content('token')]), { act: 'outage', name: 'token', what: 'label', isRatified: false }],

@@ -1,7 +1,7 @@
 import { isObservedOnly } from '../../../change/index.ts';
 import { isOrphaning } from '../../../codec/change-digest.ts';
 import type { ChangeGrant } from '../../../types/grant.ts';
-import { liveProposalIds, readProposal } from '../../proposals/proposals.ts';
+import { liveProposalIds, readProposal, useOf } from '../../proposals/proposals.ts';
 import { objectHash } from '../../proposals/review-hashes.ts';
 import { targetsOfProposal } from '../../proposals/targets.ts';
 import type { Request, Standing } from '../request.ts';
@@ -125,7 +125,9 @@ function replacesHook({ docs, sha256, change: { attributes }, timeMs }: Request)
   return liveProposalIds(docs).some((id) => {
     const proposal = readProposal(docs, id);
     if (proposal?.unused !== 'READY' || obstacleTo(proposal, attributes, timeMs) !== undefined) return false;
-    return targetsOfProposal(docs, id).some((target) => target.object === object);
+    return targetsOfProposal(docs, id).some(
+      (target) => target.object === object && useOf(docs, id, target.change)?.state !== 'EXECUTED',
+    );
   });
 }
 
