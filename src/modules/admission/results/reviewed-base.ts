@@ -5,7 +5,7 @@ import type { Proposal, Review } from '../../proposals/types.ts';
 import type { ReadDocuments } from '../../../execution/documents.ts';
 import { historyOf, validResultsOf } from './history.ts';
 import { isFormOf, isOutdated, type ValidResults } from './accepted-state.ts';
-import { reviewedKey } from '../../proposals/state-keys.ts';
+import { proposalKey, reviewedKey } from '../../proposals/state-keys.ts';
 import {
   absentAt,
   isIncomparable,
@@ -21,12 +21,13 @@ export interface ObjectState {
   readonly witnessed: Witnessed;
   /** Whether a change was proposed with a review, even if the object has no room for it any more. */
   readonly hadReview: (held: Held) => boolean;
-  /** The results if no recent first use that replaces this old object was stored. */
+  /** The results without the first uses that replace this old object, and that observers have yet to confirm. */
   readonly withoutUsesOf: (old: Hash) => ValidResults;
 }
 
 export function objectStateOf(docs: ReadDocuments, sha256: Sha256, object: ObjectPlace): ObjectState {
   const history = historyOf(docs, sha256, object);
+  const isInUse = (proposal: number): boolean => (docs.get(proposalKey(proposal))?.reserved.length ?? 0) > 0;
   return {
     results: validResultsOf(history),
     witnessed: witnessedOf(docs, sha256, object),
@@ -34,7 +35,9 @@ export function objectStateOf(docs: ReadDocuments, sha256: Sha256, object: Objec
     withoutUsesOf: (old) =>
       validResultsOf({
         ...history,
-        recent: history.recent.filter((one) => one.did !== 'accept' || one.first.from !== old),
+        recent: history.recent.filter(
+          (one) => one.did !== 'accept' || one.first.from !== old || !isInUse(one.result.proposal),
+        ),
       }),
   };
 }
