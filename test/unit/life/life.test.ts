@@ -1,0 +1,23 @@
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { APP_VERSION_NEWEST } from '../../../src/ledger/app-version.ts';
+import { lives } from '../../life/acts.ts';
+import { live } from '../../life/life.ts';
+import { StateMachineWorld } from './state-machine-world.ts';
+
+const RULES = Number(process.env['LIFE_RULES'] ?? APP_VERSION_NEWEST);
+const COUNT = Number(process.env['LIFE_COUNT'] ?? 50);
+/** Shrinking plays some hundred lives. */
+const TIMEOUT_MS = (COUNT + 500) * 2_000;
+
+test(
+  'P1 in the random life of a company, an approval admits all that its review promised, and nothing else',
+  { timeout: TIMEOUT_MS },
+  async () => {
+    const holds = fc.asyncProperty(lives(14), async (life) => {
+      const { violations, journal } = await live(new StateMachineWorld(RULES), life);
+      expect(violations, journal.join('\n')).toEqual([]);
+    });
+    await fc.assert(holds, { numRuns: COUNT, unbiased: true });
+  },
+);
