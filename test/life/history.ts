@@ -77,6 +77,8 @@ export interface Tracked {
   accepted?: Accepted | undefined;
   /** Who wrote each value that nobody has accepted. */
   writers: Map<Field, Writer>;
+  /** It had such a value when it was deleted. */
+  hadDrifted?: boolean;
   /** The last emergency write or bypass, until people accept a state. */
   unratified?:
     | { readonly state: State | null; readonly writer: Writer; readonly isShown?: true; readonly isMixed: boolean }
@@ -182,6 +184,7 @@ export class History {
   stored({ name, to }: Change): readonly Field[] {
     const object = this.of(name);
     const fields = changedFields(object.live, to);
+    if (to === null) object.hadDrifted = object.writers.size > 0;
     if (object.live === null || to === null) object.writers.clear();
     else for (const field of fields) object.writers.delete(field);
     if (object.live === null) object.incarnation += 1;

@@ -361,7 +361,7 @@ export class Oracle extends History {
     const isBack = step.state === 'applied' && to === step.from;
     const known = [
       ...(isBack ? statesOf(step.before) : []),
-      ...(isAlike(from, to)
+      ...(isAlike(from, to) && isAlike(live, request.to)
         ? []
         : [live, ...statesOf(accepted), ...this.#unreportedSteps(step.name).map(({ to: sent }) => sent)]),
     ];
@@ -384,7 +384,7 @@ export class Oracle extends History {
     const isReviewedNumber = request.to?.replicas === to?.replicas && live?.replicas === from?.replicas && !isScaled;
     const terms: Terms = {
       refuse: {
-        'the user may not roll back': !mayRollBack && !mayRetry,
+        'the user may not roll back': !mayRollBack && !mayRetry && !this.#seemsController(request),
         'the member has left': this.left.has(request.user),
         'the review promises no rollback': !approval.review.rollbacks.includes(name),
         'another state is accepted': overtaken === 'surely' && (way !== 'difference' || request.to === null),
@@ -425,7 +425,7 @@ export class Oracle extends History {
     const period = isUser && !isDeployer ? this.#until(approval, approval.clock, this.timing.rollbackMs) : {};
     return verdict('repair drift', approval, () => void this.stored(request), period, this.#later(request), {
       refuse: {
-        'the user is no deployer': !isDeployer && !isUser,
+        'the user is no deployer': !isDeployer && !isUser && !this.#seemsController(request),
         'the member has left': this.left.has(user),
         'it follows an emergency write': unratified?.writer === 'emergency' && unratified.isShown !== true,
         'it orphans': request.via === 'orphan',
@@ -456,12 +456,12 @@ export class Oracle extends History {
 
   /** Until observers have reported, the gate must act as if the last request was stored. It gives no more than that would. */
   #ofUnstored(request: Request): Verdict | undefined {
-    const { name, user } = request;
-    const { live, unstored, accepted } = this.of(name);
+    const { name } = request;
+    const { live, accepted } = this.of(name);
     const steps = this.#unreportedSteps(name);
     const approval = steps[0]?.approval;
     if (approval === undefined) return undefined;
-    if (!this.mayRollBack(approval, request) && !(user === 'argo' && unstored.senders.has(user))) return undefined;
+    if (!this.mayRollBack(approval, request) && !this.#seemsController(request)) return undefined;
     const states = steps.flatMap(({ from, to }) => [from, to]);
     if (accepted) states.push(accepted.state);
     const hasReplicas = [live, ...states].some((one) => one?.replicas === request.to?.replicas);
@@ -469,6 +469,11 @@ export class Oracle extends History {
     return isReviewed
       ? verdict('retry', approval, () => this.written(request, 'cluster'), this.#later(request))
       : undefined;
+  }
+
+  #seemsController({ name, user }: Request): boolean {
+    const { unstored, unreportedMs } = this.of(name);
+    return user === 'argo' && unstored.senders.has(user) && this.now() < unreportedMs;
   }
 
   #unreportedSteps(name: Name): readonly Step[] {
@@ -481,7 +486,7 @@ export class Oracle extends History {
   /** For every write but the first apply. */
   #later(request: Request, isRestart = false): Terms {
     const { name, to } = request;
-    const { live, unratified } = this.of(name);
+    const { live, unratified, hadDrifted } = this.of(name);
     const undone = this.#undoes(request);
     return {
       refuse: {
@@ -496,6 +501,8 @@ export class Oracle extends History {
         'the object has an unratified write': unratified !== undefined,
         // Neither can cost an object that exists.
         'it removes an owner, or creates an object that has one': to !== null && to.owner !== live?.owner,
+        // The gate has only a hash of what was deleted, and so cannot tell whether its data was rotated.
+        'it creates a Secret that had drifted': live === null && OBJECTS[name].kind === 'Secret' && hadDrifted,
         'a request for the object goes through scale': request.via === 'scale',
         ...this.#unreported(request),
       },
