@@ -13,7 +13,10 @@ export interface Problem {
   readonly objectCount: number;
   readonly throughVersion: string;
   readonly coverage: FindingCoverage | null;
-  /** False while the detector is still checking other objects. The finding is then reported once more at the end, with the full coverage. */
+  /**
+   * False while other objects are not compared. A report then states no `throughVersion`, and is repeated at the end,
+   * with the full coverage.
+   */
   readonly isComplete?: boolean;
   /** For a finding that has only some of the objects. */
   readonly describe?: (objects: readonly FoundObject[]) => Pick<Problem, 'detail' | 'throughVersion'>;

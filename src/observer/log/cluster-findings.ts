@@ -17,8 +17,8 @@ const closedMax = 200;
 
 interface Acceptance {
   readonly through: bigint | undefined;
-  /** Earlier versions for single objects, by uid. */
-  readonly disputed: ReadonlyMap<string, bigint>;
+  /** Other versions for single objects, by uid. */
+  readonly byUid: ReadonlyMap<string, bigint>;
 }
 
 /** What the chain knows about a cluster: which webhooks it expects, who observes, what was found. */
@@ -43,25 +43,35 @@ export class ClusterFindings {
 
   /**
    * Versions up to this one need no record; undefined while the chain expects no webhook. For an object on which observers agree in an open finding, that is
-   * before the reported version, whichever other findings were ratified.
+   * before the reported version, whichever other findings were ratified. A ratified finding accepts the versions that it lists, also if it
+   * accepts nothing else.
    */
   acceptedThrough(uid = ''): bigint | undefined {
     const basis = [expectedHooksKey, openFindingsKey].map((key) => stateText(this.#reader, key(this.#cluster))).join();
     if (this.#acceptance?.basis !== basis) this.#acceptance = { basis, ...this.#readAcceptance() };
-    return this.#acceptance.disputed.get(uid) ?? this.#acceptance.through;
+    return this.#acceptance.byUid.get(uid) ?? this.#acceptance.through;
   }
 
   #readAcceptance(): Acceptance {
     const gate = this.expectedGate();
-    const disputed = new Map<string, bigint>();
-    if (gate === undefined || gate.hooks.length === 0) return { through: undefined, disputed };
-    const [through, needed] = [BigInt(gate.throughVersion), this.needed()];
-    const listed = this.open().flatMap(({ kind, objects }) => (kind === 'unattributed' ? objects : []));
-    for (const { uid, resourceVersion, by } of listed) {
+    const byUid = new Map<string, bigint>();
+    if (gate === undefined || gate.hooks.length === 0) return { through: undefined, byUid };
+    const through = BigInt(gate.throughVersion);
+    const ratified = [...this.closed('unattributed', 'objects')].filter(({ state }) => state === 'RATIFIED');
+    for (const [uid, version] of this.#agreedVersions(ratified))
+      if (version > (byUid.get(uid) ?? through)) byUid.set(uid, version);
+    for (const [uid, version] of this.#agreedVersions(this.open()))
+      if (version <= (byUid.get(uid) ?? through)) byUid.set(uid, version - 1n);
+    return { through, byUid };
+  }
+
+  #agreedVersions(findings: readonly Finding[]): readonly (readonly [uid: string, version: bigint])[] {
+    const needed = this.needed();
+    const listed = findings.flatMap(({ kind, objects }) => (kind === 'unattributed' ? objects : []));
+    return listed.flatMap(({ uid, resourceVersion, by }) => {
       const version = by.length >= needed ? revisionOf(resourceVersion) : undefined;
-      if (version !== undefined && version <= (disputed.get(uid) ?? through)) disputed.set(uid, version - 1n);
-    }
-    return { through, disputed };
+      return version === undefined ? [] : [[uid, version] as const];
+    });
   }
 
   record(): ClusterRecord | undefined {

@@ -52,8 +52,6 @@ export class FindingReporter {
   readonly #inFlightMs = new Map<string, number>();
   /** Objects of each open episode that this process has named. */
   readonly #named = new Map<string, Set<string>>();
-  /** Episodes whose last report was made before the check was complete. */
-  readonly #partial = new Set<string>();
   /** Open findings that this observer does not see, by id, and since when. */
   readonly #unseenMs = new Map<number, number>();
   /** Problems that are not on the log yet, and since when. */
@@ -123,7 +121,9 @@ export class FindingReporter {
 
   async #found(detector: Detector, found: Episode): Promise<void> {
     const { number: episode, finding, problem } = found;
-    const { kind, subject, value, detail, throughVersion, coverage } = problem;
+    const { kind, subject, value, detail, coverage } = problem;
+    // A ratification accepts each object up to that version, also those that this observer has not compared.
+    const throughVersion = problem.isComplete === false ? '' : problem.throughVersion;
     const mine = finding?.reports.find(({ org }) => org === this.#deps.org);
     const key = `${kind} ${subject} ${episode}`;
     const over = this.#alreadyClosed(problem, finding);
@@ -134,7 +134,7 @@ export class FindingReporter {
     const named = this.#named.get(key) ?? new Set(finding && namedBy(finding, this.#deps.org));
     this.#named.set(key, named);
     const fresh = bounded(objects.filter((object) => !named.has(keyOfFound(object))));
-    const isCovered = problem.isComplete === false || !this.#partial.has(key);
+    const isCovered = throughVersion === '' || mine?.throughVersion !== '';
     const isReported = mine !== undefined && mine.holds && mine.value === value && fresh.length === 0 && isCovered;
     if (isReported) {
       this.#unreportedMs.delete(title);
@@ -165,8 +165,6 @@ export class FindingReporter {
     this.#unreportedMs.delete(title);
     this.#deps.reported?.(kind, fresh, sentMs);
     for (const object of fresh) named.add(keyOfFound(object));
-    if (problem.isComplete === false) this.#partial.add(key);
-    else this.#partial.delete(key);
     detector.reported(kind, subject, fresh);
   }
 

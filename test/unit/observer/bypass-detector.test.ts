@@ -258,7 +258,7 @@ test('a finding attests the content of each object that was not deleted', async 
   bypass.attribution.changed(configMaps, configMap('old', 21), true, null);
   await vi.advanceTimersByTimeAsync(20_000);
   const objects = about('unattributed').flatMap(({ report }) => report.objects);
-  expect(objects.map(({ name, content }) => [name, content?.forms.length])).toEqual([['x', 1], ['old', undefined]]);
+  expect(objects.map(({ name, content }) => [name, content?.forms.length])).toEqual([['old', undefined], ['x', 1]]);
 }); // prettier-ignore
 
 test('P4 a gate that is missing at a restart is reported from its last sighting', async () => {
@@ -268,6 +268,20 @@ test('P4 a gate that is missing at a restart is reported from its last sighting'
   startObserver();
   await vi.advanceTimersByTimeAsync(foundWithinMs);
   expect(about('webhook')).toMatchObject([{ report: { subject: 'a', holds: true, coverage: { sinceMs: atMs } } }]);
+});
+
+test('P4 the ratification of what a partly blind observer found accepts that, and no bypass that it has not seen', async () => {
+  isComplete = false;
+  bypass.attribution.listed(configMaps, [configMap('x', 20)], 20n);
+  await vi.advanceTimersByTimeAsync(20_000);
+  expect(about('unattributed')).toMatchObject([{ report: { objects: [{ name: 'x' }], throughVersion: '' } }]);
+  onLog({ state: 'RATIFIED', closedMs: 1 });
+  isComplete = true;
+  bypass.attribution.listed(configMaps, [configMap('x', 20), configMap('unseen', 15)], 20n);
+  await vi.advanceTimersByTimeAsync(20_000);
+  expect(about('unattributed').slice(1)).toMatchObject([
+    { report: { objects: [{ name: 'unseen' }], objectCount: 1, throughVersion: '15' } },
+  ]);
 });
 
 describe('only an observer that has checked everything reports a repair (P4)', () => {

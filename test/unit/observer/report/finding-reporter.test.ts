@@ -238,9 +238,9 @@ describe('an observer keeps the log equal to what it sees (P4)', () => {
     expect(said).toMatchObject([{ holds: false, coverage: { sinceMs: 1, compared: 2 } }]);
   });
 
-  test('a report made before a check was complete is repeated at its end, with the full coverage', async () => {
+  test('a report made before a check was complete states no version, and is repeated at its end, with the full coverage', async () => {
     const of = { kind: 'unattributed', subject: 'objects' } as const;
-    const first: Problem = { ...gone, ...of, objects: [object('first')], objectCount: 1, coverage: { sinceMs: 5, compared: 1 }, isComplete: false };
+    const first: Problem = { ...gone, ...of, objects: [object('first')], objectCount: 1, throughVersion: '7', coverage: { sinceMs: 5, compared: 1 }, isComplete: false };
     problems = [first];
     await reporter.report();
     known = [finding({ ...of, episode: 1, reports: [report('alpha')], objects: [{ ...object('first'), by: [alpha] }] })];
@@ -248,8 +248,9 @@ describe('an observer keeps the log equal to what it sees (P4)', () => {
     expect(said).toHaveLength(1);
     problems = [{ ...first, coverage: { sinceMs: 5, compared: 2_113 }, isComplete: true }];
     await reporter.report();
+    known = [finding({ ...known[0], reports: [{ ...report('alpha', true, 2), throughVersion: '7' }] })];
     await reporter.report();
-    expect(said.map(({ sequence, objects, coverage }) => [sequence, objects.length, coverage?.compared])).toEqual([[1, 1, 1], [2, 0, 2_113]]);
+    expect(said.map(({ sequence, objects, throughVersion, coverage }) => [sequence, objects.length, throughVersion, coverage?.compared])).toEqual([[1, 1, '', 1], [2, 0, '7', 2_113]]);
   }); // prettier-ignore
 
   test('names each object once, at most 50 per report', async () => {
