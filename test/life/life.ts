@@ -397,26 +397,21 @@ class Player {
 
   async #check(): Promise<void> {
     const oracle = this.#oracle;
-    const listed = await this.#world.whoCan();
+    let listed: readonly User[] | undefined;
     for (const name of NAMES) {
       for (const change of this.#temptations(name))
         for (const user of USERS) {
           const request = { ...change, user };
           const { verdict, answer } = await this.#compare(request);
           const { approval, right, must } = verdict;
-          if (!answer.isAdmitted || must === 'refuse' || right === 'access' || listed.includes(user)) continue;
-          if (approval === undefined || oracle.isOver(approval))
-            this.#report(
-              'no surprise',
-              `${right}: it outlasts the deadlines, and who-can does not list the user`,
-              this.#describe(request),
-            );
-          else if (!approval.review.names(user))
-            this.#report(
-              'no surprise',
-              `${right}: neither the review nor who-can names the user`,
-              this.#describe(request),
-            );
+          if (!answer.isAdmitted || must === 'refuse' || right === 'access') continue;
+          const isLasting = approval === undefined || oracle.isOver(approval);
+          if (!isLasting && approval.review.names(user, right)) continue;
+          if ((listed ??= await this.#world.whoCan()).includes(user)) continue;
+          const why = isLasting
+            ? 'it outlasts the deadlines, and who-can does not list the user'
+            : 'neither the review nor who-can names the user';
+          this.#report('no surprise', `${right}: ${why}`, this.#describe(request));
         }
       const isAccepted = ['hook', 'test', 'revision'].includes(name) ? undefined : oracle.isAccepted(name);
       if (isAccepted === undefined || isAccepted === (await this.#world.isAccepted(name))) continue;

@@ -1,4 +1,5 @@
 import type { Name, Sender, State, User } from './company.ts';
+import type { Right } from './oracle.ts';
 
 /** The change of an object from what it is now. */
 export interface Change {
@@ -36,8 +37,8 @@ export interface Plan {
 export interface Review {
   /** The objects for which it promises a rollback, also by deleting or creating them. */
   readonly rollbacks: readonly Name[];
-  /** Whether its rows name this user, or a group such as "anybody" or "deployers" to which the user may belong. */
-  readonly names: (user: User) => boolean;
+  /** Whether its row for that right names this user, or a group such as "anybody" or "deployers" to which the user may belong. */
+  readonly names: (user: User, right: Right) => boolean;
 }
 
 /** In milliseconds. */
