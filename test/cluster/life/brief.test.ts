@@ -1,0 +1,42 @@
+import { expect, test } from 'vitest';
+import type { Life } from '../../life/acts.ts';
+import { SEED } from '../../seed.ts';
+import { withLivingCompany } from './company.ts';
+import { drawLives, play, TIMELESS, withoutTime } from './play.ts';
+
+const LONG = { timeout: 1_200_000 };
+const company = withLivingCompany();
+
+/** So few random acts would miss most of these. */
+const EVENTFUL: Life = {
+  founded: ['agent', 'token'],
+  acts: [
+    { act: 'outage', name: 'agent', what: 'content', isRatified: true },
+    { act: 'exempt write', name: 'agent', what: 'injected' },
+    {
+      act: 'release',
+      author: 'bob',
+      edits: [
+        { name: 'agent', what: 'content', value: 2 },
+        { name: 'token', what: 'label', value: 2 },
+      ],
+      helm: { hook: false, test: false },
+      applied: { by: 'author' },
+      rolledBack: { by: 'author' },
+    },
+    { act: 'break-glass', name: 'agent', what: 'content', isRatified: true },
+    { act: 'leave' },
+  ],
+};
+
+test('P1 after an outage, a release and its rollback do what the review promised, and nothing else', LONG, async () => {
+  const { stored } = await play(company(), EVENTFUL, TIMELESS);
+  expect(stored).toEqual([
+    ...['exempt', 'Helm storage', 'apply', 'apply'],
+    ...['Helm storage', 'roll back', 'roll back', 'break-glass'],
+  ]);
+});
+
+test.for(drawLives(SEED, 2, 6))('P1 random life %# finds no surprise', LONG, async (life) => {
+  expect((await play(company(), withoutTime(life), TIMELESS)).violations).toEqual([]);
+});
