@@ -183,18 +183,17 @@ function isAsReviewed(
   const { by } = form;
   if (appVersion < SINCE_VERSION.rights)
     return hasReviewedBase(state, held, change, { by, mayRestore: () => mayRestoreEarlier(request, state) });
-  if (isRescaled(state.results, held, change.commitment.replicas) || hidesOwners(state, held, change)) return false;
+  if (isRescaled(state.results, held, change.commitment.replicas) || exceedsReview(state, held, change)) return false;
   return hasReviewedBase(state, held, change, { by, mayRestore: () => mayRestore(request, state, by) });
 }
 
-/** The reviewed result may have an owner that the object has lost since. Voters must have read that it comes back. */
-function hidesOwners(
-  { witnessed }: ObjectState,
-  held: HeldDigest,
-  { attributes, commitment }: AttestedChange,
-): boolean {
+/** Whether a request for the reviewed result does what its voters must have read, because the object has changed since. */
+function exceedsReview({ witnessed }: ObjectState, held: HeldDigest, change: AttestedChange): boolean {
+  const { base, delta, restart } = change.commitment;
   const review = reviewOf(witnessed, held);
-  return changesOwners(attributes) && review?.base !== commitment.base && review?.delta !== commitment.delta;
+  if (review?.base === base || (delta !== undefined && review?.delta === delta)) return false;
+  // It brings back an owner that the object has lost, or content under a vote that accepts none.
+  return changesOwners(change.attributes) || (restart === true && review?.base === review?.result);
 }
 
 /** Whether the accepted state counts as the old object of a request that has another one: a deployer could write it there first. */

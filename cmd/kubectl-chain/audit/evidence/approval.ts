@@ -110,14 +110,6 @@ async function approvalOfContent(
     if (baseline === lasting)
       return { proposal, text: `not ${adoptedText(baseline)}: ${writer} changed it without votes` };
   }
-  // A rollback to the reviewed old object, which has no approval of its own.
-  if (
-    lasting &&
-    lasting !== approved[0] &&
-    lasting.proposal === approved[0]?.proposal &&
-    forms.includes(lasting.object)
-  )
-    return { proposal: lasting.proposal, text: `as the review showed it before the change${rolledBack}` };
   const kept = isAccess ? approved.find((one) => forms.includes(one.object)) : undefined;
   // The old object that a review showed has the number of the proposal that replaced it.
   const result =

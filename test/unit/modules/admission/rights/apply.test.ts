@@ -20,6 +20,14 @@ describe('P1 an approved restart', () => {
     expect(shop.ask(shop.web, { ...V1, replicas: 3, restartedAt: NOON })).toBe('apply');
   });
 
+  test('keeps what others have written since, and brings nothing back', () => {
+    const shop = awaitingRestart();
+    shop.web.control({ team: 'ops' });
+    const restarted = { ...V1, replicas: 2, restartedAt: NOON };
+    expect(shop.chain.app.evaluate(shop.web.change(shop.web.live, restarted)).kind).not.toBe('approved');
+    expect(shop.ask(shop.web, { ...restarted, team: 'ops' })).toBe('apply');
+  });
+
   test.each([
     ['2026-01-01T13:00:00+01:00', 'apply'],
     ['now; echo unvoted', NEEDS_VOTES],
