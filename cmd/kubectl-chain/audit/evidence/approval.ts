@@ -116,9 +116,7 @@ async function approvalOfContent(
     proposal === null ? (kept ?? lasting) : [lasting, ...approved].find((one) => one?.proposal === proposal);
   if (result === undefined) return fallback;
   const isOld = result !== approved[0] && result.proposal === approved[0]?.proposal && results.accepted !== undefined;
-  const as = isOld
-    ? `as it was before proposal/${result.proposal}, which was rolled back`
-    : asApproved(result.proposal).text;
+  const as = isOld ? `as the review showed it before the change${rolledBack}` : asApproved(result.proposal).text;
   const isNewest = result.proposal === approved[0]?.proposal;
   const since = isNewest
     ? ''
