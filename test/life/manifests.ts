@@ -1,4 +1,5 @@
 /** The objects of the company as Kubernetes has them. */
+import { gunzipSync, gzipSync } from 'node:zlib';
 import { withFields, type Field, type Name, type State } from './company.ts';
 
 export type Manifest = Record<string, unknown>;
@@ -107,6 +108,19 @@ function pathsOf(name: Name): Partial<Record<Field, Path>> {
 
 const isEncoded = (name: Name, field: string): boolean => field === 'content' && KINDS[name].kind === 'Secret';
 
+/** The plugin proposes no release whose stored revision is not as Helm writes it. */
+function encoded(name: Name, content: string): string {
+  if (name !== 'revision') return btoa(content);
+  const info = { status: 'deployed', description: content };
+  const chart = { metadata: { apiVersion: 'v2', name: RELEASE, version: '1.0.0' } };
+  return btoa(gzipSync(JSON.stringify({ name: RELEASE, version: 1, info, chart })).toString('base64'));
+}
+
+function decoded(name: Name, data: string): unknown {
+  if (name !== 'revision') return atob(data);
+  return valueAt(JSON.parse(gunzipSync(Buffer.from(atob(data), 'base64')).toString()), 'info', 'description');
+}
+
 /** The object in this state: `live` with other fields, or else a new manifest. */
 export function manifestOf(name: Name, namespace: string, state: State, live?: Manifest | null): Manifest {
   const { apiVersion, kind, fixed, metadata } = KINDS[name];
@@ -123,7 +137,7 @@ export function manifestOf(name: Name, namespace: string, state: State, live?: M
       controller: true,
       blockOwnerDeletion: true,
     };
-    const stored = field === 'owner' ? [owner] : isEncoded(name, field) ? btoa(String(value)) : value;
+    const stored = field === 'owner' ? [owner] : isEncoded(name, field) ? encoded(name, String(value)) : value;
     object = withValue(object, path, value === undefined ? undefined : stored);
   }
   return object;
@@ -132,7 +146,7 @@ export function manifestOf(name: Name, namespace: string, state: State, live?: M
 export function stateOf(name: Name, object: Manifest): State {
   const values = Object.entries(pathsOf(name)).map(([field, path]) => {
     const value = valueAt(object, ...path, ...(field === 'owner' ? [0, 'uid'] : []));
-    return [field, isEncoded(name, field) && typeof value === 'string' ? atob(value) : value];
+    return [field, isEncoded(name, field) && typeof value === 'string' ? decoded(name, value) : value];
   });
   return withFields({}, Object.fromEntries(values) as State);
 }
