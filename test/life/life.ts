@@ -414,7 +414,7 @@ class Player {
           this.#report('no surprise', `${right}: ${why}`, this.#describe(request));
         }
       const isAccepted = ['hook', 'test', 'revision'].includes(name) ? undefined : oracle.isAccepted(name);
-      if (isAccepted === undefined || isAccepted === (await this.#world.isAccepted(name))) continue;
+      if (isAccepted === undefined || !isAccepted !== (await this.#world.isAccepted(name))) continue;
       const kind = isAccepted
         ? `the state of ${oracle.of(name).accepted?.source} is not accepted (${name})`
         : 'a write that nobody ratified is accepted';

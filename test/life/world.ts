@@ -99,6 +99,6 @@ export interface World {
 
   /** Whom `who-can` lists for the namespace. */
   whoCan(): Promise<readonly User[]>;
-  /** Whether the product takes the object, as it is now, for accepted. */
-  isAccepted(name: Name): Promise<boolean>;
+  /** Whether the product takes the object, as it is now, for accepted; undefined if it cannot tell. */
+  isAccepted(name: Name): Promise<boolean | undefined>;
 }

@@ -193,10 +193,12 @@ export class RealWorld implements World {
     return USERS.filter((user) => listed.includes(user));
   }
 
-  async isAccepted(name: Name): Promise<boolean> {
+  async isAccepted(name: Name): Promise<boolean | undefined> {
     const verified = this.#verified.get(name) ?? (await this.verify(name));
     this.#verified.set(name, verified);
     const { outcome, proposal, adopted, unapproved = [] } = verified;
+    // As after a scaling without votes, whose record does not contain the object.
+    if (outcome === 'BODY_UNAVAILABLE') return undefined;
     return outcome === 'MATCH' && (typeof proposal === 'number' || adopted === true) && unapproved.length === 0;
   }
 
