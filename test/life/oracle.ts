@@ -139,7 +139,11 @@ export class Oracle extends History {
   #apply(step: Step, request: Request): Verdict | undefined {
     const { approval, name, kind, from, to } = step;
     const { live, incarnation, writers, unratified, unstored, unreportedMs } = this.of(name);
-    const way = step.state === 'waiting' ? this.#way(request, from, to, kind) : undefined;
+    if (step.state !== 'waiting') return undefined;
+    // A change that leaves the replicas alone may also set the approved number.
+    const keepsReplicas = from !== null && from.replicas === to?.replicas;
+    const way = keepsReplicas ? this.#turn(step, request, from, to) : this.#way(request, from, to, kind);
+    const outlivesPolicy = approval.isOfFormerPolicy && this.#unreportedSteps(name).includes(step);
     if (way === undefined || (step.via === 'orphan') !== (request.via === 'orphan')) return undefined;
     const since = essentialFields(from, live).map((field) => writers.get(field));
     const isSameObject = from === null ? live === null : live !== null && incarnation === step.incarnation;
@@ -156,9 +160,10 @@ export class Oracle extends History {
       this.#until(approval, approval.windowEndMs),
       {
         refuse: {
-          'another state is accepted': step.overtaken === 'surely' && !isAlike(live, from) && !step.followsUnreported,
+          'another state is accepted':
+            step.overtaken === 'surely' && !isAlike(live, from) && !step.followsUnreported && !outlivesPolicy,
           'it deletes another object than the reviewed one': to === null && !isSameObject,
-          'the policy has changed': approval.isOfFormerPolicy && !this.#unreportedSteps(name).includes(step),
+          'the policy has changed': approval.isOfFormerPolicy && !outlivesPolicy,
           ...this.#restart(request, kind === 'restart'),
         },
         either: {
@@ -171,8 +176,10 @@ export class Oracle extends History {
           "the restart undoes a controller's write": kind === 'restart' && way === 'result',
           'a controller has changed what is deleted': to === null && since.length > 0,
           "it replaces an exempt controller's Secret data": since.length > 0 && this.#undoes(request).secretData,
-          'replicas have changed since the review':
-            live?.replicas !== from?.replicas && request.to?.replicas !== live?.replicas,
+          'the replicas are not as reviewed':
+            (keepsReplicas || live?.replicas !== from?.replicas) &&
+            request.to !== null &&
+            request.to?.replicas !== live?.replicas,
           'scale and UPDATE are different requests': (step.via === 'scale') !== (request.via === 'scale'),
           // A bystander who repeats such a request gains no more time.
           'observers have not reported yet': this.now() < unreportedMs && !mayTakeOver,
@@ -363,7 +370,7 @@ export class Oracle extends History {
       ...(isBack ? statesOf(step.before) : []),
       ...(isAlike(from, to) && isAlike(live, request.to)
         ? []
-        : [live, ...statesOf(accepted), ...this.#unreportedSteps(step.name).map(({ to: sent }) => sent)]),
+        : [live, ...statesOf(accepted), ...this.#unreportedSteps(step.name).flatMap((one) => [one.from, one.to])]),
     ];
     if (!known.some((state) => state?.replicas === request.to?.replicas)) return undefined;
     return this.#way({ ...request, to: withFields(request.to, to, ['replicas']) }, from, to);
