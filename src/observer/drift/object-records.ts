@@ -7,6 +7,7 @@ import {
   type CustomResource,
   type PartialWrites,
 } from '../../change/index.ts';
+import { onlyRestarts } from '../../modules/admission/results/valid-result.ts';
 import type { ChangeAttributes } from '../../types/change.ts';
 import type { JsonObject } from '../../types/json.ts';
 import { isBefore, type AdmittedRecord, type BodyAnswer } from './admitted-record.ts';
@@ -48,8 +49,8 @@ const WHOLE = ['', 'status', 'approval', 'ephemeralcontainers', 'resize', 'final
 const PARTIAL = ['scale', 'binding'];
 
 /**
- * Searches the records of an object for the one that made this version. That of a subresource gives `derived`: it admitted only a part, so it does not
- * repair what was found in the rest.
+ * Searches the records of an object for the one that made this version. That of a subresource or a restart gives `derived`: it admitted only a part, so
+ * it does not repair what was found in the rest.
  */
 export async function searchRecords(
   deps: RecordDeps,
@@ -74,6 +75,7 @@ export async function searchRecords(
     search.hasSubresource ||= subresource !== '';
     const verdict = isLater(attributes, version) ? undefined : await compare(deps, record, tracked, version, search);
     if (verdict === 'recorded') deps.stored?.(record, version.previous !== null);
+    if (verdict === 'recorded' && onlyRestarts(record.attestation)) return 'derived';
     if (verdict !== undefined) return verdict;
     if (operation !== 'CREATE' || subresource !== '') continue;
     // No record before it can admit a change of this object.

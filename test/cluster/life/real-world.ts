@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Verification } from '../../../cmd/kubectl-chain/audit/evidence/verification.ts';
 import type { Response } from '../../../tools/control-plane/request.ts';
-import { USERS, type Name, type State, type User } from '../../life/company.ts';
+import { FIELDS, USERS, type Name, type State, type User } from '../../life/company.ts';
 import type { Answer, Change, Plan, Request, Review, Timing, World } from '../../life/world.ts';
 import { openFindings } from '../harness/findings.ts';
 import { until } from '../harness/outage.ts';
@@ -19,6 +19,9 @@ const proposalIn = (text: string): { proposal?: number } => {
   const [, id] = /proposal\/(\d+)/.exec(text) ?? [];
   return id === undefined ? {} : { proposal: Number(id) };
 };
+
+const isRestart = (from: State | null, to: State | null): boolean =>
+  from !== null && to !== null && FIELDS.filter((field) => from[field] !== to[field]).join() === 'restartedAt';
 
 /** A new namespace of the company. People use the plugin; tools are plain requests with their own credentials. */
 export class RealWorld implements World {
@@ -79,13 +82,14 @@ export class RealWorld implements World {
 
   send(request: Request): Promise<Answer> {
     return this.#timed('event', async () => {
+      const isPartial = request.via === 'scale' || isRestart(this.#objects.state(request.name), request.to);
       const answer = await this.#objects.write(request);
       if (answer.status >= 300) return refusalOf(answer);
       // Controllers write what the StatefulSet owns.
       for (const name of request.name === 'db' ? NAMES : [request.name]) this.#verified.delete(name);
       await this.#objects.settle();
       await this.#untilReported();
-      if (request.via !== 'scale') this.#bypassed.delete(request.name);
+      if (!isPartial) this.#bypassed.delete(request.name);
       await this.#untilFindingsSettled();
       return { isAdmitted: true };
     });
@@ -219,7 +223,7 @@ export class RealWorld implements World {
     );
   }
 
-  /** A recorded write repairs an object. A vote must not race with the observer that reports this. */
+  /** A recorded write repairs an object, unless it scales or restarts it. A vote must not race with the observer that reports this. */
   async #untilFindingsSettled(): Promise<void> {
     const names = [...this.#bypassed].map(objectName);
     const isSettled = async (): Promise<boolean> =>

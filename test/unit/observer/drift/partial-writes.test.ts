@@ -375,6 +375,23 @@ describe('P4 a write to the status', () => {
   });
 });
 
+test.each([
+  ['a restart does not repair', {}, ['other-content 30']],
+  ['a change with a restart repairs', { spec: { template: { spec: containers('a') } } }, []],
+])('P4 %s an image that was written past the gate', async (_what, change, findings) => {
+  const labelled = patched(deployment, { spec: { template: { metadata: { labels: { app: 'x' } } } } });
+  await create(labelled);
+  const wrong = patched(labelled, { spec: { template: { spec: containers('b') } } }, at(30));
+  watched(wrong);
+  const annotations = { 'kubectl.kubernetes.io/restartedAt': '2030-01-01T00:00:00Z' };
+  const after = patched(wrong, { spec: { template: { metadata: { annotations } } } }, change);
+  admit(wrong, after, wrong);
+  watched(patched(after, at(31)));
+  expect(await found()).toEqual(['other-content 30']);
+  attribution.reported(attribution.problems());
+  expect(await found()).toEqual(findings);
+});
+
 test('P4 a pod of a Job that was placed and has finished during a gap in the watch is no finding', async () => {
   await create(patched(pod, { metadata: { finalizers: ['batch.kubernetes.io/job-tracking'] } }));
   listed(patched(pod, { spec: { nodeName: 'n' } }, at(30)));
