@@ -1,5 +1,5 @@
 import { visibleText } from '../src/codec/visible-text.ts';
-import { currentVotes } from '../src/governance/later-votes.ts';
+import { currentVotes } from '../src/governance/progress/later-votes.ts';
 import type { Proposal } from '../src/modules/proposals/types.ts';
 import type { ChangeAttributes } from '../src/types/change.ts';
 

@@ -1,6 +1,6 @@
 import type { BallotChoice, Proposal } from '../../modules/proposals/types.ts';
 import { awaitsClaim, type Person } from '../author.ts';
-import { currentVotes } from '../later-votes.ts';
+import { currentVotes } from './later-votes.ts';
 import type { TallyInput } from '../tally.ts';
 import type { Progress, VoterGroup } from '../../types/progress.ts';
 

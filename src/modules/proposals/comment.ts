@@ -4,13 +4,19 @@ import { ChainError } from '../../errors/chain-error.ts';
 import { isSamePerson } from '../../governance/author.ts';
 import { checkRole } from '../../execution/active-config.ts';
 import { done, type Execution, type Outcome } from '../../execution/execution.ts';
-import { excerptOf } from './excerpt.ts';
 import { proposalById, saveProposal } from './proposals.ts';
 import { commentKey, COMMENTS_KEY } from './state-keys.ts';
 
 /** On one proposal. Each organisation has its own share, so none can silence another, and no single member its colleagues. */
 const COMMENTS_PER_MEMBER_MAX = 20;
 const COMMENTS_PER_ORG_MAX = 50;
+const EXCERPT_MAX = 200;
+
+/** What the state keeps of a text that the log has in full. */
+export function excerptOf(text: string): string {
+  const characters = Array.from(text);
+  return characters.length > EXCERPT_MAX ? `${characters.slice(0, EXCERPT_MAX - 3).join('')}...` : text;
+}
 
 /**
  * Possible as long as the proposal is in the state, so that an author can answer a rejection. The proposal lists its comments, which proves to a reader

@@ -8,7 +8,7 @@ import { readPolicies } from '../../execution/active-config.ts';
 import type { Execution } from '../../execution/execution.ts';
 import { digestKey } from './state-keys.ts';
 import { closeProposal, digestsOfProposal, liveProposalIds, proposalById } from './proposals.ts';
-import { revoke } from './revoke.ts';
+import { revoke } from './stop.ts';
 import { scopedDigest } from '../../codec/caller.ts';
 import { lacksVotes } from '../access/access.ts';
 import { grantOf } from '../access/coverage.ts';

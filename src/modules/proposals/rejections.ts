@@ -3,7 +3,7 @@ import type { ReadDocuments } from '../../execution/documents.ts';
 import { addDue } from '../../execution/due.ts';
 import type { Execution } from '../../execution/execution.ts';
 import { KEY } from '../../execution/state-keys.ts';
-import { currentVotes } from '../../governance/later-votes.ts';
+import { currentVotes } from '../../governance/progress/later-votes.ts';
 import type { Hash, StateKey } from '../../types/brand.ts';
 import type { ChainParams } from '../../types/chain.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';

@@ -2,7 +2,7 @@ import type { Claim, Proposal, Vote } from './types.ts';
 import { canonicalText } from '../../codec/index.ts';
 import { isSamePerson, type Person, countsOnlySignatures } from '../../governance/author.ts';
 import { ignoresFreezesOf, thresholdsFor } from '../../governance/members/recusal.ts';
-import { currentVotes } from '../../governance/later-votes.ts';
+import { currentVotes } from '../../governance/progress/later-votes.ts';
 import { organisation, organisations } from '../../execution/active-config.ts';
 import type { Execution } from '../../execution/execution.ts';
 import { liveProposalIds, proposalById, saveProposal } from './proposals.ts';

@@ -1,10 +1,9 @@
-import { hasBegun, isStoppable } from '../../governance/later-votes.ts';
+import { hasBegun, isStoppable } from '../../governance/progress/later-votes.ts';
 import { isLive } from '../../governance/transitions.ts';
 import type { Execution } from '../../execution/execution.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { stopRollout } from '../admission/grants/rollout.ts';
-import { saveProposal } from './proposals.ts';
-import { revoke } from './revoke.ts';
+import { saveProposal, withUnused } from './proposals.ts';
 import { STOPS_KEY } from './state-keys.ts';
 import type { Proposal, Stop } from './types.ts';
 
@@ -13,6 +12,15 @@ const LISTED_MAX = 100;
 
 export const canBeStopped = (x: Execution, proposal: Proposal): boolean =>
   x.appVersion >= SINCE_VERSION.rights && isStoppable(proposal);
+
+/**
+ * Approved changes that are not in use lose their approval. Those in use lose it if their reservation ends without a
+ * stored change.
+ */
+export function revoke(x: Execution, proposal: Proposal, endCode: Proposal['endCode']): Proposal {
+  if (proposal.unused !== 'READY') return proposal;
+  return saveProposal(x, proposal, { ...withUnused(proposal, 'REVOKED'), endCode });
+}
 
 /** Voters or the proposer take back an approval, so it applies nothing more. Rollback and drift repair remain. */
 export function endApproval(x: Execution, proposal: Proposal, why: Omit<Stop, 'atMs'>): Proposal {

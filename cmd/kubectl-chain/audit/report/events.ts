@@ -2,7 +2,7 @@ import type { LoggedRecord } from '../../../../src/client/log-range.ts';
 import { configTitle } from '../../../../src/client/config-title.ts';
 import { timeOf } from '../../../../src/client/time-text.ts';
 import { matchesAnyGlob } from '../../../../src/governance/pattern.ts';
-import { isStoppedBy } from '../../../../src/governance/later-votes.ts';
+import { isStoppedBy } from '../../../../src/governance/progress/later-votes.ts';
 import { unusedCount } from '../../../../src/governance/transitions.ts';
 import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import { scopeText } from '../../core/cluster/scope.ts';

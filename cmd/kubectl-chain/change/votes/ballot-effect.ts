@@ -1,5 +1,5 @@
 import { timeOf } from '../../../../src/client/time-text.ts';
-import { currentVotes, isStoppedBy } from '../../../../src/governance/later-votes.ts';
+import { currentVotes, isStoppedBy } from '../../../../src/governance/progress/later-votes.ts';
 import { stopText } from '../../../../src/governance/progress/stop.ts';
 import { tally } from '../../../../src/governance/tally.ts';
 import type { Proposal } from '../../../../src/modules/proposals/types.ts';

@@ -1,4 +1,4 @@
-import { isStoppable } from '../../../../src/governance/later-votes.ts';
+import { isStoppable } from '../../../../src/governance/progress/later-votes.ts';
 import { STOP_ENDS, STOP_LEAVES } from '../../../../src/governance/progress/stop.ts';
 import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import { SINCE_VERSION } from '../../../../src/types/rules.ts';

@@ -1,5 +1,5 @@
 import { isChainError } from '../../../../src/errors/chain-error.ts';
-import { currentVotes } from '../../../../src/governance/later-votes.ts';
+import { currentVotes } from '../../../../src/governance/progress/later-votes.ts';
 import type { BallotChoice, BallotPayload, Proposal } from '../../../../src/modules/proposals/types.ts';
 import type { Hash } from '../../../../src/types/brand.ts';
 import type { MemberPayload } from '../../../../src/types/payload-base.ts';

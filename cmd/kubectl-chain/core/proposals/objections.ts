@@ -1,5 +1,5 @@
 /** Finds the votes that a change without votes has overridden. */
-import { currentVotes } from '../../../../src/governance/later-votes.ts';
+import { currentVotes } from '../../../../src/governance/progress/later-votes.ts';
 import type { LoggedRecord } from '../../../../src/client/log-range.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { previousLeaf } from '../../../../src/ledger/audit-index.ts';

@@ -1,5 +1,5 @@
 import { ChainError } from '../../../../src/errors/chain-error.ts';
-import { currentVotes } from '../../../../src/governance/later-votes.ts';
+import { currentVotes } from '../../../../src/governance/progress/later-votes.ts';
 import { stopText } from '../../../../src/governance/progress/stop.ts';
 import { printable } from '../terminal/printable.ts';
 import type { Proposal, Vote } from '../../../../src/modules/proposals/types.ts';

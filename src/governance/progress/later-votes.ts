@@ -1,6 +1,6 @@
-import type { Proposal, Vote } from '../modules/proposals/types.ts';
-import { isSamePerson } from './author.ts';
-import { unusedCount } from './transitions.ts';
+import type { Proposal, Vote } from '../../modules/proposals/types.ts';
+import { isSamePerson } from '../author.ts';
+import { unusedCount } from '../transitions.ts';
 
 /** A request has used it. A reservation that ended without a stored change counts only if somebody voted meanwhile. */
 export const hasBegun = (proposal: Proposal): boolean =>
