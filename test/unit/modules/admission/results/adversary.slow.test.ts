@@ -1,7 +1,9 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { APP_VERSION_NEWEST } from '../../../../../src/ledger/app-version.ts';
+import { SINCE_VERSION } from '../../../../../src/types/rules.ts';
 import { GovernedObject, type Content, type How } from './governed-object.ts';
+import { DEPLOYED } from './results.ts';
 
 /**
  * An adversary states any old object, chooses when he proposes and applies, borrows the name of an excluded user, and sends requests that are never
@@ -51,6 +53,13 @@ class Model {
   unreported: Content[] = [];
   /** Results that a vote has approved at some time. */
   readonly approved: Content[] = [];
+  /** With the three rights, a rollback leads to the reviewed old object, and to nothing else. */
+  readonly #hasRights: boolean;
+  #used: Pick<Approval, 'old' | 'wanted'> | undefined;
+
+  constructor(appVersion: number) {
+    this.#hasRights = appVersion >= SINCE_VERSION.rights;
+  }
 
   approve(id: number, old: Maybe, wanted: Content, uid: string, nowMs: number): void {
     const real =
@@ -85,20 +94,28 @@ class Model {
     return changedFields(from, to).every((field) => valid.some((one) => one[field] === to[field]));
   }
 
-  use({ wanted }: Approval, from: Maybe, nowMs: number): void {
+  use({ old, wanted }: Approval, from: Maybe, nowMs: number): void {
     const wasRunning = (one: Content): boolean => from !== null && FIELDS.some((field) => from[field] === one[field]);
     const isAgain = this.lasting !== undefined && isSame(wanted, this.lasting);
     const kept = isAgain && nowMs <= this.backMs ? this.back : this.back.filter(wasRunning);
-    this.back = [...(this.lasting ? [this.lasting] : []), ...kept, ...this.unreported];
+    const earlier = [...(this.lasting ? [this.lasting] : []), ...kept, ...this.unreported];
+    this.back = this.#hasRights ? [old].filter((one) => one !== null) : earlier;
     this.backMs = nowMs + HOUR_MS;
     // A vote on the same object voids no other one.
     if (!isAgain) [this.era, this.states] = [this.era + 1, []];
     this.lasting = wanted;
+    this.#used = { old, wanted };
     this.approved.push(wanted);
   }
 
   /** With grants, the side of a rollback that was stored last is the lasting one. */
-  turn(to: number | null): void {
+  turn(to: number | null, isBack: boolean): void {
+    if (this.#hasRights) {
+      const sides = [this.#used?.wanted, this.#used?.old ?? undefined];
+      const [lasting, other] = isBack ? sides.toReversed() : sides;
+      [this.lasting, this.back] = [lasting, other ? [other] : []];
+      return;
+    }
     if (this.lasting) this.back.push(this.lasting);
     this.lasting = this.approvals.find(({ id }) => id === to)?.wanted;
   }
@@ -146,14 +163,15 @@ type Step = typeof step extends fc.Arbitrary<infer S> ? S : never;
 
 class Run {
   readonly #web: GovernedObject;
-  readonly #model = new Model();
+  readonly #model: Model;
   /** Everything that the object was, or that a request asked for. */
   readonly #known: Content[] = [];
   #isAllReported = true;
   readonly #covered: Record<string, number>;
 
   constructor(appVersion: number, covered: Record<string, number>) {
-    this.#web = new GovernedObject({ appVersion });
+    this.#web = new GovernedObject({ appVersion, spec: DEPLOYED });
+    this.#model = new Model(appVersion);
     this.#covered = covered;
   }
 
@@ -252,7 +270,7 @@ class Run {
       if (approval === undefined) this.#count('restored', true);
       else if (!isSame(wanted, approval.wanted)) this.#count('by difference', true);
       if (approval !== undefined) model.use(approval, from, nowMs);
-      else if (grant?.name === 'restore' || grant?.name === 'reapply') model.turn(proposal);
+      else if (grant?.name === 'restore' || grant?.name === 'reapply') model.turn(proposal, grant.name === 'restore');
       if (grant?.name === 'reapply') model.backMs = nowMs + HOUR_MS;
     }
     model.store(wanted);

@@ -11,14 +11,16 @@ import { parseDocument } from '../../../../../src/execution/documents.ts';
 import { upgradeMark } from '../../../../../src/ledger/index.ts';
 import { hashOfReviews, objectHash, reviewsOf } from '../../../../../src/modules/proposals/review-hashes.ts';
 import { versionHash } from '../../../../../src/ledger/version-hash.ts';
+import { SINCE_VERSION } from '../../../../../src/types/rules.ts';
 import type { OrgId } from '../../../../../src/types/brand.ts';
 import type { ConfigChange } from '../../../../../src/types/config-change.ts';
 import type { Brake } from '../../../../../src/modules/emergency/types.ts';
 import type { ProposalPayload } from '../../../../../src/modules/proposals/types.ts';
 import { GovernedObject, NOON, STAMP, type Content } from './governed-object.ts';
-import { gone, SPEC } from './results.ts';
+import { DEPLOYED, gone, SPEC } from './results.ts';
 import { alone, CLUSTER, genesisOf, notPersisted, sha256, type TestChain } from '../../../state-machine/test-chain.ts';
 import { BRAKES_KEY } from '../../../../../src/modules/emergency/state-keys.ts';
+import { REPORTED_MS } from '../../../../../src/modules/admission/results/accepted-state.ts';
 import { witnessedKey } from '../../../../../src/modules/admission/results/witnessed.ts';
 
 const MINUTE_MS = 60_000;
@@ -29,9 +31,11 @@ const ALPHA = { org: 'alpha' as OrgId, member: 'ann' };
 const STAMPED = { ...SPEC, exclude: [...SPEC.exclude, { operations: ['UPDATE'], paths: [STAMP] }] };
 
 describe.each([7, 9, APP_VERSION_NEWEST])('under rules %i', (appVersion) => {
-  /** An object after a vote on each of these. */
+  const hasRights = appVersion >= SINCE_VERSION.rights;
+
+  /** An object after a vote on each of these. Its user has every right that an approval gives. */
   function released(...contents: readonly Content[]): GovernedObject {
-    const web = new GovernedObject({ appVersion });
+    const web = new GovernedObject({ appVersion, spec: DEPLOYED });
     for (const content of contents) web.voted(content);
     return web;
   }
@@ -179,6 +183,8 @@ describe.each([7, 9, APP_VERSION_NEWEST])('under rules %i', (appVersion) => {
         web.approve(id);
         expect(web.patch(V2)).toBe(true);
         web.control({ hash: 'c', status: 'Failed' });
+        // The state has forgotten who wrote the reviewed object, so the three rights wait for observers.
+        if (hasRights) web.pass(REPORTED_MS);
         expect([web.patch(V1), web.patch(V2), web.patch(V3)]).toEqual([true, true, false]);
         web.pass(2 * HOUR_MS);
         expect(web.patch(V1)).toBe(false);
@@ -201,14 +207,18 @@ describe.each([7, 9, APP_VERSION_NEWEST])('under rules %i', (appVersion) => {
       expect(web.patch({ privileged: 'yes' })).toBe(false);
     });
 
-    test.each([
-      ['an excluded user', (web: GovernedObject) => web.control({ image: 'evil' })],
-      ['a write around the gate', (web: GovernedObject) => void web.put({ image: 'evil' })],
-    ])('a rollback does not bring back what %s had written', (_who, write) => {
+    // With the three rights, a rollback reverses the review. Before them it led to the previous approval.
+    test('a rollback brings back what an excluded user had written only if it reverses the review', () => {
       const web = released(V1);
-      write(web);
+      web.control({ image: 'hotfix' });
       web.voted(V2);
-      expect([web.patch({ image: 'evil' }), web.patch(V1)]).toEqual([false, true]);
+      expect([web.patch({ image: 'hotfix' }), web.patch(V1)]).toEqual([hasRights, !hasRights]);
+    });
+
+    test('a rollback does not bring back a write around the gate while observers may still report it', () => {
+      const web = released(V1).put({ image: 'evil' });
+      web.voted(V2);
+      expect([web.patch({ image: 'evil' }), web.patch(V1)]).toEqual([false, !hasRights]);
     });
 
     test('a path that the policy excludes may be stamped at each attempt', () => {
@@ -241,11 +251,13 @@ describe.each([7, 9, APP_VERSION_NEWEST])('under rules %i', (appVersion) => {
 
     test('an approval survives a new exclusion, but does not cover a path that is protected again', () => {
       const web = released({ ...V1, stamp: '1' });
-      putPolicy(web.chain, STAMPED);
+      putPolicy(web.chain, { ...SPEC, exclude: [...DEPLOYED.exclude, { operations: ['UPDATE'], paths: [STAMP] }] });
       web.control({ image: 'drift' });
-      expect(web.patch(V1)).toBe(true);
+      // No commitment shows that this write began at the accepted state, which has the stamp. So it may hide a repair.
+      expect(web.patch(V1)).toBe(!hasRights);
+      expect([web.admits(null, { user: 'admin' }), web.admits({ ...V1, stamp: '1' })]).toEqual([true, true]);
       web.voted({ ...V2, stamp: '2' });
-      putPolicy(web.chain, SPEC);
+      putPolicy(web.chain, DEPLOYED);
       expect(web.admits(V2)).toBe(false);
     });
 
@@ -365,14 +377,14 @@ describe.each([7, 9, APP_VERSION_NEWEST])('under rules %i', (appVersion) => {
 
     test('a policy with another binding accepts no approved result', () => {
       const web = released(V1);
-      putPolicy(web.chain, { ...SPEC, binding: 'diff' });
+      putPolicy(web.chain, { ...DEPLOYED, binding: 'diff' });
       web.control({ image: 'drift' });
       expect(web.admits(V1)).toBe(false);
     });
 
     test('a policy that demands a signed author ends approvals that needed none', () => {
       const web = released(V1);
-      putPolicy(web.chain, { ...SPEC, require: { approvals: 2, signedAuthor: true } });
+      putPolicy(web.chain, { ...DEPLOYED, require: { approvals: 2, signedAuthor: true } });
       web.control({ image: 'drift' });
       expect(web.admits(V1)).toBe(false);
     });

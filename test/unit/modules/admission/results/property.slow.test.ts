@@ -2,13 +2,15 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { ClusterId, ValidatorId } from '../../../../../src/types/brand.ts';
 import type { ConfigChange } from '../../../../../src/types/config-change.ts';
+import { SINCE_VERSION } from '../../../../../src/types/rules.ts';
 import type { ProposedChange } from '../../../../../src/modules/proposals/types.ts';
 import { gone, leading, SPEC } from './results.ts';
 import { alone, genesisOf, hashOf, notPersisted, ORGS, persisted } from '../../../state-machine/test-chain.ts';
 
 /**
  * Every governed object is as approved, or as somebody left it who needed no vote. Beside the chain there are an API
- * server (`Thing`) and a model that only knows who agreed to what, and what was stored when (`isAllowed`).
+ * server (`Thing`) and a model that only knows who agreed to what, and what was stored when (`isAllowed`). It is the model of
+ * rules 9, under which anybody restores an approved result; `test/life` has that of the three rights.
  */
 const HOUR_MS = 3_600_000;
 const CLUSTERS = ['prod', 'test'];
@@ -124,7 +126,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
 
 class Run {
   readonly #chain = alone({
-    ...genesisOf({ policies: [{ name: 'production', spec: SPEC }] as never }),
+    ...genesisOf({ appVersion: SINCE_VERSION.grants, policies: [{ name: 'production', spec: SPEC }] as never }),
     ...both(),
   }).ready();
   readonly #things: readonly Thing[] = [
