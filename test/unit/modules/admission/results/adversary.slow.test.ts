@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { APP_VERSION_NEWEST } from '../../../../../src/ledger/app-version.ts';
 import { SINCE_VERSION } from '../../../../../src/types/rules.ts';
 import { GovernedObject, type Content, type How } from './governed-object.ts';
-import { DEPLOYED } from './results.ts';
+import { DEPLOYED, SPEC } from './results.ts';
 
 /**
  * An adversary states any old object, chooses when he proposes and applies, borrows the name of an excluded user, and sends requests that are never
@@ -170,7 +170,7 @@ class Run {
   readonly #covered: Record<string, number>;
 
   constructor(appVersion: number, covered: Record<string, number>) {
-    this.#web = new GovernedObject({ appVersion, spec: DEPLOYED });
+    this.#web = new GovernedObject({ appVersion, spec: appVersion >= SINCE_VERSION.rights ? DEPLOYED : SPEC });
     this.#model = new Model(appVersion);
     this.#covered = covered;
   }

@@ -32,10 +32,11 @@ const STAMPED = { ...SPEC, exclude: [...SPEC.exclude, { operations: ['UPDATE'], 
 
 describe.each([7, 9, APP_VERSION_NEWEST])('under rules %i', (appVersion) => {
   const hasRights = appVersion >= SINCE_VERSION.rights;
+  const usual = hasRights ? DEPLOYED : SPEC;
 
   /** An object after a vote on each of these. Its user has every right that an approval gives. */
   function released(...contents: readonly Content[]): GovernedObject {
-    const web = new GovernedObject({ appVersion, spec: DEPLOYED });
+    const web = new GovernedObject({ appVersion, spec: usual });
     for (const content of contents) web.voted(content);
     return web;
   }
@@ -251,13 +252,13 @@ describe.each([7, 9, APP_VERSION_NEWEST])('under rules %i', (appVersion) => {
 
     test('an approval survives a new exclusion, but does not cover a path that is protected again', () => {
       const web = released({ ...V1, stamp: '1' });
-      putPolicy(web.chain, { ...SPEC, exclude: [...DEPLOYED.exclude, { operations: ['UPDATE'], paths: [STAMP] }] });
+      putPolicy(web.chain, { ...SPEC, exclude: [...usual.exclude, { operations: ['UPDATE'], paths: [STAMP] }] });
       web.control({ image: 'drift' });
       // No commitment shows that this write began at the accepted state, which has the stamp. So it may hide a repair.
       expect(web.patch(V1)).toBe(!hasRights);
       expect([web.admits(null, { user: 'admin' }), web.admits({ ...V1, stamp: '1' })]).toEqual([true, true]);
       web.voted({ ...V2, stamp: '2' });
-      putPolicy(web.chain, DEPLOYED);
+      putPolicy(web.chain, usual);
       expect(web.admits(V2)).toBe(false);
     });
 
@@ -377,14 +378,14 @@ describe.each([7, 9, APP_VERSION_NEWEST])('under rules %i', (appVersion) => {
 
     test('a policy with another binding accepts no approved result', () => {
       const web = released(V1);
-      putPolicy(web.chain, { ...DEPLOYED, binding: 'diff' });
+      putPolicy(web.chain, { ...usual, binding: 'diff' });
       web.control({ image: 'drift' });
       expect(web.admits(V1)).toBe(false);
     });
 
     test('a policy that demands a signed author ends approvals that needed none', () => {
       const web = released(V1);
-      putPolicy(web.chain, { ...DEPLOYED, require: { approvals: 2, signedAuthor: true } });
+      putPolicy(web.chain, { ...usual, require: { approvals: 2, signedAuthor: true } });
       web.control({ image: 'drift' });
       expect(web.admits(V1)).toBe(false);
     });
