@@ -42,6 +42,10 @@ const HOTFIXED = [...WORKLOADS, 'ConfigMap', 'Secret', 'Service', 'CronJob', 'In
 const SAME_CONTENT = ['Job', 'PersistentVolumeClaim', 'Service'];
 const APPLY = { method: 'PATCH', contentType: 'application/apply-patch+yaml' };
 
+/** Kubernetes copies each name of this field to the other, so applying an earlier manifest removes it only if the later one had both. */
+const withAccountAlias = (content: object): object =>
+  JSON.parse(JSON.stringify(content).replaceAll(/"serviceAccount":("[^"]*")/g, '$&,"serviceAccountName":$1')) as object;
+
 /** One application in a namespace of its own. Methods return what went wrong. */
 export class Application {
   readonly #company: Company;
@@ -199,11 +203,12 @@ export class Application {
     const [served = ''] = kind.versions;
     const seed = 1_000 * this.#seed + SUBJECTS.indexOf(subject);
     const [fixed, random] = [new Prng(seed), new Prng(1_000 * seed + (SAME_CONTENT.includes(kind.kind) ? 0 : version))];
+    const content = kind.content({ name, namespace: this.#namespace, version: served, fixed, random });
     return {
       apiVersion: kind.group === '' ? served : `${kind.group}/${served}`,
       kind: kind.kind,
       metadata: { name, labels: { version: `v${version}` }, annotations },
-      ...kind.content({ name, namespace: this.#namespace, version: served, fixed, random }),
+      ...(this.#tool === 'helm' ? content : withAccountAlias(content)),
     };
   }
 
