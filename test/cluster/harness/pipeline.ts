@@ -7,13 +7,15 @@ import type { World } from './with-playground.ts';
 
 export const TIMEOUT_MS = 400_000;
 const POLL_MS = 300;
-const PAGE = readFileSync(join(import.meta.dirname, '../../../docs/guides/gitops.md'), 'utf8');
+const GUIDES = ['gitops', 'helm', 'argo-cd', 'flux', 'opentofu']
+  .map((page) => readFileSync(join(import.meta.dirname, `../../../docs/guides/${page}.md`), 'utf8'))
+  .join('\n');
 
-/** The first block of commands, or in this language, under a heading of docs/guides/gitops.md. */
+/** The first block of commands, or in this language, under a heading of the tools' guides. */
 export function recipe(heading: string, language = ''): string {
-  const [, section = ''] = PAGE.split(`# ${heading}\n`);
+  const [, section = ''] = GUIDES.split(`# ${heading}\n`);
   const block = section.matchAll(/^```(\w*)\n(.*?)^```$/gms).find(([, tag]) => tag === language)?.[2];
-  if (block === undefined) throw new Error(`docs/guides/gitops.md has no recipe "${heading}"`);
+  if (block === undefined) throw new Error(`no guide has the recipe "${heading}"`);
   return block;
 }
 

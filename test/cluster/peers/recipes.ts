@@ -72,7 +72,7 @@ export function describeRecipes(world: World, programs: () => Programs): void {
     expect(await pipeline.passes(`kubectl get configmap former -n ${namespace} --ignore-not-found`)).toBe('');
   }
 
-  describe('P1 one round of votes by the recipes of docs/guides/gitops.md', { timeout: TIMEOUT_MS }, () => {
+  describe('P1 one round of votes by the recipes of docs/guides', { timeout: TIMEOUT_MS }, () => {
     test.concurrent('Helm 3: a random value is named; crds/, lookup, uninstall', () => helm('alice', 'helm'));
     test.concurrent('Helm 4: a random value is named; crds/, lookup, uninstall', () => helm('bob', 'helm4'));
 
