@@ -17,10 +17,11 @@ import { ticket } from './steps/ticket.ts';
 import type { ReviewState, Step, StepContext } from './steps/step.ts';
 import { withTimeout } from './with-timeout.ts';
 import { invalidAnswer, podUnreadAnswer, silentAnswer } from './messages.ts';
+import { namedRole } from './steps/named-role.ts';
 
 /** In this order; the first answer counts. */
 const FIRST_STEPS: readonly Step[] = [canary, exclude, ticket, empty, dryRun, nodeConnection];
-const CLOSED_STEPS: readonly Step[] = [...FIRST_STEPS, requireChange, bootstrap, decide];
+const CLOSED_STEPS: readonly Step[] = [...FIRST_STEPS, requireChange, bootstrap, namedRole, decide];
 /** The ledger gets this much less time than the API server, so that its own "unknown" still arrives. */
 const LEDGER_RESERVE_MS = 200;
 

@@ -7,7 +7,7 @@ import type { ClusterId } from '../src/types/brand.ts';
 import type { ChangeAttributes, EvictionFacts } from '../src/types/change.ts';
 import type { OperatorWrites } from '../src/types/chain.ts';
 import type { WebhookMetrics } from './metrics.ts';
-import type { ReviewReader, ReviewSubject } from './review/read-review.ts';
+import type { ReviewReader, ReviewSubject, Hook } from './review/read-review.ts';
 
 export interface WebhookTls {
   /** Certificate and chain in PEM. */
@@ -92,8 +92,8 @@ export interface WebhookOptions {
   /** For a pod: `kubectl port-forward` arrives on the loopback address, whatever a NetworkPolicy says, and the API server never does. */
   readonly refusesLoopback?: boolean;
   readonly exclusions?: Omit<ExclusionSettings, 'operators'>;
-  /** The writes that the committee currently exempts for operators. */
-  readonly operators?: () => readonly OperatorWrites[];
+  /** The writes that the committee currently exempts for operators; for the record webhook also those that it has just revoked. */
+  readonly operators?: (hook: Hook) => readonly OperatorWrites[];
   /** The policies in force. */
   readonly policies?: () => Required<AttestContext>['policies'];
   /** Whether the cluster proves that a write with a controller's name is not the work of that controller. False if this is unknown. May reject. */

@@ -33,14 +33,20 @@ export { difference, type Change, type ElementKey, type Segment } from './diff/d
 export { classOf, excludedBy, mayCover, preconditionOf } from './exclusions/exclusion-match.ts';
 export { explainingExclusions } from './exclusions/explaining-exclusions.ts';
 export { usersOf, type ChangeClass, type Exclusion } from './exclusions/exclusion.ts';
-export { EXCLUSIONS, exclusionsFor, type ExclusionSettings } from './exclusions/exclusion-list.ts';
+export {
+  BUILT_IN_USERS,
+  EXCLUSIONS,
+  exclusionsFor,
+  votedExclusions,
+  type ExclusionSettings,
+} from './exclusions/exclusion-list.ts';
 export {
   referencesOf,
   type OwnerReference,
   type ControllerPrecondition,
 } from './exclusions/controller-precondition.ts';
 export { findingBeganMs, GATE_SUBJECT, isOpenFinding, isRepairable } from './finding-state.ts';
-export { operatorExclusion } from './exclusions/operator-writes.ts';
+export { unlimitedExclusions } from './exclusions/operator-writes.ts';
 export {
   builtInOperator,
   clusterOperators,

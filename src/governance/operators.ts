@@ -1,6 +1,7 @@
 import type { OperatorWrites } from '../types/chain.ts';
 import { SINCE_VERSION } from '../types/rules.ts';
 import type { Selector } from './policy.ts';
+import { roleProblem } from './controllers/roles.ts';
 
 /**
  * What a committee may leave to an operator at all, however many vote for it. Old votes are executed by these rules
@@ -54,6 +55,7 @@ export function operatorProblem(writes: OperatorWrites, appVersion: number): str
     return `${user}: credential needs version ${SINCE_VERSION.addOns} of the rules`;
   if (!NAME.test(user)) return `"${user}" is not the exact name of a user`;
   if (NO_OPERATORS.includes(user) || NO_OPERATOR.test(user)) return `${user} is not the name of one operator`;
+  if (writes.role !== undefined) return roleProblem(writes.role, writes, appVersion);
   if (!GROUP.test(group)) return `${user}: "${group}" is not the exact name of an API group`;
   const unnamed = [...names, ...ownerKinds, ...(namespaces ?? [])].find((name) => !NAME.test(name));
   if (unnamed !== undefined) return `${user}: "${unnamed}" is not an exact name`;

@@ -29,6 +29,7 @@ import { RecordService, SPOOL_BOUNDS_DEFAULT, type SpoolBounds } from '../../web
 import { TicketService } from '../../webhook/ledger/tickets.ts';
 import { RefusalCount, summaryCheckMs } from '../../webhook/ledger/refusals.ts';
 import { ReviewThread } from '../../webhook/review/review-thread.ts';
+import type { Hook } from '../../webhook/review/read-review.ts';
 
 const { sha256, hmacSha256 } = nativeBackend;
 /** Failovers probe each 500 ms and wait 400 ms for the answer. */
@@ -92,7 +93,7 @@ export class HookService {
     if (hookName === null) throw new ChainError('NODE_NO_HOOK', { org: self.org, cluster: name });
     const exclusions = { nodeAgents: nodeAgentsOf(config) };
     const left = operatorsOf(this.#deps.host.app, name);
-    const operators = (): readonly OperatorWrites[] => left().known;
+    const operators = (hook: Hook): readonly OperatorWrites[] => left()[hook === 'gate' ? 'voted' : 'known'];
     const policies = policiesOf(this.#deps.host.app);
     this.#reviews = new ReviewThread({
       cluster: name,

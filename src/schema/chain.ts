@@ -10,6 +10,7 @@ import {
   type Organisation,
   type UserBinding,
   type Validator,
+  CONTROL_PLANE_ROLES,
 } from '../types/chain.ts';
 import type { ClusterId, OrgId, ValidatorId } from '../types/brand.ts';
 import { RECORD_HOOK } from '../change/index.ts';
@@ -101,6 +102,7 @@ export const operatorSchema: z.ZodType<OperatorWrites> = z.strictObject({
   namespaces: someOf(name).exactOptional(),
   ownerKinds: someOf(name).exactOptional(),
   credential: z.literal('token').exactOptional(),
+  role: z.enum(CONTROL_PLANE_ROLES).exactOptional(),
   reason: z.string().min(1).max(OPERATOR_REASON_MAX),
 });
 

@@ -78,6 +78,10 @@ export interface HookGroup {
   readonly orgs: readonly OrgId[];
 }
 
+/** The built-in components that may also run under a user name of the platform's choice. */
+export const CONTROL_PLANE_ROLES = ['scheduler', 'autoscaler'] as const;
+export type ControlPlaneRole = (typeof CONTROL_PLANE_ROLES)[number];
+
 /**
  * Writes of a component that the cluster needs but that is not part of Kubernetes: a network or storage driver, a cloud controller. They are recorded
  * like those of the control plane and need no decision, so they do not wait for the chain. All names are exact.
@@ -96,6 +100,11 @@ export interface OperatorWrites {
   readonly ownerKinds?: readonly string[];
   /** Not for somebody who impersonates the ServiceAccount. From app version 9 on. */
   readonly credential?: 'token';
+  /**
+   * The user has the exclusions of this built-in component, with their limits. The entry then states only the
+   * component's main write, for readers that know no roles. From app version 10 on.
+   */
+  readonly role?: ControlPlaneRole;
   /** A reason for the voters. */
   readonly reason: string;
 }

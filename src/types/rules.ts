@@ -90,6 +90,8 @@ export const SINCE_VERSION = {
   blindObservers: 9,
   /** A validator may ask for a new receipt epoch each minute. The last one to join a new chain asks, and a restore soon after must ask again. */
   quickRenewals: 9,
+  /** A cluster record can name users as scheduler or autoscaler. */
+  controlPlaneRoles: 10,
   /** An object has one accepted state, and an approval gives three rights: apply, roll back, repair drift. */
   rights: 10,
 } as const;

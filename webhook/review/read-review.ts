@@ -18,6 +18,7 @@ import {
   type Exclusion,
   type ExclusionSettings,
   type ControllerPrecondition,
+  votedExclusions,
 } from '../../src/change/index.ts';
 import { isChainError } from '../../src/errors/chain-error.ts';
 import type { OperatorWrites } from '../../src/types/chain.ts';
@@ -44,6 +45,8 @@ export interface ReadReview {
   readonly precondition: ControllerPrecondition | undefined;
   /** A starting API server makes such writes. */
   readonly isBootstrap?: true;
+  /** The work of a user whom a vote has named as scheduler or autoscaler. */
+  readonly isOfRole?: true;
   /** An eviction that overrides its Pod's grace period: a short one kills the Pod, and a long one can hold up its replacement. */
   readonly setsGracePeriod?: true;
   /** Paths of fields that this version does not know, if there are any. */
@@ -67,6 +70,7 @@ export interface ReadContext {
   /** Default: the gate. */
   readonly hook?: Hook;
   readonly exclusions: readonly Exclusion[];
+  readonly operators?: readonly OperatorWrites[];
   readonly attest: AttestContext | undefined;
 }
 
@@ -114,6 +118,7 @@ export function readReview(bytes: Uint8Array, context: ReadContext): ReadOutcome
         owners,
         precondition,
         ...bootstrap,
+        ...(isOfRole(review, context) && { isOfRole: true }),
         ...unknown,
         ...(setsGracePeriod && { setsGracePeriod }),
       },
@@ -121,6 +126,11 @@ export function readReview(bytes: Uint8Array, context: ReadContext): ReadOutcome
   } catch (error) {
     return { ok: false, uid: uid === '' ? uidOfRefused(bytes, error) : uid, error };
   }
+}
+
+function isOfRole(review: DecodedAdmissionReview, { operators = [] }: ReadContext): boolean {
+  const roles = operators.filter(({ user, role }) => role !== undefined && user === review.user);
+  return classOf(review, roles.flatMap(votedExclusions)) !== 'gate';
 }
 
 /** A configuration before edition 5 sends scrapes to the gate. Under earlier rules, a webhook of an earlier release waits for this one's attestation. */

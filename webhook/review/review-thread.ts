@@ -30,7 +30,7 @@ interface Deps {
   readonly cluster: ClusterId;
   readonly exclusions: ExclusionSettings;
   /** The writes that the committee currently exempts for operators. */
-  readonly operators: () => readonly OperatorWrites[];
+  readonly operators: (hook: Hook) => readonly OperatorWrites[];
   /** The policies in force. */
   readonly policies: () => Required<AttestContext>['policies'];
   readonly clusterKey: () => Uint8Array | undefined;
@@ -131,7 +131,7 @@ export class ReviewThread implements ReviewReader {
     this.#current = { job, timer };
     const { clusterKey, operators, appVersion, policies } = this.#deps;
     const { bytes, hook } = job;
-    const rules = { operators: operators(), appVersion: appVersion(), policies: policies() };
+    const rules = { operators: operators(hook), appVersion: appVersion(), policies: policies() };
     const message: ReviewJob = { bytes, hook, key: clusterKey(), ...rules };
     const { buffer, byteLength } = job.bytes;
     worker.postMessage(message, byteLength === buffer.byteLength ? [buffer] : []);

@@ -36,7 +36,7 @@ const { cluster, exclusions: settings } = workerData as ReviewWorkerData;
 parentPort?.on('message', ({ bytes, key, hook, operators, appVersion, policies }: ReviewJob) => {
   const keys = key === undefined ? undefined : deriveClusterKeys(key, sha256, hmacSha256);
   const attest = keys === undefined ? undefined : { cluster, keys, sha256, hmacSha256, appVersion, policies };
-  const outcome = readReview(bytes, { hook, exclusions: exclusionsOf(hook, settings, operators), attest });
+  const outcome = readReview(bytes, { hook, exclusions: exclusionsOf(hook, settings, operators), operators, attest });
   if (outcome.ok) {
     const body = outcome.review.change?.body;
     // No copy if the array covers the whole buffer.

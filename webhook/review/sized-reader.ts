@@ -21,10 +21,11 @@ export class SizedReader implements ReviewReader {
   }
 
   async read(bytes: Uint8Array<ArrayBuffer>, answerByMs: number, hook: Hook): Promise<ReadOutcome> {
-    const { reader, exclusions = {}, operators } = this.#options;
+    const { reader, exclusions = {} } = this.#options;
     if (reader !== undefined && bytes.length > this.#inlineBytesMax) return reader.read(bytes, answerByMs, hook);
-    const sorted = hook === 'gate' ? this.#ofGate : exclusionsOf(hook, exclusions, operators?.() ?? []);
-    return readReview(bytes, { hook, exclusions: sorted, attest: this.#attestContext() });
+    const operators = this.#options.operators?.(hook) ?? [];
+    const sorted = hook === 'gate' ? this.#ofGate : exclusionsOf(hook, exclusions, operators);
+    return readReview(bytes, { hook, exclusions: sorted, operators, attest: this.#attestContext() });
   }
 
   #attestContext(): AttestContext | undefined {

@@ -1,10 +1,10 @@
-import type { OperatorWrites } from '../../types/chain.ts';
+import type { OperatorWrites, ControlPlaneRole } from '../../types/chain.ts';
 import type { Operation } from '../../types/change.ts';
 import { MIRROR_GROUP, MIRROR_RESOURCES } from '../mirror-resources.ts';
 import { API_SERVER_USER, BOOTSTRAP_WRITES } from './bootstrap-writes.ts';
 import { BUILT_IN_RBAC } from './built-in-rbac.ts';
 import { cloudExclusions } from './cloud-controllers.ts';
-import type { Actor, Exclusion } from './exclusion.ts';
+import { type Actor, type Exclusion, usersOf } from './exclusion.ts';
 import {
   allOf,
   anyOf,
@@ -25,7 +25,7 @@ import {
   type Condition,
 } from './exclusion-conditions.ts';
 import { KUBELET_METRICS } from './kubelet-metrics.ts';
-import { operatorExclusion } from './operator-writes.ts';
+import { operatorExclusion, hasToken } from './operator-writes.ts';
 import {
   annotates,
   changesNothing,
@@ -63,13 +63,19 @@ export interface ExclusionSettings {
   readonly namespaces?: readonly string[] | undefined;
 }
 
+/** The user under which Kubernetes itself plays each role. */
+export const BUILT_IN_USERS: Readonly<Record<ControlPlaneRole, string>> = {
+  scheduler: 'system:kube-scheduler',
+  autoscaler: 'system:serviceaccount:kube-system:horizontal-pod-autoscaler',
+};
+
 const WRITE: readonly Operation[] = ['CREATE', 'UPDATE', 'DELETE'];
 const anyone: Actor = { anyone: true };
 const controller = (name: string): Actor => ({ user: `system:serviceaccount:kube-system:${name}` });
 const kubelet: Actor = { userPrefix: 'system:node:', group: 'system:nodes' };
 const apiServer: Actor = { user: API_SERVER_USER };
 const controllerManager: Actor = { user: 'system:kube-controller-manager' };
-const scheduler: Actor = { user: 'system:kube-scheduler' };
+const scheduler: Actor = { user: BUILT_IN_USERS.scheduler };
 
 type Rule = Omit<Exclusion, 'class' | 'actor' | 'operations' | 'group' | 'resources'>;
 
@@ -350,7 +356,20 @@ export function exclusionsFor(settings: ExclusionSettings = {}): readonly Exclus
     }),
   );
   const builtIn = EXCLUSIONS.filter(({ since = 1 }) => since <= edition);
-  return [...builtIn, ...agents, ...proxy, ...own, ...operators.map(operatorExclusion)];
+  return [...builtIn, ...agents, ...proxy, ...own, ...operators.flatMap(votedExclusions)];
+}
+
+/** What one entry of `operators` excludes. Installed gates are compared with this, so a role has no entries of later editions. */
+export function votedExclusions(writes: OperatorWrites): readonly Exclusion[] {
+  const { user, role, credential } = writes;
+  if (role === undefined) return [operatorExclusion(writes)];
+  return EXCLUSIONS.filter(
+    ({ actor, since }) => since === undefined && usersOf(actor).includes(BUILT_IN_USERS[role]),
+  ).map((entry) => ({
+    ...entry,
+    actor: { user },
+    ...(credential && { where: entry.where === undefined ? hasToken : allOf(entry.where, hasToken) }),
+  }));
 }
 
 /** The entries that every installation has. */

@@ -25,7 +25,7 @@ const keepsOwners: Condition = {
 };
 
 const HAS_UID = `has(request.userInfo.uid)`;
-const hasToken: Condition = {
+export const hasToken: Condition = {
   cel: HAS_UID,
   alternatives: [[celTest('user-uid', HAS_UID)]],
   holds: ({ hasUserUid }) => hasUserUid === true,
@@ -36,3 +36,10 @@ export function operatorExclusion({ user, credential, ...writes }: OperatorWrite
   const owned = writes.ownerKinds === undefined ? keepsOwners : allOf(keepsOwners, controlledBy(...writes.ownerKinds));
   return { class: 'record', actor: { user }, ...writes, where: credential ? allOf(owned, hasToken) : owned };
 }
+
+/**
+ * The exclusions that explain a stored change whatever its content. Roles add none: a stored change does not show its
+ * user, so the built-in entries explain theirs, with all checks, such as the bounds of an autoscaler.
+ */
+export const unlimitedExclusions = (operators: readonly OperatorWrites[]): readonly Exclusion[] =>
+  operators.filter(({ role }) => role === undefined).map(operatorExclusion);

@@ -1,13 +1,13 @@
 /** The match conditions of an entry, in any edition. Operators come last, so that `withoutOperators` can take them off again. */
 import type { OperatorWrites } from '../../types/chain.ts';
 import type { Json } from '../../types/json.ts';
-import { EDITIONS, exclusionsFor, type ExclusionSettings } from '../exclusions/exclusion-list.ts';
-import { operatorExclusion } from '../exclusions/operator-writes.ts';
+import { EDITIONS, exclusionsFor, type ExclusionSettings, votedExclusions } from '../exclusions/exclusion-list.ts';
 import { isList, textAt } from '../json.ts';
 import { isPlainName, type ConditionSyntax, type MatchCondition } from './condition-syntax.ts';
 import { inlineSyntax } from './inline-syntax.ts';
 import { linesLayout, mapLayout } from './table-layouts.ts';
 import { tableSyntax } from './table-syntax.ts';
+import type { Exclusion } from '../exclusions/exclusion.ts';
 
 const LINES_EDITION = 5;
 const [mapSyntax, linesSyntax] = [tableSyntax(mapLayout), tableSyntax(linesLayout)];
@@ -39,12 +39,16 @@ export const OPERATOR_CONDITION = 'left-to-operators';
 
 /** The gate's one condition for all operators. */
 export function operatorCondition(syntax: ConditionSyntax, operators: readonly OperatorWrites[]): MatchCondition {
-  return { name: OPERATOR_CONDITION, expression: `!(\n${syntax.anyOf(operators.map(operatorExclusion))}\n)` };
+  return { name: OPERATOR_CONDITION, expression: `!(\n${syntax.anyOf(operators.flatMap(votedExclusions))}\n)` };
 }
 
-/** The same for the end of the record entry's last condition. */
+/** The part of an operator's exclusions that both entries have. It is never empty. */
+export const recordedExclusions = (writes: OperatorWrites): readonly Exclusion[] =>
+  votedExclusions(writes).filter((entry) => entry.class === 'record');
+
+/** The operators at the end of the record entry's last condition. */
 export function orOperators(syntax: ConditionSyntax, operators: readonly OperatorWrites[]): string {
-  return ` ||\n${syntax.anyOf(operators.map(operatorExclusion))}`;
+  return ` ||\n${syntax.anyOf(operators.flatMap(recordedExclusions))}`;
 }
 
 /** The users that conditions of this edition name, in the order of their first appearance. */

@@ -3,11 +3,17 @@ import type { JsonObject } from '../../types/json.ts';
 import { canonicalText } from '../../codec/index.ts';
 import { CLOUD_USERS } from '../exclusions/cloud-controllers.ts';
 import { usersOf } from '../exclusions/exclusion.ts';
-import { EDITIONS, EXCLUSIONS } from '../exclusions/exclusion-list.ts';
-import { operatorExclusion } from '../exclusions/operator-writes.ts';
+import { EDITIONS, EXCLUSIONS, votedExclusions } from '../exclusions/exclusion-list.ts';
 import { isList, jsonEqual, listAt, textAt } from '../json.ts';
 import { isPlainName } from './condition-syntax.ts';
-import { OPERATOR_CONDITION, operatorCondition, orOperators, recordConditions, SYNTAXES } from './match-conditions.ts';
+import {
+  OPERATOR_CONDITION,
+  operatorCondition,
+  orOperators,
+  recordConditions,
+  SYNTAXES,
+  recordedExclusions,
+} from './match-conditions.ts';
 
 /** github.com/google/cel-go, parser/parser.go: the API server refuses a longer expression. */
 const EXPRESSION_MAX = 100_000;
@@ -60,7 +66,9 @@ export function withoutOperators(
   const [others, last] = [conditions.slice(0, -1), conditions.at(-1)];
   const expression = textAt(last, 'expression');
   for (const syntax of SYNTAXES) {
-    const operators = voted.filter((writes) => syntax.mentions(expression, operatorExclusion(writes)));
+    const operators = voted.filter((writes) =>
+      recordedExclusions(writes).every((one) => syntax.mentions(expression, one)),
+    );
     if (operators.length === 0) continue;
     if (jsonEqual(last, { ...operatorCondition(syntax, operators) }))
       return { entry: { ...entry, matchConditions: others }, operators };
@@ -77,7 +85,7 @@ export function revokedOperators(entry: JsonObject, voted: readonly OperatorWrit
   const condition = listAt(entry, 'matchConditions').find((one) => textAt(one, 'name') === OPERATOR_CONDITION);
   const installed = textAt(condition, 'expression');
   return SYNTAXES.flatMap(({ anyOf, writesOf, userPattern }) => {
-    const expected = anyOf(voted.map(operatorExclusion));
+    const expected = anyOf(voted.flatMap(votedExclusions));
     const users = new Set(Array.from(installed.matchAll(userPattern), ([, user = '']) => user).filter(isPlainName));
     return [...users].filter((user) =>
       writesOf(installed, user).some((one) => !writesOf(expected, user).includes(one)),

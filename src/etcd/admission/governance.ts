@@ -1,6 +1,6 @@
 import {
   isGated,
-  operatorExclusion,
+  unlimitedExclusions,
   reachOf,
   RECORD_HOOK,
   type Exclusion,
@@ -86,7 +86,7 @@ export function governanceOf(main: MainState, cluster: ClusterId, nodeAgents: re
       scopes,
       settings: { nodeAgents, namespaces: scopes.first.namespaces },
       operatorWrites: known,
-      operators: known.map(operatorExclusion),
+      operators: unlimitedExclusions(known),
       governs: (place, subresources = SUBRESOURCES) =>
         isGated(scopes.confirmed.namespaces, place) &&
         reachOf(place.group, place.resource, 'UPDATE').kind !== 'never' &&

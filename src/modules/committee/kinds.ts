@@ -142,6 +142,7 @@ export const configChanges = {
   },
   'cluster-put': {
     since: ({ cluster }) => {
+      if (cluster.operators?.some(({ role }) => role !== undefined)) return SINCE_VERSION.controlPlaneRoles;
       if (cluster.recoveryUsers !== undefined) return SINCE_VERSION.recoveryUsers;
       if (cluster.operators?.some(({ credential }) => credential !== undefined)) return SINCE_VERSION.addOns;
       if (cluster.operators?.some(({ ownerKinds }) => ownerKinds !== undefined)) return SINCE_VERSION.exemptions;

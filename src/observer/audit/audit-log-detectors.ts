@@ -1,5 +1,5 @@
 import { setTimeout } from 'node:timers/promises';
-import { operatorExclusion } from '../../change/index.ts';
+import { votedExclusions } from '../../change/index.ts';
 import { escapedPolicy } from '../../governance/match.ts';
 import { possiblePolicy } from '../../governance/possible-policy.ts';
 import { readRevision } from '../../kube/consistent-read.ts';
@@ -149,7 +149,7 @@ function unaskedDetector(
   return new UnaskedDetector({
     hooks: () => findings.hooks(),
     hookedSinceMs: () => (findings.hooks().length === 0 ? undefined : findings.expectedGate()?.sinceMs),
-    exclusions: () => [...exclusions.list, ...exclusions.operators().known.map(operatorExclusion)],
+    exclusions: () => [...exclusions.list, ...exclusions.operators().known.flatMap(votedExclusions)],
     namespaces: () => findings.namespaces(),
     isServedElsewhere: (group) => (apiServices.isSynced ? isAggregatedApi(apiServices.objects, group) : undefined),
     isGateOpen,

@@ -8,7 +8,6 @@ import { objectPairOf } from '../watch/normalised-object.ts';
 import type { ObjectName, ObjectVersion, TrackedObject } from './tracked-object.ts';
 
 const AUTOSCALERS = { group: 'autoscaling', resource: 'horizontalpodautoscalers' };
-const CONTROLLER = 'system:serviceaccount:kube-system:horizontal-pod-autoscaler';
 /** The controller may still act on an autoscaler that has just changed, and the record of its write comes later still. */
 const IN_FLIGHT_MS = 15_000;
 
@@ -16,6 +15,8 @@ interface HistoryDeps {
   readonly records: RecordReader;
   /** Whether an exempt operator or an open zone lets writes of this object pass without an admitted record. */
   readonly mayLackRecords: (name: ObjectName) => boolean;
+  /** Whether this user carries out autoscalers. */
+  readonly isAutoscaler: (user: string) => boolean;
 }
 
 /** Whether a present autoscaler of the namespace may ask for this. */
@@ -29,13 +30,14 @@ export async function isScaled(http: KubeHttp, namespace: string, scaling: Scali
  * word. It says when the write was made, but does not overrule the target and the bounds that were admitted. `seenAtMs`: by the wall clock.
  */
 export async function wasScaled(
-  { records, mayLackRecords }: HistoryDeps,
+  deps: HistoryDeps,
   tracked: TrackedObject,
   version: ObjectVersion,
   scaling: Scaling,
   seenAtMs: number,
 ): Promise<boolean> {
-  const { since, isRecorded } = await lastWrites(records, tracked, version);
+  const { records, mayLackRecords } = deps;
+  const { since, isRecorded } = await lastWrites(deps, tracked, version);
   const fromMs = isRecorded || version.previous === null ? 0 : seenAtMs - IN_FLIGHT_MS;
   const { namespace } = tracked.name;
   const checked = new Set<string>();
@@ -55,7 +57,7 @@ export async function wasScaled(
 
 /** Whether the controller's scaling is recorded, and the leaf of the last admitted change before it. Later ones may never have been stored. */
 async function lastWrites(
-  records: RecordReader,
+  { records, isAutoscaler }: HistoryDeps,
   { name, uid }: TrackedObject,
   version: ObjectVersion,
 ): Promise<{ readonly since: number; readonly isRecorded: boolean }> {
@@ -67,7 +69,7 @@ async function lastWrites(
     const base = revisionOf(resourceVersion) ?? 0n;
     if (operation === 'DELETE' || base >= version.resourceVersion || !['', 'scale'].includes(subresource)) continue;
     if (write.isAdmitted) admitted.push({ leaf: write.leaf, base });
-    else if (user === CONTROLLER && [null, resourceVersion].includes(version.previous)) scaledOn ??= base;
+    else if (isAutoscaler(user) && [null, resourceVersion].includes(version.previous)) scaledOn ??= base;
   }
   const limit = scaledOn ?? revisionOf(version.previous ?? '') ?? version.resourceVersion;
   return { since: admitted.find(({ base }) => base < limit)?.leaf ?? 0, isRecorded: scaledOn !== undefined };

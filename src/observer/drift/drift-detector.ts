@@ -1,4 +1,4 @@
-import { explainingExclusions, type AttestContext } from '../../change/index.ts';
+import { explainingExclusions, type AttestContext, BUILT_IN_USERS } from '../../change/index.ts';
 import { holdsForAnybody } from '../../governance/match.ts';
 import { apiServerProcess } from '../../kube/api-server-process.ts';
 import { readObject } from '../../kube/consistent-read.ts';
@@ -24,6 +24,7 @@ import { ungovernedOpenWrites } from './open-writes.ts';
 import { firstOwner } from './orphans.ts';
 import { StoredBaselines } from './stored-baselines.ts';
 import type { ObjectName } from './tracked-object.ts';
+import { hasRole } from '../../governance/controllers/roles.ts';
 
 const compareEveryMs = 200;
 /** A start also explains an imitation that follows within this time. */
@@ -146,7 +147,9 @@ function attributionOf(
   const needsNoRecord = ungovernedOpenWrites(log.cluster, () => findings.scopes.current().required.zone, policies);
   const mayLackRecords = (name: ObjectName): boolean =>
     needsNoRecord({ ...name, operation: 'UPDATE', subresource: '' }) ||
-    exclusions.operators().known.some(({ group }) => group === name.group || group === '*');
+    exclusions.operators().known.some(({ group, role }) => role === undefined && group === name.group);
+  const isAutoscaler = (user: string): boolean =>
+    user === BUILT_IN_USERS.autoscaler || hasRole(exclusions.operators().known, 'autoscaler', user);
   return new Attribution({
     records: (name) => records.of(name),
     body: (record) => records.body(record),
@@ -184,7 +187,13 @@ function attributionOf(
       readAt: (resource, name, revision) => readObject(http, resource, name, revision),
       firstOwner: (tracked) => firstOwner(records, tracked),
       wasScaled: (tracked, version, scaling) =>
-        wasScaled({ records, mayLackRecords }, tracked, version, scaling, Date.now() - (now() - version.seenMs)),
+        wasScaled(
+          { records, mayLackRecords, isAutoscaler },
+          tracked,
+          version,
+          scaling,
+          Date.now() - (now() - version.seenMs),
+        ),
     },
     isExcused: async (mutated) => settings.podsRewritten === true || mutators.isExcused(mutated),
     verdicts: mutators.verdicts,

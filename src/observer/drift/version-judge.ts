@@ -1,4 +1,4 @@
-import { isObservedOnly, operatorExclusion } from '../../change/index.ts';
+import { isObservedOnly, unlimitedExclusions } from '../../change/index.ts';
 import { isChainError } from '../../errors/chain-error.ts';
 import type { OperatorWrites } from '../../types/chain.ts';
 import type { ClusterScopes } from '../../views/cluster-scopes.ts';
@@ -70,7 +70,7 @@ export class VersionJudge {
       return 'derived';
     // Read before the log, because later arrivals were not checked.
     const caughtUpMs = this.#caughtUpMs;
-    const operators = this.#deps.operators().map(operatorExclusion);
+    const operators = unlimitedExclusions(this.#deps.operators());
     const deps = {
       ...this.#deps,
       exclusions: [...this.#deps.exclusions, ...operators],

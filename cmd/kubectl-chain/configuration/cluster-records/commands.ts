@@ -1,5 +1,16 @@
+import type { Command } from 'commander';
 import type { CommandDefinition } from '../../core/terminal/command-definition.ts';
 import { collect, fileFlags, outputFlags, proposalFlags } from '../../core/terminal/flags.ts';
+
+/** Of `propose cluster`, `propose govern` and `init`. */
+export const roleFlags = (command: Command): Command =>
+  command
+    .option('--scheduler <user>', 'Kubernetes user that may do what kube-scheduler does; repeat for several', collect)
+    .option(
+      '--autoscaler <user>',
+      'Kubernetes user that carries out HorizontalPodAutoscalers; repeat for several',
+      collect,
+    );
 
 export const clusterRecordCommands: readonly CommandDefinition[] = [
   {
@@ -26,11 +37,14 @@ export const clusterRecordCommands: readonly CommandDefinition[] = [
     examples: [
       ['Propose a new or changed cluster record', 'propose cluster -f cluster.yaml'],
       ['Propose to exempt the writes of the EKS control plane', 'propose cluster --platform eks'],
+      ['Propose that a scheduler with another user name may place Pods', 'propose cluster --scheduler aksService'],
       ['Propose that only what a policy can reach depends on the chain', 'propose cluster --fail-closed governed'],
       ['Propose that bob, who is on call, may repair while the node is down', 'propose cluster --may-repair bob'],
     ],
     flags: (command) =>
-      fileFlags(proposalFlags(command))
+      roleFlags(fileFlags(proposalFlags(command)))
+        .option('--revoke-scheduler <user>', 'take back --scheduler for this user', collect)
+        .option('--revoke-autoscaler <user>', 'take back --autoscaler for this user', collect)
         .option(
           '--platform <name>',
           'exempt the control plane of this platform, as `kubectl chain install` describes it',

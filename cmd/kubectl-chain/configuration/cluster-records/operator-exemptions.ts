@@ -24,7 +24,9 @@ export function describeWrites({
   names,
   namespaces,
   ownerKinds,
+  role,
 }: OperatorWrites): string {
+  if (role !== undefined) return `the writes of the built-in ${role}`;
   const what = resources.map((resource) => qualifiedResource({ group, resource })).join(',');
   const where = namespaces === undefined ? '' : ` in ${namespaces.join(',')}`;
   return `${operations.join(',')} ${what}${names === undefined ? '' : ` ${names.join(',')}`}${ownerKinds === undefined ? '' : ` owned by ${ownerKinds.join(',')}`}${where}`;

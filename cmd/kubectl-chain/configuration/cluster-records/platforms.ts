@@ -1,4 +1,5 @@
 import type { OperatorWrites } from '../../../../src/types/chain.ts';
+import { roleEntry } from '../../../../src/governance/controllers/roles.ts';
 
 /** Properties of a cluster that identify its platform. */
 export interface PlatformMarkers {
@@ -92,6 +93,8 @@ export const PLATFORMS: readonly Platform[] = [
       write('eks:vpc-resource-controller', 'vpcresources.k8s.aws', ['cninodes', 'cninodes/status'], 'network interfaces of nodes'),
       write('eks:network-policy-controller', 'networking.k8s.aws', ['policyendpoints', 'policyendpoints/status'], 'network policies as the agents of the nodes read them'),
       update(account('kube-system', 'aws-node'), 'vpcresources.k8s.aws', ['cninodes'], 'features that a node uses'),
+      // docs.aws.amazon.com/eks: nodes/fargate.
+      roleEntry('scheduler', 'eks:fargate-scheduler'),
     ],
     gated: 'approvals of the serving certificates of kubelets (eks:certificate-controller), and evictions by eks:node-manager',
   },
@@ -99,10 +102,18 @@ export const PLATFORMS: readonly Platform[] = [
     // kubernetes/kubernetes: cluster/addons/rbac/cluster-loadbalancing/glbc/roles.yaml, for the user system:controller:glbc; GKE also has it as system:l7-lb-controller.
     name: 'gke',
     detect: byVersion(/-gke\.\d/),
-    operators: ['system:controller:glbc', 'system:l7-lb-controller'].flatMap((user) => [
-      update(user, 'networking.k8s.io', ['ingresses/status'], 'addresses of load balancers'),
-      write(user, 'networking.gke.io', ['gcpingressparams', 'servicenetworkendpointgroups'], 'endpoints of load balancers'),
-    ]),
+    operators: [
+      ...['system:controller:glbc', 'system:l7-lb-controller'].flatMap((user) => [
+        update(user, 'networking.k8s.io', ['ingresses/status'], 'addresses of load balancers'),
+        write(user, 'networking.gke.io', ['gcpingressparams', 'servicenetworkendpointgroups'], 'endpoints of load balancers'),
+      ]),
+      // kubernetes/ingress-gce: pkg/utils/patch/patch.go writes metadata through the status, so this is no free status report. The user names are from users' reports.
+      ...['system:controller:glbc', 'system:l4-lb-controller', 'system:l7-lb-controller', 'system:l7-lb-controller-neg'].map((user) =>
+        update(user, '', ['services/status'], 'annotations and finalizers of load balancers')),
+      write('system:l7-lb-controller-neg', 'networking.gke.io', ['servicenetworkendpointgroups'], 'endpoints of load balancers'),
+      // keda.sh/docs: troubleshooting on GKE.
+      roleEntry('autoscaler', 'system:vpa-recommender'),
+    ],
     gated: 'what system:addon-manager applies',
   },
   {
@@ -116,6 +127,8 @@ export const PLATFORMS: readonly Platform[] = [
     name: 'aks',
     detect: byNode('labels', 'kubernetes.azure.com/cluster'),
     labels: { 'admissions.enforcer/disabled': 'true' },
+    // The control plane has this user (MicrosoftDocs/azure-aks-docs: articles/aks/monitor-aks.md). That the scheduler has it too is inferred.
+    operators: [roleEntry('scheduler', 'aksService')],
     gated: 'what the service itself applies (aksService)',
   },
   {

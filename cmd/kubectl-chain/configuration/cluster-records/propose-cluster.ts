@@ -30,6 +30,7 @@ import { contentError } from '../../core/terminal/home.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { usageError } from '../../core/terminal/usage-error.ts';
 import { peopleOf } from '../../core/who-can/facts.ts';
+import { withRoles, type RoleOptions } from './roles.ts';
 
 /** Fields that the document omits stay unchanged. */
 function proposeFiles(terminal: Terminal, options: FileOptions): Promise<void> {
@@ -73,7 +74,7 @@ function proposeFiles(terminal: Terminal, options: FileOptions): Promise<void> {
   });
 }
 
-interface ClusterFlags extends FileOptions, RepairOptions {
+interface ClusterFlags extends FileOptions, RepairOptions, RoleOptions {
   readonly platform?: string;
   readonly failClosed?: string;
   readonly addNamespace?: readonly string[];
@@ -84,7 +85,8 @@ interface ClusterFlags extends FileOptions, RepairOptions {
 export function proposeCluster(terminal: Terminal, options: ClusterFlags): Promise<void> {
   const { platform, failClosed, addNamespace, driverNamespace } = options;
   const repairers = options.mayRepair ?? options.revokeRepair;
-  if ((platform ?? failClosed ?? addNamespace ?? driverNamespace ?? repairers) === undefined)
+  const roles = options.scheduler ?? options.autoscaler ?? options.revokeScheduler ?? options.revokeAutoscaler;
+  if ((platform ?? roles ?? failClosed ?? addNamespace ?? driverNamespace ?? repairers) === undefined)
     return proposeFiles(terminal, options);
   return proposeConfig(terminal, options, async (session) => {
     if (options.filename !== undefined)
@@ -92,16 +94,19 @@ export function proposeCluster(terminal: Terminal, options: ClusterFlags): Promi
     const before = await clusterOf(session);
     const isMoving = failClosed === 'governed' && before.failClosed !== 'governed';
     const chainNamespace = before.chainNamespace ?? (isMoving ? await namespaceOfPods(session) : undefined);
+    const appVersion = await appVersionInForce(session.reader);
+    const operators =
+      platform === undefined ? before.operators : await withPlatform(terminal, before, appVersion, options);
     const after = {
       ...before,
       ...scopeOfFlags(before, options),
       ...(chainNamespace !== undefined && { chainNamespace }),
-      ...(platform !== undefined && { operators: await withPlatform(terminal, before, options) }),
+      operators: withRoles(operators ?? [], options),
     };
     const users = repairers && {
       recoveryUsers: chosenRecoveryUsers(after, await peopleOf(session, after.name), options),
     };
-    return clusterPut(before, { ...after, ...users }, await appVersionInForce(session.reader));
+    return clusterPut(before, { ...after, ...users }, appVersion);
   });
 }
 
@@ -129,18 +134,24 @@ function scopeOfFlags(
 async function withPlatform(
   terminal: Terminal,
   record: ClusterRecord,
+  appVersion: number,
   options: ClusterFlags,
 ): Promise<readonly OperatorWrites[]> {
   const { platform } = await choosePlatform(terminal, options);
-  const added = platform === undefined ? [] : missingExemptions(platform, record);
+  const missing = platform === undefined ? [] : missingExemptions(platform, record);
+  const added = missing.filter(({ role }) => role === undefined || appVersion >= SINCE_VERSION.controlPlaneRoles);
+  if (added.length < missing.length) terminal.stderr(`warning: ${rolesNeedUpgrade(appVersion)}\n`);
   if (added.length === 0)
     throw new ChainError('CLI_NOTHING', {
-      what: `the cluster record already exempts all writes of platform ${options.platform}`,
+      what: `the cluster record already exempts all writes of platform ${options.platform}${missing.length === 0 ? '' : ' that its rules can'}`,
     });
   const operators = [...(record.operators ?? []), ...added];
   checkOperators(operators);
   return operators;
 }
+
+export const rolesNeedUpgrade = (appVersion: number): string =>
+  `a scheduler or autoscaler under another name needs version ${SINCE_VERSION.controlPlaneRoles} of the rules, and the chain has ${appVersion}: run kubectl chain propose upgrade`;
 
 export function clusterPut(
   before: ClusterRecord | undefined,
@@ -159,6 +170,8 @@ export function clusterPut(
     throw usageError(
       `repairs while the chain is down need version ${SINCE_VERSION.recoveryUsers} of the rules, and the chain has ${appVersion}: run kubectl chain propose upgrade`,
     );
+  if (appVersion < SINCE_VERSION.controlPlaneRoles && operators.some(({ role }) => role !== undefined))
+    throw usageError(rolesNeedUpgrade(appVersion));
   return putIfChanged(before, after, (replaces) => ({
     type: 'cluster-put',
     cluster: hasZones ? after : earlierForm,

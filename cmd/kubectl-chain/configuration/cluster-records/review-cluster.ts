@@ -15,6 +15,7 @@ import { operatorEntries } from '../../core/coverage/requests.ts';
 import { withStandIns } from '../../core/who-can/stand-in-review.ts';
 import { recoverySetText } from '../policies/zone-notes.ts';
 import { recoveryUserWeakening } from './recovery-users.ts';
+import { ROLE_POWERS } from './roles.ts';
 
 export async function reviewCluster(
   context: ReviewContext,
@@ -153,7 +154,10 @@ export function exemption({
   namespaces,
   ownerKinds,
   credential,
+  role,
 }: OperatorWrites): string {
+  if (role !== undefined)
+    return `new ${role}: ${user} may ${ROLE_POWERS[role]} without votes, in all namespaces${credential ? ', with its token' : ''}`;
   const what = resources.map((resource) => qualifiedResource({ group, resource })).join(', ');
   const which = names === undefined ? '' : ` named ${names.join(', ')}`;
   const owned = ownerKinds === undefined ? '' : ` owned by a ${ownerKinds.join(' or ')}`;

@@ -81,6 +81,9 @@ export function withoutOperators(before: readonly OperatorWrites[], taken: Selec
       ...(names && { names }),
       ...(namespaces && { namespaces }),
     };
+    // A role cannot be narrowed: it ends as a whole, or stays.
+    if (writes.role !== undefined)
+      return (taken.namespaces ?? taken.resources) === undefined && taken.users?.includes(user) ? [] : [writes];
     return without(entry, taken).map(({ users: _users, resources: left = [], ...lists }) => ({
       ...writes,
       ...lists,

@@ -2,10 +2,11 @@ import { Option, type Command } from 'commander';
 import type { CommandDefinition } from '../../core/terminal/command-definition.ts';
 import { collect, proposalFlags } from '../../core/terminal/flags.ts';
 import { allowFlag } from '../exemptions/commands.ts';
+import { roleFlags } from '../cluster-records/commands.ts';
 
 /** Of `propose govern` and `init --govern`. */
 export const governFlags = (command: Command): Command =>
-  allowFlag(command)
+  roleFlags(allowFlag(command))
     .addOption(
       new Option('--mode <mode>', 'warn: refuse nothing, and record what would need votes (default: enforce)').choices([
         'enforce',

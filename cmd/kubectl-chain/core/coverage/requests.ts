@@ -106,12 +106,16 @@ export function governedParts(rules: Rules, request: ChangeAttributes): readonly
 
 /** The record's operators, as entries of `exclude` that hold for every policy. */
 export function operatorEntries({ operators = [] }: Pick<ClusterRecord, 'operators'>): readonly Selector[] {
-  return operators.map(({ user, group, resources, operations, names, namespaces, credential }) => ({
-    operations,
-    ...(names && { names }),
-    ...(namespaces && { namespaces }),
-    users: [user],
-    ...(credential && { credentials: [credential] }),
-    resources: resources.map((resource) => ({ group, resource })),
-  }));
+  return operators.flatMap(({ user, group, resources, operations, names, namespaces, credential, role }) => {
+    const entry: Selector = {
+      operations,
+      ...(names && { names }),
+      ...(namespaces && { namespaces }),
+      users: [user],
+      ...(credential && { credentials: [credential] }),
+      resources: resources.map((resource) => ({ group, resource })),
+    };
+    const preemption: Selector = { ...entry, operations: ['DELETE'], resources: [{ group: '', resource: 'pods' }] };
+    return role === 'scheduler' ? [entry, preemption] : [entry];
+  });
 }

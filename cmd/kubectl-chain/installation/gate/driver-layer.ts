@@ -51,7 +51,8 @@ export function blockedDrivers(
     const namespace = write.isNamespaced ? (workload?.namespace ?? 'kube-system') : '';
     const request = { group: write.group, resource, subresource, namespace, name: '*' };
     const isExempt = operators.some(
-      ({ user, group, resources }) =>
+      ({ user, group, resources, role: named }) =>
+        named === undefined &&
         (workload === undefined || user === workload.user) &&
         (resource === '*' || (group === write.group && resources.includes(write.resource))),
     );
