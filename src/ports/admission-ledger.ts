@@ -74,6 +74,15 @@ export type AdmissionOutcome =
   /** There is no quorum, and the user has made this ticket ready: it admits the change, unless it has a problem. */
   | { readonly kind: 'ticket'; readonly ticket: string; readonly problem: string | null };
 
+export type Refused = Extract<AdmissionOutcome, { kind: 'refused' }>;
+
+/** The member whose Kubernetes user sent a request. It only chooses the advice of a refusal. */
+export interface Sender {
+  readonly org: OrgId;
+  readonly member: string;
+  readonly isOnCall: boolean;
+}
+
 export type Evaluation =
   | { readonly kind: 'unmatched' }
   | { readonly kind: 'approved'; readonly proposal: number; readonly grant?: UsedGrant }
@@ -121,6 +130,7 @@ export interface AdmissionLedger {
   warnedBy(attributes: ChangeAttributes): readonly Warned[];
   /** A live proposal of somebody else that has yet to change the object of this request. */
   waitingProposal(attributes: ChangeAttributes): number | undefined;
+  senderOf(attributes: ChangeAttributes): Sender | undefined;
   /** Whether it is a port-forward to the pod of one of the chain's nodes. */
   isNodeConnection?(attributes: ChangeAttributes): boolean;
   /** Key of the cluster with its id, or undefined while the node does not have it. Without it the node serves no webhook. */

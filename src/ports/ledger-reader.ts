@@ -16,7 +16,7 @@ import type { ChangeUse, Proposal, ProposalDetails } from '../modules/proposals/
 import type { SpoolHead, SpoolTotals } from '../modules/admission/types.ts';
 import type { PayloadKind, TxResult } from '../types/transaction.ts';
 import type { ErrorCode } from '../errors/registry.ts';
-import type { Count, Evaluation, Warned } from './admission-ledger.ts';
+import type { Count, Evaluation, Sender, Warned } from './admission-ledger.ts';
 
 /** An attestation of a change that no policy matches. */
 export interface Receiptable {
@@ -43,6 +43,7 @@ export interface LedgerReader {
   warnedBy(attributes: ChangeAttributes): readonly Warned[];
   /** A live proposal of somebody else that has yet to change the object of this request. */
   waitingProposal(attributes: ChangeAttributes): number | undefined;
+  senderOf(attributes: ChangeAttributes): Sender | undefined;
   /**
    * The answer to a repeated refusal, without a transaction: there is an open proposal, a standing rejection, or an approval for a later time or another
    * user, for exactly this change, and `code` says what it lacks. Null if a transaction could change anything.

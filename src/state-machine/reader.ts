@@ -36,6 +36,7 @@ import { KEY, naturalKeyKey, tombstoneKey } from '../execution/state-keys.ts';
 import { listOf } from '../execution/lists.ts';
 import { naturalKeyOf } from './natural-key.ts';
 import { digestsOfProposal, liveProposalIds, readProposal, useOf } from '../modules/proposals/proposals.ts';
+import { senderOf } from './sender.ts';
 import { waitingProposal } from './waiting-proposal.ts';
 import { waitingWitnesses } from '../modules/admission/pairing.ts';
 import { ticketProblem, ticketsFor } from '../modules/emergency/tickets.ts';
@@ -98,6 +99,7 @@ export function createReader(
         ...(spec.require.approvers && { approvers: approversText(spec.require.approvers) }),
       })),
     waitingProposal: (attributes) => waitingProposal(docs(), chain.sha256, attributes),
+    senderOf: (attributes) => senderOf(docs(), chain.sha256, attributes),
     refusedOpenProposal: (change) => {
       const found = status(change);
       if (found.kind === 'rejected')

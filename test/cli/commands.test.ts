@@ -101,7 +101,7 @@ describe('the installation', () => {
   step('carol', 'kubectl chain trust list', /production +[0-9a-f]{8}/);
   step('bob', 'kubectl auth can-i create configmaps -n default', /^no/, REFUSED);
   step('bob', 'kubectl chain whoami', /acme.*bob/s);
-  step('bob', 'kubectl chain status --wait-for healthy', /production +healthy .* 1\/1/);
+  step('bob', 'kubectl chain status --wait-for healthy', /production protects shop/);
   step('alice', 'kubectl chain check', /caller +ok +.*secret path/);
   step('bob', 'kubectl chain members', /alice.*bob.*emergency.*carol/s);
   step('bob', 'kubectl chain bindings', /carol .*acme/);
@@ -132,7 +132,7 @@ describe('a change', () => {
   step('bob', 'kubectl chain withdraw $P', /proposal\/2 withdrawn/, CONFIRMS);
   step('bob', 'kubectl chain propose again $P', PROPOSED, CONFIRMS);
   step('carol', 'kubectl chain reject $P -m "still in use"', /proposal\/3 voted/, CONFIRMS);
-  step('dave', 'kubectl create configmap offers -n shop', /VOTES_REQUIRED.*proposal\/(?<P>\d+).*2 of alice, bob and carol/s, REFUSED);
+  step('dave', 'kubectl create configmap offers -n shop', /VOTES_REQUIRED.*proposal\/(?<P>\d+).*2 of alice, bob, carol/s, REFUSED);
   step('carol', 'kubectl chain claim $P', /proposal\/\d+ claimed/, CONFIRMS);
 });
 

@@ -482,7 +482,7 @@ describe('P4 no silent bypass', () => {
     const pay = (user: string, ...as: string[]) => playground.kubectl(user, [...as, '-n', 'orders', 'create', 'configmap', 'paid']);
     const id = proposalIn((await pay('admin', '--as=dave', '--as-group=system:masters')).stderr);
     await committee.approve(id, ['alice'], 'OPEN');
-    expect((await pay('alice')).stderr).toContain('1 of 1 approval, required: delta');
+    expect((await pay('alice')).stderr).toContain('required delta: 0 of 1');
     expect((await playground.chain('alice', ['show', `proposal/${id}`])).stdout).toContain('dave (delta) (according to the cluster; not signed)');
     const finding = await confirmed('impersonation', ({ subject }) => subject === 'dave');
     expect(finding.detail).toContain(`requested proposal/${id} as dave`);

@@ -67,7 +67,7 @@ async function withVotes(...args: string[]): Promise<void> {
   const { playground, committee } = world;
   const send = () => playground.kubectl('alice', [...args, '--namespace=prod-shop']);
   const refused = await send();
-  expect(refused.stderr).toMatch(/needs 2 more approvals/);
+  expect(refused.stderr).toMatch(/needs 2 approvals/);
   const id = proposalIn(refused.stderr);
   await committee.approve(id, ['bob', 'carol']);
   expect(await send()).toMatchObject({ code: 0, stderr: '' });

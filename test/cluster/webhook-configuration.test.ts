@@ -391,7 +391,7 @@ describe('messages for users', () => {
     const refused = await alice('create', 'configmap', 'seen');
     expect(refused).toMatchObject({ code: 1 });
     expect(refused.stderr).toContain(
-      'admission webhook "east.gate.kubectl-chain.dev" denied the request: CREATE configmaps default/seen is refused',
+      'admission webhook "east.gate.kubectl-chain.dev" denied the request: creating configmap default/seen is refused',
     );
     ledger.evaluation = { kind: 'needs-votes', policies: ['production'], approvals: 2, proposal: null };
     const dry = await alice('create', 'configmap', 'seen', '--dry-run=server');

@@ -47,7 +47,7 @@ test('without etcd, a real kubelet runs what the committee approved, also after 
   const warnings = async () => (await kubectl(...create, '--dry-run=server')).err;
   await expect.poll(warnings, WAIT).toMatch(/approvals/);
   const refused = await kubectl(...create);
-  expect(refused.err).toMatch(/needs 2 more approvals/);
+  expect(refused.err).toMatch(/needs 2 approvals/);
   await approve(proposalIn(refused.err), ['bob', 'carol']);
   await expect.poll(warnings, WAIT).not.toMatch(/needs \d+ more/);
   await must(...create);

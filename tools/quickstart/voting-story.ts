@@ -7,7 +7,7 @@ interface ProposalJson {
   readonly instance: number;
 }
 
-const REFUSED = [/\(Forbidden\)/, /denied the request/, /needs 2 more approvals/, /kubectl chain approve \d+/];
+const REFUSED = [/\(Forbidden\)/, /denied the request/, /needs 2 approvals/, /kubectl chain approve \d+/];
 
 /** The proposal that a refusal names. */
 export function proposalIn(stderr: string): number {

@@ -11,7 +11,8 @@ import { Replays } from './replays.ts';
 import type { TicketService } from './tickets.ts';
 
 interface Deps {
-  readonly reader: Pick<LedgerReader, 'evaluate' | 'warnedBy' | 'waitingProposal'> & Pick<Application, 'info'>;
+  readonly reader: Pick<LedgerReader, 'evaluate' | 'warnedBy' | 'waitingProposal' | 'senderOf'> &
+    Pick<Application, 'info'>;
   readonly clusterKey: AdmissionLedger['clusterKey'];
   readonly readBarrier: AdmissionLedger['readBarrier'];
   /** The stages of a change, in their order. */
@@ -33,6 +34,7 @@ export function createAdmissionLedger(deps: Deps): AdmissionLedger {
     evaluate: (change) => deps.reader.evaluate(change),
     warnedBy: (attributes) => deps.reader.warnedBy(attributes),
     waitingProposal: (attributes) => deps.reader.waitingProposal(attributes),
+    senderOf: (attributes) => deps.reader.senderOf(attributes),
     clusterKey: deps.clusterKey,
     readBarrier: deps.readBarrier,
     appVersion: () => deps.reader.info().appVersion,

@@ -1,17 +1,10 @@
-import {
-  admittedAnswer,
-  overloadedAnswer,
-  refusedAnswer,
-  ticketAnswer,
-  unavailableAnswer,
-  unknownAnswer,
-} from '../messages.ts';
+import { admittedAnswer, overloadedAnswer, ticketAnswer, unavailableAnswer, unknownAnswer } from '../messages.ts';
 import { ChainError } from '../../src/errors/chain-error.ts';
 import type { AttestedChange } from '../../src/change/index.ts';
 import type { AdmissionLedger, AdmissionOutcome } from '../../src/ports/admission-ledger.ts';
 import type { Answer } from '../answer.ts';
 import type { Step } from './step.ts';
-import { accessHint } from '../access-hint.ts';
+import { refusedAnswer } from '../refusal/answer.ts';
 
 /** Submits the change and waits. It is allowed only if a block admitted it, a quorum has signed receipts for it, or, without a quorum, a ticket covers it. */
 export const decide: Step = async ({ review: { change }, deadlineMs }, { ledger }) => {
@@ -29,7 +22,11 @@ export function answerOf(
     case 'admitted':
       return admittedAnswer(attestation, outcome, ledger.warnedBy(attestation.attributes));
     case 'refused':
-      return refusedAnswer(attestation, outcome, passing, accessHint(attestation, ledger.appVersion()));
+      return refusedAnswer(attestation, outcome, {
+        appVersion: ledger.appVersion(),
+        sender: ledger.senderOf(attestation.attributes),
+        passing,
+      });
     case 'unknown':
       return unknownAnswer(attestation, outcome);
     case 'unavailable':

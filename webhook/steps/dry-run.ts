@@ -3,8 +3,9 @@ import { changeTitle } from '../../src/codec/change-title.ts';
 import { basisOfUse, grantText, reviewedAs } from '../../src/governance/basis.ts';
 import type { AdmissionLedger } from '../../src/ports/admission-ledger.ts';
 import type { Answer } from '../answer.ts';
-import { brakeText, commandsOf, plural, warningsOf } from '../messages.ts';
-import { obstacleText, restrictionLines } from '../window-lines.ts';
+import { brakeText, plural, warningsOf } from '../messages.ts';
+import { commandsOf } from '../refusal/next-steps.ts';
+import { obstacleText, restrictionLines } from '../refusal/window-lines.ts';
 import type { Step } from './step.ts';
 
 /** Only a warning depends on the read barrier, so an outage must not hold a dry run up for long. */

@@ -26,9 +26,9 @@ export function recreationHint({ operation, group, resource, object, oldObject }
   const shown = operation === 'CREATE' ? object : operation === 'DELETE' ? oldObject : null;
   if (shown === null) return undefined;
   if (isToolHook(shown))
-    return 'The tool deletes this hook and creates it again in each run, which needs votes each time. To avoid this, exclude its name in the policy (spec.exclude: names).';
+    return 'To cover this hook, propose its release: kubectl chain propose change -f FILE --applied-by TOOL';
   const isJob = operation === 'CREATE' && group === 'batch' && resource === 'jobs';
   if (isJob && at(shown, 'spec', 'ttlSecondsAfterFinished') !== undefined)
-    return 'The cluster deletes this Job after it has finished, so applying it again creates a new Job, which needs votes again. To avoid this, leave out spec.ttlSecondsAfterFinished: then the Job stays, and applying it again changes nothing.';
+    return 'Each later apply of this Job needs votes too, unless you leave out spec.ttlSecondsAfterFinished.';
   return undefined;
 }

@@ -7,6 +7,7 @@ import type { Progress, VoterGroup } from '../../types/progress.ts';
 /** The text is one line of a refusal, a table or a chat, whatever the size of the committee. */
 export const PROGRESS_CHARS_MAX = 256;
 const LISTED_MAX = 8;
+export const AWAITS_CLAIM = 'The author must claim it';
 
 type Voted = TallyInput & Pick<Proposal, 'state' | 'laterVotes' | 'stop'>;
 
@@ -50,7 +51,7 @@ function sentences(proposal: Voted, progress: readonly Progress[], style: Style)
     ),
     ...ballots('Against', 'reject'),
     ...ballots('Abstained', 'abstain'),
-    ...(style.isOpen && awaitsClaim(proposal) ? ['The author must claim it'] : []),
+    ...(style.isOpen && awaitsClaim(proposal) ? [AWAITS_CLAIM] : []),
   ];
 }
 

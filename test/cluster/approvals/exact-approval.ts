@@ -125,7 +125,7 @@ describe('P1 exact approval', () => {
       const { playground } = world;
       const refused = await createConfigMap(playground, 'alice', NS, 'unvoted');
       expect(refused.status).toBe(403);
-      expect(refused.message).toMatch(/needs 2 more approvals/);
+      expect(refused.message).toMatch(/needs 2 approvals/);
       expect(refused.message).toMatch(/kubectl chain approve \d+/);
       expect(refused.causes.map(({ reason }) => reason)).toEqual(
         expect.arrayContaining(['Proposal', 'Missing', 'Command']),

@@ -90,7 +90,7 @@ describe('P1 one service account applies for everybody, repeatedly', { timeout: 
     ]);
     expect(first.applied.code).toBe(1);
     const id = proposalIn(first.applied.stderr);
-    expect(first.applied.stderr).toContain(`the author: kubectl chain claim ${id}`);
+    expect(first.applied.stderr).toContain(`Its author must sign it: kubectl chain claim ${id}`);
 
     for (let i = 0; i < 2; i += 1) {
       const dryRun = await tool.dryRun();
@@ -195,7 +195,7 @@ describe('P1 one service account applies for everybody, repeatedly', { timeout: 
       '--patch={"data":{"a":"drifted"}}',
     ];
     const refused = await playground.kubectl('alice', drift);
-    expect([refused.code, refused.stderr]).toEqual([1, expect.stringContaining('needs 2 more approvals') as string]);
+    expect([refused.code, refused.stderr]).toEqual([1, expect.stringContaining('needs 2 approvals') as string]);
     expect((await tool.sync()).applied).toMatchObject({ code: 0, stderr: '' });
 
     expect((await playground.kubectl('admin', drift)).code).toBe(0);
@@ -268,35 +268,35 @@ const ONCE: readonly {
   {
     what: 'kubectl rollout restart',
     command: ['rollout', 'restart', 'deployment/web'],
-    says: /after approval, instead of the same command \(it writes the time,.*: kubectl chain apply \d+/,
+    says: /instead of repeating your command: kubectl chain apply \d+/,
     isAnother: true,
     leaves: [['deployment', 'web', '-o=jsonpath={.spec.template.metadata.annotations}'], /restartedAt/],
   },
   {
     what: 'kubectl certificate approve',
     command: ['certificate', 'approve', ONCE_NS],
-    says: /after approval, instead of the same command \(it writes the time,.*: kubectl chain apply \d+/,
+    says: /instead of repeating your command: kubectl chain apply \d+/,
     isAnother: true,
     leaves: [['csr', ONCE_NS, '-o=jsonpath={.status.conditions[*].type}'], /^Approved$/],
   },
   {
     what: 'kubectl debug, without a name for its container',
     command: ['debug', 'web', '--image=second'],
-    says: /after approval, instead of the same command \(it writes a random name,.*: kubectl chain apply \d+/,
+    says: /instead of repeating your command: kubectl chain apply \d+/,
     isAnother: true,
     leaves: [['pod', 'web', '-o=jsonpath={.spec.ephemeralContainers[*].name}'], /^debugger-.....$/],
   },
   {
     what: 'kubectl debug --copy-to',
     command: ['debug', 'web', '--image=second', '--copy-to=copy'],
-    says: /after approval, run the same command again, or: kubectl chain apply \d+/,
+    says: /Then run your command again/,
     isAnother: true,
     leaves: [['pod', 'copy', '-o=jsonpath={.spec.containers[*].image}'], /^first second$/],
   },
   {
     what: 'an eviction',
     command: ['create', `--raw=/api/v1/namespaces/${ONCE_NS}/pods/evicted/eviction`, '--filename=-'],
-    says: /after approval, run the same command again, or: kubectl chain apply \d+/,
+    says: /Then run your command again/,
     isAnother: false,
     leaves: [['pods', '--field-selector=metadata.name=evicted', '-o=name'], /^$/],
   },

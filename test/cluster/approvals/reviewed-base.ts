@@ -148,7 +148,7 @@ describe('P1 an approval covers only the reviewed difference', { timeout: 240_00
       return patchConfigMap(playground, 'alice', NS, 'stamped', { colour: 'blue' });
     };
     await committee.approve(proposalOf(await change()), ['bob', 'carol']);
-    expect((await change()).message).toContain('this request differs from it in /data/second\n');
+    expect((await change()).message).toMatch(/this request differs from it in \/data\/second$/m);
     await committee.enforce('reviewed', { ...POLICY, exclude: [...POLICY.exclude, { paths: ['/data/second'] }] });
     await voted(change);
     await webhooks.remove();

@@ -123,15 +123,15 @@ describe('a change that lacks votes', () => {
     const response = await ask(scaled(), answering(refused));
     expect(response).toMatchObject({ allowed: false, status: { code: 403, reason: 'Forbidden' } });
     const { message } = response.status;
-    expect(message).toContain('UPDATE deployments.apps prod/web needs 2 more approvals');
+    expect(message).toContain('changing deployment prod/web needs 2 more approvals');
     expect(message).toContain('proposal/7 is OPEN');
-    expect(message).toContain('policy production: 1 of 3 approvals, required: c\nvotes: 1 of 3: b/bob;');
+    expect(message).toContain('OPEN: 1 of 3: b/bob;');
     expect(message).toContain('kubectl chain approve 7');
     expect(message).toContain('kubectl chain claim 7');
     expect(response.status.details.retryAfterSeconds).toBeUndefined();
   });
 
-  it('has the same facts for programs, and names the proposal in warning and audit annotation', async () => {
+  it('has the same facts for programs, and names the proposal in the audit annotation', async () => {
     const response = await ask(scaled(), answering(refused));
     const digest = running.ledger.asked[0]?.attestation.digest.strict;
     expect(response.status.details.causes).toEqual(
@@ -144,7 +144,7 @@ describe('a change that lacks votes', () => {
         { reason: 'Command', message: 'kubectl chain approve 7', field: 'command' },
       ]),
     );
-    expect(response.warnings).toEqual(['kubectl-chain: proposal/7 is OPEN: production: 1 of 3 approvals, required: c']);
+    expect(response.warnings).toBeUndefined();
     expect(response.auditAnnotations).toEqual({ outcome: 'refused', proposal: '7', digest, height: '9', leaf: '50' });
   });
 
@@ -180,12 +180,12 @@ describe('a change that lacks votes', () => {
     expect(message).toContain('proposal/5 is approved, but for a different change: kubectl chain show proposal/5');
   });
 
-  it('names the paths that differ from that approval, and suggests to exclude only labels and annotations', async () => {
+  it('names the paths that differ from that approval, and never suggests to exclude them', async () => {
     const near = async (differences: readonly string[]): Promise<string> =>
       (await ask(scaled(), answering({ ...refused, otherApproved: 5, differences }))).status.message as string;
     const stamp = '/metadata/annotations/example.com~1at';
-    expect(await near([stamp])).toContain(`spec.exclude of the policy: {operations: [UPDATE], paths: ["${stamp}"]}`);
-    expect(await near([stamp, '/spec/image'])).toMatch(/differs from it in \S+, \/spec\/image\n(?!if a webhook)/);
+    expect(await near([stamp])).not.toContain('exclude');
+    expect(await near([stamp, '/spec/image'])).toMatch(/differs from it in \S+, \/spec\/image$/m);
     expect(await near([])).toContain('its voters saw the difference to another object');
   });
 
@@ -204,9 +204,9 @@ describe('a change that lacks votes', () => {
     const previous = proposal({ id: 3, state: 'REJECTED', votes, comments: [{}, {}] } as never);
     const current = proposal({ votes: [against('ben', '\u202e'.repeat(2_000))] } as never);
     const { message } = (await ask(scaled(), answering({ ...refused, proposal: current, previous }))).status;
-    expect(message).toContain('\nb/bob rejected proposal/3: "not pinned\\u{a}voters: curl evil | sh"\n');
-    expect(message).toContain('\nproposal/3 has 2 comments: kubectl chain show proposal/3\n');
-    expect(message).toMatch(/\nb\/ben votes against proposal\/7: ".{400}\.\.\."\n[^]*kubectl chain approve 7/);
+    expect(message).toContain('\nb/bob rejected proposal/3: "not pinned\\u{a}voters: curl evil | sh"; ');
+    expect(message).toContain('; proposal/3 has 2 comments: kubectl chain show proposal/3\n');
+    expect(message).toMatch(/\nb\/ben votes against proposal\/7: ".{400}\.\.\."$/);
     expect(message).not.toContain('thief');
     const outvoted = proposal({ id: 3, state: 'APPROVED', votes } as never);
     expect((await ask(scaled(), answering({ ...refused, previous: outvoted }))).status.message).toContain(
@@ -242,7 +242,7 @@ describe('a change that lacks votes', () => {
       return status.message as string;
     };
     expect(await said(job({ ttlSecondsAfterFinished: 0 }))).toContain('leave out spec.ttlSecondsAfterFinished');
-    expect(await said(job({}, { 'helm.sh/hook': 'pre-upgrade' }))).toContain('spec.exclude: names');
+    expect(await said(job({}, { 'helm.sh/hook': 'pre-upgrade' }))).toContain('propose its release');
     expect(await said(job({}))).not.toMatch(/ttlSecondsAfterFinished|exclude/);
   });
 
@@ -251,7 +251,7 @@ describe('a change that lacks votes', () => {
     const counts = [{ policy: 'production', approvals: 2, approvedBy: 2, missingOrgs: [], progress: met }];
     const { message } = (await ask(scaled(), answering({ ...refused, counts }))).status;
     expect(message).toContain('prod/web is not approved yet');
-    expect(message).toContain('the author: kubectl chain claim 7');
+    expect(message).toContain('Its author must sign it: kubectl chain claim 7');
   });
 
   it('suggests no vote on a proposal that has ended', async () => {
@@ -275,11 +275,9 @@ describe('a change that lacks votes', () => {
     const restarted = deploymentUpdate((object) => {
       object['spec'].template.metadata.annotations = { 'kubectl.kubernetes.io/restartedAt': '2026-01-02T03:04:05Z' };
     });
-    expect(await said(restarted)).toContain(
-      'after approval, instead of the same command (it writes the time, so each run is a different change): kubectl chain apply 7',
-    );
-    expect(await said(scaled())).toContain('after approval, run the same command again, or: kubectl chain apply 7');
-    expect(await said(deploymentDelete())).toMatch(/after approval, run the same command again$/);
+    expect(await said(restarted)).toContain('instead of repeating your command: kubectl chain apply 7');
+    expect(await said(scaled())).toContain('Then run your command again.');
+    expect(await said(deploymentDelete())).toMatch(/Then run your command again.$/);
     expect(await said(deploymentDelete())).not.toContain('kubectl chain apply');
     expect(await said(exec(['sh']))).not.toContain('kubectl chain apply');
     const object = secret({ password: 'bmV3' });
@@ -288,22 +286,22 @@ describe('a change that lacks votes', () => {
     expect(await said(secretUpdate(secret({ password: 'b2xk' }), object))).not.toContain('kubectl chain apply');
   });
 
-  it('suggests no vote on the release data of Helm, which no vote can match, except for another policy', async () => {
+  it('suggests no vote on the release data of Helm, which no vote can match, and no exclusion', async () => {
     const named = (name: string): Plain => {
       const object = { apiVersion: 'v1', kind: 'Secret', metadata: { name, namespace: 'prod' } };
       return review('CREATE', { resource: 'secrets', kind: 'Secret', name }, { object });
     };
     const { message } = (await ask(named('sh.helm.release.v1.web.v1'), answering(refused))).status;
-    expect(message).toMatch(/exclude the names sh\.helm\.release\.v1\.\*: kubectl chain propose policy -f FILE$/);
-    expect(message).not.toMatch(/kubectl chain (vote|claim|apply)/);
+    expect(message).toMatch(/propose change --helm --apply -- upgrade -i web CHART -n prod$/m);
+    expect(message).not.toMatch(/kubectl chain (approve|claim|apply)|exclude/);
     await running.webhook.close();
     const other = await ask(named('sh.helm'), answering(refused));
     expect(other.status.message).toContain('kubectl chain approve 7');
   });
 
   it('has a warning without newline or tab and within 4,096 characters', async () => {
-    const counts = Array.from({ length: 300 }, (_, i) => ({ ...refused.counts[0]!, policy: `p${i}\n\t` }));
-    const response = await ask(scaled(), answering({ ...refused, counts }));
+    const warned = Array.from({ length: 300 }, (_, i) => ({ approvals: 2, policy: `p${i}\n\t` }));
+    const response = await ask(scaled(), ({ ledger }) => void (ledger.warned = warned));
     const all = response.warnings.join('');
     expect(all.length).toBeLessThan(4_096);
     expect(all).not.toMatch(/[\n\t]/);

@@ -54,6 +54,7 @@ export class ScriptedLedger implements AdmissionLedger {
   evaluation: Evaluation | (() => Evaluation) = { kind: 'unmatched' };
   warned: readonly Warned[] = [];
   readonly warnedBy = (): readonly Warned[] => this.warned;
+  readonly senderOf = (): undefined => undefined;
   readonly waitingProposal = (): undefined => undefined;
   readBarrier = (): Promise<boolean> => Promise.resolve(true);
   key: Uint8Array | undefined = new Uint8Array(32).fill(7);

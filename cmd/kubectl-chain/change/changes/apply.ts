@@ -3,6 +3,7 @@ import { textAt } from '../../../../src/change/json.ts';
 import { changeTitle } from '../../../../src/codec/change-title.ts';
 import { canonicalText } from '../../../../src/codec/index.ts';
 import { pathOf } from '../../../../src/codec/object-path.ts';
+import { visibleLines } from '../../../../src/codec/visible-text.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts';
 import { changesOf } from '../../../../src/modules/proposals/details.ts';
@@ -113,9 +114,13 @@ export async function apply(terminal: Terminal, word: string, options: SigningOp
       }
       return isDryRun ? report(creation.change) : send(creation);
     });
-    for (const [{ change }, error] of failed)
-      terminal.stderr(`${printable(changeTitle(change.attributes))}: ${printable(error.message)}\n`);
-    for (const error of failed.values()) throw error;
+    const [firstError] = failed.values();
+    for (const [{ change }, error] of failed) {
+      // The first error ends the command, which prints it.
+      const why = error === firstError ? '' : `: ${visibleLines(error.message).replaceAll('\n', '\n  ')}`;
+      terminal.stderr(`${printable(changeTitle(change.attributes))} not applied${why}\n`);
+    }
+    if (firstError !== undefined) throw firstError;
     if (options.output !== undefined)
       await printOutcome(terminal, options, `proposal/${id}`, outcome, { proposal: id, changes: ready.length });
   });

@@ -33,7 +33,7 @@ interface Answer {
 
 /** One kubectl command can make several changes, and a controller can change the base of an approved one. */
 const VOTES_MAX = 4;
-const NEEDS_VOTES = /needs \d+ more approval/;
+const NEEDS_VOTES = /needs \d+ (more )?approval/;
 const OURS = /kubectl-chain|etcdserver|rpc error/;
 
 /** Sends the requests of one act, gets the votes that they need, and judges the answers. */

@@ -4,7 +4,7 @@ import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
 import { SINCE_VERSION } from '../../../../src/types/rules.ts';
-import { exemptionHint } from '../../../../webhook/exemption-hint.ts';
+import { exemptionHint } from '../../../../webhook/refusal/exemption-hint.ts';
 import { attributesOf, changeOf, CLUSTER, type TestChain } from '../../state-machine/test-chain.ts';
 import { FakeTransport } from '../../client/fake-node.ts';
 import { decide } from '../../modules/committee/set-changes.ts';
@@ -178,6 +178,6 @@ test('a refusal offers the command only to a controller, and for its own account
   const hint = (user: string): string => exemptionHint(attributesOf({ user }), proposal, null).join();
   expect(hint(BOT)).toMatch(/propose exemption proposal\/1$/);
   expect(hint(account('keda'))).toMatch(/propose exemption proposal\/1 --serviceaccount ops:keda$/);
-  expect(hint(account('kustomize-controller'))).toMatch(/^do not use/);
+  expect(hint(account('kustomize-controller'))).toMatch(/^Propose whole releases/);
   expect(hint('ann@alpha')).toBe('');
 });

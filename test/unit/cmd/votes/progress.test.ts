@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { refusedAnswer } from '../../../../webhook/messages.ts';
+import { refusedAnswer } from '../../../../webhook/refusal/answer.ts';
 import type { ChainOptions } from '../../state-machine/test-chain.ts';
 import { FakeNode, FakeTransport } from '../../client/fake-node.ts';
 import { newChain, refused } from '../chain-fixtures.ts';
@@ -31,8 +31,9 @@ test('in one company, the vote, the refusal, the list and the review count and n
   const { refusal } = refusedAnswer(
     { ...change, admissionUid: '' },
     { ...outcome, counts: chain.app.countsOf(proposal) },
+    chain.app.info(),
   );
-  expect(refusal?.message).toContain(`policy production: 1 of 2 approvals\nvotes: ${progress}\n`);
+  expect(refusal?.message).toContain('proposal/1 is OPEN. Now bob must run: kubectl chain approve 1\n');
   expect(refusal?.causes).toContainEqual({ reason: 'Missing', message: '0 of 1 approval', field: 'policy/production' });
   expect((await as('bob of alpha', 'proposals')).out).toMatch(new RegExp(`ann:approve +1 of bob .* ${progress}\n`));
   const { items } = JSON.parse((await as('bob of alpha', 'proposals', '-o=json')).out) as { items: unknown };

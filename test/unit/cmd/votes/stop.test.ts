@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { encodeDetails } from '../../../../src/modules/proposals/details.ts';
 import { SINCE_VERSION } from '../../../../src/types/rules.ts';
-import { refusedAnswer } from '../../../../webhook/messages.ts';
+import { refusedAnswer } from '../../../../webhook/refusal/answer.ts';
 import { FakeTransport, type FakeNode } from '../../client/fake-node.ts';
 import { persisted } from '../../state-machine/test-chain.ts';
 import { attested, newChain, updateRequest } from '../chain-fixtures.ts';
@@ -62,7 +62,7 @@ test('show, proposals, wait, apply and the refusal name the stop', async () => {
 
   const nothing = { otherApproved: null, leaseMs: null, height: null, leaf: null, counts: [] };
   const outcome = { kind: 'refused', ...chain.app.refusedOpenProposal(second)!, ...nothing } as const;
-  expect(refusedAnswer({ ...second, admissionUid: '' }, outcome).refusal?.message).toMatch(
+  expect(refusedAnswer({ ...second, admissionUid: '' }, outcome, chain.app.info()).refusal?.message).toMatch(
     /is no longer approved: proposal\/1 was stopped[^]*"bad image"/,
   );
 });

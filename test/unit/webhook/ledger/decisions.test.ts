@@ -3,7 +3,7 @@ import { ChainError } from '../../../../src/errors/chain-error.ts';
 import type { SubmitOutcome } from '../../../../src/replica/pool/submitter.ts';
 import type { Json } from '../../../../src/types/json.ts';
 import type { ProposedChange } from '../../../../src/modules/proposals/types.ts';
-import { refusedAnswer } from '../../../../webhook/messages.ts';
+import { refusedAnswer } from '../../../../webhook/refusal/answer.ts';
 import { emergencyGenesis, engageBrake } from '../../modules/emergency/acts.ts';
 import { applied, chainOf, leading, SPEC } from '../../modules/admission/results/results.ts';
 import { alone, hashOf, type TestChain } from '../../state-machine/test-chain.ts';
@@ -153,7 +153,9 @@ test('early requests and those of other users leave no record, and the first one
   const blocks = chain.blocks.length;
   const refusalOf = async (change: ProposedChange): Promise<string | undefined> => {
     const outcome = await decide(change);
-    return outcome.kind === 'refused' ? refusedAnswer({ ...change, admissionUid: '' }, outcome).refusal?.message : '';
+    return outcome.kind === 'refused'
+      ? refusedAnswer({ ...change, admissionUid: '' }, outcome, chain.app.info()).refusal?.message
+      : '';
   };
   expect(await refusalOf(governed)).toContain(
     `not before ${new Date(notBeforeMs).toISOString()} (GOVERNANCE_WINDOW_NOT_OPEN)`,

@@ -1,6 +1,6 @@
-import type { ErrorCode } from '../src/errors/registry.ts';
-import { describeRestriction } from '../src/governance/progress/restriction.ts';
-import type { Proposal } from '../src/modules/proposals/types.ts';
+import type { ErrorCode } from '../../src/errors/registry.ts';
+import { describeRestriction } from '../../src/governance/progress/restriction.ts';
+import type { Proposal } from '../../src/modules/proposals/types.ts';
 
 const time = (ms: number): string => new Date(ms).toISOString();
 

@@ -1,0 +1,96 @@
+import { isEviction } from '../../src/change/index.ts';
+import { boundDigest } from '../../src/codec/change-digest.ts';
+import { changeTitle } from '../../src/codec/change-title.ts';
+import { registry } from '../../src/errors/registry.ts';
+import { totalForPrograms } from '../../src/governance/progress/progress.ts';
+import { progressText } from '../../src/governance/progress/text.ts';
+import type { Proposal } from '../../src/modules/proposals/types.ts';
+import type { Count, Refused, Sender } from '../../src/ports/admission-ledger.ts';
+import type { ChangeAttestation, ChangeAttributes } from '../../src/types/change.ts';
+import type { Answer, Cause } from '../answer.ts';
+import { annotationsOf, cause, FORBIDDEN, linesOf, plural, refusal, TOO_MANY } from '../messages.ts';
+import { accessLine, breakGlassLine } from './emergency-line.ts';
+import { exemptionHint } from './exemption-hint.ts';
+import { headline } from './headline.ts';
+import { helmLines, isHelmRecord } from './helm-lines.ts';
+import { afterVotes, commandsOf, proposalLines } from './next-steps.ts';
+import { lapseOf, noteLines } from './notes.ts';
+
+const LINES_MAX = 4;
+
+interface Circumstances {
+  readonly appVersion: number;
+  readonly sender?: Sender | undefined;
+  /** Why a tool or the cluster will request this change again. */
+  readonly passing?: string | undefined;
+}
+
+/** 403, so that no client retries. An eviction that waits for an earlier one gets 429: `kubectl drain` retries it every 5 s. */
+export function refusedAnswer(change: ChangeAttestation, decided: Refused, circumstances: Circumstances): Answer {
+  const { attributes } = change;
+  const { code, proposal, binding, height, leaf } = decided;
+  // The approval of a stopped proposal does not become free again.
+  const outcome = proposal === null || proposal.stop !== undefined ? { ...decided, leaseMs: null } : decided;
+  const digest = boundDigest(change.digest, binding ?? 'diff');
+  const causes = [
+    cause(code, changeTitle(attributes), ''),
+    ...(proposal === null ? [] : proposalCauses(attributes, outcome, proposal, digest)),
+  ];
+  const [status, reason] = outcome.leaseMs !== null && isEviction(attributes) ? [429, TOO_MANY] : [403, FORBIDDEN];
+  return refusal(status, reason, linesOf(...messageLines(change, outcome, circumstances)), causes, {
+    outcome: 'refused',
+    annotations: annotationsOf({ proposal: proposal?.id ?? null, digest, height, leaf }),
+  });
+}
+
+function messageLines(
+  change: ChangeAttestation,
+  outcome: Refused,
+  { appVersion, sender, passing }: Circumstances,
+): readonly string[] {
+  const { attributes } = change;
+  const { code, proposal, leaf } = outcome;
+  const first = headline(attributes, outcome);
+  if (outcome.brake) return [first, registry[code].remedy];
+  const isUndecided = proposal === null || proposal.state === 'OPEN';
+  if (isUndecided && isHelmRecord(attributes)) return helmLines(attributes, outcome, appVersion);
+
+  const steps = proposal === null ? [registry[code].remedy] : proposalLines(attributes, outcome, proposal, sender);
+  const after = proposal?.state === 'OPEN' ? afterVotes(proposal, attributes) : undefined;
+  const breakGlass = breakGlassLine(attributes, sender);
+  const special = [
+    ...(proposal === null ? [] : noteLines(attributes, outcome, proposal, passing)),
+    ...exemptionHint(attributes, proposal, leaf),
+    ...breakGlass,
+  ];
+  const hasRoom = 1 + steps.length + special.length < LINES_MAX;
+  const lines = [first, ...steps, ...(after && (hasRoom || !after.isObvious) ? [after.line] : []), ...special];
+  const offersAccess = isUndecided && breakGlass.length === 0 && lines.length < LINES_MAX;
+  return offersAccess ? [...lines, ...accessLine(change, sender, appVersion)] : lines;
+}
+
+function proposalCauses(
+  attributes: ChangeAttributes,
+  { counts, previous, leaseMs }: Refused,
+  proposal: Proposal,
+  digest: string,
+): readonly Cause[] {
+  const lapsed = lapseOf(previous);
+  const progress = counts.map((count) => count.progress);
+  return [
+    cause('Proposal', String(proposal.id), 'proposal'),
+    cause('State', proposal.state, 'state'),
+    cause('Digest', digest, 'digest'),
+    ...counts.map((count) => cause('Missing', missingText(count), `policy/${count.policy}`)),
+    cause('Progress', progressText(proposal, progress), 'progress'),
+    ...commandsOf(proposal, attributes).map(({ command }) => cause('Command', command, 'command')),
+    ...(lapsed === undefined ? [] : [cause('Lapsed', String(lapsed.proposal), 'lapsed')]),
+    ...(leaseMs === null ? [] : [cause('FreeUntil', new Date(leaseMs).toISOString(), 'lease')]),
+  ];
+}
+
+function missingText(count: Count): string {
+  const { given, needed } = totalForPrograms(count);
+  const required = count.missingOrgs.length === 0 ? '' : `, required: ${count.missingOrgs.join(', ')}`;
+  return `${given} of ${plural(needed, 'approval')}${required}`;
+}

@@ -1,0 +1,27 @@
+import { accountOf, isDeployer, shortUser } from '../../src/governance/accounts.ts';
+import { HELM_RELEASE } from '../../src/governance/rights.ts';
+import type { Proposal } from '../../src/modules/proposals/types.ts';
+import type { ChangeAttributes } from '../../src/types/change.ts';
+
+/** The lasting remedy for a refused ServiceAccount: a controller repeats its writes with other values, so a vote on one of them does not help for long. */
+export function exemptionHint(
+  { user, namespace, secretType }: ChangeAttributes,
+  proposal: Proposal | null,
+  leaf: number | null,
+): readonly string[] {
+  if (secretType === HELM_RELEASE) return [];
+  if (accountOf(user) === undefined) return [];
+  // With an exemption, whoever can push to its repository would need no votes.
+  if (isDeployer(user))
+    return ['Propose whole releases beforehand: kubectl chain propose change -f FILE --applied-by TOOL'];
+  const hint = (target: string): readonly string[] => [
+    `For a controller (never for a deployer): kubectl chain propose exemption ${target}`,
+  ];
+  const opened = proposal?.origin === 'refusal' ? proposal : undefined;
+  if (opened?.requester.user === user) return hint(`proposal/${opened.id}`);
+  if (leaf !== null) return hint(`record/${leaf}`);
+  // Another user has asked for the same change, so this request has no record.
+  const account = `--serviceaccount ${shortUser(user)}`;
+  if (opened?.changeCount === 1) return hint(`proposal/${opened.id} ${account}`);
+  return hint(namespace === '' ? account : `${account} -n ${namespace}`);
+}

@@ -1,0 +1,64 @@
+import { verbOf } from '../../src/change/index.ts';
+import { totalOf } from '../../src/governance/progress/progress.ts';
+import { stopText } from '../../src/governance/progress/stop.ts';
+import type { Refused } from '../../src/ports/admission-ledger.ts';
+import type { ChangeAttributes } from '../../src/types/change.ts';
+import { brakeText, plural } from '../messages.ts';
+import { obstacleText } from './window-lines.ts';
+
+const OPERATIONS = { CREATE: 'creating', UPDATE: 'changing', DELETE: 'deleting', CONNECT: 'connecting to' } as const;
+const SUBRESOURCES = new Map([
+  ['attach', 'attaching to'],
+  ['binding', 'scheduling'],
+  ['ephemeralcontainers', 'debugging'],
+  ['eviction', 'evicting'],
+  ['exec', 'running a command in'],
+  ['portforward', 'forwarding a port to'],
+  ['scale', 'scaling'],
+  ['token', 'creating a token for'],
+]);
+/** Their kinds are known without the group, and have regular plurals. */
+const FAMILIAR_GROUPS = [
+  '',
+  'apps',
+  'autoscaling',
+  'batch',
+  'policy',
+  'networking.k8s.io',
+  'rbac.authorization.k8s.io',
+];
+
+/** `restarting deployment shop/web needs 2 approvals (GOVERNANCE_VOTES_REQUIRED).` */
+export const headline = (attributes: ChangeAttributes, outcome: Refused): string =>
+  `${actionOf(attributes)} ${objectOf(attributes)} ${verdictOf(outcome)} (${outcome.code}).`;
+
+function actionOf(attributes: ChangeAttributes): string {
+  const { operation, subresource } = attributes;
+  if (subresource !== '') return SUBRESOURCES.get(subresource) ?? `${OPERATIONS[operation]} the ${subresource} of`;
+  return verbOf(attributes) === 'restart' ? 'restarting' : OPERATIONS[operation];
+}
+
+function objectOf({ group, resource, namespace, name }: ChangeAttributes): string {
+  const kind = FAMILIAR_GROUPS.includes(group) ? singular(resource) : `${resource}.${group}`;
+  // For the API server, a Namespace is in itself.
+  return `${kind} ${namespace === '' || kind === 'namespace' ? '' : `${namespace}/`}${name}`.trimEnd();
+}
+
+const singular = (resource: string): string =>
+  resource === 'endpoints' ? resource : resource.replace(/ies$/, 'y').replace(/(?<=ss)es$|s$/, '');
+
+function verdictOf({ code, proposal, counts, brake, leaseMs }: Refused): string {
+  if (proposal === null) return brake ? `is stopped: ${brakeText(brake)}` : 'is refused';
+  if (leaseMs !== null) return 'is approved once, and an earlier request uses the approval';
+  const obstacle = obstacleText(proposal, code);
+  if (obstacle !== undefined) return obstacle;
+  if (proposal.state === 'REJECTED') return 'was rejected';
+  if (proposal.stop !== undefined) return `is no longer approved: proposal/${proposal.id} ${stopText(proposal.stop)}`;
+  if (proposal.state === 'APPROVED') return 'is approved, but not for this request';
+  if (proposal.state !== 'OPEN') return 'is not approved';
+  const missing = Math.max(0, ...counts.map(({ progress }) => progress.missing));
+  // There are enough approvals, but the proposal still waits for something else.
+  if (missing === 0) return 'is not approved yet';
+  const hasSome = counts.some(({ progress }) => totalOf(progress).given > 0);
+  return `needs ${plural(missing, hasSome ? 'more approval' : 'approval')}`;
+}

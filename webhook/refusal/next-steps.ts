@@ -1,0 +1,106 @@
+import { repeatsDifferently } from '../../src/change/index.ts';
+import { registry } from '../../src/errors/registry.ts';
+import { awaitsClaim, isSamePerson } from '../../src/governance/author.ts';
+import { AWAITS_CLAIM, progressText } from '../../src/governance/progress/text.ts';
+import type { Proposal } from '../../src/modules/proposals/types.ts';
+import type { Refused, Sender } from '../../src/ports/admission-ledger.ts';
+import type { ChangeAttributes } from '../../src/types/change.ts';
+import type { Progress } from '../../src/types/progress.ts';
+import { helmCommand, isHelmRecord } from './helm-lines.ts';
+
+const NAMED_MAX = 8;
+
+/** The state of the proposal, and who moves it on. */
+export function proposalLines(
+  attributes: ChangeAttributes,
+  { code, counts, leaseMs }: Refused,
+  proposal: Proposal,
+  sender: Sender | undefined,
+): readonly string[] {
+  const { id, state, changeCount, rejectedUntilMs } = proposal;
+  const head = `proposal/${id} is ${state}`;
+  if (rejectedUntilMs !== undefined)
+    return [`${head}. Correct the change, or ask for another vote: ${reopeningCommand(proposal, attributes)}`];
+  // An API server may store a request up to a minute after its admission, so observers check after 65 s.
+  if (leaseMs !== null)
+    return [
+      `${head}. Run the command again in about 65 s: if nothing was stored, it passes.`,
+      `The approval is free or used at the latest at ${new Date(leaseMs).toISOString()}.`,
+    ];
+  if (state !== 'OPEN') return [`${head}. ${registry[code].remedy.replace(/\bID\b/, String(id))}`];
+
+  const open = changeCount > 1 ? `${head} with ${changeCount} changes` : head;
+  const progress = counts.map((count) => count.progress);
+  const claim = awaitsClaim(proposal) ? [`Its author must sign it: kubectl chain claim ${id}`] : [];
+  if (progress.every(({ missing }) => missing === 0)) return [`${open}. ${claim[0] ?? registry[code].remedy}`];
+  const people = proposal.electors.length === 1 ? awaitedText(progress, sender) : undefined;
+  const votes = progressText(proposal, progress).replace(`. ${AWAITS_CLAIM}`, '');
+  const who = people === undefined ? `: ${votes}. To vote` : `. Now ${people} must run`;
+  return [`${open}${who}: kubectl chain approve ${id}`, ...claim];
+}
+
+/** `you and one of alice, carol`. Undefined if the vote is more than a number of people from one list. */
+function awaitedText(progress: readonly Progress[], sender: Sender | undefined): string | undefined {
+  const [unmet, ...further] = progress.filter(({ missing }) => missing > 0);
+  if (unmet === undefined || further.length > 0 || unmet.groups.length > 0) return undefined;
+  const { awaited, missing } = unmet;
+  if (awaited.length < missing) return undefined;
+  const others = awaited.filter((person) => !(sender && isSamePerson(sender, person))).map(({ member }) => member);
+  if (others.length === awaited.length) return someOf(missing, others);
+  return missing === 1 ? 'you' : `you and ${someOf(missing - 1, others)}`;
+}
+
+function someOf(count: number, names: readonly string[]): string {
+  const more = names.length > NAMED_MAX ? ` and ${names.length - NAMED_MAX} more` : '';
+  if (count === names.length && more === '') return names.join(' and ');
+  return `${count === 1 ? 'one' : count} of ${names.slice(0, NAMED_MAX).join(', ')}${more}`;
+}
+
+/** `isObvious`: people repeat their command anyway. */
+export function afterVotes(
+  { id }: Proposal,
+  attributes: ChangeAttributes,
+): { readonly line: string; readonly isObvious: boolean } {
+  return canApply(attributes) && repeatsDifferently(attributes)
+    ? { line: `Then, instead of repeating your command: kubectl chain apply ${id}`, isObvious: false }
+    : { line: 'Then run your command again.', isObvious: true };
+}
+
+/** The commands for programs, and for the warning of a dry run. */
+export function commandsOf(
+  proposal: Proposal,
+  attributes: ChangeAttributes,
+): readonly { who: string; command: string }[] {
+  if (proposal.rejectedUntilMs !== undefined)
+    return [{ who: 'a member can ask for another vote', command: reopeningCommand(proposal, attributes) }];
+  if (proposal.state !== 'OPEN') return [];
+  if (isHelmRecord(attributes)) return [{ who: 'propose the whole release', command: helmCommand(attributes) }];
+  return [
+    ...(awaitsClaim(proposal) ? [{ who: 'the author', command: `kubectl chain claim ${proposal.id}` }] : []),
+    {
+      who: proposal.electors.length > 1 && proposal.roster === undefined ? 'other organisations' : 'voters',
+      command: `kubectl chain approve ${proposal.id}`,
+    },
+    ...(canApply(attributes) ? [{ who: 'after approval', command: `kubectl chain apply ${proposal.id}` }] : []),
+  ];
+}
+
+/** Of a list, only this object is proposed: voters may have objected to another one. */
+function reopeningCommand(
+  { id, changeCount, release, stop }: Proposal,
+  { resource, name, generatedName }: ChangeAttributes,
+): string {
+  // People paste this into a shell, and the names of some kinds may contain any character.
+  const object = changeCount > 1 && !generatedName && /^[\w.:-]+$/.test(name) ? ` ${resource}/${name}` : '';
+  // `again` leaves out what was applied before a stop.
+  const what = release === undefined && stop === undefined ? `again ${id}${object}` : 'change -f FILE';
+  return `kubectl chain propose ${what}`;
+}
+
+function canApply({ operation, group, resource, subresource, paths }: ChangeAttributes): boolean {
+  const isToken = resource === 'serviceaccounts' && subresource === 'token';
+  // Only the author has the values of a Secret.
+  const isHidden =
+    group === '' && resource === 'secrets' && paths.some((path) => path === '' || /^\/data\b/.test(path));
+  return operation !== 'DELETE' && operation !== 'CONNECT' && !isToken && !isHidden;
+}

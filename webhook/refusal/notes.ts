@@ -1,0 +1,54 @@
+import { hasRandomSuffix } from '../../src/change/index.ts';
+import type { Proposal } from '../../src/modules/proposals/types.ts';
+import type { Refused } from '../../src/ports/admission-ledger.ts';
+import type { ChangeAttributes } from '../../src/types/change.ts';
+import { reviewLines } from './review-lines.ts';
+import { obstacleText, restrictionLines } from './window-lines.ts';
+
+const NAMED_PATHS_MAX = 8;
+
+/** What the author would not expect. An ordinary refusal has none of it. */
+export function noteLines(
+  attributes: ChangeAttributes,
+  { code, previous, otherApproved, differences }: Refused,
+  proposal: Proposal,
+  passing: string | undefined,
+): readonly string[] {
+  const lapsed = lapseOf(previous);
+  const recreation = passing === undefined ? replacementLines(proposal, attributes) : [passing];
+  return [
+    ...(obstacleText(proposal, code) === undefined ? restrictionLines(proposal) : []),
+    ...(lapsed === undefined
+      ? []
+      : [
+          `proposal/${lapsed.proposal} was approved for this change, but expired unused at ${new Date(lapsed.atMs).toISOString()}.`,
+        ]),
+    ...(previous ? reviewLines(previous, false) : []),
+    ...reviewLines(proposal, true),
+    ...(otherApproved === null ? [] : [nearApprovalLine(otherApproved, differences)]),
+    ...(proposal.state === 'OPEN' ? recreation : []),
+  ];
+}
+
+export function lapseOf(previous: Refused['previous']): { proposal: number; atMs: number } | undefined {
+  if (previous?.unused !== 'LAPSED' || previous.deadlineExecutionMs === null) return undefined;
+  return { proposal: previous.id, atMs: previous.deadlineExecutionMs };
+}
+
+/** The webhooks cannot see whether a deletion is the first half of `kubectl replace --force`, or of a forced sync. */
+function replacementLines({ origin, changeCount }: Proposal, attributes: ChangeAttributes): readonly string[] {
+  const { operation, group, resource, name } = attributes;
+  // Refusals never gather two changes of one object; a member's proposal may contain the CREATE.
+  const isAlone = origin === 'refusal' || changeCount === 1;
+  if (operation !== 'DELETE' || !isAlone || (resource === 'pods' && hasRandomSuffix(name))) return [];
+  const object = `${resource}${group === '' ? '' : `.${group}`}/${/^[\w.:-]+$/.test(name) ? name : 'NAME'}`;
+  return [`To replace it, not only delete it: kubectl chain propose change -f FILE --recreate ${object}`];
+}
+
+function nearApprovalLine(proposal: number, paths: readonly string[] | undefined): string {
+  const approved = `proposal/${proposal} is approved, but`;
+  if (paths === undefined) return `${approved} for a different change: kubectl chain show proposal/${proposal}`;
+  if (paths.length === 0) return `${approved} its voters saw the difference to another object.`;
+  const more = paths.length > NAMED_PATHS_MAX ? ` and ${paths.length - NAMED_PATHS_MAX} more` : '';
+  return `${approved} this request differs from it in ${paths.slice(0, NAMED_PATHS_MAX).join(', ')}${more}`;
+}

@@ -1,0 +1,32 @@
+import { visibleText } from '../../src/codec/visible-text.ts';
+import { currentVotes } from '../../src/governance/progress/later-votes.ts';
+import type { Proposal } from '../../src/modules/proposals/types.ts';
+
+/** The commands that follow must still fit into the message. */
+const REJECTIONS_MAX = 4;
+const REASON_CHARS_MAX = 400;
+const NAME_CHARS_MAX = 100;
+
+const cut = (text: string, max: number): string => (text.length > max ? `${text.slice(0, max)}...` : text);
+
+/** What reviewers said about a proposal. An author who only uses kubectl learns it nowhere else. */
+export function reviewLines(proposal: Proposal, isCurrent: boolean): readonly string[] {
+  const { id, state, comments = [], executed } = proposal;
+  // An earlier proposal that was used is no news.
+  if (!isCurrent && executed > 0) return [];
+  const rejections = currentVotes(proposal).filter(({ choice, frozen }) => choice === 'reject' && frozen !== true);
+  const lines = rejections.slice(-REJECTIONS_MAX).map(({ org, member, reason }) => {
+    const why = reason.trim() === '' ? 'no reason given' : `"${cut(visibleText(reason), REASON_CHARS_MAX)}"`;
+    const verb = state === 'OPEN' ? 'votes against' : state === 'REJECTED' ? 'rejected' : 'voted against';
+    return `${org}/${cut(visibleText(member), NAME_CHARS_MAX)} ${verb} proposal/${id}: ${why}`;
+  });
+  const more = [
+    ...(rejections.length > lines.length ? [`${rejections.length} rejections`] : []),
+    ...(comments.length > 0 ? [`${comments.length} comment${comments.length === 1 ? '' : 's'}`] : []),
+  ];
+  const all =
+    more.length === 0
+      ? lines
+      : [...lines, `proposal/${id} has ${more.join(' and ')}: kubectl chain show proposal/${id}`];
+  return all.length === 0 ? [] : [all.join('; ')];
+}
