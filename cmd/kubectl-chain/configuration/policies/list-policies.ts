@@ -2,7 +2,7 @@ import { ChainError } from '../../../../src/errors/chain-error.ts';
 import type { PolicySpec } from '../../../../src/governance/policy.ts';
 import { KEY, policyKey } from '../../../../src/execution/state-keys.ts';
 import type { Hash } from '../../../../src/types/brand.ts';
-import type { ApproverGroup } from '../../../../src/types/chain.ts';
+import type { ApproverGroup, Organisation } from '../../../../src/types/chain.ts';
 import { appVersionInForce } from '../../core/chain/app-version.ts';
 import { conditionWarnings } from '../../core/chain/condition-warnings.ts';
 import { withReadSession } from '../../core/chain/session.ts';
@@ -15,6 +15,9 @@ import { baselineStatus } from './baseline-notes.ts';
 import { fewestApprovals } from '../../../../src/governance/approvers.ts';
 import { namesIn } from '../../../../src/governance/teams/roster.ts';
 import { qualifiedResource } from '../../core/cluster/objects.ts';
+import { organisations } from '../../core/chain/identity.ts';
+import { someOf } from '../../core/coverage/listing.ts';
+import { exemptIn, neededVotes, placesText } from './policy-words.ts';
 
 interface PolicyJson {
   readonly name: string;
@@ -22,6 +25,8 @@ interface PolicyJson {
   readonly sinceHeight: number;
   readonly spec: PolicySpec;
 }
+
+const EXEMPT_NAMED_MAX = 2;
 
 const groupCell = (group: ApproverGroup): string => `${namesIn(group).join('|')}:${group.count}`;
 
@@ -59,6 +64,18 @@ const policyView: View<PolicyJson> = {
   ],
 };
 
+/** For a terminal. The table for programs counts organisations, also where there is only one. */
+const viewForPeople = (orgs: readonly Organisation[]): View<PolicyJson> => ({
+  ...policyView,
+  columns: [
+    { header: 'NAME', cell: ({ name }) => name },
+    { header: 'GOVERNS', cell: ({ spec }) => placesText([spec]) },
+    { header: 'APPROVALS', cell: ({ spec }) => neededVotes(spec.require, orgs, 'count') },
+    { header: 'MODE', cell: ({ spec }) => spec.mode ?? 'enforce' },
+    { header: 'EXEMPT', cell: ({ spec }) => someOf(exemptIn(spec), EXEMPT_NAMED_MAX) },
+  ],
+});
+
 export async function policies(terminal: Terminal, name: string | undefined, options: ListOptions): Promise<void> {
   await withReadSession(terminal, options, async ({ reader }) => {
     const stored = await listedDocuments(reader, KEY.policies, policyKey);
@@ -66,10 +83,12 @@ export async function policies(terminal: Terminal, name: string | undefined, opt
     const found = name === undefined ? all : all.filter((policy) => policy.name === withoutKind(name, 'policy'));
     for (const warning of conditionWarnings(found, await appVersionInForce(reader)))
       terminal.stderr(`warning: ${printable(warning)}\n`);
-    if (name === undefined) return printList(terminal, options, policyView, found);
+    const isForPerson = terminal.isStdoutTerminal && options.output === undefined && options.headers !== false;
+    const view = isForPerson ? viewForPeople(await organisations({ reader })) : policyView;
+    if (name === undefined) return printList(terminal, options, view, found);
     const [only] = found;
     if (only === undefined) throw new ChainError('CLI_NOT_FOUND', { what: `policy/${withoutKind(name, 'policy')}` });
     if (isTable(options)) for (const line of await baselineStatus(reader, only)) terminal.stderr(`note: ${line}\n`);
-    return printOne(terminal, options, policyView, only);
+    return printOne(terminal, options, view, only);
   });
 }

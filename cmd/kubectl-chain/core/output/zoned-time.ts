@@ -18,3 +18,9 @@ export function zonedTime(ms: number, timeZone?: string): string {
   const where = zone === 'UTC' ? zone : `${timeZoneName.replace('GMT', '') || '+00:00'} ${zone}`;
   return `${weekday} ${year}-${month}-${day} ${hour}:${minute}:${second} ${where}`;
 }
+
+/** Rewrites the RFC 3339 times of a sentence for the reader's clock, to the minute. The value of a flag stays. */
+export const withLocalTimes = (text: string): string =>
+  text.replaceAll(/(?<!--[\w-]+[ =])\d{4}-\d\d-\d\dT[\d:.]+Z/g, (time) =>
+    Number.isNaN(Date.parse(time)) ? time : zonedTime(Date.parse(time)).replace(/(\d\d:\d\d):.*/, '$1'),
+  );

@@ -4,9 +4,10 @@ import { outputFlags } from '../../core/terminal/flags.ts';
 export const statusCommands: readonly CommandDefinition[] = [
   {
     usage: 'status',
-    description: 'show the health of the chain and of its nodes',
+    description: 'show what is protected, and what needs attention',
     examples: [
-      ['Show the health of the chain and of its nodes', 'status'],
+      ['Show what is protected, and what needs attention', 'status'],
+      ['Show tables of the chain, its nodes and their volumes', 'status -o wide'],
       ['In a script: wait up to five minutes until the chain is healthy', 'status --wait-for healthy --timeout 5m'],
     ],
     flags: (command) =>

@@ -67,11 +67,16 @@ export function currentGapLines(gaps: readonly GapJson[]): readonly string[] {
     );
 }
 
+/** One line for each cluster: every restart of the only node leaves a gap. */
 export function pastGapLines(gaps: readonly GapJson[], nowMs: number): readonly string[] {
-  return gaps.flatMap(({ cluster, since, until }) => {
-    if (since === null || until === null || nowMs - Date.parse(until) > MENTIONED_FOR_MS) return [];
-    const length = humanDuration(Date.parse(until) - Date.parse(since));
-    return `cluster ${cluster} had a gap from ${since} to ${until} (${length}): the log may lack writes outside the closed zone`;
+  return [...Map.groupBy(gaps, ({ cluster }) => cluster)].flatMap(([cluster, ofCluster]) => {
+    const [last, ...earlier] = ofCluster.flatMap(({ since, until }) =>
+      since === null || until === null || nowMs - Date.parse(until) > MENTIONED_FOR_MS ? [] : { since, until },
+    );
+    if (last === undefined) return [];
+    const length = humanDuration(Date.parse(last.until) - Date.parse(last.since));
+    const before = earlier.length === 0 ? '' : ', and earlier this week';
+    return `cluster ${cluster} had a gap in its records for ${length} from ${last.since}${before}, so the log may lack writes that need no votes: kubectl chain report --since 7d`;
   });
 }
 

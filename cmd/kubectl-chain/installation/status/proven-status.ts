@@ -51,6 +51,7 @@ type Proven = { readonly isSettling: boolean; readonly provenStore: ProvenStore 
   | 'alarms'
   | 'reasons'
   | 'warnings'
+  | 'notes'
 >;
 
 const emptyChain: Proven = {
@@ -80,6 +81,7 @@ const emptyChain: Proven = {
   alarms: [],
   reasons: [],
   warnings: [],
+  notes: [],
 };
 
 /** What the state at a verified head shows. Only `reports` and `missing` are the word of the nodes. */
@@ -141,6 +143,7 @@ export async function provenPart(
     ...exceptions,
     alarms: clusters.flatMap(({ alarms }) => alarms),
     reasons: [...clusters.flatMap(({ reasons }) => reasons), ...currentGapLines(gaps)],
+    notes: [...pastGapLines(gaps, nowMs), ...records.filter((one) => one.openSinceMs === null).flatMap(spoolWarning)],
     warnings: [
       ...(freshness.isFresh ? [] : [`not proven fresh: ${freshness.reason}`]),
       ...(documentOf(values, JOINERS_KEY) ?? []).map(joinerLine),

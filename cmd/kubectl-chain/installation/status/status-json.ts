@@ -83,6 +83,8 @@ export interface StatusJson extends EmergenciesJson {
   readonly reasons: readonly string[];
   /** The reasons, and other things that an operator should know. */
   readonly warnings: readonly string[];
+  /** Those of the warnings that are about the past, and need nobody. */
+  readonly notes: readonly string[];
   readonly liars: readonly { readonly endpoint: string; readonly code: string }[];
   readonly nodes: readonly NodeJson[];
   /** The validators that `nodes` does not have. */

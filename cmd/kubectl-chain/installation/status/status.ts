@@ -12,6 +12,8 @@ import { checkHealth } from './chain-health.ts';
 import type { StatusJson } from './status-json.ts';
 import { unaskedRow } from './committee-health.ts';
 import { unreachableGapLines } from './gaps.ts';
+import { readGovernance, type Governance } from './governance.ts';
+import { leadingWarnings, liarLine, summary } from './summary.ts';
 import { nodeView } from './node-json.ts';
 import { replicaView } from './store-health.ts';
 import { volumeView } from './volume-json.ts';
@@ -61,10 +63,12 @@ export async function status(terminal: Terminal, options: StatusOptions): Promis
   const timeoutMs = durationOption('--timeout', options.timeout, TIMEOUT_DEFAULT_MS);
   const deadline = terminal.nowMs() + timeoutMs;
   const mayWait = (): boolean => options.waitFor !== undefined && terminal.nowMs() < deadline;
+  const isForPerson = terminal.isStdoutTerminal && options.output === undefined && options.headers !== false;
   const check = async () => {
     // A new session each time: a node that lied or was unreachable before may have recovered.
     const session = await openSession(terminal, options);
     const checked = await checkHealth(session, terminal.nowMs())
+      .then(async (health) => ({ ...health, governance: isForPerson ? await readGovernance(session) : undefined }))
       .catch(async (error: unknown) => {
         // With --wait-for, unreachable nodes are not an error until the timeout.
         if (isUnavailable(error) && mayWait()) return undefined;
@@ -77,11 +81,11 @@ export async function status(terminal: Terminal, options: StatusOptions): Promis
       })
       .finally(() => session.reader.close());
     if (checked === undefined || (mayWait() && (!checked.found.healthy || checked.isSettling))) return undefined;
-    return { session, found: checked.found };
+    return { session, ...checked };
   };
   return poll(terminal, WATCH_EVERY_MS, async () => {
-    const { session, found } = await poll(terminal, POLL_EVERY_MS, check);
-    await show(terminal, options, found);
+    const { session, found, governance } = await poll(terminal, POLL_EVERY_MS, check);
+    await (governance ? printSummary(terminal, found, governance) : printForPrograms(terminal, options, found));
     if (isTable(options) && found.health === 'unavailable')
       terminal.stderr(found.store === undefined ? await wayOut(session, await installedGate(session)) : STORE_WAY_OUT);
     if (options.waitFor !== undefined && !found.healthy)
@@ -95,12 +99,6 @@ export async function status(terminal: Terminal, options: StatusOptions): Promis
   });
 }
 
-function missingLine({ missing, validators, quorum }: StatusJson): string {
-  const up = validators - missing.length;
-  const effect = up < quorum ? `no quorum: start at least ${quorum - up} of them` : `a quorum is ${quorum}`;
-  return `warning: missing: ${missing.join(', ')} (${up} of ${validators} nodes are up; ${effect})\n`;
-}
-
 /** If no node answers, only the stored genesis says whose they are. */
 function unreachableLine({ reader }: Session, genesis: Genesis | undefined): string {
   const validators = genesis?.validators ?? [];
@@ -108,25 +106,36 @@ function unreachableLine({ reader }: Session, genesis: Genesis | undefined): str
   return asked.length === 0 ? '' : `warning: missing: ${asked.map(({ org }) => org).join(', ')} (no node answers)\n`;
 }
 
-async function show(terminal: Terminal, options: StatusOptions, found: StatusJson): Promise<void> {
+async function printSection<T extends object>(
+  terminal: Terminal,
+  options: StatusOptions,
+  of: View<T>,
+  rows: readonly T[],
+): Promise<void> {
+  if (rows.length === 0) return;
+  terminal.stdout('\n');
+  await printList(terminal, options, of, rows);
+}
+
+async function printSummary(terminal: Terminal, found: StatusJson, governance: Governance): Promise<void> {
+  terminal.stdout(summary(found, governance, terminal.nowMs()));
+  if (found.store !== undefined) await printSection(terminal, {}, replicaView(found.store), found.store.replicas);
+  await printSection(terminal, {}, releaseView, found.releases);
+}
+
+async function printForPrograms(terminal: Terminal, options: StatusOptions, found: StatusJson): Promise<void> {
   if (isTable(options)) for (const line of emergencyLines(found)) terminal.stderr(`${printable(line)}\n`);
-  if (isTable(options)) for (const alarm of found.alarms) terminal.stderr(`warning: ${printable(alarm)}\n`);
-  if (isTable(options) && found.missing.length > 0) terminal.stderr(missingLine(found));
-  for (const { endpoint, code } of found.liars)
-    terminal.stderr(`warning: ${endpoint} gave an answer that failed verification [${code}]\n`);
+  for (const line of isTable(options) ? leadingWarnings(found) : found.liars.map(liarLine))
+    terminal.stderr(`warning: ${printable(line)}\n`);
   if (!isTable(options)) return printOne(terminal, options, view, found);
   const columns = [...view.columns, ...(found.engine.name === 'embedded' ? [] : [engineColumn])];
   await printOne(terminal, options, { ...view, columns }, found);
-  const section = async <T extends object>(of: View<T>, rows: readonly T[]): Promise<void> => {
-    terminal.stdout('\n');
-    await printList(terminal, options, of, rows);
-  };
-  await section(nodeView, [...found.nodes, ...found.unasked.map(unaskedRow)]);
+  await printSection(terminal, options, nodeView, [...found.nodes, ...found.unasked.map(unaskedRow)]);
   const volumes = found.nodes.flatMap(({ org, volume }) => (volume === null ? [] : [{ org, ...volume }]));
-  if (volumes.length > 0) await section(volumeView, volumes);
-  if (found.store !== undefined) await section(replicaView(found.store), found.store.replicas);
-  if (found.voting.some(({ asked }) => asked > 0)) await section(votingView, found.voting);
-  if (found.releases.length > 0) await section(releaseView, found.releases);
+  await printSection(terminal, options, volumeView, volumes);
+  if (found.store !== undefined) await printSection(terminal, options, replicaView(found.store), found.store.replicas);
+  if (found.voting.some(({ asked }) => asked > 0)) await printSection(terminal, options, votingView, found.voting);
+  await printSection(terminal, options, releaseView, found.releases);
   for (const line of ticketLines(found)) terminal.stderr(`note: ${printable(line)}\n`);
   for (const warning of found.warnings) terminal.stderr(`warning: ${printable(warning)}\n`);
 }

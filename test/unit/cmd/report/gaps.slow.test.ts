@@ -47,7 +47,9 @@ async function reported(...flags: string[]): Promise<readonly object[]> {
 test('status shows the last gaps, and the report all; only a current one is unhealthy', async () => {
   const all = Array.from({ length: 18 }, () => outage(2_000));
   expect(await status()).toMatchObject({ health: 'healthy', gaps: all.slice(-5).toReversed() });
-  expect((await audited.world.run('status')).err).toContain(`had a gap from ${all.at(-1)?.since}`);
+  expect((await audited.world.run('status')).err.match(/had a gap.*/g)).toEqual([
+    expect.stringContaining(`from ${all.at(-1)?.since}, and earlier`),
+  ]);
   const since = iso(audited.chain.nowMs);
   allReport([['unproven', audited.chain.nowMs]]);
   expect(await status()).toMatchObject({

@@ -1,0 +1,31 @@
+/** Sentences for a terminal of 100 columns. */
+import { printable } from '../terminal/printable.ts';
+import { wrap } from './wrap.ts';
+
+const COLUMNS = 100;
+/** A command after a colon, up to the end of the text. */
+const FINAL_COMMAND = /^(.*:) (kubectl (?:(?![.,;:] ).)*)$/;
+
+/** The text after a label, and continued below its first word. A command at its end stays in one line, so that it can be pasted. */
+export function hanging(label: string, text: string): string {
+  const [line, width] = [printable(text), COLUMNS - label.length];
+  const [, prose = line, command] = FINAL_COMMAND.exec(line) ?? [];
+  const rows = wrap(prose, width).map((row) => row.trimEnd());
+  if (command !== undefined)
+    rows.push(`${rows.at(-1)} ${command}`.length <= width ? `${rows.pop()} ${command}` : command);
+  return `${label}${rows.join(`\n${' '.repeat(label.length)}`)}\n`;
+}
+
+export type LabelledRow = readonly [label: string, ...texts: readonly string[]];
+
+/** Each text begins a line. A label without texts is left out. */
+export function labelled(rows: readonly LabelledRow[]): string {
+  const width = Math.max(0, ...rows.filter((row) => row.length > 1).map(([label]) => label.length)) + 2;
+  return rows
+    .flatMap(([label, ...texts]) => texts.map((text, i) => hanging((i === 0 ? label : '').padEnd(width), text)))
+    .join('');
+}
+
+/** `shop, bank and depot`. */
+export const allOf = (items: readonly string[]): string =>
+  items.length < 2 ? items.join('') : `${items.slice(0, -1).join(', ')} and ${items.at(-1)}`;

@@ -1,0 +1,82 @@
+/** `status` for a person: what is protected, and what needs somebody. */
+import { quantityText } from '../../../../src/files/disk-space.ts';
+import { UNIT_MS } from '../../../../src/files/duration.ts';
+import { placesText, ruleSentences } from '../../configuration/policies/policy-words.ts';
+import { counted, missingIn, when } from '../../core/config/change-review.ts';
+import { ageOf, humanDuration } from '../../core/output/age.ts';
+import { hanging, labelled } from '../../core/output/prose.ts';
+import { withLocalTimes } from '../../core/output/zoned-time.ts';
+import { emergencyLines, ticketLines } from '../../emergency/emergencies.ts';
+import type { Governance } from './governance.ts';
+import type { StatusJson } from './status-json.ts';
+import type { VolumeJson } from './volume-json.ts';
+
+export function summary(found: StatusJson, governance: Governance, nowMs: number): string {
+  const { specs, orgs } = governance;
+  const problems = [...leadingWarnings(found), ...emergencyLines(found), ...missingIn(found.notes, found.warnings)];
+  const attention = `${counted(problems.length, 'thing')} ${problems.length === 1 ? 'needs' : 'need'} attention`;
+  const rules = ruleSentences(specs, orgs);
+  return [
+    hanging(
+      '',
+      `${verdict(found, governance)}. ${problems.length === 0 ? 'Nothing needs attention.' : `${attention}:`}`,
+    ),
+    ...problems.map((problem) => hanging('! ', withLocalTimes(problem))),
+    '\n',
+    labelled([
+      ['Rules', ...rules, ...when(rules.length === 0, 'none yet: kubectl chain propose govern NAMESPACE')],
+      ['Votes', votesText(found.openProposals, governance.awaitingMe)],
+      [found.validators === 1 ? 'Node' : 'Nodes', nodesText(found, nowMs)],
+      ['Notes', ...[...ticketLines(found), ...found.notes].map(withLocalTimes)],
+    ]),
+  ].join('');
+}
+
+/** What comes before all other warnings. */
+export function leadingWarnings({ alarms, missing, validators, quorum, liars }: StatusJson): readonly string[] {
+  const up = validators - missing.length;
+  const effect = up < quorum ? `no quorum: start at least ${quorum - up} of them` : `a quorum is ${quorum}`;
+  return [
+    ...alarms,
+    ...when(missing.length > 0, `missing: ${missing.join(', ')} (${up} of ${validators} nodes are up; ${effect})`),
+    ...liars.map(liarLine),
+  ];
+}
+
+export const liarLine = ({ endpoint, code }: StatusJson['liars'][number]): string =>
+  `${endpoint} gave an answer that failed verification [${code}]`;
+
+function verdict({ chain, health, clusters }: StatusJson, { specs }: Governance): string {
+  const places = placesText(specs.filter(({ mode }) => mode !== 'warn'));
+  if (health === 'unavailable') return `${chain} is DOWN, and can approve no change${places && ` in ${places}`}`;
+  if (places === '') return `${chain} protects nothing`;
+  if (health === 'unprotected') return `${chain} does NOT protect ${places} now`;
+  const hasWebhook = clusters.some(({ expectedHooks }) => expectedHooks.length > 0);
+  return hasWebhook ? `${chain} protects ${places}` : `${chain} has not seen a webhook that protects ${places}`;
+}
+
+function votesText(open: number, awaitingMe: number | undefined): string {
+  const all = counted(open, 'open proposal');
+  if (awaitingMe) return `${all}, ${awaitingMe} ${awaitingMe === 1 ? 'waits' : 'wait'} for you: kubectl chain vote`;
+  if (open === 0) return 'no open proposal';
+  return `${all}${awaitingMe === 0 ? ', none waits for you' : ''}: kubectl chain proposals`;
+}
+
+function nodesText({ nodes, validators, missing, quorum, engine }: StatusJson, nowMs: number): string {
+  const answering = nodes.filter(({ reachable }) => reachable);
+  const versions = [...new Set(answering.map(({ version }) => version))].join(', ');
+  const running = `running ${versions}${engine.name === 'embedded' ? '' : ` on ${engine.name}`}`;
+  if (validators > 1)
+    return `${validators - missing.length} of ${validators} ${running}, ${quorum} needed: kubectl chain status -o wide`;
+  const [node] = answering;
+  return [node?.ready ? running : 'not ready', ...(node?.volume ? volumeTexts(node.volume, nowMs) : [])].join('; ');
+}
+
+function volumeTexts({ fullInMs, freeBytes, lastBackup }: VolumeJson, nowMs: number): readonly string[] {
+  const lasting = (ms: number): string =>
+    ms < 2 * UNIT_MS.d || ms > 730 * UNIT_MS.d ? humanDuration(ms) : `${Math.floor(ms / UNIT_MS.d)} days`;
+  return [
+    fullInMs === null ? `disk has ${quantityText(freeBytes)} free` : `disk lasts ${lasting(fullInMs)}`,
+    ...when(lastBackup !== null, `last backup ${ageOf(lastBackup, nowMs)} ago`),
+  ];
+}
