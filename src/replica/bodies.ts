@@ -1,7 +1,13 @@
 import { fromHex, toHex } from '../codec/index.ts';
 import { verifyBody } from '../change/index.ts';
 import { ChainError } from '../errors/chain-error.ts';
-import { reviewedRequests, decodeDetails, detailsOf, encodeDetails } from '../modules/proposals/details.ts';
+import {
+  reviewedRequests,
+  decodeDetails,
+  detailsOf,
+  encodeDetails,
+  ungovernedRequests,
+} from '../modules/proposals/details.ts';
 import type { Sha256 } from '../ports/crypto.ts';
 import type { PeerNetwork } from '../ports/network.ts';
 import type { Hash, LeafIndex, OrgId, ValidatorId } from '../types/brand.ts';
@@ -226,8 +232,8 @@ export class Bodies {
     if (named === undefined) {
       const bytes = this.#deps.store.getBody(details);
       if (bytes === undefined) return false;
-      const { changes, followUps = [] } = decodeDetails(bytes);
-      named = new Set([...changes, ...followUps].map((change) => change.bodyHash));
+      const { changes, followUps = [], ungoverned } = decodeDetails(bytes);
+      named = new Set([...changes, ...followUps, ...(ungoverned?.changes ?? [])].map((change) => change.bodyHash));
       const goOn = new Set(this.#deps.live().map((proposal) => proposal.details));
       for (const known of this.#named.keys()) if (!goOn.has(known)) this.#named.delete(known);
       this.#named.set(details, named);
@@ -282,7 +288,8 @@ export class Bodies {
       await this.keep(proposal.details as Hash, bytes, [ANYBODY]);
       // A proposal that grows is held again after each change.
       const known = this.#checked.get(proposal.id) ?? new Set();
-      const left = reviewedRequests(details, sha256).filter(({ bodyHash }) => !known.has(bodyHash));
+      const named = [...reviewedRequests(details, sha256), ...ungovernedRequests(details, sha256)];
+      const left = named.filter(({ bodyHash }) => !known.has(bodyHash));
       const worker = async (): Promise<boolean> => {
         for (let change = left.pop(); change !== undefined; change = left.pop()) {
           const body = await this.find(change.bodyHash);

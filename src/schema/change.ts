@@ -154,4 +154,7 @@ export const detailsSchema: z.ZodType<ProposalDetails> = z.strictObject({
       .min(1)
       .max(FOLLOW_UPS_MAX),
   ),
+  ungoverned: z.exactOptional(
+    z.strictObject({ changes: z.array(z.strictObject(detailed)).min(1).max(CHANGES_MAX), omitted: z.int().min(0) }),
+  ),
 });

@@ -92,6 +92,8 @@ export const SINCE_VERSION = {
   quickRenewals: 9,
   /** A cluster record can name users as scheduler or autoscaler. */
   controlPlaneRoles: 10,
+  /** Every node reads the body of a proposal that lists the ungoverned changes of its release. */
+  ungovernedChanges: 10,
   /** An object has one accepted state, and an approval gives three rights: apply, roll back, repair drift. */
   rights: 10,
 } as const;

@@ -73,6 +73,11 @@ export function reviewedRequests(details: ProposalDetails, sha256: Sha256): Retu
   return changesOf({ ...details, changes: [...details.changes, ...followUps] }, sha256);
 }
 
+/** What the proposer states besides. Nodes hold these bodies too, but no rule reads them. */
+export function ungovernedRequests(details: ProposalDetails, sha256: Sha256): ReturnType<typeof changesOf> {
+  return changesOf({ ...details, changes: details.ungoverned?.changes ?? [] }, sha256);
+}
+
 export function digestsOf(details: ProposalDetails, sha256: Sha256): readonly Hash[] {
   return changesOf(details, sha256).map(({ digest, binding }) => boundDigest(digest, binding));
 }

@@ -355,6 +355,11 @@ export interface ProposalDetails {
   /** From app version 9 on, as is `followUps`. */
   readonly terms?: Terms;
   readonly followUps?: readonly (DetailedChange & { readonly grant: FollowUpGrant })[];
+  /**
+   * The changes of the same release that need no vote; `omitted` counts those that did not fit. Only the proposer
+   * states them, and the approval neither admits nor prevents them. From app version 10 on.
+   */
+  readonly ungoverned?: { readonly changes: readonly DetailedChange[]; readonly omitted: number };
 }
 
 /** "I am the author." Natural key (proposal, org, member, sequence). The sequence increases with each claim or withdrawal. */

@@ -8,7 +8,7 @@ import { requestKey } from '../../core/prediction/helm-aftermath.ts';
 import type { ChangeCounter } from '../../core/prediction/predict-request.ts';
 import { usageError } from '../../core/terminal/usage-error.ts';
 import { predictAdmissions } from './existing-proposal.ts';
-import { changesToVoteOn } from './governed-changes.ts';
+import { classifyChanges } from './governed-changes.ts';
 
 const proposers = new WeakMap<Session['reader'], Promise<Identity | undefined>>();
 
@@ -38,10 +38,11 @@ export function changeCounter(session: Session, options: SigningOptions): Change
   const add = async (requests: readonly PredictedRequest[]): Promise<void> => {
     const unseen = requests.filter((one) => !seen.has(requestKey(one)) && seen.add(requestKey(one)));
     const record = await clusterOf(session);
-    for (const { request } of await changesToVoteOn(quiet, undefined, record, unseen)) candidates.push(request);
+    for (const { request } of (await classifyChanges(quiet, undefined, record, unseen)).governed)
+      candidates.push(request);
     const identity = room() < 0 ? await proposerOf(session, options) : undefined;
     if (identity === undefined) return;
-    const found = await changesToVoteOn(quiet, identity, record, candidates.splice(0));
+    const { governed: found } = await classifyChanges(quiet, identity, record, candidates.splice(0));
     const admissions = await predictAdmissions(session, identity, found);
     certain += admissions.filter(({ existing, admitted }) => existing === undefined && admitted === undefined).length;
     if (certain > CHANGES_MAX) throw tooManyChanges(`at least ${certain}`);

@@ -66,18 +66,18 @@ export function canonicalForms(
   });
 }
 
-/** The canonical forms of the changes that have an effect and need a vote. Without an identity, their digests are not those of the chain. */
-export async function changesToVoteOn(
+/** The changes that have an effect, by whether they need a vote. Without an identity, their digests are not those of the chain. */
+export async function classifyChanges(
   session: Session,
   identity: Identity | undefined,
   cluster: ClusterRecord,
   requests: readonly PredictedRequest[],
   { apply = false }: { readonly apply?: boolean } = {},
-): Promise<readonly GovernedChange[]> {
+): Promise<Record<'governed' | 'ungoverned', readonly GovernedChange[]>> {
   const rules = await attestRulesInForce(session);
   const formed = await canonicalForms(session, identity, cluster.name, requests, rules);
   const random: string[] = [];
-  const [unchanged, free, found]: [string[], string[], GovernedChange[]] = [[], [], []];
+  const [unchanged, ungoverned, found]: [string[], GovernedChange[], GovernedChange[]] = [[], [], []];
   const passing = new Map<string, string[]>();
   const policiesOf = (attributes: ChangeAttributes) => governingPolicies(cluster, rules.policies, attributes);
   const steps = formed.map(({ change }) => change.attributes).filter((one) => policiesOf(one).length > 0);
@@ -89,7 +89,7 @@ export async function changesToVoteOn(
     const matched = policiesOf(attributes);
     if (isIdle && request.isOnlyInSync) continue;
     if (isUnchanged(one)) unchanged.push(shortTitle(change));
-    else if (matched.length === 0) free.push(apply ? printable(changeTitle(attributes)) : shortTitle(change));
+    else if (matched.length === 0) ungoverned.push({ request, ...ungovernedChange(change, body) });
     else {
       found.push({
         request,
@@ -120,9 +120,20 @@ export async function changesToVoteOn(
       'note: Argo CD starts no sync; to propose the hooks for a manual one, leave out --previous\n',
     );
   // With --apply the author confirms these too, deletions among them.
+  const free = ungoverned.map(({ change }) => (apply ? printable(changeTitle(change.attributes)) : shortTitle(change)));
   printTitles(session.terminal, free, 'needs no vote', apply ? Infinity : LINES_MAX);
-  return found;
+  return { governed: found, ungoverned };
 }
+
+/** In the form of the governed ones. Nothing approves it, so its approval scope means nothing. */
+export const ungovernedChange = (change: ProposedChange, body: VerifiedBody): Omit<GovernedChange, 'request'> => ({
+  change: { ...change, binding: 'diff' },
+  body,
+  policies: [],
+  isRecreated: false,
+  isKept: false,
+  remarks: [],
+});
 
 /** `steps`: the changes that need votes. `kubectl replace --force` first deletes all objects of its files, and creates none if one deletion is refused. */
 function recreationNotes(

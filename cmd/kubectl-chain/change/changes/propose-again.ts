@@ -5,7 +5,7 @@ import { bindingOf, matchedPolicies } from '../../../../src/governance/match.ts'
 import { isLive } from '../../../../src/governance/transitions.ts';
 import { historyOf, validResultsOf } from '../../../../src/modules/admission/results/history.ts';
 import { isOutdated } from '../../../../src/modules/admission/results/accepted-state.ts';
-import { changesOf, reviewedRequests } from '../../../../src/modules/proposals/details.ts';
+import { changesOf, reviewedRequests, ungovernedRequests } from '../../../../src/modules/proposals/details.ts';
 import type { Proposal, ProposalDetails, ProposedChange } from '../../../../src/modules/proposals/types.ts';
 import { identityOf, type Identity } from '../../core/chain/identity.ts';
 import { policiesInForce } from '../../core/chain/policies-in-force.ts';
@@ -20,9 +20,9 @@ import { printable } from '../../core/terminal/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { usageError } from '../../core/terminal/usage-error.ts';
 import { checkRulesHaveTerms } from './asked-terms.ts';
-import { printTitles, shortTitle } from './governed-changes.ts';
+import { printTitles, shortTitle, ungovernedChange } from './governed-changes.ts';
 import { proposeChanges, type ProposeOptions } from './propose-requests.ts';
-import type { ShownChange, ShownFollowUp } from './submit-proposal.ts';
+import type { ProposalPlan, ShownChange, ShownFollowUp } from './submit-proposal.ts';
 
 const { sha256 } = nativeBackend;
 
@@ -63,7 +63,8 @@ export async function proposeAgain(
     const { helm, release } = objects.length === 0 ? (details.terms ?? {}) : {};
     const terms = { ...options.terms, ...(helm && { helm, ...(release && { release }) }) };
     const followUps = helm === undefined ? [] : await followUpsOf(session, identity, id, details);
-    await proposeChanges(session, identity, details.cluster, found, { ...options, terms }, followUps);
+    const rest = { followUps, ...(objects.length === 0 && (await ungovernedOf(session, identity, id, details))) };
+    await proposeChanges(session, identity, details.cluster, found, { ...options, terms }, rest);
   });
 }
 
@@ -80,6 +81,20 @@ async function followUpsOf(
     for (const one of await governed(session, identity, id, details, granted)) found.push({ ...one, grant });
   }
   return found;
+}
+
+/** Throws CLI_BODY. */
+async function ungovernedOf(
+  session: Session,
+  identity: Identity,
+  id: number,
+  details: ProposalDetails,
+): Promise<Pick<ProposalPlan, 'ungoverned'>> {
+  if (details.ungoverned === undefined) return {};
+  const titled = ungovernedRequests(details, sha256).map((one) => ({ ...one, title: changeTitle(one.attributes) }));
+  const bodies = await allBodies(session, identity, id, titled);
+  const changes = titled.flatMap((change, i) => (bodies[i] === undefined ? [] : ungovernedChange(change, bodies[i])));
+  return { ungoverned: { ...details.ungoverned, changes } };
 }
 
 /** All changes if no object is named. Throws CLI_USAGE. */

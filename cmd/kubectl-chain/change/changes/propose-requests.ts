@@ -16,20 +16,15 @@ import { checkEarlierProposals, existingHolder, type Holder } from './author-app
 import { proposerOf, tooManyChanges } from './change-counter.ts';
 import { earlierReleases } from './earlier-releases.ts';
 import { predictAdmissions } from './existing-proposal.ts';
-import { changesToVoteOn, printTitles, shortTitle } from './governed-changes.ts';
+import { classifyChanges, printTitles, shortTitle } from './governed-changes.ts';
 import { withHelmGrants } from './helm/follow-ups.ts';
 import { storageObstacle } from './helm/storage.ts';
 import { plannedGrants } from './planned-grants.ts';
 import { distinct, type RenderedPart } from './pull-request/comparison.ts';
 import { checkApproval, withoutEarlierCommits } from './pull-request/pull-request.ts';
 import { showPlans } from './show-plans.ts';
-import {
-  detailsOfAll,
-  submitProposals,
-  type ProposalPlan,
-  type ShownChange,
-  type ShownFollowUp,
-} from './submit-proposal.ts';
+import { detailsOfAll, submitProposals, type ProposalPlan, type ShownChange } from './submit-proposal.ts';
+import { withUngoverned } from './ungoverned.ts';
 import { humanDuration } from '../../core/output/age.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
 import { printOutcome } from '../../core/output/outcome.ts';
@@ -51,7 +46,7 @@ const namedMax = 5;
 /** The changes of one cluster that need votes. */
 interface ClusterChanges extends RenderedPart {
   readonly helm?: Terms['helm'];
-  /** Adds the grants for Helm to a new proposal. */
+  /** Adds the grants for Helm and the ungoverned changes to a new proposal. */
   readonly complete: (plan: ProposalPlan) => Promise<ProposalPlan>;
 }
 
@@ -81,9 +76,11 @@ export async function proposeTogether(
   const matched: ClusterChanges[] = [];
   for (const one of wanted) {
     const record = await clusterOf(one.session);
-    const found = await changesToVoteOn(one.session, identity, record, one.requests, options);
+    const { governed: found, ungoverned } = await classifyChanges(one.session, identity, record, one.requests, options);
     const part = await partOf(one.session, identity, record.name, found, options);
-    matched.push({ ...part, helm: one.helm?.terms, complete: (plan) => withHelmGrants(one, identity, found, plan) });
+    const complete = async (plan: ProposalPlan) =>
+      withUngoverned(one, ungoverned, await withHelmGrants(one, identity, found, plan));
+    matched.push({ ...part, helm: one.helm?.terms, complete });
   }
   if (options.check === true) return checkApproval(session, identity, matched, options).then(() => []);
   const parts = await withoutEarlierCommits(session, identity, matched, options);
@@ -102,9 +99,9 @@ export async function proposeChanges(
   cluster: ClusterId,
   found: readonly ShownChange[],
   options: ProposeOptions,
-  followUps: readonly ShownFollowUp[],
+  rest: Pick<ProposalPlan, 'followUps' | 'ungoverned'>,
 ): Promise<void> {
-  const complete = async (plan: ProposalPlan) => ({ ...plan, followUps });
+  const complete = async (plan: ProposalPlan) => ({ ...plan, ...rest });
   const part = { ...(await partOf(session, identity, cluster, found, options)), complete };
   const parts = await withoutEarlierCommits(session, identity, [part], options);
   await proposeParts(session, identity, parts, { here: [], elsewhere: [] }, options);
@@ -198,10 +195,11 @@ async function proposeParts(
 async function preview(wanted: readonly ClusterRequests[], options: SigningOptions & PagerOptions): Promise<void> {
   const { terminal } = (wanted[0] as ClusterRequests).session;
   const parts: ProposalPlan[] = [];
-  for (const { session, requests } of wanted) {
+  for (const one of wanted) {
+    const { session, requests } = one;
     const record = await clusterOf(session);
-    const fresh = await changesToVoteOn(session, undefined, record, requests);
-    parts.push({ cluster: record.name, fresh, outdated: [], elsewhere: [] });
+    const { governed: fresh, ungoverned } = await classifyChanges(session, undefined, record, requests);
+    parts.push(await withUngoverned(one, ungoverned, { cluster: record.name, fresh, outdated: [], elsewhere: [] }));
   }
   await showPlans((wanted[0] as ClusterRequests).session, undefined, parts, options);
   const changes = parts.flatMap(({ fresh }) => fresh).length;

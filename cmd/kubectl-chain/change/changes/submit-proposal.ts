@@ -72,6 +72,7 @@ export interface ProposalPlan {
   readonly elsewhere: readonly (Proposal | undefined)[];
   readonly terms?: Terms;
   readonly followUps?: readonly ShownFollowUp[];
+  readonly ungoverned?: { readonly changes: readonly ShownChange[]; readonly omitted: number };
   /** What the approval will not cover. */
   readonly warnings?: readonly string[];
 }
@@ -160,7 +161,7 @@ export const detailsOfAll = (found: readonly ShownChange[]): ProposalDetails =>
   detailsOf(found.map(({ change }) => change)) as ProposalDetails;
 
 /** The body under rules that have grants. */
-export function bodyOf({ fresh, terms: asked, followUps = [] }: ProposalPlan): ProposalDetails {
+export function bodyOf({ fresh, terms: asked, followUps = [], ungoverned }: ProposalPlan): ProposalDetails {
   const details = detailsOfAll(fresh);
   const terms: Terms = {
     ...asked,
@@ -174,6 +175,7 @@ export function bodyOf({ fresh, terms: asked, followUps = [] }: ProposalPlan): P
     changes: details.changes.map((change, i) => (fresh[i]?.isKept === true ? { ...change, kept: true } : change)),
     ...(Object.keys(terms).length > 0 && { terms }),
     ...(later.length > 0 && { followUps: later }),
+    ...(ungoverned && { ungoverned: { ...ungoverned, changes: detailsOfAll(ungoverned.changes).changes } }),
   };
 }
 

@@ -11,7 +11,7 @@ import { clusterOf, type Session } from '../../../core/chain/session.ts';
 import type { PredictedRequest } from '../../../core/prediction/canonical.ts';
 import type { ClusterRequests } from '../../../core/prediction/cluster-requests.ts';
 import { requestKey, type Aftermath, type LaterStep } from '../../../core/prediction/helm-aftermath.ts';
-import { changesToVoteOn, shortTitle, type GovernedChange } from '../governed-changes.ts';
+import { classifyChanges, shortTitle, type GovernedChange } from '../governed-changes.ts';
 import type { ProposalPlan, ShownFollowUp } from '../submit-proposal.ts';
 import { waysBack } from './ways-back.ts';
 
@@ -103,6 +103,6 @@ async function distinctChanges(
     if (randomPaths !== undefined)
       warn(`${resource.resource}/${name} differs in each rendering (${randomPaths.join(', ')})`);
   const stable = requests.filter(({ randomPaths }) => randomPaths === undefined);
-  const found = await changesToVoteOn(quiet, identity, await clusterOf(session), stable);
+  const { governed: found } = await classifyChanges(quiet, identity, await clusterOf(session), stable);
   return [...new Map(found.map((one) => [boundDigest(one.change.digest, one.change.binding), one])).values()];
 }
