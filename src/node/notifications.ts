@@ -4,6 +4,7 @@ import { Conditions, type ConditionCheck } from '../notify/conditions.ts';
 import { expiringTickets } from '../notify/expiry.ts';
 import { Heartbeat } from '../notify/heartbeat.ts';
 import { Notifier } from '../notify/notifier.ts';
+import { outdatedGate } from '../notify/outdated-gate.ts';
 import type { NodeParts, Services } from './services.ts';
 
 /** The task that checks the node's conditions, and one for each receiver. */
@@ -14,6 +15,7 @@ export function notificationTasks(core: NodeCore, parts: NodeParts, services: Se
   const checks: readonly ConditionCheck[] = [
     () => services.expiry.conditions(self.org),
     () => clock.conditions(),
+    () => services.observers.flatMap((observer) => outdatedGate(observer.clusterName, observer.status()?.gateLag)),
     () => expiringTickets(app, self.org, now()),
     () => services.volume.conditions(),
   ];

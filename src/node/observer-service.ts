@@ -81,6 +81,10 @@ export class ObserverService {
   /** Compared objects that are counted in the metrics. */
   #compared = 0;
 
+  get clusterName(): string {
+    return this.#deps.cluster?.name ?? '';
+  }
+
   constructor(deps: Deps) {
     this.#deps = deps;
     this.#policies = policiesOf(deps.host.app);

@@ -86,6 +86,8 @@ export interface ObserverStatus {
   readonly operatorsInstalled: boolean;
   /** The users in the recovery set whom the installed webhooks do not have yet. Absent if there are none. */
   readonly recoveryUsersMissing?: readonly string[];
+  /** How the installed gate differs from the votes, in phrases that continue "the gate". Absent if it does not. */
+  readonly gateLag?: readonly string[];
   /** When the first CA certificate in the installed webhooks expires. Absent without one. */
   readonly authoritiesEndMs?: number;
   /** False if the node is configured not to compare objects of controllers with the templates of their owners. */

@@ -1,15 +1,17 @@
 import { isDeepStrictEqual } from 'node:util';
-import { isGated } from '../change/index.ts';
+import { isGated, proposedPolicies } from '../change/index.ts';
 import { nativeBackend } from '../crypto/index.ts';
 import type { Policy } from '../governance/policy.ts';
 import { matchesRules, type ZoneRequest } from '../governance/zone-rules.ts';
 import { requiredScope } from '../governance/zone.ts';
 import type { ReadDocuments } from '../execution/documents.ts';
 import { clusterKey } from '../execution/state-keys.ts';
+import { APP_VERSION_NEWEST } from '../ledger/index.ts';
 import { withUsersOnCall } from '../modules/emergency/on-call.ts';
 import { knownScopes, scopeHistoryOf } from '../modules/findings/scope-periods.ts';
 import { scopeHistoryKey, scopePeriodKey } from '../modules/findings/state-keys.ts';
 import type { ScopeHistory, ScopePeriod } from '../modules/findings/types.ts';
+import { LIVE_PROPOSALS_KEY, proposalKey } from '../modules/proposals/state-keys.ts';
 import type { LedgerReader } from '../ports/ledger-reader.ts';
 import { stateDocument, stateText } from '../replica/state-document.ts';
 import type { ClusterId, StateKey } from '../types/brand.ts';
@@ -49,6 +51,14 @@ export class ClusterScopes {
       this.#sources = sources;
     }
     return this.#current;
+  }
+
+  /** The zone if every live proposal passes. */
+  proposedZone(): Zone | undefined {
+    const record = this.#docs.get(clusterKey(this.#cluster));
+    const live = this.#docs.get(LIVE_PROPOSALS_KEY) ?? [];
+    const config = live.flatMap((id) => this.#docs.get(proposalKey(id))?.config ?? []);
+    return record && requiredScope(record, [...this.#policies(), ...proposedPolicies(config, APP_VERSION_NEWEST)]).zone;
   }
 
   history(): ScopeHistory {

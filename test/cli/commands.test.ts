@@ -155,6 +155,7 @@ describe('the configuration', () => {
     shells.variables['HOOK'] = hookUrl(world.playground.state.hooks[0]!);
   });
   step('alice', 'kubectl chain propose govern default', /proposed.*1 of 2: alice; waiting/s, CONFIRMS);
+  step('alice', 'kubectl chain propose ungovern shop --dry-run', /would be created/);
   step('alice', 'kubectl chain propose policy --delete shop', PROPOSED, CONFIRMS);
   step('alice', 'kubectl chain propose exemption --serviceaccount ops:rotator -n shop --resource secrets --name db --operation UPDATE', PROPOSED, CONFIRMS);
   step('alice', 'kubectl chain propose cluster --platform eks', PROPOSED, CONFIRMS);

@@ -146,7 +146,7 @@ test('concurrent proposals widen the zone and install keeps it, but the recovery
   const [shop, bank, system] = await Promise.all(['shop', 'bank', 'kube-system'].map((name) => proposePolicyFor(name)));
   for (const said of [shop, bank]) expect(said).toContain('now fails closed for what this proposal governs');
   expect(system).toContain('only the vote can close');
-  expect(await proposePolicyFor('mail', '--as=nobody')).toMatch(/was not widened: .*Forbidden[^]*must run `kubectl chain install`/);
+  expect(await proposePolicyFor('mail', '--as=nobody')).toMatch(/was not widened: you may not edit[^]*The deciding vote updates the gate/);
   const all = ['shop', 'bank', 'mail', 'kube-system', 'dev'];
   expect(await closedAmong(...all)).toEqual(['shop', 'bank']);
   await must('install');

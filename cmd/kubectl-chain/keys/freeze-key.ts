@@ -1,6 +1,7 @@
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import { identityByAnyKey, organisations, signAndSubmit } from '../core/chain/identity.ts';
 import { withSession } from '../core/chain/session.ts';
+import { followVotes } from '../core/installed-gate/follow-votes.ts';
 import type { SigningOptions } from '../core/output/options.ts';
 import { printOutcome } from '../core/output/outcome.ts';
 import { confirm } from '../core/terminal/confirm.ts';
@@ -26,6 +27,7 @@ export async function freezeKey(terminal: Terminal, word: string | undefined, op
     await confirm(terminal, options, `freeze the key of ${owner}, until a vote registers another one`);
     const { index } = await signAndSubmit(session, identity, { kind: 'key-freeze', who, key: key.publicKey });
     await printOutcome(terminal, options, `key/${owner}`, 'frozen', { org, member: who, record: index });
+    await followVotes(session);
     terminal.stderr(
       `To continue, ${who} needs a new key, on a clean machine: kubectl chain join INVITATION --me ${owner}\n` +
         'Another member then proposes it: kubectl chain propose member -f DESCRIPTOR --apply\n',

@@ -109,13 +109,18 @@ export class GateDetectors {
 
   readonly failsClosed = (request: ZoneRequest): boolean => this.#webhooks.failsClosed(request);
 
-  status(): Pick<ObserverStatus, 'hooks' | 'operatorsInstalled' | 'recoveryUsersMissing' | 'authoritiesEndMs'> {
+  status(): Pick<
+    ObserverStatus,
+    'hooks' | 'operatorsInstalled' | 'recoveryUsersMissing' | 'gateLag' | 'authoritiesEndMs'
+  > {
     const authoritiesEndMs = this.#webhooks.authoritiesEndMs();
     const { recoveryUsersMissing } = this.#webhooks;
+    const gateLag = this.#webhooks.lag(() => this.#deps.findings.scopes.proposedZone());
     return {
       hooks: this.#canary.proven(),
       operatorsInstalled: !this.#webhooks.lacksOperators,
       ...(recoveryUsersMissing.length > 0 && { recoveryUsersMissing }),
+      ...(gateLag.length > 0 && { gateLag }),
       ...(authoritiesEndMs === Infinity ? {} : { authoritiesEndMs }),
     };
   }

@@ -11,6 +11,8 @@ import {
   installedHook,
   NARROWED,
   openEntryName,
+  OUTDATED_EXEMPTIONS,
+  scopeLag,
   type InstalledHook,
   type ClusterOperators,
   type ExclusionSettings,
@@ -18,7 +20,7 @@ import {
 import { coversScope, NO_ZONE } from '../../governance/scope-order.ts';
 import type { ZoneRequest } from '../../governance/zone-rules.ts';
 import { isClosed } from '../../governance/zone.ts';
-import type { GateScope, GateScopes } from '../../types/zone.ts';
+import type { GateScope, GateScopes, Zone } from '../../types/zone.ts';
 import type { Sha256 } from '../../ports/crypto.ts';
 import type { Hash } from '../../types/brand.ts';
 import type { ExpectedHook, ExpectedHooks, Finding, SeenHook } from '../../modules/findings/types.ts';
@@ -129,6 +131,17 @@ export class WebhookDetector implements Detector {
     const zones = this.#deps.hooks().flatMap((name) => this.#hooksOf(name).flatMap(({ scope }) => scope.zone ?? []));
     const voted = this.#deps.scopes().required.zone?.recoveryUsers ?? [];
     return voted.filter((user) => zones.some(({ recoveryUsers }) => recoveryUsers?.includes(user) !== true));
+  }
+
+  /** How correct entries lag behind the votes. Any other entry is a finding instead. */
+  lag(proposed: () => Zone | undefined): readonly string[] {
+    const { required } = this.#deps.scopes();
+    const gates = this.#deps.hooks().filter((name) => name !== RECORD_HOOK);
+    const hooks = gates.flatMap((name) => this.#hooksOf(name).filter((hook) => this.#isRight(hook, name)));
+    // Live proposals can only excuse a difference, so they are not read while there is none.
+    const behind = hooks.filter(({ scope }) => scopeLag(scope, required, undefined).length > 0);
+    const lag = behind.flatMap(({ scope }) => scopeLag(scope, required, proposed()));
+    return [...new Set(lag), ...(this.lacksOperators ? [OUTDATED_EXEMPTIONS] : [])];
   }
 
   /** When the first CA certificate in the installed entries expires; Infinity if they have none. */

@@ -93,7 +93,7 @@ describe('the node is down', () => {
     await healthy();
     await decide('cluster --revoke-repair carol');
     await expect.poll(() => chain('alice', 'status'), WAIT).toContain('does not fail closed yet for user carol:');
-    expect(await chain('alice', 'keys freeze bob --yes')).toContain('frozen');
+    expect(await chain('bob', 'keys freeze bob --yes')).toContain('frozen');
     expect(await chain('alice', 'status')).toContain('does not fail closed yet for user bob, user carol:');
     expect(await run('alice', 'check zone')).toMatchObject({ code: 1 });
     const repairers = async (member: string) =>

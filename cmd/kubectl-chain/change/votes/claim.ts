@@ -3,6 +3,7 @@ import { isRenounceable } from '../../../../src/governance/transitions.ts';
 import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import { identityOf, type Identity } from '../../core/chain/identity.ts';
 import { withSession, type Session } from '../../core/chain/session.ts';
+import { followProposal } from '../../core/installed-gate/follow-votes.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
 import { printOutcome } from '../../core/output/outcome.ts';
 import { printPaged, type PagerOptions } from '../../core/output/pager.ts';
@@ -97,6 +98,7 @@ export async function withdraw(terminal: Terminal, word: string, options: Signin
     await confirm(terminal, options, `withdraw proposal/${id} as ${org}/${member.name}`);
     const content = { kind: 'withdrawal', proposal: id } as const;
     await submitAndPrint(session, identity, options, content, `proposal/${id}`, 'withdrawn');
+    await followProposal(session, proposal);
   });
 }
 

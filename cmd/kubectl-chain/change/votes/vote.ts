@@ -10,6 +10,7 @@ import { policiesInForce } from '../../core/chain/policies-in-force.ts';
 import { withSession, type Session } from '../../core/chain/session.ts';
 import { reviewConfig } from '../../core/config/change-views.ts';
 import { configText } from '../../core/config/review-text.ts';
+import { followProposal } from '../../core/installed-gate/follow-votes.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
 import { printOutcome } from '../../core/output/outcome.ts';
 import { printPaged, type PagerOptions } from '../../core/output/pager.ts';
@@ -196,6 +197,7 @@ export async function castBallots(
       ...effect.fields,
     });
     terminal.stderr(effect.text);
+    await followProposal(session, proposal);
   }
 }
 

@@ -61,7 +61,7 @@ export async function reviewCluster(
           before !== undefined &&
             (!isDeepStrictEqual(requiredScope(before, []), requiredScope(votedCluster(before, cluster), [])) ||
               canonicalText(before.operators ?? []) !== canonicalText(cluster.operators ?? [])),
-          'after the vote, a cluster administrator must run kubectl chain install',
+          'the deciding vote updates the gate, or says who must',
         ),
       ],
     }),

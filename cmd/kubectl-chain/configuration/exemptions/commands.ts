@@ -39,10 +39,7 @@ export const exemptionCommands: readonly CommandDefinition[] = [
         .option('--name <pattern>', 'with --resource: only objects with this name', collect)
         .option('--path <pattern>', 'with --resource: only updates of these fields, such as /data/**', collect)
         .option('--policy <name>', 'change only this policy (default: each that governs the writes)', collect)
-        .option(
-          '--without-quorum',
-          'also admit the writes while the chain is down; needs kubectl chain install after the vote',
-        )
+        .option('--without-quorum', 'also admit the writes while the chain is down')
         .option('--remove', 'remove exemptions'),
     run: async (terminal, words, options) =>
       (await import('./propose-exemption.ts')).proposeExemption(terminal, words, options),

@@ -52,4 +52,15 @@ export const governCommands: readonly CommandDefinition[] = [
     run: async (terminal, words, options) =>
       (await import('./propose-govern.ts')).proposeGovern(terminal, words, options),
   },
+  {
+    usage: 'propose ungovern <namespace...>',
+    description: 'propose that a governed namespace needs no more votes',
+    examples: [['Propose, vote, wait for the others, and update the gate', 'propose ungovern shop --apply']],
+    flags: (command) =>
+      proposalFlags(command)
+        .option('--apply', 'also add your vote, wait for the others, and update the gate')
+        .option('--timeout <duration>', 'with --apply: how long to wait for the votes (default: no limit)'),
+    run: async (terminal, words, options) =>
+      (await import('./propose-ungovern.ts')).proposeUngovern(terminal, words, options),
+  },
 ];

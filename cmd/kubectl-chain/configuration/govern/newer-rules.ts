@@ -27,7 +27,6 @@ export function withNewerRules(terminal: Terminal, name: string, spec: PolicySpe
   say(terminal, [
     `warning: policy ${name} is older than the chain's rules, so this proposal also does the following; --keep-rules leaves it out:`,
     ...effects.map((effect) => `  - ${effect}`),
-    'note: after the vote, run `kubectl chain install`, so that this also holds while the chain is down',
   ]);
   return { ...spec, exclude };
 }

@@ -8,6 +8,7 @@ import { freshNonce, identityOf, signAndSubmit, type Identity } from '../chain/i
 import { withSession, type Session } from '../chain/session.ts';
 import { reviewConfig } from './change-views.ts';
 import { configText } from './review-text.ts';
+import { followProposal } from '../installed-gate/follow-votes.ts';
 import { widen, wideningsOf } from '../installed-gate/widen.ts';
 import type { SigningOptions } from '../output/options.ts';
 import { printOutcome } from '../output/outcome.ts';
@@ -88,7 +89,11 @@ export async function submitConfig(
     record: index,
   });
   for (const widening of widenings) await widen(session, widening, config);
-  if (votesNow) await addAuthorVote(session, identity, [result.proposal ?? 0]);
+  if (votesNow) {
+    const id = result.proposal ?? 0;
+    await addAuthorVote(session, identity, [id]);
+    await followProposal(session, { id, config });
+  }
   return result.proposal ?? undefined;
 }
 

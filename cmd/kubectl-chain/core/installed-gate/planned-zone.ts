@@ -1,9 +1,6 @@
 /** The zone to install: that of the policies in force, and what live proposals will need. */
-import { withoutZone } from '../../../../src/change/index.ts';
-import { isChainError } from '../../../../src/errors/chain-error.ts';
+import { proposedPolicies, withoutZone } from '../../../../src/change/index.ts';
 import { matchesAnyGlob } from '../../../../src/governance/pattern.ts';
-import { parsePolicySpec } from '../../../../src/governance/policy-parse.ts';
-import type { Policy } from '../../../../src/governance/policy.ts';
 import { containsRule, withRule } from '../../../../src/governance/zone-rules.ts';
 import { requiredScope } from '../../../../src/governance/zone.ts';
 import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
@@ -19,8 +16,6 @@ import type { Session } from '../chain/session.ts';
 import { readDocument } from '../chain/state-documents.ts';
 import { loadProposals, proposalIds } from '../proposals/proposal.ts';
 import { entriesOf } from './configurations.ts';
-
-type Policies = readonly Pick<Policy, 'spec'>[];
 
 /** What a zone closes even in the recovery set, because no pod needs it in order to start. */
 const NOT_FOR_RECOVERY = [
@@ -49,7 +44,10 @@ export async function plannedZone(
   // In this order, a proposal that is executed between the two reads is in at least one of them.
   const live = await loadProposals(session.reader, (await proposalIds(session.reader)).live, false);
   const inForce = await policiesInForce(session);
-  const proposed = proposedPolicies([...live.flatMap(({ proposal }) => proposal.config), ...submitted]);
+  const proposed = proposedPolicies(
+    [...live.flatMap(({ proposal }) => proposal.config), ...submitted],
+    APP_VERSION_NEWEST,
+  );
   const onCall = await recordOnCall(session.reader, record);
   const [now, later] = [inForce, [...inForce, ...proposed]].map((policies) => requiredScope(onCall, policies).zone);
   // Only a vote closes a part of the recovery set: one member's proposal must not be able to lock the cluster.
@@ -68,16 +66,4 @@ export function widened(zone: Zone, other: Zone): Zone {
     governed: other.governed.reduce(withRule, zone.governed),
     always: other.always.reduce(withRule, zone.always),
   };
-}
-
-export function proposedPolicies(config: readonly ConfigChange[]): Policies {
-  return config.flatMap((change) => {
-    try {
-      return change.type === 'policy-put' ? [{ spec: parsePolicySpec(change.spec, APP_VERSION_NEWEST) }] : [];
-    } catch (error) {
-      // An invalid policy never comes into force.
-      if (isChainError(error)) return [];
-      throw error;
-    }
-  });
 }

@@ -1,4 +1,4 @@
-/** The API server follows the installed webhook configuration, which no vote changes: only `install` does. */
+/** The API server follows the installed webhook configuration, which lags behind the votes until somebody updates it. */
 import { hookEntryName, revokedOperators, withoutZone } from '../../../../src/change/index.ts';
 import { at, listAt, textAt } from '../../../../src/change/json.ts';
 import { NO_ZONE } from '../../../../src/governance/scope-order.ts';

@@ -41,6 +41,7 @@ const observingSchema = z.object({
   operatorsInstalled: flag(true),
   templatesCompared: flag(true),
   recoveryUsersMissing: texts.optional(),
+  gateLag: texts.optional(),
   mutators: z
     .object({ objects: objects({ hash: text, unapprovedIn: texts }), excused: texts, unexcused: texts })
     .catch({ objects: [], excused: [], unexcused: [] })

@@ -1,3 +1,4 @@
+import { gateLagText } from '../../../../src/change/index.ts';
 import { clusterKey } from '../../../../src/execution/state-keys.ts';
 import { faultyMax } from '../../../../src/math/quorum.ts';
 import { HOOKS_MAX } from '../../../../src/schema/limits.ts';
@@ -34,7 +35,21 @@ export async function assessClusters(
     const observed = assessObservers(record, guard, context.reports, context);
     const reasons = [...observed.reasons, ...(missing.length === 0 ? [] : [missingScopeLine(record.name, missing)])];
     const open = alarmOf(record.name, findings);
-    return { ...observed, record, reasons, alarms: open.length > 0 ? open : observed.alarms };
+    const lag = context.reports.flatMap(
+      ({ cluster, observing }) => (cluster === record.name && observing?.gateLag) || [],
+    );
+    // One line is enough, because the remedy is the same.
+    const outdated = when(
+      lag.length > 0 && missing.length === 0,
+      `${gateLagText(record.name, lag)}. A cluster-admin must run: kubectl chain install`,
+    );
+    return {
+      ...observed,
+      record,
+      reasons,
+      notes: [...observed.notes, ...outdated],
+      alarms: open.length > 0 ? open : observed.alarms,
+    };
   };
   return Promise.all(names.flatMap((name) => documentOf(values, clusterKey(name)) ?? []).map(assess));
 }

@@ -79,6 +79,21 @@ export function notReadyReasons({ endpoint, org, reachable, ready, notReady, err
 }
 
 export function nodeWarnings(nodes: readonly NodeJson[]): readonly string[] {
+  return [
+    ...earlierGateWarnings(nodes.filter(({ observing }) => observing?.gateLag === undefined)),
+    ...nodes.flatMap(({ org, ready, notReady, spool, volume }) => [
+      // A ready node may still wait before it signs, or fetch history.
+      ...(ready ? notReady.map((lack) => `${org}: ${lack}`) : []),
+      ...(spool === null || spool.gapSince === null
+        ? []
+        : [`the spool of ${org} has accepted nothing since ${spool.gapSince}: ${spool.lost} writes are not recorded`]),
+      ...(volume?.warnings ?? []),
+    ]),
+  ];
+}
+
+/** From nodes of earlier versions, which report no `gateLag`. */
+function earlierGateWarnings(nodes: readonly NodeJson[]): readonly string[] {
   const outdated = nodes.filter(({ observing }) => observing?.operatorsInstalled === false).map(({ org }) => org);
   const refused = [...new Set(nodes.flatMap(({ observing }) => observing?.recoveryUsersMissing ?? []))];
   return [
@@ -90,14 +105,6 @@ export function nodeWarnings(nodes: readonly NodeJson[]): readonly string[] {
     ...(outdated.length === 0
       ? []
       : [`${OPERATORS_NOT_INSTALLED}, according to ${outdated.join(', ')}: run kubectl chain install again`]),
-    ...nodes.flatMap(({ org, ready, notReady, spool, volume }) => [
-      // A ready node may still wait before it signs, or fetch history.
-      ...(ready ? notReady.map((lack) => `${org}: ${lack}`) : []),
-      ...(spool === null || spool.gapSince === null
-        ? []
-        : [`the spool of ${org} has accepted nothing since ${spool.gapSince}: ${spool.lost} writes are not recorded`]),
-      ...(volume?.warnings ?? []),
-    ]),
   ];
 }
 

@@ -24,7 +24,7 @@ function offered(
 test('an older policy gains what the standard one has, keeps its edits, and the user is told', () => {
   expect(offered({ ...older, binding: 'strict', exclude: older.exclude.slice(1) })).toEqual({
     spec: { ...newer, binding: 'strict', exclude: newer.exclude.slice(1) },
-    said: expect.stringMatching(/--keep-rules.*frees status reports.*mutators.*kubectl chain install/s),
+    said: expect.stringMatching(/--keep-rules.*frees status reports.*mutators/s),
   });
 });
 

@@ -237,3 +237,24 @@ test('earlier rules and a single voter are refused', async () => {
   }));
   expect((await single.propose('shop')).err).toContain('only one voter');
 });
+
+test('propose ungovern deletes only the policy of the namespace, and refuses one that is not governed', async () => {
+  const { world, chain, decide } = begin();
+  await decide('shop bank');
+  const ungovern = (namespace: string) =>
+    world.run(
+      'propose',
+      'ungovern',
+      namespace,
+      '--yes',
+      '-o=jsonpath={.proposal}',
+      '--key',
+      keyFile(world, 'ann of alpha'),
+    );
+  expect((await ungovern('mail')).err).toContain('no policy governs the namespace mail');
+  const { out, err } = await ungovern('shop');
+  expect(err).not.toContain('stays in force');
+  for (const org of ['alpha', 'beta', 'gamma']) chain.vote(org, Number(out));
+  chain.advance(1_000).block();
+  expect(chain.policies().map(({ name }) => name)).toEqual(['bank']);
+});
