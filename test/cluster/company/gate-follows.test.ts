@@ -50,7 +50,7 @@ test('a voter who may not edit the gate learns who must, and status insists', as
     /still refuse ungoverned writes.*you may not.*chain install/s,
   );
   expect(await status()).toContain(ADMIN_MUST);
-  await sign('alice', 'install');
+  await world.playground.chain(null, ['install', '--context=alice']);
   await settled();
 });
 
