@@ -84,12 +84,12 @@ export const webhookErrors = {
   WEBHOOK_HOOK_DOWN: entry<Record<never, never>>(
     503,
     () => 'no node of another webhook is connected, and a decision needs every webhook',
-    'Start the missing nodes; kubectl chain status names them.',
+    'Start the missing nodes; `kubectl chain status` names them.',
   ),
   WEBHOOK_LEFT_HOOK: entry<Record<never, never>>(
     429,
     () => 'a vote has removed this node from its webhook',
-    'The API server retries automatically. If the address of the webhook leads only to this node, run kubectl chain install with that of another one.',
+    'The API server retries automatically. If the address of the webhook leads only to this node, run `kubectl chain install` with that of another one.',
   ),
   WEBHOOK_DEADLINE: entry<{ timeoutMs: number }>(
     503,
@@ -99,7 +99,7 @@ export const webhookErrors = {
   WEBHOOK_NOT_RECORDED: entry<{ reason: string }>(
     503,
     (p) => `cannot record a control plane write: ${p.reason}`,
-    'Check the disk of the node. The API server admits the write, or refuses it in the profile strict; kubectl chain status shows the gap in the records.',
+    'Check the disk of the node. The API server admits the write, or refuses it in the profile strict; `kubectl chain status` shows the gap in the records.',
   ),
   WEBHOOK_NOT_OF_CONTROLLER: entry<{ user: string }>(
     403,

@@ -261,7 +261,7 @@ export class ResourceWatch {
   }
 
   #onOverBudget(): void {
-    this.#interrupt('the governed objects do not fit in memory: kubectl chain status names the limit that they need');
+    this.#interrupt('the governed objects do not fit in memory: `kubectl chain status` names the limit that they need');
   }
 
   #interrupt(reason: string): void {

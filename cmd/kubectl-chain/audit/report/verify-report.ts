@@ -57,7 +57,7 @@ export async function verifyReport(
     );
   const from = Math.max(0, expected.split('').findIndex((unit, i) => unit !== found[i]) - 60);
   const excerpt = (text: string): string => printable(text.slice(from, from + 200));
-  terminal.stderr('note: the flags and the version of kubectl chain must be those with which the report was made\n');
+  terminal.stderr('note: the flags and the version of kubectl-chain must be those with which the report was made\n');
   return say(
     exitCode.refused,
     `DIFFERENT: line ${differsAt} of ${name}\n  file: ${excerpt(found)}\n  log:  ${excerpt(expected)}`,

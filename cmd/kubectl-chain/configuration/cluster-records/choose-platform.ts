@@ -66,7 +66,7 @@ export function describePlatform({ platform, reason }: ChosenPlatform, record: C
       : [
           '  its control plane also makes these writes, which wait for the chain:',
           ...missing.map((writes) => `    ${writes.user}: ${describeWrites(writes)} (${writes.reason})`),
-          `  to leave them to it: kubectl chain propose cluster --platform ${name}, then votes, then kubectl chain install again`,
+          `  to leave them to it: kubectl chain propose cluster --platform ${name}, then votes`,
         ]),
   ];
   return lines.map((line) => `${line}\n`).join('');

@@ -86,7 +86,7 @@ async function movedNodes(
         moved.length === hook.orgs.length ? `governed changes in ${name} stop` : 'that webhook has fewer nodes';
       if (moved.length > 0)
         warnings.push(
-          `${moved.join(', ')} serves webhook ${hook.name} of cluster ${name}, and a node serves one cluster: when it moves, ${effect}. First vote it out of the record of ${name}, run kubectl chain install there, and take it out of that webhook's failover`,
+          `${moved.join(', ')} serves webhook ${hook.name} of cluster ${name}, and a node serves one cluster: when it moves, ${effect}. First vote it out of the record of ${name}, update that cluster's gate, and take it out of that webhook's failover`,
         );
     }
   return warnings;

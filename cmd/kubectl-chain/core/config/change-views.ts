@@ -86,6 +86,6 @@ export async function reviewConfig(
 
 const undecoded = (change: ConfigChange): PartialReview => ({
   title: change.type,
-  warnings: ['this release of kubectl chain cannot read this change, so it is shown as it is signed'],
+  warnings: ['this release of kubectl-chain cannot read this change, so it is shown as it is signed'],
   diff: yamlDiff(undefined, change),
 });

@@ -7,7 +7,7 @@ import type { Terminal } from './terminal.ts';
 import { usageError } from './usage-error.ts';
 
 const HOOK_DOWN =
-  'The API server reaches no node of this webhook, so neither votes nor a ticket can admit a change. Start one, or renew its certificate: kubectl chain status names the cause, the repair, and who may change objects meanwhile.';
+  'The API server reaches no node of this webhook, so neither votes nor a ticket can admit a change. Start one, or renew its certificate: `kubectl chain status` names the cause, the repair, and who may change objects meanwhile.';
 
 const isHookDown = (error: Error): boolean => statusIn(error.message).causes.includes('hook-down');
 

@@ -167,8 +167,8 @@ function operatorsLayer(operators: ClusterOperators, entries: readonly JsonObjec
     layer: 'operators',
     state: isInstalled ? 'ok' : 'missing',
     required: !isInstalled,
-    summary: isInstalled ? count : 'not installed as voted, run kubectl chain install again',
-    found: isInstalled ? found : `not installed as voted, run kubectl chain install again; ${found}`,
+    summary: isInstalled ? count : 'not installed as voted, run kubectl chain install',
+    found: isInstalled ? found : `not installed as voted, run kubectl chain install; ${found}`,
     notCovered:
       'somebody who may impersonate an operator, or run pods as it, can make the same writes; the audit log shows impersonation',
   };

@@ -67,7 +67,7 @@ export function assessObservers(
     ...result,
     alarms: isBlind
       ? [
-          `cluster ${name} is NOT PROTECTED as far as the nodes can tell (nobody sees webhook ${unseen.join(', ')} refuse): run kubectl chain install again, then kubectl chain check`,
+          `cluster ${name} is NOT PROTECTED as far as the nodes can tell (nobody sees webhook ${unseen.join(', ')} refuse): run kubectl chain install, then kubectl chain check`,
         ]
       : [],
     reasons: [

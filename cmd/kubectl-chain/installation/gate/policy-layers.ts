@@ -119,9 +119,10 @@ async function waysInLayer(kube: KubeApi, rules: Rules, covered: readonly string
   };
   if (ways.length === 0) return { ...layer, state: 'ok', found: 'the known ways in from outside need votes' };
   const [only = '*'] = covered.length === 1 ? covered : [];
-  const command = `kubectl chain propose govern ${only.includes('*') ? 'NAMESPACE' : only} --cover`;
+  const command = `kubectl chain propose govern ${only.includes('*') ? 'NAMESPACE' : only}`;
   const notes = ways.map(
-    ({ name, title, cost, match }) => `${title}; ${match.length === 0 ? cost : `to require votes: ${command} ${name}`}`,
+    ({ name, title, cost, match }) =>
+      `${title}; ${match.length === 0 ? cost : `to require votes: ${command} --cover ${name}`}`,
   );
   const summary = `open from outside: ${someOf(ways.map(({ name }) => name))}`;
   return { ...layer, state: 'missing', summary, found: notes.join(' | '), notes };

@@ -73,9 +73,7 @@ function alarmOf(cluster: string, findings: readonly FindingJson[]): readonly st
   const open = findings.filter((finding) => finding.cluster === cluster && UNPROTECTED.includes(finding.type));
   if (open.length === 0) return [];
   const what = open.map(({ id, type, subject }) => `finding/${id} ${type} ${subject}`).join(', ');
-  return [
-    `cluster ${cluster} is NOT PROTECTED now (${what}): run kubectl chain install again, then kubectl chain check`,
-  ];
+  return [`cluster ${cluster} is NOT PROTECTED now (${what}): run kubectl chain install, then kubectl chain check`];
 }
 
 /** With no more than f webhooks or observers, f lying nodes can admit a change or hide a bypass. */

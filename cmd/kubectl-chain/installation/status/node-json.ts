@@ -104,7 +104,7 @@ function earlierGateWarnings(nodes: readonly NodeJson[]): readonly string[] {
     // Observers see webhooks that were installed before the last vote on operators.
     ...(outdated.length === 0
       ? []
-      : [`${OPERATORS_NOT_INSTALLED}, according to ${outdated.join(', ')}: run kubectl chain install again`]),
+      : [`${OPERATORS_NOT_INSTALLED}, according to ${outdated.join(', ')}: run kubectl chain install`]),
   ];
 }
 

@@ -182,11 +182,11 @@ describe('check', () => {
     made.chain.configure('alpha', [{ type: 'cluster-put', cluster: { ...record!, operators }, replaces }]);
     for (const org of ['alpha', 'beta', 'gamma']) made.chain.vote(org, 1);
     expect((await layersOf()).get('webhook hook-0')?.state).toBe('ok');
-    expect((await world.run('check')).err).toContain('operators: not installed as voted, run kubectl chain install again; recorded, not decided: cni (CREATE blocks.x.io: addresses)');
+    expect((await world.run('check')).err).toContain('operators: not installed as voted, run kubectl chain install; recorded, not decided: cni (CREATE blocks.x.io: addresses)');
     const observing = { looks: [], hooks: [], operatorsInstalled: false, templatesCompared: true };
     const telling = tampering('/v1/status', (said: object) => ({ ...said, cluster: { name: 'prod', observing } }));
     world.transport = new FakeTransport().add(endpoint, made.node, telling);
-    expect((await world.run('status')).err).toContain('operators not installed as voted, according to alpha: run kubectl chain install again');
+    expect((await world.run('status')).err).toContain('operators not installed as voted, according to alpha: run kubectl chain install');
     const ca = join(world.home, 'ca.crt');
     writeFileSync(ca, '-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n');
     const { out } = await world.run('install', '--hook=hook-0=https://east.example/admit', `--webhook-ca=${ca}`, '--dry-run', '-o=json');

@@ -77,7 +77,7 @@ export function parseHelmCommand(words: readonly string[]): HelmCommand {
     return [{ name, value: inlineValue === true && !rawName.startsWith('--') ? value.replace(/^=/, '') : value }];
   });
   if (release === '' || chart === '' || more.length > 0)
-    throw helmUsage(`expected ${verb} RELEASE CHART and Helm's flags; those of kubectl chain go before --helm`);
+    throw helmUsage(`expected ${verb} RELEASE CHART and Helm's flags; those of kubectl-chain go before --helm`);
   if (!/^[a-z0-9](?:[a-z0-9.-]{0,51}[a-z0-9])?$/.test(release))
     throw helmUsage('the name of a release has up to 53 lower-case letters, digits, dashes and dots');
   return { verb, release, chart, flags };
