@@ -37,6 +37,7 @@ import { linkRejections } from '../proposals/rejections.ts';
 import { addTargets, targetsOf } from '../proposals/targets.ts';
 import { grantsOf } from './grants/list.ts';
 import { startGrants, useGrant } from './grants/use.ts';
+import { noteIncidentWrite } from './incident-refusals.ts';
 import { noteOvertaking } from './overtaking.ts';
 import { noteRecreationStep } from './recreation.ts';
 import { useAccess } from '../access/access.ts';
@@ -142,6 +143,7 @@ function decide(x: Execution, tx: DecodedTransaction, attestation: ChangeAttesta
       recordResult(x, attestation, leaf, 'emergency');
       noteOvertaking(x, attributes, leaf, undefined);
       noteRecreationStep(x, attributes, undefined);
+      noteIncidentWrite(x, attributes, leaf);
       noteRefundable(x, status.org, useBreakGlass(x, status.org, attestation, leaf), leaf);
       return txResult('ADMITTED', 'GOVERNANCE_BREAK_GLASS', { binding: status.binding });
     case 'braked':

@@ -22,6 +22,7 @@ import { userBindingKey } from '../../execution/state-keys.ts';
 import { breakGlassKey } from './state-keys.ts';
 import { openProposal, readProposal, saveProposal } from '../proposals/proposals.ts';
 import { endUses, noteRepeat, noteUse, repeatedUse } from './repeated-reviews.ts';
+import { closeBreakGlassRefusals } from '../admission/incident-refusals.ts';
 import { acceptEmergencies } from '../admission/results/ratification.ts';
 
 /** How long the committee may think about changes that were made without votes. */
@@ -173,6 +174,7 @@ export function recusedFrom(x: Execution, org: OrgId, member: string | undefined
 
 function openRatification(x: Execution, org: OrgId, used: Omit<Unratified, 'proposal' | 'isOverdue'>): Unratified {
   const { id, member, incident, uses } = used;
+  closeBreakGlassRefusals(x, uses, 'ended');
   const policy = configPolicy(x.docs);
   const digest = versionHash(x.chain.sha256, policy);
   const requirement = configurationRequirement(policy, digest, organisations(x.docs), ratifiersWithout(x, org));

@@ -1,6 +1,14 @@
 import type { LeafIndex, OrgId } from '../../types/brand.ts';
 import type { ClusterRecord } from '../../types/chain.ts';
-import type { Finding, FindingReport, FoundObject, FindingPayload, ListedObject } from './types.ts';
+import type {
+  Finding,
+  FindingReport,
+  FoundObject,
+  FindingPayload,
+  ListedContent,
+  ListedObject,
+  ListedSnapshot,
+} from './types.ts';
 import { isOpenFinding, isRepairable } from '../../change/index.ts';
 import { canonicalText } from '../../codec/index.ts';
 import { ChainError } from '../../errors/chain-error.ts';
@@ -120,23 +128,33 @@ function reported(x: Execution, finding: Finding, payload: FindingPayload, org: 
   return payload.objects.reduce<Finding>((known, object) => withObject(x, known, object, org), { ...finding, reports });
 }
 
-function withObject(x: Execution, finding: Finding, { content, ...object }: FoundObject, org: OrgId): Finding {
+function withObject(x: Execution, finding: Finding, found: FoundObject, org: OrgId): Finding {
+  const { content, snapshots: sides, ...object } = found;
   const known = finding.objects.findIndex((other) => isSame(other, object));
   const at = known < 0 ? finding.objects.length : known;
   const time = x.appVersion < SINCE_VERSION.separateFindings ? {} : { reportedMs: x.timeMs };
   const listed: ListedObject = finding.objects[at] ?? { ...object, ...time, by: [] };
   if (at >= FINDING_OBJECTS_MAX || listed.by.includes(org)) return finding;
   const objects = finding.objects.toSpliced(at, 1, namedBy(listed, org));
-  if (content === undefined) return { ...finding, objects };
-  const contents = finding.contents ?? [];
-  const same = contents.find((one) => one.object === at && canonicalText(one.content) === canonicalText(content));
-  return {
-    ...finding,
-    objects,
-    contents: same
-      ? contents.map((one) => (one === same ? namedBy(one, org) : one))
-      : [...contents, { object: at, content, by: [org] }],
-  };
+  let { contents, snapshots } = finding;
+  if (content !== undefined) contents = attestedBy(contents, { object: at, content, by: [org] }, org);
+  for (const side of ['before', 'after'] as const) {
+    const body = sides?.[side];
+    if (body !== undefined) snapshots = attestedBy(snapshots, { object: at, side, body, by: [org] }, org);
+  }
+  return { ...finding, objects, ...(contents && { contents }), ...(snapshots && { snapshots }) };
+}
+
+/** Adds the organisation to an equal statement, or else the statement to the list. */
+function attestedBy<T extends ListedContent | ListedSnapshot>(
+  list: readonly T[] | undefined,
+  stated: T,
+  org: OrgId,
+): readonly T[] {
+  const textOf = (one: ListedContent | ListedSnapshot): string => canonicalText({ ...one, by: [] });
+  const known = list ?? [];
+  const same = known.find((one) => one.object === stated.object && textOf(one) === textOf(stated));
+  return same ? known.map((one) => (one === same ? namedBy(one, org) : one)) : [...known, stated];
 }
 
 function namedBy<T extends { readonly by: readonly OrgId[] }>(listed: T, org: OrgId): T {

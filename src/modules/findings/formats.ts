@@ -48,6 +48,7 @@ const foundObject = z.strictObject({
     'impersonated',
   ]),
   content: foundContent.exactOptional(),
+  snapshots: z.strictObject({ before: hash.nullable().exactOptional(), after: hash.exactOptional() }).exactOptional(),
 });
 
 const finding: z.ZodType<FindingPayload> = z.strictObject({

@@ -10,7 +10,8 @@ import { executeScopeSeen } from './scope-periods.ts';
 
 export const transactions = {
   finding: {
-    since: ({ objects }) => (objects.some(({ content }) => content !== undefined) ? SINCE_VERSION.rights : 1),
+    since: ({ objects }) =>
+      objects.some(({ content, snapshots }) => (content ?? snapshots) !== undefined) ? SINCE_VERSION.rights : 1,
     signer: byNode,
     lane: 'reserved',
     isSentByAllNodes: false,

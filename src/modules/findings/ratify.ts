@@ -12,6 +12,7 @@ import { openEpisodes, saveFinding } from './finding.ts';
 import { factsHash, factsOf } from './finding-facts.ts';
 import { acceptThrough, expectHook } from './expected-hooks.ts';
 import { findingKey } from './state-keys.ts';
+import { closeIncidentRefusals } from '../admission/incident-refusals.ts';
 import { acceptFound } from '../admission/results/ratification.ts';
 
 /**
@@ -38,10 +39,18 @@ export function ratifyFinding(
       type,
       `${title} would also accept the objects that finding/${earlier.id} does not list: repair or ratify that one first`,
     );
-  saveFinding(x, { ...finding, state: 'RATIFIED', closedMs: x.timeMs });
+  const vote = x.appVersion < SINCE_VERSION.rights ? {} : { proposal };
+  saveFinding(x, { ...finding, ...vote, state: 'RATIFIED', closedMs: x.timeMs });
   // A finding that too few organisations have confirmed changes nothing else.
   if (finding.state !== 'CONFIRMED') return;
-  if (facts.kind === 'unattributed') for (const object of facts.objects) acceptFound(x, finding, object, proposal);
+  if (facts.kind === 'unattributed') {
+    for (const object of facts.objects) acceptFound(x, finding, object, proposal);
+    const repair = { users: cluster.recoveryUsers ?? [], atMs: finding.openedMs };
+    closeIncidentRefusals(
+      x,
+      facts.objects.map((object) => ({ ...repair, place: { ...object, cluster: name } })),
+    );
+  }
   if (facts.kind === 'webhook') expectHook(x, name, facts.subject, facts.value as Hash | '');
   // A refusal because of a later finding would let two block each other. Observers still accept the listed versions.
   if (facts.kind === 'unattributed' && facts.throughVersion !== '' && full.length === 0)

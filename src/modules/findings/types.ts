@@ -73,10 +73,29 @@ export interface FoundObject {
   readonly reason: FoundReason;
   /** Of this version of an unattributed object; a ratification makes it the accepted state. From version 10 on. */
   readonly content?: AttestedContent;
+  /** What those who ratify it read. From version 10 on. */
+  readonly snapshots?: FoundSnapshots;
+}
+
+/** Hashes of the bodies that show an object before and after a bypass. A side is absent if the observer lacks it. */
+export interface FoundSnapshots {
+  /** Null if the object is new. */
+  readonly before?: Hash | null;
+  readonly after?: Hash;
+}
+
+/** One side of `FoundSnapshots`. Observers may agree on one side only, if some were away before the bypass. */
+export interface ListedSnapshot {
+  /** Its index among the objects of the finding. */
+  readonly object: number;
+  readonly side: keyof FoundSnapshots;
+  readonly body: Hash | null;
+  /** The organisations that attested it. */
+  readonly by: readonly OrgId[];
 }
 
 /** An object as a finding lists it. */
-export interface ListedObject extends Omit<FoundObject, 'content'> {
+export interface ListedObject extends Omit<FoundObject, 'content' | 'snapshots'> {
   /** The organisations that named it. */
   readonly by: readonly OrgId[];
   /** The block time of the first report that named it. From version 8 on. */
@@ -137,7 +156,9 @@ export interface Finding {
   readonly objects: readonly ListedObject[];
   /** At most one for each object and organisation. Absent if there is none. */
   readonly contents?: readonly ListedContent[];
-  /** The proposal that ratified it; null otherwise. */
+  /** At most one for each object, side and organisation. Absent if there is none. */
+  readonly snapshots?: readonly ListedSnapshot[];
+  /** The proposal that ratified it, from version 10 on; null otherwise. */
   readonly proposal: number | null;
 }
 

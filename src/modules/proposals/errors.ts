@@ -166,6 +166,11 @@ export const proposalsErrors = {
     (p) => `the object has changed since proposal ${p.proposal} was opened, so an approval does not count`,
     'Propose the change again, or run the same command again: its refusal opens a new proposal.',
   ),
+  GOVERNANCE_INCIDENT_ENDED: entry<{ proposal: number }>(
+    409,
+    (p) => `a refusal opened proposal ${p.proposal} during an incident that has ended`,
+    'If you still need the change, run the same command again: its refusal opens a new proposal.',
+  ),
   GOVERNANCE_RELEASE_REPLACED: entry<{ proposal: number }>(
     409,
     (p) => `a later release replaced what was left of proposal ${p.proposal}`,

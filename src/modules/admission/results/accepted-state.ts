@@ -109,6 +109,8 @@ export interface ValidResults extends EarlierStateFields {
   /** ServiceAccounts that applied an approval of the object with their own token, the newest last. */
   readonly controllers?: readonly string[] | undefined;
   readonly unratified?: Unratified | undefined;
+  /** The proposal that ratified the object's deletion, of which there is no record. */
+  readonly deletedBy?: number | undefined;
 }
 
 /** Without the newest one if it is rolled back. */

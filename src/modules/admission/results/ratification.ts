@@ -7,6 +7,7 @@ import type { AttestedChange, ObjectPlace } from '../../../types/change.ts';
 import { SINCE_VERSION } from '../../../types/rules.ts';
 import type { Finding, FoundObject } from '../../findings/types.ts';
 import { objectHash } from '../../proposals/review-hashes.ts';
+import { closeBreakGlassRefusals } from '../incident-refusals.ts';
 import type { ApprovedResult } from './accepted-state.ts';
 import { ENTRIES_MAX, withEntry, type At } from './entries.ts';
 import { isExplained } from './explained.ts';
@@ -48,6 +49,7 @@ export function noteEmergency(
 
 /** Call this when a vote ratifies these records. */
 export function acceptEmergencies(x: Execution, records: readonly number[], by: number): void {
+  closeBreakGlassRefusals(x, records, 'ratified');
   for (const record of records) {
     const place = x.docs.get(emergencyKey(record));
     if (place === undefined) continue;
@@ -74,7 +76,8 @@ export function acceptFound(x: Execution, finding: Finding, object: FoundObject,
   if (latest !== undefined) x.docs.put(witnessedKey(hash), { ...witnessed, found: undefined });
   const content = object.content && ratifiedState(x, place, by, object.content);
   const found = latest?.leaf ?? finding.openedLeaf;
-  append(x, place, (at) => ({ ...at, did: 'ratify-finding', found, resourceVersion, content }));
+  const deletedBy = object.reason === 'deleted' ? by : undefined;
+  append(x, place, (at) => ({ ...at, did: 'ratify-finding', found, resourceVersion, content, deletedBy }));
 }
 
 function ratifiedState(

@@ -50,6 +50,7 @@ export type HistoryEntry = Entry &
         readonly found: number;
         readonly resourceVersion: string;
         readonly content?: ApprovedResult | undefined;
+        readonly deletedBy?: number | undefined;
       }
     /** It leaves no accepted state: a vote with another approval scope, a listed step back, or a deletion that did not name the object. */
     | { readonly did: 'end'; readonly by: number | undefined; readonly now?: Hash | undefined }
@@ -165,15 +166,18 @@ function afterRatifiedEmergency(state: ValidResults, { record, by }: EntryThat<'
 
 function afterRatifiedFinding(
   state: ValidResults,
-  { found, resourceVersion, content }: EntryThat<'ratify-finding'>,
+  { found, resourceVersion, content, deletedBy }: EntryThat<'ratify-finding'>,
 ): ValidResults {
   const newest = state.accepted?.resourceVersion ?? '';
-  // An approval may have replaced the found version before observers reported it.
-  if (state.voted > found || (newest !== '' && newestVersionFirst(newest, resourceVersion) <= 0)) return state;
+  const order = newest === '' ? 1 : newestVersionFirst(newest, resourceVersion);
+  // An approval may have replaced the found version before observers reported it. A deletion may be reported at the
+  // last version that they saw.
+  if (state.voted > found || order < 0 || (order === 0 && deletedBy === undefined)) return state;
   const ratified = {
     ...ended(state, found),
     approved: content ? [content] : [],
     accepted: { leaf: found, resourceVersion },
+    deletedBy,
   };
   const { scaled, unratified } = state;
   // A scaling since the report is the later decision.

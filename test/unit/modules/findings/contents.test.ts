@@ -49,3 +49,22 @@ describe('the content of a found object', () => {
     expect(chain.verdict(report('alpha', [found('x')]))).toBe('DONE OK');
   });
 });
+
+describe('the snapshots of a found object', () => {
+  const after = hashOf('after');
+
+  test('are counted for each side, because an observer that was away lacks the earlier one', () => {
+    const chain = alone();
+    chain.run(report('alpha', [found('x', { snapshots: { before: null, after } })]));
+    chain.run(report('beta', [found('x', { snapshots: { after } })]));
+    expect(findingAt(chain, 1)?.snapshots).toEqual([
+      { object: 0, side: 'before', body: null, by: ['alpha'] },
+      { object: 0, side: 'after', body: after, by: ['alpha', 'beta'] },
+    ]);
+  });
+
+  test('are refused before rules 10', () => {
+    const chain = alone({ appVersion: SINCE_VERSION.rights - 1 });
+    expect(chain.verdict(report('alpha', [found('x', { snapshots: { after } })]))).toBe('LEDGER_RULES');
+  });
+});
