@@ -5,18 +5,16 @@ import { FORMS_MAX } from '../../schema/limits.ts';
 import type { AttestedContent, ChangeAttributes } from '../../types/change.ts';
 import type { JsonObject } from '../../types/json.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
-import { controllerOf } from '../drift/owner-chain.ts';
 import { objectNameOf, type WatchedObject } from '../drift/tracked-object.ts';
 import { requestOf } from '../watch/normalised-object.ts';
 
-/** One served version of a stored object. Undefined for what no release restores, such as objects of controllers. */
+/** One served version of a stored object. Undefined if it can have no accepted state. */
 export function attestStored(
   { resource, object }: WatchedObject,
   context: AttestContext,
 ): { readonly attributes: ChangeAttributes; readonly content: AttestedContent } | undefined {
-  const { namespace, name } = objectNameOf(resource, object);
+  const { namespace } = objectNameOf(resource, object);
   if (isTerminating(object)) return undefined;
-  if (resource.namespaced && controllerOf(resource, name, object) !== undefined) return undefined;
   try {
     const request = { ...(requestOf(resource, 'UPDATE', object, object) as JsonObject), namespace };
     const { attributes, commitment } = attestRequest(request, context).attestation;

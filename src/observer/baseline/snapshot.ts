@@ -12,6 +12,7 @@ import { revisionOf } from '../../kube/resource-version.ts';
 import { baselineObject } from '../../modules/baselines/formats.ts';
 import type { BaselineObject } from '../../modules/baselines/types.ts';
 import type { JsonObject } from '../../types/json.ts';
+import { controllerOf } from '../drift/owner-chain.ts';
 import { objectNameOf, uidOf } from '../drift/tracked-object.ts';
 import { needsNoRecord } from '../governed-resources.ts';
 import { attestStored, inAllVersions } from './attested-content.ts';
@@ -82,6 +83,7 @@ function listedObject(
 ): ListedObject | undefined {
   const name = objectNameOf(resource, object);
   if (!governsObject(spec, { ...name, cluster: context.cluster })) return undefined;
+  if (resource.namespaced && controllerOf(resource, name.name, object) !== undefined) return undefined;
   const attested = attestStored({ resource, object }, context);
   if (attested === undefined) return undefined;
   const { attributes, content } = attested;

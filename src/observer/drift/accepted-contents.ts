@@ -1,12 +1,17 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { withoutReports } from '../../change/index.ts';
+import { utf8Decode, utf8Encode } from '../../codec/index.ts';
 import type { JsonObject } from '../../types/json.ts';
 import type { NodeDatabase } from '../../db/index.ts';
 import { contentHash, normalisedStored, type NormaliseDeps } from '../watch/normalised-object.ts';
+import { controllerOf } from './owner-chain.ts';
+import { snapshotOf } from './snapshots.ts';
 import type { ObjectVersion } from './tracked-object.ts';
 
 /** After a restart an observer reads the last minutes again, with the objects that were deleted in them. */
 const DELETED_KEPT_MS = 600_000;
+/** Larger objects would fill the disk for a review that is rarely needed. */
+const SNAPSHOT_BYTES_MAX = 131_072;
 
 /** The last judged version of an object. */
 interface Judged {
@@ -47,11 +52,27 @@ export class AcceptedContents {
     return !version.isNew && this.#hashesOf(version, withoutReports).some((hash) => intents.includes(hash));
   }
 
+  has(uid: string): boolean {
+    return this.#local.text(keyOf(uid)) !== undefined;
+  }
+
+  /** What the object was before this version, for a process that has not seen it. */
+  snapshotBefore(uid: string, version: ObjectVersion): Uint8Array | undefined {
+    const judged = this.#local.json<Judged>(keyOf(uid));
+    if (judged === undefined || version.resourceVersion <= BigInt(judged.revision)) return undefined;
+    // The last process may have found this content, and ended before its report.
+    if (this.#hashesOf(version, withoutReports).some((hash) => judged.intents?.includes(hash))) return undefined;
+    const text = this.#local.text(snapshotKeyOf(uid));
+    return text ? utf8Encode(text) : undefined;
+  }
+
   save(uid: string, version: ObjectVersion, foundAt?: bigint): void {
+    const intents = this.#hashesOf(version, withoutReports);
+    this.#saveSnapshot(uid, version, intents);
     const text = JSON.stringify({
       revision: String(version.resourceVersion),
       hashes: this.#hashesOf(version),
-      intents: this.#hashesOf(version, withoutReports),
+      intents,
       foundAt: foundAt?.toString(),
     });
     if (this.#local.text(keyOf(uid)) !== text) this.#local.save(keyOf(uid), text);
@@ -59,12 +80,21 @@ export class AcceptedContents {
 
   /** For each judged version. */
   update(uid: string, version: ObjectVersion, foundAt: bigint | undefined): void {
-    if (foundAt === undefined && this.#local.text(keyOf(uid)) === undefined) return;
+    if (foundAt === undefined && !this.has(uid)) return;
     if (!version.isDeleted) return this.save(uid, version, foundAt);
     // This fails only while the node stops.
     sleep(DELETED_KEPT_MS, undefined, { ref: false })
-      .then(() => this.#local.delete(keyOf(uid)))
+      .then(() => Promise.all([keyOf(uid), snapshotKeyOf(uid)].map((key) => this.#local.delete(key))))
       .catch(() => undefined);
+  }
+
+  /** An empty text marks an object that is too large. What controllers make is left out: people repair its owner. */
+  #saveSnapshot(uid: string, { objects }: ObjectVersion, intents: readonly string[]): void {
+    if (objects.values().some(({ resource, object }) => controllerOf(resource, '', object) !== undefined)) return;
+    const isSame = this.#local.json<Judged>(keyOf(uid))?.intents?.join() === intents.join();
+    if (isSame && this.#local.text(snapshotKeyOf(uid)) !== undefined) return;
+    const body = snapshotOf(objects, this.#deps.context());
+    this.#local.save(snapshotKeyOf(uid), body && body.length <= SNAPSHOT_BYTES_MAX ? utf8Decode(body) : '');
   }
 
   #accepted(uid: string, acceptedThrough: bigint): Judged | undefined {
@@ -83,3 +113,4 @@ export class AcceptedContents {
 }
 
 const keyOf = (uid: string): string => `accepted/${uid}`;
+const snapshotKeyOf = (uid: string): string => `accepted-snapshot/${uid}`;

@@ -10,6 +10,8 @@ export interface AdmittedRecord {
   readonly timeMs?: number | undefined;
   /** It may have been allowed before its block. Then records of the object can be in another order than its changes. Only with receipts. */
   readonly mayBeLate?: boolean;
+  /** No voter saw its content: it needed no votes, or used an access, break-glass or a ticket. */
+  readonly isUnvoted?: boolean;
   readonly attestation: ChangeAttestation;
   readonly nodes: readonly ValidatorId[];
 }

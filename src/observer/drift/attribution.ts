@@ -1,9 +1,10 @@
 import { isGated, isObservedOnly, textAt } from '../../change/index.ts';
 import { matchesAnyGlob } from '../../governance/pattern.ts';
-import type { FoundObject } from '../../modules/findings/types.ts';
+import type { FoundObject, FoundSnapshots } from '../../modules/findings/types.ts';
 import type { JsonObject } from '../../types/json.ts';
 import type { StartVerdict } from './api-server-starts.ts';
 import { isBootstrapVersion } from './bootstrap-versions.ts';
+import type { Bypasses } from './bypasses.ts';
 import { contentToRatify } from './found-content.ts';
 import { FoundObjects } from './found-objects.ts';
 import { isSound } from './judge.ts';
@@ -39,6 +40,7 @@ interface Deps extends Omit<VersionDeps, 'known' | 'lastJudged'> {
   readonly acceptedThrough: (uid?: string) => bigint | undefined;
   /** Whether the start of an API server explains a write of its built-in objects; never, unless given. */
   readonly startVerdict?: (found: FoundAt) => StartVerdict;
+  readonly bypasses?: Bypasses;
   /** There is something to report. */
   readonly onFound?: () => void;
 }
@@ -324,15 +326,31 @@ export class Attribution implements ObjectSink {
       const judgement =
         version.resourceVersion <= accepted
           ? this.#judge.accept(tracked, version)
-          : await this.#judge.verdict(tracked, version);
-      if (judgement === 'wait' || this.#objects.get(key) !== tracked) return;
+          : await this.#verdict(tracked, version);
+      if (judgement === 'wait') return;
+      const snapshots = isSound(judgement) ? undefined : await this.#deps.bypasses?.add(tracked, version, judgement);
+      if (this.#objects.get(key) !== tracked) return;
       tracked.waiting = tracked.waiting.filter((other) => other !== version);
-      this.#settle(key, tracked, version, judgement);
+      this.#settle(key, tracked, version, judgement, snapshots);
     }
     if (this.#busy.get(key) === tracked && tracked.waiting.length === 0) this.#busy.delete(key);
   }
 
-  #settle(key: string, tracked: TrackedObject, version: ObjectVersion, judgement: Settled): void {
+  /** A recorded write that keeps bypassed content keeps the problem too. After a restart, it is found again. */
+  async #verdict(tracked: TrackedObject, version: ObjectVersion): Promise<'wait' | Settled> {
+    const judgement = await this.#judge.verdict(tracked, version);
+    if (judgement === 'wait' || !isSound(judgement)) return judgement;
+    if (!(await this.#deps.bypasses?.remainsIn(tracked, version))) return judgement;
+    return tracked.problem === undefined ? 'other-content' : 'derived';
+  }
+
+  #settle(
+    key: string,
+    tracked: TrackedObject,
+    version: ObjectVersion,
+    judgement: Settled,
+    snapshots?: FoundSnapshots,
+  ): void {
     this.#compared += 1;
     if (judgement === 'uncompared') this.#uncompared += 1;
     const isFound = !isSound(judgement);
@@ -343,7 +361,7 @@ export class Attribution implements ObjectSink {
     const found = isFound
       ? tracked.found(
           version,
-          { reason: judgement, ...(content && { content }) },
+          { reason: judgement, ...(content && { content }), ...(snapshots && { snapshots }) },
           this.#deps.now(),
           isBootstrapVersion(tracked, version),
         )

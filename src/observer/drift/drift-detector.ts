@@ -17,6 +17,7 @@ import { ApiServerStarts } from './api-server-starts.ts';
 import { Attribution } from './attribution.ts';
 import type { ControllerWriteCheck } from '../../kube/controller-write-check.ts';
 import { isScaled, wasScaled } from './autoscalers.ts';
+import { Bypasses } from './bypasses.ts';
 import { LateTickets } from './late-tickets.ts';
 import type { ObservedApprovals } from './observed-approvals.ts';
 import { OlderObjects } from './older-objects.ts';
@@ -150,10 +151,16 @@ function attributionOf(
     exclusions.operators().known.some(({ group, role }) => role === undefined && group === name.group);
   const isAutoscaler = (user: string): boolean =>
     user === BUILT_IN_USERS.autoscaler || hasRole(exclusions.operators().known, 'autoscaler', user);
-  return new Attribution({
-    records: (name) => records.of(name),
-    body: (record) => records.body(record),
+  const shared = {
+    records: (name: ObjectName) => records.of(name),
     context: attestContext,
+    acceptedThrough: (uid?: string) => findings.acceptedThrough(uid),
+    contents: new AcceptedContents(local, { context: attestContext }),
+  };
+  return new Attribution({
+    ...shared,
+    bypasses: new Bypasses({ ...shared, local, keepBody: (hash, bytes) => log.keepBody(hash, bytes, log.bodyOrgs()) }),
+    body: (record) => records.body(record),
     stored,
     observed: {
       baseline: new StoredBaselines(local, (shown) => mutators.judgedSound(shown)),
@@ -169,8 +176,6 @@ function attributionOf(
     exclusions: explainingExclusions(exclusions.list),
     operators: () => exclusions.operators().known,
     namespaces: () => findings.namespaces(),
-    acceptedThrough: (uid) => findings.acceptedThrough(uid),
-    contents: new AcceptedContents(local, { context: attestContext }),
     older: new OlderObjects(local, { gateSinceMs: () => findings.expectedGate()?.sinceMs, isFound }),
     scopes: findings.scopes,
     resourceOf: (apiVersion, kind) => watches().resourceOf(apiVersion, kind),

@@ -18,7 +18,7 @@ import { isSameContent, searchRecords, comparablePair, type RecordDeps, type Sea
 import type { ApiResource } from '../../kube/discovery.ts';
 import type { ReadProgress } from './read-progress.ts';
 import { matchTemplate, type TemplateDeps, type TemplateMatch } from './template-match.ts';
-import { controllerOf, isStrayClaim, trace, type TraceDeps } from './owner-chain.ts';
+import { controllerOf, isManualRun, isStrayClaim, trace, type TraceDeps } from './owner-chain.ts';
 import {
   wasTerminating,
   type ObjectName,
@@ -109,7 +109,10 @@ async function judgeWrite(deps: JudgeDeps, tracked: TrackedObject, version: Obje
     // An owner that exists is judged by itself.
     return needsOwner && (await trace(deps, tracked.name, resource, object)) === 'absent' ? 'absent' : 'derived';
   }
-  const isExcluded = base === undefined && isExcludedWrite(deps.exclusions, 'CREATE', resource, object, null);
+  const isExcluded =
+    base === undefined &&
+    isExcludedWrite(deps.exclusions, 'CREATE', resource, object, null) &&
+    !isManualRun(resource, object);
   if (isExcluded && !isBootstrapRole(tracked, version) && !(await isStrayClaim(deps, tracked.name, resource, object))) {
     const found = await trace(deps, tracked.name, resource, object);
     if (isUnseen && isDeleting && (found === 'absent' || found === 'untraced')) return 'uncompared';

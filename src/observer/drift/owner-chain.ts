@@ -93,6 +93,22 @@ export async function isStrayClaim(
   return true;
 }
 
+/**
+ * `kubectl create job --from` names the CronJob as the owner, as its controller does. But the controller names each
+ * Job after its scheduled minute, and kubectl marks its own.
+ */
+export function isManualRun(resource: ApiResource, job: JsonObject): boolean {
+  const name = textAt(job, 'metadata', 'name');
+  const owner = controllerOf(resource, name, job);
+  if (resource.resource !== 'jobs' || owner?.kind !== 'CronJob') return false;
+  const annotation = (key: string): string => textAt(job, 'metadata', 'annotations', key);
+  // A template that was copied from a manual Job gives the mark to scheduled ones too.
+  const isMarked =
+    annotation('cronjob.kubernetes.io/instantiate') === 'manual' &&
+    annotation('batch.kubernetes.io/cronjob-scheduled-timestamp') === '';
+  return isMarked || /^(.*)-\d+$/.exec(name)?.[1] !== owner.name;
+}
+
 export interface ControllerRef {
   readonly apiVersion: string;
   readonly kind: string;

@@ -135,7 +135,7 @@ export class TrackedObject {
   /** A deletion is reported at the last version that was seen, because each observer sees the deletion at another version. */
   found(
     version: ObjectVersion,
-    facts: Pick<FoundObject, 'reason' | 'content'>,
+    facts: Pick<FoundObject, 'reason' | 'content' | 'snapshots'>,
     foundMs: number,
     isBootstrap: boolean,
   ): FoundAt {

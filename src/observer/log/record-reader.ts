@@ -2,6 +2,7 @@ import { generatedPlaces, verifyBody } from '../../change/index.ts';
 import type { AdmittedRecord, BodyAnswer } from '../drift/admitted-record.ts';
 import type { ObjectName } from '../drift/tracked-object.ts';
 import { nativeBackend } from '../../crypto/index.ts';
+import { basisOfResult, reviewedAs } from '../../governance/basis.ts';
 import type { Policy } from '../../governance/policy.ts';
 import { concernsObject } from '../../views/retention.ts';
 import { auditKey } from '../../schema/audit-keys.ts';
@@ -89,6 +90,7 @@ export class RecordReader {
         const others = result.witnesses.flatMap((witness) => recordAt(store, witness) ?? []).map(payloadOf);
         const nodes = others.flatMap((other) => (other.kind === 'mutation' ? [other.node] : []));
         if (result.proposal !== null) this.#approved.add(payload.attestation);
+        const basis = basisOfResult(result);
         const mayBeLate = payload.height !== undefined;
         yield {
           leaf: leaf as LeafIndex,
@@ -97,6 +99,7 @@ export class RecordReader {
             return blockTimeMs(store, store.state(height)?.logSize ?? 0);
           },
           mayBeLate,
+          isUnvoted: basis.kind !== 'baseline' && reviewedAs(basis) === undefined,
           attestation: payload.attestation,
           nodes: [payload.node, ...nodes],
         };

@@ -235,7 +235,7 @@ function bounded(objects: readonly FoundObject[]): readonly FoundObject[] {
       object.namespace.length +
       object.name.length +
       object.uid.length +
-      JSON.stringify(object.content ?? '').length +
+      JSON.stringify([object.content, object.snapshots]).length +
       150;
     if (chars > objectCharsMax && taken.length > 0) break;
     taken.push(object);

@@ -30,9 +30,9 @@ test.each([
   const chain = alone(emergencyGenesis()).ready();
   const id = refused(chain, attributes);
   if (voter !== '') chain.vote(voter, id);
-  expect(chain.state(id)).toBe('OPEN');
+  expect(chain.proposal(id).state).toBe('OPEN');
   incident(chain);
-  expect(chain.state(id)).toBe(state);
+  expect(chain.proposal(id).state).toBe(state);
 });
 
 test("a ratification closes the refusals just after the break-glass, and not the next morning's", () => {
@@ -42,12 +42,12 @@ test("a ratification closes the refusals just after the break-glass, and not the
   chain.advance(HOUR_MS + 1_000).block();
   const later = refused(chain, { name: 'worker' });
   ratifyBreakGlass(chain, ratification);
-  expect([chain.state(atNight), chain.state(later)]).toEqual(['SUPERSEDED', 'OPEN']);
+  expect([chain.proposal(atNight).state, chain.proposal(later).state]).toEqual(['SUPERSEDED', 'OPEN']);
 });
 
 test('earlier rules close nothing', () => {
   const chain = alone(emergencyGenesis({ appVersion: SINCE_VERSION.rights - 1 })).ready();
   const id = refused(chain, { name: 'api' });
   ratifyBreakGlass(chain, incident(chain));
-  expect(chain.state(id)).toBe('OPEN');
+  expect(chain.proposal(id).state).toBe('OPEN');
 });

@@ -8,7 +8,12 @@ import {
   type AttestedChange,
 } from '../../../../src/change/index.ts';
 import { Attribution } from '../../../../src/observer/drift/attribution.ts';
-import { requestOf } from '../../../../src/observer/watch/normalised-object.ts';
+import { opened, temporaryFolder } from '../../db/fixture.ts';
+import { AcceptedContents } from '../../../../src/observer/drift/accepted-contents.ts';
+import { Bypasses } from '../../../../src/observer/drift/bypasses.ts';
+import type { ObjectName } from '../../../../src/observer/drift/tracked-object.ts';
+import type { NodeDatabase } from '../../../../src/db/index.ts';
+import { objectPairOf, requestOf } from '../../../../src/observer/watch/normalised-object.ts';
 import type { ObservedDeps } from '../../../../src/observer/drift/observed-only.ts';
 import type { RecheckDeps } from '../../../../src/observer/drift/recheck.ts';
 import { ControllerWriteCheck } from '../../../../src/kube/controller-write-check.ts';
@@ -97,7 +102,10 @@ let records: AttestedChange[] = [];
 let live: JsonObject[] | Error = [];
 let attribution: Attribution;
 
-function restart(recheck?: RecheckDeps): void {
+const unvoted = new WeakSet<AttestedChange>();
+const snapshots = new Map<unknown, Uint8Array>();
+
+function restart(recheck?: RecheckDeps, local?: NodeDatabase['local']): void {
   const read = {
     resourceOf,
     live: async ({ kind }: ApiResource) => {
@@ -106,20 +114,26 @@ function restart(recheck?: RecheckDeps): void {
     },
     now: () => nowMs,
   };
-  attribution = new Attribution({
-    ...read,
-    writeCheck: new ControllerWriteCheck(read),
-    records: ({ resource }) =>
+  const log = {
+    records: ({ resource }: ObjectName) =>
       records
         .filter(({ attestation }) => attestation.attributes.resource === resource)
-        .map(({ attestation }, leaf) => ({ leaf: leaf as LeafIndex, height: 1, attestation, nodes: [] })),
-    body: async ({ attestation }) => records.find((one) => one.attestation === attestation)?.body ?? 'withheld',
+        .map((one, leaf) => ({ ...one, leaf: leaf as LeafIndex, height: 1, nodes: [], isUnvoted: unvoted.has(one) })),
     context: () => context,
+    acceptedThrough: () => 10n,
+    keepBody: async (hash: string, bytes: Uint8Array) => void snapshots.set(hash, bytes),
+  };
+  const contents = local && new AcceptedContents(local, log);
+  attribution = new Attribution({
+    ...read,
+    ...log,
+    ...(local && contents && { contents, bypasses: new Bypasses({ ...log, local, contents }) }),
+    writeCheck: new ControllerWriteCheck(read),
+    body: async ({ attestation }) => records.find((one) => one.attestation === attestation)?.body ?? 'withheld',
     observed: {} as ObservedDeps,
     exclusions: exclusionsFor(),
     operators: () => [],
     namespaces: () => undefined,
-    acceptedThrough: () => 10n,
     isScaled: async () => false,
     isExcused: async () => false,
     caughtUp: async () => true,
@@ -443,4 +457,59 @@ describe.each([
     watched(patched(widget, { spec: { tier } }));
     expect(await found()).toEqual(findings);
   });
+});
+
+describe('an image that was written past the gate', () => {
+  const image = (name: string): JsonObject => ({ spec: { template: { spec: containers(name) } } });
+  const wrong = patched(deployment, image('b'), at(30));
+  let local: NodeDatabase['local'];
+  beforeEach(async () => {
+    ({ local } = await opened(temporaryFolder()));
+    restart(undefined, local);
+  });
+
+  test.each([
+    ['stays a finding after an exempt annotation', noted, true, 1],
+    ['is repaired by an exempt write of the image', image('a'), true, 0],
+    ['is repaired by a vote on the object', noted, false, 0],
+  ])('P4 %s, also after a restart', async (_what, patch, isExempt, findings) => {
+    await create(deployment);
+    watched(wrong);
+    expect(await found()).toEqual(['other-content 30']);
+    through('', patch)(wrong);
+    if (isExempt) unvoted.add(records[0]!);
+    const after = patched(wrong, patch, at(31));
+    watched(after);
+    await found();
+    attribution.reported(attribution.problems());
+    expect(await found()).toHaveLength(findings);
+    restart(undefined, local);
+    listed(after);
+    expect(await found()).toHaveLength(findings);
+  });
+
+  test('has both snapshots after a long outage, although the object is older than the log', async () => {
+    listed(patched(deployment, at(5)));
+    expect(await found()).toEqual([]);
+    restart(undefined, local);
+    listed(wrong);
+    expect(await found()).toEqual(['no-record 30']);
+    const { before, after } = attribution.problems()[0]!.snapshots!;
+    expect([before, after].map((hash) => objectPairOf(snapshots.get(hash)!).new)).toMatchObject([
+      image('a'),
+      image('b'),
+    ]);
+  });
+});
+
+test.each([
+  ['that its controller started is no finding', 'x-29990000', {}, []],
+  ['with a name of its own is a finding', 'again', {}, ['no-record 20']],
+  ['that kubectl has marked is a finding', 'x-1', { 'cronjob.kubernetes.io/instantiate': 'manual' }, ['no-record 20']],
+])('P4 a Job of a CronJob %s', async (_what, name, annotations, findings) => {
+  const spec = { template: { spec: containers('a') } };
+  await create(objectOf('batch/v1', 'CronJob', { spec: { jobTemplate: { spec } } }));
+  const owner = { apiVersion: 'batch/v1', kind: 'CronJob', name: 'x', uid: 'uid of the CronJob', controller: true };
+  watched(objectOf('batch/v1', 'Job', { metadata: { name, annotations, ownerReferences: [owner] }, spec }));
+  expect(await found()).toEqual(findings);
 });
