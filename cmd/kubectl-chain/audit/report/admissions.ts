@@ -9,7 +9,7 @@ import type { ChangeAttestation, ChangeAttributes } from '../../../../src/types/
 import { when } from '../../core/config/change-review.ts';
 import { resourceCell } from '../../core/records/record.ts';
 import { approversOf, authorOf, fourEyesOf } from './approvals.ts';
-import { Ballots } from './ballots.ts';
+import { Ballots } from '../../core/records/ballots.ts';
 import type { Decisions } from './decisions.ts';
 import { isNoOp, ObjectHistory } from './object-history.ts';
 import { newRow, timeText, UNKNOWN_AUTHOR, type Row } from './row.ts';

@@ -3,16 +3,13 @@ import {
   consentingAuthors,
   countsAsApproval,
   isSamePerson,
-  mayVote,
   countsOnlySignatures,
 } from '../../../../src/governance/author.ts';
 import { tally } from '../../../../src/governance/tally.ts';
-import { idOf, rosterAtApproval } from '../../../../src/governance/teams/roster.ts';
+import { idOf } from '../../../../src/governance/teams/roster.ts';
 import type { Proposal, Vote } from '../../../../src/modules/proposals/types.ts';
+import { approvingBallots, asApproved } from '../../core/records/ballots.ts';
 import { type Approver } from './row.ts';
-
-/** Somebody who has left a team since is still an approver of what was admitted before. */
-const asApproved = (proposal: Proposal): Proposal => ({ ...proposal, roster: rosterAtApproval(proposal.roster) });
 
 export function authorOf({ requester: { user, org, member }, claims }: Proposal): string {
   const requester = member === null ? user : `${org}/${member}`;
@@ -20,9 +17,7 @@ export function authorOf({ requester: { user, org, member }, claims }: Proposal)
 }
 
 export function approversOf(proposal: Proposal, votes = proposal.votes): readonly Approver[] {
-  return votes
-    .filter((vote) => vote.choice === 'approve' && mayVote(asApproved(proposal), vote))
-    .toSorted((a, b) => a.leaf - b.leaf)
+  return approvingBallots(proposal, votes)
     .map(({ org, member, atMs, leaf, reason, frozen }) => ({
       member: `${org}/${member}`,
       time: timeOf(atMs),

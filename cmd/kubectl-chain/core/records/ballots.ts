@@ -1,6 +1,21 @@
-import { isSamePerson } from '../../../../src/governance/author.ts';
+import type { LoggedBlock, LogRange } from '../../../../src/client/log-range.ts';
+import { isSamePerson, mayVote } from '../../../../src/governance/author.ts';
+import { rosterAtApproval } from '../../../../src/governance/teams/roster.ts';
 import type { Proposal, Vote } from '../../../../src/modules/proposals/types.ts';
-import type { Source } from './source/source.ts';
+
+interface Source {
+  blocks(range: LogRange): AsyncIterable<LoggedBlock>;
+}
+
+/** Somebody who has left a team since is still an approver of what was admitted before. */
+export const asApproved = (proposal: Proposal): Proposal => ({ ...proposal, roster: rosterAtApproval(proposal.roster) });
+
+/** The approvals among these ballots, oldest first. */
+export function approvingBallots(proposal: Proposal, votes = proposal.votes): readonly Vote[] {
+  return votes
+    .filter((vote) => vote.choice === 'approve' && mayVote(asApproved(proposal), vote))
+    .toSorted((a, b) => a.leaf - b.leaf);
+}
 
 /**
  * A proposal keeps only the last ballot of each member, who may vote again after a change that was not stored. The replaced ones come from every leaf
