@@ -55,6 +55,7 @@ function nodeTerminal(stdout: Terminal['stdout'], stderr: Terminal['stderr']): T
       return process.stdin.isTTY === true && process.stderr.isTTY === true;
     },
     isStdoutTerminal: process.stdout.isTTY === true,
+    columns: process.stdout.columns || undefined,
     get rows() {
       return process.stderr.rows ?? process.stdout.rows ?? 24;
     },

@@ -73,9 +73,15 @@ export class LogReader {
 
   /**
    * The newest `limit` records of one object or namespace, proven without a gap: the state names the newest record, each record the previous one, and
-   * the first one has none. `latestKey` is the state key with the newest.
+   * the first one has none. `latestKey` is the state key with the newest. As a function, `limit` is asked again after each page.
    */
-  history(by: ChainedBy, key: string, latestKey: string, limit: number): Promise<RecordList> {
+  history(
+    by: ChainedBy,
+    key: string,
+    latestKey: string,
+    limit: number | ((read: readonly VerifiedRecord[]) => number),
+  ): Promise<RecordList> {
+    const wanted = typeof limit === 'number' ? () => limit : limit;
     return this.pool.ask(statePath([latestKey]), async (answer, endpoint) => {
       // The state first: later pages of the same node can only be newer.
       const { head, values } = await stateValues(this.heads, [latestKey], answer, endpoint);
@@ -84,7 +90,7 @@ export class LogReader {
       const records: VerifiedRecord[] = [];
       let before: number | null = null;
       do {
-        const size = Math.min(recordsPerPage, limit - records.length);
+        const size = Math.min(recordsPerPage, wanted(records) - records.length);
         const query: RecordQuery = {
           [by]: key,
           limit: String(size),
@@ -95,7 +101,7 @@ export class LogReader {
         for (const record of page.records) walk.step(record);
         records.push(...page.records);
         before = page.next;
-      } while (before !== null && records.length < limit);
+      } while (before !== null && records.length < wanted(records));
       if (before === null) walk.end();
       return { head, records, next: before, isProvenComplete: before === null };
     });

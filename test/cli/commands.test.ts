@@ -138,7 +138,7 @@ describe('a change', () => {
 
 // prettier-ignore
 describe('an audit', () => {
-  step('carol', 'kubectl chain audit configmap/prices -n shop', /(?<RECORD>\d+) .*CREATE.*prices.*ADMITTED/);
+  step('carol', 'kubectl chain audit configmap/prices -n shop', /(?<RECORD>\d+) .* create +\w+, \w+.*proposal/);
   step('carol', 'kubectl chain blocks --limit 2', /HEIGHT.*\n\d+ /);
   step('carol', 'kubectl chain verify configmap/prices -n shop', /MATCH .*as approved by proposal\/1/);
   step('carol', 'kubectl chain export $RECORD --out evidence', /exported to evidence/);
@@ -241,7 +241,7 @@ describe('an emergency', () => {
   step('carol', 'kubectl chain brake deployment -n shop --reason "odd images"', /brake\/acme engaged/, CONFIRMS);
   step('carol', 'kubectl chain propose brake --release acme', PROPOSED, CONFIRMS);
   step('alice', 'kubectl chain uninstall', /"kubectl-chain" deleted/, CONFIRMS);
-  step('carol', 'kubectl chain audit --findings --follow', /FIND +webhook/, { replies: { 'FIND ': CTRL_C }, code: 130 });
+  step('carol', 'kubectl chain audit --findings --follow', / webhook \S+ +open/, { replies: { 'For details': CTRL_C }, code: 130 });
   step('carol', 'kubectl chain propose ratify finding/1', PROPOSED, CONFIRMS);
   step('alice', 'kubectl chain install', /The cluster is guarded/, CONFIRMS);
 });

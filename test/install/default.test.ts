@@ -102,9 +102,9 @@ test("a member's port-forward does not reach the webhook, even with its secret p
 
 test('P2: the audit shows each attempt, and a change elsewhere', async () => {
   const audit = await carol('kubectl chain audit deployment/web -n shop');
-  for (const row of [/alice.* REFUSED/, /alice.* ADMITTED/, /bob.* REFUSED/]) expect(audit).toMatch(row);
+  for (const row of [/alice.* refused/, /alice.* alice, bob/, /bob.* refused/]) expect(audit).toMatch(row);
   await alice('kubectl create configmap elsewhere');
-  expect(await carol('kubectl chain audit configmap/elsewhere -n default')).toContain('ADMITTED');
+  expect(await carol('kubectl chain audit configmap/elsewhere -n default')).toContain('no vote needed');
 });
 
 test('another namespace is governed by vote: first with warnings, then with refusals', async () => {
@@ -171,7 +171,7 @@ test('P3: after the loss of the volume, a backup brings back the log, and member
   expect(await alice('kubectl chain node backup acme.tar.gz')).toContain('private keys');
   expect(await bob('kubectl chain status')).not.toMatch(/no (recent )?backup/);
   await alice('kubectl create configmap forgotten');
-  expect(await bob('kubectl chain audit configmap/forgotten -n default')).toContain('ADMITTED');
+  expect(await bob('kubectl chain audit configmap/forgotten -n default')).toContain('no vote needed');
 
   await alice('kubectl scale statefulset/acme -n chain --replicas=0 && kubectl delete pvc/data-acme-0 -n chain');
   // The pod returns on an empty volume.
@@ -187,7 +187,7 @@ test('P3: after the loss of the volume, a backup brings back the log, and member
   expect(await alice(restore)).toMatch(/verifying signatures[^]*node chain\/acme restored/);
   expect(await bob('! kubectl chain proposals')).toMatch(/"INC-42"[^]*trust accept-loss/);
   await bob('kubectl chain trust accept-loss');
-  expect(await bob('kubectl chain audit deployment/web -n shop')).toMatch(/alice.* ADMITTED/);
+  expect(await bob('kubectl chain audit deployment/web -n shop')).toMatch(/alice.* alice, bob/);
   await assertRepaired(site);
 });
 
@@ -205,7 +205,7 @@ test('P4: an edit in etcd and the removal of the gate become findings', async ()
   // The API server can read objects that are stored as JSON.
   const put = `${await etcdctlOf(site)} put /registry/deployments/shop/web`;
   await alice(`${GOVERNED_CHANGE} --dry-run=client -o json | ${put}`);
-  await findings().toMatch(/FIND +unattributed /);
+  await findings().toMatch(/deployment shop\/web +open/);
   await alice('kubectl delete validatingwebhookconfiguration/kubectl-chain');
-  await findings().toMatch(/FIND +webhook /);
+  await findings().toMatch(/ webhook \S+ +open/);
 });

@@ -93,7 +93,7 @@ describe('kubectl chain trial', () => {
       replies: { 'start the trial? [y/N] ': 'y' },
     });
     expect(code, story).toBe(0);
-    expect(story).toMatch(/needs 2 approvals[^]*deployment\.apps\/web created[^]* ADMITTED [^]* REFUSED /);
+    expect(story).toMatch(/needs 2 approvals[^]*deployment\.apps\/web created[^]* APPROVED BY [^]* refused /);
     const again = await machine.run('kubectl', ['chain', 'trial', '--yes']);
     expect(again.err).toContain('a trial already exists');
 

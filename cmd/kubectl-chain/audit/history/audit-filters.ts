@@ -3,7 +3,7 @@ import { A_DURATION, parseDurationFlag } from '../../../../src/files/duration.ts
 import { parseTime, type TimeSpan } from '../../../../src/files/time.ts';
 import { KEY, orgKey } from '../../../../src/execution/state-keys.ts';
 import type { Session } from '../../core/chain/session.ts';
-import { documentOf, userBindings } from '../../core/chain/state-documents.ts';
+import { documentOf, listedDocuments, userBindings } from '../../core/chain/state-documents.ts';
 import { proposalIds } from '../../core/proposals/proposal.ts';
 import { HOUSEKEEPING_OPERATIONS, OPERATIONS } from '../../core/records/transaction-views.ts';
 import { printable } from '../../core/terminal/printable.ts';
@@ -60,6 +60,13 @@ export async function actorsOf(session: Session, name: string): Promise<readonly
       : `with the changes of the Kubernetes users that are mapped to ${name} now: ${bound}`;
   terminal.stderr(`note: ${printable(note)}\n`);
   return [{ name }, ...users];
+}
+
+/** A company with one organisation knows its members without it. A Kubernetes user of the same name comes first. */
+export async function fullActorName(session: Session, name: string): Promise<string> {
+  if (name.includes('/') || (await hasActed(session, name))) return name;
+  const [org, ...others] = await listedDocuments(session.reader, KEY.orgs, orgKey);
+  return others.length === 0 && org?.members.some((member) => member.name === name) ? `${org.name}/${name}` : name;
 }
 
 export async function hasActed({ reader }: Session, actor: string): Promise<boolean> {

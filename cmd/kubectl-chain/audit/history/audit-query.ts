@@ -6,19 +6,29 @@ import { namespaceKey, objectKey } from '../../../../src/modules/admission/state
 import { auditKey } from '../../../../src/schema/audit-keys.ts';
 import type { ClusterId } from '../../../../src/types/brand.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
-import { actorsOf, checkProposal, hasActed, oneOf, operationOf, periodOf, type Actor } from './audit-filters.ts';
-import { auditTargetOf } from './audit-target.ts';
+import {
+  actorsOf,
+  checkProposal,
+  fullActorName,
+  hasActed,
+  oneOf,
+  operationOf,
+  periodOf,
+  type Actor,
+} from './audit-filters.ts';
+import { auditTargetOf, type Named } from './audit-target.ts';
 import { clusterNameOf, type Session } from '../../core/chain/session.ts';
 import { qualifiedResource } from '../../core/cluster/objects.ts';
 import { checkNamespace, withScope, type ResourceType } from '../../core/cluster/resource-types.ts';
-import type { ListOptions } from '../../core/output/options.ts';
+import type { KeyOptions, ListOptions } from '../../core/output/options.ts';
+import type { PagerOptions } from '../../core/output/pager.ts';
 import { isTable } from '../../core/output/print.ts';
 import { proposalNumber } from '../../core/proposals/proposal.ts';
 import { decisions, RECORDED_AS } from '../../core/records/decisions.ts';
 import { isBookkeeping, shownDecision, type RecordJson } from '../../core/records/record.ts';
 import { usageError } from '../../core/terminal/usage-error.ts';
 
-export interface AuditOptions extends ListOptions {
+export interface AuditOptions extends ListOptions, KeyOptions, PagerOptions {
   readonly actor?: string;
   readonly operation?: string;
   readonly decision?: string;
@@ -32,8 +42,9 @@ export interface AuditOptions extends ListOptions {
   readonly follow?: boolean;
   /** Every record of the log without processing, including transactions of the nodes. */
   readonly raw?: boolean;
-  /** For one object, also show updates of status and metadata by controllers. */
+  /** Also show the routine writes of controllers. */
   readonly all?: boolean;
+  readonly diff?: boolean;
 }
 
 export interface Query {
@@ -53,12 +64,21 @@ export interface Query {
   readonly actors: readonly Actor[];
   /** `beside`: the lines that were read together with it. */
   readonly fits: (record: RecordJson, beside: readonly RecordJson[]) => boolean;
+  readonly coversObject: (object: Named & Pick<RecordJson, 'namespace'>) => boolean;
+  readonly coversTime: (timeMs: number) => boolean;
+  /** The control plane writes far more than people do, so the log of a namespace or cluster leaves it out. */
+  readonly hidesControlPlane: boolean;
   /** The line matches, but is only counted. */
   readonly isLeftOut: (record: RecordJson) => boolean;
 }
 
-/** The query for the arguments. Filters that the index of the node does not support are applied here. */
-export async function queryOf(session: Session, words: readonly string[], options: AuditOptions): Promise<Query> {
+/** The query for the arguments. Filters that the index of the node does not support are applied here. `isLog`: for the layout for people. */
+export async function queryOf(
+  session: Session,
+  words: readonly string[],
+  options: AuditOptions,
+  isLog: boolean,
+): Promise<Query> {
   const { sinceMs, untilMs } = periodOf(options, session.terminal.nowMs());
   const operation = operationOf(options.operation, options.raw === true);
   const decision = oneOf('--decision', options.decision, decisions);
@@ -66,26 +86,34 @@ export async function queryOf(session: Session, words: readonly string[], option
   checkNamespace(options.namespace);
   const cluster = options.clusterName === undefined ? undefined : await clusterNameOf(session);
   if (options.proposal !== undefined) await checkProposal(session, proposalNumber(options.proposal));
-  const actors = options.actor === undefined ? [] : await actorsOf(session, options.actor);
+  const actors =
+    options.actor === undefined
+      ? []
+      : await actorsOf(session, isLog ? await fullActorName(session, options.actor) : options.actor);
   const { resource: given, name, isMeant, isOfChain } = auditTargetOf(words);
   const isElsewhere = isOfChain || given === null || name === null || options.namespace !== undefined;
   const resource = isElsewhere ? given : await withScope(session.reader, await clusterNameOf(session), given, name);
   const namespace = namespaceOf(session, resource, options);
+  const coversObject: Query['coversObject'] = (object) =>
+    isMeant(object) && (namespace === null || object.namespace === namespace);
+  const coversTime = (timeMs: number): boolean => timeMs >= (sinceMs ?? -Infinity) && timeMs <= (untilMs ?? Infinity);
+  // The log has one row for each finding, in place of the observers' reports.
+  const listsFindings = isLog && !isFiltered(options);
   const fits = (record: RecordJson, beside: readonly RecordJson[]): boolean =>
-    isMeant(record) &&
-    (namespace === null || record.namespace === namespace) &&
+    coversObject(record) &&
     (cluster === undefined || [cluster, ''].includes(record.cluster)) &&
     (actors.length === 0 || actors.some((actor) => isBy(record, actor))) &&
     (operation === undefined || record.operation === operation) &&
     (decision === undefined || [record.decision, shownDecision(record)].includes(decision)) &&
     (options.proposal === undefined || String(record.proposal) === proposalNumber(options.proposal)) &&
-    (options.findings !== true || isFinding(record, beside)) &&
+    (options.findings !== true || (isFinding(record, beside) && !(listsFindings && record.type === 'finding'))) &&
     (persisted === null || (record.decision === 'ADMITTED' && persistedWord(record) === persisted)) &&
-    (sinceMs === null || Date.parse(record.time) >= sinceMs) &&
-    (untilMs === null || Date.parse(record.time) <= untilMs);
+    coversTime(Date.parse(record.time));
   const isListed = isOfChain || (resource === null && namespace === null);
   const chain = isListed ? null : await chainOf(session, resource, name, namespace);
-  const isShortened = name !== null && isTable(options) && !options.all && !options.raw && !isFiltered(options);
+  const isShortened =
+    (name !== null || isLog) && isTable(options) && !options.all && !options.raw && !isFiltered(options);
+  const hidesControlPlane = isShortened && resource === null && !options.findings && options.proposal === undefined;
   const bounds = {
     ...(sinceMs === null ? {} : { since: String(sinceMs) }),
     ...(untilMs === null ? {} : { until: String(untilMs) }),
@@ -101,9 +129,15 @@ export async function queryOf(session: Session, words: readonly string[], option
     actors,
     api: indexes.map((index) => ({ ...index, ...bounds })),
     fits,
-    isLeftOut: (record) => isShortened && isBookkeeping(record),
+    coversObject,
+    coversTime,
+    hidesControlPlane,
+    isLeftOut: (record) => (isShortened && isBookkeeping(record)) || (hidesControlPlane && isOfControlPlane(record)),
   };
 }
+
+const isOfControlPlane = (record: RecordJson): boolean =>
+  shownDecision(record) === 'RECORDED' && record.actor.startsWith('system:');
 
 const isBy = (record: RecordJson, { name, cluster = record.cluster }: Actor): boolean =>
   record.actor === name && record.cluster === cluster;

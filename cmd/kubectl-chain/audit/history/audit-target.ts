@@ -3,12 +3,14 @@ import { resourceType, typeAndName, type ResourceType } from '../../core/cluster
 import type { RecordJson } from '../../core/records/record.ts';
 import { CHAIN_RESOURCES } from '../../core/records/transaction-views.ts';
 
+export type Named = Pick<RecordJson, 'group' | 'resource' | 'subresource' | 'name' | 'digest'>;
+
 /** The objects of an audit, in the formats of its table. */
 export interface AuditTarget {
   readonly resource: ResourceType | null;
   /** Name of one object; null for all, and if the word may also be a subresource. */
   readonly name: string | null;
-  readonly isMeant: (record: RecordJson) => boolean;
+  readonly isMeant: (record: Named) => boolean;
   /** An object of the chain itself, which has no history as an object of a cluster. */
   readonly isOfChain: boolean;
 }
@@ -26,11 +28,10 @@ export function auditTargetOf(words: readonly string[]): AuditTarget {
   const named = isSubresource ? [...more, ...rest] : [];
   const { type, name } = typeAndName(named.length > 0 ? [plural, ...named] : words);
   const { resource, isOfChain } = resourceOf(type);
-  const isOfType = (record: RecordJson): boolean =>
-    record.group === resource.group && record.resource === resource.resource;
+  const isOfType = (record: Named): boolean => record.group === resource.group && record.resource === resource.resource;
   // An object may have the name of a subresource.
   if (isSubresource && named.length === 0) {
-    const isMeant = (record: RecordJson): boolean => [record.subresource, record.name].includes(subresource);
+    const isMeant = (record: Named): boolean => [record.subresource, record.name].includes(subresource);
     return { resource, name: null, isMeant: (record) => isOfType(record) && isMeant(record), isOfChain };
   }
   return {

@@ -1,60 +1,66 @@
-import type { VerifiedRecord } from '../../../../src/client/answer.ts';
-import type { RecordQuery } from '../../../../src/client/history.ts';
-import { isFiltered, queryOf, whyEmpty, type AuditOptions, type Query } from './audit-query.ts';
+import { queryOf, whyEmpty, type AuditOptions, type Query } from './audit-query.ts';
+import { asRecorded, find, LIMIT_MAX, PAGE_MAX, type SearchResult } from './audit-search.ts';
 import { tolerantReader } from '../../core/chain/tolerant-reader.ts';
 import { withReadSession, type Session } from '../../core/chain/session.ts';
-import { printList, printOne } from '../../core/output/print.ts';
-import { recordPages } from '../../core/records/history.ts';
+import { isTable, printList, printOne } from '../../core/output/print.ts';
+import { ProposalCache } from '../../core/records/proposal-cache.ts';
 import { linesAt, parseReference, recordByIndex, type RecordReference } from '../../core/records/record-reference.ts';
-import {
-  amendmentText,
-  decisionRecords,
-  describeRecords,
-  recordView,
-  referenceText,
-  type RecordJson,
-} from '../../core/records/record.ts';
+import { amendmentText, describeRecords, recordView, type RecordJson } from '../../core/records/record.ts';
 import { poll } from '../../core/terminal/poll.ts';
 import { printable } from '../../core/terminal/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { usageError } from '../../core/terminal/usage-error.ts';
-import { mergeUndecided, undecidedNote } from './undecided-lines.ts';
+import type { Log } from './log/log.ts';
+import { undecidedNote } from './undecided-lines.ts';
 
-const limitDefault = 50;
-const limitMax = 100_000;
-/** Records that are requested at once while searching for lines. */
-const pageMax = 500;
+const LIMIT_DEFAULT = 50;
 const FOLLOW_EVERY_MS = 2_000;
+
 export async function audit(terminal: Terminal, words: readonly string[], options: AuditOptions): Promise<void> {
+  const isLog = usesLogLayout(terminal, options);
   await withReadSession(terminal, options, async (session, isFresh) => {
     const [first = ''] = words;
     const reference = parseReference(first.replace(/^record\//, ''));
     if (reference !== null && words.length > 1)
       throw usageError(`"${words.slice(1).join(' ')}": audit shows one record by its number`);
-    if (reference !== null) return auditOne(session, reference, options);
-    const query = await queryOf(session, words, options);
-    const found = await find(session, query, limitOf(options), options);
-    await show(session, found, options, isFresh);
-    if (found.lines.length + found.leftOut === 0)
-      for (const note of await whyEmpty(session, query, options)) terminal.stderr(`note: ${printable(note)}\n`);
-    if (options.follow === true || options.watch === true) await follow(session, query, found, options);
+    const log = isLog ? new (await import('./log/log.ts')).Log(session, options) : undefined;
+    if (reference !== null) return auditOne(session, reference, options, log);
+    const query = await queryOf(session, words, options, isLog);
+    const limit = limitOf(options);
+    const found = await find(session.reader, query, limit, options);
+    const { count, hasMore } = await (log?.print(found, query, limit) ??
+      printTable(session, query, found, options, isFresh));
+    noteAmendments(terminal, found.lines);
+    terminal.stderr(undecidedNote(found.lines));
+    const notes = [
+      ...completenessNotes({ ...found, hasMore }, count, options, isLog),
+      ...(count + found.leftOut === 0 ? await whyEmpty(session, query, options) : []),
+    ];
+    for (const note of notes) terminal.stderr(`note: ${printable(note)}\n`);
+    if (options.follow === true || options.watch === true) await follow(session, query, found, options, log);
   });
 }
 
-async function auditOne(session: Session, reference: RecordReference, options: AuditOptions): Promise<void> {
-  const described = linesAt(
-    asRecorded(await describeRecords(session.reader, [await recordByIndex(session, reference.index)]), options),
-    reference,
-  );
-  const [only] = described;
-  if (only !== undefined && described.length === 1) await printOne(session.terminal, options, recordView, only);
-  else await printList(session.terminal, options, recordView, described);
-  noteAmendments(session.terminal, described);
+/** A terminal gets the layout for people, unless a flag asks for the table of programs. Throws CLI_USAGE. */
+function usesLogLayout(terminal: Terminal, { output, raw, sortBy, headers, diff }: AuditOptions): boolean {
+  const asksForTable = output !== undefined || raw === true || sortBy !== undefined || headers === false;
+  if (diff === true && asksForTable)
+    throw usageError(
+      '--diff cannot be combined with -o, --raw, --sort-by or --no-headers; for a diff in JSON: kubectl chain show INDEX -o json',
+    );
+  return diff === true || (terminal.isStdoutTerminal && !asksForTable);
 }
 
-/** --raw shows only what was recorded. */
-function asRecorded(lines: readonly RecordJson[], { raw }: AuditOptions): readonly RecordJson[] {
-  return raw === true ? lines.map((line) => ({ ...line, amendment: null })) : lines;
+async function auditOne(session: Session, reference: RecordReference, options: AuditOptions, log?: Log): Promise<void> {
+  const { reader, terminal } = session;
+  const record = await recordByIndex(session, reference.index);
+  const proposals = new ProposalCache(reader);
+  const lines = linesAt(asRecorded(await describeRecords(reader, [record], [record], proposals), options), reference);
+  const [only] = lines;
+  if (log !== undefined) await log.printLines(lines, { records: new Map([[record.index, record]]), proposals });
+  else if (only !== undefined && lines.length === 1) await printOne(terminal, options, recordView, only);
+  else await printList(terminal, options, recordView, lines);
+  noteAmendments(terminal, lines);
 }
 
 /** The table shows the records, which never change. */
@@ -65,136 +71,71 @@ function noteAmendments(terminal: Terminal, lines: readonly RecordJson[]): void 
   for (const note of new Set(notes)) terminal.stderr(`note: ${printable(note)}\n`);
 }
 
-interface SearchResult {
-  readonly lines: readonly RecordJson[];
-  readonly leftOut: number;
-  /** Proven complete between the newest and the oldest line. */
-  readonly isChained: boolean;
-  readonly hasMore: boolean;
-  readonly newest: number;
-}
+/** Findings and the reports of observers are not part of a history. */
+const restsOnReports = ({ findings, persisted }: AuditOptions): boolean => findings === true || persisted !== undefined;
 
-async function find({ reader }: Session, query: Query, limit: number, options: AuditOptions): Promise<SearchResult> {
-  if (query.chain !== null) return findInHistory(reader, query, query.chain, limit, options);
-  const lists: SearchResult[] = [];
-  for (const api of query.api) lists.push(await findInIndex(reader, query, api, limit, options));
-  // A record with several entries may be in more than one list.
-  const unique = new Map(lists.flatMap(({ lines }) => lines.map((line) => [referenceText(line), line])));
-  const lines = [...unique.values()].toSorted((a, b) => b.index - a.index);
-  return {
-    lines: lines.slice(0, limit),
-    leftOut: lists.reduce((sum, { leftOut }) => sum + leftOut, 0),
-    isChained: false,
-    hasMore: lines.length > limit || lists.some(({ hasMore }) => hasMore),
-    newest: Math.max(...lists.map(({ newest }) => newest)),
-  };
-}
-
-async function findInHistory(
-  reader: Session['reader'],
+async function printTable(
+  session: Session,
   query: Query,
-  { by, key, latestKey }: NonNullable<Query['chain']>,
-  limit: number,
+  { lines, hasMore, isChained }: SearchResult,
   options: AuditOptions,
-): Promise<SearchResult> {
-  // A line may need one record per witness. Requests all of them at once, because a longer page of the same chain starts at the newest record again.
-  for (let length = chainLength(limit, options); ; length = Math.min(limitMax, 4 * length)) {
-    const { records, isProvenComplete } = await reader.history(by, key, latestKey, length);
-    const { lines, leftOut } = await select(reader, query, records, options);
-    if (lines.length <= limit && !isProvenComplete && length < limitMax) continue;
-    const hasMore = lines.length > limit || !isProvenComplete;
-    return { lines: lines.slice(0, limit), leftOut, isChained: true, hasMore, newest: records[0]?.index ?? -1 };
-  }
+  isFresh: boolean,
+): ReturnType<Log['print']> {
+  const provenComplete = isChained && isFresh && !hasMore && !restsOnReports(options);
+  await printList(session.terminal, options, recordView, lines, { provenComplete, truncated: hasMore });
+  if (options.findings === true && isTable(options) && options.raw !== true)
+    await (await import('./log/finding-rows.ts')).noteOpenFindings(session, query);
+  return { count: lines.length, hasMore };
 }
 
-async function findInIndex(
-  reader: Session['reader'],
-  query: Query,
-  api: RecordQuery,
-  limit: number,
+function completenessNotes(
+  { leftOut, hasMore, isChained }: SearchResult,
+  count: number,
   options: AuditOptions,
-): Promise<SearchResult> {
-  const lines: RecordJson[] = [];
-  const witnesses = new Set<number>();
-  let [leftOut, newest, hasMore] = [0, -1, false];
-  const pageSize = Math.min(pageMax, recordsFor(limit));
-  for await (const page of recordPages(reader, { ...api, blocks: '1', limit: String(pageSize) })) {
-    if (newest < 0) newest = page.records[0]?.index ?? -1;
-    const selected = await select(reader, query, page.records, options, witnesses);
-    lines.push(...selected.lines);
-    leftOut += selected.leftOut;
-    hasMore = page.next !== null;
-    if (lines.length >= limit) break;
-  }
-  return { lines, leftOut, isChained: false, hasMore, newest };
-}
-
-function chainLength(limit: number, options: AuditOptions): number {
-  const isBounded = options.since !== undefined || options.until !== undefined;
-  return isBounded || isFiltered(options) ? limitMax : recordsFor(limit);
-}
-
-/** A line usually needs a record for each of two webhooks. */
-function recordsFor(lines: number): number {
-  return 2 * lines + 16;
-}
-
-async function select(
-  reader: Session['reader'],
-  query: Query,
-  records: readonly VerifiedRecord[],
-  options: AuditOptions,
-  witnesses?: Set<number>,
-): Promise<Pick<SearchResult, 'lines' | 'leftOut'>> {
-  const described =
-    options.raw === true
-      ? asRecorded(await describeRecords(reader, records), options)
-      : mergeUndecided(await describeRecords(reader, decisionRecords(records, witnesses), records), records);
-  const fitting = described.filter((record) => query.fits(record, described));
-  const lines = fitting.filter((record) => !query.isLeftOut(record));
-  return { lines, leftOut: fitting.length - lines.length };
-}
-
-async function show(session: Session, found: SearchResult, options: AuditOptions, isFresh: boolean): Promise<void> {
-  const { terminal } = session;
-  const { lines, leftOut, hasMore, isChained } = found;
-  // Findings and the reports of observers are not part of a history.
-  const restsOnReports = options.findings === true || options.persisted !== undefined;
-  const provenComplete = isChained && isFresh && !hasMore && !restsOnReports;
-  await printList(terminal, options, recordView, lines, { provenComplete, truncated: hasMore });
-  noteAmendments(terminal, lines);
-  terminal.stderr(undecidedNote(lines));
-  if (leftOut > 0)
-    terminal.stderr(
-      `note: ${leftOut} updates of status and metadata by controllers are hidden; use --all to show them\n`,
+  isLog: boolean,
+): readonly string[] {
+  const hidden = isLog ? 'routine writes of controllers' : `${leftOut} updates of status and metadata by controllers`;
+  const notes: string[] = [];
+  if (leftOut > 0) notes.push(`${hidden} are hidden; use --all to show them`);
+  if (hasMore && count === 0) notes.push('older records were not searched; use --since to search further back');
+  else if (hasMore)
+    notes.push(
+      `only the newest ${count} records are shown${isChained ? ', without a gap' : ''}; use --limit to show more`,
     );
-  if (hasMore)
-    terminal.stderr(
-      `note: only the newest ${lines.length} records are shown${isChained ? ', without a gap' : ''}; use --limit to show more\n`,
-    );
+  // The state proves the list of findings.
+  if (isLog && options.findings === true) return notes;
   if (!isChained)
-    terminal.stderr(
-      'note: a node could omit records from this list; only the history of one object or namespace is proven complete\n',
+    notes.push(
+      'a node could omit records from this list; only the history of one object or namespace is proven complete',
     );
-  if (isChained && restsOnReports)
-    terminal.stderr('note: a node could omit reports of observers, so this list is not proven complete\n');
+  if (isChained && restsOnReports(options))
+    notes.push('a node could omit reports of observers, so this list is not proven complete');
   if (isChained && options.findings === true)
-    terminal.stderr(
-      'note: changes that bypassed the log are findings of the whole cluster: kubectl chain audit --findings\n',
-    );
+    notes.push('changes that bypassed the log are findings of the whole cluster: kubectl chain audit --findings');
+  return notes;
 }
 
 /** Prints records that are newer than the shown ones, until it is interrupted. */
-async function follow(session: Session, query: Query, found: SearchResult, options: AuditOptions): Promise<never> {
+async function follow(
+  session: Session,
+  query: Query,
+  found: SearchResult,
+  options: AuditOptions,
+  log?: Log,
+): Promise<never> {
   let { newest } = found;
   const tryRead = tolerantReader(session);
   await session.terminal.sleep(FOLLOW_EVERY_MS);
   return poll<never>(session.terminal, FOLLOW_EVERY_MS, async () => {
-    const next = await tryRead(() => find(session, query, pageMax, options));
+    const next = await tryRead(() => find(session.reader, query, PAGE_MAX, options, newest));
     if (next === undefined) return;
     const fresh = next.lines.filter(({ index }) => index > newest);
-    if (fresh.length > 0) await printList(session.terminal, { ...options, isContinued: true }, recordView, fresh);
-    if (next.hasMore && fresh.length === pageMax)
+    if (log !== undefined) {
+      if ((await tryRead(() => log.print({ ...next, lines: fresh, hasMore: false }, query, LIMIT_MAX))) === undefined)
+        return;
+    } else if (fresh.length > 0)
+      await printList(session.terminal, { ...options, isContinued: true }, recordView, fresh);
+    if (next.hasMore && fresh.length === PAGE_MAX)
       session.terminal.stderr(
         `warning: records between ${newest} and ${fresh.at(-1)?.index} came too fast, and are not shown\n`,
       );
@@ -203,9 +144,9 @@ async function follow(session: Session, query: Query, found: SearchResult, optio
 }
 
 function limitOf({ limit }: AuditOptions): number {
-  if (limit === undefined) return limitDefault;
+  if (limit === undefined) return LIMIT_DEFAULT;
   const value = Number(limit);
-  if (!/^\d+$/.test(limit) || value < 1 || value > limitMax)
-    throw usageError(`--limit ${limit}: must be from 1 to ${limitMax}`);
+  if (!/^\d+$/.test(limit) || value < 1 || value > LIMIT_MAX)
+    throw usageError(`--limit ${limit}: must be from 1 to ${LIMIT_MAX}`);
   return value;
 }

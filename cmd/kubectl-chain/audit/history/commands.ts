@@ -4,15 +4,18 @@ import { keyFlags, namespaceFlags, once, outputFlags, proposalFlags, reviewFlags
 export const auditCommands: readonly CommandDefinition[] = [
   {
     usage: 'audit [what...]',
-    description: 'list recorded changes: all, those of TYPE or TYPE/NAME, or one record by INDEX',
+    description: 'show who changed what, who approved and why: everything, a TYPE, TYPE/NAME or one INDEX',
     examples: [
       ['Show the history of a Deployment, proven complete', 'audit deployment/web -n shop'],
+      ['Show the last changes of a namespace with their diffs', 'audit -n shop --diff --limit 5'],
       ['List what was refused in the last day', 'audit --decision REFUSED --since 24h'],
       ['List what a member and their Kubernetes users did', 'audit --actor alpha/alice'],
       ['Follow the findings', 'audit --findings --follow'],
     ],
     flags: (command) =>
-      namespaceFlags(outputFlags(command))
+      keyFlags(namespaceFlags(outputFlags(command)))
+        .option('--diff', "add the diff of each change; needs a member's key")
+        .option('--no-pager', 'do not page the diffs through $PAGER')
         .option(
           '--actor <user>',
           'only records of this Kubernetes user, or of ORG/MEMBER and the users mapped to it',
@@ -38,7 +41,7 @@ export const auditCommands: readonly CommandDefinition[] = [
         .option('--until <time>', 'only records until a duration ago, the end of a day (UTC) or an RFC 3339 time')
         .option('--limit <n>', 'maximum number of lines (default 50)')
         .option('--raw', 'show the unprocessed records of the log')
-        .option('--all', 'for one object: include updates of status and metadata by controllers')
+        .option('--all', 'include the routine writes of controllers')
         .option('-f, --follow', 'print new records as they arrive, until interrupted')
         .option('-w, --watch', 'the same as --follow'),
     run: async (terminal, words, options) => (await import('./audit.ts')).audit(terminal, words, options),

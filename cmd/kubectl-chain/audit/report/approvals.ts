@@ -17,14 +17,13 @@ export function authorOf({ requester: { user, org, member }, claims }: Proposal)
 }
 
 export function approversOf(proposal: Proposal, votes = proposal.votes): readonly Approver[] {
-  return approvingBallots(proposal, votes)
-    .map(({ org, member, atMs, leaf, reason, frozen }) => ({
-      member: `${org}/${member}`,
-      time: timeOf(atMs),
-      record: leaf,
-      reason,
-      voided: frozen === true,
-    }));
+  return approvingBallots(proposal, votes).map(({ org, member, atMs, leaf, reason, frozen }) => ({
+    member: `${org}/${member}`,
+    time: timeOf(atMs),
+    record: leaf,
+    reason,
+    voided: frozen === true,
+  }));
 }
 
 export interface FourEyes {

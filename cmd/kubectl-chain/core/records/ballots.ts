@@ -8,7 +8,10 @@ interface Source {
 }
 
 /** Somebody who has left a team since is still an approver of what was admitted before. */
-export const asApproved = (proposal: Proposal): Proposal => ({ ...proposal, roster: rosterAtApproval(proposal.roster) });
+export const asApproved = (proposal: Proposal): Proposal => ({
+  ...proposal,
+  roster: rosterAtApproval(proposal.roster),
+});
 
 /** The approvals among these ballots, oldest first. */
 export function approvingBallots(proposal: Proposal, votes = proposal.votes): readonly Vote[] {

@@ -14,6 +14,7 @@ import { qualifiedResource } from '../cluster/objects.ts';
 import { ageOf } from '../output/age.ts';
 import type { View } from '../output/print.ts';
 import type { ShownDecision } from './decisions.ts';
+import { ProposalCache } from './proposal-cache.ts';
 import { proposalFields, type ProposalFields } from './proposal-fields.ts';
 import { userBindingKeyOf, isHousekeeping, subjectOf, type State, type Subject } from './transaction-views.ts';
 
@@ -73,6 +74,7 @@ export async function describeRecords(
   reader: ChainReader,
   records: readonly VerifiedRecord[],
   known: readonly VerifiedRecord[] = records,
+  proposals = new ProposalCache(reader),
 ): Promise<readonly RecordJson[]> {
   const present = new Map(known.map((record) => [record.index, record]));
   const missing = records.flatMap(({ leaf }) => leaf.result.witnesses).filter((index) => !present.has(index));
@@ -88,7 +90,7 @@ export async function describeRecords(
   const times = await reader.times(records);
   const witnesses = await reader.leaves([...new Set(missing)]);
   const { values, head } = await reader.state([...asked]);
-  const fields = head.header.appVersion < SINCE_VERSION.grants ? [] : await proposalFields(reader, records);
+  const fields = head.header.appVersion < SINCE_VERSION.grants ? [] : await proposalFields(proposals, records);
   const amended = new Set(documentOf(values, AMENDED_KEY));
   const amendments = records.flatMap(({ index }) => (amended.has(index) ? [amendmentKey(index)] : []));
   const state: State = new Map([

@@ -39,6 +39,8 @@ export interface Terminal {
   readonly isStdoutTerminal: boolean;
   /** Lines of the screen. */
   readonly rows: number;
+  /** The width of standard output, if it is a terminal that knows it. */
+  readonly columns?: number | undefined;
   /** Shows a text in a pager; false if there is none. */
   readonly page: (text: string, to: 'stdout' | 'stderr') => Promise<boolean>;
   readonly readStdin: () => Promise<string>;

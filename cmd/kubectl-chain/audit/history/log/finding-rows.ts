@@ -1,0 +1,127 @@
+import { isOpenFinding } from '../../../../../src/change/finding-state.ts';
+import { timeOf } from '../../../../../src/client/time-text.ts';
+import type { Finding, FoundReason, ListedObject } from '../../../../../src/modules/findings/types.ts';
+import { clusterNameOf, type Session } from '../../../core/chain/session.ts';
+import { registeredClusters } from '../../../core/chain/state-documents.ts';
+import { ageOf } from '../../../core/output/age.ts';
+import { printable } from '../../../core/terminal/printable.ts';
+import { describeFinding, openFindings } from '../../findings/findings.ts';
+import type { Query } from '../audit-query.ts';
+import { atMost, objectWords } from './change-words.ts';
+import type { LogRow, RowContext } from './row.ts';
+import type { Cells } from './wrapped-table.ts';
+
+const OBJECTS_MAX = 5;
+
+const WHAT_HAPPENED: Readonly<Record<FoundReason, string>> = {
+  'no-record': 'written without a record',
+  'other-content': 'changed without a record',
+  'content-withheld': 'no node shows its content',
+  unjustified: 'differs from its owner',
+  deleted: 'deleted without a record',
+  'failed-open': 'written while the webhook was down',
+  unasked: 'written without the webhook',
+  impersonated: "written under another's name",
+};
+
+/** A write that avoided the log, such as a repair while the node was down. Only a finding tells of it. */
+export interface Bypass {
+  readonly finding: Finding;
+  readonly object: ListedObject;
+  /** When an observer reported it. */
+  readonly timeMs: number;
+}
+
+/** The open findings and the `newest` ones of the clusters in question, from the proven state; newest first. */
+export async function findingsFor(session: Session, { chain }: Query, newest = Infinity): Promise<readonly Finding[]> {
+  const only = chain?.cluster ?? (session.options.clusterName && (await clusterNameOf(session)));
+  const findings = await openFindings(session.reader, only ? [only] : await registeredClusters(session.reader), newest);
+  return findings.toSorted((a, b) => b.openedLeaf - a.openedLeaf);
+}
+
+/** Each object of the query once, in the last version that the finding lists. */
+export function bypassesIn(finding: Finding, query: Query): readonly Bypass[] {
+  const bypasses = finding.objects
+    .map((object) => ({ finding, object, timeMs: object.reportedMs ?? finding.openedMs }))
+    .filter(
+      ({ object, timeMs }) =>
+        query.coversTime(timeMs) && query.coversObject({ ...object, subresource: '', digest: '' }),
+    );
+  return [...new Map(bypasses.map((one) => [objectWords(one.object, null), one])).values()];
+}
+
+/** A missing webhook names no object, and a long list is cut. Both may concern any object. */
+export function isRelevant(finding: Finding, query: Query): boolean {
+  const { objects, objectCount } = describeFinding(finding);
+  const mayConcernAny = objects.length === 0 || objectCount > objects.length;
+  return (mayConcernAny && query.coversTime(finding.openedMs)) || bypassesIn(finding, query).length > 0;
+}
+
+export async function bypassRow(context: RowContext, { finding, object, timeMs }: Bypass): Promise<LogRow> {
+  const verdicts = {
+    SEEN: 'nobody; not confirmed',
+    CONFIRMED: 'nobody; not ratified yet',
+    REPAIRED: 'nobody; resolved since',
+  };
+  const approval =
+    finding.state === 'RATIFIED'
+      ? await context.approvals.ofRatified(finding)
+      : { approvedBy: verdicts[finding.state], reason: '' };
+  return {
+    index: `finding/${finding.id}`,
+    time: timeOf(timeMs),
+    by: 'unknown',
+    cluster: finding.cluster,
+    object: objectWords(object, context.namespace),
+    change: [WHAT_HAPPENED[object.reason]],
+    diff: [],
+    ...approval,
+  };
+}
+
+export const FINDING_HEADERS = ['FINDING', 'AGE', 'OBJECTS', 'STATE', 'WHAT HAPPENED'];
+
+export async function findingCells(
+  { session, approvals }: RowContext,
+  finding: Finding,
+  namesCluster: boolean,
+): Promise<Cells> {
+  const { id, cluster, state, openedMs, objects, detail } = finding;
+  const states = { SEEN: 'open, not confirmed', CONFIRMED: 'open', REPAIRED: 'resolved' };
+  return [
+    [namesCluster ? `${id} in ${cluster}` : String(id)],
+    [ageOf(timeOf(openedMs), session.terminal.nowMs())],
+    objectsOf(finding),
+    [state === 'RATIFIED' ? (await approvals.ofRatified(finding)).approvedBy : states[state]],
+    finding.kind === 'unattributed' && objects.length > 0
+      ? [...new Set(objects.map(({ reason }) => WHAT_HAPPENED[reason]))]
+      : [detail],
+  ];
+}
+
+function objectsOf(finding: Finding): readonly string[] {
+  const { type, subject, objects, objectCount } = describeFinding(finding);
+  const names = [...new Set(objects.map((object) => objectWords(object, null)))];
+  const unlisted = Math.max(0, objectCount - objects.length);
+  return names.length === 0 ? [`${type} ${subject}`] : atMost(OBJECTS_MAX, names, names.length + unlisted);
+}
+
+/** The table for programs lists the observers' reports, which have neither the number of a finding nor its objects. */
+export async function noteOpenFindings(session: Session, query: Query): Promise<void> {
+  for (const finding of await findingsFor(session, query, 0))
+    if (isRelevant(finding, query))
+      session.terminal.stderr(
+        `note: finding/${finding.id} of cluster ${finding.cluster} is open: ${printable(objectsOf(finding).join(', '))}\n`,
+      );
+}
+
+/** For the oldest open finding, because a later one may depend on it; empty if none is open. */
+export function nextStep(findings: readonly Finding[], namesCluster: boolean): string {
+  const open = findings.findLast(isOpenFinding);
+  if (open === undefined) return '';
+  const flag = namesCluster ? ` --cluster-name ${open.cluster}` : '';
+  // To ratify a missing webhook would be to accept it.
+  return open.objects.length === 0
+    ? `For details: kubectl chain show finding/${open.id}${flag}\n`
+    : `To review finding/${open.id} and start a vote on it: kubectl chain propose ratify ${open.id}${flag}\n`;
+}
