@@ -41,10 +41,14 @@ export function attestedTraits(
   if (appVersion < SINCE_VERSION.addOns) return traits;
   const isHarmless =
     isMutator(review) && keepsBehaviour(sides, (match) => reachesAny(mutableEntries(cluster, policies), [match]));
+  const misleadsHelm =
+    traits.secretType === HELM_RELEASE
+      ? namesOtherHelmRelease(review, sides[1])
+      : appVersion >= SINCE_VERSION.incidents && traits.secretType !== undefined && sides.some(isLabelledAsRevision);
   return {
     ...(appVersion >= SINCE_VERSION.rights && addsMarks(review, sides) && { trait: 'adds-marks' }),
     ...(appVersion >= SINCE_VERSION.rights && hasNewOwners(review, sides) && { trait: 'new-owners' }),
-    ...(traits.secretType === HELM_RELEASE && namesOtherHelmRelease(review, sides[1]) ? {} : traits),
+    ...(misleadsHelm ? {} : traits),
     ...(isStatusReport(review, sides) && { trait: 'status-report' }),
     ...(isHarmless && { trait: 'harmless-mutator' }),
     ...(review.hasUserUid && accountOf(review.user) && { credential: 'token' }),
@@ -64,6 +68,12 @@ function hasNewOwners({ operation, group }: Target, sides: readonly (JsonObject 
 /** Helm finds revisions by this label, but policies and grants go by name. Without its type, such a Secret needs votes. */
 function namesOtherHelmRelease({ name }: Target, secret: JsonObject | null | undefined): boolean {
   return !['', helmReleaseIn(name)].includes(textAt(secret ?? undefined, 'metadata', 'labels', 'name'));
+}
+
+/** Helm reads every Secret with these labels, whatever its type. */
+function isLabelledAsRevision(secret: JsonObject | null): boolean {
+  const label = (key: string): string => textAt(secret ?? undefined, 'metadata', 'labels', key);
+  return label('owner') === 'helm' && label('name') !== '';
 }
 
 function traitsOf(target: Target, sides: readonly (JsonObject | null)[]): Traits {

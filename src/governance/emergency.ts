@@ -1,9 +1,10 @@
 import type { ChangeAttributes } from '../types/change.ts';
 import type { Scope } from '../modules/emergency/types.ts';
-import type { ZoneRule } from '../types/zone.ts';
+import type { Zone, ZoneRule } from '../types/zone.ts';
 import { contentsOf, deletesDependents } from './contents.ts';
 import { isAbout, policyMatches, STRICT_GROUPS } from './match.ts';
 import type { Policy } from './policy.ts';
+import { HELM_RELEASE, TOKEN_SECRET } from './rights.ts';
 import { matchesRules, UPDATE_INTENT, zoneRule, type ZoneRequest } from './zone-rules.ts';
 
 /**
@@ -42,6 +43,25 @@ function isAlwaysVoted(change: ChangeAttributes): boolean {
   return isPrivileged(change.group, change.resource) || contentsOf(change).length > 0;
 }
 
+export const GUARDED_SECRET_TYPES: readonly string[] = [TOKEN_SECRET, HELM_RELEASE];
+/** Of the Secrets or ConfigMaps in which Helm stores a release. */
+export const HELM_RECORD_PREFIX = 'sh.helm.release.';
+
+/**
+ * What no emergency covers from app version 10 on, because its effect outlasts the incident and no review shows it: a token never expires, and Helm's
+ * record steers the next administrator's command. A Secret without an attested type may be either.
+ */
+export function isGuardedSecret({
+  group,
+  resource,
+  name,
+  secretType,
+}: Pick<ChangeAttributes, 'group' | 'resource' | 'name' | 'secretType'>): boolean {
+  if (group !== '' || (resource !== 'secrets' && resource !== 'configmaps')) return false;
+  if (name.startsWith(HELM_RECORD_PREFIX)) return true;
+  return resource === 'secrets' && (secretType === undefined || GUARDED_SECRET_TYPES.includes(secretType));
+}
+
 /** Whoever may change these can get the identity of others, or change everything. */
 function isPrivileged(group: string, resource: string): boolean {
   const isIdentity = group === 'certificates.k8s.io' || (group === '' && resource === 'serviceaccounts');
@@ -65,7 +85,9 @@ export const NO_REPAIRS: ZoneRule = zoneRule({
   ],
 });
 
-export function isRepair(users: readonly string[] | undefined, request: ZoneRequest): boolean {
-  const isListed = request.user !== undefined && users?.includes(request.user) === true;
-  return isListed && matchesRules([REPAIRS], request) && !matchesRules([NO_REPAIRS], request);
+export function isRepair({ recoveryUsers = [], guardsSecrets }: Zone, request: ZoneRequest): boolean {
+  if (request.user === undefined || !recoveryUsers.includes(request.user)) return false;
+  // Not every caller knows the type. The API server does, and has chosen the entry by it.
+  if (guardsSecrets && isGuardedSecret({ secretType: 'Opaque', ...request })) return false;
+  return matchesRules([REPAIRS], request) && !matchesRules([NO_REPAIRS], request);
 }

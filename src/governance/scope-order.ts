@@ -17,7 +17,8 @@ function coversZone(outer: Zone, inner: Zone): boolean {
   const outside = [...outer.always, ...outer.governed];
   const opensNoMore =
     outer.recovery.every((rule) => containsRule(inner.recovery, rule)) &&
-    (outer.recoveryUsers ?? []).every((user) => inner.recoveryUsers?.includes(user));
+    (outer.recoveryUsers ?? []).every((user) => inner.recoveryUsers?.includes(user)) &&
+    (outer.recoveryUsers === undefined || outer.guardsSecrets === true || inner.guardsSecrets !== true);
   return (
     inner.always.every((rule) => containsRule(outer.always, rule)) &&
     inner.governed.every((rule) => containsRule(outside, rule)) &&

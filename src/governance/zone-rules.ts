@@ -24,7 +24,7 @@ export const withVariants = (rule: ZoneRule): ZoneRule => ({
 /** All that decides the zone of a request. */
 export type ZoneRequest = Pick<
   ChangeAttributes,
-  'operation' | 'group' | 'resource' | 'subresource' | 'namespace' | 'name' | 'trait'
+  'operation' | 'group' | 'resource' | 'subresource' | 'namespace' | 'name' | 'trait' | 'secretType'
 > & {
   /** Absent: anybody who is not in the recovery set. */
   readonly user?: string;

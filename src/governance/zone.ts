@@ -43,7 +43,8 @@ const ALWAYS_CHARS_MAX = 7_000;
 type ZonedCluster = Pick<
   ClusterRecord,
   'name' | 'namespaces' | 'failClosed' | 'chainNamespace' | 'driverNamespaces' | 'recoveryUsers'
->;
+> &
+  Pick<Zone, 'guardsSecrets'>;
 
 /** What the gate of this cluster must cover under these policies. */
 export function requiredScope(cluster: ZonedCluster, policies: readonly Pick<Policy, 'spec'>[]): GateScope {
@@ -54,7 +55,7 @@ export function requiredScope(cluster: ZonedCluster, policies: readonly Pick<Pol
 /** Whether the gate fails closed for this request. Without a zone it does for all. */
 export function isClosed(zone: Zone | undefined, request: ZoneRequest): boolean {
   if (zone === undefined || matchesRules(zone.always, request)) return true;
-  const isRecovery = matchesRules(zone.recovery, request) || isRepair(zone.recoveryUsers, request);
+  const isRecovery = matchesRules(zone.recovery, request) || isRepair(zone, request);
   return matchesRules(zone.governed, request) && !isRecovery;
 }
 
@@ -117,7 +118,7 @@ function zoneOf(cluster: ZonedCluster, policies: readonly Pick<Policy, 'spec'>[]
         resources: RBAC_RESOURCES.filter((resource) => matchesAnyGlob(rule.resources, resource)),
       })),
     ].flatMap((rules) => compactRules(rules, ALWAYS_CHARS_MAX)),
-    ...(recoveryUsers.length > 0 && { recoveryUsers }),
+    ...(recoveryUsers.length > 0 && { recoveryUsers, ...(cluster.guardsSecrets && { guardsSecrets: true }) }),
   };
 }
 

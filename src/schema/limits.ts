@@ -88,7 +88,11 @@ export const EMERGENCY_REASON_MAX = 500;
 export const EMERGENCY_MS_MAX = 3_600_000;
 /** One shift. A longer incident needs another vote. */
 export const ACCESS_MS_MAX = 8 * 3_600_000;
+/** Tickets of one proposal, and the changes of a break-glass before app version 10. */
 export const BREAK_GLASS_USES_MAX = 20;
+/** A break-glass with all its extensions: as much as colleagues can review in one vote. */
+export const INCIDENT_USES_MAX = 50;
+export const INCIDENT_MS_MAX = 4 * 3_600_000;
 /** Reviews of one change that are one use. `kubectl drain` asks every five seconds. */
 export const REVIEWS_PER_USE_MAX = 16;
 /** Configuration changes that execute atomically. */

@@ -96,4 +96,6 @@ export const SINCE_VERSION = {
   ungovernedChanges: 10,
   /** An object has one accepted state, and an approval gives three rights: apply, roll back, repair drift. */
   rights: 10,
+  /** Break-glass can be continued, and no emergency covers token Secrets or Helm's. A supported ratification stays open, and colleagues have a brake each. */
+  incidents: 10,
 } as const;

@@ -17,6 +17,8 @@ export interface Zone {
   readonly always: readonly ZoneRule[];
   /** The users whose repairs count as part of `recovery`, sorted. Absent if there are none. */
   readonly recoveryUsers?: readonly string[];
+  /** Their repairs leave out token Secrets and Helm's records. From app version 10 on, because earlier nodes would not recognise such a gate. */
+  readonly guardsSecrets?: true;
 }
 
 /** What a gate covers. */

@@ -45,7 +45,7 @@ export class ClusterScopes {
     if (text !== this.#record?.text) this.#record = { text, value: JSON.parse(text) as ClusterRecord };
     const record = withUsersOnCall(this.#docs, nativeBackend.sha256, this.#record.value);
     const history = stateText(this.#reader, scopeHistoryKey(this.#cluster));
-    const sources = [text, policies, history, record.recoveryUsers?.join('\n')];
+    const sources = [text, policies, history, record.recoveryUsers?.join('\n'), record.guardsSecrets];
     if (sources.some((source, i) => source !== this.#sources[i])) {
       this.#current = { ...knownScopes(this.#docs, record), required: requiredScope(record, policies) };
       this.#sources = sources;

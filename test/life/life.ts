@@ -264,7 +264,7 @@ class Player {
 
   async #emergency({ act, name, what, isRatified }: Extract<Act, { isRatified: boolean }>): Promise<void> {
     const { live: now } = this.#oracle.of(name);
-    if (now === null) return;
+    if (now === null || (name === 'token' && act !== 'bypass')) return;
     const change = { name, to: withFields(now, { [hasField(name, what) ? what : 'label']: this.#unique('hotfix') }) };
     if (act !== 'break-glass') await this.#world.writeAround(change, act === 'outage' ? 'outage' : 'etcd');
     else if (!(await this.#world.breakGlass(change))) return;

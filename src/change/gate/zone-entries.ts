@@ -1,6 +1,6 @@
 /** With `failClosed: governed`, each webhook has two entries, which differ from the single one of `all` only by what this file adds. */
 import { TICKET_REQUEST } from '../../codec/ticket-request.ts';
-import { NO_REPAIRS, REPAIRS } from '../../governance/emergency.ts';
+import { GUARDED_SECRET_TYPES, HELM_RECORD_PREFIX, NO_REPAIRS, REPAIRS } from '../../governance/emergency.ts';
 import { EVICT, EVICT_OTHER, RULE_FIELDS, ruleOf, UPDATE_INTENT, withVariants } from '../../governance/zone-rules.ts';
 import type { Json, JsonObject } from '../../types/json.ts';
 import type { Zone, ZoneRule } from '../../types/zone.ts';
@@ -48,7 +48,14 @@ const OPERATION_VARIANT = [
   'request.operation',
 ].join(' : ');
 
-function zoneExpression({ always, governed, recovery, recoveryUsers = [] }: Zone): string {
+/** `isGuardedSecret`. Helm finds its records by their label, whatever their name and type. */
+const IS_GUARDED_SECRET = [
+  `request.resource.group == '' && request.resource.resource in ['secrets', 'configmaps'] &&`,
+  `[object, oldObject].exists(o, o != null && (o.?type.orValue('') in ${JSON.stringify(GUARDED_SECRET_TYPES)} ||`,
+  `o.metadata.?name.orValue('').startsWith('${HELM_RECORD_PREFIX}') || o.metadata.?labels.?owner.orValue('') == 'helm'))`,
+].join(' ');
+
+function zoneExpression({ always, governed, recovery, recoveryUsers = [], guardsSecrets }: Zone): string {
   // A zone without variants keeps the text that earlier releases install and recognise.
   const hasVariants = [...always, ...governed].some(
     ({ operations }) => operations.includes(UPDATE_INTENT) || operations.includes(EVICT_OTHER),
@@ -57,12 +64,13 @@ function zoneExpression({ always, governed, recovery, recoveryUsers = [] }: Zone
   const matches = (rules: readonly ZoneRule[]): string =>
     `k.matches(r'(?s)^(?:${(hasVariants ? rules.map(withVariants) : rules).map(ruleRegex).join('|')})$')`;
   const repairs = `k.matches(r'^${ruleRegex(REPAIRS)}') && !k.matches(r'^${ruleRegex(NO_REPAIRS)}')`;
+  const guard = guardsSecrets ? ` && !(${IS_GUARDED_SECRET})` : '';
   return [
     `[${requestKey(operation)}].exists(k,`,
     `${isDryRunOf(canaryName(''), TICKET_REQUEST)} || !(${isDryRunOf(canaryName('', 'open'))}) && (`,
     `${matches(always)} ||`,
     `${matches(governed)} &&`,
-    ...(recoveryUsers.length === 0 ? [] : [`!(${isByOneOf(recoveryUsers)} && ${repairs}) &&`]),
+    ...(recoveryUsers.length === 0 ? [] : [`!(${isByOneOf(recoveryUsers)} && ${repairs}${guard}) &&`]),
     `!${matches(recovery)}))`,
   ].join('\n');
 }
@@ -71,12 +79,14 @@ function zoneExpression({ always, governed, recovery, recoveryUsers = [] }: Zone
 const isByOneOf = (users: readonly string[]): string =>
   `request.userInfo.username in ${JSON.stringify(users).replaceAll("'", '\\u0027')}`;
 
-function usersIn(expression: string): Pick<Zone, 'recoveryUsers'> {
+function usersIn(expression: string): Pick<Zone, 'recoveryUsers' | 'guardsSecrets'> {
   const list = /^!\(request\.userInfo\.username in (\[(?:"(?:[^"\\\p{Cc}]|\\["\\]|\\u0027)+",?)+(?<!,)\]) /mu.exec(
     expression,
   )?.[1];
   const names = list?.match(/"(?:[^"\\]|\\.)+"/gsu);
-  return names ? { recoveryUsers: names.map((name) => JSON.parse(name) as string) } : {};
+  if (!names) return {};
+  const recoveryUsers = names.map((name) => JSON.parse(name) as string);
+  return { recoveryUsers, ...(expression.includes(IS_GUARDED_SECRET) && { guardsSecrets: true }) };
 }
 
 /** Only a name can contain white space. */

@@ -39,7 +39,7 @@ export function permissionOf(
   if (permission.kind === 'usable' || (permission.kind === 'valid-result' && !permission.switches)) return permission;
   // Only break-glass keeps a tool from restoring the approved replicas. The other uses of an access would spend it for nothing.
   if (permission.kind === 'access' && verbOf(change.attributes) !== 'scale') return permission;
-  const org = breakGlassFor(docs, sha256, matched, change, timeMs);
+  const org = breakGlassFor(docs, sha256, matched, change, timeMs, appVersion);
   return org === undefined ? permission : { kind: 'emergency', binding, org };
 
   function withAccess(voted: ApprovalStatus): Permission {

@@ -17,7 +17,7 @@ import { checkReplaces, invalidConfig, versionAt } from '../../execution/config-
 import { beginClosing, isPostponed } from '../receipts/epoch.ts';
 import { done, type Execution, type Outcome } from '../../execution/execution.ts';
 import { userBindingKey, userBindingsKey, KEY, orgKey } from '../../execution/state-keys.ts';
-import { breakGlassKey } from '../emergency/state-keys.ts';
+import { breakGlassKey, endedBreakGlassKey } from '../emergency/state-keys.ts';
 import { joinerKey, JOINERS_KEY } from './state-keys.ts';
 import { checkRoomForJoiner } from './committee-size.ts';
 import { keysInUse } from './keys-in-use.ts';
@@ -122,6 +122,7 @@ export function removeValidator(x: Execution, { type, org, replaces }: Change<'v
   for (const { name } of organisation(x.docs, org)?.members ?? []) forgetFormerKeys(x, org, name);
   x.docs.delete(orgKey(org));
   if (x.docs.get(breakGlassKey(org)) !== undefined) x.docs.delete(breakGlassKey(org));
+  if (x.docs.get(endedBreakGlassKey(org)) !== undefined) x.docs.delete(endedBreakGlassKey(org));
   removeFromList(x, KEY.orgs, org);
   pruneTeams(x);
   supersedeOpen(x);

@@ -6,7 +6,7 @@ import { SINCE_VERSION } from '../../types/rules.ts';
 import { ChainError } from '../../errors/chain-error.ts';
 import { isAbout } from '../../governance/match.ts';
 import { matchesAnyGlob } from '../../governance/pattern.ts';
-import { checkRole } from '../../execution/active-config.ts';
+import { checkRole, organisations } from '../../execution/active-config.ts';
 import { checkReplaces, invalidConfig, versionAt } from '../../execution/config-refusal.ts';
 import type { ReadDocuments } from '../../execution/documents.ts';
 import { addDue, removeDue } from '../../execution/due.ts';
@@ -14,12 +14,17 @@ import { done, type Execution, type Outcome } from '../../execution/execution.ts
 import { dueId, liveProposalIds, proposalById, saveProposal } from '../proposals/proposals.ts';
 import { BRAKES_KEY } from './state-keys.ts';
 
-/** One organisation may stop changes for at most an hour of any 25. */
+/** One holder may stop changes for at most an hour of any 25. */
 const PAUSE_MS = 24 * 3_600_000;
 /** How far from now a vote may move the end. The next vote may move it again. */
 const EXTENDED_MAX_MS = 24 * 3_600_000;
 
-/** At most one for each organisation; also those that have ended. */
+/** Who has one brake, and one pause after it. With several organisations, one must not block the others with a brake for each of its members. */
+function holderOf(x: Execution, { org, member }: Pick<Brake, 'org' | 'member'>): string {
+  return x.appVersion >= SINCE_VERSION.incidents && organisations(x.docs).length === 1 ? `${org}/${member}` : org;
+}
+
+/** One for each holder; also those that have ended. */
 export function brakesOf(docs: ReadDocuments): readonly Brake[] {
   return docs.get(BRAKES_KEY) ?? [];
 }
@@ -37,9 +42,13 @@ export function brakeOn(docs: ReadDocuments, change: ChangeAttributes, timeMs: n
 /** One organisation stops changes without a vote. Throws GOVERNANCE_ROLE, GOVERNANCE_BRAKE_AGAIN. */
 export function executeBrake(x: Execution, { org, member, clusters, match, reason, forMs }: BrakePayload): Outcome {
   checkRole(x.docs, org, member, 'member', 'operator');
-  const last = brakesOf(x.docs).find((brake) => brake.org === org);
-  if (last !== undefined && x.timeMs < last.againMs)
-    throw new ChainError('GOVERNANCE_BRAKE_AGAIN', { org, hours: Math.ceil((last.againMs - x.timeMs) / 3_600_000) });
+  const holder = holderOf(x, { org, member });
+  const last = brakesOf(x.docs).find((brake) => holderOf(x, brake) === holder && x.timeMs < brake.againMs);
+  if (last !== undefined)
+    throw new ChainError('GOVERNANCE_BRAKE_AGAIN', {
+      org: holder,
+      hours: Math.ceil((last.againMs - x.timeMs) / 3_600_000),
+    });
   const untilMs = x.timeMs + forMs;
   putBrake(x, { org, member, clusters, match, reason, sinceMs: x.timeMs, untilMs, againMs: untilMs + PAUSE_MS });
   return done();
@@ -48,12 +57,12 @@ export function executeBrake(x: Execution, { org, member, clusters, match, reaso
 /** A vote releases a brake, or moves its end. */
 export function moveBrake(x: Execution, change: Extract<ConfigChange, { type: 'brake-set' }>): void {
   const { type, org, untilMs, replaces } = change;
-  const before = brakesOf(x.docs).find((brake) => brake.org === org);
+  const before = brakesOf(x.docs).find((brake) => brake.org === org && versionAt(x, brake) === replaces);
   checkReplaces(type, org, versionAt(x, before), replaces);
   if (before === undefined) return;
   if (untilMs === 0) {
     if (before.untilMs <= x.timeMs) throw invalidConfig(type, `the brake of ${org} has already expired`);
-    // The organisation must still wait as long as before.
+    // Its holder must still wait as long as before.
     return putBrake(x, { ...before, untilMs: x.timeMs });
   }
   if (untilMs <= x.timeMs) throw invalidConfig(type, 'the new end is in the past');
@@ -72,10 +81,11 @@ export function endBrakeOf(x: Execution, org: OrgId, member: string): void {
 
 function putBrake(x: Execution, brake: Brake): void {
   const before = brakesOf(x.docs);
-  const after = [...before.filter(({ org, againMs }) => org !== brake.org && x.timeMs < againMs), brake];
+  const others = before.filter(({ org, member }) => org !== brake.org || member !== brake.member);
+  const after = [...others.filter(({ againMs }) => x.timeMs < againMs), brake];
   x.docs.put(BRAKES_KEY, after);
   postponeDeadlines(x, before, after);
-  const id = `brake/${brake.org}`;
+  const id = `brake/${holderOf(x, brake)}`;
   removeDue(x, new Set([id]));
   // Nothing happens then, but nodes answer from the last block: without a new one, they would refuse for longer.
   if (brake.untilMs > x.timeMs) addDue(x, { dueMs: brake.untilMs, id });

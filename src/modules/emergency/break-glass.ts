@@ -1,34 +1,33 @@
 import type { LeafIndex, OrgId } from '../../types/brand.ts';
 import type { AttestedChange } from '../../types/change.ts';
-import type { BreakGlass, OpenBreakGlass, RecentUse, Unratified, BreakGlassPayload } from './types.ts';
+import type { BreakGlass, OpenBreakGlass, RecentUse, Unratified } from './types.ts';
 import type { Proposal } from '../proposals/types.ts';
 import type { ConfigChange } from '../../types/config-change.ts';
 import type { Sha256 } from '../../ports/crypto.ts';
-import { ChainError } from '../../errors/chain-error.ts';
 import { voters } from '../../governance/electors.ts';
-import { isWithinEmergencyScope, scopeProblem } from '../../governance/emergency.ts';
+import { isGuardedSecret, isWithinEmergencyScope } from '../../governance/emergency.ts';
 import type { Policy } from '../../governance/policy.ts';
 import { configurationRequirement } from '../../governance/requirement.ts';
 import { idOf } from '../../governance/teams/roster.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { termsHashOf } from '../proposals/terms.ts';
 import { versionHash } from '../../ledger/version-hash.ts';
-import { checkRole, clusterByName, configPolicy, organisation, organisations } from '../../execution/active-config.ts';
+import { configPolicy, organisation, organisations } from '../../execution/active-config.ts';
 import { invalidConfig } from '../../execution/config-refusal.ts';
 import type { ReadDocuments } from '../../execution/documents.ts';
 import { addDue, removeDue } from '../../execution/due.ts';
-import { done, type Execution, type Outcome } from '../../execution/execution.ts';
+import type { Execution } from '../../execution/execution.ts';
 import { userBindingKey } from '../../execution/state-keys.ts';
-import { breakGlassKey } from './state-keys.ts';
+import { breakGlassKey, endedBreakGlassKey } from './state-keys.ts';
 import { openProposal, readProposal, saveProposal } from '../proposals/proposals.ts';
-import { endUses, noteRepeat, noteUse, repeatedUse } from './repeated-reviews.ts';
 import { closeBreakGlassRefusals } from '../admission/incident-refusals.ts';
+import { noteRepeat, noteUse, repeatedUse } from './repeated-reviews.ts';
 import { acceptEmergencies } from '../admission/results/ratification.ts';
 
 /** How long the committee may think about changes that were made without votes. */
 const RATIFICATION_MS = 72 * 3_600_000;
-/** An organisation must not work around the committee for ever, one break-glass after the other. */
-const UNRATIFIED_MAX = 3;
+/** More than can wait for a ratification, so that those can usually be continued. */
+const ENDED_KEPT_MAX = 8;
 
 type Ratify = Extract<ConfigChange, { type: 'breakglass-ratify' }>;
 
@@ -43,8 +42,10 @@ export function breakGlassFor(
   matched: readonly Policy[],
   change: AttestedChange,
   timeMs: number,
+  appVersion: number,
 ): OrgId | undefined {
   const { attributes } = change;
+  if (appVersion >= SINCE_VERSION.incidents && isGuardedSecret(attributes)) return undefined;
   const binding = docs.get(userBindingKey(sha256, attributes.cluster, attributes.user));
   if (binding === undefined) return undefined;
   const person = organisation(docs, binding.org)?.members.find(({ name }) => name === binding.member);
@@ -69,40 +70,13 @@ function continuedUse(docs: ReadDocuments, org: OrgId, change: AttestedChange, t
   return proposal?.state === 'OPEN' && proposal.votes.length === 0 ? use : undefined;
 }
 
-/** One person opens break-glass for itself, or somebody of the organisation closes it. Throws GOVERNANCE_ROLE, GOVERNANCE_BREAK_GLASS_REFUSED. */
-export function executeBreakGlass(x: Execution, payload: BreakGlassPayload, leaf: number): Outcome {
-  const { org, member, open } = payload;
-  const refuse = (reason: string): ChainError => new ChainError('GOVERNANCE_BREAK_GLASS_REFUSED', { org, reason });
-  const glass = breakGlassOf(x.docs, org);
-  if (open === null) {
-    checkRole(x.docs, org, member, 'emergency', 'member', 'operator');
-    if (glass.open === null) throw refuse('it is not open');
-    closeBreakGlass(x, org);
-    endUses(x, (use) => use.org === org);
-    return done();
-  }
-  checkRole(x.docs, org, member, 'emergency');
-  clusterByName(x.docs, open.cluster);
-  const problem = scopeProblem(open.match);
-  if (problem !== undefined) throw refuse(problem);
-  if (glass.open !== null) throw refuse(`${glass.open.member} has it open; close that first`);
-  const overdue = glass.unratified.find(({ isOverdue }) => isOverdue);
-  if (overdue !== undefined) throw refuse(`the committee has not accepted breakglass/${overdue.id}`);
-  // What was done with tickets names its own record.
-  if (glass.unratified.filter(({ id, uses }) => id !== uses[0]).length >= UNRATIFIED_MAX)
-    throw refuse(`the committee has not decided about the last ${UNRATIFIED_MAX}`);
-  const { cluster, match, incident, forMs, uses } = open;
-  const untilMs = x.timeMs + forMs;
-  const opened: OpenBreakGlass = { id: leaf, member, cluster, match, incident, untilMs, usesLeft: uses, uses: [] };
-  putOpen(x, org, opened, glass.unratified);
-  return done();
-}
-
-/** Stores an open break-glass. If none was open, this schedules its end. */
+/** Stores an open break-glass. If its end is new, this schedules it. */
 export function putOpen(x: Execution, org: OrgId, open: OpenBreakGlass, unratified: readonly Unratified[]): void {
-  const wasOpen = breakGlassOf(x.docs, org).open !== null;
+  const before = breakGlassOf(x.docs, org).open;
   x.docs.put(breakGlassKey(org), { open, unratified });
-  if (!wasOpen) addDue(x, { dueMs: open.untilMs, id: dueIdOf(org) });
+  if (before?.untilMs === open.untilMs) return;
+  if (before !== null) removeDue(x, new Set([dueIdOf(org)]));
+  addDue(x, { dueMs: open.untilMs, id: dueIdOf(org) });
 }
 
 const dueIdOf = (org: OrgId): string => `breakglass/${org}`;
@@ -120,10 +94,15 @@ export function useBreakGlass(
   if (repeated !== undefined || glass.open === null) return undefined;
   const { id, member, untilMs, usesLeft, uses } = glass.open;
   noteUse(x, { org, id, member, untilMs }, change, leaf);
-  const open = { ...glass.open, usesLeft: usesLeft - 1, uses: [...uses, leaf] };
+  const open = { ...withUseCounted(glass.open), usesLeft: usesLeft - 1, uses: [...uses, leaf] };
   x.docs.put(breakGlassKey(org), { ...glass, open });
   if (open.usesLeft === 0) closeBreakGlass(x, org);
   return glass.open;
+}
+
+export function withUseCounted(open: OpenBreakGlass): OpenBreakGlass {
+  const { total } = open;
+  return total === undefined ? open : { ...open, total: { ...total, uses: total.uses + 1 } };
 }
 
 /** One more admission request of a use. If that was the last use, the vote has begun: its terms get the record too. */
@@ -150,6 +129,16 @@ export function closeBreakGlass(x: Execution, org: OrgId): void {
   const { id, member, incident, uses } = open;
   const used = uses.length === 0 ? [] : [openRatification(x, org, { id, member, incident, uses })];
   x.docs.put(breakGlassKey(org), { open: null, unratified: [...unratified, ...used] });
+  noteEnded(x, org, open);
+}
+
+function noteEnded(x: Execution, org: OrgId, open: OpenBreakGlass): void {
+  const { id, member, cluster, incident, total, usesLeft, untilMs } = open;
+  if (total === undefined) return;
+  const cause = usesLeft === 0 ? 'used-up' : x.timeMs >= untilMs ? 'expired' : 'closed';
+  const ended = { id, member, cluster, incident, total, endedMs: Math.min(x.timeMs, untilMs), cause } as const;
+  const others = (x.docs.get(endedBreakGlassKey(org)) ?? []).filter((other) => other.id !== id);
+  x.docs.put(endedBreakGlassKey(org), [...others, ended].slice(-ENDED_KEPT_MAX));
 }
 
 /** The same for a change that was made while the chain had no quorum. */

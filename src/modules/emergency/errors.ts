@@ -9,7 +9,7 @@ export const emergencyErrors = {
   GOVERNANCE_BRAKE_AGAIN: entry<{ org: string; hours: number }>(
     409,
     (p) => `${p.org} may not engage the brake again for another ${p.hours} h`,
-    'Ask another organisation to engage the brake, or extend a brake by vote: kubectl chain propose brake --extend ORG --for 1h.',
+    'Ask another organisation (in one company, a colleague) to engage the brake, or extend the last brake by vote: kubectl chain propose brake --extend ORG --for 1h.',
   ),
   GOVERNANCE_BREAK_GLASS: entry<{ org: string }>(
     403,
@@ -26,6 +26,11 @@ export const emergencyErrors = {
     (p) =>
       `a node reports that the store refused the last change of proposal ${p.proposal}, so its break-glass is open again`,
     'No action needed: another vote begins when the break-glass ends.',
+  ),
+  GOVERNANCE_BREAK_GLASS_CONTINUED: entry<{ proposal: number }>(
+    409,
+    (p) => `the incident of proposal ${p.proposal} goes on, so its break-glass is open again`,
+    'No action needed: one vote on the whole incident begins when the break-glass ends.',
   ),
   GOVERNANCE_TICKET: entry<{ ticket: string; reason: string }>(
     403,

@@ -5,6 +5,8 @@ import {
   EMERGENCY_MS_MAX,
   EMERGENCY_REASON_MAX,
   HOOKS_MAX,
+  INCIDENT_MS_MAX,
+  INCIDENT_USES_MAX,
   NAME_MAX,
   NONCE_MAX,
   SCOPE_ENTRIES_MAX,
@@ -78,8 +80,9 @@ const breakGlass: z.ZodType<BreakGlassPayload> = z.strictObject({
       cluster: clusterId,
       match: scopes,
       incident: oneLine(EMERGENCY_REASON_MAX),
-      forMs: positive.max(EMERGENCY_MS_MAX),
-      uses: positive.max(BREAK_GLASS_USES_MAX),
+      forMs: positive.max(INCIDENT_MS_MAX),
+      uses: positive.max(INCIDENT_USES_MAX),
+      continues: count.exactOptional(),
     })
     .nullable(),
 });
@@ -105,7 +108,7 @@ export const configChanges = {
     uses: z
       .array(count)
       .min(1)
-      .max(BREAK_GLASS_USES_MAX * REVIEWS_PER_USE_MAX),
+      .max(INCIDENT_USES_MAX * REVIEWS_PER_USE_MAX),
   }),
   'tickets-put': z.strictObject({
     type: z.literal('tickets-put'),

@@ -1,16 +1,10 @@
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { byMember, byNode } from '../../execution/signers.ts';
 import { executeBrake, moveBrake } from './brake.ts';
-import {
-  breakGlassOf,
-  executeBreakGlass,
-  ratifiersWithout,
-  ratifyBreakGlass,
-  recusedFrom,
-  closeBreakGlass,
-} from './break-glass.ts';
+import { breakGlassOf, ratifiersWithout, ratifyBreakGlass, recusedFrom, closeBreakGlass } from './break-glass.ts';
 import type { Kinds, DueRules } from '../../execution/kind.ts';
-import { BREAK_GLASS_USES_MAX } from '../../schema/limits.ts';
+import { executeBreakGlass } from './opening.ts';
+import { BREAK_GLASS_USES_MAX, EMERGENCY_MS_MAX, REVIEWS_PER_USE_MAX } from '../../schema/limits.ts';
 import { executeRefund } from './refund.ts';
 import { issueTickets } from './tickets.ts';
 import type { ConfigKinds } from '../../execution/execution.ts';
@@ -27,7 +21,11 @@ export const transactions = {
     execute: executeBrake,
   },
   breakglass: {
-    since: SINCE_VERSION.emergencies,
+    since: ({ open }) =>
+      open !== null &&
+      (open.continues !== undefined || open.forMs > EMERGENCY_MS_MAX || open.uses > BREAK_GLASS_USES_MAX)
+        ? SINCE_VERSION.incidents
+        : SINCE_VERSION.emergencies,
     signer: byMember,
     lane: 'reserved',
     isSentByAllNodes: false,
@@ -56,8 +54,10 @@ export const configChanges = {
     apply: moveBrake,
   },
   'breakglass-ratify': {
-    since: ({ uses }) =>
-      uses.length > BREAK_GLASS_USES_MAX ? SINCE_VERSION.repeatedReviews : SINCE_VERSION.emergencies,
+    since: ({ uses }) => {
+      if (uses.length > BREAK_GLASS_USES_MAX * REVIEWS_PER_USE_MAX) return SINCE_VERSION.incidents;
+      return uses.length > BREAK_GLASS_USES_MAX ? SINCE_VERSION.repeatedReviews : SINCE_VERSION.emergencies;
+    },
     comesIntoForce: 'at-once',
     voters: { except: (x, { org }) => ratifiersWithout(x, org) },
     // Otherwise it would take from an organisation its vote on the other changes.

@@ -2,7 +2,6 @@
  * The store can refuse a write that break-glass has admitted. The node that refused it then gives the use back. Its word is enough, because the record stays
  * among those that the committee ratifies, and uses and refunds together never exceed what the member could have asked for.
  */
-import { ChainError } from '../../errors/chain-error.ts';
 import { organisation } from '../../execution/active-config.ts';
 import { done, type Execution, type Outcome } from '../../execution/execution.ts';
 import { BREAK_GLASS_USES_MAX } from '../../schema/limits.ts';
@@ -10,7 +9,9 @@ import type { OrgId } from '../../types/brand.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { closeProposal, readProposal } from '../proposals/proposals.ts';
 import { STORE_KEY } from '../store/state-keys.ts';
-import { breakGlassOf, putOpen } from './break-glass.ts';
+import { breakGlassOf, putOpen, withUseCounted } from './break-glass.ts';
+import { limitsOf } from './incident.ts';
+import { refusal } from './opening.ts';
 import { endUses, firstRecordOf, REPEAT_MS } from './repeated-reviews.ts';
 import { refundableKey } from './state-keys.ts';
 import type { BreakGlassRefundPayload, OpenBreakGlass } from './types.ts';
@@ -20,10 +21,9 @@ export function noteRefundable(x: Execution, org: OrgId, before: OpenBreakGlass 
   if (x.appVersion < SINCE_VERSION.storeUsers || before === undefined) return;
   if (x.docs.get(STORE_KEY)?.cluster !== before.cluster) return;
   const earlier = x.docs.get(refundableKey(org));
+  const attemptsLeft = before.total ? limitsOf(before.total).uses : BREAK_GLASS_USES_MAX - before.uses.length;
   const { records, refundsLeft } =
-    earlier?.id === before.id
-      ? earlier
-      : { records: [], refundsLeft: BREAK_GLASS_USES_MAX - before.usesLeft - before.uses.length };
+    earlier?.id === before.id ? earlier : { records: [], refundsLeft: attemptsLeft - before.usesLeft };
   x.docs.put(refundableKey(org), {
     id: before.id,
     records: [...records, leaf],
@@ -39,7 +39,7 @@ export function executeRefund(x: Execution, { owner: org, record }: BreakGlassRe
   const refundable = x.docs.get(refundableKey(org));
   if (!refundable?.records.includes(first) || x.timeMs >= refundable.untilMs)
     throw refusal(org, `record/${record} is no recent use in the store`);
-  if (refundable.refundsLeft <= 0) throw refusal(org, `it admits at most ${BREAK_GLASS_USES_MAX} attempts`);
+  if (refundable.refundsLeft <= 0) throw refusal(org, 'it admits no further attempts');
   const { open, unratified } = breakGlassOf(x.docs, org);
   if (open?.id === refundable.id) putOpen(x, org, { ...open, usesLeft: open.usesLeft + 1 }, unratified);
   else reopen(x, org, refundable.exhausted);
@@ -65,8 +65,5 @@ function reopen(x: Execution, org: OrgId, exhausted: OpenBreakGlass | null): voi
   if (member?.frozen === true) throw refusal(org, `the key of ${member.name} is frozen`);
   closeProposal(x, proposal, 'SUPERSEDED', 'GOVERNANCE_BREAK_GLASS_REFUNDED');
   const others = unratified.filter((other) => other !== waiting);
-  putOpen(x, org, { ...exhausted, uses: waiting.uses }, others);
+  putOpen(x, org, { ...withUseCounted(exhausted), uses: waiting.uses }, others);
 }
-
-const refusal = (org: OrgId, reason: string): ChainError =>
-  new ChainError('GOVERNANCE_BREAK_GLASS_REFUSED', { org, reason });

@@ -1,5 +1,5 @@
 import type { StateKey } from '../../types/brand.ts';
-import type { Brake, Tickets, RecentUse, BreakGlass, Refundable } from './types.ts';
+import type { Brake, Tickets, RecentUse, BreakGlass, EndedBreakGlass, Refundable } from './types.ts';
 
 export const BRAKES_KEY = 'brakes' as StateKey<readonly Brake[]>;
 /** For changes without a quorum: see `tickets.ts`. */
@@ -8,5 +8,7 @@ export const TICKETS_KEY = 'tickets' as StateKey<readonly Tickets[]>;
 export const RECENT_USES_KEY = 'recent-uses' as StateKey<readonly RecentUse[]>;
 
 export const breakGlassKey = (org: string) => `breakglass/${org}` as StateKey<BreakGlass>;
+/** Oldest first: see `incident.ts`. */
+export const endedBreakGlassKey = (org: string) => `ended-breakglass/${org}` as StateKey<readonly EndedBreakGlass[]>;
 /** See `refund.ts`. */
 export const refundableKey = (org: string) => `refundable/${org}` as StateKey<Refundable>;

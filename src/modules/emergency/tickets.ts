@@ -4,11 +4,12 @@ import type { Hash, LeafIndex, OrgId, PublicKeyHex } from '../../types/brand.ts'
 import type { ClusterRecord } from '../../types/chain.ts';
 import type { ChangeAttributes } from '../../types/change.ts';
 import type { SpentTicket, TicketRequest, Tickets, TicketUse } from './types.ts';
+import { SINCE_VERSION } from '../../types/rules.ts';
 import type { ConfigChange } from '../../types/config-change.ts';
 import type { MutationPayload } from '../admission/types.ts';
 import { canonicalJson, concatBytes, fromHex, utf8Encode } from '../../codec/index.ts';
 import { ChainError } from '../../errors/chain-error.ts';
-import { isPermitted, scopeProblem } from '../../governance/emergency.ts';
+import { isGuardedSecret, isPermitted, scopeProblem } from '../../governance/emergency.ts';
 import { bindingOf, matchedPolicies } from '../../governance/match.ts';
 import type { DecodedTransaction } from '../../ledger/transaction.ts';
 import { breakGlassOf, ratifyUse } from './break-glass.ts';
@@ -18,6 +19,7 @@ import {
   clusterByName,
   clusterRecord,
   memberOf,
+  metaOf,
   organisation,
   activePolicies,
   validatorById,
@@ -118,6 +120,9 @@ export function ticketProblem(
     unusableNowReason(docs, chain, request, issued, use) ??
     invalidUseReason(chain, org, issued, use, [person.key], change);
   if (flaw !== undefined) return flaw;
+  // Not in `invalidUseReason`: a use from before the upgrade must still reach the log.
+  if (change !== undefined && metaOf(docs).appVersion >= SINCE_VERSION.incidents && isGuardedSecret(change))
+    return "token Secrets and Helm's records always need votes";
   if (nowMs >= issued.untilMs) return 'it has ended';
   if (Math.abs(nowMs - use.timeMs) > READY_MS) return 'it was signed more than a minute ago';
   if (issued.spent.some((one) => one.ticket === use.number && one.org === org)) return 'it was used before';

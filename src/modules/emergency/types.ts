@@ -29,9 +29,11 @@ export interface BreakGlassPayload extends MemberPayload {
     readonly cluster: ClusterId;
     readonly match: readonly Scope[];
     readonly incident: string;
-    /** At most an hour. */
+    /** From now on. The chain reduces this and `uses` to what the incident has left. */
     readonly forMs: number;
     readonly uses: number;
+    /** The member's own break-glass, open or ended, whose scope and limits this replaces. From app version 10 on. */
+    readonly continues?: number;
   } | null;
 }
 
@@ -61,7 +63,7 @@ export interface Brake {
   readonly sinceMs: number;
   /** Only a vote changes it. */
   readonly untilMs: number;
-  /** From then on the same organisation may engage another one. */
+  /** From then on the same organisation, or in a sole organisation the same member, may engage another one. */
   readonly againMs: number;
   readonly extended?: true;
 }
@@ -79,6 +81,22 @@ export interface OpenBreakGlass {
   readonly usesLeft: number;
   /** Records of the changes. From app version 7 on, one use may have several. */
   readonly uses: readonly number[];
+  /** Absent if it was opened before app version 10. */
+  readonly total?: IncidentTotal;
+}
+
+/** What counts towards the limits of an incident, over all its extensions. */
+export interface IncidentTotal {
+  readonly sinceMs: number;
+  /** Includes the uses that the store has refunded. */
+  readonly uses: number;
+}
+
+/** Stored in the list `ended-breakglass/<org>`, so that its member can learn why it ended, and can continue it. From app version 10 on. */
+export interface EndedBreakGlass extends Pick<OpenBreakGlass, 'id' | 'member' | 'cluster' | 'incident'> {
+  readonly total: IncidentTotal;
+  readonly endedMs: number;
+  readonly cause: 'used-up' | 'expired' | 'closed';
 }
 
 /** A use of break-glass that the API server may review again. Stored in the list `recent-uses`. From app version 7 on. */

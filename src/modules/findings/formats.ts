@@ -96,6 +96,7 @@ const scopeSeen: z.ZodType<ScopeSeenPayload> = z.strictObject({
         recovery: zoneRules,
         always: zoneRules,
         recoveryUsers: gateScopeShape.recoveryUsers,
+        guardsSecrets: z.literal(true).exactOptional(),
       })
       .exactOptional(),
   }),

@@ -29,7 +29,10 @@ export const transactions = {
     execute: executeGuardSeen,
   },
   'scope-seen': {
-    since: ({ scope }) => (scope.zone?.recoveryUsers === undefined ? SINCE_VERSION.zones : SINCE_VERSION.recoveryUsers),
+    since: ({ scope: { zone } }) => {
+      if (zone?.guardsSecrets) return SINCE_VERSION.incidents;
+      return zone?.recoveryUsers === undefined ? SINCE_VERSION.zones : SINCE_VERSION.recoveryUsers;
+    },
     signer: byNode,
     lane: 'reserved',
     isSentByAllNodes: false,

@@ -2,7 +2,12 @@ import type { Proposal } from './types.ts';
 import { endRatification } from '../emergency/break-glass.ts';
 import { isPostponed } from '../receipts/epoch.ts';
 import type { Execution } from '../../execution/execution.ts';
-import { closeProposal, readProposal, saveProposal, stateOfChange, withUnused } from './proposals.ts';
+import { isChainError } from '../../errors/chain-error.ts';
+import { addDue, removeDue } from '../../execution/due.ts';
+import { isSupportedRatification } from '../../governance/members/supported-ratification.ts';
+import { SINCE_VERSION } from '../../types/rules.ts';
+import { tryConfiguration } from './configuration.ts';
+import { closeProposal, dueId, readProposal, saveProposal, stateOfChange, withUnused } from './proposals.ts';
 import { endReservation } from '../admission/reservation.ts';
 import { executeConfiguration, verdictOn } from './settle.ts';
 
@@ -44,6 +49,7 @@ export function runDeadline(x: Execution, number: string, what: string, change?:
  */
 export function endVoting(x: Execution, proposal: Proposal): void {
   if (proposal.state !== 'OPEN') return;
+  if (staysPending(x, proposal)) return renewVoting(x, proposal);
   const verdict = verdictOn(x, proposal);
   if (verdict.kind === 'pending' && verdict.unclaimed)
     closeProposal(x, proposal, 'EXPIRED', 'GOVERNANCE_UNCLAIMED_TOO_LONG');
@@ -51,6 +57,25 @@ export function endVoting(x: Execution, proposal: Proposal): void {
     closeProposal(x, proposal, 'REJECTED', 'GOVERNANCE_VOTING_OVER');
     endRatification(x, proposal, 'unaccepted');
   }
+}
+
+/** A colleague on holiday must not lock the member on call out. A vote that has nothing left to ratify ends as usual. */
+function staysPending(x: Execution, proposal: Proposal): boolean {
+  if (x.appVersion < SINCE_VERSION.incidents || !isSupportedRatification(proposal)) return false;
+  try {
+    tryConfiguration(x, proposal.config);
+    return true;
+  } catch (error) {
+    if (!isChainError(error)) throw error;
+    return false;
+  }
+}
+
+function renewVoting(x: Execution, proposal: Proposal): void {
+  const due = { dueMs: x.timeMs + proposal.votingMs, id: dueId(proposal.id, 'voting') };
+  removeDue(x, new Set([due.id]));
+  addDue(x, due);
+  saveProposal(x, proposal, { ...proposal, deadlineVotingMs: due.dueMs });
 }
 
 /** Approvals that were not used in time lapse. Observers decide about those in use. */

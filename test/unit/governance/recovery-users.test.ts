@@ -35,6 +35,25 @@ test.each<[Operation, string, boolean, string?]>([
   expect(isClosed(withUsers('bob'), write)).toBe(true);
 });
 
+const guarded = { ...withUsers('bob'), guardsSecrets: true } as const;
+
+test.each([
+  [{ secretType: 'Opaque' }, false],
+  [{ secretType: 'kubernetes.io/service-account-token' }, true],
+  [{ secretType: 'helm.sh/release.v1' }, true],
+  [{ name: 'sh.helm.release.v1.web.v2' }, true],
+])('a Secret with %j is closed to a user who may repair: %s', (secret, closed) => {
+  expect(isClosed(guarded, { ...request('CREATE', '/secrets'), ...secret, user: 'bob' })).toBe(closed);
+});
+
+test('a gate of an earlier release is still read, and does not cover one that guards Secrets', () => {
+  for (const one of [guarded, withUsers('bob')])
+    expect(withoutZone(zoneEntries({ name: 'a.gate' }, one)[0]).zone).toEqual(one);
+  expect(coversScope({ zone: withUsers('bob') }, { zone: guarded })).toBe(false);
+  expect(coversScope({ zone: guarded }, { zone: withUsers('bob') })).toBe(true);
+  expect(coversScope({ zone }, { zone: guarded })).toBe(true);
+});
+
 test('P4: a gate with a user whom no vote named does not cover the voted one', () => {
   expect(coversScope({ zone: withUsers('bob', 'eve') }, { zone: withUsers('bob') })).toBe(false);
   expect(coversScope({ zone: withUsers('bob') }, { zone })).toBe(false);

@@ -60,7 +60,7 @@ const CASES: Readonly<Record<string, Life>> = {
   },
   'the filling of a token Secret explains no later bypass': {
     founded: [],
-    acts: [release([content('token')]), { act: 'outage', name: 'token', what: 'label', isRatified: false }],
+    acts: [release([content('token')]), { act: 'bypass', name: 'token', what: 'label', isRatified: false }],
   },
 };
 

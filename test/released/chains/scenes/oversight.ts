@@ -163,6 +163,25 @@ function breakGlass(chain: Recorder): void {
   chain.must(chain.carry(chain.newest), 'EXECUTED');
 }
 
+function incident(chain: Recorder): void {
+  const glass = (more: object) => {
+    const open = { cluster: CLUSTER, match: SCOPE, incident: 'INC-8', forMs: HOUR_MS, uses: 1, ...more };
+    return { kind: 'breakglass', ...person('alpha'), nonce: chain.fresh('n'), open } as const;
+  };
+  chain.send(glass({}));
+  const continues = glassOf(chain).open?.id;
+  chain.request(chain.change(), 'ADMITTED');
+  chain.send(glass({ continues }), glass({ continues, forMs: 4 * HOUR_MS, uses: 50 }));
+  chain.request(chain.change(), 'ADMITTED');
+  chain.pass(4 * HOUR_MS);
+  chain.offer(glass({ continues }));
+  const ratification = chain.newest;
+  chain.must(chain.vote('beta', ratification));
+  chain.pass(4 * DAY_MS);
+  for (const org of ['gamma', 'delta']) chain.vote(org, ratification);
+  chain.must(chain.carry(ratification), 'EXECUTED');
+}
+
 function tickets(chain: Recorder): void {
   chain.must(chain.configure('alpha', [issue({ cluster: EDGE, untilMs: chain.nowMs + DAY_MS })]));
   const id = chain.newest;
@@ -247,6 +266,7 @@ export const OVERSIGHT: readonly Scene[] = [
   { name: 'notary and amendment', since: 4, play: notary },
   { name: 'brake', since: 4, play: brake },
   { name: 'break-glass', since: 4, play: breakGlass },
+  { name: 'an incident that goes on', since: 10, play: incident },
   { name: 'tickets', since: 5, play: tickets },
   { name: 'releases', since: 5, play: releases },
   { name: 'task', since: 5, play: task },

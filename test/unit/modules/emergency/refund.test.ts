@@ -51,7 +51,7 @@ test('the refund of the last use opens the break-glass again, and ends its ratif
 });
 
 test('P1 false refunds never admit more changes than a break-glass can have', () => {
-  const { use, refund } = withBreakGlass(18);
+  const { use, refund } = withBreakGlass(48);
   expect([refund(use()), refund(use()), refund(use())]).toEqual([true, true, false]);
 });
 

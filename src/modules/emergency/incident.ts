@@ -1,0 +1,72 @@
+/** An incident is one break-glass with its extensions, and has one ratification. The chain, the plugin and refusals all ask here what a member may open. */
+import type { ReadDocuments } from '../../execution/documents.ts';
+import { INCIDENT_MS_MAX, INCIDENT_USES_MAX } from '../../schema/limits.ts';
+import type { OrgId } from '../../types/brand.ts';
+import { readProposal } from '../proposals/proposals.ts';
+import { breakGlassOf } from './break-glass.ts';
+import { endedBreakGlassKey } from './state-keys.ts';
+import type { BreakGlass, EndedBreakGlass, IncidentTotal, Unratified } from './types.ts';
+
+/** An organisation must not work around the committee for ever, one break-glass after the other. */
+export const UNRATIFIED_MAX = 3;
+
+export type Incident = Pick<EndedBreakGlass, 'id' | 'total'>;
+type IncidentName = Pick<EndedBreakGlass, 'member' | 'cluster' | 'incident'>;
+
+/** How many changes an incident can still get, and until when. */
+export const limitsOf = ({ sinceMs, uses }: IncidentTotal): { readonly uses: number; readonly untilMs: number } => ({
+  uses: INCIDENT_USES_MAX - uses,
+  untilMs: sinceMs + INCIDENT_MS_MAX,
+});
+
+export const endedBreakGlasses = (docs: ReadDocuments, org: OrgId): readonly EndedBreakGlass[] =>
+  docs.get(endedBreakGlassKey(org)) ?? [];
+
+/** The member's incident of this name, unless it is over: its time has passed, it ended unused, or its vote is decided or contested. */
+export function runningIncident(
+  docs: ReadDocuments,
+  org: OrgId,
+  name: IncidentName,
+  timeMs: number,
+): Incident | undefined {
+  const { open, unratified } = breakGlassOf(docs, org);
+  const found = [...endedBreakGlasses(docs, org), ...(open === null ? [] : [open])].findLast(
+    ({ member, cluster, incident }) => member === name.member && cluster === name.cluster && incident === name.incident,
+  );
+  if (found?.total === undefined || timeMs >= limitsOf(found.total).untilMs) return undefined;
+  const incident = { id: found.id, total: found.total };
+  if (found === open) return incident;
+  const waiting = unratified.find(({ id }) => id === found.id);
+  const vote = waiting && readProposal(docs, waiting.proposal);
+  // Continuing ends this vote, which must not erase an objection.
+  return vote?.state === 'OPEN' && vote.votes.every(({ choice }) => choice !== 'reject') ? incident : undefined;
+}
+
+/** Those that count towards `UNRATIFIED_MAX`. What was done with tickets names its own record, and does not count. */
+export const waitingIncidents = ({ unratified }: BreakGlass): readonly Unratified[] =>
+  unratified.filter(({ id, uses }) => id !== uses[0]);
+
+/** Why break-glass cannot be opened, and the command that changes this. */
+export interface Obstacle {
+  readonly reason: string;
+  readonly command: string;
+}
+
+/** Undefined if the organisation may open a break-glass, or continue the one with this id. */
+export function openingObstacle(glass: BreakGlass, continues: number | undefined): Obstacle | undefined {
+  const { open, unratified } = glass;
+  if (open !== null && open.id !== continues)
+    return { reason: `${open.member} has it open; close that first`, command: 'kubectl chain breakglass close' };
+  const overdue = unratified.find(({ isOverdue }) => isOverdue);
+  if (overdue !== undefined)
+    return {
+      reason: `the voters have not accepted breakglass/${overdue.id}`,
+      command: `kubectl chain propose ratify breakglass/${overdue.id}`,
+    };
+  const waiting = waitingIncidents(glass).filter(({ id }) => id !== continues);
+  if (waiting.length < UNRATIFIED_MAX) return undefined;
+  return {
+    reason: `the other voters must first ratify one of the last ${UNRATIFIED_MAX} incidents`,
+    command: `kubectl chain approve ${waiting[0]?.proposal}`,
+  };
+}
