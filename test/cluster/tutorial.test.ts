@@ -10,14 +10,16 @@ import { expectAsPrinted, scriptOf } from '../transcript.ts';
 
 const TIMEOUT_MS = 390_000;
 
-test('the commands of docs/start/tutorial.md print what it shows', { timeout: TIMEOUT_MS }, async () => {
+const PAGES = ['docs/start/tutorial.md', 'docs/start/four-companies.md'];
+
+test.each(PAGES)('the commands of %s print what it shows', { timeout: TIMEOUT_MS }, async (path) => {
   const folder = mkdtempSync(join(tmpdir(), 'kubectl-chain-tutorial-'));
   const dir = join(folder, 'p');
   onTestFinished(async () => {
     await stopPlayground(dir);
     rmSync(folder, { recursive: true, force: true });
   }, 90_000);
-  const page = readFileSync(join(ROOT, 'docs/start/tutorial.md'), 'utf8');
+  const page = readFileSync(join(ROOT, path), 'utf8');
   const script = scriptOf(page)
     .replaceAll('/tmp/tutorial', dir)
     // npm could install the packages again, under the other tests.
