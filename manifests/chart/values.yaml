@@ -144,6 +144,9 @@ podLabels: {}
 nodeSelector: {}
 tolerations: []
 affinity: {}
+# Protects the pod from preemption, by a PriorityClass of its own, and from autoscalers that consolidate machines. Drains still evict it. auto: true for the only node of the genesis.
+doNotDisrupt: auto
+# An existing PriorityClass, instead of that one.
 priorityClassName: ''
 # true: the cluster assigns the UID and GID, so the pod does not ask for 65532. auto: true on OpenShift (the cluster has security.openshift.io/v1).
 assignedIds: auto

@@ -108,6 +108,7 @@ const RICH = {
   nodeSelector: { pool: 'system' },
   tolerations: [{ operator: 'Exists' }],
   affinity: { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [{ topologyKey: 'zone' }] } },
+  doNotDisrupt: true,
   priorityClassName: 'system-cluster-critical',
 };
 
@@ -123,6 +124,11 @@ const CASES = {
     shared: false,
     assignedIds: true,
     podSecurityContext: { fsGroup: 1000 },
+  },
+  'the only node': {
+    org: 'acme',
+    genesis: '{"validators": [{}]}',
+    podAnnotations: { 'karpenter.sh/do-not-disrupt': 'false' },
   },
   'a limited webhook port': {
     org: 'acme',

@@ -112,3 +112,15 @@ tolerations: {{- toYaml . | nindent 2 }}
 affinity: {{- toYaml . | nindent 2 }}
 {{- end }}
 {{- end -}}
+
+{{/* Empty for false. */}}
+{{- define "kubectl-chain.doNotDisrupt" -}}
+{{- $isProtected := and (not .Values.joining) (eq (len ((.Values.genesis | default "{}" | fromJson).validators | default list)) 1) }}
+{{- if kindIs "bool" .Values.doNotDisrupt }}{{ $isProtected = .Values.doNotDisrupt }}{{ end }}
+{{- if $isProtected }}true{{ end }}
+{{- end -}}
+
+{{/* The name of the node's own PriorityClass; empty if it has none. */}}
+{{- define "kubectl-chain.ownPriorityClass" -}}
+{{- if and (include "kubectl-chain.doNotDisrupt" .) (not .Values.priorityClassName) }}kubectl-chain-{{ .Release.Namespace }}-{{ include "kubectl-chain.name" . }}{{ end }}
+{{- end -}}

@@ -24,13 +24,20 @@ spec:
         {{- with .Values.podLabels }}{{ toYaml . | nindent 8 }}{{ end }}
       annotations:
         kubectl-chain.dev/configuration: {{ list (include "kubectl-chain.nodeConfig" . | fromYaml) .Values.genesis .Values.members | toJson | sha256sum | quote }}
-        {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
+        {{- $annotations := deepCopy (.Values.podAnnotations | default dict) }}
+        {{- if include "kubectl-chain.doNotDisrupt" . }}
+        {{- $annotations = merge $annotations (dict "cluster-autoscaler.kubernetes.io/safe-to-evict" "false" "karpenter.sh/do-not-disrupt" "true") }}
+        {{- end }}
+        {{- with $annotations }}{{ toYaml . | nindent 8 }}{{ end }}
     spec:
       serviceAccountName: {{ include "kubectl-chain.name" . | quote }}
       automountServiceAccountToken: {{ and (ne .Values.cluster.name "") .Values.cluster.observe }}
       enableServiceLinks: false
       terminationGracePeriodSeconds: 40
       {{- include "kubectl-chain.podSettings" . | nindent 6 }}
+      {{- with include "kubectl-chain.ownPriorityClass" . }}
+      priorityClassName: {{ . }}
+      {{- end }}
       # If possible, each organisation has its own machine, so that a failure affects only one.
       topologySpreadConstraints:
         - maxSkew: 1

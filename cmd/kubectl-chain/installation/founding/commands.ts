@@ -22,7 +22,12 @@ const nodeFlags = (command: Command): Command =>
       '--address <host[:port]>',
       'external address of the node, which listens on this port (7000) and the next three',
     )
-    .option('--storage-class <name>', "storage class of the pod's volume (default: the cluster's default)");
+    .option('--storage-class <name>', "storage class of the pod's volume (default: the cluster's default)")
+    .option(
+      '--set <key=value>',
+      'a setting of the pod, as for `node set`, such as nodeSelector.pool=system; repeat for several',
+      collect,
+    );
 
 export const foundingCommands: readonly CommandDefinition[] = [
   {

@@ -20,6 +20,7 @@ import { checkedLabel, foundingFolder, namespaceOf, writePublicly } from './layo
 import { choosePeople, repairAdvice, type PeopleOptions } from './people.ts';
 import { planTerms } from './plan-terms.ts';
 import { kubelet, type PodRuntime } from './pod-node.ts';
+import { checkedPatches } from './pod-settings.ts';
 import { plannedFounder, prepareNode, requestOf, withoutOutput, type NodeOptions } from './prepare.ts';
 
 export interface InitOptions extends NodeOptions, PeopleOptions, GovernOptions, Omit<FoundOptions, 'name'> {
@@ -45,7 +46,17 @@ export async function init(
     throw usageError(`--fail-closed ${given.failClosed}: must be ${FAIL_CLOSED_MODES.join(' or ')}`);
   if (govern === undefined && hasAny('deployer', 'mode', 'exempt', 'allow', 'cover'))
     throw usageError('--deployer, --allow, --mode, --exempt and --cover need --govern NAMESPACE');
-  const isAboutNode = hasAny('me', 'member', 'role', 'address', 'storageClass', 'onCall', 'mayFreeze', 'heartbeatFile');
+  const isAboutNode = hasAny(
+    'me',
+    'member',
+    'role',
+    'address',
+    'storageClass',
+    'set',
+    'onCall',
+    'mayFreeze',
+    'heartbeatFile',
+  );
   const isOnlyPlan =
     !isAboutNode &&
     !hasAny('request', 'protect', 'govern', 'onlyProtected', 'image', 'name', 'kubeUser', 'mayRepair', 'direct');
@@ -106,6 +117,7 @@ async function initCompany(terminal: Terminal, org: string, given: Named, runtim
   const heartbeat = given.heartbeatFile === undefined ? {} : { heartbeatUrl: heartbeatUrlIn(given.heartbeatFile) };
   await checkCluster(terminal, given);
   await refuseNetworkStorage(new KubeApi(terminal, given), given.storageClass);
+  await checkedPatches(terminal, org, given);
   terminal.stderr(
     `This starts one node as a pod in the namespace ${namespaceOf(given)}, lets the members' users port-forward there, and installs the gate.\n`,
   );

@@ -42,6 +42,8 @@ export interface PodSettings extends NodeSettings {
   readonly namespace: string;
   readonly image: string;
   readonly storageClass?: string;
+  /** From `--set`: merge patches for the values of the chart. */
+  readonly patches?: readonly unknown[];
   readonly isOpenShift: boolean;
 }
 

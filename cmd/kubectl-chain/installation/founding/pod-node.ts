@@ -8,7 +8,7 @@ import { changeNode } from '../node/change.ts';
 import { installedNodes, isReady, type InstalledNode } from '../node/installed.ts';
 import { imageOf, portsFrom } from '../node/objects/parts.ts';
 import { testImage } from '../node/preflight.ts';
-import { failureOf, rolloutOf, START_TIMEOUT_MS } from '../node/rollout.ts';
+import { failureOf, lastWarning, rolloutOf, START_TIMEOUT_MS } from '../node/rollout.ts';
 import { isDefaultClass, refuseNetworkStorage, STORAGE_CLASSES } from '../node/storage-class.ts';
 import { DEFAULT_VALUES, imageValues, patched, valuesWith, type NodeValues } from '../node/values.ts';
 import { pollUntil } from '../../core/terminal/poll.ts';
@@ -68,14 +68,19 @@ async function preparePod(terminal: Terminal, kube: KubeApi, settings: PodSettin
       `Helm manages the node ${namespace}/${org}`,
       'Continue as in docs/install/chart.md, or choose another --chain-namespace.',
     );
-  const values = patched(installed?.values ?? DEFAULT_VALUES, { members: null }, preparedValues(settings));
+  const values = patched(
+    installed?.values ?? DEFAULT_VALUES,
+    { members: null },
+    preparedValues(settings),
+    ...(settings.patches ?? []),
+  );
   const node = { name: org, namespace, values };
   await applyNode(terminal, kube, node);
   terminal.stderr(`waiting for pod ${namespace}/${org}-0 to create its keys\n`);
   const isDone = async (): Promise<boolean> => hasKeys((await rolloutOf(kube, node))?.updated, settings);
   if (!(await pollUntil(terminal, START_TIMEOUT_MS, isDone)))
     refuse(
-      `pod ${namespace}/${org}-0 has not started within ${START_TIMEOUT_MS / 1000} s`,
+      `pod ${namespace}/${org}-0 has not started within ${START_TIMEOUT_MS / 1000} s${await lastWarning(kube, { name: `${org}-0`, namespace })}`,
       `See why with \`kubectl describe pod ${org}-0 -n ${namespace}\`, and run this command again.`,
     );
   const log = await kube.run(['logs', `${org}-0`, '--container=keys', `--namespace=${namespace}`]);
@@ -100,7 +105,7 @@ function hasKeys(pod: Pod | undefined, { org, image }: PodSettings): boolean {
   if (/^\w*Image/.test(failure))
     refuse(
       `the cluster cannot pull the image ${image}: ${failure}`,
-      'Load it into the cluster or push it to your registry (docs/install/packages.md), and run this command again with --image.',
+      "Load it into the cluster or push it to your registry (docs/install/packages.md), and run this command again with --image. A private registry also needs --set 'imagePullSecrets=[{name: SECRET}]'.",
     );
   return refuse(
     `the pod of ${org} cannot create its keys: ${failure}`,
@@ -125,7 +130,7 @@ async function configurePod(
   if (installed?.values.genesis === duties.genesis) return updatePod(terminal, kube, installed, flags);
   if (installed !== undefined && installed.values.genesis !== '')
     refuse(`the node ${namespace}/${org} belongs to another chain`, 'Check the kube context (--context).');
-  const before = installed?.values ?? valuesWith(preparedValues(settings));
+  const before = installed?.values ?? valuesWith(preparedValues(settings), ...(settings.patches ?? []));
   const node = { name: org, namespace, values: withFlags(patched(before, dutyValues(duties)), flags) };
   if (imageOf(node.values) !== imageOf(before)) await testImage(terminal, kube, node, START_TIMEOUT_MS);
   await applyNode(terminal, kube, { ...node, values: await withHeartbeat(kube, node, flags.heartbeatUrl) });

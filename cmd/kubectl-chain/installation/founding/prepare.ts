@@ -30,6 +30,7 @@ import {
 } from './layout.ts';
 import { grantedRoles, type RoleOptions } from './people.ts';
 import { kubelet } from './pod-node.ts';
+import { checkedPatches } from './pod-settings.ts';
 
 export interface NodeOptions extends GlobalOptions, KeyOptions, RoleOptions {
   readonly me?: string;
@@ -38,6 +39,7 @@ export interface NodeOptions extends GlobalOptions, KeyOptions, RoleOptions {
   readonly address?: string;
   readonly image?: string;
   readonly storageClass?: string;
+  readonly set?: readonly string[];
 }
 
 export interface PrepareOptions extends NodeOptions {
@@ -85,6 +87,8 @@ export async function prepareNode(
   const before = preparedNode(home, org);
   if (before?.joined !== undefined) {
     terminal.stderr(`note: the node of ${org} has joined a chain, so it stays as it is; only votes change it now\n`);
+    if (options.set !== undefined)
+      terminal.stderr('note: --set has no effect now. Use: kubectl chain node set KEY=VALUE\n');
     return before;
   }
   const isPod = options.pod === true;
@@ -94,6 +98,8 @@ export async function prepareNode(
     throw usageError('give --address HOST for a node on this host, or --pod for a node in the current cluster');
   if (!/^[1-9]\d{0,2}$/.test(options.votesRequired))
     throw usageError(`--votes-required ${options.votesRequired}: must be a whole number from 1 to 999`);
+  if (!isPod && options.set !== undefined) throw usageError('--set needs --pod; a node on a host has its node.yaml');
+  const patches = await checkedPatches(terminal, org, options);
   const namespace = namespaceOf(options);
   const address = addressOf(options.address ?? `${org}.${namespace}.svc`);
   const votesRequired = Number(options.votesRequired);
@@ -116,6 +122,7 @@ export async function prepareNode(
       namespace,
       image,
       ...(storageClass !== undefined && { storageClass }),
+      ...(patches.length > 0 && { patches }),
       isOpenShift: await isOpenShift(kube),
     };
     node = { settings, descriptor: await runtime.prepare(terminal, kube, settings) };

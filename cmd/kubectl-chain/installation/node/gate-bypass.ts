@@ -54,7 +54,7 @@ export async function throughGate(
   }
 }
 
-/** While `body` runs, the gate skips the current user's writes to the namespace and to the observers' role bindings. */
+/** While `body` runs, the gate skips the current user's writes to the namespace, and to the nodes' objects outside it. */
 export async function withGateBypassed<T>(
   terminal: Terminal,
   kube: KubeApi,
@@ -67,6 +67,7 @@ export async function withGateBypassed<T>(
     `has(request.namespace) && request.namespace == ${name}`,
     `has(request.name) && request.resource.resource == "namespaces" && request.name == ${name}`,
     `has(request.name) && request.resource.resource.endsWith("rolebindings") && request.name.startsWith("kubectl-chain-observer-")`,
+    `has(request.name) && request.resource.resource == "priorityclasses" && request.name.startsWith("kubectl-chain-")`,
   ];
   const expression = `!(request.userInfo.username == ${user} && (${targets.join(' || ')}))`;
   terminal.stderr(

@@ -6,6 +6,7 @@ import { parse } from 'yaml';
 import type { NodeConfig } from '../../../../src/config/config.ts';
 import type { ConfigMap, Container, Service, StatefulSet } from '../../../../src/kube/objects.ts';
 import { isMap, mergePatch, omit, patchBetween, type Fields } from './merge.ts';
+import { ownPriorityClassName } from './objects/disruption.ts';
 import { nodeConfig } from './objects/node-config.ts';
 import { CHECKSUM_ANNOTATION, HOOK_LABEL, MANAGER_LABEL } from './objects/parts.ts';
 import { statefulSet } from './objects/stateful-set.ts';
@@ -109,6 +110,7 @@ function fromPod(set: StatefulSet, hasCometbft: boolean): Fields {
 
 /** The values that the pod has unchanged. */
 function verbatim(set: StatefulSet): Fields {
+  const { name, namespace = '' } = set.metadata;
   const { resources = {}, env } = nodeContainerOf(set) ?? {};
   const { imagePullSecrets, nodeSelector, tolerations, affinity, priorityClassName, securityContext } =
     set.spec?.template.spec ?? {};
@@ -119,7 +121,7 @@ function verbatim(set: StatefulSet): Fields {
     nodeSelector,
     tolerations,
     affinity,
-    priorityClassName,
+    priorityClassName: priorityClassName === ownPriorityClassName(namespace, name) ? '' : priorityClassName,
     podSecurityContext: securityContext,
   };
 }
@@ -136,13 +138,16 @@ function additions(set: StatefulSet, values: NodeValues): Fields {
   const plain = statefulSet({
     name,
     namespace,
-    values: { ...values, podLabels: {}, extraVolumes: [], extraVolumeMounts: [] },
+    values: { ...values, podLabels: {}, podAnnotations: {}, extraVolumes: [], extraVolumeMounts: [] },
   });
   const [live, generated] = [set, plain].map(({ spec }) => spec?.template);
   const paths = nodeContainerOf(plain)?.volumeMounts?.map(({ mountPath }) => mountPath) ?? [];
+  const annotations = live?.metadata?.annotations ?? {};
+  const isGenerated = (key: string): boolean =>
+    annotations[key] === generated?.metadata?.annotations?.[key] && values.podAnnotations[key] === undefined;
   return {
     podLabels: omit(live?.metadata?.labels ?? {}, [MANAGER_LABEL, ...Object.keys(generated?.metadata?.labels ?? {})]),
-    podAnnotations: omit(live?.metadata?.annotations ?? {}, BOOKKEEPING),
+    podAnnotations: omit(annotations, [...BOOKKEEPING, ...Object.keys(annotations).filter(isGenerated)]),
     extraVolumes: live?.spec?.volumes?.filter((volume) => named(generated?.spec?.volumes, volume.name) === undefined),
     extraVolumeMounts: nodeContainerOf(set)?.volumeMounts?.filter(({ mountPath }) => !paths.includes(mountPath)),
   };

@@ -4,9 +4,10 @@ import { listAt, textAt } from '../../../../src/change/json.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
 import { asList } from '../../core/cluster/objects.ts';
 import { ifPermitted } from '../../core/terminal/api-status.ts';
-import { getObjects, installedNodes, NODE_SELECTOR } from './installed.ts';
+import { getObjects, installedNodes, NODE_SELECTOR, type InstalledNode } from './installed.ts';
 import { mergePatch, mergeThreeWay, omit } from './merge.ts';
 import { nodeObjects } from './objects/all.ts';
+import { priorityClasses } from './objects/disruption.ts';
 import { PROMETHEUS_API } from './objects/monitoring.ts';
 import { NODE_LABEL, VERSION_LABEL, when, type KubeObject } from './objects/parts.ts';
 import { disruptionBudget, hookObjects, newHookPath } from './objects/shared.ts';
@@ -42,9 +43,14 @@ export async function isOpenShift(kube: KubeApi): Promise<boolean> {
 export async function planNode(kube: KubeApi, node: NodeSpec, scale: { readonly replicas?: 0 } = {}): Promise<Plan> {
   const [installed] = await installedNodes(kube, node.namespace, node.name);
   const isAssigned = node.values.assignedIds === 'auto' && (await isOpenShift(kube));
-  const wanted = nodeObjects(isAssigned ? { ...node, values: { ...node.values, assignedIds: true } } : node).map(
-    (object) =>
-      titleOf(object) === `statefulset/${node.name}` ? (mergePatch(object, { spec: scale }) as KubeObject) : object,
+  const isUnprotected = await lacksPriorityClass(kube, node, installed);
+  const values = {
+    ...node.values,
+    ...(isAssigned && { assignedIds: true }),
+    ...(isUnprotected && { doNotDisrupt: false }),
+  };
+  const wanted = nodeObjects({ ...node, values }).map((object) =>
+    titleOf(object) === `statefulset/${node.name}` ? (mergePatch(object, { spec: scale }) as KubeObject) : object,
   );
   const base = installed === undefined ? [] : nodeObjects(installed);
   const obsolete = base.filter((object) => sameIn(wanted, object) === undefined);
@@ -52,6 +58,10 @@ export async function planNode(kube: KubeApi, node: NodeSpec, scale: { readonly 
   const warnings = hidden
     .filter((object) => (sameIn(base, object) === undefined) !== (sameIn(wanted, object) === undefined))
     .map((object) => `you may not manage ${titleOf(object)}, so it is left to a cluster administrator`);
+  if (isUnprotected)
+    warnings.push(
+      'you may not create a PriorityClass, so the pod can be preempted. A cluster administrator runs: kubectl chain node set doNotDisrupt=true',
+    );
   const writes = [...obsolete, ...wanted]
     .filter((object) => !hidden.includes(object))
     .map((object): Write => {
@@ -67,6 +77,21 @@ export async function planNode(kube: KubeApi, node: NodeSpec, scale: { readonly 
     });
   const all = [...(node.values.shared ? await sharedWrites(kube, node) : []), ...writes];
   return { writes: all.filter(({ before, after }) => !isDeepStrictEqual(before, after)), warnings };
+}
+
+const mayCreate = async (kube: KubeApi, resource: string): Promise<boolean> =>
+  (await kube.attempt(['auth', 'can-i', 'create', resource])).code === 0;
+
+/** Kubernetes refuses a pod whose PriorityClass does not exist. */
+async function lacksPriorityClass(
+  kube: KubeApi,
+  node: NodeSpec,
+  installed: InstalledNode | undefined,
+): Promise<boolean> {
+  const [own] = priorityClasses(node);
+  if (own === undefined || installed?.statefulSet.spec?.template.spec?.priorityClassName === own.metadata.name)
+    return false;
+  return !(await mayCreate(kube, 'priorityclasses'));
 }
 
 /** Leaves out obsolete objects whose CRD is gone. */
@@ -98,10 +123,14 @@ async function readLive(
   kube: KubeApi,
   objects: readonly KubeObject[],
 ): Promise<Record<'live' | 'hidden', readonly KubeObject[]>> {
-  const bindings = objects.filter(({ kind }) => kind.endsWith('RoleBinding'));
-  const mayBind =
-    bindings.length === 0 || (await kube.attempt(['auth', 'can-i', 'create', 'clusterrolebindings'])).code === 0;
-  const hidden = mayBind ? [] : bindings;
+  const hidden: KubeObject[] = [];
+  for (const [suffix, resource] of Object.entries({
+    RoleBinding: 'clusterrolebindings',
+    PriorityClass: 'priorityclasses',
+  })) {
+    const found = objects.filter(({ kind }) => kind.endsWith(suffix));
+    if (found.length > 0 && !(await mayCreate(kube, resource))) hidden.push(...found);
+  }
   return {
     live: await getAll(
       kube,

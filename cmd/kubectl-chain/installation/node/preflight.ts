@@ -39,6 +39,16 @@ export async function checkSettings(kube: KubeApi, node: NodeSpec, before: NodeV
       );
   }
   await checkReceivers(kube, node, config?.notify ?? []);
+  const { priorityClassName: priority } = values;
+  if (
+    priority !== '' &&
+    priority !== before.priorityClassName &&
+    (await ifPermitted(getObjects(kube, [`priorityclass/${priority}`])))?.length === 0
+  )
+    refuse(
+      `the PriorityClass ${priority} does not exist`,
+      'Nothing was changed. List them: kubectl get priorityclasses',
+    );
   const { claim } = values.backup;
   if (
     claim !== '' &&

@@ -121,7 +121,7 @@ function assignment(word: string): readonly [path: readonly string[], value: str
 
 /** So that a tag `1.10` or an annotation `true` stays as it was typed. */
 const takesText = (path: readonly string[]): boolean =>
-  (typeof valueAt(DEFAULT_VALUES, path) === 'string' && path[0] !== 'assignedIds') ||
+  (typeof valueAt(DEFAULT_VALUES, path) === 'string' && valueAt(DEFAULT_VALUES, path) !== 'auto') ||
   /(labels|annotations|nodeSelector|requests|limits)$/i.test(path.at(-2) ?? '');
 
 const nested = (path: readonly string[], value: unknown): unknown =>

@@ -55,6 +55,7 @@ export type NodeValues = Readonly<{
   nodeSelector: Labels;
   tolerations: readonly object[];
   affinity: object;
+  doNotDisrupt: 'auto' | boolean;
   priorityClassName: string;
   assignedIds: 'auto' | boolean;
   podSecurityContext: Fields;

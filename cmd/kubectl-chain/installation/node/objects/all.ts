@@ -4,6 +4,7 @@ import { observerBinding, observerRole } from '../../../core/installed-gate/obse
 import { omit } from '../merge.ts';
 import type { NodeSpec } from '../values.ts';
 import { brokerObjects } from './broker.ts';
+import { priorityClasses } from './disruption.ts';
 import { monitoringObjects } from './monitoring.ts';
 import { configMap } from './node-config.ts';
 import {
@@ -27,6 +28,7 @@ export function nodeObjects(node: NodeSpec): readonly KubeObject[] {
   return [
     { apiVersion: 'v1', kind: 'ServiceAccount', metadata: metadataOf(node) },
     ...when(isObserver(values), ...observerBindings(node)),
+    ...priorityClasses(node),
     nodeService(node),
     ...when(
       values.networkPolicy.enabled,

@@ -1,5 +1,6 @@
 import type { Container, StatefulSet } from '../../../../../src/kube/objects.ts';
 import type { NodeSpec, NodeValues } from '../values.ts';
+import { DO_NOT_DISRUPT, isProtected, priorityClasses } from './disruption.ts';
 import { configChecksum } from './node-config.ts';
 import {
   CHECKSUM_ANNOTATION,
@@ -52,16 +53,22 @@ function backupVolumes({ backup }: NodeValues) {
 
 export function statefulSet(node: NodeSpec): StatefulSet {
   const { values } = node;
+  const [ownClass] = priorityClasses(node);
   return singleton(metadataOf(node), selectorOf(node), values.storage, {
     metadata: {
       labels: { ...podLabelsOf(node), ...nonEmpty({ [HOOK_LABEL]: values.cluster.hook }), ...values.podLabels },
-      annotations: { [CHECKSUM_ANNOTATION]: configChecksum(values), ...values.podAnnotations },
+      annotations: {
+        [CHECKSUM_ANNOTATION]: configChecksum(values),
+        ...(isProtected(values) && DO_NOT_DISRUPT),
+        ...values.podAnnotations,
+      },
     },
     spec: {
       serviceAccountName: node.name,
       automountServiceAccountToken: isObserver(values),
       terminationGracePeriodSeconds: 40,
       ...podSettings(values),
+      ...(ownClass && { priorityClassName: ownClass.metadata.name }),
       topologySpreadConstraints: spreadOverMachines(NODE_LABEL),
       ...(values.keysSecret === '' && { initContainers: [keysContainer(node)] }),
       containers: [nodeContainer(values)],
