@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
 import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import { alone, ORGS, type TestChain } from '../../state-machine/test-chain.ts';
-import { leading } from '../admission/results/results.ts';
+import { leading, SPEC } from '../admission/results/results.ts';
 import { closeBreakGlass, ratifyBreakGlass } from '../admission/rights/company.ts';
 import { emergencyGenesis, HOUR_MS, openBreakGlass } from './acts.ts';
 
@@ -27,10 +27,11 @@ test.each([
   ['leaves a refusal in another namespace', { namespace: 'prod-api' }, '', 'OPEN'],
   ['leaves the refusal of another user', { name: 'api', user: 'ci' }, '', 'OPEN'],
 ])('the end of a break-glass %s', (_what, attributes, voter, state) => {
-  const chain = alone(emergencyGenesis()).ready();
+  const spec = { ...SPEC, require: { approvals: 2, excludeAuthor: 'none' } };
+  const chain = alone(emergencyGenesis({ policies: [{ name: 'production', spec }] })).ready();
   const id = refused(chain, attributes);
   if (voter !== '') chain.vote(voter, id);
-  expect(chain.proposal(id).state).toBe('OPEN');
+  expect(chain.proposal(id)).toMatchObject({ state: 'OPEN', votes: { length: voter === '' ? 0 : 1 } });
   incident(chain);
   expect(chain.proposal(id).state).toBe(state);
 });
