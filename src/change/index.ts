@@ -83,7 +83,14 @@ export { at, isList, isObject, jsonEqual, listAt, mapAt, textAt, withMember } fr
 export { APP_ARMOR, appArmorProfileOf } from './workloads/app-armor.ts';
 export { withoutReports } from './status-report.ts';
 export { isGovernedMutator, workloadNamespaces } from './workloads/governed-mutators.ts';
-export { isMutator, keepsBehaviour, mutableEntries, reachesAny } from './workloads/mutator-reach.ts';
+export {
+  isMutator,
+  keepsBehaviour,
+  mutableEntries,
+  reachesAny,
+  selectableNamespaces,
+  withResolvedSelectors,
+} from './workloads/mutator-reach.ts';
 export { selectsLabels } from './workloads/label-selector.ts';
 export {
   coversCreation,

@@ -5,7 +5,7 @@ import { matchesAnyGlob, matchesGlob } from '../../governance/pattern.ts';
 import type { Policy, Selector } from '../../governance/policy.ts';
 import type { ChangeAttributes } from '../../types/change.ts';
 import type { Json, JsonObject } from '../../types/json.ts';
-import { at, jsonEqual, listAt, member, textAt } from '../json.ts';
+import { at, jsonEqual, listAt, member, textAt, isObject } from '../json.ts';
 import { approvedContent } from '../observed-content.ts';
 import { isObservedOnly } from '../reach.ts';
 import { selectsLabels } from './label-selector.ts';
@@ -38,6 +38,33 @@ export function keepsBehaviour(sides: readonly (JsonObject | null)[], canReach: 
   return jsonEqual(before, after);
 }
 
+/** The patterns of the namespaces in which a namespace selector decides about governed objects. */
+export const selectableNamespaces = (entries: readonly Selector[]): readonly string[] =>
+  entries.filter(isInNamespaces).flatMap(({ namespaces = ['*'] }) => namespaces);
+
+const isInNamespaces = (entry: Selector): boolean =>
+  !isClusterScoped(entry) || selectsResource(entry, '', 'namespaces');
+
+/** The object of a mutator, in which each namespace selector names those of these namespaces that it selects. */
+export function withResolvedSelectors(object: JsonObject, labelsByName: ReadonlyMap<string, Json>): JsonObject {
+  const resolved = (holder: Json | undefined): JsonObject => {
+    const selector = member(holder, 'namespaceSelector');
+    const values = [...labelsByName].flatMap(([name, labels]) => (selectsLabels(selector, labels) ? [name] : []));
+    return {
+      ...(isObject(holder) && holder),
+      namespaceSelector: { matchExpressions: [{ key: NAME_LABEL, operator: 'In', values }] },
+    };
+  };
+  const { spec } = object;
+  if (!isObject(spec)) return { ...object, webhooks: listAt(object, 'webhooks').map(resolved) };
+  const field = 'policyName' in spec ? 'matchResources' : 'matchConstraints';
+  // A binding may lack the field, and gets these defaults together with its first selector.
+  return {
+    ...object,
+    spec: { ...spec, [field]: { matchPolicy: 'Equivalent', objectSelector: {}, ...resolved(spec[field]) } },
+  };
+}
+
 const ANY_RULE = { apiGroups: ['*'], resources: ['*/*'] };
 
 /** Whether a request for a governed object may fit all of these MatchResources. */
@@ -54,9 +81,8 @@ export function reachesAny(
       matches.every((match) => hasRule(match, (rule) => ruleFits(rule, entry, scope)));
     // The API server ignores a namespace selector for objects without a namespace.
     if (matchesAnyGlob(namespaces, '') && fitsIn('Cluster')) return true;
-    const isInside = !isClusterScoped(entry) || selectsResource(entry, '', 'namespaces');
     return (
-      isInside &&
+      isInNamespaces(entry) &&
       fitsIn('Namespaced') &&
       namespaces.some((pattern) =>
         matches.every((match) => selectsNamespace(member(match, 'namespaceSelector'), pattern, labelsOf)),

@@ -12,6 +12,8 @@ import {
   textAt,
   type AttestContext,
   type MutatorObject,
+  selectableNamespaces,
+  withResolvedSelectors,
 } from '../../change/index.ts';
 import { canonicalText } from '../../codec/index.ts';
 import { nativeBackend } from '../../crypto/index.ts';
@@ -21,6 +23,7 @@ import { revisionOf } from '../../kube/resource-version.ts';
 import type { Json, JsonObject } from '../../types/json.ts';
 import { uidOf } from '../drift/tracked-object.ts';
 import type { Edition } from './history.ts';
+import { matchesAnyGlob } from '../../governance/pattern.ts';
 
 const PREFIX = 'mutators/dormant/';
 
@@ -40,10 +43,12 @@ interface Deps {
   readonly local: NodeDatabase['local'];
   readonly editions: () => readonly Edition[];
   readonly readNamespace: (name: string) => Promise<JsonObject | undefined>;
+  readonly listNamespaces: () => Promise<readonly JsonObject[]>;
 }
 
 /**
- * Changes of mutators that are harmless only as the cluster is now: no governed namespace has the label that they select, or no binding leads there.
+ * Changes of mutators that are harmless only as the cluster is now: no governed namespace has the label that they select, no binding leads there,
+ * or a new selector selects the same governed namespaces as the old one.
  * They are kept, because a later label or binding would put into force what nobody has reviewed.
  */
 export class DormantChanges {
@@ -138,11 +143,26 @@ export class DormantChanges {
         ? reachesAny(entries, [match], labelsOf)
         : others.some(({ matches }) => reachesAny(entries, [match, ...matches], labelsOf));
     if (keepsBehaviour(sides, canReach)) return undefined;
-    return [...sides, ...[...names].map((name) => read.get(name))]
+    const matched = await this.#matchedByWildcards(entries);
+    const labels = new Map([
+      ...[...names].map((name) => [name, labelsOf(name) ?? {}] as const),
+      ...matched.map((one) => [textAt(one, 'metadata', 'name'), at(one, 'metadata', 'labels') ?? {}] as const),
+    ]);
+    const resolved = sides.map((side) => side && withResolvedSelectors(side, labels));
+    // A pattern also stands for namespaces that do not exist yet, so under one only the selectors may differ.
+    const hasWildcard = selectableNamespaces(entries).some((pattern) => pattern.includes('*'));
+    if (keepsBehaviour(resolved, (match) => hasWildcard || canReach(match))) return undefined;
+    return [...sides, ...matched, ...[...names].map((name) => read.get(name))]
       .map((object) => textAt(object, 'metadata', 'resourceVersion'))
       .concat(others.map(({ sinceVersion }) => sinceVersion))
       .map((version) => revisionOf(version) ?? 0n)
       .reduce((a, b) => (a > b ? a : b));
+  }
+
+  async #matchedByWildcards(entries: readonly Selector[]): Promise<readonly JsonObject[]> {
+    const patterns = selectableNamespaces(entries).filter((pattern) => pattern.includes('*'));
+    const all = patterns.length === 0 ? [] : await this.#deps.listNamespaces();
+    return all.filter((one) => matchesAnyGlob(patterns, textAt(one, 'metadata', 'name')));
   }
 }
 

@@ -8,6 +8,8 @@ import {
   type ObjectPair,
   isGovernedMutator,
   workloadNamespaces,
+  isObject,
+  listAt,
 } from '../../change/index.ts';
 import { nativeBackend } from '../../crypto/index.ts';
 import { readObject } from '../../kube/consistent-read.ts';
@@ -56,6 +58,7 @@ export class Mutators {
       local: context.local,
       editions: () => this.#history.editions,
       readNamespace: (name) => readObject(context.http, NAMESPACES, { namespace: '', name }),
+      listNamespaces: async () => listAt(await context.http.get('/api/v1/namespaces'), 'items').filter(isObject),
     });
     this.#watch = new MutatorWatch(context, this.#history, () => {
       const known = rules();

@@ -18,17 +18,21 @@ beforeEach(async () => {
   labelled = 'dev';
 });
 
+const namespaceOf = (name: string): JsonObject => ({
+  metadata: {
+    name,
+    resourceVersion: name === labelled ? '50' : '5',
+    labels: { 'kubernetes.io/metadata.name': name, inject: name === labelled ? 'yes' : 'no' },
+  },
+});
+
 /** A new one for each use, as after a restart. */
 const dormant = (): DormantChanges =>
   new DormantChanges({
     local,
     editions: () => history.editions,
-    readNamespace: async (name) => ({
-      metadata: {
-        resourceVersion: name === labelled ? '50' : '5',
-        labels: { 'kubernetes.io/metadata.name': name, inject: name === labelled ? 'yes' : 'no' },
-      },
-    }),
+    readNamespace: async (name) => namespaceOf(name),
+    listNamespaces: async () => ['dev', 'shop'].map(namespaceOf),
   });
 
 function tolerates(
@@ -95,4 +99,25 @@ test.each([
   const binding = object('binding', '40', { policyName: 'policy', matchResources: byNamespace('In', namespace) });
   history.saw('mutatingadmissionpolicybindings', binding, ['shop'], 0);
   expect(await woken()).toEqual(expected);
+});
+
+const UNLABELLED = { namespaceSelector: { matchExpressions: [{ key: 'inject', operator: 'NotIn', values: ['yes'] }] } };
+
+test.each(['shop', 'sh*'])(
+  'P4 a new selector is harmless for as long as it selects the same of the namespaces %s',
+  async (pattern) => {
+    expect(await tolerates(injector(), injector(UNLABELLED, 30), { governed: [pattern] })).toBe(true);
+    expect(await woken()).toEqual({});
+    labelled = 'shop';
+    expect(await woken()).toEqual({ injector: 50n });
+  },
+);
+
+test.each([
+  ['leaves out one of two governed namespaces', {}, UNLABELLED, ['shop', 'dev']],
+  ['adds one', UNLABELLED, {}, ['shop', 'dev']],
+  ['leaves out one that a pattern governs', {}, UNLABELLED, ['*']],
+  ['comes with another change', {}, { ...UNLABELLED, timeoutSeconds: 1 }, ['shop']],
+])('P4 a new selector that %s needs votes', async (_what, before, after, governed) => {
+  expect(await tolerates(injector(before), injector(after, 30), { governed })).toBe(false);
 });
