@@ -28,6 +28,10 @@ const seen = {
    * webhook, and impersonation.
    */
   auditLog: file.optional(),
+  /** Users, or patterns with `*`, that log people in and then impersonate them (Rancher, Tailscale, Pinniped). */
+  loginProxies: z
+    .array(z.string().regex(/^[^*]+\*?$/, 'must be the name of a user, or its beginning and *'))
+    .optional(),
   /**
    * Set it if the API server's own plugins change Pods in other ways than upstream Kubernetes (OpenShift's security constraints, hidden webhooks
    * of a managed cluster): then the observer does not compare the Pods that controllers create with the templates of their owners.

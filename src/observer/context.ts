@@ -10,7 +10,7 @@ import type { GovernedWatches } from './watch/governed-watches.ts';
 /** What all detectors of one cluster share. */
 export interface DetectorContext {
   readonly org: OrgId;
-  readonly settings: Pick<ClusterSettings, 'auditLog' | 'canary' | 'podsRewritten'>;
+  readonly settings: Pick<ClusterSettings, 'auditLog' | 'canary' | 'loginProxies' | 'podsRewritten'>;
   readonly http: KubeHttp;
   /** A function, because the watches are made after the detector that receives their objects. */
   readonly watches: () => Pick<GovernedWatches, 'coverage' | 'closest' | 'allOf' | 'kindOf' | 'resourceOf'>;

@@ -7,6 +7,7 @@ import { isControlPlaneActor } from '../detectors/control-plane-actor.ts';
 import { problemDefaults, type Detector, type Problem } from '../detectors/detector.ts';
 import type { WatchProgress } from '../health.ts';
 import type { ControllerTokens } from './controller-tokens.ts';
+import { matchesAnyGlob } from '../../governance/pattern.ts';
 
 /**
  * k8s.io/apiserver/pkg/admission/plugin/webhook/validating: the key ends in the round and the index of the webhook, the
@@ -37,6 +38,8 @@ interface Deps {
   readonly namespaces: () => readonly string[] | undefined;
   /** Whether a vote exempts writes of this user. */
   readonly isOperator: (user: string) => boolean;
+  /** Patterns of the users whose word on who a person is counts like an authenticator's. */
+  readonly loginProxies?: readonly string[] | undefined;
   readonly tokens: ControllerTokens;
   /**
    * Name of the policy that this recorded change escaped because it was not made in the name of `writer`. Null if there
@@ -69,6 +72,7 @@ export class AuditDetector implements Detector {
   readonly #escaped: Deps['escaped'];
   readonly #policyFor: Deps['policyFor'];
   readonly #isOperator: (user: string) => boolean;
+  readonly #loginProxies: readonly string[];
   readonly #found = new Map<string, Found>();
   readonly #early: AuditEvent[] = [];
   readonly progress: () => WatchProgress;
@@ -80,6 +84,7 @@ export class AuditDetector implements Detector {
     this.#policyFor = deps.policyFor;
     this.#hooks = deps.hooks;
     this.#isOperator = deps.isOperator;
+    this.#loginProxies = deps.loginProxies ?? [];
     this.progress = deps.progress;
     this.#exclusions = deps.exclusions;
     this.#namespaces = deps.namespaces;
@@ -135,7 +140,7 @@ export class AuditDetector implements Detector {
   readRefused(event: AuditEvent): void {
     const { user, impersonatedUser, annotations = {} } = event;
     const taken = impersonatedUser?.username;
-    if (taken === undefined || taken === user?.username) return;
+    if (taken === undefined || taken === user?.username || this.#isLogin(event)) return;
     const noted = (entry: string, key: string): string => annotations[`${entry}/${key}`] ?? '';
     // A refusal for a proposal that was there before has no record, and neither has a dry run.
     const entry = this.#entries().find(
@@ -173,7 +178,7 @@ export class AuditDetector implements Detector {
     const { user, impersonatedUser } = event;
     const holder = this.#tokens.holderOf(event);
     const taken = impersonatedUser?.username ?? (holder === undefined ? undefined : user?.username);
-    if (taken === undefined) return;
+    if (taken === undefined || (holder === undefined && this.#isLogin(event))) return;
     const who = `${holder ?? shown(user?.username)} wrote as ${shown(taken)}`;
     const announce = (detail: string): void =>
       this.#note('impersonation', taken.slice(0, SUBJECT_CHARS_MAX), event, detail);
@@ -187,6 +192,16 @@ export class AuditDetector implements Detector {
     if (typeof policy === 'string') return announce(`${who}, whom policy ${policy} leaves out`);
     if (policy === undefined) this.#early.push(event);
     if (this.#early.length > earlyMax) this.#early.shift();
+  }
+
+  /** A proxy logs in people. Under the name of a ServiceAccount or of the control plane, it is reported like anybody. */
+  #isLogin({ user, impersonatedUser }: AuditEvent): boolean {
+    const person = impersonatedUser?.username ?? '';
+    return (
+      matchesAnyGlob(this.#loginProxies, user?.username ?? '') &&
+      !person.startsWith('system:') &&
+      !this.#isActor(person)
+    );
   }
 
   #isActor(user: string): boolean {

@@ -101,7 +101,7 @@ function tailFor(
 }
 
 function auditDetector(
-  { local, findings, policies, exclusions }: DetectorContext,
+  { settings, local, findings, policies, exclusions }: DetectorContext,
   { log: { cluster, reader, store }, recordPassed }: Deps,
   progress: () => WatchProgress,
 ): AuditDetector {
@@ -110,6 +110,7 @@ function auditDetector(
     exclusions: exclusions.list,
     namespaces: () => findings.namespaces(),
     isOperator: (user) => exclusions.operators().known.some((writes) => writes.user === user),
+    loginProxies: settings.loginProxies,
     tokens: new ControllerTokens({
       exclusions: exclusions.list,
       kept: () => local.text(tokensName) ?? '',
