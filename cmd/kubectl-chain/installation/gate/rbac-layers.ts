@@ -72,7 +72,7 @@ function impersonation(rbac: Rbac | undefined, policies: readonly Policy[]): Lay
     return { layer, state: 'unknown', required: false, found: `RBAC cannot be read${byName}`, notCovered };
   const who = holders(rbac, [IMPERSONATE], 'kube-system');
   const found = whoMay(who, 'impersonate');
-  const state = who.length === 0 ? 'ok' : 'missing';
+  const state = stateOf(who);
   return { layer, state, required: false, summary: holdersOf(who, 'impersonate'), found: found + byName, notCovered };
 }
 
@@ -99,7 +99,7 @@ function authors(rbac: Rbac | undefined, policies: readonly Policy[], users: rea
     trusting.length === 0
       ? ''
       : `; without require.signedAuthor, these policies take the author from the user name: ${trusting.join(', ')}`;
-  const state = who.length > 0 && trusting.length > 0 ? 'missing' : 'ok';
+  const state = trusting.length > 0 ? stateOf(who) : 'ok';
   const summary = holdersOf(who, 'impersonate a mapped user');
   return { layer, state, required: false, summary, found: may + trust, notCovered };
 }
@@ -134,7 +134,7 @@ function webhookRights(rbac: Rbac | undefined): Layer {
   if (rbac === undefined) return { layer, state: 'unknown', required: false, found: 'RBAC cannot be read', notCovered };
   const who = holders(rbac, [CHANGE_ADMISSION]);
   const found = whoMay(who, 'change webhook configurations or admission policies');
-  const state = who.length === 0 ? 'ok' : 'missing';
+  const state = stateOf(who);
   return { layer, state, required: false, summary: holdersOf(who, 'change the gate'), found, notCovered };
 }
 
@@ -152,11 +152,18 @@ function masters(rbac: Rbac): Layer {
   };
 }
 
+/** A cloud's own authorizer leaves no RBAC object, and no API says that there is none. So an empty list proves nothing. */
+const stateOf = (who: readonly string[]): Layer['state'] => (who.length === 0 ? 'unknown' : 'missing');
+
 const whoMay = (who: readonly string[], permission: string): string =>
-  who.length === 0 ? `nobody but system:masters may ${permission}` : `may ${permission}: ${who.join(', ')}`;
+  who.length === 0
+    ? `no role binding lets others than system:masters ${permission}; another authorizer, such as a cloud's IAM, may let more`
+    : `may ${permission}: ${who.join(', ')}`;
 
 function holdersOf(who: readonly string[], permission: string): string {
-  return `${who.length === 0 ? 'only system:masters' : `${who.length} besides system:masters`} may ${permission}`;
+  return who.length === 0
+    ? 'no role binding; other authorizers cannot be listed'
+    : `at least ${who.length} besides system:masters may ${permission}`;
 }
 
 /** These layers write a ServiceAccount as NAMESPACE/NAME. */
