@@ -51,7 +51,7 @@ function bareName(name: string): string {
   return (parts.length > 2 ? parts[1] : parts[0]) ?? '';
 }
 
-function isPodBinding({ operation, group, resource, subresource }: ChangeAttributes): boolean {
+export function isPodBinding({ operation, group, resource, subresource }: ChangeAttributes): boolean {
   if (operation !== 'CREATE' || group !== '') return false;
   return (resource === 'pods' && subresource === 'binding') || (resource === 'bindings' && subresource === '');
 }

@@ -20,6 +20,12 @@ import type { ClusterId, Hash } from '../types/brand.ts';
 import type { NodeCore } from './core.ts';
 import type { DiskReserve } from './disk/reserve.ts';
 import { NearApprovals } from './near-approvals.ts';
+import { RefusedControllers } from '../../webhook/ledger/refused-controllers.ts';
+import { operatorsOf } from '../views/voted-operators.ts';
+import { userBindingKey } from '../execution/state-keys.ts';
+import { nativeBackend } from '../crypto/index.ts';
+import { utf8Decode } from '../codec/index.ts';
+import type { UserBinding } from '../types/chain.ts';
 
 interface Deps extends Pick<NodeCore, 'self' | 'host' | 'own' | 'log'> {
   readonly chain: Hash;
@@ -34,7 +40,11 @@ interface Deps extends Pick<NodeCore, 'self' | 'host' | 'own' | 'log'> {
 }
 
 /** Connects the ledgers of the two routes of a webhook to the replica. They share their limits. */
-export function hookLedgers(deps: Deps): { readonly ledger: AdmissionLedger; readonly openZone: OpenZoneLedger } {
+export function hookLedgers(deps: Deps): {
+  readonly ledger: AdmissionLedger;
+  readonly openZone: OpenZoneLedger;
+  readonly refusedControllers: RefusedControllers;
+} {
   const { chain, cluster, self, host, own, bodies, commandLines, clusterKeys, tickets, refusedAgain, log } = deps;
   const { app, mempool, submitter } = host;
   const near = new NearApprovals({
@@ -90,14 +100,40 @@ export function hookLedgers(deps: Deps): { readonly ledger: AdmissionLedger; rea
     now,
   };
   const outage = (user: string): Outage => ({ ...missingNodes(deps), hasTicket: tickets.unused(user).length > 0 });
+  const refusedControllers = refusedControllersOf(deps);
+  const watched = (ledger: AdmissionLedger): AdmissionLedger => ({
+    ...ledger,
+    async decide(attestation, ...rest) {
+      const outcome = await ledger.decide(attestation, ...rest);
+      refusedControllers.decided(attestation.attributes, outcome);
+      return outcome;
+    },
+  });
   return {
+    refusedControllers,
     ledger: {
-      ...createAdmissionLedger({ ...stages, tickets, quorum: new QuorumCheck({ ...quorum, tickets, outage }) }),
+      ...watched(
+        createAdmissionLedger({ ...stages, tickets, quorum: new QuorumCheck({ ...quorum, tickets, outage }) }),
+      ),
       isNodeConnection: (request) =>
         request.operation === 'CONNECT' && isNodeConnection(request, app.cluster(cluster), app.validators()),
     },
-    openZone: openZoneOf(deps, createAdmissionLedger({ ...stages, quorum: new QuorumCheck(quorum) })),
+    openZone: openZoneOf(deps, watched(createAdmissionLedger({ ...stages, quorum: new QuorumCheck(quorum) }))),
   };
+}
+
+function refusedControllersOf({ host: { app }, cluster }: Deps): RefusedControllers {
+  const operators = operatorsOf(app, cluster);
+  return new RefusedControllers({
+    isMember: (user) => {
+      const stored = app.stateGet(userBindingKey(nativeBackend.sha256, cluster, user));
+      return stored !== undefined && (JSON.parse(utf8Decode(stored)) as UserBinding).member !== null;
+    },
+    policies: policiesOf(app),
+    operators: () => operators().voted,
+    appVersion: () => app.info().appVersion,
+    now: () => Date.now(),
+  });
 }
 
 function openZoneOf(deps: Deps, ledger: AdmissionLedger): OpenZoneLedger {

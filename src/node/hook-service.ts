@@ -30,6 +30,8 @@ import { TicketService } from '../../webhook/ledger/tickets.ts';
 import { RefusalCount, summaryCheckMs } from '../../webhook/ledger/refusals.ts';
 import { ReviewThread } from '../../webhook/review/review-thread.ts';
 import type { Hook } from '../../webhook/review/read-review.ts';
+import type { RefusedControllers } from '../../webhook/ledger/refused-controllers.ts';
+import type { RefusedController } from '../governance/controllers/refused.ts';
 
 const { sha256, hmacSha256 } = nativeBackend;
 /** Failovers probe each 500 ms and wait 400 ms for the answer. */
@@ -65,6 +67,7 @@ interface Deps {
 export class HookService {
   readonly #deps: Deps;
   readonly #refusals = new RefusalCount();
+  #refusedControllers: RefusedControllers | undefined;
   #webhook: Webhook | undefined;
   #admission: AdmissionLedger | undefined;
   #reviews: ReviewThread | undefined;
@@ -110,7 +113,13 @@ export class HookService {
       this.#deps.metrics.refusedAgain.inc();
       this.#refusals.add(proposal, Date.now());
     };
-    const ledgers = hookLedgers({ ...this.#deps, cluster: name, tickets: this.#tickets, refusedAgain });
+    const { refusedControllers, ...ledgers } = hookLedgers({
+      ...this.#deps,
+      cluster: name,
+      tickets: this.#tickets,
+      refusedAgain,
+    });
+    this.#refusedControllers = refusedControllers;
     this.#admission = ledgers.ledger;
     this.#webhook = ports.createWebhook({
       ...ledgers,
@@ -178,10 +187,15 @@ export class HookService {
     return readiness.of(`this node does not have the key of cluster ${name} yet`);
   }
 
-  status(): Pick<NonNullable<NodeStatus['cluster']>, 'hook' | 'askedSinceMs' | 'spool'> {
+  refusedControllers(): readonly RefusedController[] {
+    return this.#refusedControllers?.current() ?? [];
+  }
+
+  status(): Pick<NonNullable<NodeStatus['cluster']>, 'hook' | 'askedSinceMs' | 'spool' | 'refusedControllers'> {
     const name = this.#deps.config.cluster?.name as ClusterId | undefined;
     return {
       hook: this.#webhook === undefined || name === undefined ? null : this.#hookOf(name),
+      refusedControllers: this.refusedControllers(),
       askedSinceMs: this.#askedSinceMs,
       spool: this.#records?.status() ?? null,
     };

@@ -6,6 +6,7 @@ import { Heartbeat } from '../notify/heartbeat.ts';
 import { Notifier } from '../notify/notifier.ts';
 import { outdatedGate } from '../notify/outdated-gate.ts';
 import type { NodeParts, Services } from './services.ts';
+import { refusedCondition } from '../notify/refused-controllers.ts';
 
 /** The task that checks the node's conditions, and one for each receiver. */
 export function notificationTasks(core: NodeCore, parts: NodeParts, services: Services): readonly BackgroundTask[] {
@@ -16,6 +17,7 @@ export function notificationTasks(core: NodeCore, parts: NodeParts, services: Se
     () => services.expiry.conditions(self.org),
     () => clock.conditions(),
     () => services.observers.flatMap((observer) => outdatedGate(observer.clusterName, observer.status()?.gateLag)),
+    () => services.hook.refusedControllers().map(refusedCondition),
     () => expiringTickets(app, self.org, now()),
     () => services.volume.conditions(),
   ];

@@ -5,6 +5,7 @@ import type { ObserverStatus } from '../types/observing.ts';
 import type { TxResult } from '../types/transaction.ts';
 import type { ProposedChange } from '../modules/proposals/types.ts';
 import type { ErrorCode } from '../errors/registry.ts';
+import type { RefusedController } from '../governance/controllers/refused.ts';
 
 /** A decided header with its certificate and the parts of its app hash. Everything that a node returns is proven against one. */
 export interface CertifiedHeader {
@@ -87,6 +88,8 @@ export interface NodeStatus {
     readonly hook: string | null;
     /** When the API server first called the webhook of this node since the node started; null if it has not. */
     readonly askedSinceMs: number | null;
+    /** Those that the webhook of this node keeps refusing. Earlier releases do not report them. */
+    readonly refusedControllers?: readonly RefusedController[];
     readonly hasKey: boolean;
     /** `observing` as a sentence, for the released plugin. */
     readonly observer: string;

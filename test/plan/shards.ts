@@ -17,6 +17,7 @@ const FILE_SHARDS = {
   controllers: testFiles('cluster/{controllers,who-can}/*'),
   company: testFiles('cluster/company/*'),
   helm: testFiles('cluster/helm/*'),
+  platform: testFiles('cluster/platform/*'),
   life: testFiles('cluster/life/{deadlines,long}'),
   'pull-request': testFiles('cluster/pull-request/*'),
   observer: testFiles('cluster/{attribution,lying-observed,mirrors,histories/*,year/*}'),

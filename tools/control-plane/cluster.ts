@@ -53,6 +53,8 @@ export interface ClusterOptions {
   readonly leaderElection?: boolean | undefined;
   /** Instead of an etcd of its own. The API server starts when `ready` has resolved, which is called after `onConfigured`. */
   readonly externalEtcd?: { readonly address: EtcdAddress; readonly ready?: () => Promise<void> };
+  /** Default: system:kube-scheduler. */
+  readonly schedulerUser?: Omit<ClusterUser, 'role'> | undefined;
   readonly users?: readonly ClusterUser[];
   /** `host:port` of each webhook URL, exactly as in the URL. The API server uses its client certificate for these. */
   readonly webhookHosts?: readonly string[];
@@ -107,7 +109,7 @@ export async function startCluster(options: ClusterOptions): Promise<Cluster> {
   built.catch(() => {});
 
   for (const dir of [layout.dir, layout.configDir, layout.logDir]) mkdirSync(dir, { recursive: true, mode: 0o700 });
-  await createCredentials(layout, SERVICE_IP);
+  await createCredentials(layout, SERVICE_IP, options.schedulerUser);
   await Promise.all(users.map((user) => createUserCredentials(layout, user)));
   const { apiServerOptions, webhookClientCaFile } = writeApiServerFiles(layout, options);
 

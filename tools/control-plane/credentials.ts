@@ -30,7 +30,7 @@ const LOOPBACK = ['127.0.0.1', 'localhost'];
 const WEBHOOK_CLIENT_COMMON_NAME = 'apiserver-webhook-client';
 
 /** Creates three authorities (cluster, etcd, webhook clients), so that the callers of each are separate, and the certificates of all processes. */
-export async function createCredentials(layout: Layout, serviceIp: string): Promise<void> {
+export async function createCredentials(layout: Layout, serviceIp: string, scheduler?: UserState): Promise<void> {
   mkdirSync(layout.pkiDir, { recursive: true, mode: 0o700 });
   const [cluster, etcd, webhook] = await Promise.all([
     createAuthority('cluster-ca'),
@@ -50,6 +50,7 @@ export async function createCredentials(layout: Layout, serviceIp: string): Prom
       authority: cluster,
       commonName: user,
       organizations: groups,
+      ...(name === 'kube-scheduler' && scheduler && { commonName: scheduler.name, organizations: scheduler.groups }),
     })),
     { name: ETCD_SERVER, authority: etcd, commonName: 'etcd', hosts: LOOPBACK },
     { name: ETCD_CLIENT, authority: etcd, commonName: 'etcd-client' },

@@ -35,7 +35,7 @@ import { membersOf, type HookState, type NodeState, type PlaygroundState } from 
 
 export type InitFlags = Pick<
   InitOptions,
-  'onCall' | 'mayRepair' | 'mayFreeze' | 'govern' | 'mode' | 'exempt' | 'failClosed' | 'heartbeatFile'
+  'onCall' | 'mayRepair' | 'mayFreeze' | 'govern' | 'mode' | 'exempt' | 'autoscaler' | 'failClosed' | 'heartbeatFile'
 >;
 
 /** What `init` needs of a playground. */

@@ -78,7 +78,14 @@ export interface PlaygroundOptions {
   /** In addition to what the playground gives its control plane. */
   readonly cluster?: Pick<
     ClusterOptions,
-    'components' | 'users' | 'extraApiServerArgs' | 'extraControllerArgs' | 'release' | 'mayDownload' | 'leaderElection'
+    | 'components'
+    | 'users'
+    | 'extraApiServerArgs'
+    | 'extraControllerArgs'
+    | 'release'
+    | 'mayDownload'
+    | 'leaderElection'
+    | 'schedulerUser'
   >;
   /** Fills the cluster before the gate is installed. */
   readonly beforeInstall?: (playground: Playground) => Promise<void>;
@@ -531,6 +538,7 @@ function startControlPlane(
     extraApiServerArgs: [...(externalEtcd ? [JSON_STORAGE] : []), ...(more.extraApiServerArgs ?? [])],
     components: options.controlPlane === 'full' ? ['controller-manager', 'scheduler', 'kwok'] : (more.components ?? []),
     extraControllerArgs: more.extraControllerArgs ?? [],
+    schedulerUser: more.schedulerUser,
     release: more.release,
     mayDownload: more.mayDownload,
     leaderElection: more.leaderElection,

@@ -29,6 +29,7 @@ export interface ExemptionOptions extends SigningOptions {
   readonly path?: readonly string[];
   readonly policy?: readonly string[];
   readonly withoutQuorum?: boolean;
+  readonly refused?: boolean;
   readonly remove?: boolean;
 }
 
@@ -57,6 +58,10 @@ const listed = (values: readonly string[] = []): readonly string[] => distinct(v
 /** A ServiceAccount, unless a binding names a user with exactly this name. */
 export function userNamed(text: string, bound: readonly string[]): string {
   if (text.includes('*')) throw usageError(`${text} would be read as a pattern: name the exact user`);
+  if (!bound.includes(text) && !/[:/]/.test(text))
+    throw usageError(
+      `"${text}" is not a ServiceAccount: write NAMESPACE:NAME. For a user without a role binding, give --scheduler or --autoscaler, or exempt its refused writes: kubectl chain propose exemption --actor USER --refused`,
+    );
   // Whoever can write a binding must not be able to turn the name of an account into that of a user.
   return bound.includes(text) && !bound.includes(ACCOUNT_PREFIX + text) ? text : userOfAccount(text);
 }
@@ -96,6 +101,8 @@ export function readFlags(words: readonly string[], options: ExemptionOptions): 
   const users = distinct([...listed(options.serviceaccount).map(userOfAccount), ...actors]);
   if (words.length + users.length === 0)
     throw usageError('name a refusal (proposal/7 or record/12), or give --serviceaccount NAMESPACE:NAME');
+  if (options.refused && (users.length !== 1 || words.length > 0 || (options.resource ?? options.remove) !== undefined))
+    throw usageError('--refused needs one --serviceaccount or --actor, and takes no refusal, --resource or --remove');
   const namespaces = listed(options.namespace);
   for (const namespace of namespaces) checkNamespace(namespace, true);
   const profile = PROFILES.find(({ name }) => name === options.profile);
@@ -106,7 +113,9 @@ export function readFlags(words: readonly string[], options: ExemptionOptions): 
     throw usageError('--operation, --name and --path need --resource');
   if (options.remove === true && (profile ?? options.path ?? options.allow) !== undefined)
     throw usageError('--remove takes none of --profile, --path and --allow');
-  const entries = listed(options.resource).flatMap((type) => withEffects(entryOf(type, options)));
+  const entries = listed(options.resource).flatMap((type) =>
+    withEffects(entryOf(type === 'bindings' ? 'pods/binding' : type, options)),
+  );
   return { users, namespaces, profile, entries };
 }
 

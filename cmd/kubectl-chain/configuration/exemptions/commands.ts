@@ -15,6 +15,7 @@ export const exemptionCommands: readonly CommandDefinition[] = [
     description: 'propose that the writes of a controller need no votes, or need them again (--remove)',
     examples: [
       ['Exempt the controller whose write was refused', 'propose exemption proposal/7'],
+      ['Exempt a user of the platform that keeps being refused', 'propose exemption --actor lb-controller --refused'],
       [
         'Exempt what RBAC allows a controller, before it is refused',
         'propose exemption --serviceaccount keda:keda-operator -n shop',
@@ -34,6 +35,7 @@ export const exemptionCommands: readonly CommandDefinition[] = [
           '--profile <name>',
           'exempt the usual writes of this type of controller, instead of its RBAC: keda, autoscaler, operator, cert-manager, external-secrets, reloader or velero',
         )
+        .option('--refused', 'also cover the latest refused writes of this controller, which needs no role binding')
         .option('--resource <type>', 'exempt only this TYPE or TYPE/SUBRESOURCE; repeat for several', collect)
         .option('--operation <operation>', 'with --resource: only CREATE, UPDATE, DELETE or CONNECT', collect)
         .option('--name <pattern>', 'with --resource: only objects with this name', collect)

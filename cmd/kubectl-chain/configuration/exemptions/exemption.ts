@@ -14,6 +14,8 @@ import { covering, profileEntries, profileOf } from './narrowest.ts';
 import { PLAIN_SECRETS, type Profile } from './profiles.ts';
 import type { Site, Survey } from '../../core/cluster/survey.ts';
 import { usageError } from '../../core/terminal/usage-error.ts';
+import { isDeployersWrite } from '../../../../src/governance/controllers/refused.ts';
+import { isPodBinding } from '../../../../src/governance/effects.ts';
 
 export interface Wish {
   readonly user: string;
@@ -51,11 +53,15 @@ export function exemptionOf(site: Site, wish: Wish): Exemption {
       )
     : [];
   const copies = wish.profile === undefined && (isTelling || (isUnknown && kept.length === 0));
-  const refused = hasRights && wish.profile === undefined ? writes.map(rightFor) : [];
+  const refused =
+    hasRights && wish.profile === undefined
+      ? writes.filter((write) => isTelling || !isRevocation(write)).map(rightFor)
+      : [];
   const isGranted = (right: Right): boolean =>
     right === 'objects' ? copies : allowed.includes(right) || refused.includes(right);
   const entries = [
     ...kept,
+    ...(hasRights && writes.some(isPodBinding) ? [PLACING] : []),
     ...copiedEntries(site, user, namespace, RIGHTS.filter(isGranted)),
     ...(copies || profile === undefined ? [] : profileEntries(site, user, profile, writes)),
   ].flatMap((entry) => forRules(entry, site.appVersion));
@@ -75,20 +81,20 @@ export function exemptionOf(site: Site, wish: Wish): Exemption {
   };
 }
 
-const isDeployersWrite = ({
-  operation,
-  group,
-  resource,
-  subresource,
-  paths,
-  owner,
-  generatedName,
-}: ChangeAttributes): boolean =>
-  (group === 'apps' || resource === 'cronjobs') &&
-  subresource === '' &&
-  owner === undefined &&
-  !generatedName &&
-  (operation === 'CREATE' || paths.some((path) => path.endsWith('/image')));
+/** Taking a permission away is no reason to copy an unlimited right to give one. */
+const isRevocation = (write: ChangeAttributes): boolean => write.operation === 'DELETE' && rightFor(write) === 'roles';
+
+const PLACING: Selector = {
+  operations: ['CREATE'],
+  resources: inGroup('', 'pods/binding', 'bindings'),
+  rights: ['objects'],
+};
+
+/** A Binding also counts as an update of its Pod. An entry with `rights` admits it without freeing other updates. */
+export function withPlacing(entry: Selector, appVersion: number): Selector {
+  const isPlacing = entry.resources?.[0]?.resource === 'pods/binding' && appVersion >= SINCE_VERSION.addOns;
+  return isPlacing ? { ...entry, ...PLACING } : entry;
+}
 
 export function boundTo(entry: Selector, { user, allowed }: Wish, namespace: string, appVersion: number): Selector {
   const needsToken = appVersion >= SINCE_VERSION.addOns && accountOf(user) && !allowed.includes('impersonation');

@@ -27,6 +27,7 @@ import { distinct, isOutsideNamespaces, overlaps, without, writesText } from '..
 import { usageError } from '../../core/terminal/usage-error.ts';
 import { targetsOf, wantedEntries, type Request } from './wanted.ts';
 import { asOperators, withOperators, withoutOperators } from './without-quorum.ts';
+import { withRefusedWrites } from './refused-writes.ts';
 
 /** What the command may change. */
 interface Configuration {
@@ -61,7 +62,11 @@ export function proposeExemption(
     const changes =
       options.remove === true
         ? removal(request, configuration, options)
-        : await addition(request, configuration, options);
+        : await addition(
+            options.refused ? await withRefusedWrites(request, configuration.cluster) : request,
+            configuration,
+            options,
+          );
     // A controller is refused again and again, so several people may paste the same command.
     const same = await liveProposalWith(session.reader, changes);
     if (same !== undefined)

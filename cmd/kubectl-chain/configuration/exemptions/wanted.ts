@@ -21,11 +21,20 @@ import { Rbac } from '../../core/cluster/rbac.ts';
 import { isCopied } from '../../core/coverage/powers.ts';
 import { distinct, isOutsideNamespaces, merged, overlaps } from '../../core/coverage/selectors.ts';
 import { allowancesOf, deployerError, type Flags } from './arguments.ts';
-import { allowedBy, boundTo, copiesFor, exemptionOf, unknownControllerError, type Wish } from './exemption.ts';
+import {
+  allowedBy,
+  boundTo,
+  copiesFor,
+  exemptionOf,
+  unknownControllerError,
+  type Wish,
+  withPlacing,
+} from './exemption.ts';
 import { covering, isLiteral } from './narrowest.ts';
 import { surveyOf, type Site } from '../../core/cluster/survey.ts';
 import { orUndefined } from '../../core/terminal/or-undefined.ts';
 import { usageError } from '../../core/terminal/usage-error.ts';
+import { controllerRemedy } from '../../../../src/governance/controllers/refused.ts';
 
 export interface Request extends Flags {
   readonly session: Session;
@@ -87,10 +96,16 @@ export async function wantedEntries(request: Request): Promise<readonly Selector
     const allowed = [...allowances(user), ...allowedBy(copiesFor(inForce, user, namespace))];
     const wish = { user, allowed, writes, profile: request.profile, inForce };
     if (entries.length === 0) wanted.push(...(await derived(request, wish, namespace)));
-    for (const entry of entries)
+    for (const entry of entries.map((one) => withPlacing(one, request.appVersion)))
       wanted.push(boundTo(entry, wish, (await isNamespaced(request.kube, entry)) ? namespace : '', request.appVersion));
   }
   warnOfImpersonation(request, wanted);
+  for (const user of usersIn(
+    wanted.filter(({ resources }) => resources?.some((one) => one.resource === 'pods/binding')),
+  ))
+    request.session.terminal.stderr(
+      `note: a scheduler also binds volumes, preempts, and must work while the node is down. ${printable(controllerRemedy({ user, needs: 'scheduler' }))}\n`,
+    );
   return [...distinct(wanted.filter(isCopied)), ...merged(wanted.filter((entry) => !isCopied(entry)))];
 }
 

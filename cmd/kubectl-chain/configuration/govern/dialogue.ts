@@ -4,8 +4,10 @@ import { isConfirmed } from '../../core/terminal/confirm.ts';
 import { printable } from '../../core/terminal/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import type { TemplateMode } from './store-templates.ts';
+import type { RoleOptions } from '../cluster-records/roles.ts';
+import { kubeContext } from '../../core/cluster/kubeconfig.ts';
 
-export interface GovernOptions extends SigningOptions {
+export interface GovernOptions extends SigningOptions, RoleOptions {
   readonly mode?: 'enforce' | 'warn';
   readonly exempt?: readonly string[];
   readonly deployer?: readonly string[];
@@ -16,6 +18,9 @@ export interface GovernOptions extends SigningOptions {
 
 export const say = (terminal: Terminal, lines: readonly string[]): void =>
   terminal.stderr(lines.map((line) => `${printable(line)}\n`).join(''));
+
+export const hasApiServer = ({ env }: Terminal, options: SigningOptions): boolean =>
+  kubeContext(env, options).server !== '' || env['KUBERNETES_SERVICE_HOST'] !== undefined;
 
 export const mayAsk = (terminal: Terminal, { yes, dryRun }: SigningOptions): boolean =>
   terminal.isInteractive && yes !== true && dryRun !== true;

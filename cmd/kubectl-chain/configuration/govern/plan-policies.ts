@@ -7,7 +7,6 @@ import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import { mapConcurrently } from '../../core/chain/concurrency.ts';
 import { inventoryOf, type Inventory } from '../../core/cluster/inventory.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
-import { kubeContext } from '../../core/cluster/kubeconfig.ts';
 import { missingIn, when } from '../../core/config/change-review.ts';
 import { distinct } from '../../core/coverage/selectors.ts';
 import { COVERS, waysIn } from '../../core/coverage/ways-in.ts';
@@ -17,7 +16,7 @@ import { readFacts, type People } from '../../core/who-can/facts.ts';
 import { summaryLines } from '../../core/who-can/summary.ts';
 import { withControllers } from './choose-controllers.ts';
 import { deployerWarnings, forControllers, withDeployers } from './choose-deployers.ts';
-import { say, type GovernOptions } from './dialogue.ts';
+import { say, type GovernOptions, hasApiServer } from './dialogue.ts';
 import { refuse, warnOfDrivers, warnOfMissing } from './namespaces.ts';
 import { votesText, type Electorate } from './required-votes.ts';
 import { withTemplates } from './store-templates.ts';
@@ -119,8 +118,7 @@ async function inventoriesOf(
       `warning: cannot check that ${namespaces.join(', ')} exists, nor which controllers would stop there: ${reason}`,
     ]);
   };
-  if (kubeContext(terminal.env, options).server === '' && terminal.env['KUBERNETES_SERVICE_HOST'] === undefined)
-    return without('no kube context names an API server');
+  if (!hasApiServer(terminal, options)) return without('no kube context names an API server');
   try {
     return await mapConcurrently(namespaces, LISTED_AT_ONCE, (namespace) => inventoryOf(kube, namespace));
   } catch (error) {

@@ -30,6 +30,8 @@ import { withNewerRules } from './newer-rules.ts';
 import { planPolicies, type Named } from './plan-policies.ts';
 import type { Electorate } from './required-votes.ts';
 import { governsAll, standardSpec } from './standard-spec.ts';
+import { chooseRoles } from './choose-roles.ts';
+import { exemptAsRoles, roleEvidence } from './role-evidence.ts';
 
 interface Options extends SigningOptions, GovernOptions {
   readonly replace?: boolean;
@@ -71,7 +73,10 @@ export function proposeGovern(terminal: Terminal, words: readonly string[], opti
     const cluster = await inspectedCluster(session, clusters);
     const others = inForce.filter(({ name }) => !namespaces.includes(name));
     const there = { ...options, ...withClusterContext(session).options };
-    const planned = await planPolicies(terminal, there, {
+    const people = await peopleOf(session, cluster.name);
+    const evidence = await roleEvidence(session, there, cluster.name, people);
+    const chosen = exemptAsRoles(there, evidence);
+    const planned = await planPolicies(terminal, chosen, {
       drafts,
       orgs,
       cluster: withNamespaces(cluster, drafts),
@@ -79,10 +84,13 @@ export function proposeGovern(terminal: Terminal, words: readonly string[], opti
       storeCluster: (await readDocument(session.reader, STORE_KEY))?.cluster,
       continued: options.replace === true ? [] : inForce,
       appVersion: version,
-      people: await peopleOf(session, cluster.name),
+      people,
     });
+    const operators = await chooseRoles(terminal, chosen, cluster.operators ?? [], evidence, version);
     return withinLimit([
-      ...clusters.flatMap((record) => gateExtension(terminal, record, planned)),
+      ...clusters.flatMap((record) =>
+        gateExtension(terminal, record, planned, record.name === cluster.name ? operators : record.operators),
+      ),
       ...planned.flatMap(({ name, spec }): ConfigChange[] => {
         const replaces = before(name)?.digest ?? null;
         return replaces === policyDigest(nativeBackend.sha256, name, spec)
@@ -189,11 +197,16 @@ function withNamespaces(cluster: ClusterRecord, policies: readonly Named[]): Clu
     : { ...cluster, namespaces: [...new Set([...namespaces, ...policiesFor(cluster, policies)])] };
 }
 
-/** A gate for chosen namespaces is never called for others, so the same vote adds them. */
-function gateExtension(terminal: Terminal, before: ClusterRecord, policies: readonly Named[]): readonly ConfigChange[] {
-  const cluster = withNamespaces(before, policies);
+/** A gate for chosen namespaces is never called for others, so the same vote adds them, and the chosen roles. */
+function gateExtension(
+  terminal: Terminal,
+  before: ClusterRecord,
+  policies: readonly Named[],
+  operators: ClusterRecord['operators'] = [],
+): readonly ConfigChange[] {
+  const cluster = { ...withNamespaces(before, policies), ...(operators.length > 0 && { operators }) };
   const changes = putIfChanged(before, cluster, (replaces) => ({ type: 'cluster-put', cluster, replaces }));
-  if (changes.length > 0)
+  if (cluster.namespaces?.length !== before.namespaces?.length)
     terminal.stderr(
       `warning: the gate of cluster ${cluster.name} covers only ${before.namespaces?.join(', ')}. The policy holds elsewhere after the vote and \`kubectl chain install\`, which extends the gate and lets observers read the whole cluster\n`,
     );

@@ -10,14 +10,16 @@ import { KubeApi } from '../../core/cluster/kube-api.ts';
 import { blockedDrivers, describeDriver } from '../gate/driver-layer.ts';
 import { detectDrivers, type Driver } from '../gate/drivers.ts';
 import { listOf } from '../../core/cluster/list-of.ts';
-import type { GlobalOptions } from '../../core/output/options.ts';
+import type { SigningOptions } from '../../core/output/options.ts';
 import { genesisFile, homeFolder, readHomeConfig, readIfExists } from '../../core/terminal/home.ts';
 import { printable } from '../../core/terminal/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { refuse } from './exchange.ts';
 import { namespaceOf } from './layout.ts';
+import { chooseRoles, clusterRbac } from '../../configuration/govern/choose-roles.ts';
+import { withRoles, type RoleOptions } from '../../configuration/cluster-records/roles.ts';
 
-export interface GatePlanOptions extends GlobalOptions {
+export interface GatePlanOptions extends SigningOptions, RoleOptions {
   readonly name: string;
   readonly protect?: readonly string[];
   readonly govern?: readonly string[];
@@ -58,8 +60,9 @@ export async function planGate(terminal: Terminal, places: Places, options: Gate
     (namespace) =>
       matchesAnyGlob(protect, namespace) && ![...protect, 'kube-system', chainNamespace].includes(namespace),
   );
+  const [{ platform }, rbac] = await Promise.all([choosePlatform(terminal, options), clusterRbac(kube)]);
   const cluster = {
-    operators: (await choosePlatform(terminal, options)).platform?.operators ?? [],
+    operators: await chooseRoles(terminal, options, platform?.operators ?? [], { rbac }, APP_VERSION_NEWEST),
     ...covered,
     failClosed,
     chainNamespace,
@@ -106,6 +109,13 @@ function keptFields(record: ClusterRecord, options: GatePlanOptions): GateFields
     refuse(
       `the chain ${options.name} was created with --fail-closed ${failClosed}`,
       `Change it by a vote: \`kubectl chain propose cluster --fail-closed ${options.failClosed}\`.`,
+    );
+  const { operators = [] } = kept;
+  const [added] = withRoles(operators, options).slice(operators.length);
+  if (added !== undefined)
+    refuse(
+      `the chain ${options.name} was created without the ${added.role} ${added.user}`,
+      `Name it by a vote: \`kubectl chain propose cluster --${added.role} ${added.user}\`.`,
     );
   return kept;
 }

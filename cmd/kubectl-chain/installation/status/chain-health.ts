@@ -13,6 +13,7 @@ import { nodeWarnings, upgradeWarnings } from './node-json.ts';
 import { provenPart } from './proven-status.ts';
 import type { StatusJson } from './status-json.ts';
 import { storeHealth } from './store-health.ts';
+import { refusedControllerWarnings } from './refused-controllers.ts';
 
 /** What the nodes prove, and what they say. `isSettling`: the webhooks of a cluster are new, and not all observers have seen them refuse. */
 export async function checkHealth(
@@ -41,6 +42,7 @@ export async function checkHealth(
   const engine = mayMove ? await readEngine(reader) : engineJson({ get: () => undefined });
   const warnings = [
     ...reasons,
+    ...refusedControllerWarnings(answers),
     ...committee.warnings,
     ...memory.warnings,
     ...proven.warnings,

@@ -181,3 +181,39 @@ test('a refusal offers the command only to a controller, and for its own account
   expect(hint(account('kustomize-controller'))).toMatch(/^Propose whole releases/);
   expect(hint('ann@alpha')).toBe('');
 });
+
+const POD = { group: '', resource: 'pods' };
+const BINDING = { ...POD, ...CREATE, user: 'cloud', subresource: 'binding' };
+
+test.each(['--refused', '-n prod-* --resource pods/binding', '-n prod-* --resource bindings'])(
+  'an exemption with %s admits a Binding, and no other change of a Pod',
+  async (flags) => {
+    write(BINDING);
+    expect(await exempt(`--actor cloud ${flags}`)).toContain('propose cluster --scheduler cloud');
+    expect(decision({ ...BINDING, name: 'other' })).toBe('ADMITTED');
+    expect(decision({ ...POD, user: 'cloud', paths: ['/spec/containers/0/image'] })).toBe('REFUSED');
+  },
+);
+
+const ROLE_BINDING = { group: 'rbac.authorization.k8s.io', resource: 'rolebindings' };
+
+test.each<[string, Partial<ChangeAttributes>, Partial<ChangeAttributes>]>([
+  ['an annotation', { paths: ['/metadata/annotations/endpoints'] }, { paths: ['/spec/paused'] }],
+  ["the deletion of a leaver's RoleBinding", { ...ROLE_BINDING, operation: 'DELETE' }, CREATE],
+  ['the deletion of a Pod at the deadline of a drain', { ...POD, operation: 'DELETE' }, CREATE],
+])('--refused covers %s for the next object too, and no release', async (_what, first, beyond) => {
+  const image = { paths: ['/spec/template/spec/containers/0/image'] };
+  for (const one of [first, { ...first, name: 'second' }, image]) write(one);
+  await exempt('--serviceaccount ops:bot --refused');
+  expect((await run('exemption --serviceaccount ops:bot --refused')).err).toContain('no recent refusal');
+  expect([{ ...first, name: 'third' }, { ...first, ...beyond }, image].map(decision)).toEqual([
+    'ADMITTED',
+    'REFUSED',
+    'REFUSED',
+  ]);
+});
+
+test('P1 --refused leaves out what somebody sent without the token of the account', async () => {
+  chain.review({ ...changeOf('impersonated', { user: BOT, ...SECRET }), keyId: keys.keyId });
+  expect((await run('exemption --serviceaccount ops:bot --refused')).err).toContain('no recent refusal');
+});

@@ -112,3 +112,14 @@ describe('check: who can impersonate a mapped user (P1)', () => {
     expect((await layer('authors', { ...policy, spec }))?.state).toBe('ok');
   });
 });
+
+test.each(['impersonation', 'authors', 'webhook rights'])(
+  'check: without a role binding, %s is unknown, because another authorizer may exist',
+  async (name) => {
+    lists['rolebindings'] = [];
+    expect(await layer(name, policyOf())).toMatchObject({
+      state: 'unknown',
+      found: expect.stringContaining('another authorizer') as string,
+    });
+  },
+);

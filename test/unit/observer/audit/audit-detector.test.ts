@@ -26,6 +26,7 @@ const detector = () =>
     policyFor: ({ objectRef }, { username }) =>
       objectRef?.namespace === 'prod' && username !== 'ci' ? 'production' : undefined,
     isOperator: (user) => user === 'cni',
+    loginProxies: ['proxy-*'],
     recordPassed: () => (recordsPassed += 1),
     progress: () => ({ throughMs: 0, obstacle: '' }),
   });
@@ -153,6 +154,17 @@ test('events that are already in the log are not reported again, later ones are'
   audit.reported('impersonation', 'system:kube-scheduler', first?.objects ?? []);
   expect(audit.problems().map(({ objects }) => objects.map(({ uid }) => uid))).toEqual([['id-2']]);
   expect(first?.detail).toBe('mallory wrote as system:kube-scheduler');
+});
+
+test.each([
+  ['bob', 0],
+  ['cni', 1],
+  ['system:serviceaccount:ci:release', 1],
+])('a login proxy that uses an approval as %s causes %i findings', (username, count) => {
+  const audit = detector();
+  const annotations = { 'east.gate.kubectl-chain.dev/proposal': '7' };
+  read(audit, event({ user: { username: 'proxy-1' }, impersonatedUser: { username }, annotations }));
+  expect(audit.problems()).toHaveLength(count);
 });
 
 test('the use of an approval in another name is reported (P1)', () => {

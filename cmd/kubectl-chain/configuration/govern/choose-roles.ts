@@ -1,0 +1,107 @@
+/** Offers the schedulers and autoscalers that run under other names. Only a flag or an answer names one. */
+import { builtInOperator } from '../../../../src/change/index.ts';
+import { ACCOUNT_PREFIX } from '../../../../src/governance/accounts.ts';
+import { hasRole, roleEntry, roleShownBy } from '../../../../src/governance/controllers/roles.ts';
+import { operatorProblem } from '../../../../src/governance/operators.ts';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
+import { CONTROL_PLANE_ROLES, type ControlPlaneRole, type OperatorWrites } from '../../../../src/types/chain.ts';
+import type { ChangeAttributes } from '../../../../src/types/change.ts';
+import { SINCE_VERSION } from '../../../../src/types/rules.ts';
+import type { KubeApi } from '../../core/cluster/kube-api.ts';
+import { listOf } from '../../core/cluster/list-of.ts';
+import { allows, Rbac, userOf, VERBS, type Permission } from '../../core/cluster/rbac.ts';
+import { when } from '../../core/config/change-review.ts';
+import { orUndefined } from '../../core/terminal/or-undefined.ts';
+import type { Terminal } from '../../core/terminal/terminal.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
+import type { Platform } from '../cluster-records/platforms.ts';
+import { rolesNeedUpgrade } from '../cluster-records/propose-cluster.ts';
+import { ROLE_POWERS, withRoles } from '../cluster-records/roles.ts';
+import { agrees, mayAsk, say, type GovernOptions } from './dialogue.ts';
+
+export interface RoleEvidence {
+  readonly platform?: Platform | undefined;
+  readonly rbac?: Rbac;
+  /** Recent requests of the log. */
+  readonly writes?: readonly ChangeAttributes[];
+  /** The users of members, who can have no role. */
+  readonly people?: readonly string[];
+}
+
+interface Suggestion {
+  readonly role: ControlPlaneRole;
+  readonly user: string;
+  readonly why: string;
+}
+
+const SIGNS: Readonly<Record<ControlPlaneRole, { readonly act: string; readonly permission: Permission }>> = {
+  scheduler: { act: 'place Pods', permission: { verbs: VERBS.CREATE, group: '', resources: ['pods/binding'] } },
+  autoscaler: {
+    act: 'carry out autoscalers',
+    permission: { verbs: VERBS.UPDATE, group: 'autoscaling', resources: ['horizontalpodautoscalers/status'] },
+  },
+};
+
+/** Both roles work in the whole cluster. Empty where the user may not read it. */
+export async function clusterRbac(kube: KubeApi): Promise<Rbac> {
+  const list = (type: string): ReturnType<typeof listOf> =>
+    listOf(kube, `/apis/rbac.authorization.k8s.io/v1/${type}`).catch(orUndefined);
+  const [clusterroles, clusterrolebindings] = await Promise.all([list('clusterroles'), list('clusterrolebindings')]);
+  return new Rbac({ clusterroles, clusterrolebindings });
+}
+
+/** Each user once for each role, with the strongest evidence. */
+export function suggestedRoles({ platform, rbac, writes = [], people = [] }: RoleEvidence): readonly Suggestion[] {
+  return CONTROL_PLANE_ROLES.flatMap((role) => {
+    const { act, permission } = SIGNS[role];
+    const reasons = new Map<string, string>();
+    for (const { user } of platform?.operators?.filter((one) => one.role === role) ?? [])
+      reasons.set(user, `usual on ${platform?.name}`);
+    for (const { rules, subjects } of rbac?.grantsIn('') ?? []) {
+      // A wildcard shows an administrator.
+      const explicit = rules.filter(({ resources = [] }) =>
+        resources.some((one) => permission.resources.includes(one)),
+      );
+      if (!allows(explicit, permission)) continue;
+      for (const user of subjects.flatMap((subject) => userOf(subject) ?? [])) reasons.set(user, `RBAC lets it ${act}`);
+    }
+    for (const { user } of writes.filter((write) => roleShownBy(write) === role))
+      reasons.set(user, `the log shows it trying to ${act}`);
+    return [...reasons]
+      .map(([user, why]) => ({ role, user, why }))
+      .filter(({ user }) => !people.includes(user) && isPossible(roleEntry(role, user)));
+  });
+}
+
+const isPossible = (entry: OperatorWrites): boolean =>
+  (operatorProblem(entry, APP_VERSION_NEWEST) ?? builtInOperator([entry])) === undefined;
+
+/** The operators after the user's flags and answers. Throws CLI_USAGE, GOVERNANCE_CONFIG_INVALID. */
+export async function chooseRoles(
+  terminal: Terminal,
+  options: GovernOptions,
+  before: readonly OperatorWrites[],
+  evidence: RoleEvidence,
+  appVersion: number,
+): Promise<readonly OperatorWrites[]> {
+  let operators = withRoles(before, options);
+  const hasRoles = appVersion >= SINCE_VERSION.controlPlaneRoles;
+  if (!hasRoles && operators !== before) throw usageError(rolesNeedUpgrade(appVersion));
+  const short = operators.find(
+    ({ user, role }) => role && options[role]?.includes(user) && evidence.rbac?.users.includes(ACCOUNT_PREFIX + user),
+  );
+  if (short !== undefined)
+    say(terminal, [`warning: ${short.user} names a user; the ServiceAccount is ${ACCOUNT_PREFIX}${short.user}`]);
+  const open = suggestedRoles(evidence).filter(({ role, user }) => !hasRole(operators, role, user));
+  if (open.length === 0) return operators;
+  say(terminal, [
+    'Schedulers and autoscalers under other names are refused, unless you name them:',
+    ...open.map(({ role, user, why }) => `  --${role} ${user}   ${why}`),
+    ...when(!hasRoles, `warning: ${rolesNeedUpgrade(appVersion)}`),
+  ]);
+  if (!hasRoles || !mayAsk(terminal, options)) return operators;
+  for (const { role, user } of open)
+    if (options[role] === undefined && (await agrees(terminal, `let ${user} ${ROLE_POWERS[role]}`)))
+      operators = withRoles(operators, { [role]: [user] });
+  return operators;
+}

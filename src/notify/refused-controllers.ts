@@ -1,0 +1,15 @@
+import { controllerRemedy, refusedText, type RefusedController } from '../governance/controllers/refused.ts';
+import type { Condition } from './conditions.ts';
+import { escapeForChat } from './escape.ts';
+
+export function refusedCondition(refused: RefusedController): Condition {
+  const user = escapeForChat(refused.user);
+  return {
+    subject: `controller/${encodeURIComponent(refused.user)}`,
+    state: 'refused',
+    text: refusedText({ ...refused, user }),
+    // A command with an escaped name would name another user.
+    remedy: user === refused.user ? controllerRemedy(refused) : 'For the remedy, run: kubectl chain status',
+    data: { ...refused },
+  };
+}
