@@ -28,7 +28,7 @@ const FILE_SHARDS = {
     'tools/{build,cluster}',
   ),
   packages: testFiles('install/{alerts,chart-objects,init,installer,package,release}'),
-  kubelet: testFiles('install/{chart,founding,store,trial}'),
+  kubelet: testFiles('install/{chart,founding,helm-hook,store,trial}'),
   store: testFiles('cluster/store*', 'fault/etcd/{history,main-chain,same-answers,server,storage}', 'sim/store/*'),
   optional: testFiles('cluster/{cometbft,metering,metering/*,releases}', 'fault/cometbft/{crashes,edges,move}'),
 };

@@ -224,7 +224,7 @@ export const cliErrors = {
   CLI_RANDOM_VALUE: entry<{ values: string }>(
     400,
     (p) => `these values differ in each rendering, so no approval would match the release: ${p.values}`,
-    "Set them yourself in the chart's values, or exclude these objects in the policy.",
+    "Put --apply before --helm: Helm then applies the rendering that was voted on. For a hook this needs Helm 4. Otherwise set them yourself in the chart's values.",
   ),
   CLI_RECREATION: entry<{ object: string; reason: string; loss: string }>(
     409,

@@ -37,12 +37,12 @@ export function describeRecipes(world: World, programs: () => Programs): void {
     pipeline.write('chart/crds/pools.yaml', poolDefinition(group, { v1: { size: { type: 'integer' } } }));
 
     chart(1, '');
-    const random = await pipeline.run(own('Helm 3 and 4'));
+    const random = await pipeline.run(own('In a pipeline'));
     expect([random.code, random.stderr]).toEqual([1, expect.stringContaining('secrets/db (/data/password)') as string]);
     chart(1, 'open sesame');
-    await pipeline.oneRound(own('Helm 3 and 4'));
+    await pipeline.oneRound(own('In a pipeline'));
     chart(2, '');
-    await pipeline.oneRound(own('Helm 3 and 4'));
+    await pipeline.oneRound(own('In a pipeline'));
     await pipeline.oneRound(own('Uninstall'));
     expect(await pipeline.passes(`kubectl get pools.${group},secrets,configmaps -n ${namespace} -o name`)).toBe(
       'configmap/farewell\nconfigmap/kept\nconfigmap/kube-root-ca.crt\n',

@@ -1,9 +1,10 @@
 import type { Command } from 'commander';
+import { allowFlag } from '../../configuration/exemptions/commands.ts';
 import type { CommandDefinition } from '../../core/terminal/command-definition.ts';
 import { collect, proposalFlags, signingFlags, sourceFlags } from '../../core/terminal/flags.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import type { TermFlags } from './asked-terms.ts';
-import type { ProposeChartOptions } from './helm/propose-chart.ts';
+import type { ProposeChartOptions } from './helm/predict-chart.ts';
 
 function termFlags(command: Command): Command {
   return proposalFlags(command)
@@ -28,13 +29,19 @@ async function withTerms<T extends TermFlags>(terminal: Terminal, options: T): P
 }
 
 function applyFlags(command: Command): Command {
-  return command
+  command
     .option('--check', 'propose nothing, and say with the exit code whether exactly these changes are approved')
     .option(
       '--apply',
       'also add your vote where it counts, wait for the approval, and apply; rerun the command to continue',
     )
-    .option('--timeout <duration>', 'with --apply: how long to wait for the votes and the window (default: no limit)');
+    .option('--timeout <duration>', 'with --apply: how long to wait for the votes and the window (default: no limit)')
+    .option(
+      '--exempt <namespace:name>',
+      'also propose a lasting exemption for this ServiceAccount of a hook or operator, from the RBAC in the release; repeat for several',
+      collect,
+    );
+  return allowFlag(command);
 }
 
 export const changeCommands: readonly CommandDefinition[] = [

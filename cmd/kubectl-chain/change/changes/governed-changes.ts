@@ -72,7 +72,10 @@ export async function classifyChanges(
   identity: Identity | undefined,
   cluster: ClusterRecord,
   requests: readonly PredictedRequest[],
-  { apply = false }: { readonly apply?: boolean } = {},
+  {
+    apply = false,
+    hasGeneratedValues = false,
+  }: { readonly apply?: boolean; readonly hasGeneratedValues?: boolean } = {},
 ): Promise<Record<'governed' | 'ungoverned', readonly GovernedChange[]>> {
   const rules = await attestRulesInForce(session);
   const formed = await canonicalForms(session, identity, cluster.name, requests, rules);
@@ -112,6 +115,10 @@ export async function classifyChanges(
       if (why !== undefined && !isRepeatable) passing.set(why, [...(passing.get(why) ?? []), shortTitle(change)]);
     }
   }
+  // A hook that needs no vote may share a generated value, such as a CA, with objects that keep the voted one.
+  if (hasGeneratedValues && found.length > 0)
+    for (const { change, request } of ungoverned)
+      if (request.randomPaths !== undefined) random.push(`${shortTitle(change)} (${request.randomPaths.join(', ')})`);
   if (random.length > 0) throw new ChainError('CLI_RANDOM_VALUE', { values: random.join(', ') });
   for (const [why, titles] of passing) session.terminal.stderr(`note: ${titles.join(', ')}: ${why}\n`);
   printTitles(session.terminal, unchanged, 'unchanged');

@@ -60,9 +60,9 @@ interface ReadObjects {
   readonly source: readonly JsonObject[];
   /** A second rendering, or else `source` itself. */
   readonly again: readonly JsonObject[];
-  readonly previous: readonly JsonObject[] | undefined;
+  readonly previous?: readonly JsonObject[] | undefined;
   /** Called if Helm applies them. */
-  readonly chart: (release: HelmRelease) => Promise<Chart>;
+  readonly chart?: (release: HelmRelease) => Promise<Chart>;
 }
 
 /** The requests with which the tool of the options applies these objects. */
@@ -80,7 +80,7 @@ export async function predictionOf(
   const release = helmReleaseOf(appliedBy, namespace);
   if (release !== undefined && options.appliedBy !== undefined)
     await checkStoredRevisions(session, kube, release, namespace);
-  const helm = release && { ...release, ...(await chart(release)) };
+  const helm = release && chart && { ...release, ...(await chart(release)) };
   const how: Omit<ApplyContext, 'missing'> = {
     kube,
     user: await kube.whoAmI(),

@@ -15,6 +15,7 @@ import { checkPlannedTerms, type TermFlags } from './asked-terms.ts';
 import { checkEarlierProposals, existingHolder, type Holder } from './author-apply/holders.ts';
 import { proposerOf, tooManyChanges } from './change-counter.ts';
 import { earlierReleases } from './earlier-releases.ts';
+import { chooseExemptions, proposeExemptions, type ExemptOptions } from './exemption-offer.ts';
 import { predictAdmissions } from './existing-proposal.ts';
 import { classifyChanges, printTitles, shortTitle } from './governed-changes.ts';
 import { withHelmGrants } from './helm/follow-ups.ts';
@@ -26,7 +27,6 @@ import { showPlans } from './show-plans.ts';
 import { detailsOfAll, submitProposals, type ProposalPlan, type ShownChange } from './submit-proposal.ts';
 import { withUngoverned } from './ungoverned.ts';
 import { humanDuration } from '../../core/output/age.ts';
-import type { SigningOptions } from '../../core/output/options.ts';
 import { printOutcome } from '../../core/output/outcome.ts';
 import type { PagerOptions } from '../../core/output/pager.ts';
 import type { ClusterRequests } from '../../core/prediction/cluster-requests.ts';
@@ -50,7 +50,7 @@ interface ClusterChanges extends RenderedPart {
   readonly complete: (plan: ProposalPlan) => Promise<ProposalPlan>;
 }
 
-export interface ProposeOptions extends SigningOptions, PagerOptions, TermFlags {
+export interface ProposeOptions extends ExemptOptions, PagerOptions, TermFlags {
   readonly full?: boolean;
   readonly appliedBy?: string;
   /** It is one Job, whose results in all clusters are compared. */
@@ -76,7 +76,10 @@ export async function proposeTogether(
   const matched: ClusterChanges[] = [];
   for (const one of wanted) {
     const record = await clusterOf(one.session);
-    const { governed: found, ungoverned } = await classifyChanges(one.session, identity, record, one.requests, options);
+    const { governed: found, ungoverned } = await classifyChanges(one.session, identity, record, one.requests, {
+      ...options,
+      ...one,
+    });
     const part = await partOf(one.session, identity, record.name, found, options);
     const complete = async (plan: ProposalPlan) =>
       withUngoverned(one, ungoverned, await withHelmGrants(one, identity, found, plan));
@@ -84,7 +87,7 @@ export async function proposeTogether(
   }
   if (options.check === true) return checkApproval(session, identity, matched, options).then(() => []);
   const parts = await withoutEarlierCommits(session, identity, matched, options);
-  const holders = await proposeParts(session, identity, parts, await earlierReleases(wanted), options);
+  const holders = await proposeParts(session, identity, parts, await earlierReleases(wanted), options, wanted);
   if (isAllAdmitted(matched) && options.apply !== true && options.terms?.applier === undefined)
     for (const obstacle of await Promise.all(wanted.map(storageObstacle)))
       if (obstacle !== undefined)
@@ -113,8 +116,10 @@ async function proposeParts(
   matched: readonly ClusterChanges[],
   { here, elsewhere }: Awaited<ReturnType<typeof earlierReleases>>,
   options: ProposeOptions,
+  wanted: readonly ClusterRequests[] = [],
 ): Promise<readonly Holder[]> {
   const { terminal } = session;
+  const exempt = async () => proposeExemptions(session, identity, await chooseExemptions(wanted, options), options);
   // A task runs its Job once more.
   const parts = options.isTask === true ? matched : withoutAdmitted(terminal, matched);
   const all = parts.flatMap(({ found }) => found);
@@ -130,10 +135,11 @@ async function proposeParts(
       terminal.stderr(`an earlier release can still be applied; to stop it: kubectl chain reject ${proposal.id}\n`);
     if (isRestricted(options.terms))
       terminal.stderr('warning: without a proposal, the gate enforces no window and no applier\n');
+    const exemptions = await exempt();
     // A pipeline proposes all of its objects each time, so "no vote needed" is a success.
     terminal.stderr(`no change needs a vote${options.apply === true ? '' : '; you can apply them now'}\n`);
-    await printOutcome(terminal, options, [], 'unchanged', { proposals: [], changes: 0 });
-    return [];
+    await printOutcome(terminal, options, [], 'unchanged', { proposals: idsOf(exemptions), changes: 0 });
+    return exemptions;
   }
   const successor = { policies: all.flatMap(({ policies }) => policies), inForce: await policiesInForce(session) };
   const changing = parts.filter((part) => planProposal(part, []).fresh.length > 0);
@@ -154,8 +160,9 @@ async function proposeParts(
   const { org } = identity;
   const member = identity.member.name;
   if (changes === 0) {
+    holders.push(...(await exempt()));
     const names = others.map((id) => `proposal/${id}`);
-    const outcome = { proposal: others[0], proposals: others, changes: all.length, org, member };
+    const outcome = { proposal: others[0], proposals: idsOf(holders), changes: all.length, org, member };
     await printOutcome(terminal, options, names, 'unchanged', outcome);
     return holders;
   }
@@ -171,8 +178,10 @@ async function proposeParts(
       terminal.stderr(
         `note: this also ends what cluster ${proposal.cluster} has not applied of proposal/${proposal.id}: ${firstOf(others)}; to keep it, add these objects to the release\n`,
       );
+  const exemptions = await chooseExemptions(wanted, options);
   const what = `${counted(changes, 'change')} of ${fresh.map(({ cluster }) => cluster).join(', ')}`;
   if (options.dryRun === true) {
+    await proposeExemptions(session, identity, exemptions, options);
     await printOutcome(terminal, options, 'proposal', `for ${what} would be created as ${org}/${member} (dry run)`, {
       changes,
     });
@@ -184,15 +193,18 @@ async function proposeParts(
   const votesNow = options.apply !== true && (await confirmWithVote(terminal, options, identity, question));
   const release = matched.length > 1 ? { replaces, ...(options.isTask && { task: true as const }) } : undefined;
   const { record, ids } = await submitProposals(session, identity, fresh, options.reason ?? '', release, source);
+  const added = await proposeExemptions(session, identity, exemptions, options);
   const names = ids.map((id) => `proposal/${id}`);
-  const outcome = { proposal: ids[0], proposals: [...others, ...ids], changes, org, member, record };
+  const outcome = { proposal: ids[0], proposals: [...others, ...ids, ...idsOf(added)], changes, org, member, record };
   await printOutcome(terminal, options, names, 'proposed', outcome);
   if (votesNow) await addAuthorVote(session, identity, ids);
-  return [...holders, ...ids.map((id, i) => ({ id, changes: fresh[i]?.fresh.length ?? 0, isNew: true }))];
+  return [...holders, ...ids.map((id, i) => ({ id, changes: fresh[i]?.fresh.length ?? 0, isNew: true })), ...added];
 }
 
+const idsOf = (holders: readonly Holder[]): readonly number[] => holders.map(({ id }) => id);
+
 /** A dry run without a key, as for a pull request. Only a member's node can compute digests, so existing approvals are not known. */
-async function preview(wanted: readonly ClusterRequests[], options: SigningOptions & PagerOptions): Promise<void> {
+async function preview(wanted: readonly ClusterRequests[], options: ProposeOptions): Promise<void> {
   const { terminal } = (wanted[0] as ClusterRequests).session;
   const parts: ProposalPlan[] = [];
   for (const one of wanted) {
@@ -202,6 +214,7 @@ async function preview(wanted: readonly ClusterRequests[], options: SigningOptio
     parts.push(await withUngoverned(one, ungoverned, { cluster: record.name, fresh, outdated: [], elsewhere: [] }));
   }
   await showPlans((wanted[0] as ClusterRequests).session, undefined, parts, options);
+  await chooseExemptions(wanted, options);
   const changes = parts.flatMap(({ fresh }) => fresh).length;
   if (changes > 0) terminal.stderr('note: without a key, changes that are already proposed or approved count too\n');
   const outcome = `for ${counted(changes, 'change')} would be needed (dry run)`;

@@ -34,14 +34,29 @@ export function candidateOf(survey: Survey, user: string, namespace: string): Ca
   if (writes.length === 0) return undefined;
   // Few of those who write Secrets write tokens.
   const needs = (right: Right): boolean => writes.some((one) => one.right === right && one.resource !== 'secrets');
-  const roles = survey.rbac.grantsTo(subjectOf(user), namespace).map(({ role }) => role);
-  return { user, sort: sortOf(user, roles, writes), extras: RIGHTS.slice(1).filter(needs) };
+  return {
+    user,
+    sort: sortOf(user, writes, isUnlimited(survey, user, namespace, writes)),
+    extras: RIGHTS.slice(1).filter(needs),
+  };
 }
 
-function sortOf(user: string, roles: readonly string[], writes: readonly Write[]): Candidate['sort'] {
+/** Whether its RBAC does not say what it needs. */
+export function isUnlimited(
+  survey: Survey,
+  user: string,
+  namespace: string,
+  writes = allowedWrites(survey, user, namespace),
+): boolean {
+  return (
+    survey.rbac.grantsTo(subjectOf(user), namespace).some(({ role }) => ROLES_OF_PEOPLE.includes(role)) ||
+    writes.some(({ group, resource }) => ['*', ''].includes(group) && resource === '*/*')
+  );
+}
+
+function sortOf(user: string, writes: readonly Write[], hasNoLimit: boolean): Candidate['sort'] {
   if (isDeployer(user)) return 'deployer';
   if (writes.every(({ resource }) => resource.endsWith('/status'))) return 'reporter';
-  const isWildcard = ({ group, resource }: Write): boolean => ['*', ''].includes(group) && resource === '*/*';
-  if (roles.some((role) => ROLES_OF_PEOPLE.includes(role)) || writes.some(isWildcard)) return 'unlimited';
+  if (hasNoLimit) return 'unlimited';
   return accountOf(user) || PLATFORM_USER.test(user) ? 'controller' : 'person';
 }

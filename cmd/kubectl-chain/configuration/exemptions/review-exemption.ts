@@ -1,5 +1,5 @@
 import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
-import { shortUser } from '../../../../src/governance/accounts.ts';
+import { accountOf, shortUser } from '../../../../src/governance/accounts.ts';
 import { usersIn, type ExemptionChange } from '../../../../src/governance/exemptions.ts';
 import { parseExemptions } from '../../../../src/governance/policy-parse.ts';
 import type { Selector } from '../../../../src/governance/policy.ts';
@@ -40,14 +40,26 @@ export async function reviewExemption(
         `${names(running)} can then run any code there, with the Secrets and ServiceAccounts of the namespace`,
       ),
     ],
-    notes: when(
-      lost.length > 0,
-      `the removed writes of ${names(lost)} need votes again, unless another exemption covers them`,
-    ),
+    notes: [
+      ...lastingNotes(granted, change.policy),
+      ...when(
+        lost.length > 0,
+        `the removed writes of ${names(lost)} need votes again, unless another exemption covers them`,
+      ),
+    ],
     diff: yamlDiff(listed(removed), listed(added)),
   };
   return withStandIns(context, review, granted, policy?.spec.clusters ?? ['*']);
 }
+
+/** An exemption that comes with a release is easily taken for a part of it. */
+const lastingNotes = (granted: readonly Selector[], policy: string): readonly string[] =>
+  usersIn(granted)
+    .filter((user) => accountOf(user) !== undefined)
+    .map(
+      (user) =>
+        `this is lasting; to remove it: kubectl chain propose exemption --serviceaccount ${shortUser(user)} --policy ${policy} --remove`,
+    );
 
 const names = (entries: readonly Selector[]): string => usersIn(entries).map(shortUser).join(', ');
 

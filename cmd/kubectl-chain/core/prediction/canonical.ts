@@ -46,6 +46,8 @@ export interface PredictedRequest {
   readonly isOnlyInSync?: true;
   /** A new object that no rollback of Helm deletes. */
   readonly isKept?: true;
+  /** An object beside a Helm release, which kubectl applies first. */
+  readonly precedesHelm?: true;
   /** Why the real request may differ. */
   readonly warning?: string;
   /** Paths whose values differ each time the source is rendered. */

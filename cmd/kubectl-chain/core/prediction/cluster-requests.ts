@@ -7,4 +7,6 @@ export interface ClusterRequests {
   readonly session: Session;
   readonly requests: readonly PredictedRequest[];
   readonly helm?: HelmPrediction;
+  /** The chart made up values that exist only in this process. */
+  readonly hasGeneratedValues?: boolean;
 }

@@ -10,7 +10,15 @@ import { asAppliedBy, isHelmHook, type HelmRelease } from './applied-by.ts';
 import type { PredictedRequest } from './canonical.ts';
 import { deletionRequest } from './deletion.ts';
 import { isContained, threeWayMerge } from './helm-merge.ts';
-import { hookEvents, isKeptByHelm, mergeFor, rollbackTarget, type Chart, type RollbackTarget } from './helm-release.ts';
+import {
+  hookEvents,
+  isKeptByHelm,
+  mergeFor,
+  replacementOf,
+  rollbackTarget,
+  type Chart,
+  type RollbackTarget,
+} from './helm-release.ts';
 import { keyOf } from './hooks-and-removals.ts';
 import {
   dryRunAsNew,
@@ -72,7 +80,7 @@ export async function aftermathOf(
   how: Omit<ApplyContext, 'missing'>,
   release: HelmRelease,
   source: readonly JsonObject[],
-  { former, definitions, skipsHooks = false }: Chart,
+  { former, definitions, skipsHooks = false, replaces = false }: Chart,
   forward: readonly PredictedRequest[],
 ): Promise<Aftermath> {
   const { kube, namespace } = how;
@@ -95,7 +103,9 @@ export async function aftermathOf(
     ...(await hookSteps('test', /^test(?:-success)?$/, [...own, ...oldHooks])),
     ...(await hookSteps('rollback-hook', /-rollback$/, oldHooks)),
     ...(await hookSteps('rollback-hook', /-delete$/, former === null && !skipsHooks ? own : [])),
-    ...(target.objects === undefined ? [] : await wayBack(context, own, await locate(target.objects), target, forward)),
+    ...(target.objects === undefined
+      ? []
+      : await wayBack(context, own, await locate(target.objects), { ...target, replaces }, forward)),
   ];
   return { steps, unknown: target.unknown, predict: (those, warn) => predictPossible(context, those, created, warn) };
 }
@@ -114,7 +124,7 @@ async function wayBack(
   { kube, flags }: ApplyContext,
   own: readonly LocatedObject[],
   target: readonly LocatedObject[],
-  { isLast }: RollbackTarget,
+  { isLast, replaces }: RollbackTarget & Pick<Chart, 'replaces'>,
   forward: readonly PredictedRequest[],
 ): Promise<readonly LaterStep[]> {
   const requests = new Map(forward.map((one) => [requestKey(one), one]));
@@ -138,6 +148,9 @@ async function wayBack(
         isContained(object, old) &&
         isContained(merge(back.object, back.object, old), merge(one.object, back.object, old));
       steps.push({ ...step, operation: 'UPDATE', object, isInverse });
+      // A failed upgrade passes --force on to its rollback. `helm rollback` may come without it.
+      if (replaces && !(isInverse && isOnlyOfHelm(old)))
+        steps.push({ ...step, operation: 'UPDATE', object: replacementOf(old, back.object) });
     }
   }
   for (const [key, one] of wanted) {

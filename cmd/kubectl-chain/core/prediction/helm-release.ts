@@ -41,6 +41,10 @@ export interface Chart {
   readonly timeoutMs?: number | undefined;
   readonly skipsHooks?: boolean;
   readonly cleansUp?: boolean;
+  /** Helm's --force: it replaces objects instead of patching them. */
+  readonly replaces?: boolean;
+  /** Helm 4's --create-namespace applies a Namespace that exists, which adds a label. */
+  readonly appliesNamespace?: boolean;
 }
 
 /** Groups of client-go's scheme, and apiextensions: Helm 3 merges these by their types, all others as plain JSON. */
@@ -57,7 +61,7 @@ export async function predictHelmUpgrade(
   how: Omit<ApplyContext, 'missing'>,
   release: string,
   source: readonly JsonObject[],
-  { former, definitions, skipsHooks = false, cleansUp = false }: Chart,
+  { former, definitions, skipsHooks = false, cleansUp = false, replaces = false, appliesNamespace = false }: Chart,
 ): Promise<readonly PredictedRequest[]> {
   const { kube, namespace } = how;
   const isDefinition = (object: JsonObject): boolean =>
@@ -74,7 +78,7 @@ export async function predictHelmUpgrade(
   const context = { ...how, missing: inSource.union(created) };
   const { crds = [], templates = [] } = Object.groupBy(source, (one) => (isDefinition(one) ? 'crds' : 'templates'));
   const labelled = await locateObjects(kube, namespace, [
-    ...(created.size > 0 ? [own] : []),
+    ...(created.size > 0 || appliesNamespace ? [own] : []),
     ...crds,
     ...asAppliedBy(`helm/${release}`, templates, namespace),
   ]);
@@ -94,7 +98,7 @@ export async function predictHelmUpgrade(
       context,
       those.filter((one) => !isPatched(one)),
     )),
-    ...(await patched(context, those.filter(isPatched), before)),
+    ...(await patched(context, those.filter(isPatched), before, replaces)),
   ]);
   const run = former === undefined ? /-(install|upgrade)$/ : former === null ? /-install$/ : /-upgrade$/;
   const hooks = labelled.filter(({ object }) => hookEvents(object).some((event) => run.test(event)));
@@ -167,16 +171,17 @@ export function hookEvents(object: JsonObject): readonly string[] {
 export const mergeFor = ({ resource }: Pick<LocatedObject, 'resource'>) =>
   TYPED.test(resource.group) ? threeWayMerge : applyMergePatch;
 
-/** Existing objects, after the patches of Helm 3. */
+/** Existing objects, after the patches of Helm 3, or after their replacement. */
 async function patched(
   { kube, user }: ApplyContext,
   objects: readonly ObjectWithLive[],
   before: readonly LocatedObject[],
+  replaces: boolean,
 ): Promise<readonly PredictedRequest[]> {
   const formerOf = new Map(before.map((one) => [keyOf(one), one.object]));
   const wanted = objects.map(({ object, old, ...place }) => {
     const former = formerOf.get(keyOf({ ...place, object })) ?? object;
-    const result = mergeFor(place)(former, object, old as JsonObject);
+    const result = replaces ? replacementOf(old, object) : mergeFor(place)(former, object, old as JsonObject);
     return place.kind === undefined ? result : withDefaults(result, place.kind);
   });
   // Helm sends no request if nothing differs.
@@ -188,6 +193,12 @@ async function patched(
     const at = changed.indexOf(wanted[i] as JsonObject);
     return writeRequest(user, one, (at < 0 ? wanted[i] : results[at]) as JsonObject);
   });
+}
+
+/** The object with the fields that a replacement keeps. */
+export function replacementOf(old: JsonObject | null, object: JsonObject): JsonObject {
+  const [uid, resourceVersion] = [textAt(old, 'metadata', 'uid'), textAt(old, 'metadata', 'resourceVersion')];
+  return { ...object, metadata: { ...(object['metadata'] as JsonObject), uid, resourceVersion } };
 }
 
 /** The current manifest of the release. */

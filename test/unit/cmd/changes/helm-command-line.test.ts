@@ -41,7 +41,7 @@ test.each([
   ['--helm -- install c', 'expected install RELEASE CHART'],
   ['--helm -- install -g c', 'name the release'],
   ['--helm -- install web c --dry-run', 'put it before --helm'],
-  ['-f a.yaml --helm -- install web c', 'leave out --filename'],
+  ['--prune --helm -- install web c', 'leave out --prune'],
   ['-n a --helm -- install web c -n b', "--namespace differs from Helm's"],
   ['--context a --helm -- install web c --kube-context b', "--context differs from Helm's --kube-context"],
   ['--kubeconfig a --helm -- install web c --kubeconfig b', '--kubeconfig differs'],

@@ -13,6 +13,9 @@ import { poll } from '../../../core/terminal/poll.ts';
 import { printable } from '../../../core/terminal/printable.ts';
 
 const POLL_MS = 1_000;
+const RESUMABLE_NOTE = 'note: you can stop waiting at any time; the same command continues\n';
+const KEEP_RUNNING_NOTE =
+  "note: keep this running: only it has the chart's generated values, so another run needs new votes\n";
 
 /** Nobody should wait for an approval that serves another user. Throws CLI_OTHER_APPLIER. */
 export async function checkAppliers(
@@ -32,6 +35,7 @@ export async function awaitApproval(
   ids: readonly number[],
   timeoutMs: number,
   asked: Terms = {},
+  isResumable = true,
 ): Promise<readonly Proposal[]> {
   const { terminal, reader } = session;
   if (ids.length === 0) return awaitWindow(session, asked, timeoutMs).then(() => []);
@@ -51,13 +55,18 @@ export async function awaitApproval(
     const early = loaded.flatMap(({ proposal: { id }, opensMs }) =>
       opensMs === undefined ? [] : [{ id, progress: openingText(opensMs) }],
     );
-    const lines = [...described.flatMap(linesOf), ...early.map(({ id, progress }) => `proposal/${id}: ${progress}`)];
+    const open = described.flatMap(({ id, state }) => (state === 'OPEN' ? [id] : []));
+    const lines = [
+      ...described.flatMap(linesOf),
+      ...(open.length > 0 ? [`voters: kubectl chain approve ${open.join(' ')}`] : []),
+      ...early.map(({ id, progress }) => `proposal/${id}: ${progress}`),
+    ];
     for (const line of lines) if (!shown.includes(line)) terminal.stderr(`${printable(line)}\n`);
     const proposals = loaded.map(({ proposal }) => proposal);
     for (const [i, proposal] of proposals.entries()) checkAlive(proposal, before[i] ?? proposal);
-    const awaited = described.find(({ state }) => state === 'OPEN') ?? early[0];
-    if (awaited === undefined) return proposals;
-    if (shown.length === 0) terminal.stderr('note: you can stop waiting at any time; the same command continues\n');
+    const awaited = described.find(isAwaited) ?? early[0];
+    if (awaited === undefined) return proposals.filter(({ kind }) => kind === 'change');
+    if (shown.length === 0) terminal.stderr(isResumable ? RESUMABLE_NOTE : KEEP_RUNNING_NOTE);
     if (isLast)
       throw new ChainError('CLI_WAIT_TIMEOUT', {
         what: `proposal/${awaited.id}`,
@@ -86,7 +95,17 @@ async function awaitWindow(
   if (terminal.nowMs() > notAfterMs) throw new ChainError('CLI_NOT_APPLIED', { reason: 'the window has ended' });
 }
 
+/** An exemption must be in force before the hook that needs it runs. */
+const isAwaited = ({ type, state }: ProposalJson): boolean =>
+  state === 'OPEN' || (type === 'configuration' && state === 'APPROVED');
+
 function checkAlive(proposal: Proposal, before: Proposal): void {
+  if (proposal.kind === 'configuration') {
+    if (['OPEN', 'APPROVED', 'EXECUTED'].includes(proposal.state)) return;
+    throw new ChainError('CLI_NOT_APPLIED', {
+      reason: `the exemption in proposal/${proposal.id} is ${proposal.state}; to release without it, leave out --exempt`,
+    });
+  }
   if (proposal.state !== 'OPEN' && proposal.state !== 'APPROVED') throw endedError(proposal);
   // The vote goes on for its other changes, but the files could be applied only in part.
   if (proposal.state === 'OPEN' && proposal.overtaken?.length !== before.overtaken?.length)
@@ -98,7 +117,6 @@ function linesOf({ id, state, progress, missing, comments }: ProposalJson): read
   if (state !== 'OPEN') return [count];
   return [
     count,
-    `voters: kubectl chain approve ${id}`,
     ...(missing.claim ? [`the author: kubectl chain claim ${id}`] : []),
     ...comments.map(({ org, member }, i) => `comment ${i + 1}, by ${org}/${member}: kubectl chain show proposal/${id}`),
   ];

@@ -91,12 +91,13 @@ async function proposeAndApply(given: readonly Target[], options: ApplyOptions):
     ids,
     durationOption('--timeout', options.timeout, Infinity),
     options.terms,
+    !targets.some(({ hasGeneratedValues }) => hasGeneratedValues),
   );
   let changes = 0;
   for (const target of targets) changes += await (target.apply ?? applyApproved)(target, identity, approved, options);
   if (changes === 0 && targets.every(({ apply }) => apply === undefined))
     terminal.stderr('nothing to apply: the cluster is as you asked\n');
-  const fields = { ...(ids.length > 0 && { proposal: ids.at(-1) }), proposals: ids, changes };
+  const fields = { ...(ids.length > 0 && { proposal: approved.at(-1)?.id ?? ids.at(-1) }), proposals: ids, changes };
   if (output !== undefined)
     await printOutcome(terminal, options, names, changes === 0 ? 'unchanged' : 'applied', fields);
 }

@@ -66,11 +66,7 @@ export async function applyApproved(
     const steps = await whenFree(terminal, plan);
     if (attempt === 1 && approved.length === 0 && steps.length > 0) await confirmSteps(target.session, steps, options);
     try {
-      for (const step of steps.toSorted((a, b) => rankOf(a.request) - rankOf(b.request))) {
-        await send(terminal, kube, step);
-        sent.add(keyOf(step.request));
-        terminal.stdout(`${titleOf(step)} applied\n`);
-      }
+      await sendSteps(terminal, kube, steps, (request) => sent.add(keyOf(request)));
       return sent.size;
     } catch (error) {
       if (attempt === ATTEMPTS_MAX || !failedWith(error, ...TRANSIENT)) {
@@ -80,6 +76,20 @@ export async function applyApproved(
       return undefined;
     }
   });
+}
+
+/** Throws CLI_KUBECTL, CLI_NOT_APPLIED. */
+export async function sendSteps(
+  terminal: Terminal,
+  kube: KubeApi,
+  steps: readonly Step[],
+  onSent?: (request: PredictedRequest) => void,
+): Promise<void> {
+  for (const step of steps.toSorted((a, b) => rankOf(a.request) - rankOf(b.request))) {
+    await send(terminal, kube, step);
+    onSent?.(step.request);
+    terminal.stdout(`${titleOf(step)} applied\n`);
+  }
 }
 
 /** Without a proposal, the author has not been asked yet. */
@@ -131,13 +141,22 @@ async function send(terminal: Terminal, kube: KubeApi, step: Step): Promise<void
     return;
   }
   if (manifest === undefined) throw new Error(`${titleOf(step)} was predicted for another tool than kubectl`);
-  const isGone = async (): Promise<boolean> => !isTerminating(await kube.get(path));
-  if (request.recreates !== undefined && !(await pollUntil(terminal, DELETION_WAIT_MS, isGone, POLL_MS)))
-    throw new ChainError('CLI_NOT_APPLIED', { reason: `${resource.resource}/${name} is still terminating` });
+  if (request.recreates !== undefined) await awaitDeletion(terminal, kube, request);
   const warnings = await kube.warnings([...manifest.command, '--filename=-'], canonicalText(manifest.object));
   terminal.stderr(warnings.map((line) => `${printable(line)}\n`).join(''));
   if (isDefinition(request) && !(await pollUntil(terminal, ESTABLISHED_WAIT_MS, () => isEstablished(kube, path))))
     throw new ChainError('CLI_NOT_APPLIED', { reason: `${resource.resource}/${name} is not established` });
+}
+
+/** Throws CLI_NOT_APPLIED. */
+export async function awaitDeletion(
+  terminal: Terminal,
+  kube: KubeApi,
+  { resource, namespace, name }: PredictedRequest,
+): Promise<void> {
+  const isGone = async (): Promise<boolean> => !isTerminating(await kube.get(pathOf(resource, namespace, name)));
+  if (!(await pollUntil(terminal, DELETION_WAIT_MS, isGone, POLL_MS)))
+    throw new ChainError('CLI_NOT_APPLIED', { reason: `${resource.resource}/${name} is still terminating` });
 }
 
 /** Not by `kubectl wait`, which fails while the conditions of a new CustomResourceDefinition are null. */

@@ -7,10 +7,20 @@ import { flagWords, type HelmCommand } from './command-line.ts';
 export interface Helm {
   readonly terminal: Terminal;
   readonly env: Terminal['env'];
+  readonly isVersion3: boolean;
+}
+
+/** Throws CLI_HELM_MISSING. */
+export async function findHelm(terminal: Terminal, env: Terminal['env']): Promise<Helm> {
+  return { terminal, env, isVersion3: (await helmOutput({ terminal, env }, ['version', '--short'])).startsWith('v3.') };
 }
 
 /** What Helm prints contains Secrets, and stays in memory. Throws CLI_HELM. */
-export async function helmOutput({ terminal, env }: Helm, args: readonly string[], stdin?: string): Promise<string> {
+export async function helmOutput(
+  { terminal, env }: Pick<Helm, 'terminal' | 'env'>,
+  args: readonly string[],
+  stdin?: string,
+): Promise<string> {
   let [output, messages] = ['', ''];
   const code = await terminal.helm({
     args,

@@ -1,51 +1,28 @@
 import { statSync } from 'node:fs';
+import { isChainError } from '../../../../../src/errors/chain-error.ts';
 import type { JsonObject } from '../../../../../src/types/json.ts';
 import { withClusterContext, withSession, type Session } from '../../../core/chain/session.ts';
 import { KubeApi } from '../../../core/cluster/kube-api.ts';
-import { helmReleaseOf, type HelmRelease } from '../../../core/prediction/applied-by.ts';
-import type { PredictedRequest } from '../../../core/prediction/canonical.ts';
-import { definitionsIn, objectsIn, previousManifest } from '../../../core/prediction/helm-release.ts';
-import { checkStoredRevisions } from '../../../core/prediction/stored-revisions.ts';
+import { helmReleaseOf } from '../../../core/prediction/applied-by.ts';
 import { readText } from '../../../core/terminal/files.ts';
 import type { Terminal } from '../../../core/terminal/terminal.ts';
 import { usageError } from '../../../core/terminal/usage-error.ts';
-import { planSteps } from '../author-apply/plan.ts';
 import { checkApplyFlags, proposeSource, type Prediction } from '../author-apply/propose-and-apply.ts';
-import { confirmSteps, whenFree } from '../author-apply/send.ts';
-import { objectsOfFile, predictionOf, serverSideBy, type ProposeChangeOptions } from '../predict-source.ts';
+import { objectsOfFile } from '../predict-source.ts';
+import { filesOf, isSource, stdinFor } from '../source.ts';
+import { chartApplier, withNamedRecreations } from './apply-chart.ts';
 import {
   flagOf,
   helmEnvironment,
   helmUsage,
-  isOn,
   parseHelmCommand,
-  timeoutMsOf,
   withHelmConnection,
-  withoutFlags,
   type HelmCommand,
 } from './command-line.ts';
-import { runHelmRelease, type Helm } from './helm.ts';
-import { withOciDigest } from './oci-digest.ts';
-import { renderHelmRelease } from './render.ts';
-import { storageObstacle } from './storage.ts';
+import { findHelm } from './helm.ts';
+import { isFlux, predictChart, renderChart, type ProposeChartOptions } from './predict-chart.ts';
 
-export interface ProposeChartOptions extends ProposeChangeOptions {
-  readonly helm?: boolean;
-  readonly ociDigest?: string;
-}
-
-const FOR_FILES = [
-  'filename',
-  'kustomize',
-  'recursive',
-  'undo',
-  'renderedAgain',
-  'prune',
-  'pruneAllowlist',
-  'selector',
-  'all',
-  'trackingLabel',
-] as const;
+const FOR_FILES = ['undo', 'renderedAgain', 'prune', 'pruneAllowlist', 'selector', 'all', 'trackingLabel'] as const;
 
 /** Proposes what a command of Helm will request, and with --apply runs it after the approval. */
 export async function proposeChart(
@@ -69,11 +46,11 @@ export async function proposeChart(
   else if (options.ociDigest !== undefined)
     throw helmUsage('--oci-digest needs --applied-by helmrelease/NAMESPACE/NAME');
   const command = await withPipedValues(terminal, parsed);
+  if (command.stdin !== undefined && options.filename?.includes('-'))
+    throw helmUsage('only the values or the objects of -f may come from a pipe');
   const source = (session: Session) => chartSource(session, command, { ...options, ...session.options, appliedBy });
   await withSession(terminal, options, (session) => proposeSource([withClusterContext(session)], source, options));
 }
-
-const isFlux = (appliedBy = ''): boolean => appliedBy.startsWith('helmrelease/');
 
 function printFluxNotes({ stderr }: Terminal, { chart }: HelmCommand, { ociDigest, terms }: ProposeChartOptions): void {
   if (chart.startsWith('oci://') && ociDigest === undefined)
@@ -100,81 +77,36 @@ async function withPipedValues(terminal: Terminal, command: HelmCommand): Promis
   };
 }
 
-async function chartSource(session: Session, given: HelmCommand, asked: ProposeChartOptions): Promise<Prediction> {
+async function chartSource(session: Session, command: HelmCommand, asked: ProposeChartOptions): Promise<Prediction> {
   const { terminal } = session;
   const options = { ...asked, namespace: asked.namespace ?? session.context.namespace };
-  const helm: Helm = { terminal, env: helmEnvironment(options) };
   const kube = new KubeApi(terminal, options);
+  const extras = await extrasOf(terminal, kube, options);
   const previous = options.previous === undefined ? undefined : await objectsOfFile(kube, options.previous);
-  const read = () => readChart(session, helm, given, options, previous);
-  const first = await read();
+  const helm = await findHelm(terminal, helmEnvironment(options));
+  const chart = { session, helm, command, options, previous, extras };
+  const rendered = await renderChart(chart, 'twice');
+  if (options.apply !== true) return predictChart(chart, rendered);
+  const { postRendered } = rendered.rendering;
+  const prediction = await predictChart(chart, rendered, postRendered);
   return {
-    ...first,
-    predict: async () => (options.apply === true ? withoutRecreation(await first.predict()) : first.predict()),
-    apply: async (target, identity, approved) => {
-      const narrator = target.session.terminal;
-      // The chart, its values and what it looks up may have changed during the vote.
-      const steps = await whenFree(narrator, async () =>
-        planSteps(target, identity, await (await read()).predict(), approved),
-      );
-      const obstacle = await storageObstacle(target);
-      if (obstacle !== undefined) throw obstacle;
-      if (approved.length === 0) await confirmSteps(target.session, steps, options);
-      const needless = (await recreatesNamespace(kube, given, options.namespace)) ? ['create-namespace'] : [];
-      // The question above may have waited for long.
-      const stored = { release: given.release, storage: options.namespace };
-      await checkStoredRevisions(session, kube, stored, options.namespace);
-      await runHelmRelease({ ...helm, terminal: narrator }, withoutFlags(given, needless));
-      return steps.length;
-    },
+    ...prediction,
+    hasGeneratedValues: postRendered !== rendered.again.postRendered,
+    predict: async () => withNamedRecreations(await prediction.predict()),
+    apply: chartApplier(chart, rendered),
   };
 }
 
-/** A first installation then writes the Namespace, and the gate sees that before the API server finds that it exists. */
-const recreatesNamespace = async (kube: KubeApi, command: HelmCommand, namespace: string): Promise<boolean> =>
-  isOn(command, 'create-namespace') &&
-  (await kube.get(`/api/v1/namespaces/${encodeURIComponent(namespace)}`)) !== undefined;
-
-/** Throws CLI_USAGE. */
-function withoutRecreation(requests: readonly PredictedRequest[]): readonly PredictedRequest[] {
-  const found = requests.find(({ recreates }) => recreates !== undefined);
-  if (found === undefined) return requests;
-  throw helmUsage(
-    `Helm cannot recreate ${found.resource.resource}/${found.name} (${found.recreates}); propose without --apply, and after the approval delete it and run Helm`,
-  );
-}
-
-async function readChart(
-  session: Session,
-  helm: Helm,
-  command: HelmCommand,
-  options: ProposeChartOptions & { readonly namespace: string },
-  previous: readonly JsonObject[] | undefined,
-): Promise<Prediction> {
-  const { terminal } = session;
-  const { namespace, appliedBy, ociDigest } = options;
-  const settings = {
-    timeoutMs: timeoutMsOf(command),
-    skipsHooks: isOn(command, 'no-hooks'),
-    cleansUp: isOn(command, 'cleanup-on-fail'),
-  };
-  const kube = new KubeApi(terminal, options);
-  const release = helmReleaseOf(appliedBy, namespace) as HelmRelease;
-  const former = previous ?? (await previousManifest(terminal, kube, release));
-  if (!former && options.apply !== true && (await recreatesNamespace(kube, command, namespace)))
-    terminal.stderr(
-      'warning: the namespace exists; run Helm without --create-namespace, whose write is not proposed\n',
-    );
-  const hasHistory = previous === undefined && former !== undefined && release.storage === namespace;
-  const { text, again, isServerSide } = await withOciDigest(helm, command, ociDigest, (one) =>
-    renderHelmRelease({ helm, kube, former, hasHistory }, one),
-  );
-  const source = await objectsIn(kube, text);
-  const method = isServerSide ? serverSideBy('helm') : { serverSide: false };
-  return predictionOf(session, kube, isFlux(appliedBy) ? options : { ...method, ...options }, {
-    source,
-    again: again === text ? source : await objectsIn(kube, again),
-    previous,
-    chart: async () => ({ ...settings, former, definitions: definitionsIn(text) }),
+/** Throws CLI_USAGE, CLI_FILE. */
+async function extrasOf(
+  terminal: Terminal,
+  kube: KubeApi,
+  options: ProposeChartOptions,
+): Promise<readonly JsonObject[]> {
+  if (!isSource(options)) return [];
+  return kube.read(filesOf(options), await stdinFor(terminal, options)).catch((error: unknown) => {
+    if (!isChainError(error, 'CLI_KUBECTL')) throw error;
+    // These are probably values, which kubectl's message would quote.
+    throw helmUsage("kubectl cannot read objects from the -f or -k before --helm; Helm's own flags go after --");
   });
 }

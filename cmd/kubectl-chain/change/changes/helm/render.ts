@@ -1,4 +1,5 @@
-import { textAt } from '../../../../../src/change/json.ts';
+import { parseDocument } from 'yaml';
+import { at, listAt, textAt } from '../../../../../src/change/json.ts';
 import { utf8Decode } from '../../../../../src/codec/index.ts';
 import { ChainError, isChainError } from '../../../../../src/errors/chain-error.ts';
 import type { Json } from '../../../../../src/types/json.ts';
@@ -14,10 +15,15 @@ import {
 import { flagWords, isOn, withoutFlags, type HelmCommand } from './command-line.ts';
 import { helmOutput, type Helm } from './helm.ts';
 
-interface Rendering {
-  /** Objects, hooks and tests, as YAML. */
-  readonly text: string;
+/** Both texts are YAML. */
+export interface Rendering {
+  /** What passes through a post-renderer: the objects, and with Helm 4 the hooks and tests too. */
+  readonly postRendered: string;
+  /** The hooks and tests of Helm 3, and the definitions in `crds/`. */
+  readonly rest: string;
   readonly isServerSide: boolean;
+  /** The chart and values that Helm will store, for comparison. Only its dry run tells them. */
+  readonly inputs?: string;
 }
 
 interface Renderer {
@@ -43,18 +49,20 @@ const NOT_FOR_TEMPLATE = [
   'server-side',
 ];
 
-/** Renders twice, which shows random values. Helm's dry run is exact; `helm template` stands in where that cannot work. Throws CLI_HELM. */
-export async function renderHelmRelease(
-  renderer: Renderer,
-  given: HelmCommand,
-): Promise<Rendering & { readonly again: string }> {
+/** Helm's dry run is exact; `helm template` stands in where that cannot work. Throws CLI_HELM. */
+export async function rendererOf(renderer: Renderer, given: HelmCommand): Promise<() => Promise<Rendering>> {
   const command = withoutFlags(given, OUTPUT_FLAGS);
   const { helm, former, hasHistory } = renderer;
-  const { crds, render } =
-    former && hasHistory ? { crds: '', render: () => dryRun(helm, command) } : await withoutRevision(renderer, command);
-  const [first, second] = [await render(), await render()];
-  return { ...first, text: first.text + crds, again: second.text + crds };
+  if (former && hasHistory) return () => dryRun(helm, command);
+  const { crds, render } = await withoutRevision(renderer, command);
+  return async () => {
+    const rendering = await render();
+    return { ...rendering, rest: rendering.rest + crds };
+  };
 }
+
+const partsOf = ({ isVersion3 }: Helm, objects: string, hooks: string): Pick<Rendering, 'postRendered' | 'rest'> =>
+  isVersion3 ? { postRendered: objects, rest: hooks } : { postRendered: objects + hooks, rest: '' };
 
 async function dryRun(helm: Helm, { verb, release, chart, flags, stdin }: HelmCommand): Promise<Rendering> {
   const output = await helmOutput(
@@ -70,9 +78,31 @@ async function dryRun(helm: Helm, { verb, release, chart, flags, stdin }: HelmCo
     throw new ChainError('CLI_HELM', { command: verb, reason: 'its dry run printed no release' });
   }
   return {
-    text: yamlStream([textAt(revision, 'manifest'), ...hookManifests(revision)]),
+    ...partsOf(helm, asStream(textAt(revision, 'manifest')), hookManifests(revision).map(asStream).join('')),
     isServerSide: textAt(revision, 'apply_method') === 'ssa',
+    inputs: JSON.stringify([
+      at(revision, 'config'),
+      at(revision, 'chart', 'metadata'),
+      at(revision, 'chart', 'values'),
+      listAt(revision, 'chart', 'templates').map((file) => at(file, 'data')),
+    ]),
   };
+}
+
+/** With no more line breaks than needed: one would become part of a last scalar that keeps them (`|+`). */
+const asStream = (text: string): string =>
+  `${text.startsWith('---') ? '' : '---\n'}${text}${text.endsWith('\n') ? '' : '\n'}`;
+
+/** `helm template` prints the hooks after the objects. */
+function splitTemplate(helm: Helm, output: string): ReturnType<typeof partsOf> {
+  const isHook = (text: string): boolean =>
+    text.includes('helm.sh/hook') && parseDocument(text).hasIn(['metadata', 'annotations', 'helm.sh/hook']);
+  const documents = withoutDownloads(output)
+    .split(/^(?=---\s)/m)
+    .filter((text) => text.trim() !== '')
+    .map(asStream);
+  const { objects = [], hooks = [] } = Object.groupBy(documents, (text) => (isHook(text) ? 'hooks' : 'objects'));
+  return partsOf(helm, objects.join(''), hooks.join(''));
 }
 
 /** A first installation creates the definitions in `crds/` before it renders. Its dry run neither shows them nor knows their kinds. */
@@ -80,7 +110,7 @@ async function withoutRevision(
   { helm, kube, former, hasHistory }: Renderer,
   command: HelmCommand,
 ): Promise<{ readonly crds: string; readonly render: () => Promise<Rendering> }> {
-  const isHelm3 = (await helmOutput(helm, ['version', '--short'])).startsWith('v3.');
+  const isHelm3 = helm.isVersion3;
   const cluster = [...(await capabilitiesOf(kube)), ...(former ? ['--is-upgrade'] : [])];
   const template = (of: HelmCommand, more: readonly string[]): Promise<string> => {
     const { release, chart, flags, stdin } = withoutFlags(of, NOT_FOR_TEMPLATE);
@@ -108,7 +138,7 @@ async function withoutRevision(
   const more = [...added.map((one) => `--api-versions=${one}`), ...(canLookUp ? withLookup : [])];
   const isServerSide = !isHelm3 && isOn(command, 'server-side', true);
   const render = async (): Promise<Rendering> => ({
-    text: withoutDownloads(await template(command, more)),
+    ...splitTemplate(helm, await template(command, more)),
     isServerSide,
   });
   return { crds, render };

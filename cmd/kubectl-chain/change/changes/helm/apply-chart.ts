@@ -1,0 +1,79 @@
+import { ChainError } from '../../../../../src/errors/chain-error.ts';
+import { KubeApi } from '../../../core/cluster/kube-api.ts';
+import type { PredictedRequest } from '../../../core/prediction/canonical.ts';
+import { checkStoredRevisions } from '../../../core/prediction/stored-revisions.ts';
+import { planSteps } from '../author-apply/plan.ts';
+import { awaitDeletion, confirmSteps, sendSteps, whenFree, type applyApproved } from '../author-apply/send.ts';
+import { helmUsage, withoutFlags } from './command-line.ts';
+import { runHelmRelease } from './helm.ts';
+import { withPostRenderer } from './post-renderer.ts';
+import {
+  predictChart,
+  recreatesNamespace,
+  renderChart,
+  type ChartSource,
+  type RenderedChart,
+} from './predict-chart.ts';
+import type { Rendering } from './render.ts';
+import { storageObstacle } from './storage.ts';
+
+/** Runs Helm once the gate would admit all its requests. Throws CLI_NOT_APPLIED, CLI_HELM. */
+export function chartApplier(chart: ChartSource, voted: RenderedChart): typeof applyApproved {
+  const { session, command, options } = chart;
+  return async (target, identity, approved) => {
+    const { terminal } = target.session;
+    const kube = new KubeApi(terminal, options);
+    let pinned: string | undefined;
+    // The cluster may have changed during the vote, and so may what no post-renderer sees.
+    const steps = await whenFree(terminal, async () => {
+      const now = await renderChart(chart, 'once');
+      pinned = approved.length === 0 ? undefined : renderingToPin(voted, now.rendering);
+      return planSteps(target, identity, await (await predictChart(chart, now, pinned)).predict(), approved);
+    });
+    const obstacle = await storageObstacle(target);
+    if (obstacle !== undefined) throw obstacle;
+    if (approved.length === 0) await confirmSteps(target.session, steps, options);
+    const needed = withoutFlags(command, (await recreatesNamespace(chart, kube)) ? ['create-namespace'] : []);
+    // The question above may have waited for long.
+    const stored = { release: command.release, storage: options.namespace };
+    await checkStoredRevisions(session, kube, stored, options.namespace);
+    const deletions = steps.filter(({ request }) => isDeletedForHelm(request));
+    await sendSteps(
+      terminal,
+      kube,
+      steps.filter(({ request }) => request.precedesHelm),
+    );
+    await sendSteps(terminal, kube, deletions);
+    for (const { request } of deletions) await awaitDeletion(terminal, kube, request);
+    const helm = { ...chart.helm, terminal };
+    await (pinned === undefined
+      ? runHelmRelease(helm, needed)
+      : withPostRenderer(helm, needed, pinned, runHelmRelease));
+    return steps.length;
+  };
+}
+
+/** Undefined if Helm renders the same by itself. Throws CLI_NOT_APPLIED. */
+function renderingToPin({ rendering, again }: RenderedChart, now: Rendering): string | undefined {
+  const { postRendered, inputs } = rendering;
+  if (now.inputs === undefined || inputs === undefined) return postRendered || undefined;
+  if ([again, now].every((one) => one.postRendered === postRendered)) return undefined;
+  // Helm would store them beside objects that were rendered from others.
+  if (now.inputs !== inputs)
+    throw new ChainError('CLI_NOT_APPLIED', { reason: 'the chart or its values have changed since the proposal' });
+  return postRendered;
+}
+
+const isDeletedForHelm = ({ operation, recreates, precedesHelm }: PredictedRequest): boolean =>
+  operation === 'DELETE' && recreates !== undefined && !precedesHelm;
+
+/** Helm recreates nothing. An object that we delete stays away if Helm fails, so the author must name it. Throws CLI_USAGE. */
+export function withNamedRecreations(requests: readonly PredictedRequest[]): readonly PredictedRequest[] {
+  const found = requests.find((one) => isDeletedForHelm(one) && one.recreates !== '--recreate');
+  if (found === undefined) return requests;
+  const object = `${found.resource.resource}/${found.name}`;
+  const pods = found.resource.kind === 'StatefulSet' ? ', and --cascade orphan to keep its Pods' : '';
+  throw helmUsage(
+    `Helm cannot update ${object} (${found.recreates}). To delete it just before Helm runs, put --recreate ${object} before --helm${pods}`,
+  );
+}

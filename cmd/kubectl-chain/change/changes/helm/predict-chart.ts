@@ -1,0 +1,148 @@
+import { policiesInForce } from '../../../core/chain/policies-in-force.ts';
+import type { JsonObject } from '../../../../../src/types/json.ts';
+import { clusterOf, type Session } from '../../../core/chain/session.ts';
+import { KubeApi } from '../../../core/cluster/kube-api.ts';
+import { matching, requestOf } from '../../../core/coverage/requests.ts';
+import { helmReleaseOf, type HelmRelease } from '../../../core/prediction/applied-by.ts';
+import { requestKey } from '../../../core/prediction/helm-aftermath.ts';
+import {
+  definitionsIn,
+  objectsIn,
+  previousManifest,
+  type PreviousManifest,
+} from '../../../core/prediction/helm-release.ts';
+import type { Prediction } from '../author-apply/propose-and-apply.ts';
+import { predictionOf, serverSideBy, type ProposeChangeOptions } from '../predict-source.ts';
+import { helmUsage, isOn, timeoutMsOf, type HelmCommand } from './command-line.ts';
+import type { Helm } from './helm.ts';
+import { withOciDigest } from './oci-digest.ts';
+import { rendererOf, type Rendering } from './render.ts';
+
+export interface ProposeChartOptions extends ProposeChangeOptions {
+  readonly helm?: boolean;
+  readonly ociDigest?: string;
+}
+
+/** All that the user has given for one command of Helm. */
+export interface ChartSource {
+  readonly session: Session;
+  readonly helm: Helm;
+  readonly command: HelmCommand;
+  readonly options: ProposeChartOptions & { readonly namespace: string };
+  /** The objects of --previous. */
+  readonly previous: readonly JsonObject[] | undefined;
+  /** The objects of -f or -k, which kubectl applies before Helm runs. */
+  readonly extras: readonly JsonObject[];
+}
+
+export interface RenderedChart {
+  readonly kube: KubeApi;
+  readonly former: PreviousManifest;
+  readonly rendering: Rendering;
+  /** A second rendering, which shows random values. */
+  readonly again: Rendering;
+}
+
+export const isFlux = (appliedBy = ''): boolean => appliedBy.startsWith('helmrelease/');
+
+/** Throws CLI_HELM. */
+export async function renderChart(
+  { session, helm, command, options, previous }: ChartSource,
+  times: 'once' | 'twice',
+): Promise<RenderedChart> {
+  const kube = new KubeApi(session.terminal, options);
+  const release = helmReleaseOf(options.appliedBy, options.namespace) as HelmRelease;
+  const former = previous ?? (await previousManifest(session.terminal, kube, release));
+  const hasHistory = previous === undefined && former !== undefined && release.storage === options.namespace;
+  return withOciDigest(helm, command, options.ociDigest, async (one) => {
+    const render = await rendererOf({ helm, kube, former, hasHistory }, one);
+    const rendering = await render();
+    return { kube, former, rendering, again: times === 'once' ? rendering : await render() };
+  });
+}
+
+/** `pinned`: what our post-renderer will return, in place of what the chart renders. Throws CLI_USAGE. */
+export async function predictChart(
+  chart: ChartSource,
+  { kube, former, rendering, again }: RenderedChart,
+  pinned?: string,
+): Promise<Prediction> {
+  const { session, command, options, previous } = chart;
+  const { isServerSide } = rendering;
+  const replaces = isOn(command, 'force') || isOn(command, 'force-replace');
+  if (replaces && isServerSide && former)
+    throw helmUsage("Helm 4 cannot replace objects that it applies on the server; add Helm's --server-side=false");
+  const writesNamespace = !former && options.apply !== true && (await recreatesNamespace(chart, kube));
+  if (writesNamespace && !isServerSide) await warnOfNamespace(chart);
+  const settings = {
+    timeoutMs: timeoutMsOf(command),
+    skipsHooks: isOn(command, 'no-hooks'),
+    cleansUp: isOn(command, 'cleanup-on-fail'),
+    replaces,
+    appliesNamespace: writesNamespace && isServerSide,
+  };
+  const textOf = ({ postRendered, rest }: Rendering): string => (pinned ?? postRendered) + rest;
+  const text = textOf(rendering);
+  const source = await objectsIn(kube, text);
+  const method = isServerSide ? serverSideBy('helm') : { serverSide: false };
+  const prediction = await predictionOf(
+    session,
+    kube,
+    isFlux(options.appliedBy) ? options : { ...method, ...options },
+    {
+      source,
+      again: textOf(again) === text ? source : await objectsIn(kube, textOf(again)),
+      previous,
+      chart: async () => ({ ...settings, former, definitions: definitionsIn(text) }),
+    },
+  );
+  return chart.extras.length === 0 ? prediction : withExtras(chart, kube, prediction);
+}
+
+/** Throws CLI_USAGE. */
+async function withExtras(
+  { session, options, extras }: ChartSource,
+  kube: KubeApi,
+  ofHelm: Prediction,
+): Promise<Prediction> {
+  const { appliedBy: _tool, recreate: _recreate, ...plain } = options;
+  const ofKubectl = await predictionOf(
+    session,
+    kube,
+    { ...plain, serverSide: false },
+    { source: extras, again: extras },
+  );
+  const predict = async () => {
+    const [before, requests] = [await ofKubectl.predict(), await ofHelm.predict()];
+    const keys = new Set(requests.map(requestKey));
+    const twice = before.find((one) => keys.has(requestKey(one)));
+    if (twice !== undefined)
+      throw helmUsage(
+        `${twice.resource.resource}/${twice.name} belongs to the release; remove it from the files of -f`,
+      );
+    return [
+      ...before.map((one) => ({
+        ...one,
+        precedesHelm: true as const,
+        ...(one.old === null && { isKept: true as const }),
+      })),
+      ...requests,
+    ];
+  };
+  return { ...ofHelm, predict };
+}
+
+/** A first installation then writes the Namespace, and the gate sees that before the API server finds that it exists. */
+export const recreatesNamespace = async ({ command, options }: ChartSource, kube: KubeApi): Promise<boolean> =>
+  isOn(command, 'create-namespace') &&
+  (await kube.get(`/api/v1/namespaces/${encodeURIComponent(options.namespace)}`)) !== undefined;
+
+/** The standard policy frees this request. It is never proposed, because voters would approve a Namespace without its labels. */
+async function warnOfNamespace({ session, options }: ChartSource): Promise<void> {
+  const rules = { cluster: await clusterOf(session), policies: await policiesInForce(session) };
+  const probe = { operation: 'CREATE', group: '', resource: 'namespaces', trait: 'empty-namespace' } as const;
+  if (matching(rules, requestOf(rules, options.namespace, probe)).length > 0)
+    session.terminal.stderr(
+      'warning: the namespace exists; run Helm without --create-namespace, whose write is not proposed\n',
+    );
+}

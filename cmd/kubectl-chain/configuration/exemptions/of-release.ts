@@ -1,0 +1,161 @@
+/** The hooks and operators of a release whose writes the gate will refuse, by the RBAC that the release gives them. */
+import { isToolHook } from '../../../../src/change/index.ts';
+import { at, jsonEqual, textAt } from '../../../../src/change/json.ts';
+import { utf8Decode } from '../../../../src/codec/index.ts';
+import { pathOf } from '../../../../src/codec/object-path.ts';
+import { ACCOUNT_PREFIX, accountOf, isDeployer } from '../../../../src/governance/accounts.ts';
+import { grouped } from '../../../../src/governance/exemptions.ts';
+import type { Selector } from '../../../../src/governance/policy.ts';
+import { RBAC_GROUP, RIGHTS, type Right } from '../../../../src/governance/rights.ts';
+import type { ConfigChange } from '../../../../src/types/config-change.ts';
+import type { JsonObject } from '../../../../src/types/json.ts';
+import { SINCE_VERSION } from '../../../../src/types/rules.ts';
+import type { KubeApi } from '../../core/cluster/kube-api.ts';
+import { nameOf, namespaceOf } from '../../core/cluster/objects.ts';
+import { Rbac } from '../../core/cluster/rbac.ts';
+import type { Survey } from '../../core/cluster/survey.ts';
+import { matching, operatorEntries, requestOf, type NamedSpec, type Rules } from '../../core/coverage/requests.ts';
+import { distinct, isOutsideNamespaces } from '../../core/coverage/selectors.ts';
+import type { PredictedRequest } from '../../core/prediction/canonical.ts';
+import { ifPermitted } from '../../core/terminal/api-status.ts';
+import { uncovered } from '../policies/policy-weakenings.ts';
+import type { Allowance } from './arguments.ts';
+import { isUnlimited } from './candidates.ts';
+import { copiedEntries, singleEntries } from './copy-rbac.ts';
+import { boundTo } from './exemption.ts';
+
+/** A ServiceAccount under which a release runs Pods. */
+export interface ReleaseAccount {
+  readonly user: string;
+  /** The first object that uses it: `job/keygen`. */
+  readonly workload: string;
+  readonly isHook: boolean;
+  /** The release creates its workload, or changes permissions. */
+  readonly isNew: boolean;
+}
+
+export interface ReleaseSurvey extends Survey, Rules {
+  readonly appVersion: number;
+}
+
+const POD_SPECS = [['spec', 'jobTemplate', 'spec', 'template', 'spec'], ['spec', 'template', 'spec'], ['spec']];
+
+export function accountsOf(requests: readonly PredictedRequest[]): readonly ReleaseAccount[] {
+  const changesRbac = requests.some(
+    ({ resource, old, object }) =>
+      resource.group === RBAC_GROUP &&
+      object !== null &&
+      !isToolHook(object) &&
+      ['rules', 'subjects'].some((field) => !jsonEqual(old?.[field], object[field])),
+  );
+  const all = requests.flatMap(({ resource, namespace, name, old, object }): readonly ReleaseAccount[] => {
+    const pod = POD_SPECS.map((path) => at(object, ...path)).find(
+      (spec) => at(spec, 'containers') ?? at(spec, 'serviceAccountName'),
+    );
+    const user = `${ACCOUNT_PREFIX}${namespace}:${textAt(pod, 'serviceAccountName') || 'default'}`;
+    if (object === null || pod === undefined || accountOf(user) === undefined) return [];
+    const workload = `${resource.kind.toLowerCase()}/${name}`;
+    return [{ user, workload, isHook: isToolHook(object), isNew: old === null || changesRbac }];
+  });
+  // An account that a hook shares with an operator counts as the operator's.
+  const ordered = all.toSorted((a, b) => Number(a.isHook) - Number(b.isHook));
+  return [...Map.groupBy(ordered, ({ user }) => user).values()].flatMap((same) => same.slice(0, 1));
+}
+
+/** Only the bindings among these objects count. The roles that they name may be the cluster's. */
+export async function surveyOfRelease(kube: KubeApi, objects: readonly JsonObject[]): Promise<Survey> {
+  const ofKinds = (...kinds: readonly string[]): JsonObject[] =>
+    objects
+      .filter((one) => kinds.includes(textAt(one, 'kind')) && textAt(one, 'apiVersion').startsWith(RBAC_GROUP))
+      .map(withoutFalseNamespace);
+  const [roles, rolebindings] = [ofKinds('Role', 'ClusterRole'), ofKinds('RoleBinding', 'ClusterRoleBinding')];
+  if (rolebindings.length === 0) return { rbac: new Rbac({}), clusterScoped: new Set() };
+  for (const binding of rolebindings) {
+    const name = textAt(binding, 'roleRef', 'name');
+    const namespace = textAt(binding, 'roleRef', 'kind') === 'Role' ? namespaceOf(binding) : '';
+    if (roles.some((role) => nameOf(role) === name && namespaceOf(role) === namespace)) continue;
+    const resource = { group: RBAC_GROUP, version: 'v1', resource: namespace === '' ? 'clusterroles' : 'roles' };
+    const role = await ifPermitted(kube.get(pathOf(resource, namespace, name)));
+    if (role !== undefined) roles.push(role);
+  }
+  const { stdout } = await kube.attempt(['api-resources', '--namespaced=false', '--output=name']);
+  const defined = objects.filter((one) => textAt(one, 'spec', 'scope') === 'Cluster').map(nameOf);
+  return {
+    rbac: new Rbac({ roles, rolebindings }),
+    clusterScoped: new Set([...utf8Decode(stdout).split('\n'), ...defined]),
+  };
+}
+
+/** Many charts give a ClusterRoleBinding a namespace, which the API server drops. */
+const withoutFalseNamespace = (object: JsonObject): JsonObject =>
+  textAt(object, 'kind').startsWith('Cluster') ? { ...object, metadata: { name: nameOf(object) } } : object;
+
+/** Each write that its RBAC allows in a namespace and that needs votes, with the policies that ask for them. */
+export function refusedWrites(
+  survey: ReleaseSurvey,
+  user: string,
+  namespace: string,
+  rights: readonly Right[],
+): readonly { readonly entry: Selector; readonly policies: readonly NamedSpec[] }[] {
+  return singleEntries(survey, user, namespace, rights).flatMap((entry) => {
+    const { operations: [operation] = [], resources: [pattern] = [], names: [name] = [] } = entry;
+    if (operation === undefined || pattern === undefined) return [];
+    const home = isOutsideNamespaces(entry) ? '' : namespace;
+    const request = requestOf(survey, home, {
+      ...pattern,
+      operation,
+      user,
+      credential: 'token',
+      paths: ['/spec'],
+      ...(name !== undefined && { name }),
+      ...(pattern.resource === 'secrets' && { secretType: 'Opaque' }),
+      ...(pattern.resource.endsWith('/status') && { trait: 'status-report', paths: ['/status'] }),
+    });
+    const bound = boundTo(entry, { user, allowed: [] }, home, survey.appVersion);
+    const policies = matching(survey, request).filter(
+      ({ spec }) => uncovered([bound], [...spec.exclude, ...operatorEntries(survey.cluster)]).length > 0,
+    );
+    return policies.length === 0 ? [] : [{ entry, policies }];
+  });
+}
+
+/** Why a copy of its RBAC would be no narrow exemption. */
+export function obstacleTo(
+  survey: ReleaseSurvey,
+  { user, isHook }: ReleaseAccount,
+  namespaces: readonly string[],
+): string | undefined {
+  const { name = '' } = accountOf(user) ?? {};
+  if (survey.appVersion < SINCE_VERSION.addOns) return 'the rules of this chain cannot copy RBAC';
+  if (name === 'default') return 'every Pod without an account of its own would get the exemption';
+  if (namespaces.some((namespace) => isUnlimited(survey, user, namespace))) return 'its RBAC allows nearly everything';
+  return !isHook && isDeployer(name) ? 'it seems to deploy what others give it' : undefined;
+}
+
+/** One change for each policy that would refuse one of these accounts in these namespaces. */
+export function exemptionChanges(
+  survey: ReleaseSurvey,
+  users: readonly string[],
+  namespaces: readonly string[],
+  allowances: (user: string) => readonly Allowance[],
+): readonly ConfigChange[] {
+  const wanted = users.flatMap((user) =>
+    namespaces.flatMap((namespace) => {
+      const allowed = allowances(user);
+      const rights = RIGHTS.filter((right) => right === 'objects' || allowed.includes(right));
+      const refused = refusedWrites(survey, user, namespace, rights);
+      return copiedEntries(survey, user, namespace, rights).flatMap((copy) => {
+        const isOutside = isOutsideNamespaces(copy);
+        const entry = boundTo(copy, { user, allowed }, isOutside ? '' : namespace, survey.appVersion);
+        const policies = refused.flatMap((one) => (isOutsideNamespaces(one.entry) === isOutside ? one.policies : []));
+        return [...new Set(policies)].map((policy) => ({ policy, entry }));
+      });
+    }),
+  );
+  return [...Map.groupBy(wanted, ({ policy }) => policy)].map(([{ name, spec }, own]) => ({
+    type: 'exemption-put',
+    policy: name,
+    added: uncovered(distinct(own.map(({ entry }) => entry)), spec.exclude).map(grouped),
+    removed: [],
+  }));
+}

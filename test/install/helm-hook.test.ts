@@ -1,0 +1,85 @@
+/** A chart's hook writes a Secret from a real container, with the token that the kubelet gave it. */
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, expect, test } from 'vitest';
+import { prepareCompany, startMachine } from './default/site.ts';
+import type { Machine } from './machine/machine.ts';
+
+const ACCOUNT_DIR = '/var/run/secrets/kubernetes.io/serviceaccount';
+const KEYGEN = `
+fetch('https://' + process.env.KUBERNETES_SERVICE_HOST + '/api/v1/namespaces/shop/secrets', {
+  method: 'POST',
+  headers: { authorization: 'Bearer ' + fs.readFileSync('${ACCOUNT_DIR}/token'), 'content-type': 'application/json' },
+  body: JSON.stringify({ metadata: { name: 'session' }, stringData: { key: crypto.randomUUID() } }),
+}).then(({ ok }) => process.exit(ok ? 0 : 1));`;
+
+const hook = (apiVersion: string, kind: string, weight: number): string => `---
+apiVersion: ${apiVersion}
+kind: ${kind}
+metadata: {name: keygen, annotations: {helm.sh/hook: pre-install, helm.sh/hook-weight: "${weight}"}}`;
+
+const TEMPLATE = `
+apiVersion: v1
+kind: Secret
+metadata: {name: login}
+stringData: {password: "{{ randAlphaNum 24 }}"}
+${hook('v1', 'ServiceAccount', 1)}
+${hook('rbac.authorization.k8s.io/v1', 'Role', 1)}
+rules: [{apiGroups: [""], resources: [secrets], verbs: [get, create]}]
+${hook('rbac.authorization.k8s.io/v1', 'RoleBinding', 2)}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: keygen}
+subjects: [{kind: ServiceAccount, name: keygen, namespace: shop}]
+${hook('batch/v1', 'Job', 3)}
+spec:
+  backoffLimit: 0
+  template:
+    spec:
+      serviceAccountName: keygen
+      restartPolicy: Never
+      containers:
+        - name: keygen
+          image: {{ .Values.image }}
+          command: ${JSON.stringify(['node', '-e', KEYGEN])}
+          env: [{name: NODE_EXTRA_CA_CERTS, value: ${ACCOUNT_DIR}/ca.crt}]
+`;
+
+const dir = mkdtempSync(join(tmpdir(), 'kubectl-chain-hook-'));
+let machine: Machine | undefined;
+
+afterAll(async () => {
+  await machine?.kill();
+  if (process.env['KEEP_PLAYGROUND'] === undefined) rmSync(dir, { recursive: true, force: true });
+});
+
+test('P1: one round of votes approves a release and the exemption of its hook, and the printed command removes it', async () => {
+  machine = await startMachine(dir);
+  const { people } = await prepareCompany(machine, dir);
+  await people.must('bob', 'kubectl chain keys generate bob --org acme');
+  await people.must(
+    'alice',
+    'kubectl chain init acme --me alice --member bob.descriptor.json --kube-user bob=bob@acme.example --govern shop --yes',
+  );
+  await people.type('bob', 'kubectl chain join production.invitation.json');
+  mkdirSync(join(dir, 'chart', 'templates'), { recursive: true });
+  writeFileSync(join(dir, 'chart', 'Chart.yaml'), 'apiVersion: v2\nname: web\nversion: 1.0.0\n');
+  writeFileSync(join(dir, 'chart', 'templates', 'all.yaml'), TEMPLATE);
+  // The node's image is the only one here that can call the API server.
+  const image = await people.must('alice', "kubectl get pod acme-0 -n chain -o jsonpath='{.spec.containers[0].image}'");
+
+  const voteCommand = Promise.withResolvers<string>();
+  const onShown = (shown: string): void => {
+    const [, command] = /voters: (kubectl chain approve \d+ \d+)\s/.exec(shown) ?? [];
+    if (command !== undefined) voteCommand.resolve(command);
+  };
+  const helm = `install web ${join(dir, 'chart')} -n shop --set image=${image} --timeout 90s`;
+  const applying = people.type('alice', `kubectl chain propose change --apply --helm -- ${helm}`, { onShown });
+  const review = await people.type('bob', await Promise.race([voteCommand.promise, applying.then(() => 'false')]));
+  expect(await applying).toContain('the hook job/keygen will be refused if it writes secrets in shop');
+  await people.must('alice', 'kubectl get secret session login -n shop');
+
+  const [removal = 'false'] = /kubectl chain propose exemption .*--remove/.exec(review) ?? [];
+  const [proposal] = /proposal\/\d+/.exec(await people.type('alice', removal)) ?? [];
+  await people.type('bob', `kubectl chain approve ${proposal}`);
+  expect(await people.must('alice', 'kubectl chain policies shop -o yaml')).not.toContain('keygen');
+});

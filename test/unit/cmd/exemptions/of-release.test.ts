@@ -1,0 +1,109 @@
+import { expect, test } from 'vitest';
+import {
+  accountsOf,
+  exemptionChanges,
+  obstacleTo,
+  refusedWrites,
+  type ReleaseSurvey,
+} from '../../../../cmd/kubectl-chain/configuration/exemptions/of-release.ts';
+import { namespacePolicy } from '../../../../cmd/kubectl-chain/configuration/policies/namespace-policy.ts';
+import { matching, requestOf, type Probe } from '../../../../cmd/kubectl-chain/core/coverage/requests.ts';
+import { writeRequest } from '../../../../cmd/kubectl-chain/core/prediction/predict-request.ts';
+import { parseExemptions, parsePolicySpec } from '../../../../src/governance/policy-parse.ts';
+import { HELM_RELEASE, TOKEN_SECRET } from '../../../../src/governance/rights.ts';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
+import { withExemptions } from '../../../../src/modules/committee/exemptions.ts';
+import type { ClusterId } from '../../../../src/types/brand.ts';
+import type { JsonObject } from '../../../../src/types/json.ts';
+import { account, siteOf } from './sites.ts';
+
+const KEYGEN = account('keygen');
+const [SHOP, BANK] = [policyOf('shop'), policyOf('bank')];
+
+function policyOf(name: string) {
+  return { name, spec: parsePolicySpec(namespacePolicy(name, { approvals: 2 }).spec, APP_VERSION_NEWEST) };
+}
+
+const surveyOf = (rules: readonly string[], user = KEYGEN): ReleaseSurvey => ({
+  ...siteOf([{ user, rules }]),
+  cluster: { name: 'main' as ClusterId },
+  policies: [SHOP, BANK],
+});
+
+test('accounts are found in hooks, workloads and custom resources', () => {
+  const created = (kind: string, spec: JsonObject, annotations = {}) =>
+    writeRequest(
+      { username: 'alice', groups: [] },
+      { resource: { group: '', version: 'v1', resource: '', kind, isNamespaced: true }, namespace: 'ops', old: null },
+      { metadata: { name: 'one', annotations }, spec },
+    );
+  const pods = (serviceAccountName: string) => ({ template: { spec: { serviceAccountName, containers: [] } } });
+  expect(
+    accountsOf([
+      created('Deployment', pods('')),
+      created('CronJob', { jobTemplate: { spec: pods('cleaner') } }),
+      created('Prometheus', { serviceAccountName: 'metrics' }),
+      created('Service', { ports: [] }),
+      created('Job', pods('keygen'), { 'helm.sh/hook': 'pre-install' }),
+    ]).map(({ user, isHook }) => [user, isHook]),
+  ).toEqual([
+    [account('default'), false],
+    [account('cleaner'), false],
+    [account('metrics'), false],
+    [KEYGEN, true],
+  ]);
+});
+
+test('reading, events, leases, status reports and cluster-scoped objects are no reason for a warning', () => {
+  const rules = [
+    ':secrets:get,list',
+    ':events,nodes',
+    'coordination.k8s.io:leases',
+    'networking.k8s.io:ingresses/status',
+  ];
+  expect(refusedWrites(surveyOf(rules), KEYGEN, 'shop', ['objects'])).toEqual([]);
+});
+
+test("the exemption admits the hook's Secrets in the release's namespace, nothing else, and is offered once", () => {
+  const survey = surveyOf([':secrets,pods/exec:get,create']);
+  const [change, ...others] = exemptionChanges(survey, [KEYGEN], ['shop'], () => []);
+  if (change?.type !== 'exemption-put') throw new Error('no exemption');
+  expect([change.policy, others]).toEqual(['shop', []]);
+
+  const spec = parsePolicySpec(
+    withExemptions(SHOP.spec, parseExemptions(change, APP_VERSION_NEWEST)),
+    APP_VERSION_NEWEST,
+  );
+  const after = { ...survey, policies: [{ ...SHOP, spec }, BANK] };
+  const impersonated: Probe = {
+    operation: 'CREATE',
+    group: '',
+    resource: 'secrets',
+    secretType: 'Opaque',
+    user: KEYGEN,
+  };
+  const own: Probe = { ...impersonated, credential: 'token' };
+  const probes: readonly Probe[] = [
+    own,
+    impersonated,
+    { ...own, operation: 'UPDATE' },
+    { ...own, namespace: 'bank' },
+    { ...own, secretType: TOKEN_SECRET },
+    { ...own, secretType: HELM_RELEASE },
+    { ...own, operation: 'CONNECT', resource: 'pods/exec' },
+  ];
+  expect(probes.filter((probe) => matching(after, requestOf(after, 'shop', probe)).length === 0)).toEqual([own]);
+  expect(exemptionChanges(after, [KEYGEN], ['shop'], () => [])).toEqual([]);
+});
+
+test.each([
+  ['argocd-secret-init', true, ':secrets', undefined],
+  ['argocd-secret-init', true, '*:*', 'its RBAC allows nearly everything'],
+  ['argocd-server', false, ':secrets', 'it seems to deploy what others give it'],
+  ['default', true, ':secrets', 'every Pod without an account of its own would get the exemption'],
+])('the obstacle to exempting %s (hook: %s) with %s is: %s', (name, isHook, rule, obstacle) => {
+  const user = account(name);
+  expect(obstacleTo(surveyOf([rule], user), { user, isHook, workload: 'job/one', isNew: true }, ['shop'])).toBe(
+    obstacle,
+  );
+});
