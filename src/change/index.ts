@@ -77,7 +77,7 @@ export {
   type HookProfile,
   type WebhookConfigurationOptions,
 } from './gate/webhook-configuration.ts';
-export { hasAllocations, hasRandomSuffix, isTokenVolume } from './canonical/server-made.ts';
+export { hasAllocations, hasRandomSuffix, isTokenVolume, SERVER_MADE } from './canonical/server-made.ts';
 export { normalDifference } from './canonical/transition.ts';
 export { at, isList, isObject, jsonEqual, listAt, mapAt, textAt, withMember } from './json.ts';
 export { APP_ARMOR, appArmorProfileOf } from './workloads/app-armor.ts';

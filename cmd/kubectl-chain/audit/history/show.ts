@@ -24,12 +24,12 @@ import type { KeyOptions, ListOptions } from '../../core/output/options.ts';
 import { printPaged } from '../../core/output/pager.ts';
 import { isTable, printList, printOne } from '../../core/output/print.ts';
 import { upgradeNote } from '../../configuration/parameters/review-upgrade.ts';
-import { contentReview } from '../../core/proposals/content-review.ts';
-import { proposalDependents } from '../../core/proposals/dependents.ts';
+import { loadReview } from '../../core/proposals/load-review.ts';
 import { outdatedChanges, outdatedNote } from '../../core/proposals/outdated.ts';
 import { isReview, printReview, type ReviewOptions } from '../../core/proposals/print-review.ts';
 import { describeProposal, type ProposalJson } from '../../core/proposals/proposal-json.ts';
-import { authorLine, proposalReview } from '../../core/proposals/proposal-review.ts';
+import { authorLine } from '../../core/proposals/review/heading.ts';
+import { proposalReview } from '../../core/proposals/proposal-review.ts';
 import { proposalView } from '../../core/proposals/proposal-view.ts';
 import { proposalNumber, terminalStates, type LoadedProposal } from '../../core/proposals/proposal.ts';
 import { loadWithRights } from '../../core/proposals/rights/load.ts';
@@ -172,17 +172,17 @@ async function showProposal(session: Session, id: number, options: ShowOptions):
     change,
     body: bodies[i],
     diff: read[i]?.diff ?? [`(${printable(read[i]?.reason ?? '')})`],
+    remark: appliedBy[i]?.length ? `applied by ${appliedBy[i].join(' and ')}` : '',
   }));
-  const { diffs, summary, note } = contentReview(contents, bases, isFull, loaded.proposal);
-  const changes = described.changes.map((change, i) =>
-    appliedBy[i]?.length ? { ...change, user: `${change.user}, applied by ${appliedBy[i].join(' and ')}` } : change,
-  );
+  const objects = await loadReview(session, identity, { contents, bases, isFull }, loaded);
   await printReview(terminal, options, described, {
-    diffs,
-    text: (on, shown) => proposalReview(on, { ...described, changes }, shown, summary, isFull),
+    diffs: objects.sections.map(({ lines }) => lines),
+    text(on, shown) {
+      const sections = objects.sections.map(({ title }, i) => ({ title, lines: shown[i] ?? [] }));
+      return proposalReview(on, described, isFull, { ...objects, sections });
+    },
     notes: [
-      note,
-      await proposalDependents(session, loaded, isFull),
+      objects.note,
       outdatedNote(await outdatedChanges(session.reader, loaded, bases)),
       loaded.details === undefined
         ? 'note: no node has the body of this proposal: it has expired, or the nodes never received it\n'
@@ -227,7 +227,7 @@ async function showConfig(session: Session, loaded: LoadedProposal, options: Sho
   const configOn = (on: Terminal) => configText(on, review, isFull, proposal);
   await printReview(terminal, options, described, {
     diffs: [],
-    text: (on) => proposalReview(on, described, [], '', isFull) + (options.diff === false ? '' : configOn(on).text),
+    text: (on) => proposalReview(on, described, isFull) + (options.diff === false ? '' : configOn(on).text),
     notes:
       configOn(terminal).note + (terminalStates.has(proposal.state) ? '' : await upgradeNote(session, proposal.config)),
   });

@@ -57,7 +57,7 @@ async function claimOne(session: Session, identity: Identity, id: number, option
   if (reviewed !== undefined) {
     await printPaged(terminal, options, 'stderr', reviewed.text);
     terminal.stderr(`${reviewed.note}note: a policy requires ${org}, so this claim counts as your consent\n`);
-  } else if (isClaim) terminal.stderr(`${proposalReview(terminal, describeProposal(loaded), [])}\n`);
+  } else if (isClaim) terminal.stderr(`${proposalReview(terminal, describeProposal(loaded), false)}\n`);
   if (options.dryRun === true)
     return printOutcome(terminal, options, name, `would be ${outcome} as ${org}/${member.name} (dry run)`);
   await confirm(terminal, options, `${isClaim ? 'claim' : 'withdraw the claim on'} ${name} as ${org}/${member.name}`);

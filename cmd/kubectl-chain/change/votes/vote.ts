@@ -16,8 +16,8 @@ import { printOutcome } from '../../core/output/outcome.ts';
 import { printPaged, type PagerOptions } from '../../core/output/pager.ts';
 import { upgradeNote } from '../../configuration/parameters/review-upgrade.ts';
 import { ballotOf, isTooLate } from '../../core/proposals/ballot.ts';
-import { contentReview, type Content } from '../../core/proposals/content-review.ts';
-import { proposalDependents } from '../../core/proposals/dependents.ts';
+import type { Content } from '../../core/proposals/content-review.ts';
+import { loadReview } from '../../core/proposals/load-review.ts';
 import { outdatedChanges, outdatedNote } from '../../core/proposals/outdated.ts';
 import { describeProposal } from '../../core/proposals/proposal-json.ts';
 import { proposalReview } from '../../core/proposals/proposal-review.ts';
@@ -111,7 +111,7 @@ export async function review(
   const isNeeded = proposal.release !== undefined && proposal.overtaken !== undefined;
   if (outdated.isAll && !isNeeded && choice === 'approve')
     throw new ChainError('GOVERNANCE_OBJECT_CHANGED', { proposal: id });
-  const note = ofContent + (await proposalDependents(session, loaded, isFull)) + outdatedNote(outdated);
+  const note = ofContent + outdatedNote(outdated);
   return { proposal, termsHash, text, note };
 }
 
@@ -126,7 +126,7 @@ async function configReview(
   const reviews = await reviewConfig(session, () => Promise.resolve(identity), proposal.config, proposal);
   const { text, note } = configText(terminal, reviews, isFull, proposal);
   return {
-    text: `${proposalReview(terminal, describeProposal(loaded), [], '', isFull)}${text}`,
+    text: `${proposalReview(terminal, describeProposal(loaded), isFull)}${text}`,
     note: note + (await upgradeNote(session, proposal.config)),
   };
 }
@@ -219,13 +219,13 @@ async function reviewFor(
       loaded,
       contents.map(({ body }) => body),
     );
-    const { diffs, summary, note } = contentReview(contents, bases, isFull, loaded.proposal);
-    return { text: proposalReview(terminal, described, diffs, summary, isFull), note, bases };
+    const objects = await loadReview(session, identity, { contents, bases, isFull }, loaded);
+    return { text: proposalReview(terminal, described, isFull, objects), note: objects.note, bases };
   } catch (error) {
     const isContent = isChainError(error, 'CLI_BODY') || isChainError(error, 'GOVERNANCE_DETAILS');
     if (choice === 'approve' || !isContent) throw error;
     return {
-      text: `${proposalReview(terminal, described, [], '', isFull)}\nwarning: ${printable(error.message)}\n`,
+      text: `${proposalReview(terminal, described, isFull)}\nwarning: ${printable(error.message)}\n`,
       note: '',
     };
   }

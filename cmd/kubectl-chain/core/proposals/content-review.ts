@@ -1,11 +1,15 @@
-import { renderDiff, type VerifiedBody } from '../../../../src/change/index.ts';
+import type { VerifiedBody } from '../../../../src/change/index.ts';
+import { isObject, mapAt, without } from '../../../../src/change/json.ts';
 import { changeTitle } from '../../../../src/codec/change-title.ts';
 import type { Proposal } from '../../../../src/modules/proposals/types.ts';
+import type { FollowUpGrant } from '../../../../src/types/grant.ts';
 import { printable } from '../terminal/printable.ts';
-import { contentWarningText } from './content-warnings.ts';
-import { foldDiffs } from './folding/fold.ts';
+import { editsOf } from './review/edits.ts';
+import { bodyBetween, isSamePlace, type ObjectChange, type Precedent } from './review/object-change.ts';
+import { reviewObjects, type ObjectsReview } from './review/objects-review.ts';
+import type { Risk } from './review/risk.ts';
 import type { BoundChange, CheckedBase } from './stated-base.ts';
-import { highlightsOf, summaryText } from './summary/summary.ts';
+import { objectFacts } from './summary/object-facts.ts';
 
 /** A change or a follow-up. */
 export interface Content {
@@ -14,59 +18,106 @@ export interface Content {
   readonly body: VerifiedBody | undefined;
   /** By default that of the body. */
   readonly diff?: readonly string[];
+  /** Set for a follow-up. */
+  readonly grant?: FollowUpGrant | undefined;
+  /** Follows the name of the object. */
+  readonly remark?: string;
 }
 
-export interface ContentReview {
+export interface ReviewAdditions {
+  /** Absent for the author, who has read the old objects himself. */
+  readonly proposal?: Pick<Proposal, 'origin' | 'changeCount'>;
   /** One for each content. */
-  readonly diffs: readonly (readonly string[])[];
-  readonly summary: string;
-  /** For the screen with the question. */
-  readonly note: string;
+  readonly precedents?: readonly (Precedent | undefined)[];
+  /** Objects of the same release that no policy governs, each with `statedBy`. */
+  readonly ungoverned?: readonly ObjectChange[];
+  readonly risks?: readonly Risk[];
 }
 
-/**
- * What a signature approves, for the author as for the voters and for `show`. `contents`: the changes, and then the follow-ups, each with its base.
- * `proposal`: absent for the author, who has read the old objects himself.
- */
+export const roleOf = ({ change, grant }: Pick<Content, 'change' | 'grant'>): ObjectChange['role'] =>
+  grant ?? (change.commitment.passing ? 'hook' : undefined);
+
+/** What a signature approves, for the author as for the voters and for `show`. `contents`: the changes, and then the follow-ups, each with its base. */
 export function contentReview(
   contents: readonly Content[],
   bases: readonly CheckedBase[],
   isFull: boolean,
-  proposal?: Pick<Proposal, 'origin' | 'changeCount'>,
-): ContentReview {
-  const { diffs, note } = foldDiffs(
-    contents.map(({ body, diff = body ? renderDiff(body) : [] }, i) => {
-      const { lines = [], briefLines = lines } = bases[i] ?? {};
-      return [...diff, ...(isFull ? lines : briefLines)];
-    }),
-    isFull,
-    contents.map(({ change }) => change.attributes),
-  );
-  const summary = summaryText(
-    contents.flatMap(({ change, body }, i) => (body ? highlightsOf(change.attributes, body, bases[i]) : [])),
-    isFull,
-  );
+  { proposal, precedents = [], ungoverned = [], risks = [] }: ReviewAdditions = {},
+): ObjectsReview {
+  const changes = contents.map((content, i): ObjectChange => {
+    const { change, body, diff, remark = '' } = content;
+    const { lines = [], briefLines = lines, checkedOld } = bases[i] ?? {};
+    const role = roleOf(content);
+    const precedent = isFull ? undefined : (precedents[i] ?? precedentAmong(contents.slice(0, i), content));
+    const brief = precedent ? [] : briefLines;
+    return {
+      place: change.attributes,
+      body,
+      remark,
+      extra: isFull ? lines : brief.length === 0 && contents.length === 1 ? unchangedLines(content, precedent) : brief,
+      ...(diff && (body === undefined || body.whole.operation === 'CONNECT') && { diff }),
+      ...(role && { role }),
+      ...(precedent && { precedent }),
+      ...(checkedOld !== undefined && { checkedOld }),
+    };
+  });
+  const review = reviewObjects([...changes, ...ungoverned], isFull, risks);
   const warnings = contents.map(({ change }, i) =>
     bases[i]?.warning ? `${printable(`warning: ${changeTitle(change.attributes)} ${bases[i].warning}`)}\n` : '',
   );
-  return {
-    diffs,
-    summary: summary && summary + (proposal ? summaryCaveat(proposal, contents, bases) : ''),
-    note: note + warnings.join('') + contentWarningText(contents.map(({ body }) => body)),
-  };
+  const adopted = isFull ? 0 : bases.filter(({ isRestFolded }) => isRestFolded).length;
+  const notes = [
+    review.note,
+    adopted === 0 ? '' : `note: this also approves the unchanged rest of ${adopted} adopted objects; see --full\n`,
+    proposal ? caveat(proposal, contents, bases) : '',
+  ];
+  return { ...review, note: [...notes, ...warnings].join('') };
 }
 
-function summaryCaveat(
+/** A follow-up whose object the same review shows already: the result of the release for a step back, or another version of a test. */
+function precedentAmong(before: readonly Content[], { change, body, grant }: Content): Precedent | undefined {
+  if (grant === undefined || !body?.whole.new) return undefined;
+  const isShown = (other: Content): boolean =>
+    grant === 'revert'
+      ? other.grant === undefined && other.change.binding === 'result' && !other.change.commitment.restart
+      : other.grant === grant && other.change.attributes.operation === 'CREATE';
+  const known = before.find((other) => isShown(other) && isSamePlace(other.change.attributes, change.attributes));
+  const object = known?.body?.whole.new;
+  if (!object || (grant === 'revert') !== (body.whole.old !== null)) return undefined;
+  // Nobody checks the replicas and the status that an update leaves as they are.
+  const checked = mapAt(without(object, ['status']), ['spec'], (spec) =>
+    isObject(spec) ? without(spec, ['replicas']) : spec,
+  );
+  return { title: 'also in a second version', body: bodyBetween(checked, body.whole.new), isAlternative: true };
+}
+
+/** What a new image, or the run of a CronJob, can reach. */
+function unchangedLines({ change: { attributes }, body }: Content, precedent: Precedent | undefined): string[] {
+  const update = precedent?.body ?? body;
+  if (!update?.whole.old || !update.whole.new) return [];
+  if (!precedent && !editsOf(attributes, update).some(({ topic }) => topic === 'image')) return [];
+  const [before = [], after = []] = [update.whole.old, update.whole.new].map((object) =>
+    objectFacts(attributes.resource, object)
+      .filter(({ topic, isSafeguard }) => !isSafeguard && (topic !== 'image' || precedent !== undefined))
+      .map(({ topic, subject, value }) =>
+        topic === 'image' ? `image ${value}` : `${subject} ${topic === 'secret' ? 'secret ' : ''}${value}`,
+      ),
+  );
+  const kept = [...new Set(after)].filter((text) => before.includes(text));
+  return kept.length === 0 ? [] : [printable(`@@ unchanged: ${kept.join('; ')}`)];
+}
+
+function caveat(
   { origin, changeCount }: Pick<Proposal, 'origin' | 'changeCount'>,
   contents: readonly Content[],
   bases: readonly CheckedBase[],
 ): string {
-  if (contents.some(({ body }) => body === undefined))
-    return 'note: the summary lacks the changes whose content cannot be read\n';
   // The approval scope `diff` covers the changed fields alone, so only the proposer states the others.
   const isStated = ({ change: { attributes, binding } }: Content, i: number): boolean =>
-    attributes.operation === 'UPDATE' && (binding === 'diff' || bases[i]?.checkedOld === null);
+    attributes.operation === 'UPDATE' &&
+    attributes.subresource !== 'scale' &&
+    (binding === 'diff' || bases[i]?.checkedOld === null);
   return origin === 'propose' && contents.slice(0, changeCount).some(isStated)
-    ? 'note: the summary may be incomplete: only the proposer states an old object\n'
+    ? 'note: risks may be missing: only the proposer states an old object\n'
     : '';
 }

@@ -1,99 +1,120 @@
+import { textAt } from '../../../../src/change/json.ts';
 import { isOrphaning } from '../../../../src/codec/change-digest.ts';
 import { isChainError } from '../../../../src/errors/chain-error.ts';
-import { isLive } from '../../../../src/governance/transitions.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
 import { sessionInCluster, withClusterContext, type Session } from '../chain/session.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
-import { dependentsOf, readOwnership } from '../cluster/ownership.ts';
+import { dependentsOf, readOwnership, type OwnedObject } from '../cluster/ownership.ts';
+import { orUndefined } from '../terminal/or-undefined.ts';
 import { printable } from '../terminal/printable.ts';
-import type { LoadedProposal } from './proposal.ts';
+import type { Risk } from './review/risk.ts';
 
 /** --full lifts both limits. */
 const NAMESPACES_MAX = 5;
 const NAMED_MAX = 5;
+/** Controllers make these by the hundred, and they hold no data, so they are counted. Every other object is named. */
+const COUNTED_KINDS = ['Pod', 'ReplicaSet', 'ControllerRevision', 'Endpoints', 'EndpointSlice', 'Job', 'Lease'];
+const DATA_KINDS = ['PersistentVolumeClaim', 'PersistentVolume'];
 
-type Change = Pick<ChangeAttributes, 'operation' | 'options' | 'resource' | 'namespace' | 'name' | 'uid'>;
+interface Dependents {
+  readonly risks: readonly Risk[];
+  readonly notes: readonly string[];
+}
+
+const isNamespace = ({ group, resource }: ChangeAttributes): boolean => group === '' && resource === 'namespaces';
 
 const unknown = (why: string): string =>
   `note: a deletion also deletes what its object owns, which is not shown: ${why}`;
 
 /** What the deletions among these changes take with them. No body says that, so it comes from the reader's own view of the cluster. */
-export async function dependentsText(
+export async function findDependents(
   session: Session,
-  cluster: string,
-  changes: readonly Change[],
+  changes: readonly ChangeAttributes[],
   isFull: boolean,
-): Promise<string> {
+): Promise<{ readonly risks: readonly Risk[]; readonly note: string }> {
+  const cluster = changes[0]?.cluster ?? '';
   const deletions = changes.filter(
-    ({ operation, options, uid }) => operation === 'DELETE' && uid !== '' && !isOrphaning(options),
+    (one) => one.operation === 'DELETE' && one.uid !== '' && (isNamespace(one) || !isOrphaning(one.options)),
   );
-  const scopes = [...Map.groupBy(deletions, ({ namespace }) => namespace)];
-  const searched = isFull ? scopes : scopes.slice(0, NAMESPACES_MAX);
-  const lines = new Set<string>();
+  const scopes = [...Map.groupBy(deletions, (one) => (isNamespace(one) ? one.name : one.namespace))];
+  const searched = scopes.filter(([, owners], i) => isFull || i < NAMESPACES_MAX || owners.some(isNamespace));
+  const found: Dependents[] = [];
+  const notes: string[] = [];
   try {
     for (const [namespace, owners] of searched)
-      for (const line of await scopeLines(sessionIn(session, cluster), namespace, owners, isFull)) lines.add(line);
+      found.push(await inScope(sessionIn(session, cluster), namespace, owners, isFull));
     if (searched.length < scopes.length)
-      lines.add(unknown(`without --full, only ${NAMESPACES_MAX} namespaces are searched`));
+      notes.push(unknown(`without --full, only ${NAMESPACES_MAX} namespaces are searched`));
   } catch (error) {
     // A voter needs neither kubectl nor an account in the cluster.
     if (!isChainError(error)) throw error;
-    lines.add(unknown(`cluster ${cluster} cannot be read (${error.message.split('\n')[0]})`));
+    notes.push(unknown(`cluster ${cluster} cannot be read (${error.message.split('\n')[0]})`));
   }
-  return [...lines].map((line) => `${printable(line)}\n`).join('');
+  const lines = new Set([...found.flatMap((one) => one.notes), ...notes]);
+  return {
+    risks: found.flatMap(({ risks }) => risks),
+    note: [...lines].map((line) => `${printable(line)}\n`).join(''),
+  };
 }
 
-/** The same for the changes that a proposal may still make. */
-export function proposalDependents(
-  session: Session,
-  { proposal, details, uses }: LoadedProposal,
-  isFull: boolean,
-): Promise<string> {
-  const waiting = (details?.changes ?? []).filter((_, i) => isLive(proposal) && uses[i] === undefined);
-  return dependentsText(session, proposal.cluster, waiting, isFull);
-}
-
-const sessionIn = (session: Session, cluster: string): Session =>
+/** With the reader's kube context for a cluster. */
+export const sessionIn = (session: Session, cluster: string): Session =>
   (session.options.clusterName ?? cluster) === cluster
     ? withClusterContext(session, cluster)
     : sessionInCluster(session, cluster);
 
-async function scopeLines(
+async function inScope(
   { terminal, options, context }: Session,
   namespace: string,
-  owners: readonly Change[],
+  owners: readonly ChangeAttributes[],
   isFull: boolean,
-): Promise<readonly string[]> {
+): Promise<Dependents> {
   // kubectl would call a default address.
-  if (context.server === '') return [unknown('you have no kube context')];
-  const { objects, gaps } = await readOwnership(new KubeApi(terminal, options), namespace);
-  const named = (names: readonly string[]): string =>
-    isFull || names.length <= NAMED_MAX
-      ? names.join(', ')
-      : `${names.slice(0, NAMED_MAX).join(', ')} and ${names.length - NAMED_MAX} more (--full names them)`;
-  const dependents = dependentsOf(
-    objects,
-    owners.map(({ uid }) => uid),
-  );
-  // By kind, so that many Pods cannot hide one claim.
-  const kinds = [...Map.groupBy(dependents, ({ kind }) => kind)].map(
-    ([kind, all]) => `${kind} ${named(all.map(({ name }) => name))}`,
-  );
-  const absent = owners
-    .filter(({ uid }) => !objects.some((one) => one.uid === uid))
-    .map(({ resource, name }) => `${resource}/${name}`);
+  if (context.server === '') return { risks: [], notes: [unknown('you have no kube context')] };
+  const kube = new KubeApi(terminal, options);
+  const { objects, gaps } = await readOwnership(kube, namespace);
+  const uids = owners.map(({ uid }) => uid);
+  const present = new Set(objects.map(({ uid }) => uid));
+  const isEmptied = owners.some(isNamespace);
+  if (isEmptied) {
+    const live = await kube.get(`/api/v1/namespaces/${encodeURIComponent(namespace)}`).catch(orUndefined);
+    present.add(textAt(live, 'metadata', 'uid'));
+  }
+  const lost = isEmptied ? objects.filter(({ uid }) => !uids.includes(uid)) : dependentsOf(objects, uids);
+  const absent = owners.filter(({ uid }) => !present.has(uid)).map(({ resource, name }) => `${resource}/${name}`);
+  const named = isFull ? absent : absent.slice(0, NAMED_MAX);
+  const more = named.length < absent.length ? ` and ${absent.length - named.length} more (--full names them)` : '';
   const doubts = [
     ...gaps,
-    ...(absent.length === 0 ? [] : [`kube context ${context.name} does not show the reviewed ${named(absent)}`]),
+    ...(absent.length === 0
+      ? []
+      : [`kube context ${context.name} does not show the reviewed ${named.join(', ')}${more}`]),
     ...(namespace === '' ? ['namespaces are not searched'] : []),
   ];
   const where = namespace === '' ? 'of cluster-scoped objects' : `in namespace ${namespace}`;
+  return {
+    risks: risksOf(lost, namespace, isFull),
+    notes:
+      doubts.length === 0
+        ? []
+        : [`note: the deletions ${where} may delete dependents that are not shown: ${doubts.join('; ')}`],
+  };
+}
+
+/** By kind, so that many Pods cannot hide one claim. */
+function risksOf(lost: readonly OwnedObject[], namespace: string, isFull: boolean): readonly Risk[] {
+  const { counted = [], named = [] } = Object.groupBy(
+    Map.groupBy(lost, ({ kind }) => kind),
+    ([kind]) => (!isFull && COUNTED_KINDS.includes(kind) ? 'counted' : 'named'),
+  );
+  const counts = counted.map(
+    ([kind, { length }]) => `${length} ${kind.toLowerCase()}${length === 1 || kind.endsWith('s') ? '' : 's'}`,
+  );
   return [
-    ...(kinds.length === 0
-      ? []
-      : [`warning: the deletions ${where} also delete these dependents: ${kinds.join('; ')}`]),
-    ...(doubts.length === 0
-      ? []
-      : [`note: the deletions ${where} may delete dependents that are not shown: ${doubts.join('; ')}`]),
+    ...named.map(([kind, all]): Risk => ({
+      label: DATA_KINDS.includes(kind) ? 'deletes data' : 'also deletes',
+      text: `${kind.toLowerCase()} ${namespace && `${namespace}/`}${all.map(({ name }) => name).join(', ')}`,
+    })),
+    ...(counts.length === 0 ? [] : [{ label: 'also deletes', text: `${counts.join(', ')} in ${namespace}` } as const]),
   ];
 }

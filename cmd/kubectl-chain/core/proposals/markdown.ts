@@ -39,10 +39,9 @@ export function proposalMarkdown(
   const bare = linesOf([]);
   for (let room = MARKDOWN_BYTES_MAX; ; room *= 0.75) {
     const shown = cut(bare, room);
-    const text = page(
-      shown,
-      `**Cut to fit:** all diffs${shown === bare ? '' : ', and the end of the review'}. See ${show}.`,
-    );
+    const lost = bare.slice(shown.length - 1).some((line) => line.startsWith('!')) ? ', **with risks**' : '';
+    const rest = shown === bare ? '' : `, and the end of the review${lost}`;
+    const text = page(shown, `**Cut to fit:** all diffs${rest}. See ${show}.`);
     if (fits(text)) return text;
   }
 }

@@ -37,6 +37,9 @@ import { otherRecreationStep } from './recreation-steps.ts';
 import { baselineLines, recreationLines } from './rollback-notes.ts';
 import { recordedObjects, type RecordedObject } from '../records/recorded-object.ts';
 import { restOfWorkload } from './folding/rest-of-workload.ts';
+import { editLines } from './review/edits.ts';
+import { changesOnlyVersion } from './review/objects-review.ts';
+import { INDENT, rows } from './review/rows.ts';
 
 const { sha256 } = nativeBackend;
 const checkedAtOnceMax = 8;
@@ -48,6 +51,8 @@ export interface CheckedBase {
   readonly lines: readonly string[];
   /** The same without `--full`, if it is shorter. */
   readonly briefLines?: readonly string[];
+  /** `briefLines` omits the unchanged rest of an adopted object. */
+  readonly isRestFolded?: true;
   /** For the screen with the question; empty if there is none. */
   readonly warning: string;
   /** A stored change has replaced the old object. */
@@ -183,7 +188,7 @@ function asRecreated(shown: ReviewedChange, deleted: JsonObject): CheckedBase {
   const update: ReviewedChange = { ...shown, body: { changes, whole: { ...shown.body.whole, operation: 'UPDATE' } } };
   return {
     ...CONFIRMED,
-    lines: section('how it differs from the deleted object', update, deleted, changes),
+    ...section('how it differs from the deleted object', update, deleted, changes),
     // That is usual for a hook of Helm or Argo CD.
     warning: commitment.passing ? '' : 'follows the deletion of this object, which is missing in between',
   };
@@ -236,7 +241,7 @@ async function checkAgainstState(
     (one) => !reviewed.has(canonicalText(one)),
   );
   const title = `also approved: how the result differs from the object that proposal ${lasting.proposal} approved`;
-  return { ...CONFIRMED, warning, checkedOld: before, lines: section(title, shown, before, more) };
+  return { ...CONFIRMED, warning, checkedOld: before, ...section(title, shown, before, more) };
 }
 
 const unseen = (shown: ReviewedChange): CheckedBase => ({
@@ -248,8 +253,13 @@ const unseen = (shown: ReviewedChange): CheckedBase => ({
 /** Of an object that is older than its policy. If observers have attested the stated old object, the summary can rely on it. */
 function firstChange(shown: ReviewedChange, baseline: ApprovedResult | undefined): CheckedBase {
   const { attributes, commitment } = shown.change;
-  const briefLines = restOfWorkload(attributes, shown.body);
+  const briefLines = restOfWorkload(attributes, shown.body)?.flatMap((line, i) =>
+    i === 0 ? line : rows(`${INDENT}  `, line.trimStart()).map((row) => row.slice(INDENT.length)),
+  );
   const isAttested = baseline !== undefined && isFormOf(baseline, commitment.base);
+  // A chart writes its version into every object. The rest of such an object is its accepted state, before and after this vote.
+  if (isAttested && briefLines === undefined && changesOnlyVersion({ place: attributes, body: shown.body }))
+    return { ...CONFIRMED, lines: unseen(shown).lines, briefLines: [], isRestFolded: true };
   return {
     ...(isAttested ? { ...CONFIRMED, lines: unseen(shown).lines } : unseen(shown)),
     ...(briefLines && { briefLines }),
@@ -290,7 +300,7 @@ function checkAgainstLog(
   const title = `also approved: the change from the object that record ${record} left`;
   const real = changed === null ? [] : normalDifference(attributes, object, changed);
   return {
-    lines: [...section(title, shown, object, real), ...(isStored ? [] : unconfirmed.lines)],
+    lines: [...section(title, shown, object, real).lines, ...(isStored ? [] : unconfirmed.lines)],
     warning,
     isReplaced,
     checkedOld: isStored ? object : null,
@@ -310,13 +320,17 @@ function asContext(object: JsonObject | null): readonly string[] {
 /** Empty if there is no difference between `old` and the result, or the deleted object. */
 function section(
   title: string,
-  { body: { whole } }: ReviewedChange,
+  { change, body: { whole } }: ReviewedChange,
   old: JsonObject,
   changes: readonly Change[],
-): readonly string[] {
-  if (whole.new !== null && changes.length === 0) return [];
+): Pick<CheckedBase, 'lines' | 'briefLines'> {
+  if (whole.new !== null && changes.length === 0) return { lines: [] };
   const { operation, options } = whole;
-  return [`@@ ${title}`, ...renderDiff({ whole: { v: 1, operation, options, old, new: whole.new }, changes })];
+  const body: VerifiedBody = { whole: { v: 1, operation, options, old, new: whole.new }, changes };
+  return {
+    lines: [`@@ ${title}`, ...renderDiff(body)],
+    briefLines: [`@@ ${title}`, ...editLines(change.attributes, body)],
+  };
 }
 
 const named = (paths: readonly string[]): string =>

@@ -31,7 +31,19 @@ const EXCEPTIONS = [
 const TITLE = '@@ also approved: the rest of the object (~ harmless fields folded; see --full)';
 
 /** What an UPDATE leaves of a workload, in a line for each container and one for the Pod. Undefined for any other object. */
-export function restOfWorkload(place: Place, { whole, changes }: VerifiedBody): readonly string[] | undefined {
+export function restOfWorkload(place: Place, body: VerifiedBody): readonly string[] | undefined {
+  const lines = workloadLines(place, body);
+  return lines && [TITLE, ...lines];
+}
+
+/** The same for a new hook or test, with all its labels. Undefined if it has a script, which is easier to read as YAML. */
+export function compactWorkload(place: Place, body: VerifiedBody): readonly string[] | undefined {
+  const lines = workloadLines(place, body)?.map((line) => line.trimStart());
+  if (lines === undefined || lines.some((line) => line.includes('\\n'))) return undefined;
+  return [...lines, '~ harmless fields folded; see --full'];
+}
+
+function workloadLines(place: Place, { whole, changes }: VerifiedBody): readonly string[] | undefined {
   const defaults = defaultsOf(place);
   if (defaults === undefined || whole.new === null) return undefined;
   const json = JSON.stringify(whole.new);
@@ -39,6 +51,8 @@ export function restOfWorkload(place: Place, { whole, changes }: VerifiedBody): 
   const app = at(whole.new, 'spec', 'selector', 'matchLabels', 'app');
   const isFolded = (path: string, value: string): boolean => {
     if (exceptions.some((paths) => paths.test(path))) return false;
+    // The labels of a new Pod decide which Services and NetworkPolicies select it.
+    if (whole.old === null && /(^| )metadata labels /.test(path)) return false;
     // No update can change a selector. Another label in it may still give the Pod an identity or a sidecar.
     if (app !== undefined && /(^| )metadata labels app$/.test(path)) return value === yamlScalar(app);
     const field = `${path}: ${value}`;
@@ -95,7 +109,7 @@ export function restOfWorkload(place: Place, { whole, changes }: VerifiedBody): 
     return undefined;
   };
   const outside = fields(whole.new, '');
-  return [TITLE, ...lines, ...(outside === undefined ? [] : [`  object: ${outside}`])];
+  return [...lines, ...(outside === undefined ? [] : [`  object: ${outside}`])];
 }
 
 function joined([open, close]: '[]' | '{}', parts: readonly (string | undefined)[]): string | undefined {

@@ -2,9 +2,7 @@ import { isList, isObject } from '../../../../../src/change/json.ts';
 import { canonicalText } from '../../../../../src/codec/index.ts';
 import type { Json } from '../../../../../src/types/json.ts';
 
-/** In the order of the summary. */
-export const TOPICS = ['deletion', 'privilege', 'exposure', 'secret', 'image'] as const;
-export type Topic = (typeof TOPICS)[number];
+export type Topic = 'deletion' | 'privilege' | 'exposure' | 'secret' | 'image';
 
 /** A property of one object that deserves a reviewer's first look. */
 export interface Fact {

@@ -3,7 +3,7 @@ import { at, isList, isObject, listAt, textAt } from '../../../../../src/change/
 import type { Json } from '../../../../../src/types/json.ts';
 import { factIfSet, leavesOf, type Fact } from './fact.ts';
 
-const CONTAINER_LISTS = ['initContainers', 'containers', 'ephemeralContainers'];
+export const CONTAINER_LISTS = ['initContainers', 'containers', 'ephemeralContainers'];
 const POD_PRIVILEGES = [
   'hostPID',
   'hostIPC',

@@ -1,27 +1,19 @@
-import { isRedacted, referencesOf, TOKEN_ACCOUNT, type VerifiedBody } from '../../../../src/change/index.ts';
-import { at, isList, isObject, textAt } from '../../../../src/change/json.ts';
-import type { Json, JsonObject } from '../../../../src/types/json.ts';
-import { printable } from '../terminal/printable.ts';
+import { isRedacted, referencesOf, TOKEN_ACCOUNT, type VerifiedBody } from '../../../../../src/change/index.ts';
+import { at, isList, isObject, textAt } from '../../../../../src/change/json.ts';
+import type { Json, JsonObject } from '../../../../../src/types/json.ts';
+import type { Risk } from './risk.ts';
 
 /** The name alone, or as a part of a flag or of `namespace/name`. */
 const HELM_SECRET = /sh\.helm\.release\.v1\.[a-z0-9.-]{1,234}/g;
 
 /** What decides the effect of a change, although its diff cannot show it. */
-function contentWarnings({ whole: { old, new: object } }: VerifiedBody): readonly string[] {
+export function contentRisks({ whole: { old, new: object } }: VerifiedBody): readonly Risk[] {
   if (object === null) return [];
   const isSecret = object['apiVersion'] === 'v1' && object['kind'] === 'Secret';
-  const title = `${textAt(object, 'kind')} ${textAt(object, 'metadata', 'name')}`;
-  return [...(isSecret ? secretWarnings(old, object) : helmWarnings(object)), ...ownerWarnings(old, object)].map(
-    (text) => `warning: ${title} ${text}`,
-  );
-}
-
-/** For the screen with the question. `bodies`: undefined for those that cannot be read. */
-export function contentWarningText(bodies: readonly (VerifiedBody | undefined)[]): string {
-  return bodies
-    .flatMap((body) => (body === undefined ? [] : contentWarnings(body)))
-    .map((line) => `${printable(line)}\n`)
-    .join('');
+  return [
+    ...(isSecret ? secretWarnings(old, object) : helmWarnings(object)).map((text): Risk => ({ label: 'secret', text })),
+    ...ownerWarnings(old, object).map((text): Risk => ({ label: 'owner', text })),
+  ];
 }
 
 function helmWarnings(object: JsonObject): readonly string[] {

@@ -1,0 +1,59 @@
+import { isLive } from '../../../../src/governance/transitions.ts';
+import type { ChangeAttributes } from '../../../../src/types/change.ts';
+import type { Identity } from '../chain/identity.ts';
+import type { Session } from '../chain/session.ts';
+import { contentReview, type Content, type ReviewAdditions } from './content-review.ts';
+import { findDependents } from './dependents.ts';
+import { describeProposal, type ChangeJson } from './proposal-json.ts';
+import type { LoadedProposal } from './proposal.ts';
+import type { ObjectsReview } from './review/objects-review.ts';
+import { precedentsOf } from './review/precedents.ts';
+import type { CheckedBase } from './stated-base.ts';
+
+interface ReviewInput extends Pick<ReviewAdditions, 'ungoverned' | 'risks'> {
+  readonly contents: readonly Content[];
+  readonly bases: readonly CheckedBase[];
+  readonly isFull: boolean;
+}
+
+/** The review of the objects of a proposal, or of a draft without `loaded`, with all that the chain and the reader's cluster add to them. */
+export async function loadReview(
+  session: Session,
+  identity: Identity | undefined,
+  { contents: read, bases, isFull, ...additions }: ReviewInput,
+  loaded?: LoadedProposal,
+): Promise<ObjectsReview> {
+  const contents = loaded === undefined ? read : asProposed(read, loaded, isFull);
+  const isWaiting = (i: number): boolean => !loaded || (isLive(loaded.proposal) && loaded.uses[i] === undefined);
+  const waiting: readonly ChangeAttributes[] = contents.flatMap(({ change, grant }, i) =>
+    grant === undefined && isWaiting(i) ? [change.attributes] : [],
+  );
+  const dependents = await findDependents(session, waiting, isFull);
+  const id = loaded?.proposal.id ?? Infinity;
+  const review = contentReview(contents, bases, isFull, {
+    ...additions,
+    ...(loaded && { proposal: loaded.proposal }),
+    precedents: identity === undefined || isFull ? [] : await precedentsOf(session, identity, contents, id),
+    risks: [...dependents.risks, ...(additions.risks ?? [])],
+  });
+  return { ...review, note: review.note + dependents.note };
+}
+
+/** Adds the grant of each follow-up, and the state of each change if they differ. */
+function asProposed(contents: readonly Content[], loaded: LoadedProposal, isFull: boolean): readonly Content[] {
+  const { changes, followUps = [] } = describeProposal(loaded);
+  const isMixed = new Set(changes.map(({ state }) => state)).size > 1;
+  const remarkOf = ({ user, state, overtaken, digest }: ChangeJson, remark = ''): string => {
+    const states = [(isFull || isMixed) && state, overtaken && 'overtaken'];
+    const list = (parts: readonly unknown[]): string => parts.filter(Boolean).join(', ');
+    return isFull
+      ? `${list([user && `as ${user}`, remark])} [${list(states)}] digest ${digest}`.trimStart()
+      : list([...states, remark]);
+  };
+  return contents.map((content, i) => {
+    const change = changes[i];
+    return change
+      ? { ...content, remark: remarkOf(change, content.remark) }
+      : { ...content, grant: followUps[i - changes.length]?.grant };
+  });
+}

@@ -1,0 +1,131 @@
+import { referencesOf, type VerifiedBody } from '../../../../../src/change/index.ts';
+import { at, jsonEqual, listAt, textAt } from '../../../../../src/change/json.ts';
+import type { JsonObject } from '../../../../../src/types/json.ts';
+import type { Place } from '../folding/defaults.ts';
+import { highlightsOf, isSevere } from '../summary/summary.ts';
+import { contentRisks } from './content-risks.ts';
+import { isBuiltIn } from './names.ts';
+import { actionOf, type ObjectChange } from './object-change.ts';
+import { programRisks } from './program-risks.ts';
+import type { Risk } from './risk.ts';
+
+const USUAL_DELETE_OPTIONS = ['', '{}', '{"propagationPolicy":"Background"}'];
+const RETENTION = ['spec', 'persistentVolumeClaimRetentionPolicy'];
+/** With these annotations, a cloud gives its own rights to the Pods of a ServiceAccount. */
+const CLOUD_IDENTITIES = [
+  'eks.amazonaws.com/role-arn',
+  'iam.gke.io/gcp-service-account',
+  'azure.workload.identity/client-id',
+];
+const WHEN = { hook: '', test: 'as a test', 'rollback-hook': 'in a rollback', revert: 'in a rollback' };
+
+/** The risks of one change. `isRecreated`: the same proposal deletes the object and creates it again. */
+export function objectRisks(change: ObjectChange, isRecreated: boolean): readonly Risk[] {
+  const { place, role = 'hook', statedBy } = change;
+  const isDeletion = actionOf(change) === 'delete';
+  const remarks = [
+    WHEN[role],
+    statedBy === undefined ? '' : 'ungoverned',
+    isDeletion && isRecreated ? 'it is missing until it is created again' : '',
+    // A deletion has no other line.
+    isDeletion ? (change.remark ?? '') : '',
+  ].filter((text) => text !== '');
+  const suffix = remarks.join('; ');
+  return (isDeletion ? [deletionRisk(change)] : writeRisks(change)).map(({ label, text }) => ({
+    label,
+    place,
+    text: text === '' || suffix === '' ? text + suffix : `${text} (${suffix})`,
+  }));
+}
+
+function deletionRisk({ place, body }: ObjectChange): Risk {
+  const { old = null, options = '' } = body?.whole ?? {};
+  const data = lostData(place, old);
+  const owners = referencesOf(old).map(({ kind, name }) => `${kind} ${name}`);
+  const texts = [
+    data ?? '',
+    owners.length === 0 ? '' : `owned by ${owners.join(' and ')}`,
+    USUAL_DELETE_OPTIONS.includes(options) ? '' : `options ${options}`,
+  ];
+  return { label: data === undefined ? 'deletes' : 'deletes data', text: texts.filter(Boolean).join('; ') };
+}
+
+/** Undefined if the manifest of the object brings everything back. */
+function lostData(place: Place, old: JsonObject | null): string | undefined {
+  if (!isBuiltIn(place)) return 'if its operator keeps any';
+  switch (place.resource) {
+    case 'namespaces':
+      return 'and everything in it';
+    case 'customresourcedefinitions':
+      return 'and all its objects';
+    case 'persistentvolumeclaims':
+      return textAt(old, 'spec', 'resources', 'requests', 'storage');
+    case 'persistentvolumes':
+      return textAt(old, 'spec', 'capacity', 'storage');
+    case 'secrets':
+      return '';
+    case 'statefulsets':
+      return at(old, ...RETENTION, 'whenDeleted') === 'Delete' ? 'and its volume claims' : undefined;
+    default:
+      return undefined;
+  }
+}
+
+function writeRisks(change: ObjectChange): readonly Risk[] {
+  const { place, precedent, checkedOld } = change;
+  if (actionOf(change) === 'access')
+    return [
+      { label: 'access', text: `acts with the rights of this ${place.subresource === 'token' ? 'account' : 'object'}` },
+    ];
+  const isFinalized = place.group === '' && place.resource === 'namespaces' && place.subresource === 'finalize';
+  if (isFinalized) return [deletionRisk(change)];
+  const body = precedent?.body ?? change.body;
+  if (body === undefined) return [];
+  const olds = checkedOld === undefined || precedent !== undefined ? [body.whole.old] : [body.whole.old, checkedOld];
+  return [...olds.flatMap((old) => risksBetween(place, { ...body.whole, old })), ...contentRisks(body)];
+}
+
+function risksBetween(place: Place, whole: VerifiedBody['whole']): readonly Risk[] {
+  const { old, new: changed } = whole;
+  if (changed === null) return [];
+  return [
+    ...highlightsOf(place, { whole }).flatMap(({ topic, text }): Risk[] =>
+      topic === 'image' || topic === 'deletion' ? [] : [{ label: isSevere(text) ? 'takeover' : topic, text }],
+    ),
+    ...programRisks(old, changed),
+    ...CLOUD_IDENTITIES.flatMap((key): Risk[] => {
+      const [was, is] = [old, changed].map((object) => textAt(object, 'metadata', 'annotations', key));
+      return is === '' || is === was ? [] : [{ label: 'privilege', text: `cloud identity: ${is}` }];
+    }),
+    ...(old === null ? [] : updateRisks(place, old, changed)),
+  ];
+}
+
+function updateRisks({ resource, subresource }: Place, old: JsonObject, changed: JsonObject): readonly Risk[] {
+  const differs = (...path: string[]): boolean => !jsonEqual(at(old, ...path), at(changed, ...path));
+  const becomes = (value: unknown, ...path: string[]): boolean => differs(...path) && at(changed, ...path) === value;
+  const [was, is] = [old, changed].map((object) => at(object, 'spec', 'replicas'));
+  const replaced = Object.keys(at(old, 'data') ?? {}).filter((key) => resource === 'secrets' && differs('data', key));
+  const [before = [], after = []] = [old, changed].map((object) => listAt(object, 'metadata', 'finalizers'));
+  const found: readonly (readonly [boolean, Risk['label'], string])[] = [
+    // A Scale omits the number 0.
+    [
+      becomes(subresource === 'scale' && is !== 0 ? undefined : 0, 'spec', 'replicas'),
+      'outage',
+      'scales to 0 replicas',
+    ],
+    [becomes(true, 'spec', 'suspend'), 'outage', 'is suspended'],
+    [resource === 'services' && differs('spec', 'selector'), 'exposure', 'its selector sends traffic to other Pods'],
+    [replaced.length > 0, 'secret', `replaces or removes the value of ${replaced.join(', ')}`],
+    [becomes('Delete', 'spec', 'persistentVolumeReclaimPolicy'), 'deletes data', 'when its claim is deleted'],
+    [becomes('Delete', ...RETENTION, 'whenDeleted'), 'deletes data', 'its volume claims, when it is deleted'],
+    [
+      at(changed, ...RETENTION, 'whenScaled') === 'Delete' &&
+        (differs(...RETENTION, 'whenScaled') || (typeof is === 'number' && typeof was === 'number' && is < was)),
+      'deletes data',
+      'its volume claims, when it scales down',
+    ],
+    [before.some((one) => !after.includes(one)), 'owner', 'loses a finalizer, which guards its deletion'],
+  ];
+  return found.flatMap(([isFound, label, text]) => (isFound ? [{ label, text }] : []));
+}

@@ -1,0 +1,112 @@
+import { renderDiff } from '../../../../../src/change/index.ts';
+import { changeTitle } from '../../../../../src/codec/change-title.ts';
+import { printable } from '../../terminal/printable.ts';
+import { editsOf } from './edits.ts';
+import { objectName } from './names.ts';
+import { actionOf, otherStep, type ObjectChange } from './object-change.ts';
+import { objectRisks } from './object-risks.ts';
+import { riskLines, type Risk } from './risk.ts';
+import { sectionsOf, type Section } from './sections.ts';
+
+/** The parts of a review, in the order in which they are read. All text is escaped. */
+export interface ObjectsReview {
+  /** For example "1 to create, 56 to change, 1 to delete". */
+  readonly counts: string;
+  readonly risks: readonly string[];
+  readonly sections: readonly Section[];
+  /** For the screen with the question; empty, or whole lines. */
+  readonly note: string;
+}
+
+/** After a longer review, its risks may have left the screen. */
+const SCREEN_LINES = 40;
+
+/** `isFull`: each object has its own section, with its whole diff. */
+export function reviewObjects(
+  changes: readonly ObjectChange[],
+  isFull: boolean,
+  moreRisks: readonly Risk[] = [],
+): ObjectsReview {
+  // A tool deletes its hook before each run, so the two requests are one step.
+  const isRerun = (one: ObjectChange): boolean =>
+    one.role === 'hook' && actionOf(one) === 'delete' && otherStep(changes, one)?.role === 'hook';
+  const steps = changes.filter((one) => !isRerun(one));
+  const risks = riskLines([
+    ...unreadableRisks(changes),
+    ...ungovernedRisks(steps),
+    ...steps.flatMap((one) => objectRisks(one, otherStep(steps, one) !== undefined)),
+    ...moreRisks,
+  ]);
+  const sections = isFull ? changes.map(fullSection) : sectionsOf(steps);
+  const lines = sections.flatMap(({ title, lines }) => [...title, ...lines]);
+  const notes = [
+    risks.length > 0 && 'the review begins with its risks, marked with !',
+    !isFull && lines.some((line) => /~.* folded/.test(line)) && 'parts are folded; --full shows everything',
+  ].filter(Boolean);
+  const note = lines.length > SCREEN_LINES && notes.length > 0 ? `note: ${notes.join('; ')}\n` : '';
+  return { counts: countsOf(steps), risks, sections, note };
+}
+
+/** The risks and then the changes, for `paintDiff`. */
+export function reviewLines({ risks, sections }: Pick<ObjectsReview, 'risks' | 'sections'>): readonly string[] {
+  const changes = sections.flatMap(({ title, lines }) => [...title, ...lines]);
+  return [...risks, ...(risks.length > 0 && changes[0] ? [''] : []), ...changes];
+}
+
+function countsOf(changes: readonly ObjectChange[]): string {
+  const kindOf = (one: ObjectChange): string => {
+    if (one.statedBy !== undefined) return 'ungoverned';
+    const isChange = one.role === undefined || (one.role === 'hook' && actionOf(one) !== 'create');
+    return isChange ? `to ${actionOf(one)}` : one.role === 'hook' || one.role === 'test' ? one.role : 'for a rollback';
+  };
+  const kinds = Map.groupBy(changes, kindOf);
+  return ['to create', 'to change', 'to delete', 'to access', 'hook', 'test', 'for a rollback', 'ungoverned']
+    .flatMap((kind) => {
+      const { size } = new Set(kinds.get(kind)?.map(({ place }) => objectName(place)));
+      return size === 0 ? [] : [`${size} ${kind}${size > 1 && (kind === 'hook' || kind === 'test') ? 's' : ''}`];
+    })
+    .join(', ');
+}
+
+function unreadableRisks(changes: readonly ObjectChange[]): readonly Risk[] {
+  const { length } = changes.filter(({ body }) => body === undefined);
+  const text = `${length} of ${changes.length} changes are shown without content, so risks may be missing`;
+  return [
+    ...(length === 0 ? [] : [{ label: 'unknown', text } as const]),
+    ...changes
+      .filter(({ body }) => body?.whole.unknown !== undefined)
+      .map(({ place }): Risk => ({ label: 'unknown', place, text: 'the request has unknown fields' })),
+  ];
+}
+
+function ungovernedRisks(changes: readonly ObjectChange[]): readonly Risk[] {
+  return [...Map.groupBy(changes, ({ statedBy }) => statedBy)].flatMap(([user, stated]) => {
+    if (user === undefined) return [];
+    const text = `stated by ${user}; no vote governs this`;
+    const { named = [], counted = [] } = Object.groupBy(stated, (one) =>
+      actionOf(one) === 'delete' || changesOnlyVersion(one) ? 'counted' : 'named',
+    );
+    const rest = `${counted.length} of the objects below: ${text}`;
+    return [
+      ...named.map(({ place }): Risk => ({ label: 'ungoverned', place, text })),
+      ...(counted.length === 0 ? [] : [{ label: 'ungoverned', text: rest } as const]),
+    ];
+  });
+}
+
+/** Whether an update only sets the labels in which a chart repeats its version. */
+export const changesOnlyVersion = ({ place, body }: Pick<ObjectChange, 'place' | 'body'>): boolean =>
+  body !== undefined && body.changes.length > 0 && editsOf(place, body).every(({ topic }) => topic === 'version');
+
+function fullSection({ place, body, diff, extra = [], role, remark, statedBy }: ObjectChange): Section {
+  const title = [
+    changeTitle({ ...place, operation: body?.whole.operation ?? place.operation ?? 'UPDATE' }),
+    role !== undefined && role !== 'hook' && `[afterwards: ${role}]`,
+    statedBy !== undefined && '[ungoverned]',
+    remark,
+  ];
+  return {
+    title: ['', printable(title.filter(Boolean).join(' '))],
+    lines: [...(diff ?? (body ? renderDiff(body) : [])), ...extra],
+  };
+}

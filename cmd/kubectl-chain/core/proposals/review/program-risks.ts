@@ -1,0 +1,58 @@
+import { at, isList, isObject, jsonEqual, listAt, textAt } from '../../../../../src/change/json.ts';
+import type { Json, JsonObject } from '../../../../../src/types/json.ts';
+import { CONTAINER_LISTS, podFacts } from '../summary/pod-facts.ts';
+import { isPinned } from '../summary/summary.ts';
+import { MOVABLE_TAG } from './edits.ts';
+import type { Risk } from './risk.ts';
+
+const PROGRAM_FIELDS = [
+  ['command'],
+  ['args'],
+  ['lifecycle'],
+  ...['livenessProbe', 'readinessProbe', 'startupProbe'].map((probe) => [probe, 'exec']),
+];
+/** Variables that make a program load other code, or send its traffic elsewhere. */
+const LOADER_VARIABLE =
+  /^(LD_\w+|(PYTHON|CLASS|NODE_)?PATH|(NODE|_JAVA|JAVA_TOOL|JDK_JAVA)_OPTIONS|BASH_ENV|RUBYOPT|PERL5OPT|(HTTPS?|ALL)_PROXY)$/i;
+
+/** Other code than before: a new container, another repository or another command. A new version of the same image is an ordinary change. */
+export function programRisks(old: JsonObject | null, changed: JsonObject): readonly Risk[] {
+  const known = new Set(imagesOf(old).map(({ subject, value }) => `${subject} ${repositoryOf(value)}`));
+  const images = imagesOf(changed)
+    .filter(({ subject, value }) => !known.has(`${subject} ${repositoryOf(value)}`))
+    .map(({ subject, value }) => `${subject}, new image ${value}${isPinned(value) ? '' : MOVABLE_TAG}`);
+  const before = new Map(containersIn(old, ''));
+  const commands = containersIn(changed, '').flatMap(([key, container]) => {
+    const was = before.get(key);
+    const fields = was === undefined ? [] : changedFields(was, container);
+    return fields.length === 0 ? [] : [`container ${textAt(container, 'name')} changes its ${fields.join(', ')}`];
+  });
+  return [...images, ...commands].map((text) => ({ label: 'runs', text }));
+}
+
+const imagesOf = (object: JsonObject | null) =>
+  ['spec', 'template'].flatMap((field) => podFacts(at(object, field), field)).filter(({ topic }) => topic === 'image');
+
+const repositoryOf = (image: string): string => image.replace(/@sha\d+:\w+$/, '').replace(/:[\w.-]+$/, '');
+
+/** By their path and name, at any depth, because custom workloads embed them too. */
+function containersIn(value: Json, path: string): readonly (readonly [string, Json])[] {
+  if (!isList(value) && !isObject(value)) return [];
+  return Object.entries(value).flatMap(([key, inner]) =>
+    CONTAINER_LISTS.includes(key) && isList(inner)
+      ? inner.map((container) => [`${path}/${textAt(container, 'name')}`, container] as const)
+      : containersIn(inner, `${path}/${key}`),
+  );
+}
+
+function changedFields(old: Json, changed: Json): readonly string[] {
+  const variables = listAt(changed, 'env')
+    .filter((one) => LOADER_VARIABLE.test(textAt(one, 'name')))
+    .filter((one) => !listAt(old, 'env').some((other) => jsonEqual(one, other)));
+  return [
+    ...PROGRAM_FIELDS.filter((path) => !jsonEqual(at(old, ...path), at(changed, ...path))).map((path) =>
+      path.join('.'),
+    ),
+    ...variables.map((one) => textAt(one, 'name')),
+  ];
+}

@@ -1,0 +1,144 @@
+import { renderDiff, type VerifiedBody } from '../../../../../src/change/index.ts';
+import { foldDiffs } from '../folding/fold.ts';
+import { compactWorkload } from '../folding/rest-of-workload.ts';
+import { withoutSchemas } from '../folding/schemas.ts';
+import { editsOf, type Edit } from './edits.ts';
+import { objectCount, objectNames } from './names.ts';
+import { actionOf, type ObjectChange } from './object-change.ts';
+import { INDENT, rows } from './rows.ts';
+
+/** Objects, and what happens to each of them. */
+export interface Section {
+  /** Their names, and their new images. Markdown keeps these lines when it cuts or omits the others. */
+  readonly title: readonly string[];
+  readonly lines: readonly string[];
+}
+
+/** More objects that share only the version of their chart are counted. */
+const NAMED_MAX = 2;
+const TOPICS: readonly Edit['topic'][] = ['image', 'content', 'metadata', 'version'];
+const ROLES = { hook: 'hook', test: 'test', 'rollback-hook': 'rollback hook', revert: 'step back' };
+const SIGNS = { create: '+', change: '~', delete: '-', access: '>' };
+
+/** The changes below the risks: first the edits, then the objects that are shown whole. A deletion is already among the risks. */
+export function sectionsOf(changes: readonly ObjectChange[]): readonly Section[] {
+  const { edited = [], whole = [] } = Object.groupBy(changes, (one) => (updateOf(one) ? 'edited' : 'whole'));
+  // The edits of a step back must not read like those of the release.
+  const { forward = [], back = [] } = Object.groupBy(edited, (one) => (isWayBack(one) ? 'back' : 'forward'));
+  return [...editSections(forward), ...precedentSections(forward), ...wholeSections(whole), ...editSections(back)];
+}
+
+const isWayBack = ({ role, precedent }: ObjectChange): boolean =>
+  role === 'revert' || precedent?.isAlternative === true;
+
+function updateOf({ precedent, body }: ObjectChange): VerifiedBody | undefined {
+  return precedent?.body ?? (body?.whole.old && body.whole.new ? body : undefined);
+}
+
+/** One section for each set of objects that have the same edits. */
+function editSections(changes: readonly ObjectChange[]): readonly Section[] {
+  const all = changes.flatMap((change, index) => editsIn(change).map((edit) => ({ change, index, edit })));
+  const distinct = [...Map.groupBy(all, ({ edit }) => edit.shared.join('\n')).values()];
+  const sets = Map.groupBy(distinct, (alike) => [...new Set(alike.map(({ index }) => index))].join());
+  const rankOf = ({ topic }: Edit): number => TOPICS.indexOf(topic);
+  return [...sets.values()]
+    .map((set) => {
+      const objects = [...new Set(set[0]?.map(({ change }) => change))];
+      const edits = set
+        .flatMap((alike) =>
+          alike.slice(0, 1).map(({ edit }) => ({ ...edit, lines: alike.length > 1 ? edit.shared : edit.lines })),
+        )
+        .toSorted((a, b) => rankOf(a) - rankOf(b));
+      return { objects, edits, rank: rankOf(edits[0] as Edit) };
+    })
+    .toSorted((a, b) => a.rank - b.rank || a.objects.length - b.objects.length)
+    .map(({ objects, edits, rank }) => {
+      const linesOf = (isImage: boolean) =>
+        edits.flatMap((one) => ((one.topic === 'image') === isImage ? one.lines : []));
+      const isCounted = TOPICS[rank] === 'version' && objects.length > NAMED_MAX;
+      const count = `${objects.some(isWayBack) ? 'step back: ' : ''}${objectCount(objects.map(({ place }) => place))}`;
+      return {
+        title: [...titleRows('~', isCounted ? count : namesOf(objects)), ...linesOf(true)],
+        lines: linesOf(false),
+      };
+    });
+}
+
+function editsIn(change: ObjectChange): readonly Edit[] {
+  const edits = editsOf(change.place, updateOf(change) as VerifiedBody);
+  if (change.precedent !== undefined && !isWayBack(change)) return edits;
+  const lines = [...(edits.length > 0 ? [] : [`${INDENT}no field changes`]), ...extraLines(change)];
+  return lines.length === 0 ? edits : [...edits, { topic: 'metadata', lines, shared: lines }];
+}
+
+/** Names the objects of which only the difference to a known one is shown. */
+function precedentSections(changes: readonly ObjectChange[]): readonly Section[] {
+  const known = changes.filter(({ precedent }) => precedent !== undefined);
+  return [...Map.groupBy(known, ({ precedent }) => precedent?.title)].map(([title, alike]) => {
+    const isEdited = alike.some(({ precedent }) => precedent?.body.changes.length !== 0);
+    return {
+      title: titleRows('+', `${namesOf(alike)}: ${title}${isEdited ? ', with the edits above' : ''}`),
+      lines: alike.flatMap(extraLines),
+    };
+  });
+}
+
+function wholeSections(changes: readonly ObjectChange[]): readonly Section[] {
+  const { diffs } = foldDiffs(
+    changes.map(wholeDiff),
+    false,
+    changes.map(({ place }) => place),
+  );
+  return changes.flatMap((change, i) => {
+    const { place, body, role } = change;
+    const compact = role && role !== 'revert' && body ? compactWorkload(place, body) : undefined;
+    const shown =
+      compact?.flatMap((line) => rows(INDENT, line)) ??
+      (diffs[i] ?? []).map((line) => INDENT + line.replace(/^\+ /, ''));
+    const lines = [...shown, ...extraLines(change)];
+    const action = actionOf(change);
+    return action === 'delete' && lines.length === 0
+      ? []
+      : [{ title: titleRows(SIGNS[action], namesOf([change])), lines }];
+  });
+}
+
+function wholeDiff({ place, body, diff }: ObjectChange): readonly string[] {
+  if (diff !== undefined || body === undefined) return diff ?? [];
+  const { unknown: _unknown, ...whole } = body.whole;
+  if (whole.new === null) return [];
+  // Only its options are not in the line of its risk.
+  const { deleteOptions } = whole.new;
+  const object =
+    place.subresource === 'eviction' ? deleteOptions && { deleteOptions } : withoutSchemas(place, whole.new);
+  return object ? renderDiff({ whole: { ...whole, new: object }, changes: [] }) : [];
+}
+
+/** With the fields of the request that this version does not know. */
+function extraLines({ body, diff, extra = [] }: ObjectChange): readonly string[] {
+  const unknown = body && !diff ? renderDiff({ whole: { ...body.whole, old: {}, new: {} }, changes: [] }) : [];
+  return [...unknown, ...extra].flatMap((line) =>
+    line.startsWith('@@ ') ? rows(INDENT, line.slice('@@ '.length)) : [INDENT + line],
+  );
+}
+
+const titleRows = (sign: string, text: string): readonly string[] => rows(`${sign} `, text, `${sign}   `);
+
+function namesOf(changes: readonly ObjectChange[]): string {
+  const remarkOf = ({ role, remark, statedBy, precedent }: ObjectChange): string =>
+    [
+      role && ROLES[role],
+      role !== 'revert' && precedent?.isAlternative && precedent.title,
+      remark,
+      statedBy !== undefined && 'ungoverned',
+    ]
+      .filter(Boolean)
+      .join(', ');
+  return [...Map.groupBy(changes, remarkOf)]
+    .flatMap(([remark, alike]) =>
+      [...Map.groupBy(alike, ({ place }) => `${place.group}/${place.resource}`).values()].map(
+        (ofKind) => objectNames(ofKind.map(({ place }) => place)) + (remark && ` (${remark})`),
+      ),
+    )
+    .join('; ');
+}
