@@ -312,8 +312,8 @@ describe('show', () => {
     beside(made.chain, made.node);
     const { code, out } = await world.run('show', 'proposal/1', '--key', keyFile(world, 'bob of beta'));
     expect(code).toBe(0);
-    expect(out).toContain('Requested by:     ann@alpha (alpha) (according to the cluster; not signed)\n');
-    expect(out).toContain('- v1\n+ v2\n');
+    expect(out).toContain(' by ann@alpha (alpha) (according to the cluster; not signed)\n');
+    expect(out).toContain('image: v1 -> v2');
   });
 
   test('a proposal to delete a namespace mentions that everything in it is deleted, which no diff shows', async () => {
@@ -326,7 +326,7 @@ describe('show', () => {
     const { result } = chain.review(change);
     beside(chain, node);
     expect((await world.run('show', `proposal/${result.proposal}`)).out).toMatch(
-      /DELETE namespaces prod-web as .*\n! this also deletes everything in the namespace\n/,
+      /! deletes data +namespace prod-web: and everything in it/,
     );
   });
 
@@ -376,7 +376,7 @@ describe('show', () => {
     );
     const { out } = await world.run('show', 'proposal/1', '--key', keyFile(world, 'bob of beta'));
     expect(out).toContain('BODY_UNAVAILABLE');
-    expect(out).not.toContain('+ v2');
+    expect(out).not.toContain('-> v2');
   });
 
   test('a missing record is reported as not found', async () => {
@@ -406,7 +406,7 @@ describe('vote', () => {
       '--key',
       keyFile(world, 'bob of beta'),
     );
-    expect(err).toContain('- v1\n+ v2\n');
+    expect(err).toContain('image: v1 -> v2');
     expect({ code, out }).toEqual({ code: 0, out: 'proposal/1 voted\n' });
     expect(made.chain.proposal(1).votes).toMatchObject([
       { org: 'beta', member: 'bob', choice: 'approve', sequence: 1, reason: 'looks right' },
@@ -486,7 +486,7 @@ describe('vote', () => {
     world.replies = ['y'];
     const { out, err } = await world.run('vote', '1', 'proposal/2', '--approve', '--full', '--key', bob);
     expect(out).toBe('proposal/1 voted\nproposal/2 voted\n');
-    expect(world.paged.join('')).toMatch(/\+ v2[^]*\+ v3/);
+    expect(world.paged.join('')).toMatch(/-> v2[^]*-> v3/);
     const progress = '1 of 2: beta/bob; waiting for delta (ann or bob) or gamma (ann or bob)';
     expect(err).toBe(
       `approve proposal/1, proposal/2 as beta/bob? [y/N] proposal/1: ${progress}\nproposal/2: ${progress}\n`,

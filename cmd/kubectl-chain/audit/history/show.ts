@@ -32,6 +32,7 @@ import { authorLine } from '../../core/proposals/review/heading.ts';
 import { proposalReview } from '../../core/proposals/proposal-review.ts';
 import { proposalView } from '../../core/proposals/proposal-view.ts';
 import { proposalNumber, terminalStates, type LoadedProposal } from '../../core/proposals/proposal.ts';
+import { readUngoverned, ungovernedJson } from '../../core/proposals/review/ungoverned.ts';
 import { loadWithRights } from '../../core/proposals/rights/load.ts';
 import { sourceText } from '../../core/proposals/source.ts';
 import { checkedBases } from '../../core/proposals/stated-base.ts';
@@ -160,11 +161,13 @@ async function showProposal(session: Session, id: number, options: ShowOptions):
       ...(appliedBy[i]?.length && { appliedBy: appliedBy[i] }),
       ...contentAt(i),
     }));
+    const ungoverned = await readUngoverned(session, identity, loaded.details);
     const followUps = described.followUps?.map((one, i) => ({ ...one, ...contentAt(changes.length + i) }));
     return printOne(terminal, options, proposalView, {
       ...described,
       changes,
       ...(followUps && { followUps }),
+      ...(ungoverned && { ungoverned: ungovernedJson(ungoverned) }),
     } as ProposalJson);
   }
   const isFull = options.full === true;

@@ -26,7 +26,7 @@ export async function showPlans(
       ? await draftBases(session, identity, { cluster, ...(await plannedTerms(session, plan)) }, fresh, followUps)
       : [];
     if (contents.length === 0) continue;
-    const review = await loadReview(session, identity, { contents, bases, isFull });
+    const review = await loadReview(session, identity, { contents, bases, isFull, ungoverned: plan.ungoverned });
     text += `${text && '\n'}${review.counts} in cluster ${cluster}\n\n${paintDiff(terminal, reviewLines(review))}`;
     notes += review.note + contents.flatMap(({ remarks }) => remarks.map((line) => `${printable(line)}\n`)).join('');
   }

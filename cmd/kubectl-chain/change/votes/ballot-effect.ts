@@ -1,9 +1,10 @@
-import { timeOf } from '../../../../src/client/time-text.ts';
+import { repeatsDifferently } from '../../../../src/change/index.ts';
 import { currentVotes, isStoppedBy } from '../../../../src/governance/progress/later-votes.ts';
 import { stopText } from '../../../../src/governance/progress/stop.ts';
 import { tally } from '../../../../src/governance/tally.ts';
 import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import type { Session } from '../../core/chain/session.ts';
+import { zonedTime } from '../../core/output/zoned-time.ts';
 import { authorOf, describeProposal, executionOf } from '../../core/proposals/proposal-json.ts';
 import { loadProposal, type LoadedProposal } from '../../core/proposals/proposal.ts';
 import { isRestricted, restrictionText } from '../../core/proposals/window.ts';
@@ -38,6 +39,7 @@ export async function ballotEffect(session: Session, before: Proposal, record: n
     `proposal/${id}: ${progress}`,
     ...(isOverruled(proposal, record) ? [OVERRULED] : []),
     ...(next === undefined ? [] : [`${deciding ? 'Your vote decides: ' : ''}proposal/${id} ${next}`]),
+    ...(await applyStep(session, proposal)),
   ];
   return {
     fields: { state: proposal.state, progress, deciding },
@@ -96,8 +98,8 @@ function nextStep(proposal: Proposal, hasItsVotes: boolean): string | undefined 
 }
 
 function afterApproval(proposal: Proposal): string {
-  const { id, kind, unused, origin, release, caller, executed, reserved, laterVotes, stop } = proposal;
-  const deadline = timeOf(proposal.deadlineExecutionMs ?? 0);
+  const { kind, unused, release, executed, reserved, laterVotes, stop } = proposal;
+  const deadline = zonedTime(proposal.deadlineExecutionMs ?? 0);
   if (kind === 'configuration') return `is approved, and takes effect by itself, not before ${deadline}`;
   if (stop !== undefined) return stopText(stop);
   if (laterVotes !== undefined) return 'still has its approvals';
@@ -106,9 +108,21 @@ function afterApproval(proposal: Proposal): string {
     return `is approved, and may be applied ${restrictionText({ notAfterMs: proposal.deadlineExecutionMs ?? 0, ...proposal.grants })}`;
   if (release !== undefined) return 'is approved. To follow its rollout: kubectl chain releases';
   if (executed + reserved.length > 0) return 'is approved, and is being applied';
-  const how =
-    origin === 'refusal' || caller !== undefined
-      ? 'runs the refused command again'
-      : `applies it (a waiting --apply does so now; else the deployment tool, or kubectl chain apply ${id})`;
-  return `is approved until ${deadline}. Next, ${caller ?? authorOf(proposal)} ${how}`;
+  return `is approved until ${deadline}`;
+}
+
+/** Who applies an approval that is ready, and how. After a refusal, this is what the refusal said. */
+async function applyStep({ reader }: Session, proposal: Proposal): Promise<readonly string[]> {
+  const { id, state, kind, unused, origin, release, caller, executed, reserved, grants } = proposal;
+  const isReady = state === 'APPROVED' && kind === 'change' && unused === 'READY' && executed + reserved.length === 0;
+  if (!isReady || release !== undefined || isRestricted(grants)) return [];
+  const next = `Next, ${caller ?? authorOf(proposal)}`;
+  if (grants?.helm !== undefined) return [`${next} runs Helm, or a waiting --apply does`];
+  if (origin !== 'refusal' && caller === undefined)
+    return [`${next} applies it, unless --apply or a deployment tool does: kubectl chain apply ${id}`];
+  const details = proposal.details === '' ? undefined : await reader.details(proposal.details).catch(orUndefined);
+  // Only the author has the values of a Secret.
+  return details?.changes.some((change) => change.resource !== 'secrets' && repeatsDifferently(change))
+    ? [`${next} applies it, instead of repeating the command: kubectl chain apply ${id}`]
+    : [`${next} runs the refused command again`];
 }

@@ -24,7 +24,7 @@ export interface Content {
   readonly remark?: string;
 }
 
-export interface ReviewAdditions {
+interface ReviewAdditions {
   /** Absent for the author, who has read the old objects himself. */
   readonly proposal?: Pick<Proposal, 'origin' | 'changeCount'>;
   /** One for each content. */

@@ -5,7 +5,7 @@ import { clusterNameOf, withReadSession, type Session } from '../chain/session.t
 import type { KeyOptions, ListOptions } from '../output/options.ts';
 import { isTable, printList, printOne } from '../output/print.ts';
 import { describeProposal } from './proposal-json.ts';
-import { proposalView } from './proposal-view.ts';
+import { proposalViewFor } from './proposal-view.ts';
 import {
   awaitsVoteOf,
   isExecuted,
@@ -45,7 +45,7 @@ export async function proposals(
     if (word !== undefined) {
       const id = Number(proposalNumber(word));
       const loaded = await (isTable(options) ? loadProposal : loadWithRights)(session.reader, id);
-      await printOne(terminal, options, proposalView, describeProposal(loaded));
+      await printOne(terminal, options, proposalViewFor(terminal, options), describeProposal(loaded));
       if (options.watch === true)
         await watch(session, options, [loaded], async () => completed(await loadProposals(session.reader, [id], true)));
       return;
@@ -59,7 +59,10 @@ export async function proposals(
       return { ...page, found: await completed(page.found) };
     };
     const { found, truncated, unavailable } = await load();
-    await printList(terminal, options, proposalView, found.map(describeProposal), { truncated, unavailable });
+    await printList(terminal, options, proposalViewFor(terminal, options), found.map(describeProposal), {
+      truncated,
+      unavailable,
+    });
     if (truncated) terminal.stderr(`note: only the newest ${limit} proposals are shown; use --limit to show more\n`);
     if (unavailable.length > 0)
       terminal.stderr(
@@ -141,7 +144,13 @@ async function watch(
     const loaded = await tryRead(load);
     const changed = (loaded ?? []).map(describeProposal).filter((item) => shown.get(item.id) !== JSON.stringify(item));
     for (const item of changed) shown.set(item.id, JSON.stringify(item));
-    if (changed.length > 0) await printList(session.terminal, { ...options, isContinued: true }, proposalView, changed);
+    if (changed.length > 0)
+      await printList(
+        session.terminal,
+        { ...options, isContinued: true },
+        proposalViewFor(session.terminal, options),
+        changed,
+      );
   });
 }
 

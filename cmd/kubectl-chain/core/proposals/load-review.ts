@@ -2,25 +2,28 @@ import { isLive } from '../../../../src/governance/transitions.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
 import type { Identity } from '../chain/identity.ts';
 import type { Session } from '../chain/session.ts';
-import { contentReview, type Content, type ReviewAdditions } from './content-review.ts';
+import { contentReview, type Content } from './content-review.ts';
 import { findDependents } from './dependents.ts';
-import { describeProposal, type ChangeJson } from './proposal-json.ts';
+import { authorOf, describeProposal, type ChangeJson } from './proposal-json.ts';
 import type { LoadedProposal } from './proposal.ts';
 import type { ObjectsReview } from './review/objects-review.ts';
 import { precedentsOf } from './review/precedents.ts';
+import { omittedRisks, readUngoverned, ungovernedChanges, type Ungoverned } from './review/ungoverned.ts';
 import type { CheckedBase } from './stated-base.ts';
 
-interface ReviewInput extends Pick<ReviewAdditions, 'ungoverned' | 'risks'> {
+interface ReviewInput {
   readonly contents: readonly Content[];
   readonly bases: readonly CheckedBase[];
   readonly isFull: boolean;
+  /** Of a draft. Those of a proposal are read from the nodes. */
+  readonly ungoverned?: Ungoverned | undefined;
 }
 
 /** The review of the objects of a proposal, or of a draft without `loaded`, with all that the chain and the reader's cluster add to them. */
 export async function loadReview(
   session: Session,
   identity: Identity | undefined,
-  { contents: read, bases, isFull, ...additions }: ReviewInput,
+  { contents: read, bases, isFull, ungoverned }: ReviewInput,
   loaded?: LoadedProposal,
 ): Promise<ObjectsReview> {
   const contents = loaded === undefined ? read : asProposed(read, loaded, isFull);
@@ -30,11 +33,12 @@ export async function loadReview(
   );
   const dependents = await findDependents(session, waiting, isFull);
   const id = loaded?.proposal.id ?? Infinity;
+  const stated = ungoverned ?? (await readUngoverned(session, identity, loaded?.details));
   const review = contentReview(contents, bases, isFull, {
-    ...additions,
+    ungoverned: stated ? ungovernedChanges(stated, loaded ? authorOf(loaded.proposal) : 'you', isFull) : [],
     ...(loaded && { proposal: loaded.proposal }),
     precedents: identity === undefined || isFull ? [] : await precedentsOf(session, identity, contents, id),
-    risks: [...dependents.risks, ...(additions.risks ?? [])],
+    risks: [...dependents.risks, ...(stated ? omittedRisks(stated) : [])],
   });
   return { ...review, note: review.note + dependents.note };
 }

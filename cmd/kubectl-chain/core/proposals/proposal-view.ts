@@ -1,8 +1,11 @@
 import { configTitle } from '../../../../src/client/config-title.ts';
 import { personOf } from '../../../../src/governance/teams/roster.ts';
 import { ageOf, humanDuration } from '../output/age.ts';
-import type { View } from '../output/print.ts';
+import type { OutputOptions, View } from '../output/print.ts';
+import { printable } from '../terminal/printable.ts';
+import type { Terminal } from '../terminal/terminal.ts';
 import type { ProposalJson } from './proposal-json.ts';
+import { objectName } from './review/names.ts';
 
 /** More do not fit into a cell. */
 const PEOPLE_MAX = 5;
@@ -91,3 +94,51 @@ export const proposalView: View<ProposalJson> = {
     { header: 'PROGRESS', cell: ({ progress }) => progress },
   ],
 };
+
+/** Keeps the end too, where names differ. */
+function clipped(text: string, columns: number): string {
+  const shown = printable(text);
+  const half = (columns - '...'.length) / 2;
+  if (shown.length <= columns) return shown;
+  return `${shown.slice(0, Math.floor(half))}...${shown.slice(-Math.ceil(half))}`.toWellFormed();
+}
+
+/** A list has only the title of a proposal, as `changeTitle` writes it. */
+function briefChanges(proposal: ProposalJson): string {
+  const cell = changesCell(proposal);
+  const [, operation, resource = '', group = '', subresource = '', name = ''] =
+    /^([A-Z]+) ([^ ./]+)\.?([^ /]*)\/?(\S*) (.*)$/.exec(cell) ?? [];
+  if (operation === undefined) return cell;
+  return `${operation.toLowerCase()} ${objectName({ group, resource, subresource, namespace: '', name })}`;
+}
+
+/** A proposal stays APPROVED after its changes were applied, or its approval has lapsed. */
+function briefState({ state, execution, stop }: ProposalJson): string {
+  if (state !== 'APPROVED' || execution === '' || execution === 'READY') return state;
+  return stop !== undefined ? 'STOPPED' : execution.includes(',') ? 'PARTLY USED' : execution;
+}
+
+function briefVotes({ requirements, missing }: ProposalJson): string {
+  const [most] = requirements.map(({ progress }) => progress).toSorted((a, b) => b.missing - a.missing);
+  if (missing.claim) return 'unclaimed';
+  if (most === undefined) return '';
+  if (most.groups.length === 0) return `${most.given} of ${most.needed}`;
+  return most.missing === 0 ? 'enough' : `needs ${most.missing}`;
+}
+
+/** Within 100 columns. */
+const briefView: View<ProposalJson> = {
+  ...proposalView,
+  columns: [
+    { header: 'ID', cell: ({ id }) => String(id) },
+    { header: 'STATE', cell: briefState, watchWidth: 'UNAVAILABLE'.length },
+    { header: 'AGE', cell: ({ opened }, nowMs) => ageOf(opened, nowMs) },
+    { header: 'AUTHOR', cell: ({ author }) => clipped(author.replace(/^system:serviceaccount:/, ''), 15) },
+    { header: 'CHANGE', cell: (proposal) => clipped(briefChanges(proposal), 39) },
+    { header: 'VOTES', cell: briefVotes },
+  ],
+};
+
+/** A terminal gets the few columns that people need. A pipe and each `-o` format get all. */
+export const proposalViewFor = ({ isStdoutTerminal }: Terminal, { output }: OutputOptions): View<ProposalJson> =>
+  isStdoutTerminal && output === undefined ? briefView : proposalView;

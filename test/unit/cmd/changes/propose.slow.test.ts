@@ -42,9 +42,7 @@ describe('propose change', () => {
   test('contains exactly the change that apply will request', async () => {
     world.stdin = JSON.stringify(deployment('v2'));
     const { code, out, err } = await propose('--yes', '--reason=release');
-    expect(err).toContain(
-      'UPDATE deployments.apps prod-web/web\n@@ /spec/template/spec/containers/[name=web]/image\n- v1\n+ v2\n',
-    );
+    expect(err).toContain('~ deployment prod-web/web\n    container web, image: v1 -> v2');
     expect({ code, out }).toEqual({ code: 0, out: 'proposal/1 proposed\n' });
     const { changes, requester, reason } = made.chain.proposal(1);
     expect({ requester, reason }).toMatchObject({ requester: { org: 'alpha', member: 'bob' }, reason: 'release' });

@@ -64,7 +64,7 @@ test('the review of an update ends with its three rights', async () => {
 test('under earlier rules it lists the grants above the change', async () => {
   const { shop, show } = reviewed({}, SINCE_VERSION.grants);
   const text = await show(shop.approve([[shop.web, V2]]));
-  expect(text).toMatch(/^Grants:\n {2}anybody may apply the change once[^]*^UPDATE/m);
+  expect(text).toMatch(/^Grants:\n {2}anybody may apply the change once[^]*^~ /m);
   expect(text).not.toContain('Drift');
 });
 

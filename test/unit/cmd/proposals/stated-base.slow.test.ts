@@ -89,7 +89,7 @@ describe.each([5, APP_VERSION_NEWEST])('P1 under version %i, a review', (appVers
     const { release, propose, review } = shop(appVersion);
     release(null, web('v1'));
     const { code, err } = await review(propose(web('v1'), web('v1', { team: 'shop' })));
-    expect([code, err]).toEqual([0, expect.stringContaining('team: shop')]);
+    expect([code, err]).toEqual([0, expect.stringContaining('label team: (none) -> shop')]);
     expect(err).not.toMatch(/also approved|warning|image/);
   });
 
@@ -99,8 +99,8 @@ describe.each([5, APP_VERSION_NEWEST])('P1 under version %i, a review', (appVers
     const id = propose(web('evil', {}, 9), web('evil', { team: 'shop' }, 9));
     const shown = await run('show', `proposal/${id}`);
     for (const text of [(await review(id)).err, shown.out + shown.err]) {
-      expect(text).toMatch(/^Summary: +image .*: v1 -> evil \(movable tag\)\n[^]*^@@/m);
-      expect(text).toMatch(/@@ also approved[^]*\/image\n- v1\n\+ evil\n/);
+      expect(text).toMatch(/^! runs .* new image evil \(a tag can move\)\n[^]*^~/m);
+      expect(text).toMatch(/ also approved[^]*image(: v1 -> |\n +- v1\n +\+ )evil/);
       expect(text).toMatch(
         /warning: UPDATE deployments.apps prod-web\/web has another old object than record \d+ left/,
       );
@@ -110,8 +110,8 @@ describe.each([5, APP_VERSION_NEWEST])('P1 under version %i, a review', (appVers
   test('shows the whole result for an object that is older than the log', async () => {
     const { propose, review } = shop(appVersion);
     const { err } = await review(propose(web('evil'), web('evil', { team: 'shop' })));
-    expect(err).toMatch(/@@ also approved: the (whole resulting object|rest of the object)[^]*image: evil/);
-    expect(err).toMatch(/^Summary: +image .*: evil [^]*the summary may be incomplete/m);
+    expect(err).toMatch(/ also approved: the (whole resulting object|rest of the object)[^]*image: evil/);
+    expect(err).toMatch(/^! runs .* new image evil [^]*risks may be missing/m);
   });
 
   test('shows all of a status that the change writes, because nobody checks the old one', async () => {
@@ -120,7 +120,7 @@ describe.each([5, APP_VERSION_NEWEST])('P1 under version %i, a review', (appVers
     const reporting = (status: JsonObject): JsonObject => ({ ...web('v1'), apiVersion: 'apps/v2', status });
     release(null, reporting({ paid: 'no' }));
     const { err } = await review(propose(reporting({ paid: 'fully' }), reporting({ paid: 'fully', note: 'thanks' })));
-    expect(err).toMatch(/@@ also approved: the whole resulting status[^]*paid: fully/);
+    expect(err).toMatch(/ also approved: the whole resulting status[^]*paid: fully/);
   });
 
   test('refuses to approve a draft whose old object a vote has replaced', async () => {
@@ -144,7 +144,7 @@ describe('P1 a rollback that may never be stored', () => {
 
   test.each([5, 7, 8])('is not trusted by a review under rules %i, which have no grants', async (appVersion) => {
     const { review, id } = proposedAfterRollback(appVersion);
-    expect((await review(id)).err).toMatch(/@@ also approved[^]*evil/);
+    expect((await review(id)).err).toMatch(/ also approved[^]*evil/);
   });
 
   test.each([
@@ -170,7 +170,7 @@ test('a review shows what others wrote without votes, before and after the propo
   const id = propose(labelled, web('v2', { by: 'operator' }, 2));
   store(labelled, web('v1', { by: 'operator', fix: 'yes' }, 3), 'admin');
   const { code, err } = await review(id);
-  expect([code, err]).toEqual([0, expect.stringMatching(/@@ also approved[^]*\/metadata\/labels\/by\n\+ operator/)]);
+  expect([code, err]).toEqual([0, expect.stringMatching(/ also approved[^]*label by: \(none\) -> operator/)]);
   expect(err).toContain('/metadata/labels/fix); the approval also allows to undo that');
 });
 
@@ -246,7 +246,7 @@ describe('verify names the accepted state', () => {
 
 describe.each([5, APP_VERSION_NEWEST])('P1 under version %i, the author reads what the voters will', (appVersion) => {
   const diffsIn = (text: string): string | undefined =>
-    /^@@ [^]*?(?=\n*^(?:warning|note|Grants|Apply)|$(?![^]))/m.exec(text)?.[0].trimEnd();
+    /^~ [^]*?(?=\n*^(?:warning|note|Grants|Apply)|$(?![^]))/m.exec(text)?.[0].trimEnd();
 
   test.each(['is older than the log', 'has changed without votes'])('of an object that %s', async (past) => {
     const { release, store, stored, world, run, review } = shop(appVersion);
@@ -256,7 +256,7 @@ describe.each([5, APP_VERSION_NEWEST])('P1 under version %i, the author reads wh
     stored.set(`${PATH}/web`, drifted);
     world.stdin = JSON.stringify(web('evil', { team: 'shop' }, 2));
     const { out, err } = await run('propose', 'change', '-f=-', '--yes', '-o=jsonpath={.proposal}');
-    expect(err).toMatch(/@@ also approved[^]*evil/);
+    expect(err).toMatch(/ also approved[^]*evil/);
     expect(diffsIn(err)).toBe(diffsIn((await review(Number(out))).err));
   });
 });

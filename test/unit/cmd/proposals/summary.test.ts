@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { highlightsOf, summaryText } from '../../../../cmd/kubectl-chain/core/proposals/summary/summary.ts';
+import { highlightsOf } from '../../../../cmd/kubectl-chain/core/proposals/summary/summary.ts';
 import { textAt } from '../../../../src/change/json.ts';
 import type { Json, JsonObject } from '../../../../src/types/json.ts';
 
@@ -93,45 +93,13 @@ test.each<[string, JsonObject | null, JsonObject]>([
 test('hardening, a lost privilege and an internal Service make no summary', () => {
   const hardened = secured({ runAsNonRoot: true, runAsUser: 1000, capabilities: { drop: ['ALL'] } });
   const all = [...highlights(secured({ privileged: true }), hardened), ...highlights(null, service({}))];
-  expect(summaryText(all, false)).toBe('');
+  expect(all).toEqual([]);
   expect(highlights(level('baseline'), level('restricted'))).toEqual([]);
 });
 
-test('lesser privileges do not push a privileged container out', () => {
-  const padded = secured({ supplementalGroups: [1, 2, 3, 4, 5, 6], privileged: true });
-  expect(summaryText(highlights(web(), padded), false)).toMatch(/Summary:\n.*privileged: true/);
-});
-
 test.each(['web', 'web:2', 'registry.example:5000/web', 'web@sha256:abc'])('%s is noted as movable', (image) => {
-  expect(summaryText(highlights(web(), web({ image })), false)).toMatch(/ \(movable tag\)\n$/);
-  expect(summaryText(highlights(web(), web({ image })), true)).toMatch(/\nnote: a tag can be moved/);
-  expect(summaryText(highlights(web({ image }), web()), false)).not.toContain('tag');
-});
-
-test('of two long references the summary shows what differs, such as the registry', () => {
-  const [old, other] = ['registry.example/shop/', 'evil.example/shop/'].map((folder) => folder + PINNED);
-  const text = (image = '', isFull = false) => summaryText(highlights(web({ image: old! }), web({ image })), isFull);
-  expect(text(old!.replaceAll('aa', 'bb'))).toMatch(
-    /: \.{3}\/web@sha256:a{12}\.{3} -> \.{3}\/web@sha256:b{12}\.{3}\n$/,
-  );
-  expect(text(other)).toMatch(/: registry.example\/shop\/web@.* -> evil.example\/shop\/web@/);
-  expect(text(other, true)).toContain(other);
-});
-
-test('many images hide neither a deletion nor a privilege, and --full shows all', () => {
-  const images = Array.from({ length: 50 }, (_, i) => highlights(null, web({ image: `web:${i}` })));
-  const all = [...images.flat(), ...highlights(web(), secured({ privileged: true })), ...highlights(service({}), null)];
-  expect(summaryText(all, false)).toMatch(
-    /^Summary:\n +deletion +services shop\/web\n +privilege .*\n(.*\n){6}.*and 44 more: see --full\n$/,
-  );
-  expect(summaryText(all, true)).toContain('web:49');
-});
-
-test("the requester's text can neither add a line, move the cursor nor fill the screen", () => {
-  const text = summaryText(highlights(null, web({ image: `a\n\u001b[2J${'b'.repeat(10_000)}` })), false);
-  expect(text.trim().split('\n')).toHaveLength(1);
-  expect(text).not.toContain('\u001b');
-  expect(text.length).toBeLessThan(700);
+  expect(highlights(web(), web({ image }))).toMatchObject([{ movableTag: true }]);
+  expect(highlights(web({ image }), web())[0]).not.toHaveProperty('movableTag');
 });
 
 test('a custom resource with any values in familiar fields can be reviewed', () => {

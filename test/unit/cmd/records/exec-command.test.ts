@@ -44,7 +44,7 @@ describe('a kubectl exec that is voted on', () => {
   test('is shown with its command line, although the body has only a hash', async () => {
     const { code, err } = await vote('--approve');
     expect(code, err).toBe(0);
-    expect(err).toContain('+ command:\n+ - sh\n+ - "-c"\n+ - "rm -rf /data\\necho \\"done\\""\n');
+    expect(err).toContain('command:\n    - sh\n    - "-c"\n    - "rm -rf /data\\necho \\"done\\""\n');
     const shown = await world.run('show', 'proposal/1', '-o=json', '--key', keyFile(world, 'bob of beta'));
     expect((JSON.parse(shown.out) as { changes: JsonObject[] }).changes[0]?.['diff']).toContain('+ - sh');
   });

@@ -36,7 +36,7 @@ test('P1 a review says whether the author has signed, and whose consent is missi
   refused(made, 'v1', 'v2', 'ann@delta');
   expect(await made.shown()).toMatch(/\(delta\) \(according to the cluster; not signed\)\n[^]*no consent yet of delta/);
   const { err } = await made.as('ann of delta', 'claim', '1', '--yes');
-  expect(err).toMatch(/\+ v2[^]*this claim counts as your consent/);
+  expect(err).toMatch(/-> v2[^]*this claim counts as your consent/);
   made.chain.vote('alpha', 1);
   expect(await made.shown()).toMatch(/APPROVED[^]*\(delta\) \(signed\)/);
   freeze(made.chain, 'delta', 'ann');

@@ -41,7 +41,9 @@ test('in one company, the vote, the refusal, the list and the review count and n
 
   const { err } = await as('bob of alpha', 'approve', '1', '--yes', '--full');
   expect(err).toMatch(new RegExp(`2 approvals;.* approved by ann\nVote: .*\nProgress: +${progress}\n`));
-  expect(err).toMatch(/2 of 2: ann, bob\nYour vote decides: proposal\/1 is approved until .* runs the refused command/);
+  expect(err).toMatch(
+    /2 of 2: ann, bob\nYour vote decides: proposal\/1 is approved until .*\nNext, .* runs the refused command/,
+  );
 });
 
 test.each([

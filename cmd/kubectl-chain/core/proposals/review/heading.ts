@@ -104,7 +104,7 @@ function stopFields({ stop }: ProposalJson): readonly (readonly [string, string]
 /** The author chooses the reason, so nothing follows it on its line, and its further rows are quoted. */
 function firstLines(proposal: ProposalJson, counts: string, nowMs: number): readonly string[] {
   const { id, reason, cluster, state, execution, progress, deadlineVoting } = proposal;
-  const title = rows('', `proposal/${id} by ${authorText(proposal)}${reason && `: ${reason}`}`, '  | ');
+  const title = rows(printable(`proposal/${id} by ${authorText(proposal)}`), reason && `: ${reason}`, '  | ');
   const ends = deadlineVoting === null ? '' : ` (ends ${left(Date.parse(deadlineVoting) - nowMs)})`;
   const used = state === 'APPROVED' && execution !== '' ? ` (${execution})` : '';
   const votes = state === 'OPEN' ? `Votes: ${progress}${ends}` : `${stateText(proposal)}${used}. Votes: ${progress}`;

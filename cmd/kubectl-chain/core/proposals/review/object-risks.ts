@@ -75,7 +75,11 @@ function writeRisks(change: ObjectChange): readonly Risk[] {
   const { place, precedent, checkedOld } = change;
   if (actionOf(change) === 'access')
     return [
-      { label: 'access', text: `acts with the rights of this ${place.subresource === 'token' ? 'account' : 'object'}` },
+      {
+        label: 'access',
+        text:
+          place.subresource === 'token' ? 'a login with all its rights' : 'a connection, in which nothing needs votes',
+      },
     ];
   const isFinalized = place.group === '' && place.resource === 'namespaces' && place.subresource === 'finalize';
   if (isFinalized) return [deletionRisk(change)];

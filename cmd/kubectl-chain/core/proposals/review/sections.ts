@@ -115,10 +115,10 @@ function wholeDiff({ place, body, diff }: ObjectChange): readonly string[] {
 }
 
 /** With the fields of the request that this version does not know. */
-function extraLines({ body, diff, extra = [] }: ObjectChange): readonly string[] {
+function extraLines({ place, body, diff, extra = [] }: ObjectChange): readonly string[] {
   const unknown = body && !diff ? renderDiff({ whole: { ...body.whole, old: {}, new: {} }, changes: [] }) : [];
-  return [...unknown, ...extra].flatMap((line) =>
-    line.startsWith('@@ ') ? rows(INDENT, line.slice('@@ '.length)) : [INDENT + line],
+  return [...unknown, ...foldDiffs([extra], false, [place]).diffs.flat()].flatMap((line) =>
+    /^@@ [^/]/.test(line) ? rows(INDENT, line.slice('@@ '.length)) : [INDENT + line],
   );
 }
 

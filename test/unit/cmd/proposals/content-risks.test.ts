@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { withAccountAsRecorded } from '../../../../cmd/kubectl-chain/audit/evidence/as-recorded.ts';
-import { contentWarningText } from '../../../../cmd/kubectl-chain/core/proposals/content-warnings.ts';
+import { contentRisks } from '../../../../cmd/kubectl-chain/core/proposals/review/content-risks.ts';
 import { renderDiff, TOKEN_ACCOUNT, verifyBody, type VerifiedBody } from '../../../../src/change/index.ts';
 import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import {
@@ -19,6 +19,12 @@ function bodyOf(review: Plain, appVersion = APP_VERSION_NEWEST): VerifiedBody {
   return verifyBody(body, attestation, sha256);
 }
 
+const risksIn = (bodies: readonly VerifiedBody[]): string =>
+  bodies
+    .flatMap(contentRisks)
+    .map(({ text }) => `${text}\n`)
+    .join('');
+
 const token = (account: string, more: Plain = {}): Plain => ({
   ...secret({ namespace: btoa('deployer') }, { ...more, [TOKEN_ACCOUNT]: account }),
   type: 'kubernetes.io/service-account-token',
@@ -31,14 +37,14 @@ test.each([
   ['it is long', 'a'.repeat(100), {}],
   ['there are many annotations', 'robot', Object.fromEntries(Array.from({ length: 60 }, (_, i) => [`a${i}`, 'x']))],
 ])('P1 the account of a token is shown although %s; earlier rules say that it is hidden', (_why, account, more) => {
-  expect(contentWarningText([written(token(account, more))])).toContain(`act as the ServiceAccount ${account}\n`);
-  expect(contentWarningText([written(token(account, more), 7)])).toContain('a ServiceAccount whose name is hidden');
+  expect(risksIn([written(token(account, more))])).toContain(`act as the ServiceAccount ${account}\n`);
+  expect(risksIn([written(token(account, more), 7)])).toContain('a ServiceAccount whose name is hidden');
 });
 
 test('P5 in another type of Secret that annotation stays hidden, and the review says so', () => {
   const body = written({ ...token('deployer'), type: 'Opaque' });
   expect(renderDiff(body).join()).not.toContain('deployer');
-  expect(contentWarningText([body])).toContain(`may act on them: ${TOKEN_ACCOUNT}`);
+  expect(risksIn([body])).toContain(`may act on them: ${TOKEN_ACCOUNT}`);
 });
 
 test.each([
@@ -52,9 +58,7 @@ test.each([
 
 test("a workload that uses a Secret with Helm's name is flagged", () => {
   const using = (name: string): string =>
-    contentWarningText([
-      bodyOf(podCreate('bcdfg', (pod) => (pod['spec'].containers[0].envFrom = [{ secretRef: { name } }]))),
-    ]);
+    risksIn([bodyOf(podCreate('bcdfg', (pod) => (pod['spec'].containers[0].envFrom = [{ secretRef: { name } }])))]);
   expect(using('sh.helm.release.v1.web.v9')).toContain('uses the Secret sh.helm.release.v1.web.v9');
   expect(using('web')).toBe('');
 });
@@ -64,7 +68,7 @@ test('P1 a change of owners is shown as a deletion that somebody else can trigge
     const ownerReferences = names.map((name) => ({ apiVersion: 'v1', kind: 'Pod', name, uid: name }));
     return { ...secret({}), metadata: { ...(secret({})['metadata'] as Plain), ownerReferences } };
   };
-  const warning = (old: Plain, object: Plain): string => contentWarningText([bodyOf(secretUpdate(old, object))]);
+  const warning = (old: Plain, object: Plain): string => risksIn([bodyOf(secretUpdate(old, object))]);
   expect(warning(ownedBy(), ownedBy('a'))).toContain('whoever may delete Pod a can have it deleted');
   expect(warning(ownedBy('a', 'b'), ownedBy('b'))).toContain('whoever may delete Pod b can');
   expect(warning(ownedBy('a', 'b'), ownedBy('b', 'a')) + warning(ownedBy('a'), ownedBy())).toBe('');
