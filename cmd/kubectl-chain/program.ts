@@ -39,24 +39,22 @@ interface Flags {
   readonly clusterName?: readonly string[];
 }
 
+/** The help lists only the names of these commands, in one line. */
+const OPTIONAL = 'Optional features:';
+
 /** The commands of each subject, under the headings of the help. */
 const GROUPS: Readonly<Record<string, readonly (readonly CommandDefinition[])[]>> = {
   'Change Commands:': [changeCommands, proposalCommands, voteCommands],
+  'Emergency Commands:': [emergencyCommands],
   'Audit Commands:': [auditCommands, reportCommands, findingCommands, evidenceCommands, feedCommands, notaryCommands],
   'Configuration Commands:': [
     governCommands,
     policyCommands,
     exemptionCommands,
     clusterRecordCommands,
-    storeCommands,
     committeeCommands,
     parameterCommands,
-    engineCommands,
   ],
-  'Application Commands:': [serviceBindingCommands],
-  'Multi-Cluster Commands:': [releaseCommands, taskCommands],
-  'Metering Commands:': [meteringCommands],
-  'Emergency Commands:': [emergencyCommands],
   'Installation and Health Commands:': [
     trialCommands,
     nodeCommands,
@@ -67,19 +65,25 @@ const GROUPS: Readonly<Record<string, readonly (readonly CommandDefinition[])[]>
   ],
   'Key and Trust Commands:': [keyCommands],
   'Other Commands:': [shellCommands],
+  [OPTIONAL]: [serviceBindingCommands, releaseCommands, taskCommands, meteringCommands, storeCommands, engineCommands],
 };
 
 /** The first screen of the help. */
 const DAILY: readonly Example[] = [
   ['propose a change; apply it once approved', 'propose change -f FILE --apply'],
-  ['list what waits for your vote', 'proposals --awaiting-me'],
+  ['go through what waits for your vote', 'vote'],
   ['read a proposal, and sign it', 'approve ID'],
   ['read a proposal, and say why not', 'reject ID -m REASON'],
-  ['ask its author', 'comment ID -m TEXT'],
   ['apply an approved change', 'apply ID'],
   ['see who changed an object, who approved', 'audit KIND/NAME -n NAMESPACE'],
-  ['require votes in a namespace', 'propose govern NAMESPACE'],
-  ['see whether the cluster is protected', 'status'],
+  ['see what is protected or needs attention', 'status'],
+];
+
+const EMERGENCIES: readonly Example[] = [
+  ['on call: act alone, vote afterwards', 'breakglass open -n NS --incident ID'],
+  ['one vote for exec, restart and scale', 'propose access -n NS --reason ID'],
+  ['stop changes, even approved ones', 'brake -n NS --reason TEXT'],
+  ['suspend a lost or stolen key', 'keys freeze MEMBER'],
 ];
 
 /** All commands with their flags. `run` gets the chosen one, and stores its exit code. */
@@ -125,6 +129,7 @@ export function buildProgram(terminal: Terminal, run: (handler: Handler) => Prom
     program.commandsGroup(heading);
     for (const definition of subjects.flat()) {
       const command = addCommand(program, definition);
+      if (heading === OPTIONAL) command.helpGroup(OPTIONAL);
       examples.set(command, definition.examples);
       if (definition.run !== undefined) setAction(command, definition.run, definition);
     }
@@ -134,7 +139,7 @@ export function buildProgram(terminal: Terminal, run: (handler: Handler) => Prom
   setAction(complete, async () =>
     (await import('./shell/completion.ts')).complete(terminal, program, terminal.completionWords ?? []),
   );
-  return program.helpCommand(true);
+  return program.commandsGroup('Other Commands:').helpCommand(true);
 }
 
 function addCommand(program: Command, { usage, alias, description, flags }: CommandDefinition): Command {
@@ -167,19 +172,22 @@ function helpText(command: Command, helper: Help, examples: readonly Example[]):
     .split('\n\n');
   const isFlags = (list: string): boolean => /^(Global )?Options:/.test(list);
   const shown = examples.map(([purpose, words]) => `  # ${purpose}\n  kubectl chain ${words}`);
+  const optional = helper.visibleCommands(command).filter((one) => one.helpGroup() === OPTIONAL);
   const sections = [
     usage,
     description,
     ...(command.parent === null ? [dailyText()] : []),
     ...(shown.length === 0 ? [] : [`Examples:\n${shown.join('\n\n')}`]),
-    ...lists.filter((list) => !isFlags(list)),
+    ...lists.filter((list) => !isFlags(list) && !list.startsWith(OPTIONAL)),
+    ...(optional.length === 0 ? [] : [`${OPTIONAL} ${optional.map((one) => one.name()).join(', ')}`]),
     ...lists.filter(isFlags),
   ];
   return `${sections.join('\n\n')}\n`;
 }
 
 function dailyText(): string {
-  const width = Math.max(...DAILY.map(([, words]) => words.length));
-  const rows = DAILY.map(([purpose, words]) => `  ${words.padEnd(width)}  ${purpose}\n`);
-  return `Daily Commands:\n${rows.join('')}\nTo begin, see \`init\` or \`join\`. Each command has examples under --help.\nAll commands follow.`;
+  const width = Math.max(...[...DAILY, ...EMERGENCIES].map(([, words]) => words.length));
+  const rows = (list: readonly Example[]): string =>
+    list.map(([purpose, words]) => `  ${words.padEnd(width)}  ${purpose}\n`).join('');
+  return `Daily Commands:\n${rows(DAILY)}\nIn an Emergency:\n${rows(EMERGENCIES)}\nTo begin, see \`init\` or \`join\`. All commands follow; each has --help.`;
 }

@@ -179,7 +179,7 @@ describe('keys', () => {
   step('dave', 'kubectl chain keys list', /dave.*laptop/s);
   step('alice', 'kubectl chain propose member -f dave/.kube/chain/keys/dave.descriptor.json', PROPOSED, CONFIRMS);
   votesPass();
-  step('dave', 'kubectl chain join production.invitation.json', /chain\/production joined/, CONFIRMS);
+  step('dave', 'kubectl chain join production.invitation.json', /2 of alice, bob, carol, dave.*You are acme\/dave.*joined/s, CONFIRMS);
   step('dave', 'kubectl chain keys rotate', /key\/acme\/dave rotated/, { replies: { 'dave.pem: ': PASSPHRASE, ...CONFIRMS.replies, ...NEW_PASSPHRASE } });
   step('carol', 'kubectl chain keys freeze dave', /key\/acme\/dave frozen/, CONFIRMS);
   step('dave', 'kubectl chain trust remove production', /chain\/production removed/);

@@ -7,12 +7,20 @@ import type { Playground } from '../../tools/playground/playground.ts';
 import { onTerminal, type OnTerminal } from './on-terminal.ts';
 
 /** The kube context of each person. Dave and Erin begin without a key, and Erin is of another company. */
-const CONTEXTS = { alice: 'alice', bob: 'bob', carol: 'carol', dave: 'mallory', erin: 'mallory' } as const;
+const CONTEXTS = {
+  alice: 'alice',
+  bob: 'bob',
+  carol: 'carol',
+  dave: 'mallory',
+  erin: 'mallory',
+  mallory: 'mallory',
+} as const;
 export type Person = keyof typeof CONTEXTS;
 
 export interface Typing extends Partial<Pick<OnTerminal, 'replies' | 'onShown' | 'signal'>> {
   /** Default: so many that nothing is paged. */
   readonly rows?: number;
+  readonly columns?: number;
 }
 
 /** The shells of the people of a company playground. Each has a home directory and a kube context, and all work in the playground's directory. */
@@ -36,9 +44,9 @@ export class Shells {
   }
 
   /** Runs a command line on a new pseudo-terminal. `text` is what it showed, without control sequences. */
-  async type(person: Person, line: string, { rows = 1_000, replies = {}, ...options }: Typing = {}) {
+  async type(person: Person, line: string, { rows = 1_000, columns = 200, replies = {}, ...options }: Typing = {}) {
     const { dir, env, cluster, layout } = this.#playground;
-    const { code, shown } = await onTerminal(['sh', '-c', `stty rows ${rows} cols 200; exec env ${line}`], {
+    const { code, shown } = await onTerminal(['sh', '-c', `stty rows ${rows} cols ${columns}; exec env ${line}`], {
       ...options,
       replies,
       cwd: dir,

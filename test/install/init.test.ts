@@ -75,7 +75,7 @@ test.each([
 ])(
   'P6: for %s, init names the mode and the drivers that can lock the cluster before it asks',
   async (_what, args, mode, drivers) => {
-    const { code, err } = await world.run('init', ...args, '--protect=shop');
+    const { code, err } = await world.run('init', ...args, '--protect=shop', '--full');
     expect([code, err]).toEqual([1, expect.stringContaining(`--fail-closed ${mode}`)]);
     expect(driversIn(err)).toEqual(drivers);
     expect(await kube.get('/api/v1/namespaces/chain')).toBeUndefined();
@@ -87,9 +87,7 @@ test('P1: before init asks, it shows the roles that colleagues gave themselves, 
   const bob = inHome('chain/keys/bob.descriptor.json');
   const { err } = await world.run('init', 'acme', '--me=alice', `--member=${bob}`, '--protect=shpo');
   expect(err).toContain('the namespace shpo does not exist (did you mean shop?)');
-  expect(err).toMatch(
-    /acme\/bob has the role emergency: changes objects without votes[^]*leaves open.*ConfigMaps[^]*CLI_CONFIRM/,
-  );
+  expect(err).toMatch(/bob .*on call: acts alone[^]*leaves open.*ConfigMaps[^]*CLI_CONFIRM/);
   expect(existsSync(inHome('chain/keys/alice.pem'))).toBe(false);
   expect(await kube.get('/api/v1/namespaces/chain')).toBeUndefined();
 });
@@ -105,19 +103,19 @@ const company = [
 
 test('P1: nobody can act alone by default, and init says what that costs', async () => {
   const { err } = await world.run(...company);
-  expect(err).not.toMatch(/^! .* has the role|receipts/m);
-  expect(err).toContain(`user ${(await kube.whoAmI()).username} is acme/alice`);
+  expect(err).not.toMatch(/on call:|freeze keys|receipts/);
+  expect(err).toContain(`alice (user ${(await kube.whoAmI()).username},`);
   expect(err).toMatch(
-    /nobody can open break-glass.*\n.*acme\/bob, acme\/carol will get no access.*\n.*no colleague can freeze/,
+    /nobody can open break-glass.*\n.*acme\/bob, acme\/carol will get no access[^]*no colleague can freeze/,
   );
 });
 
 test('on a terminal, init asks for users and roles, and shows the answers before its last question', async () => {
-  world.replies = ['', 'oidc:bob', 'oidc:carol', 'alice, carol', 'bob', 'n'];
+  world.replies = ['', 'oidc:bob', 'oidc:carol', 'alice, carol', 'bob', 'bob', 'n'];
   const { err } = await world.run(...company);
   world.replies = undefined;
   expect(err).toMatch(
-    /alice has the role operator.*\n.*bob has the role emergency.*\n.*carol has the role operator[^]*user oidc:bob is acme\/bob[^]*CLI_DECLINED/,
+    /alice .*freeze keys\n.*bob \(user oidc:bob.*on call.*\n.*carol .*freeze keys[^]*only oidc:bob can[^]*CLI_DECLINED/,
   );
   expect(err).not.toMatch(/--on-call|--may-freeze|--kube-user/);
 });

@@ -64,6 +64,7 @@ export function batchesOf(chosen: readonly string[], env?: Environment): readonl
 const BINARIES: readonly (readonly [files: RegExp, names: readonly BinaryName[]])[] = [
   [/^test\/(?:cli|cluster|tools|install(?!\/default))\//, ['kube-apiserver', 'etcd', 'kubectl']],
   [/^test\/(?:cluster|tools)\//, ['kube-controller-manager', 'kube-scheduler', 'kwok', 'helm']],
+  [/^test\/cli\/screens/, ['helm']],
   [/^test\/cluster\/controllers\//, ['keda', 'reloader']],
   [/^test\/cluster\/helm\//, ['helm4']],
   [/^test\/cluster\/metering\//, ['pod-requests']],

@@ -1,5 +1,5 @@
 /** The README's installation. `init` itself makes it; this file does only what Kubernetes would do for the node's pod. */
-import { readFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
 import { clientBinding, clientRole } from '../../cmd/kubectl-chain/core/cluster/client-access.ts';
@@ -73,7 +73,7 @@ export async function createShop({ request, grantRole }: Cluster): Promise<void>
   await Promise.all(EDITORS.map((user) => grantRole({ user, role: 'edit', namespace })));
 }
 
-/** Generates the members' keys, and runs `init` as Alice. It leaves its invitation in the directory of the playground. */
+/** Generates the members' keys, and runs `init` as Alice. It leaves its invitation and `init.log` in the directory of the playground. */
 export async function runInit(site: Site, plan: CompanyPlan): Promise<void> {
   const { layout, env } = site;
   const files = layout.org(COMPANY.name);
@@ -95,8 +95,8 @@ export async function runInit(site: Site, plan: CompanyPlan): Promise<void> {
     nodeAgent: plan.nodeAgents,
     ...plan.flags,
   };
-  const discard = (): void => {};
-  const terminal = pipedTerminal({ ...env, HOME: layout.dir }, discard, discard);
+  const log = (text: string): void => appendFileSync(join(layout.dir, 'init.log'), text);
+  const terminal = pipedTerminal({ ...env, HOME: layout.dir }, log, log);
   await init(terminal, [COMPANY.name], options, localProcess(site, plan));
 }
 

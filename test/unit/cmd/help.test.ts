@@ -47,10 +47,10 @@ test('the top-level help lists every command under a heading, before the flags',
   const program = newProgram();
   const [listed = '', flags] = program.helpInformation().split(/^Options:$/m);
   expect(flags).toContain('--kubeconfig');
-  expect(listed).not.toMatch(/^Commands:/m);
+  expect(listed).not.toMatch(/^Commands:|^ {2}tariff/m);
   expect(listed).toMatch(/^Emergency Commands:\n {2}brake /m);
   for (const command of commands.filter(({ parent }) => parent?.parent === null))
-    expect(listed).toMatch(new RegExp(`^ {2}${command.name()}\\b`, 'm'));
+    expect(listed).toMatch(new RegExp(`^( {2}|Optional features:.* )${command.name()}\\b`, 'm'));
 });
 
 test('the top-level help begins with the daily commands, which fit on one screen and parse', async () => {
@@ -61,7 +61,9 @@ test('the top-level help begins with the daily commands, which fit on one screen
   expect(first.split('\n').filter((row) => row.length > 80)).toEqual([]);
   const lines = [...first.matchAll(/^ {2}(\S.*?) {2}/gm)].map(([, words]) => `kubectl chain ${words}`);
   const daily = await Promise.all(lines.map(commandOf));
-  expect(daily).toEqual(expect.arrayContaining(['kubectl chain propose change', 'kubectl chain approve']));
+  expect(daily).toEqual(
+    expect.arrayContaining(['kubectl chain propose change', 'kubectl chain approve', 'kubectl chain breakglass open']),
+  );
 });
 
 test('notarize is an alias of notarise, with its flags', async () => {

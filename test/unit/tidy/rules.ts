@@ -119,6 +119,7 @@ const pluginFolders = [
   'audit/findings',
   'configuration/cluster-records',
   'configuration/exemptions',
+  'installation/production',
   'installation/gate',
   'change/votes',
   'change/changes',

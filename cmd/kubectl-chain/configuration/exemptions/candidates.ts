@@ -17,6 +17,8 @@ export interface Candidate {
 const PLATFORM_USER = /^(system:|eks:|aks|gke|kubelet|k3s-|openshift)[^@]*$/;
 const ROLES_OF_PEOPLE = ['edit', 'admin', 'cluster-admin'];
 
+export const isProgram = (user: string): boolean => accountOf(user) !== undefined || PLATFORM_USER.test(user);
+
 export function candidatesIn(survey: Survey, namespace: string): readonly Candidate[] {
   const subjects = survey.rbac
     .grantsIn(namespace)
@@ -58,5 +60,5 @@ function sortOf(user: string, writes: readonly Write[], hasNoLimit: boolean): Ca
   if (isDeployer(user)) return 'deployer';
   if (writes.every(({ resource }) => resource.endsWith('/status'))) return 'reporter';
   if (hasNoLimit) return 'unlimited';
-  return accountOf(user) || PLATFORM_USER.test(user) ? 'controller' : 'person';
+  return isProgram(user) ? 'controller' : 'person';
 }

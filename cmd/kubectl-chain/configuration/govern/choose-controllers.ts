@@ -10,7 +10,7 @@ import { someOf } from '../../core/coverage/listing.ts';
 import { powersText } from '../../core/coverage/powers.ts';
 import { distinct } from '../../core/coverage/selectors.ts';
 import { allowancesOf, userNamed, type Allowance } from '../exemptions/arguments.ts';
-import { candidatesIn, type Candidate } from '../exemptions/candidates.ts';
+import { candidatesIn, isProgram, type Candidate } from '../exemptions/candidates.ts';
 import { allowedBy, copiesFor, exemptionOf, unknownControllerError, type Wish } from '../exemptions/exemption.ts';
 import type { Site } from '../../core/cluster/survey.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
@@ -76,7 +76,6 @@ const UNSUGGESTED = {
   reporter: 'only report status, which is free',
   deployer: 'deployers, whose releases will need votes',
   unlimited: 'may write nearly everything, so they are not suggested',
-  person: 'probably people, so they are not suggested',
 } as const;
 
 /** In a large cluster, hundreds of people may write in a namespace. */
@@ -100,17 +99,25 @@ function candidateLines(site: Site, { exclude }: PolicySpec, candidates: readonl
       ...when(extras.length > 0, `      its RBAC allows more, which needs votes unless you add ${flag}`),
     ];
   });
+  const unlisted = missingIn(listed, candidates);
+  const people = unlisted.flatMap(({ user, sort }) =>
+    sort === 'person' || (sort === 'unlimited' && !isProgram(user)) ? user : [],
+  );
   const others = Object.entries(UNSUGGESTED).flatMap(([sort, text]) => {
-    const users = missingIn(listed, candidates).flatMap((one) => (one.sort === sort ? [one.user] : []));
+    const users = unlisted.flatMap((one) => (one.sort === sort && !people.includes(one.user) ? [one.user] : []));
     return when(users.length > 0, `  ${text}: ${someOf(users.map(shortUser), UNSUGGESTED_MAX)}`);
   });
   return [
     ...when(
-      candidates.length > 0,
+      lines.length + others.length > 0,
       `Controllers that RBAC lets write in ${namespace}; those without an exemption will be refused:`,
     ),
     ...lines,
     ...others,
+    ...when(
+      people.length > 0,
+      `Users whose changes in ${namespace} will need votes: ${someOf(people, UNSUGGESTED_MAX)}`,
+    ),
     ...when(
       site.rbac.unread.length > 0,
       `warning: you may not list ${site.rbac.unread.join(', ')}, so controllers that would be refused in ${namespace} are missing here`,

@@ -20,7 +20,7 @@ import { say, type GovernOptions, hasApiServer } from './dialogue.ts';
 import { refuse, warnOfDrivers, warnOfMissing } from './namespaces.ts';
 import { votesText, type Electorate } from './required-votes.ts';
 import { withTemplates } from './store-templates.ts';
-import { freeLines, inventoryLines, warnModeLines } from './summary.ts';
+import { freeLines, inventoryLine, inventoryWarnings, warnModeLines } from './summary.ts';
 
 /** A policy that has the name of its namespace. */
 export type Named = Pick<Policy, 'name' | 'spec'>;
@@ -38,10 +38,14 @@ interface Plan {
   readonly continued?: readonly Named[];
   readonly appVersion: number;
   readonly people: People;
+  /** The caller shows the result, so this prints only choices and warnings. */
+  readonly isBrief?: boolean;
 }
 
 /** Each is a run of kubectl that holds a whole namespace in memory. */
 const LISTED_AT_ONCE = 2;
+/** Every cluster has these ways into a namespace. */
+const USUAL_WAYS: readonly (typeof COVERS)[number][] = ['accounts', 'rbac'];
 
 /** Inspects the cluster, says what the policies will do there, and returns them with the user's choices. */
 export async function planPolicies(terminal: Terminal, options: GovernOptions, plan: Plan): Promise<readonly Named[]> {
@@ -55,6 +59,8 @@ export async function planPolicies(terminal: Terminal, options: GovernOptions, p
     );
   const kube = new KubeApi(terminal, { requestTimeout: '30s', ...options });
   kube.readOnce();
+  const { isBrief = false } = plan;
+  const explain = (lines: readonly string[]): void => say(terminal, isBrief ? [] : lines);
   const namespaces = plan.drafts.map(({ name }) => name);
   const inventories = await inventoriesOf(terminal, kube, namespaces, forControllers(options));
   const drafts = await withDeployers(terminal, options, plan);
@@ -62,9 +68,10 @@ export async function planPolicies(terminal: Terminal, options: GovernOptions, p
   if (inventories !== undefined) {
     await warnOfMissing(terminal, kube, namespaces);
     await warnOfDrivers(terminal, kube, namespaces);
-    say(terminal, inventories.flatMap(inventoryLines));
+    explain(inventories.map(inventoryLine));
+    say(terminal, inventories.flatMap(inventoryWarnings));
   }
-  say(terminal, [
+  explain([
     ...when(options.mode === 'warn', 'For now, this only warns. Once you enforce it:'),
     ...policies.map(({ name, spec }) => `Everything in ${name} needs ${votesText(spec.require, plan.orgs)}.`),
     ...when(
@@ -97,7 +104,7 @@ export async function planPolicies(terminal: Terminal, options: GovernOptions, p
     policies = policies.map(({ name }, i) => ({ name, spec: parsePolicySpec(specs[i], plan.appVersion) }));
     policies = await withCovers(terminal, kube, { ...plan, drafts: policies }, options);
     const rules = { cluster: plan.cluster, policies: [...plan.others, ...policies] };
-    say(terminal, summaryLines(await readFacts(kube, rules, plan.people, survey), namespaces));
+    if (!isBrief) say(terminal, summaryLines(await readFacts(kube, rules, plan.people, survey), namespaces));
   }
   if (options.mode !== 'warn') return policies;
   say(terminal, warnModeLines(namespaces));
@@ -130,16 +137,18 @@ async function inventoriesOf(
 async function withCovers(
   terminal: Terminal,
   kube: KubeApi,
-  { drafts, others, cluster }: Plan,
+  { drafts, others, cluster, isBrief }: Plan,
   { cover = [] }: GovernOptions,
 ): Promise<readonly Named[]> {
   const result: Named[] = [];
   for (const policy of drafts) {
     const ways = await waysIn(kube, { cluster, policies: [...others, ...drafts] }, [policy.name]);
     const covered = ways.filter(({ name }) => cover.includes(name) || cover.includes('all'));
+    const shown =
+      isBrief === true ? ways.filter((way) => covered.includes(way) || !USUAL_WAYS.includes(way.name)) : ways;
     say(terminal, [
-      ...when(ways.length > 0, `Ways into ${policy.name} from outside:`),
-      ...ways.flatMap((way) => [
+      ...when(shown.length > 0, `Ways into ${policy.name} from outside:`),
+      ...shown.flatMap((way) => [
         `  - ${way.title}`,
         way.match.length === 0
           ? '    this policy cannot cover it'

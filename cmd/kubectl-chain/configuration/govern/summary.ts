@@ -15,13 +15,16 @@ const NAMED_MAX = 8;
 
 const shortList = (items: readonly string[]): string => someOf(items, NAMED_MAX);
 
-export function inventoryLines({ namespace, objects, forbidden, errors }: Inventory): readonly string[] {
+export function inventoryLine({ namespace, objects }: Inventory): string {
   const kinds = [...Map.groupBy(objects, ({ resource }) => resource.kind)]
     .toSorted(([, a], [, b]) => b.length - a.length)
     .map(([kind, { length }]) => `${kind} ${length}`);
+  return `namespace ${namespace}: found ${counted(objects.length, 'object')}${kinds.length === 0 ? '' : ` (${shortList(kinds)})`}`;
+}
+
+export function inventoryWarnings({ namespace, forbidden, errors }: Inventory): readonly string[] {
   const effect = 'they are governed too, but are not counted here';
   return [
-    `namespace ${namespace}: found ${counted(objects.length, 'object')}${kinds.length === 0 ? '' : ` (${shortList(kinds)})`}`,
     ...when(forbidden.length > 0, `warning: you may not list ${shortList(forbidden)} in ${namespace}: ${effect}`),
     ...errors.map((error) => `warning: some objects in ${namespace} cannot be listed; ${effect}: ${error}`),
   ];

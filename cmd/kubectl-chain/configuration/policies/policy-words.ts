@@ -2,15 +2,23 @@
 import { MUTATOR_GROUP } from '../../../../src/change/index.ts';
 import { shortUser } from '../../../../src/governance/accounts.ts';
 import { approversText } from '../../../../src/governance/approvers.ts';
-import { canVote, voters } from '../../../../src/governance/electors.ts';
 import type { PolicySpec, Selector } from '../../../../src/governance/policy.ts';
-import type { Organisation } from '../../../../src/types/chain.ts';
+import type { Member } from '../../../../src/types/chain.ts';
 import { counted, when } from '../../core/config/change-review.ts';
 import { someOf } from '../../core/coverage/listing.ts';
 import { allOf } from '../../core/output/prose.ts';
 import { exemptUsersIn } from '../../core/coverage/deployers.ts';
 
 const NAMED_MAX = 8;
+
+/** An organisation, also before `init` has generated all its keys. */
+interface Voting {
+  readonly name: string;
+  readonly votesRequired: number;
+  readonly members: readonly Pick<Member, 'name' | 'roles'>[];
+}
+
+const voters = ({ members }: Voting): Voting['members'] => members.filter(({ roles }) => roles.includes('member'));
 
 const isForMutators = ({ resources }: Selector): boolean =>
   resources?.every(({ group }) => group === MUTATOR_GROUP) === true;
@@ -36,10 +44,10 @@ export function placesText(specs: readonly PolicySpec[]): string {
 /** `2 members`, or with names `2 of alice, bob, carol`. Between companies it counts organisations. */
 export function neededVotes(
   { approvals, approvers, excludeAuthor, requiredOrgs, veto }: PolicySpec['require'],
-  orgs: readonly Organisation[],
+  orgs: readonly Voting[],
   style: 'names' | 'count',
 ): string {
-  const electors = orgs.filter(canVote);
+  const electors = orgs.filter((org) => voters(org).length >= org.votesRequired);
   const sole = electors.length === 1 ? electors[0] : undefined;
   const names = (sole ? voters(sole) : electors).map(({ name }) => name);
   const isPersonal = excludeAuthor === 'person' || (excludeAuthor === 'org' && approvers !== undefined);
@@ -57,7 +65,7 @@ export function neededVotes(
 }
 
 /** One sentence for all policies that need the same votes. */
-export function ruleSentences(specs: readonly PolicySpec[], orgs: readonly Organisation[]): readonly string[] {
+export function ruleSentences(specs: readonly PolicySpec[], orgs: readonly Voting[]): readonly string[] {
   const byRule = Map.groupBy(specs, ({ mode, require }) =>
     mode === 'warn'
       ? 'passes without votes, and gets a warning'

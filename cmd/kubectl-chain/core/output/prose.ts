@@ -1,18 +1,17 @@
 /** Sentences for a terminal of 100 columns. */
 import { printable } from '../terminal/printable.ts';
-import { wrap } from './wrap.ts';
 
 const COLUMNS = 100;
-/** A command after a colon, up to the end of the text. */
-const FINAL_COMMAND = /^(.*:) (kubectl (?:(?![.,;:] ).)*)$/;
+/** A command up to the next punctuation outside quotes, or else a word. */
+const UNBROKEN = /\S*kubectl (?:'[^']*'|(?![.,;:`] ).)*\S*|\S+/g;
 
-/** The text after a label, and continued below its first word. A command at its end stays in one line, so that it can be pasted. */
+/** The text after a label, and continued below its first word. A command stays in one line, so that it can be pasted. */
 export function hanging(label: string, text: string): string {
-  const [line, width] = [printable(text), COLUMNS - label.length];
-  const [, prose = line, command] = FINAL_COMMAND.exec(line) ?? [];
-  const rows = wrap(prose, width).map((row) => row.trimEnd());
-  if (command !== undefined)
-    rows.push(`${rows.at(-1)} ${command}`.length <= width ? `${rows.pop()} ${command}` : command);
+  const rows: string[] = [];
+  for (const [piece] of printable(text).matchAll(UNBROKEN)) {
+    const fits = rows.length > 0 && `${label}${rows.at(-1)} ${piece}`.length <= COLUMNS;
+    rows.push(fits ? `${rows.pop()} ${piece}` : piece);
+  }
   return `${label}${rows.join(`\n${' '.repeat(label.length)}`)}\n`;
 }
 

@@ -213,7 +213,7 @@ function forgedRequests({ gate, chainNamespace, networkPolicies, rbac, unread }:
 const OTHER_PORTS = ['peer', 'api', 'metrics', 'cometbft', 'https'];
 
 /** The node's own policy names the port. Policies add up, so each rule that may include it must limit its sources. */
-function isWebhookLimited(policies: readonly JsonObject[]): boolean {
+export function isWebhookLimited(policies: readonly JsonObject[]): boolean {
   const portsOf = (rule: Json): readonly string[] => listAt(rule, 'ports').map((port) => textAt(port, 'port'));
   const rules = policies
     .flatMap((policy) => listAt(policy, 'spec', 'ingress'))

@@ -4,7 +4,7 @@ import { when } from '../config/change-review.ts';
 import { someOf } from '../coverage/listing.ts';
 import type { Facts } from './facts.ts';
 import { whoCanChange } from './search.ts';
-import { WAYS } from './ways.ts';
+import { WAYS, type WayName } from './ways.ts';
 
 /** In one line. The command `who-can` lists all. */
 export const SUBJECTS_MAX = 25;
@@ -41,4 +41,23 @@ export function summaryLines(facts: Facts, patterns: readonly string[]): readonl
     ]),
     ...unreadLines(facts).map((line) => `  ${line}`),
   ];
+}
+
+/** Members have chosen these, or they change no intent. */
+const NO_BYPASSES: readonly WayName[] = [
+  'break-glass',
+  'repair',
+  'exemption',
+  'helm-release',
+  'status',
+  'forged-request',
+];
+
+/** Only who gets around the votes, the most dangerous first, and not how. */
+export function bypassLines(facts: Facts, namespaces: readonly string[]): readonly string[] {
+  const subjects = namespaces
+    .flatMap((namespace) => whoCanChange(facts, namespace))
+    .flatMap(({ way, subject }) => (NO_BYPASSES.includes(way) ? [] : subject));
+  const line = `RBAC still lets ${someOf(subjects)} get around the votes. Later, see how: kubectl chain who-can ${namespaces[0]}`;
+  return [...when(subjects.length > 0, line), ...unreadLines(facts)];
 }

@@ -90,6 +90,7 @@ export const foundingCommands: readonly CommandDefinition[] = [
           'what is refused while the chain is down: governed (what a policy can reach) or all (default: all for four or more nodes on hosts, otherwise governed)',
         )
         .option('--heartbeat-file <file>', "for one company: file with the URL of a dead man's switch, for heartbeats")
+        .option('--full', 'for one company: also show what holds for every installation, and all weakenings')
         .option('--name <name>', 'name of the chain (default: production)')
         .option('--dir <directory>', 'directory to write to', '.')
         .option('-y, --yes', 'do not ask for confirmation'),
@@ -105,6 +106,7 @@ export const foundingCommands: readonly CommandDefinition[] = [
     ],
     flags: (command) =>
       imageFlag(command)
+        .option('--full', "show all of the invitation, as the chain began, instead of today's rules")
         .option('--me <[org/]name>', 'also generate a key for this member, which a colleague then proposes')
         .option('--passphrase-file <file>', 'with --me: encrypt the key with the first line of this file')
         .option(

@@ -9,6 +9,7 @@ import { choosePlatform } from '../../configuration/cluster-records/choose-platf
 import { KubeApi } from '../../core/cluster/kube-api.ts';
 import { blockedDrivers, describeDriver } from '../gate/driver-layer.ts';
 import { detectDrivers, type Driver } from '../gate/drivers.ts';
+import { when } from '../../core/config/change-review.ts';
 import { listOf } from '../../core/cluster/list-of.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
 import { genesisFile, homeFolder, readHomeConfig, readIfExists } from '../../core/terminal/home.ts';
@@ -24,6 +25,7 @@ export interface GatePlanOptions extends SigningOptions, RoleOptions {
   readonly protect?: readonly string[];
   readonly govern?: readonly string[];
   readonly onlyProtected?: boolean;
+  readonly full?: boolean;
   readonly failClosed?: FailClosed;
 }
 
@@ -31,6 +33,10 @@ export const namedNamespaces = ({
   protect = [],
   govern = [],
 }: Pick<GatePlanOptions, 'protect' | 'govern'>): readonly string[] => [...new Set([...protect, ...govern])];
+
+/** One company gets one screen. */
+export const isBrief = (nodes: readonly unknown[], { full }: Pick<GatePlanOptions, 'full'>): boolean =>
+  nodes.length === 1 && full !== true;
 
 type GateFields = Omit<ClusterRecord, 'name' | 'uid' | 'hooks' | 'observers'>;
 
@@ -69,7 +75,10 @@ export async function planGate(terminal: Terminal, places: Places, options: Gate
     ...(driverNamespaces.length > 0 && { driverNamespaces }),
   };
   const lines = [
-    `--fail-closed ${failClosed}${options.failClosed === undefined ? `, because ${reason}` : ''}: ${describeMode(cluster)}.`,
+    ...when(
+      !isBrief(places, options),
+      `--fail-closed ${failClosed}${options.failClosed === undefined ? `, because ${reason}` : ''}: ${describeMode(cluster)}.`,
+    ),
     ...(drivers === undefined
       ? ['warning: you may not list workloads, so network and storage drivers were not checked']
       : []),

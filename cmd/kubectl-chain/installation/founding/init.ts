@@ -3,6 +3,7 @@ import { FAIL_CLOSED_MODES } from '../../../../src/types/chain.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
 import { kubeContext } from '../../core/cluster/kubeconfig.ts';
 import { writePlan } from '../../configuration/committee/write-plan.ts';
+import { readProductionGaps } from '../production/gaps.ts';
 import { install } from '../gate/install.ts';
 import { checkGovernable, warnOfMissing } from '../../configuration/govern/namespaces.ts';
 import type { GovernOptions } from '../../configuration/govern/dialogue.ts';
@@ -17,7 +18,7 @@ import { namedNamespaces, planGate } from './gate-plan.ts';
 import { heartbeatUrlIn } from './heartbeat.ts';
 import { accept } from './join.ts';
 import { checkedLabel, foundingFolder, namespaceOf, writePublicly } from './layout.ts';
-import { choosePeople, repairAdvice, type PeopleOptions } from './people.ts';
+import { choosePeople, type PeopleOptions } from './people.ts';
 import { planTerms } from './plan-terms.ts';
 import { kubelet, type PodRuntime } from './pod-node.ts';
 import { checkedPatches } from './pod-settings.ts';
@@ -119,7 +120,7 @@ async function initCompany(terminal: Terminal, org: string, given: Named, runtim
   await refuseNetworkStorage(new KubeApi(terminal, given), given.storageClass);
   await checkedPatches(terminal, org, given);
   terminal.stderr(
-    `This starts one node as a pod in the namespace ${namespaceOf(given)}, lets the members' users port-forward there, and installs the gate.\n`,
+    `This installs an admission webhook, and its node: a pod in the namespace ${namespaceOf(given)}.\nThe node can read everything, Secrets too. Members may port-forward to it.\n`,
   );
   const gatePlan = await planGate(terminal, ['pod'], given);
   const options = {
@@ -141,15 +142,16 @@ async function initCompany(terminal: Terminal, org: string, given: Named, runtim
   const invitation = readInvitation(file);
   terminal.stderr(describeIdentity(invitation));
   await accept(terminal, invitation, { ...options, ...heartbeat }, runtime);
-  terminal.stderr('waiting for the node, then installing the gate\n');
+  terminal.stderr('waiting for the node, then installing the webhook\n');
   const gate = { name: 'kubectl-chain', failurePolicy: 'Fail' };
   await install(withoutOutput(terminal), { ...options, ...gate, chain: options.chain ?? options.name, yes: true });
   terminal.stdout(`${file}\n`);
   // Again, because the last lines are those that people read.
-  await warnOfMissing(terminal, new KubeApi(terminal, options), namedNamespaces(options));
+  const kube = new KubeApi(terminal, options);
+  await warnOfMissing(terminal, kube, namedNamespaces(options));
   terminal.stderr(`
-${options.mode === 'warn' ? 'The gate is installed, and only warns' : 'The cluster is guarded'}. Next, send ${file} to your colleagues. Each of them runs:
+${options.mode === 'warn' ? 'The gate is installed, and only warns' : 'The cluster is guarded'}. Next, send ${file} to your colleagues, who run:
   kubectl chain join ${file}
-Pipelines, auditors and the broker use the same file: see docs/install/one-company.md.
-${repairAdvice(terms)}`);
+
+${await readProductionGaps(kube, namespaceOf(options), org)}`);
 }

@@ -23,13 +23,15 @@ import { foundingFolder, preparedNodes, rememberNode, type Duties, type Prepared
 import { checkOwnMembership } from './own-membership.ts';
 import { kubelet, updateOnlyPod } from './pod-node.ts';
 import { withoutOutput } from './prepare.ts';
-import { describeInvitation } from './terms.ts';
+import { presentTerms } from './present-terms.ts';
+import { describeBriefly, describeInvitation } from './terms.ts';
 
 export interface JoinOptions extends GlobalOptions {
   readonly image?: string;
   readonly cometbft?: boolean;
   /** Only from `init`. */
   readonly heartbeatUrl?: string;
+  readonly full?: boolean;
   readonly yes?: boolean;
   readonly me?: string;
   readonly passphraseFile?: string;
@@ -39,8 +41,10 @@ export async function join(terminal: Terminal, file: string, options: JoinOption
   const invitation = readInvitation(file);
   const name = options.chain ?? invitation.genesis.chainName;
   const me = options.me === undefined ? undefined : laterMember(terminal, invitation, options.me);
-  terminal.stderr(describeInvitation(invitation));
-  if (me === undefined) await checkOwnMembership(terminal, invitation, options);
+  const isBrief = invitation.nodes.length === 1 && options.full !== true;
+  const present = isBrief ? await presentTerms(terminal, invitation, options) : undefined;
+  terminal.stderr(isBrief ? describeBriefly(invitation, present) : describeInvitation(invitation));
+  if (me === undefined) await checkOwnMembership(terminal, invitation, present, options);
   for (const { secrets } of nodesToConfigure(homeFolder(terminal.env), invitation))
     if (secrets !== undefined)
       terminal.stderr(
@@ -51,7 +55,7 @@ export async function join(terminal: Terminal, file: string, options: JoinOption
   const ofKey = me === undefined ? [] : [await prepareKey(terminal, me, options)];
   const steps = [...(await accept(terminal, invitation, options)), ...ofKey];
   terminal.stdout(`chain/${name} joined\n`);
-  terminal.stderr(`\n${steps.length > 0 ? steps.join('') : 'Next, see who votes:\n  kubectl chain members\n'}`);
+  terminal.stderr(`\n${steps.length > 0 ? steps.join('') : 'Next: kubectl chain status\n'}`);
 }
 
 /** Trusts the chain, and configures the nodes that were prepared on this machine. Returns the next step for each. */
@@ -158,6 +162,5 @@ async function trust(
   const { name: context } = kubeContext(terminal.env, options);
   const contexts = context !== '' && nodes.some(isInsideCluster) ? { kubeContext: [context] } : {};
   await addTrust(withoutOutput(terminal), name, { genesis: genesisFile, ...(!isTrusted && { caBundle }), ...contexts });
-  if ('kubeContext' in contexts)
-    terminal.stderr(`note: its pods are reached through kube context ${context} (--context)\n`);
+  if ('kubeContext' in contexts) terminal.stderr(`note: using kube context ${printable(context)}\n`);
 }

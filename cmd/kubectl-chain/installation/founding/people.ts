@@ -43,6 +43,10 @@ const GRANTS = [
   },
 ] as const;
 
+const REPAIR_QUESTION = `While the node is down, even those on call are refused. Whoever may repair then can also skip the
+votes at other times, by provoking a timeout; lasting changes are reported.
+Who may repair while the node is down?`;
+
 const holders = ({ members }: Pick<Founder, 'members'>, role: MemberRole): readonly string[] =>
   members.filter(({ roles }) => roles.includes(role)).map(({ name }) => name);
 
@@ -67,19 +71,25 @@ export async function choosePeople(
 ): Promise<PeopleOptions> {
   if (joinedGenesis(terminal, options) !== undefined) return {};
   const ask = async (question: string): Promise<string> =>
-    terminal.isInteractive && options.yes !== true ? (await terminal.ask(printable(question), false)).trim() : '';
+    terminal.isInteractive && options.yes !== true ? (await terminal.ask(question, false)).trim() : '';
   const kubeUser = [...(options.kubeUser ?? [])];
   const stated = kubeUser.map((text) => userBindingIn([company], text));
   for (const { name } of company.members.filter((one) => !stated.some(({ member }) => member === one.name))) {
     const usual = name === options.me ? (await new KubeApi(terminal, options).whoAmI()).username : '';
-    const user = await ask(`Kubernetes user of ${name}, as \`kubectl auth whoami\` shows it? [${usual || 'none'}] `);
+    const user = await ask(
+      `Kubernetes user of ${printable(name)}, as \`kubectl auth whoami\` shows it? [${printable(usual) || 'none'}] `,
+    );
     kubeUser.push(`${name}=${user || usual}`);
   }
+  const askNames = async (question: string): Promise<readonly string[]> =>
+    (await ask(`${question} Names: [nobody] `)).match(/[^\s,]+/g) ?? [];
   const roles: Partial<Record<keyof RoleOptions, readonly string[]>> = {};
   for (const { option, role, question } of GRANTS)
-    if (holders(company, role).length === 0)
-      roles[option] = (await ask(`${question} Names: [nobody] `)).match(/[^\s,]+/g) ?? [];
-  return { kubeUser, ...roles };
+    if (holders(company, role).length === 0) roles[option] = await askNames(question);
+  const hasOnCall = (roles.onCall ?? holders(company, 'emergency')).length > 0;
+  const isOpen = hasOnCall && options.mayRepair === undefined && options.failClosed !== 'all';
+  const mayRepair = isOpen ? await askNames(REPAIR_QUESTION) : [];
+  return { kubeUser, ...roles, ...(mayRepair.length > 0 && { mayRepair }) };
 }
 
 function userBindingIn(orgs: readonly Founder[], text: string): UserBinding {
@@ -173,15 +183,6 @@ export function peopleWarnings({ orgs, bindings, clusters }: Terms): readonly st
           ...lostKeyWarnings(company),
         ]),
   ];
-}
-
-/** For the last lines of `init`. It is no question, because that credential can skip the votes: the colleagues should decide it together. */
-export function repairAdvice({ orgs, clusters }: Pick<Terms, 'orgs' | 'clusters'>): string {
-  if (!clusters.some(({ failClosed, recoveryUsers }) => failClosed === 'governed' && !recoveryUsers?.length)) return '';
-  const [onCall = 'MEMBER'] = orgs.flatMap((org) => holders(org, 'emergency'));
-  return `While the node is down, only a cluster-admin can repair production, unless a vote allows it to a member on call:
-  kubectl chain propose cluster --may-repair ${onCall}
-`;
 }
 
 function lostKeyWarnings(company: Founder): readonly string[] {

@@ -12,11 +12,17 @@ import { standardSpec } from '../../configuration/govern/standard-spec.ts';
 import { isOpenShift } from '../node/plan.ts';
 import { printable } from '../../core/terminal/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
+import { parsePolicySpec } from '../../../../src/governance/policy-parse.ts';
+import { surveyOf } from '../../core/cluster/survey.ts';
+import { hanging } from '../../core/output/prose.ts';
+import { readFacts } from '../../core/who-can/facts.ts';
+import { bypassLines } from '../../core/who-can/summary.ts';
+import { describeCompany } from './company-terms.ts';
 import { refuse, type Founder, type Terms } from './exchange.ts';
 import { firstPolicy } from './first-policy.ts';
-import { joinedGenesis, type GatePlan, type GatePlanOptions } from './gate-plan.ts';
+import { isBrief, joinedGenesis, type GatePlan, type GatePlanOptions } from './gate-plan.ts';
 import { clusterName, namespaceOf } from './layout.ts';
-import { planUserBindings, planRecoveryUsers, type PeopleOptions } from './people.ts';
+import { peopleWarnings, planUserBindings, planRecoveryUsers, type PeopleOptions } from './people.ts';
 import { describeTerms } from './terms.ts';
 
 type Options = GatePlanOptions & GovernOptions & PeopleOptions;
@@ -60,8 +66,31 @@ export async function planTerms(
     namespace: namespaceOf(options),
     podsRewritten: await isOpenShift(kube),
   };
-  terminal.stderr(`\nchain ${options.name}\n${describeTerms(terms)}`);
+  terminal.stderr(
+    isBrief(orgs, options)
+      ? await companyScreen(terminal, terms, cluster, options)
+      : `\nchain ${options.name}\n${describeTerms(terms)}`,
+  );
   return terms;
+}
+
+async function companyScreen(
+  terminal: Terminal,
+  terms: Terms,
+  cluster: ClusterRecord,
+  options: Options,
+): Promise<string> {
+  const { govern = [] } = options;
+  const kube = new KubeApi(terminal, options);
+  kube.readOnce();
+  const policies = terms.policies.map(({ name, spec }) => ({ name, spec: parsePolicySpec(spec, terms.appVersion) }));
+  const facts =
+    govern.length === 0 ? undefined : await readFacts(kube, { cluster, policies }, terms, await surveyOf(kube, govern));
+  return [
+    `\nThe new chain ${options.name} (--full shows all details):\n`,
+    describeCompany(terms, [['Bypass', ...(facts === undefined ? [] : bypassLines(facts, govern))]]),
+    ...peopleWarnings(terms).map((warning) => hanging('! ', warning)),
+  ].join('');
 }
 
 /** A repeated `init` keeps its genesis. `--protect` alone stays as released, because receipts change the annotations that scripts read (P9). */
@@ -93,11 +122,13 @@ async function governing(
       cluster,
       others: [],
       people,
+      isBrief: isBrief(orgs, options),
       appVersion: APP_VERSION_NEWEST,
     });
     const exempt = policies.flatMap(({ spec }) => spec.exclude);
     const { warnings, notes } = await standInReview(new KubeApi(terminal, options), exempt);
-    for (const line of [...warnings.map((one) => `warning: ${one}`), ...notes]) terminal.stderr(`${printable(line)}\n`);
+    for (const line of [...warnings.map((one) => `warning: ${one}`), ...(isBrief(orgs, options) ? [] : notes)])
+      terminal.stderr(`${printable(line)}\n`);
     return policies;
   }
   // A repeated `init` must make the same genesis, whatever runs in these namespaces by now.

@@ -6,11 +6,27 @@ import type { ChainParams, ClusterRecord } from '../../../../src/types/chain.ts'
 import { dateOf, when } from '../../core/config/change-review.ts';
 import { exactDuration } from '../../core/output/age.ts';
 import { printable } from '../../core/terminal/printable.ts';
+import { describeCompany } from './company-terms.ts';
 import type { Founder, Invitation, Terms } from './exchange.ts';
 import { describeMode } from './gate-plan.ts';
 import { peopleWarnings } from './people.ts';
 import { policyText } from './policy-terms.ts';
 import { weakeningsOf } from './weakenings.ts';
+
+/** For a member of one company. `present`: the terms after all votes, if the node has proven them. */
+export function describeBriefly({ genesis, content, fingerprint }: Invitation, present: Terms | undefined): string {
+  const { chainName, createdMs } = genesis;
+  const terms = present ?? { ...content, ...genesis };
+  return [
+    textOf([
+      present === undefined
+        ? `${chainName} as of ${dateOf(createdMs).slice(0, 10)}; its node is unreachable, so later votes are missing:`
+        : `${chainName} today:`,
+    ]),
+    terms.orgs.length === 1 ? describeCompany(terms) : describeTerms(terms),
+    `fingerprint: ${fingerprint}\n`,
+  ].join('');
+}
 
 export function describeInvitation({ genesis, hash, nodes, content, fingerprint }: Invitation): string {
   const all = nodes.map((node) => ({ ...node, name: node.org }));

@@ -30,6 +30,10 @@ import { exitCode } from '../../core/terminal/exit-code.ts';
 import { printable } from '../../core/terminal/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { usageError } from '../../core/terminal/usage-error.ts';
+import { organisations } from '../../core/chain/identity.ts';
+import { when } from '../../core/config/change-review.ts';
+import { allOf, hanging } from '../../core/output/prose.ts';
+import { readProductionGaps } from '../production/gaps.ts';
 
 const stateCell = ({ state, required }: LayerJson): string =>
   state === 'missing' && !required ? 'missing (optional)' : state;
@@ -61,6 +65,7 @@ export async function check(terminal: Terminal, words: readonly string[], option
       else await printOne(terminal, options, view, layer);
       return layer.required && layer.state !== 'ok' ? exitCode.refused : exitCode.ok;
     }
+    if (isTable(options)) terminal.stderr(await beginning(session, layers.filter(isBroken)));
     await printList(terminal, options, view, layers);
     for (const one of layers) {
       const { layer, found, warnings = isBroken(one) ? [found] : [], notes = [] } = one;
@@ -75,6 +80,20 @@ export async function check(terminal: Terminal, words: readonly string[], option
     return layers.some(isBroken) ? exitCode.refused : exitCode.ok;
   });
   return code ?? exitCode.refused;
+}
+
+async function beginning(session: Session, broken: readonly LayerJson[]): Promise<string> {
+  const { chainNamespace = session.options.chainNamespace ?? 'chain' } = await clusterOf(session);
+  const [sole, ...others] = await organisations(session);
+  const kube = new KubeApi(session.terminal, session.options);
+  const text = [
+    ...when(
+      broken.length > 0,
+      hanging('', `The protection fails in: ${allOf(broken.map(({ layer }) => layer))}. See the warnings below.`),
+    ),
+    sole === undefined || others.length > 0 ? '' : await readProductionGaps(kube, chainNamespace, sole.name),
+  ].join('');
+  return text && `${text}\n`;
 }
 
 function layerText(layer: LayerJson): string {

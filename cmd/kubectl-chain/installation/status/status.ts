@@ -18,7 +18,7 @@ import { nodeView } from './node-json.ts';
 import { replicaView } from './store-health.ts';
 import { volumeView } from './volume-json.ts';
 import { votingView } from './voting-times.ts';
-import { installedGate, STORE_WAY_OUT, storedGenesis, wayOut } from './way-out.ts';
+import { installedGate, soleNodeDown, STORE_WAY_OUT, storedGenesis, wayOut } from './way-out.ts';
 import { exitCode } from '../../core/terminal/exit-code.ts';
 import { poll } from '../../core/terminal/poll.ts';
 import { printable } from '../../core/terminal/printable.ts';
@@ -74,8 +74,13 @@ export async function status(terminal: Terminal, options: StatusOptions): Promis
         if (isUnavailable(error) && mayWait()) return undefined;
         if (isChainError(error, 'CLIENT_UNREACHABLE')) {
           const [gate, genesis] = [await installedGate(session), await storedGenesis(session)];
-          terminal.stderr(unreachableLine(session, genesis) + unreachableGapLines(genesis, gate.mode));
-          terminal.stderr(await wayOut(session, gate));
+          terminal.stderr(
+            isForPerson && genesis?.validators.length === 1
+              ? await soleNodeDown(session, gate, genesis)
+              : unreachableLine(session, genesis) +
+                  unreachableGapLines(genesis, gate.mode) +
+                  (await wayOut(session, gate)),
+          );
         }
         throw error;
       })

@@ -7,6 +7,7 @@ import type { Session } from '../../core/chain/session.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
 import { entriesOf, isGate, webhookConfigurations } from '../../core/installed-gate/configurations.ts';
 import { installedZone } from '../../core/installed-gate/planned-zone.ts';
+import { labelled } from '../../core/output/prose.ts';
 import { ifReadable } from '../../core/terminal/api-status.ts';
 import { printable } from '../../core/terminal/printable.ts';
 import { namespaceOfNodes, nodeCauses } from './node-pods.ts';
@@ -61,6 +62,22 @@ export async function wayOut(session: Session, gate: InstalledGate): Promise<str
   ].join('');
 }
 
+/** The same for a person whose company has one node, and cannot reach it. */
+export async function soleNodeDown(session: Session, gate: InstalledGate, genesis: Genesis): Promise<string> {
+  const causes = await causesOf(session, genesis);
+  const mode = gate.mode === 'unknown' ? genesis.clusters[0]?.failClosed : gate.mode;
+  const effect =
+    mode === 'governed'
+      ? 'Protected changes are refused, and other writes pass without a record.'
+      : 'All changes are refused.';
+  const rows = labelled([
+    ['Cause', ...causes.map(({ cause }) => cause)],
+    ['Remedy', ...causes.map(({ repair }) => repair)],
+    ['While down', `Pods keep running. ${effect}`, ...meanwhileLines(gate, genesis)],
+  ]);
+  return `The node of ${printable(session.chain.name)} does not answer.\n${causes.length === 0 ? USUAL_REPAIRS : ''}${rows}\n`;
+}
+
 function effectLine({ mode }: InstalledGate): string {
   if (mode === 'unknown') return 'note: start the missing nodes:\n';
   return mode === 'governed'
@@ -77,7 +94,10 @@ function meanwhileLines({ mode, recoveryUsers }: InstalledGate, genesis: Genesis
   if (recoveryUsers.length > 0) return [`${recoveryUsers.join(', ')} ${ratified}`];
   if (mode === 'governed') return [`Nobody was given --may-repair, so governed changes wait. ${more}`];
   const isGoverned = genesis?.clusters.some(({ failClosed }) => failClosed === 'governed') === true;
-  return isGoverned ? [`Members who were given --may-repair ${ratified}`, more] : [removal, more];
+  const first = genesis?.clusters.flatMap((cluster) => cluster.recoveryUsers ?? []).join(', ') || 'nobody';
+  return isGoverned
+    ? [`Members who were given --may-repair (at installation: ${first}) ${ratified}`, more]
+    : [removal, more];
 }
 
 /** Empty if nothing is known beyond the usual repairs. */

@@ -8,13 +8,13 @@ const created = (object: JsonObject, group = 'batch', resource = 'jobs') =>
 test.each(['helm.sh/hook', 'argocd.argoproj.io/hook'])(
   'the author of an object with %s is told that each run needs votes',
   (name) => {
-    expect(created({ metadata: { annotations: { [name]: 'before' } } })).toContain('deletes this hook');
+    expect(created({ metadata: { annotations: { [name]: 'before' } } })).toContain('This hook needs votes');
   },
 );
 
 test('only the author of a Job with a time to live is told that the cluster deletes it', () => {
   const spec = { ttlSecondsAfterFinished: 0 };
-  expect(created({ spec })).toContain('deletes this Job');
+  expect(created({ spec })).toContain('this Job needs votes');
   expect([created({ spec: {} }), created({ spec }, 'example.com'), created({ spec }, 'batch', 'cronjobs')]).toEqual([
     undefined,
     undefined,

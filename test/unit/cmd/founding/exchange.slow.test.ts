@@ -14,6 +14,7 @@ import { namespacePolicy } from '../../../../cmd/kubectl-chain/configuration/pol
 import { canonicalText } from '../../../../src/codec/index.ts';
 import { readNodeConfig } from '../../../../src/config/config.ts';
 import { makeGenesis } from '../../../../src/operate/genesis-command.ts';
+import { FakeTransport } from '../../client/fake-node.ts';
 import { cleanUp, newWorld, terminalOf } from '../fake-terminal.ts';
 
 cleanUp();
@@ -157,6 +158,42 @@ test.each<[string, object, boolean?]>([
   };
   expect(await shown({}, false)).not.toContain(words);
   expect(await shown(fields, isRewritten === true)).toContain(words);
+});
+
+const company = JSON.parse(
+  Buffer.from(
+    (await makeGenesis(alpha.file('sole.yaml', committeePlan(['alpha'], '2026-01-01T00:00:00Z')), [alpha.descriptor]))
+      .bytes,
+  ).toString(),
+) as typeof planned;
+const inCompany = (fields: object) => ({ clusters: [{ ...company.clusters[0], ...fields }] });
+const ofCompany = (fields: object) =>
+  withPolicy({ require: { approvals: 1, requiredOrgs: ['alpha'], excludeAuthor: 'none' }, ...fields });
+
+test.each<[string, object]>([
+  ['net:agent may UPDATE deployments.apps in shop', inCompany({ operators: [agent] })],
+  ['policies hold only in bank', inCompany({ namespaces: ['bank'] })],
+  ['writes in the namespace bank need no votes', inCompany({ chainNamespace: 'bank' })],
+  ['only root can make protected changes', inCompany({ recoveryUsers: ['root'] })],
+  ['ann (user root', { bindings: [{ cluster: 'main', user: 'root', org: 'alpha', member: 'ann' }] }],
+  ['delete the contents of changes sooner', { params: { ...company.params, bodyRetentionMs: 100 * 86_400_000 } }],
+  ['no change needs votes', { policies: [] }],
+  ['Exempt root', ofCompany({ exclude: [{ users: ['root'] }] })],
+  ['without votes: names [web]', ofCompany({ exclude: [{ names: ['web'] }] })],
+  ['passes without votes', ofCompany({ mode: 'warn' })],
+  ['no votes are needed where it is false', ofCompany({ when: 'false' })],
+  ['applies to no cluster', ofCompany({ clusters: ['mian'] })],
+])('P1: the short screen of one company still says "%s"', async (words, fields) => {
+  const shown = async (changed: object): Promise<string> => {
+    const genesis = canonicalText({ ...company, ...ofCompany({}), ...changed });
+    const content = { ...invitation, genesis, descriptors: [alpha.request.line], secrets: {} };
+    const world = Object.assign(newWorld(), { transport: new FakeTransport() });
+    const { err } = await world.run('join', alpha.file('shown.json', invitationText(content)));
+    expect(err).toMatch(/later votes are missing[^]*one member of alpha alone[^]*CLI_CONFIRM/);
+    return err.replaceAll(/\s+/g, ' ');
+  };
+  expect(await shown({})).not.toContain(words);
+  expect(await shown(fields)).toContain(words);
 });
 
 test('join warns a member in whose place the invitation has another key', async () => {

@@ -1,0 +1,114 @@
+/** The terms of one company on one screen. It leaves out only what holds for every installation; `--full` prints all (terms.ts). */
+import { isDeepStrictEqual } from 'node:util';
+import { keyIdOf } from '../../../../src/crypto/index.ts';
+import { shortUser } from '../../../../src/governance/accounts.ts';
+import { parsePolicySpec } from '../../../../src/governance/policy-parse.ts';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
+import { configPolicyDefault, paramsOfNewChain } from '../../../../src/operate/genesis-command.ts';
+import type { ClusterRecord, HookGroup, MemberRole } from '../../../../src/types/chain.ts';
+import { PLATFORMS } from '../../configuration/cluster-records/platforms.ts';
+import { hookGroups } from '../../configuration/committee/genesis-plan.ts';
+import { governsAll, standardSpec } from '../../configuration/govern/standard-spec.ts';
+import { exemptIn, ruleSentences } from '../../configuration/policies/policy-words.ts';
+import { missingIn, when } from '../../core/config/change-review.ts';
+import { deployersIn } from '../../core/coverage/deployers.ts';
+import { allOf, hanging, labelled, type LabelledRow } from '../../core/output/prose.ts';
+import type { Founder, Terms } from './exchange.ts';
+import { namespaceOf } from './layout.ts';
+import { weakeningsOf } from './weakenings.ts';
+
+const ROLES: Readonly<Record<Exclude<MemberRole, 'member'>, string>> = {
+  emergency: 'on call: acts alone, votes follow',
+  operator: 'may freeze keys',
+  proposer: 'only proposes',
+  auditor: 'auditor',
+};
+
+/** `more`: further rows, which come last. */
+export function describeCompany(terms: Terms, more: readonly LabelledRow[] = []): string {
+  const { appVersion, orgs, clusters } = terms;
+  const specs = terms.policies.map(({ spec }) => parsePolicySpec(spec, appVersion));
+  const operators = clusters.flatMap((cluster) => cluster.operators ?? []);
+  const exempt = new Set([
+    ...specs.flatMap(exemptIn),
+    ...operators.map(({ user, role }) => `${shortUser(user)}${role === undefined ? '' : ` (${role})`}`),
+  ]);
+  const deployers = deployersIn(specs.flatMap(({ exclude }) => exclude)).map(shortUser);
+  const special = [
+    ...when(
+      appVersion < APP_VERSION_NEWEST,
+      `the rules are version ${appVersion} of ${APP_VERSION_NEWEST}, and protect less: kubectl chain propose upgrade`,
+    ),
+    ...missingIn(weakeningsOf(usualTerms(terms)), weakeningsOf(terms)),
+  ];
+  const rows = labelled([
+    [
+      'Rules',
+      ...ruleSentences(specs, orgs),
+      ...when(specs.length === 0 || clusters.length === 0, 'no change needs votes'),
+    ],
+    ['Members', ...orgs.flatMap(({ members }) => members.map((member) => memberText(terms, member)))],
+    ['Exempt', ...when(exempt.size > 0, [...exempt].join(', '))],
+    ['Helm', ...when(deployers.length > 0, `${allOf(deployers)} may write release Secrets`)],
+    ['Node down', ...new Set(clusters.map(outageText))],
+    ...more,
+  ]);
+  return rows + special.map((line) => hanging('! ', line)).join('');
+}
+
+function memberText({ bindings }: Terms, { name, key, roles }: Founder['members'][number]): string {
+  const facts = [
+    ...bindings.filter(({ member }) => member === name).map(({ user }) => `user ${user}`),
+    key === undefined ? 'new key' : `key ${keyIdOf(key).slice(0, 16)}`,
+  ];
+  return [`${name} (${facts.join(', ')})`, ...roles.flatMap((role) => (role === 'member' ? [] : ROLES[role]))].join(
+    '; ',
+  );
+}
+
+function outageText({ failClosed, namespaces, recoveryUsers = [] }: ClusterRecord): string {
+  if (failClosed !== 'governed') return `nobody can change anything in ${namespaces?.join(', ') ?? 'the cluster'}`;
+  const governed =
+    recoveryUsers.length === 0
+      ? 'protected changes are refused'
+      : `only ${allOf(recoveryUsers)} can make protected changes, without votes`;
+  return `${governed}; other writes pass unrecorded`;
+}
+
+/**
+ * What `init --govern` would write for the facts that the rows show. A field is copied only if a row shows it, so any other choice of the founder
+ * remains as a weakening.
+ */
+function usualTerms({ appVersion, orgs, clusters, bindings, policies }: Terms): Terms {
+  const names = orgs.map(({ name }) => name);
+  const ofPlatforms = PLATFORMS.flatMap(({ operators = [] }) => operators);
+  const governing = policies.flatMap(({ name, spec }) => {
+    const { match, exclude, mode } = parsePolicySpec(spec, appVersion);
+    if (!governsAll({ match }, name)) return [];
+    const standard = standardSpec(name, orgs, appVersion);
+    const ofUsers = exclude.filter(({ users }) => users?.every((user) => !user.includes('*')));
+    return { name, spec: { ...standard, exclude: [...standard.exclude, ...ofUsers], ...(mode && { mode }) } };
+  });
+  return {
+    appVersion,
+    orgs: orgs.map((org) => ({ ...org, votesRequired: Math.max(2, org.votesRequired) })),
+    clusters: clusters.slice(0, 1).map(({ name, failClosed = 'all', recoveryUsers = [], operators = [] }) => ({
+      name,
+      uid: '',
+      hooks: hookGroups(names) as readonly HookGroup[],
+      observers: names,
+      failClosed,
+      chainNamespace: namespaceOf({}),
+      recoveryUsers,
+      operators: operators.filter(
+        (one) => one.role !== undefined || ofPlatforms.some((known) => isDeepStrictEqual(known, one)),
+      ),
+    })),
+    bindings: bindings.filter(({ member }) => member !== null),
+    policies: governing,
+    configPolicy: configPolicyDefault,
+    params: paramsOfNewChain(appVersion),
+    namespace: namespaceOf({}),
+    podsRewritten: false,
+  };
+}

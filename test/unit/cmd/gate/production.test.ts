@@ -1,0 +1,38 @@
+import { expect, test } from 'vitest';
+import { productionGaps } from '../../../../cmd/kubectl-chain/installation/production/gaps.ts';
+import { nodeObjects } from '../../../../cmd/kubectl-chain/installation/node/objects/all.ts';
+import { patchOf } from '../../../../cmd/kubectl-chain/installation/node/set.ts';
+import { patched, valuesWith } from '../../../../cmd/kubectl-chain/installation/node/values.ts';
+import type { JsonObject } from '../../../../src/types/json.ts';
+
+function gapsAfter(settings: readonly string[]): string {
+  const installed = valuesWith({
+    org: 'acme',
+    genesis: '{}',
+    members: { alice: '{}' },
+    cluster: { name: 'main', hook: 'a' },
+  });
+  const values = patched(installed, ...settings.map(patchOf));
+  const objects = nodeObjects({ name: 'acme', namespace: 'chain', values }) as unknown as JsonObject[];
+  const ofKind = (kind: string) => objects.filter((one) => one['kind'] === kind);
+  return productionGaps(ofKind('ConfigMap')[0]!, ofKind('NetworkPolicy'));
+}
+
+test('each printed command removes its item from what production lacks', () => {
+  const items = gapsAfter([])
+    .split(/^(?=! )/m)
+    .slice(1);
+  const settings = items.map((item) => {
+    const line = /node set (.*)/.exec(item)![1]!.replace('CLAIM', 'backups').replace('CIDR', '10.0.0.0/28');
+    return [...line.matchAll(/'([^']*)'|\S+/g)].map(([word, quoted]) => quoted ?? word);
+  });
+  expect(items).toHaveLength(3);
+  for (const [i, item] of items.entries()) expect(gapsAfter(settings[i]!)).toBe(gapsAfter([]).replace(item, ''));
+  expect(gapsAfter(settings.flat())).toBe('');
+});
+
+test('no printed command replaces the receivers that a node has', () => {
+  const gaps = gapsAfter(['notify.receivers=[{url: "https://chat.example", format: text}]']);
+  expect(gaps).toContain('heartbeat');
+  expect(gaps).not.toContain('notify.receivers');
+});
