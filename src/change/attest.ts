@@ -26,6 +26,7 @@ import {
   normaliseDeleteOptions,
   type LastAppliedChange,
 } from './canonical/normalise.ts';
+import { imperativeCommand } from './canonical/commands.ts';
 import { recreationHint } from './canonical/recreated-objects.ts';
 import { commandOf, redact, redactUnknown, type RedactionMac } from './canonical/redact.ts';
 import { baseVersion, decodeRequest, targetUid, type Review } from './review.ts';
@@ -53,6 +54,8 @@ export interface AttestedChange {
   readonly command?: Json;
   /** If a tool or the cluster will request this change again after it was approved and done: the reason. */
   readonly passing?: string;
+  /** See `MutationPayload`. */
+  readonly imperative?: string;
   /** An UPDATE that changes only bookkeeping: allowed without a vote, not recorded. */
   readonly empty: boolean;
   /** From app version 8 on: the change is empty but for kubectl's last-applied-configuration, and is recorded. */
@@ -106,6 +109,7 @@ export function attest(sent: Review, context: AttestContext): AttestedChange {
   };
   const body = encodeBody(canonical.bytes, salts);
   const [command, passing] = [commandOf(review), recreationHint(review)];
+  const imperative = appVersion < SINCE_VERSION.separateCommands ? undefined : imperativeCommand(review);
   const empty = isEmpty(review, canonical);
   const lastApplied = empty && appVersion >= SINCE_VERSION.governedNamespaces ? lastAppliedChange(review) : undefined;
   return {
@@ -120,6 +124,7 @@ export function attest(sent: Review, context: AttestContext): AttestedChange {
     body,
     ...(command === undefined ? {} : { command }),
     ...(passing === undefined ? {} : { passing }),
+    ...(imperative === undefined ? {} : { imperative }),
     empty,
     ...(lastApplied && { lastApplied }),
     dryRun: isDryRun(review),

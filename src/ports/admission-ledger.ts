@@ -121,6 +121,7 @@ export interface AdmissionLedger {
     body: Uint8Array,
     deadlineMs: number,
     command?: Json,
+    imperative?: string,
   ): Promise<AdmissionOutcome>;
   /** Resolves to true when every block that was decided before the call is applied here, and to false if nobody knows after this time. */
   readBarrier(limitMs: number): Promise<boolean>;

@@ -94,6 +94,8 @@ export const SINCE_VERSION = {
   controlPlaneRoles: 10,
   /** Every node reads the body of a proposal that lists the ungoverned changes of its release. */
   ungovernedChanges: 10,
+  /** The refusals of different kubectl commands share no proposal. */
+  separateCommands: 10,
   /** An object has one accepted state, and an approval gives three rights: apply, roll back, repair drift. */
   rights: 10,
   /** Break-glass can be continued, and no emergency covers token Secrets or Helm's. A supported ratification stays open, and colleagues have a brake each. */

@@ -39,10 +39,10 @@ export function createAdmissionLedger(deps: Deps): AdmissionLedger {
     readBarrier: deps.readBarrier,
     appVersion: () => deps.reader.info().appVersion,
     ...(tickets && { ticketAnswer: (user, use) => tickets.answer(user, use) }),
-    async decide(attestation, body, deadlineMs, command) {
+    async decide(attestation, body, deadlineMs, command, imperative) {
       try {
         const outcome = await replays.decide(attestation, deps.now(), () =>
-          decide(deps, { attestation, body, command, deadlineMs }),
+          decide(deps, { attestation, body, command, imperative, deadlineMs }),
         );
         if (outcome.kind !== 'refused' || outcome.proposal?.state !== 'OPEN') return outcome;
         const near = deps.nearApproval?.(attestation, body);
@@ -58,7 +58,7 @@ export function createAdmissionLedger(deps: Deps): AdmissionLedger {
 /** The first stage that has an outcome answers. Only the last one makes a transaction. */
 async function decide(deps: Deps, change: RequestedChange): Promise<AdmissionOutcome> {
   const { reader, quorum, knownRefusals, shedder, mutations } = deps;
-  const { attestation, command } = change;
+  const { attestation } = change;
   const early = (await quorum.outcomeOf(change)) ?? (await knownRefusals.outcomeOf(change));
   if (early !== undefined) return early;
 
@@ -71,7 +71,7 @@ async function decide(deps: Deps, change: RequestedChange): Promise<AdmissionOut
   try {
     if (await shedder.wouldTimeOut(change)) return { kind: 'overloaded', code: 'ADMISSION_QUEUE_LONG' };
     // Only voters read command lines, and nobody votes on an admitted change.
-    const submitted = { ...change, command: needsVotes ? command : undefined };
+    const submitted = needsVotes ? change : { ...change, command: undefined, imperative: undefined };
     const outcome = await mutations.submit(
       submitted,
       { ...rules, isMatched: kind !== 'unmatched' },

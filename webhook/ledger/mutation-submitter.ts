@@ -15,6 +15,7 @@ export interface RequestedChange {
   readonly body: Uint8Array;
   /** The command line, for the voters; the body does not contain it. */
   readonly command: Json | undefined;
+  readonly imperative?: string | undefined;
   readonly deadlineMs: number;
 }
 
@@ -86,7 +87,7 @@ export class MutationSubmitter {
     // transaction would be expired before it is sent.
     const notAfterMs = Math.max(now(), reader.info().timeMs) + mutationLifeMs;
     const outcome = await signed(
-      () => this.#payload(attestation, notAfterMs, evaluated),
+      () => this.#payload(change, notAfterMs, evaluated),
       (tx, onIncluded) => submitter.submit(tx, deadlineMs, isMatched ? 'decision' : 'receipts', onIncluded),
     );
     if (outcome.kind !== 'rejected' && outcome.kind !== 'overloaded') onSent();
@@ -99,13 +100,18 @@ export class MutationSubmitter {
     return admissionOutcome(reader, attestation, outcome);
   }
 
-  #payload(attestation: ChangeAttestation, notAfterMs: number, evaluated: Rules): MutationPayload {
+  #payload({ attestation, imperative }: RequestedChange, notAfterMs: number, evaluated: Rules): MutationPayload {
     const { chain, node } = this.#deps;
     const current = this.currentRules();
     // The chain verifies the signature with the key that the node had at this height. But whoever evaluated the change by earlier rules must not name a
     // height of the present ones.
     const { height } = current.epoch === evaluated.epoch ? current : evaluated;
     const content = { v: 1, alg: 'ed25519', kind: 'mutation', chain, notAfterMs, node } as const;
-    return { ...content, attestation, ...(current.epoch === undefined ? {} : { height }) };
+    return {
+      ...content,
+      attestation,
+      ...(imperative === undefined ? {} : { imperative }),
+      ...(current.epoch === undefined ? {} : { height }),
+    };
   }
 }

@@ -50,6 +50,7 @@ export class OpenZone implements OpenZoneLedger {
     body: Uint8Array,
     deadlineMs: number,
     command?: Json,
+    imperative?: string,
   ): Promise<AdmissionOutcome | Undecided | undefined> {
     const { ledger, outages, isDiskLow, now } = this.#deps;
     const known = await outages.known(deadlineMs);
@@ -58,7 +59,7 @@ export class OpenZone implements OpenZoneLedger {
     if (isDiskLow() && !this.#isGoverned(attestation)) return this.#undecided(attestation, 'STORE_RESERVE');
 
     const attempt = outages.attempt();
-    const deciding = ledger.decide(attestation, body, deadlineMs - LEDGER_RESERVE_MS, command);
+    const deciding = ledger.decide(attestation, body, deadlineMs - LEDGER_RESERVE_MS, command, imperative);
     const outcome = await withTimeout(deadlineMs - now(), deciding);
     if (outcome?.kind === 'admitted' || (outcome?.kind === 'refused' && outcome.leaf !== null)) outages.decided();
     // The refusal comes from this node's state, which no vote can change during a stall, or from the retries that the stall has caused.

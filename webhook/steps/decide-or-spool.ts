@@ -19,10 +19,10 @@ export const decideOrSpool =
       records.missed();
       return notRecordedAnswer('WEBHOOK_NO_CLUSTER_KEY', 'it does not have the key of the cluster yet');
     }
-    const { attestation, body, command } = change;
+    const { attestation, body, command, imperative } = change;
     const receivedMs = Date.now();
     const waitMs = Math.round((deadlineMs - receivedMs) * (1 - SPOOL_SHARE));
-    const outcome = await openZone.decide(attestation, body, receivedMs + waitMs, command);
+    const outcome = await openZone.decide(attestation, body, receivedMs + waitMs, command, imperative);
     if (outcome === undefined) return silentAnswer(attestation, waitMs);
     if (outcome.kind !== 'undecided') return answerOf(change, outcome, ledger);
     return spool(records, change, outcome.code, { receivedMs, deadlineMs });

@@ -9,8 +9,8 @@ import { refusedAnswer } from '../refusal/answer.ts';
 /** Submits the change and waits. It is allowed only if a block admitted it, a quorum has signed receipts for it, or, without a quorum, a ticket covers it. */
 export const decide: Step = async ({ review: { change }, deadlineMs }, { ledger }) => {
   if (change === undefined) throw new ChainError('WEBHOOK_INTERNAL', {});
-  const { attestation, body, command } = change;
-  return answerOf(change, await ledger.decide(attestation, body, deadlineMs, command), ledger);
+  const { attestation, body, command, imperative } = change;
+  return answerOf(change, await ledger.decide(attestation, body, deadlineMs, command, imperative), ledger);
 };
 
 export function answerOf(

@@ -30,6 +30,7 @@ const mutation: z.ZodType<MutationPayload> = z.strictObject({
   attestation: attestationSchema,
   ticket: z.exactOptional(ticketUse),
   height: z.exactOptional(count),
+  imperative: z.exactOptional(name),
 });
 
 const refusals: z.ZodType<RefusalsPayload> = z.strictObject({

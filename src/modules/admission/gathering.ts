@@ -35,13 +35,13 @@ export function isGathered({ attributes }: ChangeAttestation, matched: readonly 
   return operation !== 'CONNECT' && subresource === '' && matched.every(({ spec }) => spec.binding === 'result');
 }
 
-export function noteGathered(x: Execution, id: number, details: ProposalDetails): void {
+export function noteGathered(x: Execution, id: number, details: ProposalDetails, imperative: string | undefined): void {
   const gathered: GatheredDocument = { untilMs: x.timeMs + BODIES_WAIT_MS, lastMs: x.timeMs, details };
-  putExpiring(x, gatheredKey(id), gathered);
+  putExpiring(x, gatheredKey(id), imperative === undefined ? gathered : { ...gathered, imperative });
 }
 
 /**
- * Adds a refused change to a proposal that refusals of the same user opened a moment ago. A voter signs the whole list,
+ * Adds a refused change to a proposal that refusals of the same user and command opened a moment ago. A voter signs the whole list,
  * so the first vote closes it, and so does the first claim. Undefined: the change needs its own proposal.
  */
 export function joinGathering(
@@ -50,12 +50,14 @@ export function joinGathering(
   { digests, ...draft }: Draft,
   added: ProposalDetails,
   policies: readonly Policy[],
+  imperative: string | undefined,
 ): Proposal | undefined {
   const open = x.docs.get(requesterKey(x.chain.sha256, draft.cluster, draft.requester.user)) ?? [];
   for (const id of open.slice(-CANDIDATES_MAX).toReversed()) {
     const gathered = x.docs.get(gatheredKey(id));
     const proposal = readProposal(x.docs, id);
     if (gathered === undefined || proposal === undefined || x.timeMs > gathered.lastMs + PAUSE_MAX_MS) continue;
+    if (gathered.imperative !== imperative) continue;
     const isOpen = proposal.votes.length === 0 && proposal.claims.length === 0;
     const requirements = [...proposal.requirements, ...draft.requirements];
     const names = new Set(requirements.map(({ policy }) => policy));
@@ -68,7 +70,7 @@ export function joinGathering(
     if (x.appVersion >= SINCE_VERSION.reviewedBases && (details === undefined || isMixed(details))) continue;
     const bytes = details === undefined ? undefined : encodeDetails(details);
     if (details === undefined || bytes === undefined || bytes.length > DETAILS_BYTES_MAX) continue;
-    noteGathered(x, id, details);
+    noteGathered(x, id, details, imperative);
     return extendProposal(x, leaf, proposal, digests, {
       details: hashOfDetails(bytes, x.chain.sha256),
       ...(proposal.reviews && { reviews: hashOfReviews(x.chain.sha256, reviewsOf(details, x.chain.sha256)) }),

@@ -80,7 +80,8 @@ const isOfAddOns = ({ trait, credential }: ChangeAttributes): boolean =>
 
 const isOfRights = ({ trait }: ChangeAttributes): boolean => trait === 'adds-marks' || trait === 'new-owners';
 
-function firstVersionOfMutation({ attestation, height, ticket }: MutationPayload): number {
+function firstVersionOfMutation({ attestation, height, ticket, imperative }: MutationPayload): number {
+  if (imperative !== undefined) return SINCE_VERSION.separateCommands;
   const { digest, commitment, attributes } = attestation;
   if (isOfRights(attributes)) return SINCE_VERSION.rights;
   if (isOfAddOns(attributes)) return SINCE_VERSION.addOns;

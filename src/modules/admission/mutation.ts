@@ -206,8 +206,9 @@ function createProposal(
     ...(x.appVersion >= SINCE_VERSION.grants && { grants: grantsOf(details, x.chain.sha256) }),
     ...deadlinesOf(matched),
   };
+  const { imperative } = tx.payload as MutationPayload;
   const gathers = isGathered(change, matched);
-  const joined = gathers ? joinGathering(x, leaf, draft, details, activePolicies(x)) : undefined;
+  const joined = gathers ? joinGathering(x, leaf, draft, details, activePolicies(x), imperative) : undefined;
   const refusedFor = ({ id, changeCount }: Proposal): TxResult => {
     const asLast = <T>(one: T): T => ({ ...one, change: changeCount - 1 });
     addReviews(x, id, reviews.map(asLast), leaf);
@@ -218,7 +219,7 @@ function createProposal(
   if (joined !== undefined) return refusedFor(joined);
   try {
     const opened = attempt(x, () => openProposal(x, leaf, draft));
-    if (gathers) noteGathered(x, opened.id, details);
+    if (gathers) noteGathered(x, opened.id, details, imperative);
     return refusedFor(opened);
   } catch (error) {
     if (!isChainError(error, 'GOVERNANCE_PROPOSALS_CAP')) throw error;

@@ -53,6 +53,8 @@ export interface GatheredDocument {
   readonly untilMs: number;
   readonly lastMs: number;
   readonly details: ProposalDetails;
+  /** That of all its requests: see `MutationPayload`. */
+  readonly imperative?: string;
 }
 
 export interface PairDocument extends Expiring, Partial<ExpiringByHeight> {

@@ -11,6 +11,11 @@ export interface MutationPayload extends NodePayload {
   readonly ticket?: TicketUse;
   /** The last block of the node when it signed. Only with receipts; then the natural key is the hash of the transaction. */
   readonly height?: number;
+  /**
+   * The imperative kubectl command, such as `set`, of a request that needs votes. The client states it, and nobody checks it: it only keeps refusals
+   * from sharing a proposal. From app version 10 on.
+   */
+  readonly imperative?: string;
 }
 
 /**

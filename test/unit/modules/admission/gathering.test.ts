@@ -122,3 +122,15 @@ test('what a user asks for with other groups is not on the list', () => {
   release(chain);
   expect(codeOf(chain, asked('late', { groups: ['admins'] }))).toBe('REFUSED 2');
 });
+
+test('the refusals of different kubectl commands share no proposal, and those of one command do', () => {
+  const chain = chainOf();
+  const commands = ['rollout', 'rollout', 'set', undefined, 'create', undefined, 'rollout'];
+  const txs = commands.map((imperative, i) => chain.attest(asked(`web-${i}`), 'alpha', imperative === undefined ? {} : { imperative }));
+  expect(txs.map((tx) => chain.block(tx).txs[0]?.result.proposal)).toEqual([1, 1, 2, 3, 4, 3, 1]);
+});
+
+test('P9: rules 9 take no transaction that names a command', () => {
+  const chain = chainOf([SPEC], 9);
+  expect(chain.block(chain.attest(asked('web'), 'alpha', { imperative: 'set' })).txs).toEqual([]);
+});
