@@ -336,7 +336,11 @@ export class TestChain {
     return executed[executed.length - 1] as ExecutedTx;
   }
 
-  attest(change: ProposedChange, node: string, more: { notAfterMs?: number; admissionUid?: string; imperative?: string } = {}): Uint8Array {
+  attest(
+    change: ProposedChange,
+    node: string,
+    more: { notAfterMs?: number; admissionUid?: string; imperative?: string } = {},
+  ): Uint8Array {
     this.#reviews += 1;
     const { admissionUid = `review-${this.#reviews}`, ...rest } = more;
     return this.sign({

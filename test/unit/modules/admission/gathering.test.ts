@@ -126,7 +126,9 @@ test('what a user asks for with other groups is not on the list', () => {
 test('the refusals of different kubectl commands share no proposal, and those of one command do', () => {
   const chain = chainOf();
   const commands = ['rollout', 'rollout', 'set', undefined, 'create', undefined, 'rollout'];
-  const txs = commands.map((imperative, i) => chain.attest(asked(`web-${i}`), 'alpha', imperative === undefined ? {} : { imperative }));
+  const txs = commands.map((imperative, i) =>
+    chain.attest(asked(`web-${i}`), 'alpha', imperative === undefined ? {} : { imperative }),
+  );
   expect(txs.map((tx) => chain.block(tx).txs[0]?.result.proposal)).toEqual([1, 1, 2, 3, 4, 3, 1]);
 });
 
