@@ -1,8 +1,14 @@
 import { keyIdOf } from '../../../src/crypto/index.ts';
-import { identityOf } from '../core/chain/identity.ts';
-import { withSession } from '../core/chain/session.ts';
+import { identityOf, type Identity } from '../core/chain/identity.ts';
+import { clusterNameOf, withSession, type Session } from '../core/chain/session.ts';
+import { userBindings } from '../core/chain/state-documents.ts';
+import { currentUser } from '../core/cluster/current-user.ts';
+import { userNameNote, userNameWarning } from '../core/cluster/user-names.ts';
 import type { KeyOptions, ListOptions } from '../core/output/options.ts';
-import { printOne, type View } from '../core/output/print.ts';
+import { isTable, printOne, type View } from '../core/output/print.ts';
+import { hanging } from '../core/output/prose.ts';
+import { orUndefined } from '../core/terminal/or-undefined.ts';
+import { shellWord } from '../core/terminal/shell-word.ts';
 import type { Terminal } from '../core/terminal/terminal.ts';
 
 interface IdentityJson {
@@ -30,7 +36,8 @@ const view: View<IdentityJson> = {
 
 export function whoami(terminal: Terminal, options: KeyOptions & ListOptions): Promise<void> {
   return withSession(terminal, options, async (session) => {
-    const { org, member, key } = await identityOf(session, options);
+    const identity = await identityOf(session, options);
+    const { org, member, key } = identity;
     await printOne(terminal, options, view, {
       chain: session.chain.name,
       org,
@@ -40,5 +47,25 @@ export function whoami(terminal: Terminal, options: KeyOptions & ListOptions): P
       source: key.origin,
       frozen: member.frozen === true,
     });
+    // A script asks only for the key, and must not wait for a login.
+    if (isTable(options)) terminal.stderr((await userWarnings(session, identity).catch(orUndefined)) ?? '');
   });
+}
+
+/** What keeps the Kubernetes user of the kube context from standing for this member. */
+async function userWarnings(session: Session, { org, member }: Identity): Promise<string> {
+  const bindings = await userBindings(session.reader, await clusterNameOf(session));
+  const mapped = bindings.filter((one) => one.org === org && one.member === member.name).map(({ user }) => user);
+  const user = await currentUser(session.terminal, session.options);
+  const lines = (label: string, texts: readonly (string | undefined)[]): string =>
+    texts.map((text) => (text === undefined ? '' : hanging(label, text))).join('');
+  if (user === undefined) return lines('warning: ', mapped.map(userNameWarning));
+  if (mapped.includes(user))
+    return lines('warning: ', mapped.map(userNameWarning)) + lines('note: ', [userNameNote(user)]);
+  const who = `${org}/${member.name}`;
+  const warning = userNameWarning(user);
+  const canMap = warning === undefined && !bindings.some((one) => one.user === user);
+  const remedy = `. If it is your own: kubectl chain propose binding --kube-user ${shellWord(user)} --member ${who}`;
+  const other = `your Kubernetes user is ${user}, but ${who} is mapped to ${mapped.join(', ')}${canMap ? remedy : ''}`;
+  return lines('warning: ', [mapped.length === 0 ? undefined : other, warning]);
 }

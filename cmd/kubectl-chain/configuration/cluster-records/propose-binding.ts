@@ -7,6 +7,7 @@ import type { UserBinding } from '../../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { clusterNameOf } from '../../core/chain/session.ts';
 import { documentsBy } from '../../core/chain/state-documents.ts';
+import { refuseWildcard } from '../../core/cluster/user-names.ts';
 import { versionOf } from '../../core/config/comparison.ts';
 import {
   documentHeader,
@@ -49,6 +50,8 @@ export function proposeUserBinding(terminal: Terminal, options: UserBindingOptio
     );
     return wanted.flatMap((binding): ConfigChange[] => {
       const before = inForce.get(binding);
+      if (options.delete !== true && binding.member !== null && before?.member !== binding.member)
+        refuseWildcard(binding.user);
       if (options.delete !== true)
         return putIfChanged(before, binding, (replaces) => ({ type: 'binding-put', binding, replaces }));
       const { cluster, user } = binding;

@@ -16,6 +16,7 @@ import { withStandIns } from '../../core/who-can/stand-in-review.ts';
 import { recoverySetText } from '../policies/zone-notes.ts';
 import { recoveryUserWeakening } from './recovery-users.ts';
 import { ROLE_POWERS } from './roles.ts';
+import { userNameNote, userNameWarning } from '../../core/cluster/user-names.ts';
 
 export async function reviewCluster(
   context: ReviewContext,
@@ -171,6 +172,7 @@ export async function reviewUserBinding(
 ): Promise<PartialReview> {
   const after = change.type === 'binding-put' ? change.binding : undefined;
   const { cluster, user } = change.type === 'binding-put' ? change.binding : change;
+  const ofPerson = (text: string | undefined): string[] => (after?.member && text !== undefined ? [text] : []);
   return compare<UserBinding>(context, {
     subject: `the mapping of Kubernetes user ${user} in cluster ${cluster}`,
     inForce: await context.document(userBindingKey(nativeBackend.sha256, cluster, user)),
@@ -183,10 +185,12 @@ export async function reviewUserBinding(
     },
     effects: (before) => ({
       weakenings: userBindingWeakenings(before, after),
+      warnings: ofPerson(userNameWarning(user)),
       notes: [
         after === undefined
           ? 'no organisation is responsible for this user'
           : `${owner(after)} is responsible for this user's changes${after.member === null ? '' : ', and uses its break-glass and tickets under this name'}`,
+        ...ofPerson(userNameNote(user)),
       ],
     }),
   });

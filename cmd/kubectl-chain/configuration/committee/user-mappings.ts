@@ -5,6 +5,7 @@ import type { UserBinding } from '../../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { clusterNameOf, type Session } from '../../core/chain/session.ts';
 import { registeredClusters, userBindings } from '../../core/chain/state-documents.ts';
+import { refuseWildcard } from '../../core/cluster/user-names.ts';
 import { versionOf } from '../../core/config/comparison.ts';
 import { putIfChanged } from '../../core/config/propose-config.ts';
 import { usageError } from '../../core/terminal/usage-error.ts';
@@ -25,6 +26,7 @@ export async function mapUser(session: Session, person: Person, user: string): P
   const isName = /^\P{Cc}+$/u.test(user) && user === user.trim() && !user.startsWith(`${person.member}=`);
   if (!isName || user.length > USER_MAX) throw refuse('must be the user name that `kubectl auth whoami` shows');
   if (user === 'system:anonymous') throw refuse('that user is anybody without credentials');
+  refuseWildcard(user);
   const cluster = await clusterNameOf(session);
   const before = (await userMappings(session)).find((one) => one.cluster === cluster && one.user === user);
   if (before !== undefined && before.member !== null && !isSamePerson(before, person))
