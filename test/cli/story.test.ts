@@ -131,8 +131,8 @@ describe('kubectl chain, as kubectl starts it, against a real API server with fo
     expect(refused.err).toContain(`proposal/${changeId}`);
     for (const org of ['beta', 'gamma']) {
       const voted = await chainAs(org, 'vote', changeId, '--approve', '--yes');
-      expect(voted.err).toContain('CREATE configmaps shop/prices');
-      expect(voted.err).toContain('+   apple: "1"\n');
+      expect(voted.err).toContain('+ configmap shop/prices');
+      expect(voted.err).toContain('  apple: "1"\n');
       expect(voted).toMatchObject({ code: 0, out: `proposal/${changeId} voted\n` });
     }
     writeFileSync(join(folder, 'other.yaml'), configMap('100'));
@@ -147,7 +147,7 @@ describe('kubectl chain, as kubectl starts it, against a real API server with fo
   test('proposes the requests of apply before a refusal', async () => {
     writeFileSync(join(folder, 'two.yaml'), configMap('2'));
     const proposed = await chainAs('alpha', 'propose', 'change', '-f', 'two.yaml', '--yes', contextOf('alpha'));
-    expect(proposed.err).toContain('@@ /data/apple\n- "1"\n+ "2"\n');
+    expect(proposed.err).toContain('data.apple: "1" -> "2"\n');
     const id = /^proposal\/(\d+) proposed\n$/.exec(proposed.out)?.[1] ?? '';
     expect((await again('beta', 'vote', id, '--approve', '--yes')).code).toBe(0);
     // Nothing waits between the last vote and the apply.

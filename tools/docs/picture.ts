@@ -39,7 +39,7 @@ function scenesOf(transcript: string): string[] {
     ...refusal,
     '',
     '# Each voter sees exactly the change, and signs it',
-    ...next(`kubectl chain approve ${id} `, /^(?:Requested by:|Summary:|CREATE |proposal\/)| image:? /),
+    ...next(`kubectl chain approve ${id} `, /^(?:[!+] |proposal\/)| image:? /),
     ...next(`kubectl chain approve ${id} `, /^(?:proposal\/|Your vote)/),
     ...next('kubectl apply -f web.yaml', /./),
     '',

@@ -212,7 +212,7 @@ describe('propose --apply', () => {
     ];
     const owned = object('ServiceAccount', 'owned', { metadata: { name: 'owned', ownerReferences } });
     await world.playground.kubectl('alice', ['apply', '-n', NS, fileOf('owned', owned)]);
-    const warning = 'also delete these dependents: ServiceAccount owned\n';
+    const warning = `! also deletes   serviceaccount ${NS}/owned\n`;
     expect((await propose('alice', 'delete', 'configmap/owner', '--cascade=orphan', '--dry-run')).stderr).not.toContain(
       warning,
     );

@@ -82,7 +82,7 @@ describe('P1 an approval covers only the reviewed difference', { timeout: 240_00
     const [id = 0] = await proposed(evil, { KUBECTL_CHAIN_KUBECTL: lying });
     await world.committee.approve(id, ['bob', 'carol']);
     const { stdout, stderr } = await chain('bob', 'show', `proposal/${id}`);
-    expect(stdout).toMatch(/labels\/team\n\+ shop\n@@ also approved[^]*- "?nginx:1"?\n\+ "?evil:1/);
+    expect(stdout).toMatch(/label team: \(none\) -> shop\n +also approved[^]*nginx:1 -> evil:1/);
     expect(stderr).toContain('has another old object than record');
     expect((await apply('stated', evil)).status).toBe(403);
     expect(await imageOf(world.playground, NS, 'stated')).toBe('nginx:1');

@@ -114,7 +114,7 @@ describe.concurrent.each([
     await Promise.race([applying, expect.poll(open, WAIT).toBeDefined()]);
     const voted = await world.playground.chain('alice', ['approve', `${(await open())?.id}`, '--yes']);
     for (const shown of [voted.stderr, await applying])
-      expect(shown).toMatch(/CREATE pods shop\/\w+-probe \[afterwards: test\]\n(\+.*\n)*\+.*image: "?test:1/);
+      expect(shown).toMatch(/\+ pod shop\/\w+-probe \(test\)\n( .*\n)* .*image:\s+"?test:1/);
     expect(await release.running()).toBe('web:1 1');
   });
 
@@ -134,6 +134,9 @@ describe.concurrent.each([
       ...['revert CREATE door', 'revert CREATE seed', 'rollback-hook CREATE undo'],
       ...['test CREATE check', 'test CREATE check', 'test CREATE probe', 'test CREATE probe'],
     ]);
+    // Voters know the tests from the installation, so they read only the new image.
+    const review = (await world.playground.chain('alice', ['show', `proposal/${proposal.id}`])).stdout;
+    expect(review).toMatch(/image: test:1 -> test:2[^]*as in proposal \d+, edited above/);
     const shown = await release.failsUnrefused(
       `kubectl chain propose change --apply --yes --helm -- ${release.upgrade(failing)}`,
     );

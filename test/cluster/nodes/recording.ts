@@ -179,7 +179,7 @@ describe('P5 no secrets', () => {
     for (const voter of ['bob', 'carol']) {
       const voted = await playground.chain(voter, ['vote', String(execProposal), '--approve', '--yes']);
       expect(voted.code, voted.stderr).toBe(0);
-      expect(voted.stderr).toContain(`+ command:\n+ - echo\n+ - ${canary}\n`);
+      expect(voted.stderr).toContain(`command:\n    - echo\n    - ${canary}\n`);
     }
   });
 

@@ -111,7 +111,7 @@ export function describeRecipes(world: World, programs: () => Programs): void {
         );
         const { code, stdout, stderr } = await pipeline.run(recipe('Pull requests'), '');
         expect([code, stdout], stderr).toEqual([0, 'proposal for 2 changes would be needed (dry run)\n']);
-        expect(stderr).toContain('CREATE secrets prod-shop/db');
+        expect(stderr).toContain('+ secret prod-shop/db');
         expect(stderr).not.toContain('c2VzYW1l');
         await pipeline.oneRound(recipe('kubectl in a pipeline'));
       });

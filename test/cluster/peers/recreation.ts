@@ -39,7 +39,7 @@ export function describeRecreation(world: World): void {
         const { id } = await pipeline.oneRound(`${advice.replace('FILE', 'web.yaml')} --yes`);
         expect((await world.committee.proposal(proposalIn(stderr))).state).toBe('SUPERSEDED');
         expect(await pipeline.passes(`kubectl chain show proposal/${id}`)).toMatch(
-          /recreation, step 1 of 2.*step 2 of 2.*how it differs from the deleted object.*matchLabels\/tier/s,
+          /missing until it is created again.*how it differs from the deleted object.*matchLabels\.tier/s,
         );
         await pipeline.passes('kubectl replace --force -f web.yaml');
       },

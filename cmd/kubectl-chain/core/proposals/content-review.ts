@@ -7,6 +7,7 @@ import { printable } from '../terminal/printable.ts';
 import { editsOf } from './review/edits.ts';
 import { bodyBetween, isSamePlace, type ObjectChange, type Precedent } from './review/object-change.ts';
 import { reviewObjects, type ObjectsReview } from './review/objects-review.ts';
+import { commandsOf } from './review/program-risks.ts';
 import type { Risk } from './review/risk.ts';
 import type { BoundChange, CheckedBase } from './stated-base.ts';
 import { objectFacts } from './summary/object-facts.ts';
@@ -101,7 +102,8 @@ function unchangedLines({ change: { attributes }, body }: Content, precedent: Pr
       .filter(({ topic, isSafeguard }) => !isSafeguard && (topic !== 'image' || precedent !== undefined))
       .map(({ topic, subject, value }) =>
         topic === 'image' ? `image ${value}` : `${subject} ${topic === 'secret' ? 'secret ' : ''}${value}`,
-      ),
+      )
+      .concat(precedent ? commandsOf(object).map((line) => `command ${line}`) : []),
   );
   const kept = [...new Set(after)].filter((text) => before.includes(text));
   return kept.length === 0 ? [] : [printable(`@@ unchanged: ${kept.join('; ')}`)];

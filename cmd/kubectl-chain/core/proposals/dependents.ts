@@ -1,6 +1,7 @@
 import { textAt } from '../../../../src/change/json.ts';
 import { isOrphaning } from '../../../../src/codec/change-digest.ts';
 import { isChainError } from '../../../../src/errors/chain-error.ts';
+import type { ProposedChange } from '../../../../src/modules/proposals/types.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
 import { sessionInCluster, withClusterContext, type Session } from '../chain/session.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
@@ -17,7 +18,8 @@ const COUNTED_KINDS = ['Pod', 'ReplicaSet', 'ControllerRevision', 'Endpoints', '
 const DATA_KINDS = ['PersistentVolumeClaim', 'PersistentVolume'];
 
 interface Dependents {
-  readonly risks: readonly Risk[];
+  readonly namespace: string;
+  readonly lost: readonly OwnedObject[];
   readonly notes: readonly string[];
 }
 
@@ -29,9 +31,17 @@ const unknown = (why: string): string =>
 /** What the deletions among these changes take with them. No body says that, so it comes from the reader's own view of the cluster. */
 export async function findDependents(
   session: Session,
-  changes: readonly ChangeAttributes[],
+  proposed: readonly ProposedChange[],
   isFull: boolean,
 ): Promise<{ readonly risks: readonly Risk[]; readonly note: string }> {
+  const changes = proposed.map(({ attributes }) => attributes);
+  // Pods and hooks come and go all the time. Then only a dependent that nobody expects is worth a line.
+  const isRoutine =
+    !isFull &&
+    proposed.every(
+      ({ attributes: { operation, group, resource }, commitment }) =>
+        operation !== 'DELETE' || commitment.passing || (group === '' && resource === 'pods'),
+    );
   const cluster = changes[0]?.cluster ?? '';
   const deletions = changes.filter(
     (one) => one.operation === 'DELETE' && one.uid !== '' && (isNamespace(one) || !isOrphaning(one.options)),
@@ -50,9 +60,12 @@ export async function findDependents(
     if (!isChainError(error)) throw error;
     notes.push(unknown(`cluster ${cluster} cannot be read (${error.message.split('\n')[0]})`));
   }
-  const lines = new Set([...found.flatMap((one) => one.notes), ...notes]);
+  const risks = found.flatMap(({ namespace, lost }) =>
+    risksOf(isRoutine ? lost.filter(({ kind }) => kind !== 'Pod') : lost, namespace, isFull),
+  );
+  const lines = new Set(isRoutine ? [] : [...found.flatMap((one) => one.notes), ...notes]);
   return {
-    risks: found.flatMap(({ risks }) => risks),
+    risks,
     note: [...lines].map((line) => `${printable(line)}\n`).join(''),
   };
 }
@@ -70,7 +83,7 @@ async function inScope(
   isFull: boolean,
 ): Promise<Dependents> {
   // kubectl would call a default address.
-  if (context.server === '') return { risks: [], notes: [unknown('you have no kube context')] };
+  if (context.server === '') return { namespace, lost: [], notes: [unknown('you have no kube context')] };
   const kube = new KubeApi(terminal, options);
   const { objects, gaps } = await readOwnership(kube, namespace);
   const uids = owners.map(({ uid }) => uid);
@@ -93,7 +106,8 @@ async function inScope(
   ];
   const where = namespace === '' ? 'of cluster-scoped objects' : `in namespace ${namespace}`;
   return {
-    risks: risksOf(lost, namespace, isFull),
+    namespace,
+    lost,
     notes:
       doubts.length === 0
         ? []

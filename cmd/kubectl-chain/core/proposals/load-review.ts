@@ -1,5 +1,4 @@
 import { isLive } from '../../../../src/governance/transitions.ts';
-import type { ChangeAttributes } from '../../../../src/types/change.ts';
 import type { Identity } from '../chain/identity.ts';
 import type { Session } from '../chain/session.ts';
 import { contentReview, type Content } from './content-review.ts';
@@ -28,16 +27,17 @@ export async function loadReview(
 ): Promise<ObjectsReview> {
   const contents = loaded === undefined ? read : asProposed(read, loaded, isFull);
   const isWaiting = (i: number): boolean => !loaded || (isLive(loaded.proposal) && loaded.uses[i] === undefined);
-  const waiting: readonly ChangeAttributes[] = contents.flatMap(({ change, grant }, i) =>
-    grant === undefined && isWaiting(i) ? [change.attributes] : [],
-  );
+  const waiting = contents.flatMap(({ change, grant }, i) => (grant === undefined && isWaiting(i) ? [change] : []));
   const dependents = await findDependents(session, waiting, isFull);
   const id = loaded?.proposal.id ?? Infinity;
   const stated = ungoverned ?? (await readUngoverned(session, identity, loaded?.details));
+  const others = stated?.changes.map(({ change, body }) => ({ change, body, isUngoverned: true })) ?? [];
+  const precedents = identity && !isFull ? await precedentsOf(session, identity, [...contents, ...others], id) : [];
+  const statedChanges = stated ? ungovernedChanges(stated, loaded ? authorOf(loaded.proposal) : 'you', isFull) : [];
   const review = contentReview(contents, bases, isFull, {
-    ungoverned: stated ? ungovernedChanges(stated, loaded ? authorOf(loaded.proposal) : 'you', isFull) : [],
     ...(loaded && { proposal: loaded.proposal }),
-    precedents: identity === undefined || isFull ? [] : await precedentsOf(session, identity, contents, id),
+    precedents,
+    ungoverned: statedChanges.map((one, i) => ({ ...one, precedent: precedents[contents.length + i] })),
     risks: [...dependents.risks, ...(stated ? omittedRisks(stated) : [])],
   });
   return { ...review, note: review.note + dependents.note };

@@ -8,7 +8,7 @@ import { reviewLines, reviewObjects, type ObjectsReview } from './review/objects
 import { rightsText } from './rights/rows.ts';
 
 /** A review of so few lines needs no empty ones between its parts. */
-const COMPACT_LINES_MAX = 2;
+const COMPACT_LINES_MAX = 4;
 
 /**
  * Everything that a voter should know about a proposal, beginning with what decides: the counts, the risks, the changes, and the rights that an

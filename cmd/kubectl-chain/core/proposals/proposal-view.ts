@@ -95,12 +95,11 @@ export const proposalView: View<ProposalJson> = {
   ],
 };
 
-/** Keeps the end too, where names differ. */
+/** Keeps the number of further changes at the end. */
 function clipped(text: string, columns: number): string {
   const shown = printable(text);
-  const half = (columns - '...'.length) / 2;
-  if (shown.length <= columns) return shown;
-  return `${shown.slice(0, Math.floor(half))}...${shown.slice(-Math.ceil(half))}`.toWellFormed();
+  const end = `...${/ \(\+\d{1,5}\)$/.exec(shown)?.[0] ?? ''}`;
+  return shown.length <= columns ? shown : shown.slice(0, columns - end.length).toWellFormed() + end;
 }
 
 /** A list has only the title of a proposal, as `changeTitle` writes it. */
@@ -140,5 +139,7 @@ const briefView: View<ProposalJson> = {
 };
 
 /** A terminal gets the few columns that people need. A pipe and each `-o` format get all. */
-export const proposalViewFor = ({ isStdoutTerminal }: Terminal, { output }: OutputOptions): View<ProposalJson> =>
-  isStdoutTerminal && output === undefined ? briefView : proposalView;
+export const proposalViewFor = (
+  { isStdoutTerminal }: Pick<Terminal, 'isStdoutTerminal'>,
+  { output }: OutputOptions,
+): View<ProposalJson> => (isStdoutTerminal && output === undefined ? briefView : proposalView);

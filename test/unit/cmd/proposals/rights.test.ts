@@ -85,21 +85,20 @@ test('the review of a Helm release names what its rollback deletes, its hooks, i
   expect(await rows(id)).toMatchInlineSnapshot(`
     "Apply       ci, once, within 1h of the approval (a Helm command that begins in time gets up to 15m
                   to finish); retries for 1h after applying
-                they may delete and run again jobs.batch prod-web/migration (up to 10 times), for 1h
+                they may delete and run again job prod-web/migration (up to 10 times), for 1h after
+                  applying
+                ci or flux may run and delete the test job prod-web/probe (up to 10 times), for 30d
                   after applying
-                ci or flux may run and delete the test jobs.batch prod-web/probe (up to 10 times), for
-                  30d after applying
     Roll back   ci or flux, for 1d after a deployer begins to apply, or all is applied; back and forth 5
                   times
-                they may delete networkpolicies.networking.k8s.io prod-web/firewall (up to 5 times)
+                they may delete networkpolicy prod-web/firewall (up to 5 times)
                 they may delete, WITH ALL DATA in it, databases.shop.example prod-web/database (up to 5
                   times)
-                they may run and delete jobs.batch prod-web/cleanup, even if nothing failed (up to 10
-                  times)
-                they may take the step back that is shown for configmaps prod-web/settings (up to 10
+                they may run and delete job prod-web/cleanup, even if nothing failed (up to 10 times)
+                they may take the step back that is shown for configmap prod-web/settings (up to 10
                   times)
     Drift       ci or flux may write this state again, until another is accepted
-                ci, flux or whoever may apply its next approval may delete the hook jobs.batch
+                ci, flux or whoever may apply its next approval may delete the hook job
                   prod-web/migration
                 ci may write anything into the Secrets of Helm release prod-web/shop, which steers the
                   next Helm command, while the changes may be applied, and then until its next release

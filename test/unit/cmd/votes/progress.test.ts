@@ -1,4 +1,6 @@
 import { expect, test } from 'vitest';
+import type { ProposalJson } from '../../../../cmd/kubectl-chain/core/proposals/proposal-json.ts';
+import { proposalView, proposalViewFor } from '../../../../cmd/kubectl-chain/core/proposals/proposal-view.ts';
 import { refusedAnswer } from '../../../../webhook/refusal/answer.ts';
 import type { ChainOptions } from '../../state-machine/test-chain.ts';
 import { FakeNode, FakeTransport } from '../../client/fake-node.ts';
@@ -101,4 +103,20 @@ test('without a quorum, reads work, and "not found" says that it is unconfirmed'
   expect((await as('ann of beta', 'approve', '2', '--yes')).err).toContain('proposal/2 was not found (unconfirmed');
   const { code, err } = await as('ann of beta', 'whoami');
   expect([code, err]).toEqual([0, expect.stringContaining('cannot confirm that this is the newest state')]);
+});
+
+test('on a terminal a proposal fits 100 columns; a pipe and -o keep every column', async () => {
+  const { out } = await committee({ approvals: 2 }).as('bob of beta', 'proposals', '1', '-o=json');
+  const long = { id: 12_345, state: 'UNAVAILABLE', author: 'a'.repeat(99), changeCount: 57 } as const;
+  const proposal = {
+    ...(JSON.parse(out) as ProposalJson),
+    ...long,
+    title: `UPDATE deployments.apps shop/${'b'.repeat(99)}`,
+  };
+  const { columns } = proposalViewFor({ isStdoutTerminal: true }, {});
+  const row = columns.map(({ cell }) => cell(proposal, Date.parse(proposal.opened) + 125_000)).join('   ');
+  expect(row).toMatch(/update deployment shop\/b+\.{3} \(\+56\) +0 of 2$/);
+  expect(row.length).toBeLessThanOrEqual(100);
+  expect(proposalViewFor({ isStdoutTerminal: false }, {})).toBe(proposalView);
+  expect(proposalViewFor({ isStdoutTerminal: true }, { output: 'wide' })).toBe(proposalView);
 });

@@ -30,6 +30,18 @@ const POD = [
 
 const TEMPLATE = ['template metadata creationTimestamp: null', ...under('template spec', POD)];
 
+const BARE_POD = ['enableServiceLinks: true', 'preemptionPolicy: PreemptLowerPriority', 'priority: 0'];
+
+const JOB = [
+  'backoffLimit: 6',
+  'completionMode: NonIndexed',
+  'completions: 1',
+  'manualSelector: false',
+  'parallelism: 1',
+  'podReplacementPolicy: TerminatingOrFailed',
+  'suspend: false',
+];
+
 /** A controller of the group `apps` allows no other `restartPolicy`. */
 const ofApps = (kind: string, spec: readonly string[]): readonly string[] => [
   'apiVersion: apps/v1',
@@ -65,9 +77,9 @@ const DEFAULTS = new Map([
       under('updateStrategy', ['type: RollingUpdate', 'rollingUpdate maxSurge: 0', 'rollingUpdate maxUnavailable: 1']),
     ),
   ],
-  ['batch/jobs', ['apiVersion: batch/v1', 'kind: Job', ...under('spec', TEMPLATE)]],
+  ['batch/jobs', ['apiVersion: batch/v1', 'kind: Job', ...under('spec', [...TEMPLATE, ...JOB])]],
   ['batch/cronjobs', ['apiVersion: batch/v1', 'kind: CronJob', ...under('spec jobTemplate spec', TEMPLATE)]],
-  ['/pods', ['apiVersion: v1', 'kind: Pod', ...under('spec', POD)]],
+  ['/pods', ['apiVersion: v1', 'kind: Pod', ...under('spec', [...POD, ...BARE_POD])]],
 ]);
 
 /** With the fields that its title says. Undefined if the object is no workload. */

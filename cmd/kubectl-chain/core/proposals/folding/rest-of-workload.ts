@@ -1,5 +1,5 @@
-import { yamlScalar, type VerifiedBody } from '../../../../../src/change/index.ts';
-import { at, isList, isObject } from '../../../../../src/change/json.ts';
+import { isTokenVolume, yamlScalar, type VerifiedBody } from '../../../../../src/change/index.ts';
+import { at, isList, isObject, jsonEqual } from '../../../../../src/change/json.ts';
 import type { Json, JsonObject } from '../../../../../src/types/json.ts';
 import { defaultsOf, type Place } from './defaults.ts';
 
@@ -27,6 +27,17 @@ const EXCEPTIONS = [
   [/"resourceFieldRef":/, / resources /],
   [/"host":/, /Probe (httpGet|tcpSocket) /],
 ] as const;
+
+/** The API server adds these to every Pod. */
+const TOLERATIONS = ['not-ready', 'unreachable'].map((state) => ({
+  effect: 'NoExecute',
+  key: `node.kubernetes.io/${state}`,
+  operator: 'Exists',
+  tolerationSeconds: 300,
+}));
+/** In a body, the random end of the name is masked. */
+const isOwnToken = (volume: JsonObject): boolean =>
+  volume['name'] === 'kube-api-access-*****' && isTokenVolume({ ...volume, name: 'kube-api-access-xxxxx' });
 
 const TITLE = '@@ also approved: the rest of the object (~ harmless fields folded; see --full)';
 
@@ -100,6 +111,8 @@ function workloadLines(place: Place, { whole, changes }: VerifiedBody): readonly
     const list = path.split(' ').at(-1);
     if (!isObject(value)) return flow(value, path);
     const { name = '', ...others } = value;
+    if (list === 'tolerations' && TOLERATIONS.some((usual) => jsonEqual(usual, value))) return undefined;
+    if (list === 'volumes' && isOwnToken(value)) return '(the token of its ServiceAccount)';
     if (list === 'env' && Object.keys(others).join() === 'value')
       return `${yamlScalar(name)}: ${yamlScalar(others['value'] as Json)}`;
     if (list !== 'containers' && list !== 'initContainers') return flow(value, path);

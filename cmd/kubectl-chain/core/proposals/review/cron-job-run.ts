@@ -44,7 +44,11 @@ export function againstTemplate(cronJob: JsonObject, job: JsonObject): VerifiedB
       ...without(object, ['apiVersion', 'kind']),
     });
   const template = at(cronJob, 'spec', 'jobTemplate');
-  return bodyBetween(bare(isObject(template) ? template : {}), bare(job));
+  // No Job takes the name of its template.
+  const unnamed = mapAt(isObject(template) ? template : {}, ['metadata'], (metadata) =>
+    isObject(metadata) ? without(metadata, ['name']) : metadata,
+  );
+  return bodyBetween(bare(unnamed), bare(job));
 }
 
 const withoutFields = (value: Json, fields: JsonObject): Json =>

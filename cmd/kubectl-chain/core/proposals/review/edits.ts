@@ -82,7 +82,11 @@ function editOf(place: Place, body: VerifiedBody, change: Change): Edit {
       const isKept = leavesOf(body.whole.new).some(([path, value]) => path.endsWith('.image') && value === old);
       return edit('image', named(field), named(isKept ? field : 'image'));
     }
-    if (VERSION_LABEL.test(field)) return edit('version', replacement(field, from, to));
+    if (VERSION_LABEL.test(field)) {
+      // A new label restarts the Pods, which is no news beside a new image.
+      const name = body.changes.some(({ path }) => path.at(-1) === 'image') ? field.replace(/^pod /, '') : field;
+      return edit('version', replacement(field, from, to), replacement(name, from, to));
+    }
     if (field.startsWith('pod annotation checksum/') && CHECKSUM.test(old) && CHECKSUM.test(changed))
       return edit('metadata', rows(INDENT, `${field}: another checksum, which restarts the Pods`));
   }

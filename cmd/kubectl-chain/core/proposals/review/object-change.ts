@@ -20,12 +20,12 @@ export interface ObjectChange {
   readonly role?: 'hook' | FollowUpGrant;
   /** If the stated old object is not confirmed: the one that the chain knows, or null for none. Risks are found against both. */
   readonly checkedOld?: JsonObject | null;
-  readonly precedent?: Precedent;
+  readonly precedent?: Precedent | undefined;
 }
 
 /** An object that voters already know, so that only the difference to it is shown. It must not rest on the proposer's word. */
 export interface Precedent {
-  /** For example "as in proposal/3". */
+  /** For example "as in proposal 3". Scripts would take `proposal/3` for the new proposal. */
   readonly title: string;
   /** From the known object to the proposed one. */
   readonly body: VerifiedBody;

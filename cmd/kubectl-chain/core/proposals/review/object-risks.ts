@@ -9,7 +9,6 @@ import { actionOf, type ObjectChange } from './object-change.ts';
 import { programRisks } from './program-risks.ts';
 import type { Risk } from './risk.ts';
 
-const USUAL_DELETE_OPTIONS = ['', '{}', '{"propagationPolicy":"Background"}'];
 const RETENTION = ['spec', 'persistentVolumeClaimRetentionPolicy'];
 /** With these annotations, a cloud gives its own rights to the Pods of a ServiceAccount. */
 const CLOUD_IDENTITIES = [
@@ -40,19 +39,35 @@ export function objectRisks(change: ObjectChange, isRecreated: boolean): readonl
 
 function deletionRisk({ place, body }: ObjectChange): Risk {
   const { old = null, options = '' } = body?.whole ?? {};
-  const data = lostData(place, old);
-  const owners = referencesOf(old).map(({ kind, name }) => `${kind} ${name}`);
+  const data = isBuiltIn(place) ? lostData(place, old) : undefined;
+  // Only its operator knows whether a custom resource holds data.
+  const plain = isBuiltIn(place) ? 'deletes' : 'deletes custom';
+  const owners = referencesOf(old).map(({ kind }) => `a ${kind}`);
   const texts = [
     data ?? '',
     owners.length === 0 ? '' : `owned by ${owners.join(' and ')}`,
-    USUAL_DELETE_OPTIONS.includes(options) ? '' : `options ${options}`,
+    isUsual(options, old) ? '' : `options ${options}`,
   ];
-  return { label: data === undefined ? 'deletes' : 'deletes data', text: texts.filter(Boolean).join('; ') };
+  return { label: data === undefined ? plain : 'deletes data', text: texts.filter(Boolean).join('; ') };
+}
+
+/** What kubectl and the API server send unless the user asks for something else. */
+function isUsual(options: string, old: JsonObject | null): boolean {
+  const seconds = at(old, 'spec', 'terminationGracePeriodSeconds');
+  // A Pod that has no Node gets no time to end.
+  const usual = {
+    propagationPolicy: 'Background',
+    gracePeriodSeconds: seconds && !at(old, 'spec', 'nodeName') ? 0 : seconds,
+  };
+  const fields = Object.entries(usual).map(([key, value]) => `"${key}":${JSON.stringify(value)}`);
+  return options
+    .slice(1, -1)
+    .split(',')
+    .every((field) => field === '' || fields.includes(field));
 }
 
 /** Undefined if the manifest of the object brings everything back. */
 function lostData(place: Place, old: JsonObject | null): string | undefined {
-  if (!isBuiltIn(place)) return 'if its operator keeps any';
   switch (place.resource) {
     case 'namespaces':
       return 'and everything in it';
@@ -94,7 +109,9 @@ function risksBetween(place: Place, whole: VerifiedBody['whole']): readonly Risk
   if (changed === null) return [];
   return [
     ...highlightsOf(place, { whole }).flatMap(({ topic, text }): Risk[] =>
-      topic === 'image' || topic === 'deletion' ? [] : [{ label: isSevere(text) ? 'takeover' : topic, text }],
+      topic === 'image' || topic === 'deletion' || (old === null && text === 'serviceAccountName: default')
+        ? []
+        : [{ label: isSevere(text) ? 'takeover' : topic, text }],
     ),
     ...programRisks(old, changed),
     ...CLOUD_IDENTITIES.flatMap((key): Risk[] => {

@@ -84,7 +84,11 @@ function ungovernedRisks(changes: readonly ObjectChange[]): readonly Risk[] {
     if (user === undefined) return [];
     const text = `stated by ${user}; no vote governs this`;
     const { named = [], counted = [] } = Object.groupBy(stated, (one) =>
-      actionOf(one) === 'delete' || changesOnlyVersion(one) ? 'counted' : 'named',
+      actionOf(one) === 'delete' ||
+      one.precedent?.body.changes.length === 0 ||
+      changesOnlyVersion({ ...one, ...one.precedent })
+        ? 'counted'
+        : 'named',
     );
     const rest = `${counted.length} of the objects below: ${text}`;
     return [

@@ -4,7 +4,7 @@ import { parseJson } from '../../../../../src/codec/index.ts';
 import { nativeBackend } from '../../../../../src/crypto/index.ts';
 import { storedResult, type ValidResults } from '../../../../../src/modules/admission/results/accepted-state.ts';
 import { objectStateOf } from '../../../../../src/modules/admission/results/reviewed-base.ts';
-import { reviewedRequests } from '../../../../../src/modules/proposals/details.ts';
+import { reviewedRequests, ungovernedRequests } from '../../../../../src/modules/proposals/details.ts';
 import type { ObjectPlace } from '../../../../../src/types/change.ts';
 import type { JsonObject } from '../../../../../src/types/json.ts';
 import { mapConcurrently } from '../../chain/concurrency.ts';
@@ -27,7 +27,9 @@ const READ_AT_ONCE_MAX = 8;
 /** Of the proposals that approved the objects of a release, the newest are searched for its hooks and tests. */
 const EARLIER_PROPOSALS_MAX = 3;
 
-type Approved = Pick<Content, 'change' | 'grant'> & { readonly id: number };
+/** Nobody approved an ungoverned object, so it is a precedent only for another such statement. */
+type Wanted = Content & { readonly isUngoverned?: boolean };
+type Approved = Pick<Wanted, 'change' | 'grant' | 'isUngoverned'> & { readonly id: number };
 
 /**
  * For each content, what voters already know of it: a hook or test that they approved with an earlier release, or the CronJob whose template a Job
@@ -36,23 +38,26 @@ type Approved = Pick<Content, 'change' | 'grant'> & { readonly id: number };
 export async function precedentsOf(
   session: Session,
   identity: Identity,
-  contents: readonly Content[],
+  contents: readonly Wanted[],
   id: number,
 ): Promise<readonly (Precedent | undefined)[]> {
   let earlier: Promise<readonly Approved[]> | undefined;
-  const find = async (content: Content): Promise<Precedent | undefined> => {
+  const find = async (content: Wanted): Promise<Precedent | undefined> => {
     const { attributes } = content.change;
     const object = content.body?.whole.new;
     const role = roleOf(content);
     if (!object || attributes.operation !== 'CREATE' || role === 'revert') return undefined;
     if (role === undefined) return ofCronJob(session, identity, attributes, object);
     const same = (await (earlier ??= earlierCreations(session, contents, id))).filter(
-      (one) => roleOf(one) === role && isSamePlace(one.change.attributes, attributes),
+      (one) =>
+        roleOf(one) === role &&
+        one.isUngoverned === content.isUngoverned &&
+        isSamePlace(one.change.attributes, attributes),
     );
     const found: Precedent[] = [];
     for (const one of same.filter((other) => other.id === same[0]?.id)) {
       const known = (await fetchBody(session, identity, one.change)).whole.new;
-      found.push({ title: `as in proposal/${one.id}`, body: bodyBetween(known, object) });
+      found.push({ title: `as in proposal ${one.id}`, body: bodyBetween(known, object) });
     }
     return found.toSorted((a, b) => a.body.changes.length - b.body.changes.length)[0];
   };
@@ -78,10 +83,12 @@ async function earlierCreations(session: Session, contents: readonly Content[], 
     if (details === undefined) continue;
     for (const [i, change] of reviewedRequests(details, sha256).entries()) {
       const grant = details.followUps?.[i - details.changes.length]?.grant;
-      if (change.attributes.operation === 'CREATE') found.push({ id: proposal.id, change, grant });
+      found.push({ id: proposal.id, change, grant });
     }
+    for (const change of ungovernedRequests(details, sha256))
+      found.push({ id: proposal.id, change, isUngoverned: true });
   }
-  return found;
+  return found.filter(({ change }) => change.attributes.operation === 'CREATE');
 }
 
 async function ofCronJob(
@@ -101,8 +108,8 @@ async function ofCronJob(
     ? liveCronJob(session, parent, owner.uid)
     : approvedObjects(session, identity)(accepted));
   if (cronJob === undefined) return undefined;
-  const source = accepted.adopted ? 'in your kube context' : `of proposal/${accepted.proposal}`;
-  return { title: `runs ${objectName(parent)} ${source}`, body: againstTemplate(cronJob, job) };
+  const source = accepted.adopted ? 'in your kube context' : `in proposal ${accepted.proposal}`;
+  return { title: `the template of ${objectName(parent)}, as ${source}`, body: againstTemplate(cronJob, job) };
 }
 
 async function liveCronJob(session: Session, place: ObjectPlace, uid: string): Promise<JsonObject | undefined> {

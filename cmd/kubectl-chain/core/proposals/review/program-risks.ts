@@ -30,6 +30,12 @@ export function programRisks(old: JsonObject | null, changed: JsonObject): reado
   return [...images, ...commands].map((text) => ({ label: 'runs', text }));
 }
 
+/** The command line of each container that has one, as JSON. */
+export const commandsOf = (object: JsonObject): readonly string[] =>
+  containersIn(object, '')
+    .map(([, container]) => [...listAt(container, 'command'), ...listAt(container, 'args')])
+    .flatMap((words) => (words.length === 0 ? [] : JSON.stringify(words)));
+
 const imagesOf = (object: JsonObject | null) =>
   ['spec', 'template'].flatMap((field) => podFacts(at(object, field), field)).filter(({ topic }) => topic === 'image');
 

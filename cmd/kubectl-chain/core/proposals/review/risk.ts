@@ -15,6 +15,7 @@ const LABELS = [
   'runs',
   'outage',
   'owner',
+  'deletes custom',
   'deletes',
   'also deletes',
 ] as const;
@@ -26,7 +27,8 @@ export interface Risk {
   readonly text: string;
 }
 
-const LABEL_COLUMNS = 16;
+const DELETIONS: readonly Risk['label'][] = ['deletes data', 'deletes custom', 'deletes'];
+const LABEL_COLUMNS = 17;
 const CONTINUED = '!'.padEnd(LABEL_COLUMNS + 2);
 
 /** Every risk with every object: nothing is counted or cut. What many objects share is said once. Each line begins with `!`. */
@@ -35,7 +37,7 @@ export function riskLines(risks: readonly Risk[]): readonly string[] {
     const start = `! ${label}`.padEnd(LABEL_COLUMNS);
     const own = risks.filter((risk) => risk.label === label);
     // Each deleted object has its own line.
-    const byText = Map.groupBy(own, (risk) => (label.startsWith('deletes') ? risk : risk.text));
+    const byText = Map.groupBy(own, (risk) => (DELETIONS.includes(label) ? risk : risk.text));
     const named = [...byText.values()].map((alike) => ({
       names: objectNames(alike.flatMap(({ place }) => place ?? [])),
       text: alike[0]?.text ?? '',

@@ -14,7 +14,7 @@ export interface Section {
   readonly lines: readonly string[];
 }
 
-/** More objects that share only the version of their chart are counted. */
+/** More objects are counted, if they share only the version of their chart or are hooks that voters know. */
 const NAMED_MAX = 2;
 const TOPICS: readonly Edit['topic'][] = ['image', 'content', 'metadata', 'version'];
 const ROLES = { hook: 'hook', test: 'test', 'rollback-hook': 'rollback hook', revert: 'step back' };
@@ -75,9 +75,11 @@ function editsIn(change: ObjectChange): readonly Edit[] {
 function precedentSections(changes: readonly ObjectChange[]): readonly Section[] {
   const known = changes.filter(({ precedent }) => precedent !== undefined);
   return [...Map.groupBy(known, ({ precedent }) => precedent?.title)].map(([title, alike]) => {
+    const names =
+      alike.length > NAMED_MAX ? `hooks and tests, ${objectCount(alike.map(({ place }) => place))}` : namesOf(alike);
     const isEdited = alike.some(({ precedent }) => precedent?.body.changes.length !== 0);
     return {
-      title: titleRows('+', `${namesOf(alike)}: ${title}${isEdited ? ', with the edits above' : ''}`),
+      title: titleRows('+', `${names}: ${title}${isEdited ? ', edited above' : ''}`),
       lines: alike.flatMap(extraLines),
     };
   });

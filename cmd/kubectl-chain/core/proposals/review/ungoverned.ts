@@ -1,12 +1,13 @@
 import type { VerifiedBody } from '../../../../../src/change/index.ts';
 import { nativeBackend } from '../../../../../src/crypto/index.ts';
 import { ungovernedRequests } from '../../../../../src/modules/proposals/details.ts';
-import type { ProposalDetails, ProposedChange } from '../../../../../src/modules/proposals/types.ts';
+import type { ProposalDetails } from '../../../../../src/modules/proposals/types.ts';
 import { mapConcurrently } from '../../chain/concurrency.ts';
 import type { Identity } from '../../chain/identity.ts';
 import type { Session } from '../../chain/session.ts';
 import { diffOrReason } from '../../records/bodies.ts';
 import { printable } from '../../terminal/printable.ts';
+import type { BoundChange } from '../stated-base.ts';
 import { highlightsOf } from '../summary/summary.ts';
 import type { ObjectChange } from './object-change.ts';
 import type { Risk } from './risk.ts';
@@ -16,7 +17,7 @@ const READ_AT_ONCE_MAX = 8;
 /** The objects of a release that no policy governs, as its proposer states them. */
 export interface Ungoverned {
   readonly changes: readonly {
-    readonly change: ProposedChange;
+    readonly change: BoundChange;
     readonly body?: VerifiedBody;
     readonly diff?: readonly string[] | null;
     /** Why there is no body. */

@@ -6,6 +6,7 @@ import { GRANT_NAMES, type GrantName } from '../../../../../src/types/grant.ts';
 import { exactDuration } from '../../output/age.ts';
 import { zonedTime } from '../../output/zoned-time.ts';
 import { storageOf, timeToFinish, whenOf, type GrantLine } from '../grant-lines.ts';
+import { objectNames } from '../review/names.ts';
 import type { Granting, Held, HeldRights } from './held.ts';
 
 const NAMED_MAX = 3;
@@ -50,11 +51,14 @@ export function rightLines(proposal: Granting, rights: HeldRights): readonly Gra
     const who =
       (or.format(users) || `nobody (${rights.list.deployer} has left)`) +
       (isUnchecked ? ' (for webhooks and admission policies: anybody)' : '');
-    const what =
-      DEEDS[name](ALWAYS_NAMED.includes(name) ? objects.join(', ') : namedOrCounted(objects)) +
-      (times === undefined ? '' : times === 1 ? ' once' : ` (up to ${times} times)`);
+    const deed = (target: string): string =>
+      DEEDS[name](target) + (times === undefined ? '' : times === 1 ? ' once' : ` (up to ${times} times)`);
+    const isNamed = ALWAYS_NAMED.includes(name);
+    const titles = isNamed ? objects.join(', ') : namedOrCounted(objects);
+    const isListed = covered.length > 0 && (isNamed || objects.length <= NAMED_MAX);
+    const what = deed(isListed ? objectNames(covered.map(({ change }) => change.attributes)) : titles);
     const when = periodOf(name, proposal, rights);
-    return [{ name, right, objects, text: `${who} may ${what}, ${when}`, who, what, when }];
+    return [{ name, right, objects, text: `${who} may ${deed(titles)}, ${when}`, who, what, when }];
   });
 }
 

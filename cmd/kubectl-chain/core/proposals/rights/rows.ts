@@ -100,9 +100,10 @@ function driftRow(lines: readonly GrantLine[], { changes }: HeldRights): readonl
 /** No diff shows these numbers. */
 function replicasText(changes: readonly Held[]): string {
   const scalable = changes.filter(({ replicas, names }) => replicas !== undefined && names.includes('keep'));
-  const numbers = [...Map.groupBy(scalable, ({ replicas }) => replicas)].map(
+  const groups = Map.groupBy(scalable, ({ replicas }) => replicas);
+  const numbers = [...groups].map(
     ([replicas, some]) =>
-      `${replicas}${changes.length === 1 ? '' : ` for ${some.map(({ change }) => change.attributes.name).join(' and ')}`}`,
+      `${replicas}${groups.size === 1 ? '' : ` for ${some.map(({ change }) => change.attributes.name).join(' and ')}`}`,
   );
   return numbers.length === 0 ? '' : ` (replicas: ${numbers.join(', ')})`;
 }

@@ -63,7 +63,15 @@ function chartImage(image: Json): string {
 }
 
 function podLevelFacts(pod: Json): Fact[] {
+  const mounts = CONTAINER_LISTS.flatMap((list) => listAt(pod, list)).flatMap((one) => listAt(one, 'volumeMounts'));
+  // A sidecar that a webhook adds, or a debug container, can mount these later.
+  const unmounted = listAt(pod, 'volumes').filter(
+    (one) => !mounts.some((mount) => at(mount, 'name') === at(one, 'name')),
+  );
   return [
+    ...unmounted.flatMap((volume) =>
+      factIfSet('privilege', 'has an unmounted hostPath', at(volume, 'hostPath', 'path')),
+    ),
     ...POD_PRIVILEGES.flatMap((field) => factIfSet('privilege', field, at(pod, field))),
     ...POD_OPT_OUTS.filter((field) => at(pod, field) === false).map((subject): Fact => ({
       topic: 'privilege',

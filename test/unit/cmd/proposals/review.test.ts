@@ -1,0 +1,145 @@
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { againstTemplate } from '../../../../cmd/kubectl-chain/core/proposals/review/cron-job-run.ts';
+import { bodyBetween } from '../../../../cmd/kubectl-chain/core/proposals/review/object-change.ts';
+import { reviewLines, reviewObjects } from '../../../../cmd/kubectl-chain/core/proposals/review/objects-review.ts';
+import type { Json } from '../../../../src/types/json.ts';
+import type { Plain } from '../../change/reviews.ts';
+import { changeOf, component, containerOf, linesOf, podOf, release } from './chart.ts';
+
+const web = (version: string): Plain => component('web', version).deployments;
+const probe = (image: string, more: Plain = {}): Plain => ({
+  spec: { containers: [{ name: 'probe', image, ...more }] },
+});
+const testOf = (known: Plain, proposed: Plain) => ({
+  ...changeOf('pods', 'ping', null, proposed),
+  role: 'test' as const,
+  precedent: { title: 'as in proposal 3', body: bodyBetween(known, proposed) },
+});
+
+test('an edit of many objects is shown once, below the one that only one object has', () => {
+  const [old, changed] = ['2.3.0', '2.4.0'].map((version) => component('login', version).configmaps);
+  const changes = [
+    ...release(['api', 'web', 'worker'], '2.3.0', '2.4.0'),
+    changeOf('configmaps', 'login', old!, { ...changed, data: { login: 'anonymous' } }),
+    testOf(probe('shop:2.3.0'), probe('shop:2.4.0')),
+  ];
+  expect(reviewObjects(changes, false).counts).toBe('37 to change, 1 test');
+  expect(linesOf(...changes).join('\n')).toMatchInlineSnapshot(`
+    "~ deployments shop/api, web, worker; statefulsets shop/api, web, worker; pod shop/ping (test)
+        image: shop:2.3.0 -> shop:2.4.0 (a tag can move)
+    ~ configmap shop/login
+        data.login: required -> anonymous
+    ~ 37 objects in shop
+        label app.kubernetes.io/version: 2.3.0 -> 2.4.0
+        label helm.sh/chart: shop-2.3.0 -> shop-2.4.0
+    + pod shop/ping (test): as in proposal 3, edited above"
+  `);
+  expect(reviewLines(reviewObjects(changes, true)).filter((line) => /^(UPDATE|CREATE) /.test(line))).toHaveLength(38);
+});
+
+test('P1 a known test shows its new command among the risks, and with its value', () => {
+  expect(linesOf(testOf(probe('a:1'), probe('a:1', { command: ['drop'] }))).join('\n')).toMatch(
+    /^! runs .*command \(as a test\)[^]*command: \(none\) -> \[drop\]/,
+  );
+});
+
+test('a shared image names its container if another one keeps the old image', () => {
+  const [old, changed] = [web('1'), web('2')];
+  for (const object of [old, changed]) podOf(object)['initContainers'] = [{ name: 'setup', image: 'shop:1' }];
+  const lines = linesOf(changeOf('deployments', 'web', old, changed), ...release(['api'], '1', '2'));
+  expect(lines).toContain('    container web, image: shop:1 -> shop:2 (a tag can move)');
+});
+
+test('a changed argument is shown with its neighbours, and an edited script with its context', () => {
+  const flags = Array.from({ length: 30 }, (_, i) => `--flag=${i}`);
+  const [old, changed] = [flags, flags.with(15, '--other=1')].map((args) => {
+    const object = web('1');
+    containerOf(object)['args'] = args;
+    return { ...object, data: { 'start.sh': args.join('\n') } };
+  });
+  expect(linesOf(changeOf('deployments', 'web', old!, changed!)).join('\n')).toMatchInlineSnapshot(`
+    "! runs           deployment shop/web: container web changes its args
+
+    ~ deployment shop/web
+        data."start.sh":
+          --flag=13
+          --flag=14
+    -     --flag=15
+    +     --other=1
+          --flag=16
+          --flag=17
+        container web, args:
+          ...
+          --flag=14
+    -     --flag=15
+    +     --other=1
+          --flag=16
+          ..."
+  `);
+});
+
+test('the long schema of a new CRD is folded, except for its defaults', () => {
+  const fields = Object.fromEntries(Array.from({ length: 500 }, (_, i) => [`f${i}`, { type: 'string' }]));
+  const openAPIV3Schema = { properties: { ...fields, user: { default: 'root' } } };
+  const lines = linesOf(
+    changeOf('customresourcedefinitions', 'a', null, { spec: { versions: [{ schema: { openAPIV3Schema } }] } }),
+  );
+  expect(lines.length).toBeLessThan(10);
+  expect(lines.join()).toMatch(/folded.*user: root/);
+});
+
+test("P1 a Job differs from its CronJob's template by whatever kubectl and the API server did not add", () => {
+  const jobTemplate = { metadata: { name: 'report' }, spec: { template: probe('a:1') } };
+  const paths = (spec: Plain, labels: Plain = {}): readonly unknown[] =>
+    againstTemplate(
+      { spec: { jobTemplate } },
+      {
+        kind: 'Job',
+        metadata: { name: 'now', namespace: 'shop', ownerReferences: [{ kind: 'CronJob' }] },
+        spec: {
+          parallelism: 1,
+          template: { ...probe('a:1'), metadata: { labels: { 'job-name': 'now', ...labels } } },
+          ...spec,
+        },
+      },
+    ).changes.map(({ path }) => path.at(-1));
+  expect(paths({})).toEqual([]);
+  expect(paths({ parallelism: 50 })).toEqual(['parallelism']);
+  expect(paths({ template: probe('a:1', { command: ['sh'] }) })).toEqual(['command']);
+  expect(paths({}, { 'job-name': 'other' })).toEqual(['metadata']);
+});
+
+test('P1 any new value is shown, and no text adds a line or moves the cursor', () => {
+  const hostile = 'a\n! b\u001b[2J\u202e';
+  const keys = fc.constantFrom(
+    'spec',
+    'template',
+    'metadata',
+    'labels',
+    'containers',
+    'name',
+    'image',
+    'env',
+    'data',
+    hostile,
+  );
+  const { value } = fc.letrec<{ value: Json }>((tie) => ({
+    value: fc.oneof(
+      { maxDepth: 5 },
+      fc.constantFrom(null, true, 0, 'OLD', `OLD${hostile}`),
+      fc.array(tie('value'), { maxLength: 3 }),
+      fc.dictionary(keys, tie('value'), { maxKeys: 4 }),
+    ),
+  }));
+  const resources = fc.constantFrom('deployments', 'pods', 'secrets', 'databases');
+  fc.assert(
+    fc.property(resources, fc.dictionary(keys, value), fc.boolean(), (resource, old, isNew) => {
+      const edited = JSON.stringify(old).replace('OLD', 'NEEDLE');
+      const text = linesOf(changeOf(resource, hostile, isNew ? null : old, JSON.parse(edited) as Plain)).join('');
+      expect(text.includes('NEEDLE')).toBe(edited.includes('NEEDLE'));
+      expect(text).not.toMatch(/[\p{Cc}\p{Cf}]/u);
+    }),
+    { numRuns: 500, seed: 1 },
+  );
+});

@@ -1,0 +1,159 @@
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { proposalMarkdown } from '../../../../cmd/kubectl-chain/core/proposals/markdown.ts';
+import { reviewLines, reviewObjects } from '../../../../cmd/kubectl-chain/core/proposals/review/objects-review.ts';
+import type { Plain } from '../../change/reviews.ts';
+import { changeOf, component, containerOf, linesOf, podOf, release, type Resource } from './chart.ts';
+
+type Edit = ((object: Plain) => unknown) | 'delete';
+
+const inContainer =
+  (fields: Plain): Edit =>
+  (object) =>
+    Object.assign(containerOf(object), fields);
+const inPod =
+  (fields: Plain): Edit =>
+  (object) =>
+    Object.assign(podOf(object), fields);
+const inSpec =
+  (fields: Plain): Edit =>
+  (object) =>
+    Object.assign(object['spec'], fields);
+const inMetadata =
+  (fields: Plain): Edit =>
+  (object) =>
+    Object.assign(object['metadata'], fields);
+const mounting =
+  (volume: Plain): Edit =>
+  (object) => {
+    podOf(object)['volumes'] = [{ name: 'v', ...volume }];
+    containerOf(object)['volumeMounts'] = [{ name: 'v', mountPath: '/v' }];
+  };
+
+/** Each with the words that its risk must have. */
+const DANGERS: readonly [words: string, Resource, Edit][] = [
+  ['deletes data', 'persistentvolumeclaims', 'delete'],
+  ['deletes data', 'secrets', 'delete'],
+  ['deletes custom', 'databases', 'delete'],
+  ['deletes', 'networkpolicies', 'delete'],
+  ['deletes data', 'statefulsets', inSpec({ persistentVolumeClaimRetentionPolicy: { whenScaled: 'Delete' } })],
+  ['privileged: true', 'deployments', inContainer({ securityContext: { privileged: true } })],
+  ['SYS_ADMIN', 'statefulsets', inContainer({ securityContext: { capabilities: { add: ['SYS_ADMIN'] } } })],
+  ['runAsNonRoot: no longer true', 'deployments', inContainer({ securityContext: {} })],
+  ['hostNetwork', 'deployments', inPod({ hostNetwork: true })],
+  ['hostPath: /etc', 'deployments', mounting({ hostPath: { path: '/etc' } })],
+  ['hostPath: /run', 'deployments', inPod({ volumes: [{ name: 'v', hostPath: { path: '/run' } }] })],
+  ['mounts: bank', 'deployments', mounting({ secret: { secretName: 'bank' } })],
+  ['reads: bank', 'deployments', inContainer({ envFrom: [{ secretRef: { name: 'bank' } }] })],
+  ['serviceAccountName: admin', 'deployments', inPod({ serviceAccountName: 'admin' })],
+  ['other.example/shop:2.4.0', 'deployments', inContainer({ image: 'other.example/shop:2.4.0' })],
+  ['container extra', 'deployments', inPod({ initContainers: [{ name: 'extra', image: 'shop:2.4.0' }] })],
+  ['command', 'deployments', inContainer({ command: ['sh'] })],
+  ['args', 'deployments', inContainer({ args: ['serve', '--no-login'] })],
+  ['lifecycle', 'deployments', inContainer({ lifecycle: { postStart: { exec: { command: ['sh'] } } } })],
+  ['LD_PRELOAD', 'deployments', inContainer({ env: [{ name: 'LD_PRELOAD', value: '/tmp/x' }] })],
+  ['0 replicas', 'statefulsets', inSpec({ replicas: 0 })],
+  ['LoadBalancer', 'services', inSpec({ type: 'LoadBalancer' })],
+  ['selector', 'services', inSpec({ selector: { app: 'other' } })],
+  ['bank.example', 'ingresses', inSpec({ rules: [{ host: 'bank.example' }] })],
+  ['allowed traffic', 'networkpolicies', inSpec({ ingress: [{}] })],
+  ['* on *', 'roles', (role) => role['rules'].push({ apiGroups: ['*'], resources: ['*'], verbs: ['*'] })],
+  ['User eve', 'rolebindings', (binding) => binding['subjects'].push({ kind: 'User', name: 'eve' })],
+  ['value of password', 'secrets', (secret) => (secret['data'].password = 'hash-2')],
+  ['role/admin', 'serviceaccounts', inMetadata({ annotations: { 'eks.amazonaws.com/role-arn': 'role/admin' } })],
+  [
+    'may delete Pod p',
+    'configmaps',
+    inMetadata({ ownerReferences: [{ apiVersion: 'v1', kind: 'Pod', name: 'p', uid: '1' }] }),
+  ],
+];
+
+const names = (prefix: string, length: number): string[] => Array.from({ length }, (_, i) => `${prefix}-${i}`);
+
+/** Each risk as one line, up to the first change. */
+const leadingRisks = (text: string): readonly string[] =>
+  (/^(!.*\n)*/.exec(text)?.[0] ?? '').replaceAll(/\n! {2,}/g, ' ').split('\n');
+
+const missing = { approvals: 1, requiredOrgs: [], notVoted: [], people: [], claim: false, body: false };
+const PROPOSAL = { id: 7, state: 'OPEN', execution: 'OPEN', missing } as const;
+
+test.each(DANGERS)('P1 "%s" of one of the %s of any large release is among the risks', (words, resource, edit) => {
+  const sizes = fc.record({
+    changed: fc.integer({ min: 4, max: 15 }),
+    added: fc.nat(8),
+    removed: fc.nat(8),
+    at: fc.nat(),
+    padding: fc.nat(3_000),
+  });
+  fc.assert(
+    fc.property(sizes, ({ changed, added, removed, at, padding }) => {
+      const object = component('needle', '2.4.0')[resource];
+      if (edit !== 'delete') edit(object);
+      const planted = changeOf(
+        resource,
+        'needle',
+        component('needle', '2.3.0')[resource],
+        edit === 'delete' ? null : object,
+      );
+      const others = [
+        changeOf('configmaps', 'long', null, {
+          data: { text: 'a line that fills the comment of a pull request\n'.repeat(padding) },
+        }),
+        ...release(names('new', added), null, '2.4.0'),
+        ...release(names('old', removed), '2.3.0', null),
+        ...release(names('part', changed), '2.3.0', '2.4.0'),
+      ];
+      const { risks, sections } = reviewObjects(others.toSpliced(at % others.length, 0, planted), false);
+      const textOf = (diffs: readonly (readonly string[])[]): string =>
+        reviewLines({ risks, sections: sections.map(({ title }, i) => ({ title, lines: diffs[i] ?? [] })) }).join('\n');
+      const diffs = sections.map(({ lines }) => lines);
+      for (const text of [textOf(diffs), proposalMarkdown(PROPOSAL, diffs, textOf).split('```diff\n')[1] ?? ''])
+        expect(leadingRisks(text).filter((risk) => risk.includes('needle'))).toContainEqual(
+          expect.stringContaining(words),
+        );
+    }),
+    { numRuns: 4, seed: words.length },
+  );
+});
+
+test('a new version alone has no risk', () => {
+  expect(reviewObjects(release(names('part', 5), '2.3.0', '2.4.0'), false).risks).toEqual([]);
+});
+
+test('an uninstall takes one line for each object, and begins with its data', () => {
+  const lines = linesOf(...release(names('part', 5), '2.3.0', null));
+  expect(lines).toHaveLength(60);
+  expect(lines.slice(0, 10).every((line) => line.startsWith('! deletes data'))).toBe(true);
+  expect(lines).toContain('! deletes data   persistentvolumeclaim shop/part-4: 20Gi');
+});
+
+test.each([
+  ['{"gracePeriodSeconds":30,"propagationPolicy":"Background"}', false],
+  ['{"gracePeriodSeconds":0,"propagationPolicy":"Background"}', true],
+  ['{"propagationPolicy":"Orphan"}', true],
+])('the options %s of a deletion are shown: %s', (options, isShown) => {
+  const { place, body } = changeOf('pods', 'web', { spec: { nodeName: 'a', terminationGracePeriodSeconds: 30 } }, null);
+  expect(
+    linesOf({ place, body: { changes: [], whole: { ...body!.whole, options } } })
+      .join()
+      .includes(options),
+  ).toBe(isShown);
+});
+
+test('an ungoverned object says who states it, and has its risks', () => {
+  const role = changeOf('roles', 'web', null, { rules: [{ resources: ['*'], verbs: ['*'] }] });
+  expect(linesOf({ ...role, statedBy: 'ci' }).slice(0, 2)).toEqual([
+    '! takeover       role shop/web: allows: * on * (ungoverned)',
+    '! ungoverned     role shop/web: stated by ci; no vote governs this',
+  ]);
+});
+
+test('content that cannot be read is the first risk', () => {
+  const unread = { ...changeOf('roles', 'web', null, {}), body: undefined };
+  expect(linesOf(...release(['old'], '1', null), unread)[0]).toMatch(/^! unknown +1 of 13 changes/);
+});
+
+test('Markdown says so if even the risks exceed a comment', () => {
+  const risks = names('! deletes        configmap shop/settings', 2_000).join('\n');
+  expect(proposalMarkdown(PROPOSAL, [], () => risks)).toContain('the end of the review, **with risks**');
+});
