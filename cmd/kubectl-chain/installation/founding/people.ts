@@ -7,6 +7,7 @@ import type { ClusterId } from '../../../../src/types/brand.ts';
 import type { ClusterRecord, MemberRole, UserBinding } from '../../../../src/types/chain.ts';
 import { chosenRecoveryUsers } from '../../configuration/cluster-records/recovery-users.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
+import { refuseWildcard, userNameWarning } from '../../core/cluster/user-names.ts';
 import { when } from '../../core/config/change-review.ts';
 import { printable } from '../../core/terminal/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
@@ -103,6 +104,7 @@ function userBindingIn(orgs: readonly Founder[], text: string): UserBinding {
       `--kube-user ${text}: must name one of ${all.map(({ org, member }) => `${org}/${member}`).join(', ')}`,
     );
   if (user === 'system:anonymous') throw usageError(`--kube-user ${text}: that user is anybody without credentials`);
+  refuseWildcard(user);
   return { cluster: clusterName as ClusterId, user, ...found };
 }
 
@@ -114,8 +116,11 @@ export function planUserBindings(
 ): readonly UserBinding[] {
   const stated = (options.kubeUser ?? []).map((text) => userBindingIn(orgs, text)).filter(({ user }) => user !== '');
   const twice = stated.find(({ user }, i) => stated.findIndex((other) => other.user === user) !== i);
+  const remedy = twice && userNameWarning(twice.user);
   if (twice !== undefined)
-    throw usageError(`the Kubernetes user ${twice.user} is given twice: a user belongs to one member (--kube-user)`);
+    throw usageError(
+      `the Kubernetes user ${twice.user} is given twice: a user belongs to one member (--kube-user)${remedy ? `; ${remedy}` : ''}`,
+    );
   // A repeated `init` must make the same genesis.
   const bindings = joinedGenesis(terminal, options)?.bindings ?? stated.toSorted((a, b) => (a.user < b.user ? -1 : 1));
   for (const { user, org, member } of stated)
@@ -161,6 +166,7 @@ export function peopleWarnings({ orgs, bindings, clusters }: Terms): readonly st
   const [company, ...others] = orgs;
   const isOnHost = company?.validator !== undefined && !company.validator.peerAddress.includes('.svc:');
   return [
+    ...bindings.flatMap(({ user, member }) => (member === null ? [] : (userNameWarning(user) ?? []))),
     ...when(
       orgs.every((org) => holders(org, 'emergency').length === 0),
       `nobody has the role emergency, so nobody can open break-glass${others.length === 0 ? '' : ' or use a ticket'} (--on-call)`,

@@ -2,6 +2,8 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { userNameWarning } from '../../../../cmd/kubectl-chain/core/cluster/user-names.ts';
+import type { Terms } from '../../../../cmd/kubectl-chain/installation/founding/exchange.ts';
+import { peopleWarnings } from '../../../../cmd/kubectl-chain/installation/founding/people.ts';
 import { utf8Encode } from '../../../../src/codec/index.ts';
 import { FakeTransport } from '../../client/fake-node.ts';
 import { newChain } from '../chain-fixtures.ts';
@@ -72,4 +74,9 @@ test('whoami compares the login with the mapping, and offers to map only a name 
   expect(await said('Ann Lee')).toContain("kubectl chain propose binding --kube-user 'Ann Lee' --member alpha/ann");
   expect(await said(CHANGING)).toMatch(/is mapped to ann@alpha.*changes at each login/);
   for (const user of [CHANGING, 'ann@beta']) expect(await said(user)).not.toContain('propose binding');
+});
+
+test('init warns before it asks', () => {
+  const terms = { orgs: [], clusters: [], bindings: [{ user: CHANGING, org: 'acme', member: 'dave' }] };
+  expect(peopleWarnings(terms as unknown as Terms)[0]).toContain('changes at each login');
 });
