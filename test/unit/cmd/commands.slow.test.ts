@@ -486,7 +486,7 @@ describe('vote', () => {
     world.replies = ['y'];
     const { out, err } = await world.run('vote', '1', 'proposal/2', '--approve', '--full', '--key', bob);
     expect(out).toBe('proposal/1 voted\nproposal/2 voted\n');
-    expect(world.paged.join('')).toMatch(/-> v2[^]*-> v3/);
+    expect(world.paged.join('')).toMatch(/\+ v2[^]*\+ v3/);
     const progress = '1 of 2: beta/bob; waiting for delta (ann or bob) or gamma (ann or bob)';
     expect(err).toBe(
       `approve proposal/1, proposal/2 as beta/bob? [y/N] proposal/1: ${progress}\nproposal/2: ${progress}\n`,
@@ -514,8 +514,8 @@ describe('vote', () => {
     const shown = async (...flags: string[]): Promise<string> =>
       (await world.run('vote', '2', '--approve', '--dry-run', '--key', bob, ...flags)).err;
     const short = await shown();
-    expect(short).toMatch(/\+ E109: x\n~ 290 lines folded: E110, E111, E112, E113, E114 and 285 more\n/);
-    expect(short).toContain('note: parts of the diff are folded; --full shows everything');
+    expect(short).toMatch(/\+ +E109: x\n~ +290 lines folded: E110, E111, E112, E113, E114 and 285 more\n/);
+    expect(short).toContain('note: parts are folded; --full shows everything');
     expect(short.split('\n').length).toBeLessThan(70);
     expect(await shown('--full')).toContain('E299');
     expect(world.paged).toEqual([]);

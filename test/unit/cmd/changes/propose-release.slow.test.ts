@@ -200,7 +200,7 @@ describe('for a release, propose change', () => {
   test('shows the image of each change, also if there are many', async () => {
     const many = Array.from({ length: 21 }, (_, i) => named(`part-${i}`, 'v1'));
     const { err } = await propose(many);
-    expect(err).toContain('\nCREATE deployments.apps prod-web/part-7\n');
+    expect(err).toContain('\n+ deployment prod-web/part-7\n');
     expect(err.split('\n').filter((line) => line.endsWith('image: v1'))).toHaveLength(21);
     expect((await propose(many, 'bob of alpha', '--full')).err).toContain('and 16 more, and');
   });
@@ -474,7 +474,7 @@ describe('for a release that Helm will upgrade, propose change', () => {
         followUps: [{ name: 'revert' }, { name: 'test' }],
       });
       const review = await as('ann of beta', 'approve', '1', '--dry-run');
-      expect(review.err).toMatch(/\[afterwards: revert\].*the whole resulting object.*\[afterwards: test\]/s);
+      expect(review.err).toMatch(/check \(test\).*web \(step back\)\n[^\n]*image: v2 -> v0.*replicas: \(none\) -> 2/s);
       const { followUps } = decodeDetails(
         (await made.node.details(made.chain.proposal(1).details as Hash)) as Uint8Array,
       );

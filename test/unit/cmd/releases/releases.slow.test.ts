@@ -108,7 +108,7 @@ describe('a release for two clusters', () => {
   test('is one review and one vote', async () => {
     const { out, err } = await propose('v2');
     expect(out).toBe('proposal/1 proposed\nproposal/2 proposed\n');
-    for (const cluster of [CLUSTER, SHOP]) expect(err).toContain(`Cluster ${cluster}\n`);
+    for (const cluster of [CLUSTER, SHOP]) expect(err).toContain(`1 to change in cluster ${cluster}\n`);
     for (const id of [1, 2]) made.chain.held(id);
     expect(await states()).toEqual([`1 ${SHOP} voting`, `1 ${CLUSTER} voting`]);
 

@@ -29,6 +29,8 @@ export const MOVABLE_TAG = ' (a tag can move)';
 
 /** A longer list or map is easier to read as YAML. */
 const FLOW_CHARS_MAX = 200;
+/** More new labels or annotations stay one edit, which can be folded. */
+const KEYS_MAX = 20;
 const TEMPLATE = /^spec\.(jobTemplate\.spec\.)?template\./;
 const CONTAINER = /^spec\.(container|initContainer|ephemeralContainer)s\[([\w-]+)\](\.|$)/;
 const VERSION_LABEL = /^(pod )?label (app\.kubernetes\.io\/version|helm\.sh\/chart|chart)$/;
@@ -53,7 +55,9 @@ function byKey(change: Change): readonly Change[] {
   if ('order' in change || 'added' in change || !isMetadataMap(change.path)) return [change];
   const { path, old = {}, new: changed = {} } = change;
   const inner = isObject(old) && isObject(changed) ? difference(old, changed) : [];
-  return inner.length === 0 ? [change] : inner.map((one) => ({ ...one, path: [...path, ...one.path] }));
+  return inner.length === 0 || inner.length > KEYS_MAX
+    ? [change]
+    : inner.map((one) => ({ ...one, path: [...path, ...one.path] }));
 }
 
 const isMetadataMap = (path: readonly Segment[]): boolean =>
@@ -93,7 +97,7 @@ function editOf(place: Place, body: VerifiedBody, change: Change): Edit {
   if (field === RESTART && changed !== undefined)
     return edit('content', rows(INDENT, `restarts its Pods (restartedAt: ${flow(changed)})`));
   const topic = /^(label|annotation) /.test(field) ? 'metadata' : 'content';
-  return edit(topic, shortLines(field, old, changed) ?? hunkLines(place, field, change));
+  return edit(topic, shortLines(field, old, changed) ?? hunkLines(place, body, field, change));
 }
 
 /** For example "container web, env[MODE].value", "pod label app" or "spec.replicas". */
@@ -150,9 +154,10 @@ function shortLines(field: string, old: Json | undefined, changed: Json | undefi
   return shown.every((line) => isShort(line)) ? [`${INDENT}${field}:`, ...shown.map(signed)] : undefined;
 }
 
-function hunkLines(place: Place, field: string, change: Change): readonly string[] {
+function hunkLines(place: Place, { whole }: VerifiedBody, field: string, change: Change): readonly string[] {
   const diff = renderDiff({ whole: { v: 1, operation: 'UPDATE', options: '', old: {}, new: {} }, changes: [change] });
-  const [folded = diff] = foldDiffs([diff], false, [place]).diffs;
+  const readsAnnotations = JSON.stringify(whole.new).includes('"fieldPath":"metadata.annotations');
+  const [folded = diff] = foldDiffs([diff], readsAnnotations, [place]).diffs;
   const isFolded = folded.some((line, at) => line !== diff[at]);
   return [`${INDENT}${field}:`, ...(isFolded ? folded : diffTree(diff).lines).slice(1).map(signed)];
 }

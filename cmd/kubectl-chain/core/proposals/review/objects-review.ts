@@ -40,10 +40,10 @@ export function reviewObjects(
   const sections = isFull ? changes.map(fullSection) : sectionsOf(steps);
   const lines = sections.flatMap(({ title, lines }) => [...title, ...lines]);
   const notes = [
-    risks.length > 0 && 'the review begins with its risks, marked with !',
-    !isFull && lines.some((line) => /~.* folded/.test(line)) && 'parts are folded; --full shows everything',
+    risks.length > 0 && lines.length > SCREEN_LINES && 'the review begins with its risks, marked with !',
+    !isFull && lines.some((line) => /~.* folded(?!.*--full)/.test(line)) && 'parts are folded; --full shows everything',
   ].filter(Boolean);
-  const note = lines.length > SCREEN_LINES && notes.length > 0 ? `note: ${notes.join('; ')}\n` : '';
+  const note = notes.length > 0 ? `note: ${notes.join('; ')}\n` : '';
   return { counts: countsOf(steps), risks, sections, note };
 }
 

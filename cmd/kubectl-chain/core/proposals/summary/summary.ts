@@ -2,7 +2,7 @@ import type { VerifiedBody } from '../../../../../src/change/index.ts';
 import { canonicalText } from '../../../../../src/codec/index.ts';
 import type { ChangeAttributes } from '../../../../../src/types/change.ts';
 import type { ProposalJson } from '../proposal-json.ts';
-import type { CheckedBase } from '../stated-base.ts';
+import type { ObjectChange } from '../review/object-change.ts';
 import type { Fact, Topic } from './fact.ts';
 import { objectFacts } from './object-facts.ts';
 
@@ -26,7 +26,7 @@ export interface Highlight {
 export function highlightsOf(
   { resource, subresource, namespace, name }: Pick<ChangeAttributes, 'resource' | 'subresource' | 'namespace' | 'name'>,
   { whole }: Pick<VerifiedBody, 'whole'>,
-  base?: CheckedBase,
+  base?: Pick<ObjectChange, 'checkedOld'>,
 ): readonly Highlight[] {
   const object = `${resource} ${namespace === '' || resource === 'namespaces' ? '' : `${namespace}/`}${name}`;
   if (whole.new === null) return [{ topic: 'deletion', object, text: '' }];
@@ -49,7 +49,7 @@ export function highlightsOf(
 export function proposalHighlights(
   { changes, followUps = [] }: Pick<ProposalJson, 'changes' | 'followUps'>,
   bodies: readonly (VerifiedBody | undefined)[],
-  bases: readonly CheckedBase[],
+  bases: readonly Pick<ObjectChange, 'checkedOld'>[],
 ): readonly (readonly Highlight[] | null)[] {
   return [...changes, ...followUps].map((change, i) =>
     bodies[i] === undefined ? null : highlightsOf(change, bodies[i], bases[i]),
