@@ -316,7 +316,7 @@ describe('apply', () => {
   test('ends when nothing succeeds any more, and lists the rest', async () => {
     const { code, asked, err } = await apply({ web: 'quota' });
     expect(code).toBe(1);
-    expect(err).toMatch(/^CREATE deployments.apps prod-web\/web: kubectl create: no quota\n/);
+    expect(err).toMatch(/^CREATE deployments.apps prod-web\/web not applied\nerror: kubectl create: no quota /);
     expect(asked).toEqual(['web', 'api', 'job', 'web']);
   });
 
