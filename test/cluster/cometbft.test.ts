@@ -52,7 +52,7 @@ async function approveAndExport(name: string): Promise<readonly string[]> {
   const { playground, committee } = world;
   const create = () => playground.kubectl('alice', ['create', 'configmap', name, '-n=prod-shop']);
   const refused = await create();
-  expect(refused).toMatchObject({ code: 1, stderr: expect.stringContaining('needs 2 more') });
+  expect(refused).toMatchObject({ code: 1, stderr: expect.stringContaining('needs 2 approvals') });
   const id = proposalIn(refused.stderr);
   await committee.until(id, ({ deadlineVotingMs }) => deadlineVotingMs !== null);
   for (const person of ['bob', 'carol'])

@@ -94,7 +94,7 @@ async function updatePolicy(people: People): Promise<void> {
 
 async function expectOnlyDeployers(people: People): Promise<void> {
   const write = 'kubectl create secret generic sh.helm.release.v1.web.v1 --type=helm.sh/release.v1 -n shop';
-  expect(await people.type('carol', `! ${write}`)).toContain('--deployer');
+  expect(await people.type('carol', `! ${write}`)).toContain('--helm');
 }
 
 async function expectNothingLeft(people: People): Promise<void> {

@@ -47,7 +47,7 @@ describe('no dead proposal asks for votes', { timeout: TIMEOUT_MS }, () => {
     const first = proposalIn(await refusal(token));
     await reject(first, ['bob', 'carol']);
     const again = `kubectl chain propose again ${first}`;
-    expect(await refusal(token)).toMatch(new RegExp(`GOVERNANCE_REJECTED.*what for.*${again}`, 's'));
+    expect(await refusal(token)).toMatch(new RegExp(`GOVERNANCE_REJECTED.*${again}.*what for`, 's'));
 
     const second = proposalIn(await alice.passes(`${again} --yes -o name 2>/dev/null`));
     await committee.approve(second, ['bob', 'carol']);
