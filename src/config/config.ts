@@ -168,6 +168,10 @@ export const nodeConfigSchema = z.strictObject({
       everyMs: millisecondsSchema(z.int().min(1_000)).default(3_600_000),
       keep: z.int().min(1).default(24),
       include: z.array(file).default([]),
+      /** Public age keys, to which archives are encrypted. */
+      recipients: z.array(z.string().regex(/^age1[a-z0-9]{58,}$/, 'must be a public age key (age1...)')).optional(),
+      /** Whatever carries the archives away touches the file `uploaded` in `dir` afterwards. The node warns if that stops. */
+      expectUpload: z.boolean().optional(),
     })
     .optional(),
   /** A node that is this many blocks behind fetches the state first, and the missing blocks in the background. */

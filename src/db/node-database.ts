@@ -269,6 +269,10 @@ export class NodeDatabase implements TreeSource {
     return this.#bodies.get(hash);
   }
 
+  storedBodyBytes(hash: Hash): number {
+    return this.#bodies.storedBytes(hash);
+  }
+
   hasBody(hash: Hash): boolean {
     return this.#bodies.has(hash);
   }

@@ -5,25 +5,47 @@ import { payloadOf, recordAt } from '../views/stored-leaf.ts';
 /** Reading these blocks the event loop for some milliseconds, and finds a share within about five points. */
 const LEAVES_READ_MAX = 400;
 const WRITERS_MAX = 3;
+/** Bounds what is stored for each hour, also where every login has a new user name. */
+const USERS_KEPT_MAX = 30;
 /** Its multiples spread evenly, and fall into step with no pattern of the log, such as one record in each block. */
 const GOLDEN_RATIO = (Math.sqrt(5) - 1) / 2;
 
-/** The users with the most writes among the leaves `[from, to)`. */
-export function topWriters(store: Pick<NodeDatabase, 'readLeaf'>, from: number, to: number): VolumeStatus['writers'] {
-  const count = to - from;
-  const users = Array.from({ length: Math.min(count, LEAVES_READ_MAX) }, (_, i) =>
-    usersAt(store, from + (count <= LEAVES_READ_MAX ? i : Math.floor(((i * GOLDEN_RATIO) % 1) * count))),
-  ).flat();
-  return [...Map.groupBy(users, (user) => user)]
-    .map(([user, { length }]) => ({ user, percent: Math.round((100 * length) / users.length) }))
-    .toSorted((a, b) => b.percent - a.percent)
-    .slice(0, WRITERS_MAX);
+type Store = Pick<NodeDatabase, 'readLeaf' | 'storedBodyBytes'>;
+
+/** The largest first. */
+export type BytesByUser = readonly (readonly [user: string, bytes: number])[];
+
+export function summed(...counts: readonly BytesByUser[]): BytesByUser {
+  const sums = new Map<string, number>();
+  for (const [user, bytes] of counts.flat()) sums.set(user, (sums.get(user) ?? 0) + Math.round(bytes));
+  return [...sums].toSorted((a, b) => b[1] - a[1]).slice(0, USERS_KEPT_MAX);
 }
 
-function usersAt(store: Pick<NodeDatabase, 'readLeaf'>, index: number): readonly string[] {
+/** Of the records among the leaves `[from, to)`, with their bodies. A long range is sampled, which can miss a rare large write, so count short ones. */
+export function bytesWritten(store: Store, from: number, to: number): BytesByUser {
+  const count = Math.max(0, to - from);
+  const read = Math.min(count, LEAVES_READ_MAX);
+  const writes = Array.from({ length: read }, (_, i) =>
+    writesAt(store, from + (read === count ? i : Math.floor(((i * GOLDEN_RATIO) % 1) * count))),
+  );
+  return summed(writes.flat().map(([user, bytes]) => [user, (bytes * count) / read]));
+}
+
+export function topWriters(written: BytesByUser): VolumeStatus['writers'] {
+  const total = written.reduce((sum, [, bytes]) => sum + bytes, 0);
+  return written.slice(0, WRITERS_MAX).map(([user, bytes]) => ({ user, percent: Math.round((100 * bytes) / total) }));
+}
+
+/** A record counts with its unpacked size, which stands in for its index entries too. */
+function writesAt(store: Store, index: number): BytesByUser {
   const record = recordAt(store, index);
-  const payload = record && payloadOf(record);
-  if (payload?.kind === 'mutation') return [payload.attestation.attributes.user];
-  if (payload?.kind !== 'spooled-record') return [];
-  return payload.entries.flatMap((entry) => ('attributes' in entry ? [entry.attributes.user] : []));
+  if (record === undefined) return [];
+  const [payload, bytes] = [payloadOf(record), record.tx.payload.length];
+  if (payload.kind === 'mutation')
+    return [[payload.attestation.attributes.user, bytes + store.storedBodyBytes(payload.attestation.bodyHash)]];
+  if (payload.kind !== 'spooled-record') return [];
+  const { entries } = payload;
+  return entries.flatMap((entry) =>
+    'attributes' in entry ? [[entry.attributes.user, bytes / entries.length] as const] : [],
+  );
 }

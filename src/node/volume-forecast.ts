@@ -1,5 +1,6 @@
 /** When a volume will be full, from the sizes that the databases had. */
 import { DAY_MS } from '../notify/conditions.ts';
+import type { BytesByUser } from './top-writers.ts';
 
 const SAMPLE_EVERY_MS = 3_600_000;
 /** A whole week, so that weekends count as much as they last. */
@@ -15,6 +16,8 @@ export interface Sample {
   readonly timeMs: number;
   readonly bytes: number;
   readonly logSize: number;
+  /** Since the sample before. Absent before 0.5.0. */
+  readonly written?: BytesByUser;
 }
 
 export interface Forecast {

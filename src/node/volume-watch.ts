@@ -1,26 +1,28 @@
-import { join } from 'node:path';
+import { readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { quantityThousandths } from '../codec/quantity.ts';
 import { storeDirOf, type NodeConfig } from '../config/config.ts';
 import { databaseFolder, type NodeDatabase } from '../db/index.ts';
 import { diskSpaceAt, fileBytes, quantityText } from '../files/disk-space.ts';
-import { lastBackupMs } from '../files/last-backup.ts';
+import { lastBackupMs, lastUploadMs } from '../files/last-backup.ts';
 import { removeAbandonedScratch } from '../files/scratch-dir.ts';
 import { DAY_MS, type Condition } from '../notify/conditions.ts';
 import { escapeForChat } from '../notify/escape.ts';
 import type { VolumeStatus } from '../ports/api-backend.ts';
 import type { BackgroundTask } from './core.ts';
-import { topWriters } from './top-writers.ts';
+import { bytesWritten, summed, topWriters, type BytesByUser } from './top-writers.ts';
 import { forecast, withSample, type Forecast, type Sample } from './volume-forecast.ts';
 
 const SAMPLES_KEY = 'volume-samples';
 const CHECK_EVERY_MS = 60_000;
 const HOUR_MS = 3_600_000;
 const WEEK_MS = 7 * DAY_MS;
-/** The writers are counted again when the log has grown by this share of what was counted. */
-const RECOUNT_GROWTH = 0.1;
+/** The default schedule of uploads is hourly, so one run may fail. */
+const UPLOAD_GRACE_MS = 2 * HOUR_MS;
 
 interface Deps {
-  readonly config: Pick<NodeConfig, 'org' | 'dataDir' | 'backup'>;
-  readonly store: Pick<NodeDatabase, 'local' | 'readLeaf'>;
+  readonly config: Pick<NodeConfig, 'file' | 'org' | 'dataDir' | 'backup'>;
+  readonly store: Pick<NodeDatabase, 'local' | 'readLeaf' | 'storedBodyBytes'>;
   readonly chain: () => { readonly logSize: number; readonly validators: number };
   readonly now: () => number;
   readonly warn: (message: string, details: object) => void;
@@ -30,11 +32,14 @@ interface Deps {
 export class VolumeWatch implements BackgroundTask {
   readonly #deps: Deps;
   #samples: readonly Sample[];
-  #counted = { from: 0, to: 0, writers: [] as VolumeStatus['writers'] };
+  readonly #startedMs: number;
+  /** What was written since the last sample, up to this size of the log. */
+  #counted: { readonly logSize: number; readonly written: BytesByUser } | undefined;
   #timer: NodeJS.Timeout | undefined;
 
   constructor(deps: Deps) {
     this.#deps = deps;
+    this.#startedMs = deps.now();
     this.#samples = deps.store.local.json<Sample[]>(SAMPLES_KEY) ?? [];
   }
 
@@ -52,8 +57,9 @@ export class VolumeWatch implements BackgroundTask {
     try {
       const now = this.#measure();
       this.#samples = withSample(this.#samples, now);
-      if (this.#samples.at(-1) === now)
-        await this.#deps.store.local.put(SAMPLES_KEY, Buffer.from(JSON.stringify(this.#samples)));
+      if (this.#samples.at(-1) !== now) return;
+      this.#counted = undefined;
+      await this.#deps.store.local.put(SAMPLES_KEY, Buffer.from(JSON.stringify(this.#samples)));
     } catch (error) {
       this.#deps.warn('the size of the database was not recorded', { reason: (error as Error).message });
     }
@@ -63,7 +69,11 @@ export class VolumeWatch implements BackgroundTask {
   status(): VolumeStatus | null {
     try {
       const { isFilling, ...volume } = this.#volume();
-      const found = [...(isFilling ? [this.#filling(volume, (user) => user)] : []), ...this.#withoutBackup()];
+      const found = [
+        ...(isFilling ? [this.#filling(volume, (user) => user)] : []),
+        ...this.#withoutBackup(),
+        ...this.#withoutUpload(),
+      ];
       return { ...volume, warnings: found.map(({ text, remedy }) => `${text}. ${remedy}`) };
     } catch {
       return null;
@@ -77,6 +87,7 @@ export class VolumeWatch implements BackgroundTask {
     return [
       ...(volume.isFilling ? [this.#filling(volume, escapeForChat)] : []),
       ...(isNew ? [] : this.#withoutBackup()),
+      ...this.#withoutUpload(),
     ];
   }
 
@@ -90,30 +101,30 @@ export class VolumeWatch implements BackgroundTask {
   }
 
   #measure(): Sample {
-    const { config, chain, now } = this.#deps;
+    const { config, store, chain, now } = this.#deps;
+    const { logSize } = chain();
+    const from = (this.#counted ?? this.#samples.at(-1))?.logSize ?? logSize;
+    this.#counted = { logSize, written: summed(this.#counted?.written ?? [], bytesWritten(store, from, logSize)) };
     const files = [config.dataDir, storeDirOf(config.dataDir)].map((dir) => join(dir, databaseFolder, 'data.mdb'));
-    return { timeMs: now(), bytes: files.reduce((sum, file) => sum + fileBytes(file), 0), logSize: chain().logSize };
+    return { timeMs: now(), bytes: files.reduce((sum, file) => sum + fileBytes(file), 0), ...this.#counted };
   }
 
   #volume(): Omit<VolumeStatus, 'warnings'> & Forecast {
-    const { config, store } = this.#deps;
+    const { config } = this.#deps;
     const [now, space] = [this.#measure(), diskSpaceAt(config.dataDir)];
-    const [from, to] = [Math.min(now.logSize, (this.#samples[0] ?? now).logSize), now.logSize];
-    if (from !== this.#counted.from || to - this.#counted.to > RECOUNT_GROWTH * (this.#counted.to - from))
-      this.#counted = { from, to, writers: topWriters(store, from, to) };
-    const { writers } = this.#counted;
+    const writers = topWriters(summed(...[...this.#samples, now].map(({ written = [] }) => written)));
     return { ...space, ...forecast(this.#samples, now, space), writers, lastBackupMs: lastBackupMs(config.dataDir) };
   }
 
   #filling(volume: Omit<VolumeStatus, 'warnings'>, shown: (user: string) => string): Condition {
     const { totalBytes, freeBytes, bytesPerDay, fullInMs, writers } = volume;
-    const { org } = this.#deps.config;
+    const { org, file } = this.#deps.config;
     const [top] = writers;
-    const size = `${Math.ceil((2 * totalBytes) / 2 ** 30)}Gi`;
+    const size = `${Math.ceil((2 * Math.max(totalBytes, claimedBytes(file))) / 2 ** 30)}Gi`;
     const parts = [
       `the volume of ${org} has ${quantityText(freeBytes)} free`,
       ...(fullInMs === null ? [] : [`, and will be full in ${roughly(fullInMs)}`]),
-      ...(top === undefined ? [] : [`; ${shown(top.user)} makes ${top.percent} % of the writes`]),
+      ...(top === undefined ? [] : [`; ${shown(top.user)} wrote ${top.percent} % of the bytes`]),
     ];
     return {
       subject: `volume/${org}`,
@@ -123,6 +134,19 @@ export class VolumeWatch implements BackgroundTask {
       remindMs: fullInMs !== null && fullInMs <= WEEK_MS ? DAY_MS : WEEK_MS,
       data: { totalBytes, freeBytes, bytesPerDay, fullInMs },
     };
+  }
+
+  #withoutUpload(): readonly Condition[] {
+    const { org, backup } = this.#deps.config;
+    if (backup?.expectUpload !== true) return [];
+    const lastMs = lastUploadMs(backup.dir);
+    if (this.#deps.now() - (lastMs ?? this.#startedMs) <= backup.everyMs + UPLOAD_GRACE_MS) return [];
+    const lastUpload = lastMs === null ? null : new Date(lastMs).toISOString();
+    const text = `the backups of ${org} have ${lastUpload === null ? 'never been uploaded' : `not been uploaded since ${lastUpload}`}`;
+    const remedy = 'See why: kubectl describe pods -A -l app.kubernetes.io/name=kubectl-chain-upload';
+    return [
+      { subject: `backup/${org}/upload`, state: 'overdue', text, remedy, remindMs: DAY_MS, data: { lastUpload } },
+    ];
   }
 
   /** A node with peers gets its blocks from them, so it needs backups only if it has a schedule. */
@@ -143,6 +167,18 @@ export class VolumeWatch implements BackgroundTask {
     return [
       { subject: `backup/${org}`, state: 'overdue', text: `the node of ${org} has ${age}`, remedy, remindMs, data },
     ];
+  }
+}
+
+/** A file system can be smaller than its claim, which cannot shrink. Only a pod has its settings beside its configuration; zero elsewhere. */
+function claimedBytes(configFile: string): number {
+  try {
+    const { storage } = JSON.parse(readFileSync(join(dirname(configFile), 'values.json'), 'utf8')) as {
+      storage: { size: string };
+    };
+    return Number((quantityThousandths(storage.size) ?? 0n) / 1_000n);
+  } catch {
+    return 0;
   }
 }
 

@@ -114,7 +114,7 @@ export interface VolumeStatus {
   readonly bytesPerDay: number | null;
   /** Null without growth. */
   readonly fullInMs: number | null;
-  /** The Kubernetes users with the most writes, from a sample of the records. */
+  /** The Kubernetes users whose writes take the most bytes; an estimate. */
   readonly writers: readonly { readonly user: string; readonly percent: number }[];
   readonly lastBackupMs: number | null;
   /** Each with its remedy. */

@@ -6,7 +6,7 @@ metadata:
 data:
   node.yaml: |
     {{- include "kubectl-chain.nodeConfig" . | nindent 4 }}
-  # For `kubectl chain node`. The node does not read it.
+  # For `kubectl chain node`. The node reads only the size of its volume.
   values.json: {{ omit .Values "genesis" "members" "global" "enabled" | toJson | quote }}
   {{- with .Values.genesis }}
   genesis.json: {{ . | quote }}

@@ -72,6 +72,13 @@ export class Bodies {
     return new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length);
   }
 
+  /** After compression, and with its share of common chunks. Zero if it is absent. */
+  storedBytes(hash: Hash): number {
+    const record = this.#record(hash);
+    const own = (record?.length ?? 0) + (this.#table.get(hashKey('bodyInfo', hash))?.length ?? 0);
+    return [...chunksIn(record)].reduce((sum, id) => sum + this.#chunks.bytesPerBody(id), own);
+  }
+
   has(hash: Hash): boolean {
     return this.#table.has(hashKey('bodyInfo', hash));
   }

@@ -74,6 +74,11 @@ export class Chunks {
     });
   }
 
+  /** The part of its stored size that falls to each body which has it. */
+  bytesPerBody(id: number): number {
+    return (this.#table.get(numberKey('chunk', id))?.length ?? 0) / (this.use(id)?.bodies ?? 1);
+  }
+
   isDamaged(id: number): boolean {
     return this.use(id) !== undefined && this.#packed(id) === undefined;
   }

@@ -1,10 +1,12 @@
-import { existsSync } from 'node:fs';
+import { createHash, hash } from 'node:crypto';
+import { existsSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { noteBackup } from '../../../src/files/last-backup.ts';
 import { newScratchIn } from '../../../src/files/scratch-dir.ts';
-import { topWriters } from '../../../src/node/top-writers.ts';
 import { forecast, withSample, type Sample } from '../../../src/node/volume-forecast.ts';
 import { VolumeWatch } from '../../../src/node/volume-watch.ts';
+import type { Hash } from '../../../src/types/brand.ts';
 import { DecidedChain, Node } from '../replica/snapshot/snapshot-fixture.ts';
 import { changeOf, TestChain } from '../state-machine/test-chain.ts';
 
@@ -38,20 +40,72 @@ test('the samples of a clock that was ahead are forgotten', () => {
   expect(withSample([at(0, 1), at(400 * DAY_MS, 2)], at(HOUR_MS, 3))).toEqual([at(0, 1), at(HOUR_MS, 3)]);
 });
 
+/** It cannot be compressed. */
+const LARGE_BODY = createHash('shake256', { outputLength: MIB }).digest();
+const LARGE_BODY_HASH = hash('sha256', LARGE_BODY) as Hash;
+
+const depsOf = ({ store, dir }: Pick<Node, 'store' | 'dir'>) => ({
+  config: { file: join(dir, 'node.yaml'), org: 'acme', dataDir: dir, backup: undefined },
+  store,
+  chain: () => ({ logSize: 0, validators: 1 }),
+  now: () => 0,
+  warn: (message: string) => expect.fail(message),
+});
+
+/** Ann's writes have the large body. */
 async function nodeWithWrites(users: readonly string[]): Promise<Node> {
   const decided = new DecidedChain(new TestChain({}, false).ready());
   for (const [i, user] of users.entries())
-    decided.chain.review(changeOf(`content ${i}`, { namespace: 'dev', name: `web-${i}`, user }));
+    decided.chain.review({
+      ...changeOf(`content ${i}`, { namespace: 'dev', name: `web-${i}`, user }),
+      ...(user === 'ann' && { bodyHash: LARGE_BODY_HASH }),
+    });
   decided.note();
   return Node.of(decided);
 }
 
-test('the users with the most writes come first', async () => {
-  const { store, app } = await nodeWithWrites(['ann', 'bot', 'bot', 'bot']);
-  expect(topWriters(store, 0, app.info().state.logSize)).toEqual([
-    { user: 'bot', percent: 75 },
-    { user: 'ann', percent: 25 },
-  ]);
+test('one large write among hundreds of small ones names its user, also after a restart', async () => {
+  const { store, app, dir } = await nodeWithWrites([...Array.from({ length: 300 }, () => 'bot'), 'ann']);
+  await store.putBody(LARGE_BODY_HASH, LARGE_BODY);
+  let [logSize, nowMs] = [0, 0];
+  const deps = { ...depsOf({ store, dir }), chain: () => ({ logSize, validators: 1 }), now: () => nowMs };
+  const watch = new VolumeWatch(deps);
+  await watch.sample();
+  while (logSize < app.info().state.logSize) {
+    logSize = Math.min(logSize + 100, app.info().state.logSize);
+    nowMs += HOUR_MS / 2;
+    await watch.sample();
+  }
+  expect(watch.status()?.writers.map(({ user }) => user)).toEqual(['ann', 'bot']);
+  expect(new VolumeWatch(deps).status()?.writers).toEqual(watch.status()?.writers);
+});
+
+test('the warning proposes a size above that of the claim, even if the file system is smaller', async () => {
+  const node = await nodeWithWrites([]);
+  writeFileSync(join(node.dir, 'values.json'), JSON.stringify({ storage: { size: '1Pi' } }));
+  await node.store.local.put('volume-samples', Buffer.from(JSON.stringify([at(0, 0), at(HOUR_MS, 2 ** 50)])));
+  const watch = new VolumeWatch({ ...depsOf(node), now: () => HOUR_MS });
+  expect(watch.status()?.warnings.join()).toContain(`--volume-size ${2 * 2 ** 20}Gi`);
+});
+
+test('backups that stay in the cluster are reported, until an upload succeeds', async () => {
+  const node = await nodeWithWrites([]);
+  let nowMs = Date.now() - 4 * HOUR_MS;
+  const deps = depsOf(node);
+  const backup = { dir: node.dir, everyMs: HOUR_MS, keep: 2, include: [], expectUpload: true };
+  const watch = new VolumeWatch({ ...deps, config: { ...deps.config, backup }, now: () => nowMs });
+  const notified = () =>
+    watch
+      .conditions()
+      .map(({ text }) => text)
+      .join();
+  expect(notified()).not.toContain('uploaded');
+  nowMs += 4 * HOUR_MS;
+  expect(notified()).toContain('never been uploaded');
+  writeFileSync(join(node.dir, 'uploaded'), '');
+  expect(notified()).not.toContain('uploaded');
+  nowMs += 4 * HOUR_MS;
+  expect(watch.status()?.warnings.join()).toContain('not been uploaded since');
 });
 
 test('the only node says at once that it has no backup, and notifies after a day, also across a restart', async () => {
@@ -59,7 +113,12 @@ test('the only node says at once that it has no backup, and notifies after a day
   let nowMs = Date.UTC(2030, 0, 1);
   const watchOf = (validators: number, everyMs?: number) =>
     new VolumeWatch({
-      config: { org: 'acme', dataDir: dir, backup: everyMs ? { dir, everyMs, keep: 1, include: [] } : undefined },
+      config: {
+        file: '',
+        org: 'acme',
+        dataDir: dir,
+        backup: everyMs ? { dir, everyMs, keep: 1, include: [] } : undefined,
+      },
       store,
       chain: () => ({ logSize: 0, validators }),
       now: () => nowMs,
@@ -84,13 +143,7 @@ test('the only node says at once that it has no backup, and notifies after a day
 
 test('each sample removes the copy that a killed backup has left', async () => {
   const { store, dir } = await nodeWithWrites([]);
-  const watch = new VolumeWatch({
-    config: { org: 'acme', dataDir: dir, backup: undefined },
-    store,
-    chain: () => ({ logSize: 0, validators: 1 }),
-    now: () => 0,
-    warn: (message) => expect.fail(message),
-  });
+  const watch = new VolumeWatch(depsOf({ store, dir }));
   const copy = newScratchIn(dir);
   await watch.sample();
   expect(existsSync(copy)).toBe(false);
