@@ -261,10 +261,13 @@ program
   .requiredOption('--config <file>', 'NodeConfig file')
   .option('--archive <file>', 'new tar.gz with the database, the configuration and the private keys; - for stdout')
   .option('--include <directory...>', 'additional directories to include in the archive; - for stdin')
+  .option('--recipient <key...>', 'encrypt the archive to these public age keys (default: backup.recipients)')
+  .addOption(new Option('--no-encrypt', 'do not encrypt the archive to backup.recipients').conflicts('recipient'))
   .addOption(
     new Option('--out <directory>', 'instead of an archive: new directory for the database, without keys').conflicts([
       'archive',
       'include',
+      'recipient',
     ]),
   )
   .action(async (options: ArchiveOptions & { archive?: string; out?: string }, command: Command) => {
@@ -278,6 +281,8 @@ program
   .description('restore a stopped node from a backup, or prepare it to start without its write-ahead log')
   .requiredOption('--config <file>', 'NodeConfig file')
   .option('--from <backup>', 'archive or directory of `backup`; - for stdin (default: the data directory as it is)')
+  .option('--identity <file>', 'private age key that decrypts the archive')
+  .option('--signer <key>', "the node's tlsKey, if neither the genesis nor the backup's blocks prove it")
   .option(
     '--accept-data-loss <reason>',
     'accept the loss of blocks that no node has; the reason is recorded in the log',

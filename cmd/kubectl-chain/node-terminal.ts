@@ -45,6 +45,7 @@ function nodeTerminal(stdout: Terminal['stdout'], stderr: Terminal['stderr']): T
   return {
     ...machine(process.env, stderr),
     stdout,
+    stdoutStream: () => process.stdout,
     drained: async () => {
       if (process.stdout.writableNeedDrain) await new Promise((resolve) => process.stdout.once('drain', resolve));
     },

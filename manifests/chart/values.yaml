@@ -73,11 +73,24 @@ storage:
   # Directory on the volume for the data of the chain. If the node started with a wrong genesis, set another one, such as store-2, together with the right genesis.
   folder: store
 
-# Scheduled backups, as in docs/operate/backup.md. They hold the node's private keys, and are not encrypted.
+# Scheduled backups, as in docs/operate/backup.md. Either upload.to or claim turns them on.
 backup:
-  # An existing PersistentVolumeClaim, whose volume must outlive the namespace (reclaim policy Retain). Empty: no schedule.
-  claim: ''
   every: 1h
+  # Public age keys, to which all backups are encrypted. Backups hold the node's private keys.
+  recipients: []
+  # A CronJob copies the backups out of the cluster with rclone. It never deletes any there.
+  upload:
+    to: '' # REMOTE:BUCKET/PATH
+    # Secret with the file rclone.conf, which describes the remote.
+    secret: ''
+    schedule: '17 * * * *' # at least as often as `every`
+    image: docker.io/rclone/rclone:1.73.3
+    # For a workload identity of your cloud. It needs no RBAC.
+    serviceAccount: default
+    # Without `claim`: size of the claim NAME-backups, which keeps the newest two archives and needs room for three.
+    storageSize: 20Gi
+  # An existing PersistentVolumeClaim for the newest `keep` archives. Without an upload, its volume must outlive the namespace (reclaim policy Retain).
+  claim: ''
   keep: 24
 
 resources:

@@ -12,8 +12,10 @@ import { ChainError, isChainError } from '../errors/chain-error.ts';
 const MANIFEST = 'manifest.json';
 const MANIFEST_BYTES_MAX = 1024 * 1024;
 
-export const HOLDS_KEYS =
-  "The backup holds the node's private keys, and is not encrypted: whoever reads it can act as this node.";
+export const keysNotice = (isEncrypted: boolean): string =>
+  isEncrypted
+    ? "The backup holds the node's private keys, and is encrypted: a restore needs --identity."
+    : "The backup holds the node's private keys, and is not encrypted: whoever reads it can act as this node.";
 
 const sha256 = z.string().regex(/^[0-9a-f]{64}$/);
 const entryName = z
@@ -32,15 +34,22 @@ const manifestSchema = z.object({
   timeMs: z.int().min(0),
   validators: z.int().min(1),
   files: z.record(entryName, sha256),
+  /** Over all other fields. Absent before 0.5.0. */
+  signature: z.object({ key: z.hex().length(64), value: z.base64() }).optional(),
 });
 
 export type BackupManifest = z.infer<typeof manifestSchema>;
-export type BackupSummary = Omit<BackupManifest, 'format' | 'files'>;
+export type BackupSummary = Omit<BackupManifest, 'format' | 'files' | 'signature'>;
 
 /** By entry name: the content, or the path of a file that no longer changes. */
 export type BackupFiles = ReadonlyMap<string, Buffer | string>;
 
-export async function writeBackupArchive(summary: BackupSummary, files: BackupFiles, out: Writable): Promise<void> {
+/** A file that cannot be read fails the returned stream. */
+export async function backupArchive(
+  summary: BackupSummary,
+  files: BackupFiles,
+  sign: (manifest: BackupManifest) => BackupManifest,
+): Promise<Readable> {
   const open = (source: Buffer | string) =>
     typeof source === 'string' ? createReadStream(source) : Readable.from([source]);
   const manifest: BackupManifest = { format: 1, ...summary, files: {} };
@@ -51,7 +60,7 @@ export async function writeBackupArchive(summary: BackupSummary, files: BackupFi
   }
   const archive = pack();
   const fill = async (): Promise<void> => {
-    archive.entry({ name: MANIFEST }, JSON.stringify(manifest, null, 2));
+    archive.entry({ name: MANIFEST }, JSON.stringify(sign(manifest), null, 2));
     for (const [name, source] of files) {
       const size = typeof source === 'string' ? statSync(source).size : source.length;
       await pipeline(open(source), archive.entry({ name, size, mode: 0o600 }) as unknown as Writable);
@@ -59,7 +68,8 @@ export async function writeBackupArchive(summary: BackupSummary, files: BackupFi
     archive.finalize();
   };
   const gzip = createGzip({ level: constants.Z_BEST_SPEED });
-  await Promise.all([pipeline(Readable.from(archive), gzip, out), fill()]);
+  Promise.all([pipeline(Readable.from(archive), gzip), fill()]).catch((error: unknown) => gzip.destroy(error as Error));
+  return gzip;
 }
 
 /**

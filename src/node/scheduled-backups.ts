@@ -47,17 +47,20 @@ export class ScheduledBackups implements BackgroundTask {
   }
 
   async #backUpIfDue(signal: AbortSignal): Promise<void> {
-    const [{ dir, everyMs, keep }, { config, host, info, now }] = [this.#schedule, this.#core];
+    const [{ dir, everyMs, keep, recipients = [] }, { config, host, info, now }] = [this.#schedule, this.#core];
     await mkdir(dir, { recursive: true, mode: 0o700 });
     const names = (await readdir(dir)).filter((name) => name.startsWith(this.#prefix)).toSorted();
     const startedMs = now();
     const archives = names.filter((name) => timeIn(name) <= startedMs);
-    if (archives.length > 0) this.#dueMs = timeIn(archives.at(-1) ?? '') + everyMs;
+    const suffix = recipients.length > 0 ? '.tar.gz.age' : '.tar.gz';
+    // The first encrypted backup is due at once, because only those are uploaded from then on.
+    const newest = archives.findLast((name) => name.endsWith(suffix));
+    if (newest !== undefined) this.#dueMs = timeIn(newest) + everyMs;
     // A node that has lost its data must not displace the backups that still have it.
     const isSound = host.app.info().height > 0 && host.catchingUpTo === null && host.halted === null;
     if (startedMs < this.#dueMs || !isSound) return;
     for (const name of names) if (name.endsWith('.partial')) await rm(join(dir, name));
-    const file = join(dir, `${this.#prefix}${new Date(startedMs).toISOString().replace(/:|\.\d+/g, '')}.tar.gz`);
+    const file = join(dir, `${this.#prefix}${new Date(startedMs).toISOString().replace(/:|\.\d+/g, '')}${suffix}`);
     // LMDB forbids opening a database twice in one process.
     const command = [process.argv[1] ?? '', 'backup', `--config=${config.file}`, `--archive=${file}`];
     await promisify(execFile)(process.execPath, command, { signal });
@@ -69,6 +72,6 @@ export class ScheduledBackups implements BackgroundTask {
 
 /** NaN unless the name is that of an archive. */
 function timeIn(name: string): number {
-  const parts = /\.([\d-]{10}T\d\d)(\d\d)(\d\dZ)\.tar\.gz$/.exec(name);
+  const parts = /\.([\d-]{10}T\d\d)(\d\d)(\d\dZ)\.tar\.gz(?:\.age)?$/.exec(name);
   return parts === null ? Number.NaN : Date.parse(parts.slice(1).join(':'));
 }

@@ -20,6 +20,7 @@ const NEED_A_KUBELET = [
   'node settings',
   'node set',
   'node upgrade',
+  'node move',
   'node backup',
   'node restore',
 ];

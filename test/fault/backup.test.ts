@@ -1,5 +1,6 @@
 import { appendFileSync, globSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { generateIdentity, identityToRecipient } from 'age-encryption';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { INCLUSION_WINDOW_BLOCKS } from '../../src/modules/receipts/epoch.ts';
 import { storedHead } from '../../src/operate/backup/stored-head.ts';
@@ -124,6 +125,15 @@ describe('P3: the only node', () => {
       code: 0,
       stdout: expect.stringContaining('given up'),
     });
+  });
+
+  it('is restored from an encrypted backup, only with its key', async () => {
+    const identity = await generateIdentity();
+    writeFileSync(file('backup.key'), identity);
+    await node.command('backup', '--archive', file('node.age'), '--recipient', await identityToRecipient(identity));
+    const restore = (...flags: string[]) => node.command('restore', '--from', file('node.age'), ACCEPT, ...flags);
+    expect(await restore()).toMatchObject(refused('BACKUP_ENCRYPTED'));
+    expect(await restore('--identity', file('backup.key'))).toMatchObject(succeeded);
   });
 
   it('writes backups on a schedule, and deletes only its own old ones', async () => {

@@ -1,6 +1,7 @@
 /** The plugin and the chart install the same node. On an API server without a kubelet, where no pod starts. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { join } from 'node:path';
+import { generateIdentity, identityToRecipient } from 'age-encryption';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
 import { KubeApi } from '../../cmd/kubectl-chain/core/cluster/kube-api.ts';
@@ -60,6 +61,8 @@ const genesis = (appVersion: number): string =>
     validators: ['a.chain.svc:7000', 'b.chain.svc:7000', 'c.example:7000'].map((peerAddress) => ({ peerAddress })),
   });
 
+const RECIPIENT = await identityToRecipient(await generateIdentity());
+
 const RICH = {
   org: 'no',
   image: {
@@ -82,7 +85,7 @@ const RICH = {
   engine: { cometbft: true, address: 'chain.example:443', sentries: [`${'a'.repeat(40)}@sentry.example:7006`] },
   service: { type: 'LoadBalancer', annotations: { internal: 'true' }, webhook: true },
   storage: { size: '20Gi', storageClassName: 'fast', folder: 'store-2' },
-  backup: { claim: 'backups', every: '6h', keep: 8 },
+  backup: { claim: 'backups', every: '6h', keep: 8, upload: { to: ':s3:bucket' }, recipients: [RECIPIENT] },
   resources: { requests: { cpu: '1', memory: '1Gi' }, limits: { memory: '2Gi' } },
   notify: { receivers: [{ url: 'https://chat.example/?a=<ü>&b' }], secret: 'files' },
   broker: {
@@ -129,6 +132,20 @@ const CASES = {
     org: 'acme',
     genesis: '{"validators": [{}]}',
     podAnnotations: { 'karpenter.sh/do-not-disrupt': 'false' },
+  },
+  'an upload without a claim': {
+    org: 'acme',
+    storage: { storageClassName: 'fast' },
+    backup: {
+      upload: {
+        to: 'offsite:bucket',
+        secret: 'rclone',
+        schedule: '@daily',
+        image: 'rclone:1',
+        serviceAccount: 'carrier',
+        storageSize: '1Gi',
+      },
+    },
   },
   'a limited webhook port': {
     org: 'acme',
@@ -262,7 +279,11 @@ test('a wrong setting is refused with its reason, and changes nothing', async ()
     ['storage.size=1Ti logLevel=warn', /--volume-size 1Ti` alone/],
     ['--volume-size=5Gi', /has 10Gi, and cannot shrink/],
     ['--volume-size=50GB', /such as 50Gi/],
-    ['storage.storageClassName=other', /Move to a larger volume/],
+    ['storage.storageClassName=other', /node move --storage-class/],
+    ['priorityClassName=none', /PriorityClass none does not exist/],
+    [`backup.recipients=[${RECIPIENT}q]`, /recipient 1 is not a valid public age key/],
+    ['backup.upload.to=offsite:bucket', /no Secret describes the remote offsite/],
+    ['backup.upload.to=offsite:bucket backup.upload.secret=chat', /with the key rclone.conf/],
     ['backup.claim=none', /PersistentVolumeClaim wrong\/none does not exist/],
     ['notify.receivers=[{"url":"http://chat.example"}]', /must be an https/],
     ['notify.receivers=[{"urlFile":"/notify/safe"}]', /no file \/notify\/safe[^]*notify.secret=/],

@@ -29,6 +29,7 @@ const FILE_SHARDS = {
   ),
   packages: testFiles('install/{alerts,chart-objects,init,installer,package,release}'),
   kubelet: testFiles('install/{chart,founding,helm-hook,store,trial}'),
+  volumes: testFiles('install/backup'),
   store: testFiles('cluster/store*', 'fault/etcd/{history,main-chain,same-answers,server,storage}', 'sim/store/*'),
   optional: testFiles('cluster/{cometbft,metering,metering/*,releases}', 'fault/cometbft/{crashes,edges,move}'),
 };
@@ -81,4 +82,4 @@ export const SHARDS: ReadonlyMap<string, readonly Job[]> = new Map<string, reado
 ]);
 
 /** These start the machine of ../install, which needs root and cgroup v1. */
-export const KUBELET_SHARDS: readonly string[] = ['kubelet', 'soak-installer', 'soak-backup', 'soak-repair'];
+export const KUBELET_SHARDS: readonly string[] = ['kubelet', 'volumes', 'soak-installer', 'soak-backup', 'soak-repair'];

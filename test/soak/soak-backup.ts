@@ -58,6 +58,10 @@ async function onlyNode(team: Team): Promise<void> {
     'kubectl chain init acme --me alice --member bob.descriptor.json --govern shop --fail-closed all --yes',
   );
   await team.must('bob', 'kubectl chain join production.invitation.json --yes');
+  assert.match(
+    await team.must('admin', 'kubectl chain node move --volume-size 15Gi --yes'),
+    /bypasses it[^]*node\/acme moved/,
+  );
   assert.match(await team.must('admin', 'kubectl chain node backup acme.tgz'), /private keys/);
   await team.must('bob', 'kubectl create configmap forgotten && kubectl chain audit configmap/forgotten');
   await team.must('admin', 'kubectl delete namespace chain --timeout=180s && head -c -9 acme.tgz >cut.tgz');
@@ -127,7 +131,7 @@ export async function soak(): Promise<Readonly<Record<string, number>>> {
       const machine = await Machine.start(dir, [image], [bin]);
       const [team, startedMs] = [new Team(machine, dir, 'people'), Date.now()];
       try {
-        writeFileSync(join(dir, 'storage.json'), localVolumes(dir, 6));
+        writeFileSync(join(dir, 'storage.json'), localVolumes(dir, 8));
         writeFileSync(join(dir, 'passphrase'), 'correct horse\n');
         copyFileSync(join(dir, 'cluster', 'kubeconfig'), join(dir, 'kubeconfig'));
         await machine.must('kubectl', 'apply', '--filename=storage.json');

@@ -124,3 +124,21 @@ affinity: {{- toYaml . | nindent 2 }}
 {{- define "kubectl-chain.ownPriorityClass" -}}
 {{- if and (include "kubectl-chain.doNotDisrupt" .) (not .Values.priorityClassName) }}kubectl-chain-{{ .Release.Namespace }}-{{ include "kubectl-chain.name" . }}{{ end }}
 {{- end -}}
+
+{{/* The claim for scheduled backups; empty without a schedule. */}}
+{{- define "kubectl-chain.backupClaim" -}}
+{{- if (.Values.backup).claim }}{{ .Values.backup.claim }}{{ else if ((.Values.backup).upload).to }}{{ include "kubectl-chain.name" . }}-backups{{ end }}
+{{- end -}}
+
+{{/* What the containers of an upload have in common. Takes backup.upload. */}}
+{{- define "kubectl-chain.rclone" -}}
+image: {{ .image | quote }}
+terminationMessagePolicy: FallbackToLogsOnError
+securityContext: { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: [ALL] } }
+resources: { requests: { cpu: 10m, memory: 64Mi }, limits: { memory: 512Mi } }
+volumeMounts:
+  - { name: backup, mountPath: /backup }
+  {{- if .secret }}
+  - { name: rclone, mountPath: /etc/rclone }
+  {{- end }}
+{{- end -}}

@@ -43,11 +43,17 @@ observe: {{ toJson . }}
 {{- with .Values.notify.receivers }}
 notify: {{ toJson . }}
 {{- end }}
-{{- if (.Values.backup).claim }}
+{{- if include "kubectl-chain.backupClaim" . }}
 backup:
   dir: /backup
   everyMs: {{ .Values.backup.every | default "1h" }}
-  keep: {{ .Values.backup.keep | default 24 }}
+  keep: {{ if .Values.backup.claim }}{{ .Values.backup.keep | default 24 }}{{ else }}2{{ end }}
+  {{- with .Values.backup.recipients }}
+  recipients: {{ toJson . }}
+  {{- end }}
+  {{- if (.Values.backup.upload).to }}
+  expectUpload: true
+  {{- end }}
   include: [/config, /pod{{ if .Values.keysSecret }}, /secret{{ end }}{{ if .Values.notify.secret }}, /notify{{ end }}{{ if .Values.observe.secret }}, /observe{{ end }}]
 {{- end }}
 {{- if ne .Values.logLevel "info" }}

@@ -129,7 +129,7 @@ spec:
             {{- if .Values.observe.secret }}
             - { name: observe, mountPath: /observe, readOnly: true }
             {{- end }}
-            {{- if (.Values.backup).claim }}
+            {{- if include "kubectl-chain.backupClaim" . }}
             - { name: backup, mountPath: /backup }
             - { name: pod, mountPath: /pod }
             {{- end }}
@@ -153,7 +153,7 @@ spec:
         {{- if .Values.observe.secret }}
         - { name: observe, secret: { secretName: {{ .Values.observe.secret | quote }}, defaultMode: 0440 } }
         {{- end }}
-        {{- with (.Values.backup).claim }}
+        {{- with include "kubectl-chain.backupClaim" . }}
         - { name: backup, persistentVolumeClaim: { claimName: {{ . | quote }} } }
         - name: pod
           downwardAPI:

@@ -11,6 +11,21 @@ export const backupErrors = {
     (p) => `the backup ${p.file} belongs to ${p.found}, not to ${p.expected}`,
     'Nothing was replaced. Use a backup of this node.',
   ),
+  BACKUP_ENCRYPTED: entry<{ file: string; reason: string }>(
+    400,
+    (p) => `the backup ${p.file} is encrypted, and ${p.reason}`,
+    'Nothing was replaced. Give --identity FILE, with the private age key of one of its recipients.',
+  ),
+  BACKUP_KEY: entry<{ what: string; expected: string }>(
+    400,
+    (p) => `${p.what} is not ${p.expected}`,
+    'Nothing was changed. `age-keygen -o FILE` writes an identity, which stays with you, and prints its public key, the recipient.',
+  ),
+  BACKUP_SIGNATURE: entry<{ file: string; reason: string }>(
+    400,
+    (p) => `the backup ${p.file} may be forged: ${p.reason}`,
+    'Nothing was replaced. Use another backup, and find out who could write this one. See "What a restore verifies" in docs/operate/backup.md.',
+  ),
   BACKUP_DATA_LOSS: entry<{ height: number; time: string; seen: string }>(
     409,
     (p) =>

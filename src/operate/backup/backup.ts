@@ -2,9 +2,13 @@ import { createWriteStream, existsSync, openSync, readFileSync, rmSync } from 'n
 import { basename, dirname, join } from 'node:path';
 import type { Writable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
+import { pipeline } from 'node:stream/promises';
+import { signManifest } from '../../client/backup-signature.ts';
 import { readNodeConfig, type NodeConfig } from '../../config/config.ts';
+import { readSigningKey } from '../../config/identity.ts';
 import { ChainError } from '../../errors/chain-error.ts';
-import { describeBackup, HOLDS_KEYS, writeBackupArchive, type BackupSummary } from '../../files/backup-archive.ts';
+import { backupArchive, describeBackup, keysNotice, type BackupSummary } from '../../files/backup-archive.ts';
+import { encrypted } from '../../files/backup-encryption.ts';
 import { fileBytes } from '../../files/disk-space.ts';
 import { renameDurably } from '../../files/durable-file.ts';
 import { noteBackup } from '../../files/last-backup.ts';
@@ -20,7 +24,14 @@ export interface ArchiveOptions {
   readonly config: string;
   /** Directories whose files go to `include/NAME/`; `-` puts standard input into `include/stdin`. */
   readonly include?: readonly string[];
+  /** Public age keys, instead of `backup.recipients` of the configuration. */
+  readonly recipient?: readonly string[];
+  /** False: ignore `backup.recipients`. */
+  readonly encrypt?: boolean;
 }
+
+const recipientsOf = ({ backup }: NodeConfig, { recipient, encrypt }: ArchiveOptions): readonly string[] =>
+  encrypt === false ? [] : (recipient ?? backup?.recipients ?? []);
 
 /** Copies the databases of a node, running or not, to a new directory: compacted, without log and keys. Throws NODE_FILE_EXISTS, STORE_NOT_FOUND. */
 export async function backUpDatabase(configFile: string, out: string): Promise<void> {
@@ -39,10 +50,11 @@ export async function backUpDatabase(configFile: string, out: string): Promise<v
 /** Writes all that a new machine needs into one file, or with `-` to standard output. Throws NODE_FILE_EXISTS, STORE_NOT_FOUND, BACKUP_NO_SPACE. */
 export async function backUpNode(file: string, options: ArchiveOptions): Promise<void> {
   const config = readNodeConfig(options.config);
+  const notice = keysNotice(recipientsOf(config, options).length > 0);
   if (file === '-') {
     await archive(config, options, process.stdout);
     noteBackup(config.dataDir, Date.now());
-    return console.error(HOLDS_KEYS);
+    return console.error(notice);
   }
   if (existsSync(file)) throw new ChainError('NODE_FILE_EXISTS', { file });
   const partial = `${file}.${process.pid}.partial`;
@@ -51,7 +63,7 @@ export async function backUpNode(file: string, options: ArchiveOptions): Promise
     const summary = await archive(config, options, out);
     renameDurably(partial, file);
     noteBackup(config.dataDir, Date.now());
-    console.log(`backed up ${describeBackup(summary)} to ${file}\n${HOLDS_KEYS}`);
+    console.log(`backed up ${describeBackup(summary)} to ${file}\n${notice}`);
   } finally {
     rmSync(partial, { force: true });
   }
@@ -80,7 +92,9 @@ async function archive(config: NodeConfig, options: ArchiveOptions, out: Writabl
     for (const key of [config.keys.vote, config.keys.tx, config.keys.checkpoint, config.peer.key]) requireFile(key);
     for (const [name, path] of paths) if (existsSync(path)) files.set(name, readFileSync(path));
     for (const name of databases) files.set(`data/${name}`, requireFile(join(copy, name)));
-    await writeBackupArchive(summary, files, out);
+    const signer = readSigningKey('mesh', config.peer.key, null);
+    const plain = await backupArchive(summary, files, (manifest) => signManifest(manifest, signer));
+    await pipeline(await encrypted(plain, recipientsOf(config, options)), out);
     return summary;
   } finally {
     rmSync(copy, { recursive: true, force: true });

@@ -22,10 +22,10 @@ import { readGenesis } from '../genesis-command.ts';
 import { fenceStoreFolder } from '../store-folder.ts';
 import { Overflow } from './overflow.ts';
 import { printedProgress } from './progress.ts';
-import { adopt, setAside, stage } from './staging.ts';
+import { adopt, setAside, stage, type ArchiveKeys } from './staging.ts';
 import { storedHead, type StoredHead } from './stored-head.ts';
 
-export interface RestoreOptions {
+export interface RestoreOptions extends ArchiveKeys {
   readonly config: string;
   /** The backup. If absent, the data directory already has it, or has only lost its log. */
   readonly from?: string;
@@ -105,7 +105,7 @@ async function restoreFrom(
   try {
     rmSync(staged, { recursive: true, force: true });
     for (const parent of [dataDir, tmpdir()]) removeAbandonedScratch(parent);
-    await stage(from, { staged, overflow, progress }, org, genesis);
+    await stage(from, { staged, overflow, progress }, org, genesis, options);
     // The present database may be damaged in any way.
     const present = await storedHead(dataDir, genesis).catch(() => undefined);
     const head = await storedHead(join(staged, 'data'), genesis);

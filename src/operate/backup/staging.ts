@@ -2,17 +2,28 @@
 import { createReadStream, existsSync, linkSync, mkdirSync, readFileSync, renameSync, statSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { authorOf, isKeyOf, MESH_KEY_ENTRY, unknownAuthor } from '../../client/backup-signature.ts';
 import type { NodeConfig } from '../../config/config.ts';
+import { readText } from '../../config/files.ts';
 import { ChainError, isChainError } from '../../errors/chain-error.ts';
 import { readBackupArchive, requireBackupOf } from '../../files/backup-archive.ts';
+import { decrypted, decrypterFor } from '../../files/backup-encryption.ts';
 import { fileBytes } from '../../files/disk-space.ts';
 import { createDurableFile, renameDurably, replaceDurableFile } from '../../files/durable-file.ts';
 import { syncDirectory } from '../../files/sync-directory.ts';
 import type { LoadedGenesis } from '../../ledger/index.ts';
+import type { PublicKeyHex } from '../../types/brand.ts';
 import { accessFiles, DATABASES, dataKeysIn, identityFiles } from './node-files.ts';
 import type { Overflow } from './overflow.ts';
 import { counted, type Progress } from './progress.ts';
-import { firstProblemIn } from './verify.ts';
+import { firstProblemIn, provenValidatorsIn } from './verify.ts';
+
+export interface ArchiveKeys {
+  /** A file with private age keys. */
+  readonly identity?: string;
+  /** The node's public mesh key, if neither the genesis nor the backup's history proves it. */
+  readonly signer?: string;
+}
 
 interface Staging {
   readonly staged: string;
@@ -20,12 +31,13 @@ interface Staging {
   readonly progress: Progress;
 }
 
-/** `from`: an archive, `-` for one on standard input, or a directory of `backup --out`. Throws BACKUP_DAMAGED, BACKUP_FOREIGN, BACKUP_NO_SPACE. */
+/** `from`: an archive, `-` for one on standard input, or a directory of `backup --out`. Throws the BACKUP errors. */
 export async function stage(
   from: string,
   { staged, overflow, progress }: Staging,
   org: string,
   genesis: LoadedGenesis,
+  { identity, signer }: ArchiveKeys,
 ): Promise<void> {
   const write = async (name: string, content: AsyncIterable<Buffer>, bytes: number): Promise<void> => {
     const database = DATABASES.find((one) => name === `data/${one}`);
@@ -34,13 +46,19 @@ export async function stage(
     await writeFile(withParent(join(staged, name)), chunks, { mode: 0o600, flush: true });
   };
   const file = from === '-' ? 'on standard input' : from;
+  let unprovenKey: PublicKeyHex | undefined;
   if (statSync(from, { throwIfNoEntry: false })?.isDirectory() === true) {
     for (const name of [...DATABASES, ...dataKeysIn(from)])
       if (existsSync(join(from, name)))
         await write(`data/${name}`, createReadStream(join(from, name)), fileBytes(join(from, name)));
   } else {
-    const manifest = await readBackupArchive(file, from === '-' ? process.stdin : createReadStream(from), write);
+    const decrypter = identity === undefined ? undefined : decrypterFor(identity, readText('age identity', identity));
+    const input = decrypted(file, () => (from === '-' ? process.stdin : createReadStream(from)), decrypter);
+    const manifest = await readBackupArchive(file, input, write);
     requireBackupOf(file, manifest, { org, chain: genesis.hash });
+    const meshKey = join(staged, MESH_KEY_ENTRY);
+    const author = authorOf(file, manifest, existsSync(meshKey) ? readFileSync(meshKey, 'utf8') : '');
+    if (author !== signer && !isKeyOf(org, author, genesis.genesis.validators)) unprovenKey = author;
   }
   const reason = await firstProblemIn(join(staged, 'data'), genesis, progress).catch((error: unknown) => {
     if (isChainError(error, 'STORE_NOT_FOUND')) return 'it has no database';
@@ -50,6 +68,9 @@ export async function stage(
     throw new ChainError('BACKUP_FOREIGN', { file, found: `chain ${found}`, expected });
   });
   if (reason !== undefined) throw new ChainError('BACKUP_DAMAGED', { file, reason });
+  // A node that joined later, or got new keys by a vote.
+  if (unprovenKey !== undefined && !isKeyOf(org, unprovenKey, await provenValidatorsIn(join(staged, 'data'))))
+    throw unknownAuthor(file, org);
 }
 
 /**

@@ -15,7 +15,8 @@ import {
   type LoadedGenesis,
 } from '../../ledger/index.ts';
 import { ledgerFunctions } from '../../replica/blocks/ledger-functions.ts';
-import type { Block } from '../../types/chain.ts';
+import { storedSets } from '../../replica/blocks/stored-sets.ts';
+import type { Block, Validator } from '../../types/chain.ts';
 import { quorumCheckOf, type QuorumCheck } from '../quorum-check.ts';
 import { checkStoreFolder } from '../store-folder.ts';
 import type { Progress } from './progress.ts';
@@ -41,6 +42,19 @@ export async function firstProblemIn(
     const problem =
       inHashes ?? firstUnsignedBlock(store, genesis, progress) ?? (await checkStoreFolder(dataDir)).problems[0];
     return problem && `${problem.where}: ${problem.detail}`;
+  } finally {
+    await store.close();
+  }
+}
+
+/** For a backup without a problem: the validators of all heights. None after a gap in the history, because nothing ties them to the genesis then. */
+export async function provenValidatorsIn(dataDir: string): Promise<readonly Validator[]> {
+  const store = await openDatabaseForReading(dataDir);
+  try {
+    // No signature covers the state before the first block.
+    return store.gap === null && store.lastHeight() > 0
+      ? storedSets(store).flatMap(({ validators }) => validators)
+      : [];
   } finally {
     await store.close();
   }

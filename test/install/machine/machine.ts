@@ -5,7 +5,7 @@ import { ensureBinaries } from '../../../tools/control-plane/build.ts';
 import type { Store } from '../../../tools/playground/state.ts';
 import { ensureKubernetes } from './kubernetes.ts';
 import { ensurePackages } from './packages.ts';
-import { writePauseImage } from './pause-image.ts';
+import { writeProgramImage } from './program-image.ts';
 
 const sources = import.meta.dirname;
 const READY_MS = 180_000;
@@ -51,7 +51,7 @@ export class Machine {
     const binaries = await ensureBinaries(MACHINE_BINARIES);
     mkdirSync(dir, { recursive: true });
     const pause = join(dir, 'pause.tar');
-    writePauseImage(binaries.pause, pause);
+    writeProgramImage('pause', binaries.pause, pause);
     const folders = [...path, dirname(kubectl), dirname(binaries.helm), process.env['PATH']];
     const machine = new Machine(dir, [pause, ...images], folders.join(delimiter), store);
     await machine.up();

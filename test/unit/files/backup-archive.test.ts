@@ -1,16 +1,13 @@
-import { PassThrough, Readable } from 'node:stream';
+import { Readable } from 'node:stream';
 import { buffer, text } from 'node:stream/consumers';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
-import { readBackupArchive, writeBackupArchive } from '../../../src/files/backup-archive.ts';
+import { backupArchive, readBackupArchive } from '../../../src/files/backup-archive.ts';
 
 const summary = { version: '0.3.0', chain: 'a'.repeat(64), org: 'alpha', height: 1, timeMs: 2, validators: 1 };
 
 async function archiveOf(name: string, content = 'secret'): Promise<Buffer> {
-  const out = new PassThrough();
-  const written = buffer(out);
-  await writeBackupArchive(summary, new Map([[name, Buffer.from(content)]]), out);
-  return written;
+  return buffer(await backupArchive(summary, new Map([[name, Buffer.from(content)]]), (manifest) => manifest));
 }
 
 async function read(archive: Buffer): Promise<Record<string, string>> {

@@ -1,12 +1,17 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { signManifest } from '../../../src/client/backup-signature.ts';
 import { canonicalJson } from '../../../src/codec/index.ts';
 import { signBytes } from '../../../src/consensus/index.ts';
 import { copyDatabase, openDatabase } from '../../../src/db/index.ts';
+import { backupArchive } from '../../../src/files/backup-archive.ts';
 import { versionHash } from '../../../src/ledger/version-hash.ts';
 import { APP_VERSION_NEWEST } from '../../../src/ledger/app-version.ts';
 import { blockIdOf, certificateHashOf, txRootOf, validatorsHashOf } from '../../../src/ledger/index.ts';
+import { Overflow } from '../../../src/operate/backup/overflow.ts';
+import { stage } from '../../../src/operate/backup/staging.ts';
 import { firstProblemIn } from '../../../src/operate/backup/verify.ts';
 import { runFsck } from '../../../src/operate/fsck.ts';
 import type { ExecutedBlock } from '../../../src/ports/application.ts';
@@ -139,4 +144,27 @@ test('P3: fsck refuses a state that the validators have changed and signed again
 
   const withGap = await backupWithGap(grown);
   expect([await fsck(withGap), await fsck(withGap, false)]).toEqual([1, 0]);
+});
+
+test('P3: an archive must be signed by a key that the genesis or its unbroken history gives to its node', async () => {
+  const replaced = alone().ready();
+  const before = validatorIn(replaced, 'delta');
+  const descriptor = descriptorOf({ ...before, tlsKey: signerOf('delta new tls').publicKey });
+  decide(replaced, [{ type: 'validator-replace', descriptor, replaces: versionHash(sha256, before) }]);
+  settled(replaced).block();
+  const source = new DecidedChain(replaced).grow(2);
+  const [whole, withGap] = [join(temporaryFolder(), 'data'), await backupWithGap(source)];
+  await copyDatabase((await Node.of(source)).dir, whole);
+  const stageSigned = async (dataDir: string, key: string): Promise<void> => {
+    const [file, staged] = [join(temporaryFolder(), 'archive'), temporaryFolder()];
+    const summary = { version: '0.5.0', chain: source.genesis.hash, org: 'delta', height: 1, timeMs: 1, validators: 4 };
+    const files = new Map([['data/db/data.mdb', join(dataDir, 'db', 'data.mdb')]]);
+    writeFileSync(file, await buffer(await backupArchive(summary, files, (one) => signManifest(one, signerOf(key)))));
+    const overflow = new Overflow(staged, join(staged, 'data'));
+    await stage(file, { staged, overflow, progress: () => undefined }, 'delta', source.genesis, {});
+  };
+  await stageSigned(withGap, 'delta tls');
+  await stageSigned(whole, 'delta new tls');
+  await expect(stageSigned(whole, 'alpha tls')).rejects.toMatchObject({ code: 'BACKUP_SIGNATURE' });
+  await expect(stageSigned(withGap, 'delta new tls')).rejects.toMatchObject({ code: 'BACKUP_SIGNATURE' });
 });

@@ -2,7 +2,7 @@ import { spawn, type StdioOptions } from 'node:child_process';
 import { statSync } from 'node:fs';
 import { basename, delimiter, dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
-import type { Writable } from 'node:stream';
+import { pipeline, type Writable } from 'node:stream';
 import { isatty } from 'node:tty';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { CredentialPluginOutput } from './credential-plugin-output.ts';
@@ -41,12 +41,13 @@ export function runKubectl(
   const [command, given, stdio] =
     hasCredentialPlugin && files === undefined && isatty(0) && process.platform !== 'win32'
       ? withTerminalAsStdin(file, args, stdin)
-      : [file, args, [files?.stdin ?? 'pipe', files?.stdout ?? 'pipe', 'pipe'] as StdioOptions];
+      : [file, args, 'pipe' as StdioOptions];
   return new Promise((resolve, reject) => {
     const child = spawn(command, given, { stdio, env: { ...env, ...withoutUserDefaults(env) } });
     const out: Buffer[] = [];
     const messages = new CredentialPluginOutput(hasCredentialPlugin ? show : undefined);
-    child.stdout?.on('data', (chunk: Buffer) => out.push(chunk));
+    if (child.stdout && files?.stdout) pipeline(child.stdout, files.stdout, (error) => error && child.kill());
+    else child.stdout?.on('data', (chunk: Buffer) => out.push(chunk));
     if (child.stdout && files?.onLine) createInterface({ input: child.stdout }).on('line', files.onLine);
     child.stderr?.on('data', (chunk: Buffer) => messages.add(chunk));
     child.on('error', reject);
@@ -56,7 +57,8 @@ export function runKubectl(
     const input = child.stdin ?? (child.stdio[3] as Writable | undefined);
     // kubectl may end before it has read its input.
     input?.on('error', () => undefined);
-    input?.end(stdin ?? '');
+    if (input && files?.stdin) pipeline(files.stdin, input, () => undefined);
+    else input?.end(stdin ?? '');
   });
 }
 

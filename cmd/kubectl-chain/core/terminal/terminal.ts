@@ -1,3 +1,4 @@
+import type { Readable, Writable } from 'node:stream';
 import type { Transport, TransportOptions } from '../../../../src/client/transport.ts';
 
 export interface KubectlResult {
@@ -8,10 +9,10 @@ export interface KubectlResult {
   readonly hasPrompted?: boolean;
 }
 
-/** Open files that take the place of kubectl's streams, for data that may exceed memory. */
+/** Streams that are piped to and from kubectl, for data that may exceed memory. */
 export interface KubectlFiles {
-  readonly stdin?: number;
-  readonly stdout?: number;
+  readonly stdin?: Readable;
+  readonly stdout?: Writable;
   /** Gets each line of standard output at once, for a command that takes long. */
   readonly onLine?: (line: string) => void;
 }
@@ -28,6 +29,8 @@ export interface Terminal {
   readonly env: Readonly<Record<string, string | undefined>>;
   /** For data. */
   readonly stdout: (text: string) => void;
+  /** For binary data; absent where standard output takes only text. */
+  readonly stdoutStream?: () => Writable;
   /** Resolves when the reader of `stdout` has caught up. Without it, a long output to a slow pipe piles up in memory. */
   readonly drained?: () => Promise<void>;
   /** For a command that reads much: makes the process collect its garbage earlier. */

@@ -3,6 +3,7 @@ import { quantityThousandths } from '../../../../src/codec/quantity.ts';
 import type { PersistentVolumeClaim } from '../../../../src/kube/objects.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
 import { failedWith } from '../../core/terminal/api-status.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 import { getObjects } from './installed.ts';
 import type { NodeSpec } from './values.ts';
 
@@ -24,6 +25,12 @@ export const requestedSize = (claim: PersistentVolumeClaim | undefined): string 
 export const bytesIn = (size = '0'): number => Number((quantityThousandths(size) ?? 0n) / 1_000n);
 
 export const largerOf = (size: string, other: string): string => (bytesIn(other) > bytesIn(size) ? other : size);
+
+/** Throws CLI_USAGE. */
+export function checkSizeFlag(size: string | undefined): void {
+  if (size !== undefined && !/^\d+(\.\d+)?[MGTP]i?$/.test(size))
+    throw usageError(`--volume-size ${size}: must be a number with a unit of Kubernetes, such as 50Gi or 1Ti`);
+}
 
 /** False if its storage class cannot expand volumes. */
 export async function requestSize(

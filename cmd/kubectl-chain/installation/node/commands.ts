@@ -86,20 +86,46 @@ export const nodeCommands: readonly CommandDefinition[] = [
     run: async (terminal, _words, options) => (await import('./set.ts')).upgrade(terminal, options),
   },
   {
-    usage: 'node backup <file>',
-    description: "write a node's database, settings and private keys to a new file",
+    usage: 'node move',
+    description: 'move a node to a larger volume or another storage class; the old volume is kept',
     examples: [
-      ['Back up the running node', 'node backup acme.tar.gz'],
+      ['Replace a volume that cannot grow', 'node move --volume-size 50Gi'],
+      ['Move to another storage class', 'node move --storage-class fast'],
+    ],
+    flags: (command) =>
+      nodeFlag(command)
+        .option('--volume-size <size>', 'size of the new volume, such as 50Gi (default: that of the old one)')
+        .option('--storage-class <name>', 'class of the new volume (default: that of the old one)')
+        .option('--image <reference>', "image of the pod that copies the files (default: the node's)")
+        .option('--dry-run', 'check the move and show what would happen')
+        .option('-y, --yes', 'do not ask for confirmation'),
+    run: async (terminal, _words, options) => (await import('./volume/move.ts')).move(terminal, options),
+  },
+  {
+    usage: 'node backup <file>',
+    description: "write a node's database, settings and private keys to a new file, or with - to standard output",
+    examples: [
+      ['Back up the node, also if it is stopped or crashes', 'node backup acme.tar.gz'],
       ['Fetch the newest scheduled backup', 'node backup acme.tar.gz --from-claim backups'],
     ],
     flags: (command) =>
       nodeFlag(command)
+        .option(
+          '--recipient <key>',
+          'encrypt to this public age key; repeat for several (default: backup.recipients)',
+          collect,
+        )
+        .option(
+          '--from-volume <claim>',
+          "read this claim instead of the node's, such as the one that `node move` has kept",
+        )
         .option('--from-claim <name>', 'fetch a scheduled backup from this PersistentVolumeClaim; needs no node')
         .option(
           '--archive <name>',
           'with --from-claim: the file to fetch, or the start of its name (default: the newest)',
         )
-        .option('--image <reference>', "with --from-claim: image of the pod that reads it (default: the node's)"),
+        .option('--image <reference>', "image of the pod that reads the volume (default: the node's)")
+        .option('--bypass-gate', 'if the gate is down and refuses that pod, bypass it for this backup'),
     run: async (terminal, [file = ''], options) => (await import('./backup/backup.ts')).backUp(terminal, file, options),
   },
   {
@@ -108,6 +134,10 @@ export const nodeCommands: readonly CommandDefinition[] = [
     examples: [
       ['Restore one node of several', 'node restore alpha.tar.gz'],
       ['Restore the only node', 'node restore acme.tar.gz --accept-data-loss INC-42'],
+      [
+        'Check an encrypted backup, and change nothing',
+        'node restore acme.tar.gz.age --identity backup.key --accept-data-loss drill --dry-run',
+      ],
     ],
     flags: (command) =>
       nodeFlag(command)
@@ -115,6 +145,8 @@ export const nodeCommands: readonly CommandDefinition[] = [
           '--accept-data-loss <reason>',
           'accept the loss of blocks that no node has; the reason is recorded in the log',
         )
+        .option('--identity <file>', 'private age key that decrypts the backup, or - for standard input')
+        .option('--signer <key>', "the node's tlsKey, if it is not in the genesis and no node runs that can prove it")
         .option('--through <height>', 'only if all nodes are lost: the height of the newest backup of any node')
         .option('--new-cluster', 'restore into another cluster; the old node must be permanently gone')
         .option('--set <key=value>', 'change a setting, as `node set` does; repeat for several', collect)

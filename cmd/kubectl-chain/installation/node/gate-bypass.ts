@@ -16,6 +16,7 @@ import { pollUntil } from '../../core/terminal/poll.ts';
 import { printable } from '../../core/terminal/printable.ts';
 import { uninterrupted } from '../../core/terminal/signals.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
+import { refuse } from './refuse.ts';
 import type { NodeSpec } from './values.ts';
 
 const CONDITION = 'node-repair';
@@ -54,6 +55,20 @@ export async function throughGate(
   }
 }
 
+/** The same for a command with the flag `--bypass-gate`. Throws CLI_NODE if that is needed and absent. */
+export async function throughGateIfAsked(
+  terminal: Terminal,
+  kube: KubeApi,
+  node: NodeSpec,
+  isAsked: boolean | undefined,
+  body: () => Promise<void>,
+): Promise<void> {
+  await throughGate(terminal, kube, node, isAsked === true, body).catch((error: unknown) => {
+    if (isAsked === true || !isGateDown(error)) throw error;
+    refuse((error as Error).message, 'The gate is down. Add --bypass-gate.');
+  });
+}
+
 /** While `body` runs, the gate skips the current user's writes to the namespace, and to the nodes' objects outside it. */
 export async function withGateBypassed<T>(
   terminal: Terminal,
@@ -68,6 +83,7 @@ export async function withGateBypassed<T>(
     `has(request.name) && request.resource.resource == "namespaces" && request.name == ${name}`,
     `has(request.name) && request.resource.resource.endsWith("rolebindings") && request.name.startsWith("kubectl-chain-observer-")`,
     `has(request.name) && request.resource.resource == "priorityclasses" && request.name.startsWith("kubectl-chain-")`,
+    `request.resource.resource == "persistentvolumes" && request.operation == "UPDATE" && [object, oldObject].all(v, has(v.spec.claimRef) && v.spec.claimRef["namespace"] == ${name})`,
   ];
   const expression = `!(request.userInfo.username == ${user} && (${targets.join(' || ')}))`;
   terminal.stderr(

@@ -53,11 +53,18 @@ export async function planNode(kube: KubeApi, node: NodeSpec, scale: { readonly 
     titleOf(object) === `statefulset/${node.name}` ? (mergePatch(object, { spec: scale }) as KubeObject) : object,
   );
   const base = installed === undefined ? [] : nodeObjects(installed);
-  const obsolete = base.filter((object) => sameIn(wanted, object) === undefined);
+  const obsolete = base.filter(
+    (object) =>
+      sameIn(wanted, object) === undefined && titleOf(object) !== `persistentvolumeclaim/${values.backup.claim}`,
+  );
   const { live, hidden } = await readLive(kube, await served(kube, obsolete, wanted));
   const warnings = hidden
     .filter((object) => (sameIn(base, object) === undefined) !== (sameIn(wanted, object) === undefined))
     .map((object) => `you may not manage ${titleOf(object)}, so it is left to a cluster administrator`);
+  if (values.backup.upload.to !== '' && values.backup.recipients.length === 0)
+    warnings.push(
+      "uploaded backups hold the node's private keys, and are not encrypted until you set backup.recipients",
+    );
   if (isUnprotected)
     warnings.push(
       'you may not create a PriorityClass, so the pod can be preempted. A cluster administrator runs: kubectl chain node set doNotDisrupt=true',
@@ -142,6 +149,9 @@ async function readLive(
 
 /** The claim template of a StatefulSet is immutable, and the API server has added defaults to it. */
 function withLiveClaim(wanted: KubeObject, live: KubeObject): unknown {
+  // The claim for uploads keeps its class when the node moves to another.
+  if (wanted.kind === 'PersistentVolumeClaim')
+    return mergePatch(wanted, { spec: { storageClassName: valueAt(live, ['spec', 'storageClassName']) ?? null } });
   if (wanted.kind !== 'StatefulSet') return wanted;
   const claimsOf = (set: KubeObject) => valueAt(set, ['spec', 'volumeClaimTemplates']) as readonly unknown[];
   const volumeClaimTemplates = claimsOf(live);
@@ -151,7 +161,7 @@ function withLiveClaim(wanted: KubeObject, live: KubeObject): unknown {
       `Kubernetes cannot change the size or the storage class in ${titleOf(live)}`,
       live.metadata.name.endsWith('-broker')
         ? `To expand the volume, edit its claim: kubectl edit pvc data-${live.metadata.name}-0 -n ${live.metadata.namespace}`
-        : 'Grow the volume with a command of its own: kubectl chain node set --volume-size SIZE. For another class, see "Move to a larger volume" in docs/operate/backup.md.',
+        : 'Grow the volume with a command of its own: kubectl chain node set --volume-size SIZE. For another class: kubectl chain node move --storage-class NAME',
     );
   return mergePatch(wanted, { spec: { volumeClaimTemplates } });
 }

@@ -1,7 +1,10 @@
 /** Finds mistakes while the old pod still runs: a rollback costs an outage of the node. */
 import { randomBytes } from 'node:crypto';
+import { isDeepStrictEqual } from 'node:util';
+import { textAt } from '../../../../src/change/json.ts';
 import { nodeConfigSchema } from '../../../../src/config/config.ts';
 import { isChainError } from '../../../../src/errors/chain-error.ts';
+import { encrypterFor } from '../../../../src/files/backup-encryption.ts';
 import type { Pod } from '../../../../src/kube/objects.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
 import { ifPermitted } from '../../core/terminal/api-status.ts';
@@ -49,6 +52,8 @@ export async function checkSettings(kube: KubeApi, node: NodeSpec, before: NodeV
       `the PriorityClass ${priority} does not exist`,
       'Nothing was changed. List them: kubectl get priorityclasses',
     );
+  encrypterFor(values.backup.recipients);
+  if (!isDeepStrictEqual(values.backup.upload, before.backup.upload)) await checkUpload(kube, node);
   const { claim } = values.backup;
   if (
     claim !== '' &&
@@ -61,8 +66,32 @@ export async function checkSettings(kube: KubeApi, node: NodeSpec, before: NodeV
     );
 }
 
+export const uploadSecretCommand = ({ namespace, values }: NodeSpec): string =>
+  `kubectl create secret generic ${values.backup.upload.secret || 'rclone'} -n ${namespace} --from-file rclone.conf`;
+
+/** A failed upload rolls nothing back, and is noticed only after hours. */
+async function checkUpload(kube: KubeApi, node: NodeSpec): Promise<void> {
+  const { namespace, values } = node;
+  const { to, secret } = values.backup.upload;
+  // A target that begins with a colon describes its remote itself.
+  const [remote = ''] = to.split(/[:,]/);
+  if (to === '' || (remote === '' && secret === '')) return;
+  const remedy = `Nothing was changed. Set backup.upload.secret to the name of a Secret like this: ${uploadSecretCommand(node)}`;
+  if (secret === '') refuse(`no Secret describes the remote ${remote} to rclone`, remedy);
+  const read = kube.get(`/api/v1/namespaces/${namespace}/secrets/${encodeURIComponent(secret)}`);
+  const text = await ifPermitted(
+    read.then((found) => Buffer.from(textAt(found, 'data', 'rclone.conf'), 'base64').toString()),
+  );
+  if (text === '') refuse(`there is no Secret ${namespace}/${secret} with the key rclone.conf`, remedy);
+  if (remote !== '' && text?.includes(`[${remote}]`) === false)
+    refuse(
+      `rclone.conf in the Secret ${namespace}/${secret} has no section [${remote}]`,
+      'Nothing was changed. Correct backup.upload.to, or the Secret.',
+    );
+}
+
 /** False for a user who may not know. */
-async function isMissing(kube: KubeApi, namespace: string, resource: string, name: string): Promise<boolean> {
+export async function isMissing(kube: KubeApi, namespace: string, resource: string, name: string): Promise<boolean> {
   const read = kube.get(`/api/v1/namespaces/${namespace}/${resource}/${encodeURIComponent(name)}`);
   return (await ifPermitted(read.then((object) => object === undefined))) ?? false;
 }

@@ -8,12 +8,12 @@ import { documentsOf, readInput } from '../../core/terminal/files.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { usageError } from '../../core/terminal/usage-error.ts';
 import { changeNode, type ChangeOptions } from './change.ts';
-import { bytesIn } from './claim.ts';
-import { growVolume } from './grow.ts';
+import { bytesIn, checkSizeFlag } from './claim.ts';
 import { findNode, type NodeChoice } from './installed.ts';
 import { isMap } from './merge.ts';
 import { refuse } from './refuse.ts';
 import { DEFAULT_VALUES, imageValues, patched, valueAt, type NodeValues } from './values.ts';
+import { growVolume } from './volume/grow.ts';
 
 type Options = GlobalOptions & NodeChoice & ChangeOptions & { readonly volumeSize?: string };
 
@@ -42,8 +42,7 @@ export async function setValues(
     patches.push(nested(path, await readInput(terminal, file)));
   patches.push(...words.map(patchOf));
   const { volumeSize: size } = options;
-  if (size !== undefined && !/^\d+(\.\d+)?[MGTP]i?$/.test(size))
-    throw usageError(`--volume-size ${size}: must be a number with a unit of Kubernetes, such as 50Gi or 1Ti`);
+  checkSizeFlag(size);
   if (size !== undefined) patches.push({ storage: { size } });
   if (patches.length === 0) throw usageError('give KEY=VALUE, --set-file KEY=FILE, -f FILE or --volume-size SIZE');
   await change(terminal, options, 'configured', (before) => {

@@ -26,7 +26,20 @@ export type NodeValues = Readonly<{
   engine: { cometbft: boolean; address: string; sentries: readonly string[] };
   service: { type: string; annotations: Labels; webhook: boolean };
   storage: { size: string; storageClassName: string; folder: string };
-  backup: { claim: string; every: string; keep: number };
+  backup: {
+    claim: string;
+    every: string;
+    keep: number;
+    recipients: readonly string[];
+    upload: {
+      to: string;
+      secret: string;
+      schedule: string;
+      image: string;
+      serviceAccount: string;
+      storageSize: string;
+    };
+  };
   resources: object;
   notify: { receivers: readonly object[]; secret: string };
   broker: {
@@ -103,6 +116,11 @@ export function patched(values: NodeValues, ...patches: readonly unknown[]): Nod
 export const valuesWith = (...patches: readonly unknown[]): NodeValues => patched(DEFAULT_VALUES, ...patches);
 
 export const defaultTag = (hasCometbft: boolean): string => (hasCometbft ? `${version}-cometbft` : version);
+
+export const withImage = (values: NodeValues, reference: string | undefined): NodeValues =>
+  reference === undefined
+    ? values
+    : { ...values, image: { ...values.image, ...imageValues(reference, values.engine.cometbft) } };
 
 /** Splits an image reference. The default tag stays empty, so that it follows `engine.cometbft`. */
 export function imageValues(reference: string, hasCometbft = false): Omit<NodeValues['image'], 'pullPolicy'> {

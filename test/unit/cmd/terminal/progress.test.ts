@@ -1,3 +1,4 @@
+import { PassThrough } from 'node:stream';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { Progress } from '../../../../cmd/kubectl-chain/core/terminal/progress.ts';
 import type { Terminal } from '../../../../cmd/kubectl-chain/core/terminal/terminal.ts';
@@ -47,6 +48,7 @@ test.each<[string, (calls: ReturnType<Progress['watch']>) => unknown]>([
 
 test('kubectl gets the whole request, with the files that carry a backup', () => {
   const kubectl = vi.fn<Terminal['kubectl']>(never);
-  void progress.watch({ ...slow, kubectl }).kubectl(['exec'], 'input', false, { stdin: 7, stdout: 8 });
-  expect(kubectl).toHaveBeenCalledExactlyOnceWith(['exec'], 'input', false, { stdin: 7, stdout: 8 });
+  const files = { stdin: new PassThrough(), stdout: new PassThrough() };
+  void progress.watch({ ...slow, kubectl }).kubectl(['exec'], 'input', false, files);
+  expect(kubectl).toHaveBeenCalledExactlyOnceWith(['exec'], 'input', false, files);
 });

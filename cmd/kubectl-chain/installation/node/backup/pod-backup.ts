@@ -1,5 +1,5 @@
 /** What the archive of a pod says about the objects of its namespace. */
-import { createReadStream } from 'node:fs';
+import type { Readable } from 'node:stream';
 import { readBackupArchive, type BackupManifest } from '../../../../../src/files/backup-archive.ts';
 import { CLIENT_ROLE, clientRole } from '../../../core/cluster/client-access.ts';
 import type { KubeApi } from '../../../core/cluster/kube-api.ts';
@@ -9,6 +9,9 @@ import { fromFiles } from '../live-values.ts';
 import { genesisOf, type KubeObject } from '../objects/parts.ts';
 import { hookObjects } from '../objects/shared.ts';
 import { withDefaults, type NodeSpec } from '../values.ts';
+
+/** They are read into memory before their author is known. */
+const SETTINGS_BYTES_MAX = 64 * 2 ** 20;
 
 /** What `node backup` adds to an archive. A scheduled backup has only the files that the pod mounts. */
 export interface ClusterState extends NodeSpec {
@@ -30,11 +33,13 @@ export interface PodBackup {
 }
 
 /** Verifies every hash. Throws BACKUP_DAMAGED. */
-export async function readPodBackup(file: string): Promise<PodBackup> {
+export async function readPodBackup(file: string, input: Readable): Promise<PodBackup> {
   const files = new Map<string, Buffer>();
-  let dataBytes = 0;
-  const manifest = await readBackupArchive(file, createReadStream(file), async (name, content, bytes) => {
+  let [dataBytes, otherBytes] = [0, 0];
+  const manifest = await readBackupArchive(file, input, async (name, content, bytes) => {
     if (name.startsWith('data/')) dataBytes += bytes;
+    else otherBytes += bytes;
+    if (otherBytes > SETTINGS_BYTES_MAX) throw new Error('its keys and settings are larger than those of any pod');
     const chunks: Buffer[] = [];
     for await (const chunk of content) if (!name.startsWith('data/')) chunks.push(chunk);
     files.set(name, Buffer.concat(chunks));

@@ -6,13 +6,14 @@ import { ChainError, isChainError } from '../../../../../src/errors/chain-error.
 import { requireBackupOf, type BackupManifest } from '../../../../../src/files/backup-archive.ts';
 import { openGenesis } from '../../../../../src/ledger/index.ts';
 import type { Hash } from '../../../../../src/types/brand.ts';
-import { openSession } from '../../../core/chain/session.ts';
+import { openSession, type Session } from '../../../core/chain/session.ts';
 import type { KubeApi } from '../../../core/cluster/kube-api.ts';
 import { webhookConfigurations } from '../../../core/installed-gate/configurations.ts';
 import type { GlobalOptions } from '../../../core/output/options.ts';
 import { homeFolder, lastSeenFile } from '../../../core/terminal/home.ts';
 import type { Terminal } from '../../../core/terminal/terminal.ts';
 import { getObjects, installedNodes, type InstalledNode, type NodeChoice } from '../installed.ts';
+import { nodeObjects } from '../objects/all.ts';
 import { genesisOf, type KubeObject } from '../objects/parts.ts';
 import { statefulSet } from '../objects/stateful-set.ts';
 import { titleOf } from '../plan.ts';
@@ -22,6 +23,8 @@ import { clusterStateIn, clusterUid, type PodBackup } from './pod-backup.ts';
 
 export interface RestoreOptions extends GlobalOptions, NodeChoice {
   readonly acceptDataLoss?: string;
+  readonly identity?: string;
+  readonly signer?: string;
   readonly through?: string;
   readonly set?: readonly string[];
   readonly newCluster?: boolean;
@@ -31,7 +34,7 @@ export interface RestoreOptions extends GlobalOptions, NodeChoice {
 
 const unsafe = (reason: string): ChainError => new ChainError('BACKUP_UNSAFE', { reason });
 
-const chainOf = ({ values }: NodeSpec): string =>
+export const chainOf = ({ values }: NodeSpec): string =>
   values.genesis === '' ? '(none)' : openGenesis(utf8Encode(values.genesis), nativeBackend.sha256).hash;
 
 export const isInstalled = (node: NodeSpec): node is InstalledNode => 'statefulSet' in node;
@@ -78,22 +81,24 @@ async function mayBeCalledHere(kube: KubeApi, { files }: PodBackup): Promise<boo
   return path === undefined || configurations === undefined || canonicalText(configurations).includes(path);
 }
 
+/** Undefined if this machine trusts no chain. The caller closes its reader. */
+export const trustedSession = (terminal: Terminal, options: GlobalOptions): Promise<Session | undefined> =>
+  openSession(terminal, options, memoryLastSeen()).catch((error: unknown) => {
+    if (isChainError(error, 'CLIENT_NO_TRUST')) return undefined;
+    throw error;
+  });
+
 /** Asks the nodes that still run, if this machine trusts a chain. */
 export async function checkRunningNodes(
   terminal: Terminal,
-  file: string,
   manifest: BackupManifest,
   target: NodeSpec,
   options: RestoreOptions,
 ): Promise<void> {
-  const session = await openSession(terminal, options, memoryLastSeen()).catch((error: unknown) => {
-    if (isChainError(error, 'CLIENT_NO_TRUST')) return undefined;
-    throw error;
-  });
+  const session = await trustedSession(terminal, options);
   if (session === undefined) return;
-  const { reader, chain, published } = session;
+  const { reader, published } = session;
   try {
-    requireBackupOf(file, manifest, { org: manifest.org, chain: chain.genesisHash });
     const known = published.endpoints(genesisOf(target.values).validators?.map(({ apiUrl }) => apiUrl) ?? []);
     if (manifest.validators === 1 && published.endpoints([]).length > 0 && known.length > 1)
       throw unsafe(`the backup has one validator, but this machine knows ${known.join(', ')}`);
@@ -128,7 +133,7 @@ export function acceptedLoss(
 
 /** Without one of its volumes, the pod would wait for ever. */
 export async function checkVolumes(kube: KubeApi, node: NodeSpec, restored: readonly KubeObject[]): Promise<void> {
-  const coming = [`configmap/${node.name}`, ...restored.map(titleOf)];
+  const coming = [...nodeObjects(node), ...restored].map(titleOf);
   const needed = (statefulSet(node).spec?.template.spec?.volumes ?? []).flatMap(
     ({ secret, configMap, persistentVolumeClaim: claim }) => [
       ...(secret && secret.optional !== true ? [`secret/${secret.secretName}`] : []),

@@ -1,10 +1,13 @@
+import { createReadStream } from 'node:fs';
 import { descriptorIn } from '../../../../../src/client/config-title.ts';
 import { describeBackup } from '../../../../../src/files/backup-archive.ts';
+import { decrypted, decrypterFor } from '../../../../../src/files/backup-encryption.ts';
 import { isLossReason, LOSS_REASON_RULE } from '../../../../../src/modules/gaps/types.ts';
 import type { Hash } from '../../../../../src/types/brand.ts';
 import { KubeApi } from '../../../core/cluster/kube-api.ts';
 import { failedWith } from '../../../core/terminal/api-status.ts';
 import { confirm } from '../../../core/terminal/confirm.ts';
+import { readInput } from '../../../core/terminal/files.ts';
 import { printable } from '../../../core/terminal/printable.ts';
 import type { Terminal } from '../../../core/terminal/terminal.ts';
 import { usageError } from '../../../core/terminal/usage-error.ts';
@@ -13,12 +16,14 @@ import { restoreClientBinding } from '../client-binding.ts';
 import { isGateDown, throughGate, untilGateAnswers } from '../gate-bypass.ts';
 import { findNode } from '../installed.ts';
 import { titleOf } from '../plan.ts';
+import { isMissing, uploadSecretCommand } from '../preflight.ts';
 import { refuse } from '../refuse.ts';
 import { untilReady } from '../rollout.ts';
 import { patchOf } from '../set.ts';
 import { refuseNetworkStorage } from '../storage-class.ts';
-import { patched, type NodeSpec } from '../values.ts';
-import { fillVolume, untilStopped } from './fill-volume.ts';
+import { patched } from '../values.ts';
+import { scale, untilStopped } from '../volume/stop.ts';
+import { fillVolume } from './fill-volume.ts';
 import { namespaceObjects, needsUsersOfChain, readPodBackup } from './pod-backup.ts';
 import {
   acceptedLoss,
@@ -30,12 +35,19 @@ import {
   type RestoreOptions,
 } from './restore-checks.ts';
 import { prepareClaim, sizeFor } from './restored-claim.ts';
+import { verifyAuthor } from './verify-author.ts';
 
 /** Each step can run again, so the same command completes an interrupted restore. */
 export async function restore(terminal: Terminal, file: string, options: RestoreOptions): Promise<void> {
   const flags = nodeFlags(options);
   const kube = new KubeApi(terminal, options);
-  const backup = await readPodBackup(file);
+  if (file === '-') throw usageError('a restore reads the backup twice, so it needs a file, not standard input');
+  const { identity } = options;
+  const decrypter = identity === undefined ? undefined : decrypterFor(identity, await readInput(terminal, identity));
+  // Decrypted twice, so that the node's keys reach no disk here, and the identity never reaches the cluster.
+  const open = () => decrypted(file, () => createReadStream(file), decrypter);
+  const backup = await readPodBackup(file, open());
+  const signer = await verifyAuthor(terminal, file, backup, options);
   const { manifest } = backup;
   const target = await targetOf(kube, file, backup, options);
   const { name, namespace } = target;
@@ -49,7 +61,7 @@ export async function restore(terminal: Terminal, file: string, options: Restore
   const node = { name, namespace, values: patched(values, { storage }) };
   const objects = namespaceObjects(backup, node);
   if (!isInstalled(target) && options.newCluster !== true) await checkCluster(kube, file, backup);
-  await checkRunningNodes(terminal, file, manifest, target, options);
+  await checkRunningNodes(terminal, manifest, target, options);
   await checkVolumes(kube, node, objects);
   if (!isInstalled(target))
     await refuseNetworkStorage(kube, values.storage.storageClassName, '--set storage.storageClassName=NAME');
@@ -81,7 +93,7 @@ export async function restore(terminal: Terminal, file: string, options: Restore
       const stopped = await findNode(kube, { node: name, chainNamespace: namespace });
       await untilStopped(terminal, kube, stopped);
       await prepareClaim(terminal, kube, stopped, size);
-      await fillVolume(terminal, kube, stopped, file, flags);
+      await fillVolume(terminal, kube, stopped, open, signer === undefined ? flags : [...flags, `--signer=${signer}`]);
     } catch (error) {
       // A new node stays stopped: on an empty volume it would create other keys.
       if (isInstalled(target) && target.statefulSet.spec?.replicas !== 0) await scale(kube, node, 1);
@@ -97,6 +109,9 @@ export async function restore(terminal: Terminal, file: string, options: Restore
     await restoreClientBinding(terminal, options, { ...chain, cluster: values.cluster.name, namespace });
   }
   terminal.stdout(`node ${title} restored\n`);
+  const { to, secret } = values.backup.upload;
+  if (to !== '' && secret !== '' && (await isMissing(kube, namespace, 'secrets', secret)))
+    terminal.stderr(`warning: backups are not uploaded until you run: ${printable(uploadSecretCommand(node))}\n`);
   terminal.stderr('Next, run `kubectl chain status` and `kubectl chain check`.\n');
 }
 
@@ -108,8 +123,4 @@ function nodeFlags({ acceptDataLoss: reason, through }: RestoreOptions): readonl
   return Object.entries({ 'accept-data-loss': reason, through }).flatMap(([flag, value]) =>
     value === undefined ? [] : [`--${flag}=${value}`],
   );
-}
-
-async function scale(kube: KubeApi, { name, namespace }: NodeSpec, replicas: number): Promise<void> {
-  await kube.run(['scale', `statefulset/${name}`, `--namespace=${namespace}`, `--replicas=${replicas}`]);
 }

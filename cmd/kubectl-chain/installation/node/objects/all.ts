@@ -20,6 +20,7 @@ import {
   type KubeObject,
 } from './parts.ts';
 import { statefulSet } from './stateful-set.ts';
+import { uploadObjects } from './upload.ts';
 
 /** What the chart renders for these values, except `shared.yaml`. The StatefulSet is last, because the gate may be down after its update. */
 export function nodeObjects(node: NodeSpec): readonly KubeObject[] {
@@ -36,6 +37,7 @@ export function nodeObjects(node: NodeSpec): readonly KubeObject[] {
     ),
     ...monitoringObjects(node),
     ...brokerObjects(node),
+    ...uploadObjects(node),
     configMap(node),
     statefulSet(node),
   ];

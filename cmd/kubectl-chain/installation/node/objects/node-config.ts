@@ -5,6 +5,10 @@ import { stringify } from '../../../core/output/yaml.ts';
 import { mergePatch, omit } from '../merge.ts';
 import type { Labels, NodeSpec, NodeValues } from '../values.ts';
 import { checksum, cometbftPortFrom, metadataOf, nonEmpty, portsFrom, webhookPortOf } from './parts.ts';
+import { hasSchedule } from './upload.ts';
+
+/** Where archives only wait for their upload: the newest, and the one that may be on its way. */
+const KEPT_FOR_UPLOAD = 2;
 
 /** What differs between a pod and a host. */
 export interface NodeLayout {
@@ -35,8 +39,15 @@ export const backedUpSecrets = ({ keysSecret, notify, observe }: NodeValues): re
   Object.keys(nonEmpty({ '/secret': keysSecret, '/notify': notify.secret, '/observe': observe.secret }));
 
 function backupConfig(values: NodeValues): object {
-  const { every, keep } = values.backup;
-  return { dir: '/backup', everyMs: every, keep, include: ['/config', '/pod', ...backedUpSecrets(values)] };
+  const { every, claim, keep, recipients, upload } = values.backup;
+  return {
+    dir: '/backup',
+    everyMs: every,
+    keep: claim === '' ? KEPT_FOR_UPLOAD : keep,
+    ...nonEmpty({ recipients }),
+    ...(upload.to !== '' && { expectUpload: true }),
+    include: ['/config', '/pod', ...backedUpSecrets(values)],
+  };
 }
 
 /** The content of `node.yaml`. */
@@ -65,7 +76,7 @@ export function nodeConfig(values: NodeValues, layout = podLayout(values)): obje
     ...(name !== '' && { cluster: { name, podsRewritten, ...access, ...(apply && { apply }) } }),
     ...(cometbft && { engine: { ...engineConfig(values.port), ...nonEmpty({ runDir, address, sentries }) } }),
     ...nonEmpty({ observe: values.observe.clusters, notify: values.notify.receivers }),
-    ...(values.backup.claim !== '' && { backup: backupConfig(values) }),
+    ...(hasSchedule(values) && { backup: backupConfig(values) }),
     ...(values.logLevel !== 'info' && { log: { level: values.logLevel } }),
   };
   return mergePatch(generated, values.config) as object;

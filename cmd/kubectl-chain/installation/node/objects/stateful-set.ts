@@ -23,6 +23,7 @@ import {
   webhookPortOf,
   when,
 } from './parts.ts';
+import { backupClaimOf, hasSchedule } from './upload.ts';
 
 const MOUNTS = [
   { name: 'data', mountPath: '/data' },
@@ -39,16 +40,16 @@ const mountedSecrets = ({ keysSecret, cluster, notify, observe }: NodeValues) =>
   ].filter(({ secret }) => secret !== '');
 
 /** A scheduled backup includes the name and namespace of its pod, so that a restore needs nothing else. */
-function backupVolumes({ backup }: NodeValues) {
+function backupVolumes(node: NodeSpec) {
   const items = ['name', 'namespace'].map((path) => ({
     path,
     fieldRef: { apiVersion: 'v1', fieldPath: `metadata.${path}` },
   }));
   const volumes = [
-    { name: 'backup', persistentVolumeClaim: { claimName: backup.claim } },
+    { name: 'backup', persistentVolumeClaim: { claimName: backupClaimOf(node) } },
     { name: 'pod', downwardAPI: { items } },
   ];
-  return when(backup.claim, ...volumes);
+  return when(hasSchedule(node.values), ...volumes);
 }
 
 export function statefulSet(node: NodeSpec): StatefulSet {
@@ -71,14 +72,14 @@ export function statefulSet(node: NodeSpec): StatefulSet {
       ...(ownClass && { priorityClassName: ownClass.metadata.name }),
       topologySpreadConstraints: spreadOverMachines(NODE_LABEL),
       ...(values.keysSecret === '' && { initContainers: [keysContainer(node)] }),
-      containers: [nodeContainer(values)],
+      containers: [nodeContainer(node)],
       volumes: [
         { name: 'config', configMap: { name: node.name } },
         { name: 'tmp', emptyDir: {} },
         // CometBFT reads the vote key from a file, which must not reach a disk.
         ...when(values.engine.cometbft, { name: 'engine', emptyDir: { medium: 'Memory', sizeLimit: '8Mi' } }),
         ...mountedSecrets(values).map(({ name, secret }) => secretVolume(name, secret)),
-        ...backupVolumes(values),
+        ...backupVolumes(node),
         ...values.extraVolumes,
       ],
     },
@@ -106,7 +107,8 @@ function keysContainer({ name, namespace, values }: NodeSpec): Container {
   };
 }
 
-function nodeContainer(values: NodeValues): Container {
+function nodeContainer(node: NodeSpec): Container {
+  const { values } = node;
   const { cluster, engine, env } = values;
   const { peer, api, metrics } = portsFrom(values.port);
   const ports = {
@@ -134,7 +136,7 @@ function nodeContainer(values: NodeValues): Container {
       ...MOUNTS,
       ...when(engine.cometbft, { name: 'engine', mountPath: '/run/engine' }),
       ...mountedSecrets(values).map(({ name, mountPath }) => ({ name, mountPath, readOnly: true })),
-      ...backupVolumes(values).map(({ name }) => ({ name, mountPath: `/${name}` })),
+      ...backupVolumes(node).map(({ name }) => ({ name, mountPath: `/${name}` })),
       ...values.extraVolumeMounts,
     ],
   };

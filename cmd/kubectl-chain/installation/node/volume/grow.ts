@@ -1,25 +1,17 @@
 /** `node set --volume-size`. Each step can run again, and none needs a node that answers. */
-import { rmSync } from 'node:fs';
-import { join } from 'node:path';
-import { isChainError } from '../../../../src/errors/chain-error.ts';
-import { durationOption } from '../../core/chain/session.ts';
-import type { KubeApi } from '../../core/cluster/kube-api.ts';
-import { confirm } from '../../core/terminal/confirm.ts';
-import { homeFolder, writePrivately } from '../../core/terminal/home.ts';
-import { pollUntil } from '../../core/terminal/poll.ts';
-import { uninterrupted } from '../../core/terminal/signals.ts';
-import type { Terminal } from '../../core/terminal/terminal.ts';
-import { write } from './apply.ts';
-import type { ChangeOptions } from './change.ts';
-import { bytesIn, claimNameOf, claimOf, expansionOf, largerOf, requestedSize, requestSize } from './claim.ts';
-import { isGateDown, throughGate } from './gate-bypass.ts';
-import type { InstalledNode } from './installed.ts';
-import { mergePatch, omit } from './merge.ts';
-import { configMap } from './objects/node-config.ts';
-import type { KubeObject } from './objects/parts.ts';
-import { refuse } from './refuse.ts';
-import { failureOf, lastWarning, rolloutOf, START_TIMEOUT_MS, untilReady } from './rollout.ts';
-import type { NodeSpec } from './values.ts';
+import { durationOption } from '../../../core/chain/session.ts';
+import type { KubeApi } from '../../../core/cluster/kube-api.ts';
+import { confirm } from '../../../core/terminal/confirm.ts';
+import { pollUntil } from '../../../core/terminal/poll.ts';
+import type { Terminal } from '../../../core/terminal/terminal.ts';
+import type { ChangeOptions } from '../change.ts';
+import { bytesIn, claimNameOf, claimOf, expansionOf, largerOf, requestedSize, requestSize } from '../claim.ts';
+import { isGateDown, throughGate } from '../gate-bypass.ts';
+import type { InstalledNode } from '../installed.ts';
+import { refuse } from '../refuse.ts';
+import { failureOf, lastWarning, rolloutOf, START_TIMEOUT_MS, untilReady } from '../rollout.ts';
+import type { NodeSpec } from '../values.ts';
+import { replaceTemplate } from './claim-template.ts';
 
 /** Returns false if the volume has that size already. Throws CLI_NODE. */
 export async function growVolume(
@@ -49,7 +41,7 @@ export async function growVolume(
     if (growsClaim && !(await requestSize(kube, node, size, flags)))
       refuse(
         `the StorageClass of the volume ${title} does not allow expansion`,
-        'Nothing was changed. If its driver can expand volumes, set allowVolumeExpansion in the class. Otherwise see "Move to a larger volume" in docs/operate/backup.md.',
+        `Nothing was changed. Move the node to a new volume: kubectl chain node move --node ${node.name} --volume-size ${size}`,
       );
   };
   const isChanged = growsClaim || growsTemplate;
@@ -65,51 +57,10 @@ export async function growVolume(
   if (isChanged) await confirm(terminal, options, `grow the volume ${title}, which cannot be undone`);
   await throughGate(terminal, kube, node, options.bypassGate === true, async () => {
     await expand();
-    if (growsTemplate) await replaceTemplate(terminal, kube, node, size);
+    if (growsTemplate) await replaceTemplate(terminal, kube, node, { ...node.values.storage, size });
   });
   if (claim !== undefined && options.wait !== false) await untilGrown(terminal, kube, node, timeoutMs);
   return isChanged;
-}
-
-/**
- * So that a lost claim returns with this size. The template of a claim is immutable, so the StatefulSet is deleted without its pod, which the new one
- * adopts without a restart.
- */
-async function replaceTemplate(terminal: Terminal, kube: KubeApi, node: InstalledNode, size: string): Promise<void> {
-  const { name, namespace, values, statefulSet } = node;
-  // A scheduled backup has its settings from this file.
-  const stored = configMap({ ...node, values: { ...values, storage: { ...values.storage, size } } }).data?.[
-    'values.json'
-  ];
-  const patch = JSON.stringify({ data: { 'values.json': stored } });
-  await kube.run(['patch', `configmap/${name}`, `--namespace=${namespace}`, '--type=merge', `--patch=${patch}`]);
-
-  const volumeClaimTemplates = statefulSet.spec?.volumeClaimTemplates?.map((template) =>
-    mergePatch(template, { spec: { resources: { requests: { storage: size } } } }),
-  );
-  const metadata = { resourceVersion: null, uid: null };
-  const after = mergePatch(omit(statefulSet, ['status']), { metadata, spec: { volumeClaimTemplates } }) as KubeObject;
-  const file = join(homeFolder(terminal.env), `statefulset-${namespace}-${name}.json`);
-  writePrivately(file, JSON.stringify(after));
-  await uninterrupted(async () => {
-    try {
-      await kube.run([
-        'delete',
-        `statefulset/${name}`,
-        `--namespace=${namespace}`,
-        '--cascade=orphan',
-        '--timeout=60s',
-      ]);
-      await write(kube, { before: undefined, after });
-    } catch (error) {
-      if (!isChainError(error, 'CLI_KUBECTL')) throw error;
-      refuse(
-        `statefulset/${name} could not be replaced by one with the new size: ${error.payload.reason}`,
-        `Its pod and volume are untouched. If the StatefulSet is gone, run: kubectl create -f ${file}`,
-      );
-    }
-    rmSync(file);
-  });
 }
 
 async function untilGrown(terminal: Terminal, kube: KubeApi, node: NodeSpec, timeoutMs: number): Promise<void> {
