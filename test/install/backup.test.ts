@@ -94,6 +94,7 @@ test('init places the pod on a tainted machine, with a pull Secret, a priority, 
 
 test('a move to a volume without room fails before the node stops', async () => {
   const pod = await field('pod/acme-0', '.metadata.uid');
+  expect(await alice('kubectl chain node move --storage-class local --dry-run --yes')).toContain('moved (dry run)');
   expect(await alice('! kubectl chain node move --storage-class tiny --yes')).toContain('the new volume has 8Mi free');
   expect(await field('pod/acme-0', '.metadata.uid')).toBe(pod);
 });

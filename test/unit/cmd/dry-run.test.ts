@@ -217,6 +217,8 @@ test('no other command has --dry-run', () => {
     // These need a real API server: test/install/installer.test.ts.
     'node set',
     'node upgrade',
+    // In test/install/backup.test.ts.
+    'node move',
     // In the soak `backup`.
     'node restore',
   ];
