@@ -7,6 +7,14 @@ import type { Policy } from './policy.ts';
 import { HELM_RELEASE, TOKEN_SECRET } from './rights.ts';
 import { matchesRules, UPDATE_INTENT, zoneRule, type ZoneRequest } from './zone-rules.ts';
 
+/** What break-glass covers unless its member names types. Volume claims and networking are left out: a mistake there loses data, or exposes it. */
+export const USUAL_RESOURCES = Object.entries({
+  '': ['pods', 'configmaps', 'secrets'],
+  apps: ['deployments', 'statefulsets', 'daemonsets', 'replicasets'],
+  batch: ['jobs', 'cronjobs'],
+  autoscaling: ['horizontalpodautoscalers'],
+}).flatMap(([group, names]) => names.map((name) => ({ group, resource: `${name}/*` })));
+
 /**
  * Why nobody may get these changes without votes; undefined if they may. Whoever may change access rules, webhooks, kinds or namespaces can do
  * everything else.

@@ -1,4 +1,5 @@
 import { isOpenFinding } from '../change/index.ts';
+import { isSupportedRatification } from '../governance/members/supported-ratification.ts';
 import { describeRestriction } from '../governance/progress/restriction.ts';
 import { STOP_ENDS, STOP_LEAVES, stopText } from '../governance/progress/stop.ts';
 import { progressText } from '../governance/progress/text.ts';
@@ -9,6 +10,7 @@ import { KEY } from '../execution/state-keys.ts';
 import { openFindingsKey } from '../modules/findings/state-keys.ts';
 import type { LedgerReader } from '../ports/ledger-reader.ts';
 import { stateDocument } from '../replica/state-document.ts';
+import { SINCE_VERSION } from '../types/rules.ts';
 import type { OrgId, StateKey } from '../types/brand.ts';
 import type { Finding } from '../modules/findings/types.ts';
 import type { Json } from '../types/json.ts';
@@ -117,9 +119,11 @@ function aboutProposal(
   const deadline = endMs === null ? null : time(endMs);
   const verb = eventType === 'unused' ? 'apply' : 'show';
   const command = `kubectl chain ${state === 'OPEN' ? `approve proposal/${id}` : `${verb} proposal/${id}`}`;
+  const staysOpen =
+    isSupportedRatification(proposal) && (stateDocument(reader, KEY.meta)?.appVersion ?? 0) >= SINCE_VERSION.incidents;
   const what = {
     waiting: `waits for the vote of ${org} until ${deadline}`,
-    lapsing: `is not decided, and its vote ends at ${deadline}`,
+    lapsing: staysOpen ? 'is still not decided' : `is not decided, and its vote ends at ${deadline}`,
     unopposed: `is approved only with frozen keys. If one was stolen, reject it by ${deadline}, or that key can count again`,
     unused: `is approved but not applied, and expires at ${deadline}`,
   }[eventType ?? ''];

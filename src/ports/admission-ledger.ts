@@ -2,7 +2,7 @@ import type { BindingMode, ChangeAttestation, ChangeAttributes, AttestedChange }
 import type { Hash, OrgId } from '../types/brand.ts';
 import type { UsedGrant } from '../types/grant.ts';
 import type { Json } from '../types/json.ts';
-import type { Brake, TicketUse } from '../modules/emergency/types.ts';
+import type { Brake, EndedBreakGlass, Obstacle, OpenBreakGlass, TicketUse } from '../modules/emergency/types.ts';
 import type { Proposal } from '../modules/proposals/types.ts';
 import type { ErrorCode } from '../errors/registry.ts';
 import type { Progress } from '../types/progress.ts';
@@ -44,6 +44,7 @@ export type AdmissionOutcome =
       readonly leaf: number | null;
       readonly proposal: number | null;
       readonly tx: Hash;
+      readonly byBreakGlass?: true;
     }
   | {
       readonly kind: 'refused';
@@ -81,6 +82,17 @@ export interface Sender {
   readonly org: OrgId;
   readonly member: string;
   readonly isOnCall: boolean;
+  /** The member's break-glass in this cluster, if it is open or has ended lately. */
+  readonly breakGlass?: OwnBreakGlass | undefined;
+  /** Why the member can neither open nor continue break-glass now. */
+  readonly obstacle?: Obstacle | undefined;
+}
+
+export interface OwnBreakGlass extends Pick<OpenBreakGlass, 'incident' | 'usesLeft'> {
+  readonly state: 'open' | EndedBreakGlass['cause'];
+  readonly leftMs: number;
+  /** Its incident has had all the changes that one may have. */
+  readonly isAtLimit: boolean;
 }
 
 export type Evaluation =

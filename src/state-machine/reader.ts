@@ -99,7 +99,7 @@ export function createReader(
         ...(spec.require.approvers && { approvers: approversText(spec.require.approvers) }),
       })),
     waitingProposal: (attributes) => waitingProposal(docs(), chain.sha256, attributes),
-    senderOf: (attributes) => senderOf(docs(), chain.sha256, attributes),
+    senderOf: (attributes) => senderOf(docs(), chain.sha256, attributes, committed().timeMs),
     refusedOpenProposal: (change) => {
       const found = status(change);
       if (found.kind === 'rejected')
@@ -211,6 +211,8 @@ function emergencies(docs: DocumentReader, timeMs: number): ReturnType<LedgerRea
 
 function askedSince(docs: DocumentReader, proposals: readonly Proposal[], org: OrgId): number | null {
   const found = proposals.find((one) => isAsked(one, org, (name) => organisation(docs, name)?.votesRequired ?? 1));
+  // The deadline of a ratification can move.
+  if (found?.kind === 'configuration') return found.openedMs;
   return found === undefined ? null : (found.deadlineVotingMs as number) - found.votingMs;
 }
 

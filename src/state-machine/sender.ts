@@ -1,14 +1,47 @@
 import { organisation } from '../execution/active-config.ts';
 import type { ReadDocuments } from '../execution/documents.ts';
 import { userBindingKey } from '../execution/state-keys.ts';
+import { breakGlassOf } from '../modules/emergency/break-glass.ts';
+import { endedBreakGlasses, limitsOf, openingObstacle, runningIncident } from '../modules/emergency/incident.ts';
 import type { Sender } from '../ports/admission-ledger.ts';
+import { INCIDENT_MS_MAX } from '../schema/limits.ts';
 import type { Sha256 } from '../ports/crypto.ts';
 import type { ChangeAttributes } from '../types/change.ts';
 
 /** Undefined unless the user of the request is mapped to a member who can sign. No block calls this. */
-export function senderOf(docs: ReadDocuments, sha256: Sha256, { cluster, user }: ChangeAttributes): Sender | undefined {
+export function senderOf(
+  docs: ReadDocuments,
+  sha256: Sha256,
+  { cluster, user }: ChangeAttributes,
+  timeMs: number,
+): Sender | undefined {
   const binding = docs.get(userBindingKey(sha256, cluster, user));
   const member = binding && organisation(docs, binding.org)?.members.find(({ name }) => name === binding.member);
   if (binding === undefined || member === undefined || member.frozen === true) return undefined;
-  return { org: binding.org, member: member.name, isOnCall: member.roles.includes('emergency') };
+  const sender = { org: binding.org, member: member.name, isOnCall: member.roles.includes('emergency') };
+  return sender.isOnCall ? { ...sender, ...breakGlassFacts(docs, sender, cluster, timeMs) } : sender;
+}
+
+function breakGlassFacts(
+  docs: ReadDocuments,
+  { org, member }: Sender,
+  cluster: string,
+  timeMs: number,
+): Pick<Sender, 'breakGlass' | 'obstacle'> {
+  const glass = breakGlassOf(docs, org);
+  const recent = endedBreakGlasses(docs, org).filter(({ endedMs }) => timeMs < endedMs + INCIDENT_MS_MAX);
+  const own = [...recent, ...(glass.open === null ? [] : [glass.open])].findLast(
+    (one) => one.member === member && one.cluster === cluster,
+  );
+  if (own === undefined) return { obstacle: openingObstacle(glass, undefined) };
+  const running = runningIncident(docs, org, own, timeMs);
+  const isAtLimit = running !== undefined && limitsOf(running.total).uses <= 0;
+  const left =
+    'cause' in own
+      ? { state: own.cause, usesLeft: 0, leftMs: 0 }
+      : { state: 'open' as const, usesLeft: own.usesLeft, leftMs: own.untilMs - timeMs };
+  return {
+    breakGlass: { incident: own.incident, isAtLimit, ...left },
+    obstacle: openingObstacle(glass, isAtLimit ? undefined : running?.id),
+  };
 }

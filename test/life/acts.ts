@@ -52,6 +52,8 @@ export type Act =
       readonly what: 'content' | 'label';
       readonly isRatified: boolean;
     }
+  /** Carol opens break-glass for `uses` changes in the namespace, and widens or extends it whenever she is refused. */
+  | { readonly act: 'night'; readonly edits: readonly Edit[]; readonly uses: number; readonly isRatified: boolean }
   | { readonly act: 'ratify' | 'leave' }
   /** The policy ends, Mallory edits, and the namespace is governed again. */
   | { readonly act: 'ungovern'; readonly edits: readonly Edit[] }
@@ -91,7 +93,7 @@ const mostly = <T>(arbitrary: fc.Arbitrary<T>): fc.Arbitrary<T | undefined> =>
 const record = <T>(model: { [K in keyof T]-?: fc.Arbitrary<T[K] | undefined> }): fc.Arbitrary<T> =>
   fc.record<object>(model).map((all) => JSON.parse(JSON.stringify(all)) as T);
 
-function actsOn(names: readonly Name[]): fc.Arbitrary<Act> {
+function actsOn(names: readonly Name[], hasNights: boolean): fc.Arbitrary<Act> {
   const name = among(...names);
   const value = among(2, 3, 1);
   const what = among(
@@ -152,6 +154,12 @@ function actsOn(names: readonly Name[]): fc.Arbitrary<Act> {
       what: among('content', 'content', 'label'),
       isRatified: fc.boolean(),
     }),
+    weighted(hasNights ? 4 : 0, {
+      act: among('night'),
+      edits: fc.array(edit, { minLength: 1, maxLength: 5 }),
+      uses: among(20, 1, 2),
+      isRatified: among(true, true, false),
+    }),
     weighted(2, { act: among('ratify', 'leave') }),
     weighted(1, { act: among('ungovern'), edits: fc.array(edit, { maxLength: 2 }) }),
     weighted(6, {
@@ -161,12 +169,13 @@ function actsOn(names: readonly Name[]): fc.Arbitrary<Act> {
   );
 }
 
-export const lives = (maxActs: number): fc.Arbitrary<Life> =>
+/** Nights need rules 10. */
+export const lives = (maxActs: number, hasNights = true): fc.Arbitrary<Life> =>
   fc.oneof(
     ...SCENES.map((names) =>
       record<Life>({
         founded: fc.oneof(fc.subarray([...names]), fc.constant(names)),
-        acts: fc.array(actsOn(names), { minLength: 1, maxLength: maxActs, size: 'max' }),
+        acts: fc.array(actsOn(names, hasNights), { minLength: 1, maxLength: maxActs, size: 'max' }),
       }),
     ),
   );

@@ -36,6 +36,8 @@ export async function live(world: World, life: Life): Promise<Outcome> {
 const NAMES = Object.keys(OBJECTS) as readonly Name[];
 /** Of each object, so that a long life stays cheap. */
 const EARLIER_STATES_MAX = 5;
+/** Break-glass covers these only if it names their kinds. */
+const UNUSUAL: readonly Name[] = ['data', 'front'];
 const text = (state: State | null): string => JSON.stringify(state);
 
 class Player {
@@ -110,6 +112,8 @@ class Player {
       case 'outage':
       case 'bypass':
         return this.#emergency(act);
+      case 'night':
+        return this.#night(act);
       case 'ratify':
         return this.#ratify();
       case 'leave':
@@ -262,8 +266,9 @@ class Player {
     this.#oracle.access = undefined;
   }
 
-  async #emergency({ act, name, what, isRatified }: Extract<Act, { isRatified: boolean }>): Promise<void> {
+  async #emergency({ act, name, what, isRatified }: Extract<Act, { name: Name; isRatified: boolean }>): Promise<void> {
     const { live: now } = this.#oracle.of(name);
+    // No emergency covers a token Secret, as a night checks.
     if (now === null || (name === 'token' && act !== 'bypass')) return;
     const change = { name, to: withFields(now, { [hasField(name, what) ? what : 'label']: this.#unique('hotfix') }) };
     if (act !== 'break-glass') await this.#world.writeAround(change, act === 'outage' ? 'outage' : 'etcd');
@@ -272,6 +277,46 @@ class Player {
     this.journal.push(`   ${name} -> ${text(change.to)}`);
     this.#oracle.written(change, act === 'break-glass' ? 'emergency' : 'bypass');
     await this.#observe();
+    if (!isRatified) return;
+    await this.#check();
+    await this.#ratify();
+  }
+
+  /** The oracle knows no break-glass, so `#compare` says that it has no effect on a request. */
+  async #night({ edits, uses, isRatified }: Extract<Act, { act: 'night' }>): Promise<void> {
+    const [world, oracle, incident] = [this.#world, this.#oracle, this.#unique('night')];
+    if (!(await world.openIncident(incident, uses))) return;
+    let [left, written] = [uses, 0];
+    let widened: readonly Name[] = [];
+    await this.#compare({ name: 'revision', to: { content: 'forged' }, user: 'carol' });
+    for (const edit of edits) {
+      const change = await this.#changeOf(edit);
+      if (change === undefined) continue;
+      const request = { ...this.#scaling(change), user: 'carol' } as const;
+      const { name } = request;
+      // What she may do anyway takes no use.
+      if (oracle.judge(request)[0].must !== 'refuse') continue;
+      await this.#compare({ ...request, user: 'mallory' });
+      const needsWidening = UNUSUAL.includes(name) && (left === 0 || !widened.includes(name));
+      if (name === 'token' || left === 0 || needsWidening) {
+        await this.#compare(request);
+        if (name === 'token') continue;
+        await world.openIncident(incident, uses, needsWidening ? name : undefined);
+        widened = [...(left === 0 ? [] : widened), name];
+        left = uses;
+      }
+      if (!(await world.send(request)).isAdmitted) {
+        this.#report('promised', `break-glass is refused (${name})`, this.#describe(request));
+        continue;
+      }
+      [left, written] = [left - 1, written + 1];
+      this.stored.push('break-glass');
+      this.journal.push(`   carol: ${name} -> ${text(request.to)}`);
+      oracle.written(request, 'emergency');
+      await this.#observe();
+    }
+    const votes = await world.closeIncident(incident);
+    if (votes !== Math.min(1, written)) this.#report('promised', 'a night is not one ratification', `${votes} votes`);
     if (!isRatified) return;
     await this.#check();
     await this.#ratify();

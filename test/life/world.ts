@@ -86,6 +86,10 @@ export interface World {
   grantAccess(user: User): Promise<() => Promise<void>>;
   /** Carol opens break-glass, makes the change, and closes it. False if she could not open it. */
   breakGlass(change: Change): Promise<boolean>;
+  /** Carol opens or continues break-glass for the namespace, and for the kind of `widenedTo`. False if she could not. */
+  openIncident(incident: string, uses: number, widenedTo?: Name): Promise<boolean>;
+  /** Returns how many votes on it are open afterwards. */
+  closeIncident(incident: string): Promise<number>;
   /** A write of which the log has no record: Carol's repair while the node is down, or one to etcd. */
   writeAround(change: Change, how: 'outage' | 'etcd'): Promise<void>;
   /** Members ratify every use of break-glass and every finding. */

@@ -1,3 +1,4 @@
+import { basisOfResult } from '../../src/governance/basis.ts';
 import type { Brake } from '../../src/modules/emergency/types.ts';
 import type { AdmissionOutcome } from '../../src/ports/admission-ledger.ts';
 import type { LedgerReader } from '../../src/ports/ledger-reader.ts';
@@ -34,7 +35,10 @@ export function admissionOutcome(
       const { result, height, leaf, tx } = outcome;
       // In the log without effect: the time of the block was after notAfterMs.
       if (result.decision === 'EXPIRED') return { kind: 'unavailable', code: 'OUTCOME_TOO_LATE' };
-      if (result.decision === 'ADMITTED') return { kind: 'admitted', height, leaf, proposal: result.proposal, tx };
+      if (result.decision === 'ADMITTED') {
+        const byBreakGlass = basisOfResult(result).kind === 'break-glass';
+        return { kind: 'admitted', height, leaf, proposal: result.proposal, tx, ...(byBreakGlass && { byBreakGlass }) };
+      }
       const brake = result.code === 'GOVERNANCE_BRAKE' ? reader.brakeOn(attestation) : null;
       if (brake !== null) return brakedOutcome(brake, height, leaf);
       const proposal = result.proposal === null ? null : (reader.proposal(result.proposal) ?? null);

@@ -51,13 +51,16 @@ function messageLines(
   const { attributes } = change;
   const { code, proposal, leaf } = outcome;
   const first = headline(attributes, outcome);
-  if (outcome.brake) return [first, registry[code].remedy];
+  const breakGlass = breakGlassLine(attributes, sender, appVersion);
+  // Only for a member in an incident: nobody else is invited to override a brake, or to force Helm.
+  const ofIncident = sender?.breakGlass === undefined ? [] : breakGlass;
+  if (outcome.brake) return [first, registry[code].remedy, ...ofIncident];
   const isUndecided = proposal === null || proposal.state === 'OPEN';
-  if (isUndecided && isHelmRecord(attributes)) return helmLines(attributes, outcome, appVersion);
+  if (isUndecided && isHelmRecord(attributes))
+    return [...helmLines(attributes, outcome, appVersion).slice(0, LINES_MAX - ofIncident.length), ...ofIncident];
 
   const steps = proposal === null ? [registry[code].remedy] : proposalLines(attributes, outcome, proposal, sender);
   const after = proposal?.state === 'OPEN' ? afterVotes(proposal, attributes) : undefined;
-  const breakGlass = breakGlassLine(attributes, sender);
   const special = [
     ...(proposal === null ? [] : noteLines(attributes, outcome, proposal, passing)),
     ...exemptionHint(attributes, proposal, leaf),

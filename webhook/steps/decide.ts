@@ -5,6 +5,7 @@ import type { AdmissionLedger, AdmissionOutcome } from '../../src/ports/admissio
 import type { Answer } from '../answer.ts';
 import type { Step } from './step.ts';
 import { refusedAnswer } from '../refusal/answer.ts';
+import { breakGlassWarning } from '../refusal/emergency-line.ts';
 
 /** Submits the change and waits. It is allowed only if a block admitted it, a quorum has signed receipts for it, or, without a quorum, a ticket covers it. */
 export const decide: Step = async ({ review: { change }, deadlineMs }, { ledger }) => {
@@ -19,8 +20,13 @@ export function answerOf(
   ledger: AdmissionLedger,
 ): Answer {
   switch (outcome.kind) {
-    case 'admitted':
-      return admittedAnswer(attestation, outcome, ledger.warnedBy(attestation.attributes));
+    case 'admitted': {
+      const { attributes } = attestation;
+      const answer = admittedAnswer(attestation, outcome, ledger.warnedBy(attributes));
+      if (!outcome.byBreakGlass) return answer;
+      const warning = breakGlassWarning(attributes, ledger.senderOf(attributes), ledger.appVersion());
+      return { ...answer, warnings: [warning, ...(answer.warnings ?? [])] };
+    }
     case 'refused':
       return refusedAnswer(attestation, outcome, {
         appVersion: ledger.appVersion(),

@@ -29,7 +29,7 @@ export async function brake(terminal: Terminal, words: readonly string[], option
   const forMs = durationOption('--for', options.for, hourMs);
   if (forMs < 1 || forMs > hourMs)
     throw usageError(
-      `--for ${options.for}: an organisation alone can stop changes for at most 1h; a vote can extend it: kubectl chain propose brake --extend ORG`,
+      `--for ${options.for}: without a vote, changes can be stopped for at most 1h; a vote can extend it: kubectl chain propose brake --extend ORG`,
     );
   const reason = (options.reason ?? '').trim();
   if (reason === '' || reason.length > 500 || /\p{Cc}/u.test(reason))
@@ -63,10 +63,18 @@ export function proposeBrake(terminal: Terminal, options: BrakeVoteOptions): Pro
   if (release !== undefined && options.for !== undefined) throw usageError('--for belongs to --extend');
   const moreMs = durationOption('--for', options.for, hourMs);
   return proposeConfig(terminal, options, async ({ reader }): Promise<readonly ConfigChange[]> => {
-    const found = (await readDocument(reader, BRAKES_KEY))?.find(({ org }) => org === name);
-    if (found === undefined || found.untilMs <= terminal.nowMs())
-      throw new ChainError('CLI_NOT_FOUND', { what: `a brake of ${name} that has not ended` });
-    const untilMs = release === undefined ? found.untilMs + moreMs : 0;
-    return [{ type: 'brake-set', org: found.org, untilMs, replaces: versionOf(found) }];
+    const nowMs = terminal.nowMs();
+    const named = ((await readDocument(reader, BRAKES_KEY)) ?? []).filter(({ org, member }) =>
+      [org, `${org}/${member}`].includes(name),
+    );
+    const engaged = named.filter(({ untilMs }) => nowMs < untilMs);
+    // During the pause after a brake, only a vote can engage it again.
+    const paused = extend === undefined ? [] : named.filter(({ againMs }) => nowMs < againMs).slice(-1);
+    const moved = engaged.length > 0 ? engaged : paused;
+    if (moved.length === 0) throw new ChainError('CLI_NOT_FOUND', { what: `a brake of ${name} that has not ended` });
+    return moved.map((one) => {
+      const untilMs = release === undefined ? Math.max(nowMs, one.untilMs) + moreMs : 0;
+      return { type: 'brake-set', org: one.org, untilMs, replaces: versionOf(one) };
+    });
   });
 }

@@ -1,75 +1,111 @@
-import { scopeProblem } from '../../../src/governance/emergency.ts';
+import { ChainError, isChainError } from '../../../src/errors/chain-error.ts';
+import { breakGlassOf } from '../../../src/modules/emergency/break-glass.ts';
+import { endedBreakGlasses } from '../../../src/modules/emergency/incident.ts';
 import { freshNonce, identityOf, signAndSubmit } from '../core/chain/identity.ts';
-import { clusterNameOf, durationOption, withSession } from '../core/chain/session.ts';
+import { clusterNameOf, withSession, type Session } from '../core/chain/session.ts';
+import { evaluateOnState } from '../core/chain/state-documents.ts';
 import { submitAndPrint } from '../core/chain/submit-and-print.ts';
-import { scopesOf, scopeText } from '../core/cluster/scope.ts';
+import { scopeText } from '../core/cluster/scope.ts';
+import { counted } from '../core/config/change-review.ts';
 import { humanDuration } from '../core/output/age.ts';
 import type { SigningOptions } from '../core/output/options.ts';
 import { printOutcome } from '../core/output/outcome.ts';
+import { hanging } from '../core/output/prose.ts';
 import { confirm } from '../core/terminal/confirm.ts';
-import { countOption } from '../core/terminal/count-option.ts';
+import { orUndefined } from '../core/terminal/or-undefined.ts';
 import { printable } from '../core/terminal/printable.ts';
 import type { Terminal } from '../core/terminal/terminal.ts';
-import { usageError } from '../core/terminal/usage-error.ts';
-import { boundUsers, incidentOption } from './incident.ts';
+import { askedOpening, planOpening, type BreakGlassOptions } from './break-glass-plan.ts';
+import { boundUsers } from './incident.ts';
+import { checkLogin } from './own-login.ts';
 
-const hourMs = 3_600_000;
-const usesMax = 20;
-const usesDefault = 3;
+const WHILE_DOWN =
+  'Break-glass needs a running node. If you were given --may-repair, use kubectl as usual meanwhile.\nTo see the cause, and the other ways out: kubectl chain status';
 
-export interface BreakGlassOptions extends SigningOptions {
-  readonly namespace?: readonly string[];
-  readonly incident?: string;
-  readonly for?: string;
-  readonly uses?: string;
-}
-
-/** The signer may make some changes without votes. The committee votes on them afterwards. */
+/** The signer may make some changes without votes, or more of them in the same incident. The other voters decide about them afterwards. */
 export async function openBreakGlass(
   terminal: Terminal,
   words: readonly string[],
   options: BreakGlassOptions,
 ): Promise<void> {
-  const match = scopesOf(words, options.namespace);
-  const problem = scopeProblem(match);
-  if (problem !== undefined) throw usageError(`break-glass: ${problem}`);
-  const incident = incidentOption('--incident', options.incident);
-  const forMs = durationOption('--for', options.for, hourMs);
-  if (forMs < 1 || forMs > hourMs) throw usageError(`--for ${options.for}: at most 1h`);
-  const uses = countOption('--uses', options.uses, usesMax) ?? usesDefault;
-  await withSession(terminal, options, async (session) => {
+  const asked = askedOpening(words, options);
+  await withRunningChain(terminal, options, async (session) => {
     const identity = await identityOf(session, options);
     const { org, member } = identity;
     const cluster = await clusterNameOf(session);
     const users = await boundUsers(session, cluster, identity);
-    const what = `up to ${uses} changes of ${scopeText(match)} on cluster ${cluster} without votes for ${humanDuration(forMs)}`;
+    if (!member.roles.includes('emergency'))
+      throw new ChainError('GOVERNANCE_ROLE', { org, member: member.name, role: 'emergency' });
+    const ofLogin = await checkLogin(session, cluster, identity, users);
+    const { open, warnings } = await planOpening(session, identity, { ...asked, cluster }, options);
+    for (const warning of [...ofLogin, ...warnings]) terminal.stderr(hanging('warning: ', warning));
+    const changes = counted(open.uses, open.continues === undefined ? 'change' : 'more change');
+    const what = `up to ${changes} of ${scopeText(open.match)} on cluster ${cluster} without votes for ${humanDuration(open.forMs)}`;
     const who = `${org}/${member.name} (Kubernetes user ${users.map(printable).join(', ')})`;
     if (options.dryRun === true)
       return printOutcome(terminal, options, 'breakglass', `would allow ${who} ${what} (dry run)`);
-    await confirm(terminal, options, `allow ${who} ${what}`);
-    const open = { cluster, match, incident, forMs, uses };
+    terminal.stderr(
+      hanging('', `Break-glass allows ${who} ${what}. Afterwards the other voters review the whole incident.`),
+    );
+    await confirm(
+      terminal,
+      options,
+      `${open.continues === undefined ? 'open' : 'continue'} break-glass for ${printable(open.incident)}`,
+    );
     const { index } = await signAndSubmit(session, identity, { kind: 'breakglass', nonce: freshNonce(), open });
     terminal.stderr(
       `run your commands now as ${users.map(printable).join(' or ')}; when done: kubectl chain breakglass close\n`,
     );
-    await printOutcome(terminal, options, `breakglass/${index}`, 'opened', {
-      org,
-      member: member.name,
-      users,
-      record: index,
-    });
+    const fields = { org, member: member.name, users, record: index, usesLeft: open.uses };
+    await printOutcome(terminal, options, `breakglass/${open.continues ?? index}`, 'opened', fields);
   });
 }
 
-/** Anybody of the organisation may end it. */
+async function withRunningChain(
+  terminal: Terminal,
+  options: SigningOptions,
+  body: (session: Session) => Promise<void>,
+): Promise<void> {
+  try {
+    await withSession(terminal, options, body);
+  } catch (error) {
+    if (!isChainError(error, 'CLIENT_UNREACHABLE')) throw error;
+    throw new ChainError(error.code, { ...error.payload, remedy: WHILE_DOWN }, { cause: error });
+  }
+}
+
+/** Anybody of the organisation may end it. Throws GOVERNANCE_BREAK_GLASS_REFUSED. */
 export async function closeBreakGlass(terminal: Terminal, options: SigningOptions): Promise<void> {
   await withSession(terminal, options, async (session) => {
     const identity = await identityOf(session, options);
     const { org, member } = identity;
+    const name = `breakglass/${org}`;
     if (options.dryRun === true)
-      return printOutcome(terminal, options, `breakglass/${org}`, `would be closed as ${org}/${member.name} (dry run)`);
-    await confirm(terminal, options, `close the break-glass of ${org} as ${org}/${member.name}`);
-    const content = { kind: 'breakglass', nonce: freshNonce(), open: null } as const;
-    await submitAndPrint(session, identity, options, content, `breakglass/${org}`, 'closed');
+      return printOutcome(terminal, options, name, `would be closed as ${org}/${member.name} (dry run)`);
+    const read = () =>
+      evaluateOnState(session.reader, (docs) => ({
+        ...breakGlassOf(docs, org),
+        last: endedBreakGlasses(docs, org).at(-1),
+      }));
+    const { open, last } = await read();
+    // An old state may lack an open break-glass, so then the chain decides.
+    if (open !== null || !(await session.freshness()).isFresh) {
+      await confirm(terminal, options, `close the break-glass of ${open?.member ?? org} as ${org}/${member.name}`);
+      await submitAndPrint(
+        session,
+        identity,
+        options,
+        { kind: 'breakglass', nonce: freshNonce(), open: null },
+        name,
+        'closed',
+      );
+    } else if (last === undefined || last.cause === 'closed')
+      throw new ChainError('GOVERNANCE_BREAK_GLASS_REFUSED', { org, reason: 'it is not open' });
+    else await printOutcome(terminal, options, name, 'has already ended');
+    const waiting = (await read().catch(orUndefined))?.unratified.find(({ id }) => id === (open ?? last)?.id);
+    if (waiting === undefined || waiting.isOverdue) return;
+    terminal.stderr(
+      hanging('', `Ask the other voters to ratify ${waiting.incident}: kubectl chain approve ${waiting.proposal}`),
+    );
   });
 }

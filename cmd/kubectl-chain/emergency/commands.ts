@@ -29,8 +29,11 @@ export const emergencyCommands: readonly CommandDefinition[] = [
     ],
     flags: (command) =>
       proposalFlags(command)
-        .option('--release <org>', 'release the brake of this organisation')
-        .option('--extend <org>', 'extend the brake of this organisation, to at most 24h from now')
+        .option('--release <org>', 'release the brakes of this organisation, or that of ORG/MEMBER')
+        .option(
+          '--extend <org>',
+          'extend the brakes of this organisation, or that of ORG/MEMBER, to at most 24h from now',
+        )
         .option('--for <duration>', 'with --extend: additional duration (default 1h)'),
     run: async (terminal, _words, options) => (await import('./brake.ts')).proposeBrake(terminal, options),
   },
@@ -66,30 +69,38 @@ export const emergencyCommands: readonly CommandDefinition[] = [
     usage: 'breakglass',
     description: 'emergency: make changes without votes; each is recorded and voted on afterwards',
     examples: [
-      ['Allow yourself three changes of a Deployment', 'breakglass open deployment/web -n shop --incident INC-7'],
+      ['Act alone in one namespace', 'breakglass open -n shop --incident INC-7'],
       ['Close the break-glass when you are done', 'breakglass close'],
     ],
   },
   {
-    usage: 'breakglass open <what...>',
+    usage: 'breakglass open [what...]',
     description:
-      'allow yourself some changes of TYPE or TYPE/NAME for at most 1h; the committee votes on them afterwards',
+      'act alone on the workloads, Pods, ConfigMaps and Secrets of a namespace, or on TYPE or TYPE/NAME; the vote follows',
     examples: [
+      ['Allow yourself 20 changes in shop within an hour', 'breakglass open -n shop --incident INC-7'],
+      [
+        'Widen the same incident to Services, for two hours from now',
+        'breakglass open service -n shop --incident INC-7 --for 2h',
+      ],
       [
         'Allow yourself three changes of a Deployment within an hour',
         'breakglass open deployment/web -n shop --incident INC-7',
       ],
-      [
-        'Allow ten changes of ConfigMaps within 30 minutes',
-        'breakglass open configmap -n shop --incident INC-7 --uses 10 --for 30m',
-      ],
     ],
     flags: (command) =>
       signingFlags(command)
-        .option('-n, --namespace <namespace>', 'in this namespace; repeat for several (default: all)', collect)
-        .option('--incident <reference>', 'required: the incident, such as INC-7, shown to everybody')
-        .option('--for <duration>', 'duration, such as 30m (default 1h)')
-        .option('--uses <n>', 'number of changes, at most 20 (default 3)'),
+        .option(
+          '-n, --namespace <namespace>',
+          'in this namespace; repeat for several (default with a TYPE: all)',
+          collect,
+        )
+        .option(
+          '--incident <reference>',
+          'required: the incident, such as INC-7; the same one again widens and extends it',
+        )
+        .option('--for <duration>', 'duration from now, at most 4h for the whole incident (default 1h)')
+        .option('--uses <n>', 'changes from now on, at most 50 for the whole incident (default 20; with a TYPE, 3)'),
     run: async (terminal, words, options) =>
       (await import('./break-glass.ts')).openBreakGlass(terminal, words, options),
   },

@@ -1,6 +1,7 @@
 import type { ChainReader } from '../../../src/client/reader.ts';
 import { timeOf } from '../../../src/client/time-text.ts';
 import { KEY } from '../../../src/execution/state-keys.ts';
+import { UNRATIFIED_MAX } from '../../../src/modules/emergency/incident.ts';
 import { BRAKES_KEY, breakGlassKey, TICKETS_KEY } from '../../../src/modules/emergency/state-keys.ts';
 import { documentOf } from '../core/chain/state-documents.ts';
 import { scopeText } from '../core/cluster/scope.ts';
@@ -149,7 +150,7 @@ export function emergencyLines({ brakes, breakGlass, access }: EmergenciesJson):
   return [
     ...brakes.map(
       ({ org, member, clusters, scope, reason, until }) =>
-        `BRAKE of ${org}/${member} until ${until}: approved changes of ${scope} on ${clusters.join(', ')} are refused: ${reason}; to release it: kubectl chain propose brake --release ${org}`,
+        `BRAKE of ${org}/${member} until ${until}: approved changes of ${scope} on ${clusters.join(', ')} are refused: ${reason}; to release it: kubectl chain propose brake --release ${brakes.filter((one) => one.org === org).length > 1 ? `${org}/${member}` : org}`,
     ),
     ...breakGlass.map(
       ({ org, member, cluster, scope, incident, until, usesLeft }) =>
@@ -162,10 +163,26 @@ export function emergencyLines({ brakes, breakGlass, access }: EmergenciesJson):
   ];
 }
 
-export function ratificationLine(one: EmergenciesJson['ratifications'][number]): string {
+/** Each ratification, and the organisations that have too many to open break-glass again. */
+export function ratificationLines({ ratifications }: Pick<EmergenciesJson, 'ratifications'>): readonly string[] {
+  // The use of a ticket names its own record, and does not count.
+  const incidents = ratifications.filter(({ breakGlass, records }) => breakGlass !== records[0]);
+  const blocked = [...Map.groupBy(incidents, ({ org }) => org)].filter(([, own]) => own.length >= UNRATIFIED_MAX);
+  return [
+    ...ratifications.map(ratificationLine),
+    ...blocked.map(
+      ([org]) => `${org} cannot open break-glass for a new incident until one of these ${UNRATIFIED_MAX} is ratified`,
+    ),
+  ];
+}
+
+const LISTED_RECORDS_MAX = 4;
+
+function ratificationLine(one: EmergenciesJson['ratifications'][number]): string {
   const { org, member, breakGlass, incident, records, proposal, overdue } = one;
-  const what = `${org}/${member} changed something without votes (${incident}, records ${records.join(', ')})`;
+  const listed = records.length > LISTED_RECORDS_MAX ? `${records.length} records` : `records ${records.join(', ')}`;
+  const what = `${org}/${member} changed something without votes (${incident}, ${listed})`;
   return overdue
-    ? `${what}, and the committee did not accept it: ${org} cannot open break-glass; to vote again: kubectl chain propose ratify breakglass/${breakGlass}`
+    ? `${what}, and the voters did not accept it: ${org} cannot open break-glass. To revert it, run \`kubectl chain propose change --undo breakglass/${breakGlass}\`. In either case, vote again: kubectl chain propose ratify breakglass/${breakGlass}`
     : `${what}: the other voters decide about it: kubectl chain approve ${proposal}`;
 }

@@ -18,10 +18,10 @@ import { overriddenVotes } from './overridden-votes.ts';
 
 export async function reviewBrake(context: ReviewContext, change: ChangeOf<'brake-set'>): Promise<PartialReview> {
   const { org, untilMs, replaces } = change;
-  const brake = (await context.document(BRAKES_KEY))?.find((one) => one.org === org);
+  const brake = (await context.document(BRAKES_KEY))?.find((one) => one.org === org && versionOf(one) === replaces);
   const until = untilMs === 0 ? 'the end of the vote' : dateOf(untilMs);
   const title = untilMs === 0 ? configTitle(change) : `move the end of the brake of ${org}`;
-  if (brake === undefined || versionOf(brake) !== replaces) {
+  if (brake === undefined) {
     return {
       title,
       warnings: when(context.isPending, staleWarning(`the brake of ${org}`)),

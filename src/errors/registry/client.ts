@@ -6,7 +6,7 @@ interface Endpoints {
 
 export const clientErrors = {
   /** `wasSent`: the request was sent, so the node may have executed it. */
-  CLIENT_UNREACHABLE: entry<Endpoints & { reason: string; wasSent?: boolean }>(
+  CLIENT_UNREACHABLE: entry<Endpoints & { reason: string; wasSent?: boolean; remedy?: string }>(
     503,
     (p) => `cannot reach any node (${p.endpoints}): ${p.reason}`,
     'If the nodes are running, check the endpoints of this chain (`kubectl chain trust list`) and the network.',

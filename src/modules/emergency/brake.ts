@@ -40,7 +40,8 @@ export function brakeOn(docs: ReadDocuments, change: ChangeAttributes, timeMs: n
 }
 
 /** One organisation stops changes without a vote. Throws GOVERNANCE_ROLE, GOVERNANCE_BRAKE_AGAIN. */
-export function executeBrake(x: Execution, { org, member, clusters, match, reason, forMs }: BrakePayload): Outcome {
+export function executeBrake(x: Execution, payload: BrakePayload): Outcome {
+  const { org, member } = payload;
   checkRole(x.docs, org, member, 'member', 'operator');
   const holder = holderOf(x, { org, member });
   const last = brakesOf(x.docs).find((brake) => holderOf(x, brake) === holder && x.timeMs < brake.againMs);
@@ -49,9 +50,13 @@ export function executeBrake(x: Execution, { org, member, clusters, match, reaso
       org: holder,
       hours: Math.ceil((last.againMs - x.timeMs) / 3_600_000),
     });
-  const untilMs = x.timeMs + forMs;
-  putBrake(x, { org, member, clusters, match, reason, sinceMs: x.timeMs, untilMs, againMs: untilMs + PAUSE_MS });
+  putBrake(x, engagedBrake(payload, x.timeMs));
   return done();
+}
+
+export function engagedBrake({ org, member, clusters, match, reason, forMs }: BrakePayload, sinceMs: number): Brake {
+  const untilMs = sinceMs + forMs;
+  return { org, member, clusters, match, reason, sinceMs, untilMs, againMs: untilMs + PAUSE_MS };
 }
 
 /** A vote releases a brake, or moves its end. */

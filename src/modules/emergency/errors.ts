@@ -19,7 +19,7 @@ export const emergencyErrors = {
   GOVERNANCE_BREAK_GLASS_REFUSED: entry<{ org: string; reason: string }>(
     409,
     (p) => `${p.org} cannot do this with its break-glass: ${p.reason}`,
-    'See what is open and what waits for a vote: kubectl chain status. To vote again on something overdue: kubectl chain propose ratify breakglass/ID.',
+    'To see what is open, and what waits for a vote: kubectl chain status.',
   ),
   GOVERNANCE_BREAK_GLASS_REFUNDED: entry<{ proposal: number }>(
     409,

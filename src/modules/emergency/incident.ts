@@ -5,7 +5,7 @@ import type { OrgId } from '../../types/brand.ts';
 import { readProposal } from '../proposals/proposals.ts';
 import { breakGlassOf } from './break-glass.ts';
 import { endedBreakGlassKey } from './state-keys.ts';
-import type { BreakGlass, EndedBreakGlass, IncidentTotal, Unratified } from './types.ts';
+import type { BreakGlass, EndedBreakGlass, IncidentTotal, Obstacle, Unratified } from './types.ts';
 
 /** An organisation must not work around the committee for ever, one break-glass after the other. */
 export const UNRATIFIED_MAX = 3;
@@ -45,12 +45,6 @@ export function runningIncident(
 /** Those that count towards `UNRATIFIED_MAX`. What was done with tickets names its own record, and does not count. */
 export const waitingIncidents = ({ unratified }: BreakGlass): readonly Unratified[] =>
   unratified.filter(({ id, uses }) => id !== uses[0]);
-
-/** Why break-glass cannot be opened, and the command that changes this. */
-export interface Obstacle {
-  readonly reason: string;
-  readonly command: string;
-}
 
 /** Undefined if the organisation may open a break-glass, or continue the one with this id. */
 export function openingObstacle(glass: BreakGlass, continues: number | undefined): Obstacle | undefined {

@@ -99,6 +99,12 @@ export interface EndedBreakGlass extends Pick<OpenBreakGlass, 'id' | 'member' | 
   readonly cause: 'used-up' | 'expired' | 'closed';
 }
 
+/** Why break-glass cannot be opened, and the command that changes this. */
+export interface Obstacle {
+  readonly reason: string;
+  readonly command: string;
+}
+
 /** A use of break-glass that the API server may review again. Stored in the list `recent-uses`. From app version 7 on. */
 export interface RecentUse extends Pick<OpenBreakGlass, 'id' | 'member'> {
   readonly org: OrgId;

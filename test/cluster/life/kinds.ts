@@ -36,7 +36,7 @@ const SUBJECTS: readonly Subject[] = [
   },
 ];
 const WORKLOADS = ['Deployment', 'StatefulSet', 'DaemonSet'];
-/** Break-glass has at most 20 uses. */
+/** Break-glass names at most 16 kinds, and covers no token Secret. */
 const HOTFIXED = [...WORKLOADS, 'ConfigMap', 'Secret', 'Service', 'CronJob', 'Ingress', 'PersistentVolumeClaim'];
 /** Only their labels differ between versions: Kubernetes refuses some of the other changes, or their reversal. */
 const SAME_CONTENT = ['Job', 'PersistentVolumeClaim', 'Service'];
@@ -72,7 +72,7 @@ export class Application {
   }
 
   async hotfix(): Promise<readonly string[]> {
-    const fixed = SUBJECTS.filter(({ kind }) => HOTFIXED.includes(kind.kind));
+    const fixed = SUBJECTS.filter(({ kind, name }) => HOTFIXED.includes(kind.kind) && name !== 'my-token');
     const types = [...new Set(fixed.map(({ kind }) => typeOf(kind)))];
     const flags = [`--namespace=${this.#namespace}`, '--incident=INC-7', `--uses=${fixed.length}`, '--yes'];
     await this.#company.must('carol', ['breakglass', 'open', ...types, ...flags]);

@@ -158,6 +158,29 @@ export class RealWorld implements World {
     throw new Error(`break-glass does not admit a change of ${change.name}: ${shown}`);
   }
 
+  async openIncident(incident: string, uses: number, widenedTo?: Name): Promise<boolean> {
+    const open = [
+      'breakglass',
+      'open',
+      `--namespace=${this.namespace}`,
+      `--incident=${incident}`,
+      `--uses=${uses}`,
+      '--yes',
+    ];
+    const { code, shown } = await this.#company.run('carol', open);
+    if (code !== 0 && shown.includes('ratif')) return false;
+    if (code !== 0) throw new Error(shown);
+    if (widenedTo !== undefined) await this.#company.must('carol', [...open, titleOf(widenedTo)]);
+    return true;
+  }
+
+  async closeIncident(incident: string): Promise<number> {
+    const { committee } = this.#company;
+    await this.#company.must('carol', ['breakglass', 'close', '--yes']);
+    const live = await Promise.all((await committee.liveProposals()).map((id) => committee.proposal(id)));
+    return live.filter(({ reason }) => reason === incident).length;
+  }
+
   async writeAround(change: Change, how: 'outage' | 'etcd'): Promise<void> {
     const repair = async (): Promise<void> => {
       const { status, text } = await this.#objects.write({ ...change, user: 'carol' });

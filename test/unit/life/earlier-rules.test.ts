@@ -10,7 +10,7 @@ const SEED = 5;
 
 test('random lives find the known faults of rules 9', async () => {
   const found = new Set<string>();
-  for (const life of fc.sample(lives(14), { seed: SEED, numRuns: 10, unbiased: true })) {
+  for (const life of fc.sample(lives(14, false), { seed: SEED, numRuns: 10, unbiased: true })) {
     const { violations } = await live(new StateMachineWorld(SINCE_VERSION.grants), life);
     for (const { claim, kind } of violations) found.add(`${claim}: ${kind}`);
   }

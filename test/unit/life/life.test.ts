@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { APP_VERSION_NEWEST } from '../../../src/ledger/app-version.ts';
+import { SINCE_VERSION } from '../../../src/types/rules.ts';
 import { lives } from '../../life/acts.ts';
 import { live } from '../../life/life.ts';
 import { StateMachineWorld } from './state-machine-world.ts';
@@ -14,7 +15,7 @@ test(
   'P1 in the random life of a company, an approval admits all that its review promised, and nothing else',
   { timeout: TIMEOUT_MS },
   async () => {
-    const holds = fc.asyncProperty(lives(14), async (life) => {
+    const holds = fc.asyncProperty(lives(14, RULES >= SINCE_VERSION.incidents), async (life) => {
       const { violations, journal } = await live(new StateMachineWorld(RULES), life);
       expect(violations, journal.join('\n')).toEqual([]);
     });

@@ -17,6 +17,9 @@ import { decodeRequest } from '../../../src/change/review.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import type { Policy } from '../../../src/governance/policy.ts';
 import { isLive } from '../../../src/governance/transitions.ts';
+import { USUAL_RESOURCES } from '../../../src/governance/emergency.ts';
+import { stateDocument } from '../../../src/replica/state-document.ts';
+import { breakGlassKey } from '../../../src/modules/emergency/state-keys.ts';
 import { versionHash } from '../../../src/ledger/version-hash.ts';
 import type { ApiResource } from '../../../src/kube/discovery.ts';
 import { mixesOperations } from '../../../src/modules/admission/grants/list.ts';
@@ -264,6 +267,29 @@ export class Product {
     const match = [{ resources: [{ group, resource }], namespaces: [NAMESPACE] }];
     const open = { cluster: CLUSTER, match, incident: 'INC-7', forMs: 3_600_000, uses: 1 };
     return this.#chain.verdict({ kind: 'breakglass', ...this.#signedBy(member), open }) === 'DONE OK';
+  }
+
+  openIncident(member: string, incident: string, uses: number, added: typeof USUAL_RESOURCES): boolean {
+    const glass = stateDocument(this.#chain.app, breakGlassKey(ORG));
+    const earlier = glass?.open ?? glass?.unratified.find((one) => one.incident === incident);
+    const match = [
+      ...(glass?.open?.match ?? []),
+      { resources: [...USUAL_RESOURCES, ...added], namespaces: [NAMESPACE] },
+    ];
+    const open = {
+      cluster: CLUSTER,
+      match,
+      incident,
+      forMs: 3_600_000,
+      uses,
+      ...(earlier && { continues: earlier.id }),
+    };
+    return this.#chain.verdict({ kind: 'breakglass', ...this.#signedBy(member), open }) === 'DONE OK';
+  }
+
+  closeIncident(member: string, incident: string): number {
+    this.#chain.verdict({ kind: 'breakglass', ...this.#signedBy(member), open: null });
+    return this.#chain.app.liveProposals().filter(({ reason }) => reason === incident).length;
   }
 
   ratify(): void {

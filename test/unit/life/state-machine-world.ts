@@ -157,6 +157,15 @@ export class StateMachineWorld implements World {
     return true;
   }
 
+  async openIncident(incident: string, uses: number, widenedTo?: Name): Promise<boolean> {
+    const added = widenedTo ? [{ group: groupOf(widenedTo), resource: KINDS[widenedTo].resource }] : [];
+    return this.#product.openIncident('carol', incident, uses, added);
+  }
+
+  async closeIncident(incident: string): Promise<number> {
+    return this.#product.closeIncident('carol', incident);
+  }
+
   /** The state machine cannot tell an outage from a write to etcd. */
   async writeAround(change: Change): Promise<void> {
     this.#server.store(this.#server.prepare(change, USER_INFO.carol));

@@ -45,7 +45,7 @@ export class Decisions {
   /** By the index of the record. */
   readonly emergencyUses = new Map<number, EmergencyUse>();
   /** By the record that opened it: when the chain began the vote on its uses. */
-  readonly breakGlassEnds = new Map<number, number>();
+  readonly breakGlassEnds = new Map<number, readonly number[]>();
   /** Proposals of changes that somebody voted against. */
   readonly opposed = new Map<number, Proposal>();
   /** Proposals that have left the state, and that no node has archived. */
@@ -189,13 +189,16 @@ export class Decisions {
     );
     for (const [id, votes] of Map.groupBy(ratifying, ({ change }) => change.id)) {
       // The chain opens the first vote itself, with the incident as its reason.
-      const [{ proposal: first, change }] = votes as [(typeof votes)[number]];
+      const [{ proposal: first }] = votes as [(typeof votes)[number]];
+      // An incident that went on has ended several times, and its last vote has all its records.
+      const ends = votes.map(({ proposal }) => proposal.openedMs).filter((ms) => ms <= headMs);
       const ratification = ratificationOf(
         votes.map(({ proposal }) => proposal),
         headMs,
       );
-      if (first.openedMs <= headMs) this.breakGlassEnds.set(id, first.openedMs);
-      for (const use of change.uses) this.emergencyUses.set(use, { id, incident: first.reason, ratification });
+      this.breakGlassEnds.set(id, ends);
+      for (const use of votes.flatMap(({ change }) => change.uses))
+        this.emergencyUses.set(use, { id, incident: first.reason, ratification });
     }
   }
 }

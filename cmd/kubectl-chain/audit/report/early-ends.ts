@@ -1,22 +1,28 @@
 import type { LoggedRecord } from '../../../../src/client/log-range.ts';
 import { timeOf } from '../../../../src/client/time-text.ts';
+import { engagedBrake } from '../../../../src/modules/emergency/brake.ts';
+import { versionOf } from '../../core/config/comparison.ts';
 import type { Decisions } from './decisions.ts';
 import { type Row } from './row.ts';
 
 /** A brake, a break-glass or an access has the time at which it would expire. This finds out whether it ended before that. */
 export class EarlyEnds {
   readonly #decisions: Decisions;
-  readonly #closings: { readonly what: string; readonly timeMs: number }[] = [];
+  readonly #closings: { readonly what: string; readonly timeMs: number; readonly brake?: string }[] = [];
+  /** By the version that a vote names: colleagues can have a brake each, and a vote releases only one. */
+  readonly #brakeAuthors = new Map<string, string>();
 
   constructor(decisions: Decisions) {
     this.#decisions = decisions;
     for (const { change, row } of decisions.configuration.changes)
       if (change.type === 'brake-set' && change.untilMs === 0)
-        this.#closings.push({ what: `brake ${change.org}`, timeMs: Date.parse(row.time) });
+        this.#closings.push({ what: `brake ${change.org}`, timeMs: Date.parse(row.time), brake: change.replaces });
   }
 
   /** Only for records that the chain accepted. */
   add({ transaction: { payload } }: LoggedRecord, timeMs: number): void {
+    if (payload.kind === 'brake')
+      this.#brakeAuthors.set(versionOf(engagedBrake(payload, timeMs)), `${payload.org}/${payload.member}`);
     if (payload.kind === 'access-close') this.#closings.push({ what: `access ${payload.proposal}`, timeMs });
     if (payload.kind === 'breakglass' && payload.open === null)
       this.#closings.push({ what: `break-glass ${payload.org}`, timeMs });
@@ -27,9 +33,10 @@ export class EarlyEnds {
     const { exception, author, proposal, incident = -1, time, until } = row;
     if (until === undefined || until === null) return row;
     const what = `${exception} ${exception === 'access' ? proposal : author.split('/')[0]}`;
+    const own = this.#closings.filter(({ brake = '' }) => (this.#brakeAuthors.get(brake) ?? author) === author);
     const endMs = Math.min(
-      this.#decisions.breakGlassEnds.get(incident) ?? Infinity,
-      ...this.#closings.filter((one) => one.what === what && one.timeMs >= Date.parse(time)).map((one) => one.timeMs),
+      ...(this.#decisions.breakGlassEnds.get(incident) ?? []).filter((ms) => ms >= Date.parse(time)),
+      ...own.filter((one) => one.what === what && one.timeMs >= Date.parse(time)).map((one) => one.timeMs),
     );
     return endMs < Date.parse(until) ? { ...row, until: timeOf(endMs) } : row;
   }

@@ -37,13 +37,13 @@ export function eventsIn(
     }
     case 'breakglass': {
       if (payload.open === null) return [];
-      const { cluster, match, incident, forMs, uses } = payload.open;
+      const { cluster, match, incident, forMs, uses, continues } = payload.open;
       return event(coversCluster(scope, cluster) && overlapsPeriod(scope, timeMs, timeMs + forMs), {
         exception: 'break-glass',
-        incident: record,
+        incident: continues ?? record,
         until: timeOf(timeMs + forMs),
         cluster,
-        object: `break-glass opened for ${scopeText(match)}`,
+        object: `break-glass ${continues === undefined ? 'opened' : 'continued'} for ${scopeText(match)}`,
         reason: incident,
         notes: [`for at most ${counted(uses, 'change')}, until ${timeText(timeMs + forMs)} at the latest`],
       });

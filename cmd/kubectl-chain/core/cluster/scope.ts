@@ -1,3 +1,5 @@
+import { isDeepStrictEqual } from 'node:util';
+import { USUAL_RESOURCES } from '../../../../src/governance/emergency.ts';
 import type { Scope } from '../../../../src/modules/emergency/types.ts';
 import { qualifiedResource } from './objects.ts';
 import { checkNamespace, resourceType, typeAndName } from './resource-types.ts';
@@ -24,7 +26,11 @@ export function scopeText(scopes: readonly Scope[]): string {
       const types = resources?.map(({ group, resource }) =>
         qualifiedResource({ group, resource: resource.replace(/\/\*$/, '') }),
       );
-      const what = types === undefined ? 'everything' : types.join(', ');
+      const isUsual = isDeepStrictEqual(
+        resources?.map((one) => ({ ...one })),
+        USUAL_RESOURCES,
+      );
+      const what = isUsual ? 'workloads, Pods, ConfigMaps and Secrets' : (types?.join(', ') ?? 'everything');
       const which = names === undefined ? '' : `/${names.join(',')}`;
       const where =
         namespaces === undefined

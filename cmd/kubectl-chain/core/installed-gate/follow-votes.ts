@@ -33,8 +33,8 @@ import {
   type VerifiedGate,
 } from './verified-gate.ts';
 
-/** The changes on which the gate depends. Members, their users and their organisations decide who may repair. */
-const GATE_CHANGES = /^(policy|exemption|cluster|member|binding|validator)-/;
+/** The changes on which the gate depends. Members, their users and their organisations decide who may repair, and an upgrade (a tombstone) what. */
+const GATE_CHANGES = /^(policy|exemption|cluster|member|binding|validator)-|^tombstone$/;
 const NEEDS_INSTALL = { obstacle: 'more than its zone must change' };
 
 /** Does nothing until the proposal has ended. One that failed counts too, because the zone was widened for it. */

@@ -14,7 +14,12 @@ import { TASKS_KEY } from '../../../../src/modules/tasks/state-keys.ts';
 import type { Validator } from '../../../../src/types/chain.ts';
 import type { Session } from '../../core/chain/session.ts';
 import { documentOf } from '../../core/chain/state-documents.ts';
-import { brokenTicketLines, emergencies, ratificationLine, type EmergenciesJson } from '../../emergency/emergencies.ts';
+import {
+  brokenTicketLines,
+  emergencies,
+  ratificationLines,
+  type EmergenciesJson,
+} from '../../emergency/emergencies.ts';
 import { describeFinding, findingLine, openFindings } from '../../audit/findings/findings.ts';
 import { counted } from '../../core/config/change-review.ts';
 import type { ClusterReport } from '../gate/observer-reports.ts';
@@ -147,7 +152,7 @@ export async function provenPart(
     warnings: [
       ...(freshness.isFresh ? [] : [`not proven fresh: ${freshness.reason}`]),
       ...(documentOf(values, JOINERS_KEY) ?? []).map(joinerLine),
-      ...exceptions.ratifications.map(ratificationLine),
+      ...ratificationLines(exceptions),
       ...brokenTicketLines(exceptions),
       ...findings.map(findingLine),
       ...pastGapLines(gaps, nowMs),

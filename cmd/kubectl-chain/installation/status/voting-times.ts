@@ -64,7 +64,8 @@ function requestTo(org: OrgId, proposal: Proposal, nowMs: number): Request | und
     (one) => isOrgExcluded(proposal, one, org) && !named.some((person) => isApprover(proposal, one, person)),
   );
   if (deadlineVotingMs === null || !electors.includes(org) || isExcluded) return undefined;
-  const sinceMs = deadlineVotingMs - votingMs;
+  // The deadline of a ratification can move.
+  const sinceMs = proposal.kind === 'configuration' ? proposal.openedMs : deadlineVotingMs - votingMs;
   const timesOf = (votes: Proposal['votes']): readonly number[] => votes.map(({ atMs }) => Math.max(sinceMs, atMs));
   const answers = timesOf(proposal.votes.filter((vote) => vote.org === org));
   if (answers.length > 0) return { sinceMs, untilMs: Math.min(...answers), isAnswered: true, votingMs };

@@ -42,7 +42,11 @@ test('a brake is engaged without a vote, is the first line of status, and a vote
   ]);
   for (const org of ['beta', 'gamma', 'delta']) made.chain.vote(org, 1);
   expect((await world.run('status')).err).not.toContain('BRAKE');
-  expect((await run('propose', 'brake', '--extend=alpha')).err).toContain('a brake of alpha that has not ended');
+  expect((await run('propose', 'brake', '--release=alpha')).err).toContain('a brake of alpha that has not ended');
+  // The remedy of GOVERNANCE_BRAKE_AGAIN.
+  expect((await run('propose', 'brake', '--extend=alpha', '--for=1h')).out).toBe('proposal/2 proposed\n');
+  for (const org of ['beta', 'gamma', 'delta']) made.chain.vote(org, 2);
+  expect((await world.run('status')).err).toContain('BRAKE of alpha/ann');
 });
 
 test.each([

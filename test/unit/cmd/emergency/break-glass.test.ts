@@ -41,6 +41,7 @@ test('break-glass tells whom it allows what, and status shows it and the vote th
   );
   const voted = await run('ann of beta', 'vote', '1', '--approve');
   expect(voted.err).toContain(`accept what alpha changed without votes`);
+  made.chain.vote('gamma', 1, { choice: 'reject' });
   made.chain.advance(73 * 3_600_000).block();
   const late = await world.run('status');
   const [, id] = /kubectl chain propose ratify (breakglass\/\d+)/.exec(late.err) ?? [];
@@ -48,12 +49,12 @@ test('break-glass tells whom it allows what, and status shows it and the vote th
 });
 
 test.each([
-  [['breakglass', 'open'], 'missing required argument'],
+  [['breakglass', 'open'], 'name the namespace'],
   [['breakglass', 'open', 'deploy'], '--incident'],
   [['breakglass', 'open', 'ns/prod-web', '--incident=x'], 'namespaces always need votes'],
   [['breakglass', 'open', 'clusterroles', '--incident=x'], 'clusterroles always need votes'],
-  [['breakglass', 'open', 'deploy', '--incident=x', '--for=2h'], 'at most 1h'],
-  [['breakglass', 'open', 'deploy', '--incident=x', '--uses=21'], 'from 1 to 20'],
+  [['breakglass', 'open', 'deploy', '--incident=x', '--for=5h'], 'at most 4h'],
+  [['breakglass', 'open', 'deploy', '--incident=x', '--uses=51'], 'from 1 to 50'],
   [['breakglass', 'close'], 'it is not open'],
   [['propose', 'ratify', 'breakglass/9'], 'breakglass/9 among those that wait'],
   [['propose', 'ratify', 'breakglass/9', '3'], 'alone'],

@@ -1,0 +1,144 @@
+/** From the arguments of `breakglass open` and the state to what the member signs. Everything that the chain would refuse fails here, before any prompt. */
+import { canonicalText } from '../../../src/codec/index.ts';
+import { shellWord } from '../../../src/codec/shell-word.ts';
+import { ChainError } from '../../../src/errors/chain-error.ts';
+import { scopeProblem, USUAL_RESOURCES } from '../../../src/governance/emergency.ts';
+import { breakGlassOf } from '../../../src/modules/emergency/break-glass.ts';
+import {
+  limitsOf,
+  openingObstacle,
+  runningIncident,
+  UNRATIFIED_MAX,
+  waitingIncidents,
+  type Incident,
+} from '../../../src/modules/emergency/incident.ts';
+import type { BreakGlass, BreakGlassPayload, Scope } from '../../../src/modules/emergency/types.ts';
+import {
+  BREAK_GLASS_USES_MAX,
+  EMERGENCY_MS_MAX,
+  INCIDENT_MS_MAX,
+  INCIDENT_USES_MAX,
+  SCOPE_ENTRIES_MAX,
+  SCOPE_LIST_MAX,
+} from '../../../src/schema/limits.ts';
+import type { ClusterId } from '../../../src/types/brand.ts';
+import { SINCE_VERSION } from '../../../src/types/rules.ts';
+import { appVersionInForce } from '../core/chain/app-version.ts';
+import type { Identity } from '../core/chain/identity.ts';
+import { durationOption, type Session } from '../core/chain/session.ts';
+import { evaluateOnState } from '../core/chain/state-documents.ts';
+import { scopesOf } from '../core/cluster/scope.ts';
+import { when } from '../core/config/change-review.ts';
+import type { SigningOptions } from '../core/output/options.ts';
+import { countOption } from '../core/terminal/count-option.ts';
+import { usageError } from '../core/terminal/usage-error.ts';
+import { incidentOption } from './incident.ts';
+
+const USES_OF_NAMED_TYPES = 3;
+const USES_OF_NAMESPACE = 20;
+
+export interface BreakGlassOptions extends SigningOptions {
+  readonly namespace?: readonly string[];
+  readonly incident?: string;
+  readonly for?: string;
+  readonly uses?: string;
+}
+
+type Opening = NonNullable<BreakGlassPayload['open']>;
+type Asked = Pick<Opening, 'match' | 'incident' | 'forMs' | 'uses'>;
+
+/** Throws CLI_USAGE. */
+export function askedOpening(words: readonly string[], options: BreakGlassOptions): Asked {
+  const { namespace = [] } = options;
+  const isUsual = words.length === 0;
+  if (isUsual && namespace.length === 0)
+    throw usageError('name the namespace: kubectl chain breakglass open -n NAMESPACE --incident ID');
+  if (words.length > SCOPE_ENTRIES_MAX || namespace.length > SCOPE_LIST_MAX)
+    throw usageError(`name at most ${SCOPE_ENTRIES_MAX} types or objects, and ${SCOPE_LIST_MAX} namespaces`);
+  const match = scopesOf(words, options.namespace).map((scope) => ({ resources: USUAL_RESOURCES, ...scope }));
+  const problem = scopeProblem(match);
+  if (problem !== undefined) throw usageError(`break-glass: ${problem}`);
+  const incident = incidentOption('--incident', options.incident);
+  const forMs = durationOption('--for', options.for, EMERGENCY_MS_MAX);
+  if (forMs < 1 || forMs > INCIDENT_MS_MAX)
+    throw usageError(`--for ${options.for}: must be more than 0s, and at most 4h`);
+  const uses =
+    countOption('--uses', options.uses, INCIDENT_USES_MAX) ?? (isUsual ? USES_OF_NAMESPACE : USES_OF_NAMED_TYPES);
+  return { match, incident, forMs, uses };
+}
+
+/** Throws CLI_USAGE, GOVERNANCE_BREAK_GLASS_REFUSED. */
+export async function planOpening(
+  { reader, terminal }: Session,
+  { org, member }: Identity,
+  asked: Asked & { readonly cluster: ClusterId },
+  options: BreakGlassOptions,
+): Promise<{ readonly open: Opening; readonly warnings: readonly string[] }> {
+  const isLong = asked.forMs > EMERGENCY_MS_MAX || asked.uses > BREAK_GLASS_USES_MAX;
+  if (isLong && (await appVersionInForce(reader)) < SINCE_VERSION.incidents)
+    throw usageError(
+      `the rules of this chain allow --for of at most 1h, and --uses from 1 to ${BREAK_GLASS_USES_MAX}; for more: kubectl chain propose upgrade`,
+    );
+  const nowMs = Math.max(terminal.nowMs(), reader.chainTimeMs);
+  const { glass, running } = await evaluateOnState(reader, (docs) => ({
+    glass: breakGlassOf(docs, org),
+    running: runningIncident(docs, org, { ...asked, member: member.name }, nowMs),
+  }));
+  const reason = refusalReason(glass, running, member.name, asked);
+  if (reason !== undefined) throw new ChainError('GOVERNANCE_BREAK_GLASS_REFUSED', { org, reason });
+  const warnings = waitingWarnings(glass, running, asked.incident);
+  if (running === undefined) return { open: asked, warnings };
+
+  // A default never takes away what is left.
+  const { match = [], usesLeft = 0, untilMs = nowMs } = glass.open ?? {};
+  const uses = Math.max(asked.uses, options.uses === undefined ? usesLeft : 0);
+  const forMs = Math.max(asked.forMs, options.for === undefined ? untilMs - nowMs : 0);
+  const limits = limitsOf(running.total);
+  const open = {
+    ...asked,
+    match: widened(match, asked.match),
+    uses: Math.min(uses, limits.uses),
+    forMs: Math.min(forMs, limits.untilMs - nowMs, INCIDENT_MS_MAX),
+    continues: running.id,
+  };
+  const limit = `this reaches the limit of an incident: ${INCIDENT_USES_MAX} changes within 4h of its start`;
+  return { open, warnings: [...when(open.uses < uses || open.forMs < forMs, limit), ...warnings] };
+}
+
+function refusalReason(
+  glass: BreakGlass,
+  running: Incident | undefined,
+  member: string,
+  asked: Opening,
+): string | undefined {
+  const { open } = glass;
+  if (open?.total && open.member === member && open.cluster === asked.cluster && open.incident !== asked.incident)
+    return `you have it open already; to widen or extend it, use --incident ${shellWord(open.incident)}`;
+  const isAtLimit = running !== undefined && limitsOf(running.total).uses <= 0;
+  const obstacle = openingObstacle(glass, isAtLimit ? undefined : running?.id);
+  if (obstacle !== undefined) return `${obstacle.reason}: ${obstacle.command}`;
+  if (!isAtLimit) return undefined;
+  return `${asked.incident} has had its ${INCIDENT_USES_MAX} changes; another --incident starts a new one, with its own ratification`;
+}
+
+function waitingWarnings(glass: BreakGlass, running: Incident | undefined, incident: string): readonly string[] {
+  const waiting = waitingIncidents(glass).filter(({ id }) => id !== running?.id);
+  return [
+    ...when(
+      running === undefined && waiting.some((one) => one.incident === incident),
+      `the earlier break-glass for ${incident} cannot be continued, so this one needs its own ratification`,
+    ),
+    ...when(
+      waiting.length === UNRATIFIED_MAX - 1,
+      `this is the last of ${UNRATIFIED_MAX} incidents that may wait for ratification. Before the next one, the other voters must run: kubectl chain approve ${waiting[0]?.proposal}`,
+    ),
+  ];
+}
+
+function widened(open: readonly Scope[], added: readonly Scope[]): readonly Scope[] {
+  const scopes = [...new Map([...open, ...added].map((scope) => [canonicalText(scope), scope])).values()];
+  if (scopes.length <= SCOPE_ENTRIES_MAX) return scopes;
+  throw usageError(
+    `break-glass covers at most ${SCOPE_ENTRIES_MAX} types or objects at a time; repeat this command after: kubectl chain breakglass close`,
+  );
+}
