@@ -3,6 +3,8 @@ import type { Identity } from '../core/chain/identity.ts';
 import { withClusterContext, type Session } from '../core/chain/session.ts';
 import { registeredClusters, userBindings } from '../core/chain/state-documents.ts';
 import { currentUser } from '../core/cluster/current-user.ts';
+import { changesAtEachLogin, isInstallerUser, userNameWarning } from '../core/cluster/user-names.ts';
+import { printable } from '../core/terminal/printable.ts';
 import { usageError } from '../core/terminal/usage-error.ts';
 
 /**
@@ -17,15 +19,19 @@ export async function checkLogin(
 ): Promise<readonly string[]> {
   const { terminal, reader, options } = withClusterContext(session, cluster);
   const user = await currentUser(terminal, options);
-  if (user === undefined || mapped.includes(user)) return [];
+  const flaws = (users: readonly string[]): readonly string[] => users.flatMap((one) => userNameWarning(one) ?? []);
+  if (user === undefined) return flaws(mapped);
+  if (mapped.includes(user)) return flaws([user]);
   const mismatch = `you are logged in as ${user}, but break-glass admits only ${mapped.join(' or ')}`;
   const bindings = await Promise.all((await registeredClusters(reader)).map((name) => userBindings(reader, name)));
-  const isForeign =
-    /^(kubernetes-|system:)?admin$/.test(user) ||
-    bindings.flat().some((one) => one.user === user && one.member !== null);
-  if (isForeign) return [mismatch];
-  throw usageError(
-    `${mismatch}. Log in under that name, or choose it with --context. If your name has changed, a vote must map the new one: ` +
-      `kubectl chain propose binding --kube-user ${shellWord(user)} --member ${shellWord(`${org}/${member.name}`)}`,
-  );
+  const isForeign = isInstallerUser(user) || bindings.flat().some((one) => one.user === user && one.member !== null);
+  if (isForeign && !mapped.every(changesAtEachLogin)) return [mismatch];
+  const name = isForeign ? 'USER' : shellWord(user);
+  const lines = [
+    `${mismatch}.`,
+    ...flaws(mapped).map((flaw) => `Note that ${flaw}.`),
+    'Log in under that name, or choose it with --context. Otherwise a vote must map your new name:',
+    `kubectl chain propose binding --kube-user ${name} --member ${shellWord(`${org}/${member.name}`)}`,
+  ];
+  throw usageError(lines.map(printable).join('\n'));
 }

@@ -24,7 +24,7 @@ import { coversCluster, isInPeriod, overlapsPeriod, type Scope } from './scope.t
 import type { Source } from './source/source.ts';
 import { Spool } from './spool.ts';
 
-/** The log is read this much beyond both ends of the period: a brake or break-glass lasts at most an hour, and observers report within minutes. */
+/** The log is read this much beyond both ends of the period: a brake lasts at most an hour, as does break-glass by default, and observers report within minutes. */
 const MARGIN_MS = 3_600_000;
 
 /** The first line of `-o jsonl`; fields may be added, never removed. */

@@ -46,6 +46,13 @@ function problemOf(user: string): string | undefined {
   return undefined;
 }
 
+/** Its member will not get this name again. */
+export const changesAtEachLogin = (user: string): boolean => problemOf(user)?.startsWith(CHANGES) === true;
+
+/** The login of a cluster's installer, which an administrator has beside a personal one. */
+export const isInstallerUser = (user: string): boolean =>
+  ['admin', ...INSTALLER_USERS, ...AKS_LOCAL_USERS].includes(user);
+
 /** For a name that is right only if the platform enforces it, which no Kubernetes API shows. */
 export function userNameNote(user: string): string | undefined {
   const [, role] = ASSUMED_ROLE.exec(user) ?? [];
