@@ -104,6 +104,7 @@ test('a drain evicts the node, which is then backed up to standard output', asyn
   expect(await bob('kubectl chain audit configmap/early -n default')).toContain('ADMITTED');
   await alice('kubectl drain node1 --delete-emptydir-data --timeout=120s');
   expect(await alice('set -o pipefail; kubectl chain node backup - | tar -tz')).toContain('data/db/data.mdb');
+  expect(await alice('set -o pipefail; ! kubectl chain node backup - | true')).toContain('EPIPE');
 });
 
 test('a node with an invalid configuration is backed up', async () => {

@@ -62,7 +62,7 @@ function metricsPage(): string {
   );
   return page(
     'Metrics and alerts',
-    '[Running a node](../operate/running.md#metrics-and-alerts) says how to collect them. A node also has the usual metrics `process_*` and `nodejs_*`. `kubectl_chain_broker_*` are those of the [broker](../optional/broker.md).',
+    '[Running a node](../operate/monitoring.md#metrics-and-alerts) says how to collect them. A node also has the usual metrics `process_*` and `nodejs_*`. `kubectl_chain_broker_*` are those of the [broker](../optional/broker.md).',
     table(['metric', 'type', 'labels', 'meaning'], metrics),
     '## Alerts',
     table(['alert', 'severity', 'condition', 'for'], alerts),

@@ -27,6 +27,8 @@ export async function backUp(terminal: Terminal, file: string, options: BackupOp
     throw usageError('a backup is binary, and has private keys: redirect standard output, or name a file');
   if (file !== '-' && existsSync(file))
     throw new ChainError('CLI_FILE', { file, reason: 'it exists, and is never overwritten' });
+  // Other commands exit with 0 when their pipe closes. A backup must fail, and remove its helper pod.
+  stdout?.removeAllListeners('error').on('error', () => undefined);
   const kube = new KubeApi(terminal, options);
   const save = async (source: Source): Promise<void> => {
     if (source.encryptedFile !== undefined && recipient !== undefined)
