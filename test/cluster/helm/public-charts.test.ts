@@ -79,7 +79,6 @@ describe.concurrent.each([
     mkdirSync(join(pipeline.dir, 'tmp'));
     const command = `TMPDIR=$PWD/tmp ${PROPOSE} --apply ${helm} ${installPostRenderer(pipeline, tool)}`;
     const { shown } = await pipeline.oneRound(command);
-    expect(shown).toContain('another run needs new votes');
     expect(await get('configmap', 'login', '.data.colour')).toBe('darkred');
     const password = await get('secret', 'login', '.data.password');
     for (const text of [password, atob(password)]) expect(shown).not.toContain(text);
@@ -90,7 +89,9 @@ describe.concurrent.each([
   test('a run that was interrupted, or whose values changed, needs a new proposal', STEP, async () => {
     const { pipeline, helm } = begin('again', LOGIN, configMap('same'));
     const command = `${PROPOSE} --apply ${helm}`;
-    expect((await pipeline.run(`${PROPOSE} --apply --timeout 1s ${helm}`)).stderr).toContain('CLI_WAIT_TIMEOUT');
+    expect((await pipeline.run(`${PROPOSE} --apply --timeout 1s ${helm}`)).stderr).toMatch(
+      /another run needs new votes.*CLI_WAIT_TIMEOUT/s,
+    );
     const edited = await pipeline.oneRound(`! ${command}`, async () => pipeline.write('chart/values.yaml', 'a: 1'));
     expect(edited.shown).toContain('the chart or its values have changed');
     await pipeline.oneRound(command);
@@ -125,9 +126,10 @@ describe.concurrent.each([
 
   test("the guide's recipe for helmfile installs a chart with a generated password", STEP, async () => {
     const { pipeline, release, get } = begin('file', LOGIN, configMap('size', '{{ .Values.size }}'));
-    pipeline.write('helmfile.yaml', {
-      releases: [{ name: release, namespace: 'shop', chart: './chart', values: [{ size: 'large' }] }],
-    });
+    pipeline.write(
+      'helmfile.yaml',
+      `releases:\n- {name: ${release}, namespace: shop, chart: ./chart, values: [{size: large}]}`,
+    );
     writeScript(pipeline, 'helm-with-votes', recipe('helmfile', 'sh'));
     await pipeline.oneRound(
       `PATH=$PATH:${await ensurePackage('helmfile', HELMFILE_VERSION)}/bin\n${recipe('helmfile')}`,

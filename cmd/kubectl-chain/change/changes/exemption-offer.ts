@@ -32,6 +32,7 @@ export interface ExemptOptions extends SigningOptions {
   readonly exempt?: readonly string[];
   readonly allow?: readonly string[];
   readonly apply?: boolean;
+  readonly helm?: boolean;
 }
 
 /**
@@ -54,6 +55,7 @@ export async function chooseExemptions(
   const allowances = allowancesOf(options.allow, chosen, survey.appVersion);
   const namespaces = distinct(release.requests.map(({ namespace }) => namespace).filter(Boolean));
   const mayAsk = terminal.isInteractive && options.yes !== true && options.dryRun !== true && chosen.length === 0;
+  const offer = `  To propose a lasting exemption too, add${options.helm === true ? ' before --helm' : ''}: --exempt`;
   const byHand: string[] = [];
   for (const account of accounts) {
     const { user, isHook, isNew, workload } = account;
@@ -74,9 +76,8 @@ export async function chooseExemptions(
     if (obstacle !== undefined) {
       say([`  No exemption is offered for ${name}: ${obstacle}.`]);
       byHand.push(name);
-    } else if (!rights.includes('objects'))
-      say([`  To propose a lasting exemption too, add: --exempt ${name} --allow ${name}=${lacking}`]);
-    else if (!mayAsk || !isNew) say([`  To propose a lasting exemption too, add: --exempt ${name}`]);
+    } else if (!rights.includes('objects')) say([`${offer} ${name} --allow ${name}=${lacking}`]);
+    else if (!mayAsk || !isNew) say([`${offer} ${name}`]);
     else if (await isConfirmed(terminal, `also propose a lasting exemption of ${name} for these writes`))
       chosen.push(user);
   }

@@ -25,7 +25,7 @@ import { distinct, type RenderedPart } from './pull-request/comparison.ts';
 import { checkApproval, withoutEarlierCommits } from './pull-request/pull-request.ts';
 import { showPlans } from './show-plans.ts';
 import { detailsOfAll, submitProposals, type ProposalPlan, type ShownChange } from './submit-proposal.ts';
-import { withUngoverned } from './ungoverned.ts';
+import { warnOfUnstated, withUngoverned } from './ungoverned.ts';
 import { humanDuration } from '../../core/output/age.ts';
 import { printOutcome } from '../../core/output/outcome.ts';
 import type { PagerOptions } from '../../core/output/pager.ts';
@@ -83,6 +83,10 @@ export async function proposeTogether(
     const part = await partOf(one.session, identity, record.name, found, options);
     const complete = async (plan: ProposalPlan) =>
       withUngoverned(one, ungoverned, await withHelmGrants(one, identity, found, plan));
+    if (part.found.every(({ existing, admitted }) => existing ?? admitted))
+      await warnOfUnstated(one, ungoverned, [
+        ...new Set(part.found.flatMap(({ existing }) => existing?.proposal.id ?? [])),
+      ]);
     matched.push({ ...part, helm: one.helm?.terms, complete });
   }
   if (options.check === true) return checkApproval(session, identity, matched, options).then(() => []);

@@ -1,27 +1,54 @@
+import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { RBAC_GROUP } from '../../../../src/governance/rights.ts';
+import { ungovernedRequests } from '../../../../src/modules/proposals/details.ts';
 import { CHANGES_MAX } from '../../../../src/schema/limits.ts';
 import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import { appVersionInForce } from '../../core/chain/app-version.ts';
 import { validatorsNow } from '../../core/chain/committee-nodes.ts';
 import { counted } from '../../core/config/change-review.ts';
+import { someOf } from '../../core/coverage/listing.ts';
 import type { ClusterRequests } from '../../core/prediction/cluster-requests.ts';
+import { loadProposals } from '../../core/proposals/proposal.ts';
+import { shortTitle } from './governed-changes.ts';
 import type { ProposalPlan, ShownChange } from './submit-proposal.ts';
 
 /** Adds the changes of the same release that need no vote, so that voters see all of it. */
 export async function withUngoverned(
-  { session, helm }: ClusterRequests,
+  release: ClusterRequests,
   changes: readonly ShownChange[],
   plan: ProposalPlan,
 ): Promise<ProposalPlan> {
-  if (changes.length === 0 || plan.fresh.length === 0) return plan;
-  // Voters may read all that a proposal lists. Loose files can include objects that are no other company's business.
-  if (helm === undefined && (await validatorsNow(session)).length > 1) return plan;
-  if ((await appVersionInForce(session.reader)) < SINCE_VERSION.ungovernedChanges) {
+  if (changes.length === 0 || plan.fresh.length === 0 || (await isPrivate(release))) return plan;
+  if ((await appVersionInForce(release.session.reader)) < SINCE_VERSION.ungovernedChanges) {
     const warning = `voters do not see ${counted(changes.length, 'ungoverned change')} until the rules are upgraded: kubectl chain propose upgrade`;
     return { ...plan, warnings: [...(plan.warnings ?? []), warning] };
   }
   const listed = changes.toSorted((a, b) => rankOf(a) - rankOf(b)).slice(0, CHANGES_MAX);
   return { ...plan, ungoverned: { changes: listed, omitted: changes.length - listed.length } };
+}
+
+/** Voters may read all that a proposal lists. Loose files can include objects that are no other company's business. */
+const isPrivate = async ({ session, helm }: ClusterRequests): Promise<boolean> =>
+  helm === undefined && (await validatorsNow(session)).length > 1;
+
+/** An earlier proposal serves a release with the same governed changes, even if the others now differ from its statement. */
+export async function warnOfUnstated(
+  release: ClusterRequests,
+  changes: readonly ShownChange[],
+  ids: readonly number[],
+): Promise<void> {
+  const { reader, terminal } = release.session;
+  if (changes.length === 0 || ids.length === 0 || (await isPrivate(release))) return;
+  if ((await appVersionInForce(reader)) < SINCE_VERSION.ungovernedChanges) return;
+  const keyOf = ({ digest }: ShownChange['change']): string => digest.result ?? digest.diff;
+  const stated = (await loadProposals(reader, ids, true)).flatMap(({ details }) =>
+    details === undefined ? [] : ungovernedRequests(details, nativeBackend.sha256).map(keyOf),
+  );
+  const titles = changes.flatMap(({ change }) => (stated.includes(keyOf(change)) ? [] : shortTitle(change)));
+  if (titles.length > 0)
+    terminal.stderr(
+      `warning: proposal/${ids[0]} does not show these ungoverned changes: ${someOf(titles)}\n  For voters to see them, withdraw it, and run this command again.\n`,
+    );
 }
 
 /** If not all fit, permissions come first, and then what affects the whole cluster. */

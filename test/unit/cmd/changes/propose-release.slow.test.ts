@@ -546,3 +546,40 @@ describe('for a release that Helm will upgrade, propose change', () => {
     },
   );
 });
+
+describe('the changes of a release that no policy governs', () => {
+  const OF_HELM = ['--applied-by=helm/web', '-n=prod-web'];
+  const release = (image: string): readonly JsonObject[] => [
+    named('web', 'v2'),
+    { ...deployment(image), metadata: { name: 'agent', namespace: 'elsewhere' } },
+  ];
+  const stated = async (id: number) => {
+    const body = await made.node.details(made.chain.proposal(id).details as Hash);
+    return decodeDetails(body as Uint8Array).ungoverned?.changes.map(({ name }) => name);
+  };
+
+  test('are in its proposal, also in a repeated one, and the author is told when they differ from it', async () => {
+    begin({ ...APPROVED_RESULTS, appVersion: APP_VERSION_NEWEST });
+    await propose(release('v1'), 'bob of alpha', ...OF_HELM);
+    expect([await proposed(), await stated(1)]).toEqual([['UPDATE web'], ['prod-web', 'agent']]);
+    expect((await propose(release('v1'), 'bob of alpha', ...OF_HELM)).err).not.toContain('does not show');
+    expect((await propose(release('v9'), 'bob of alpha', ...OF_HELM)).err).toContain(
+      'proposal/1 does not show these ungoverned changes: deployments/agent',
+    );
+    for (const command of [['withdraw'], ['propose', 'again']])
+      await world.run(...command, '1', '--yes', '--key', keyFile(world, 'bob of alpha'));
+    expect(await stated(2)).toEqual(['prod-web', 'agent']);
+  });
+
+  test('are not shown to other companies if they are only in the same files', async () => {
+    begin({ ...APPROVED_RESULTS, appVersion: APP_VERSION_NEWEST });
+    await propose(release('v1'));
+    expect(await stated(1)).toBeUndefined();
+  });
+
+  test('P9 are left out under rules 9, whose nodes may not read them', async () => {
+    begin({ ...APPROVED_RESULTS, appVersion: 9 });
+    expect((await propose(release('v1'), 'bob of alpha', ...OF_HELM)).err).toContain('voters do not see 2 ungoverned');
+    expect(await stated(1)).toBeUndefined();
+  });
+});

@@ -55,9 +55,9 @@ export function chartApplier(chart: ChartSource, voted: RenderedChart): typeof a
 
 /** Undefined if Helm renders the same by itself. Throws CLI_NOT_APPLIED. */
 function renderingToPin({ rendering, again }: RenderedChart, now: Rendering): string | undefined {
-  const { postRendered, inputs } = rendering;
+  const { postRendered, rest, inputs } = rendering;
   if (now.inputs === undefined || inputs === undefined) return postRendered || undefined;
-  if ([again, now].every((one) => one.postRendered === postRendered)) return undefined;
+  if ([again, now].every((one) => one.postRendered === postRendered && one.rest === rest)) return undefined;
   // Helm would store them beside objects that were rendered from others.
   if (now.inputs !== inputs)
     throw new ChainError('CLI_NOT_APPLIED', { reason: 'the chart or its values have changed since the proposal' });

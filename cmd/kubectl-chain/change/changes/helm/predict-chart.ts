@@ -19,7 +19,6 @@ import { withOciDigest } from './oci-digest.ts';
 import { rendererOf, type Rendering } from './render.ts';
 
 export interface ProposeChartOptions extends ProposeChangeOptions {
-  readonly helm?: boolean;
   readonly ociDigest?: string;
 }
 
