@@ -64,6 +64,8 @@ export interface Accepted {
   readonly source: 'an approval' | 'a rollback' | 'a baseline' | 'a ratification';
   /** `state` is no more than one of the readings. */
   readonly isUncertain?: boolean;
+  /** It is an emergency write on top of a bypass. */
+  readonly isMixed?: boolean;
 }
 
 /** `ratified`: an emergency write or a bypass that was ratified only after a review had shown it. */
@@ -83,6 +85,8 @@ export interface Tracked {
   unratified?:
     | { readonly state: State | null; readonly writer: Writer; readonly isShown?: true; readonly isMixed: boolean }
     | undefined;
+  /** What break-glass has scaled it to, until that is ratified. */
+  emergencyReplicas?: number | undefined;
   readonly controllers: Set<Sender>;
   /** Until then, the gate cannot know whether the last request was stored. */
   unreportedMs: number;
@@ -175,9 +179,21 @@ export class History {
       for (const field of writers.keys()) if (to?.[field] === accepted.state?.[field]) writers.delete(field);
     // Whoever ratifies it reads the emergency write, and not the bypass below it.
     const isMixed =
-      writer === 'emergency' && (object.unratified?.writer === 'bypass' || object.unratified?.isMixed === true);
+      writer === 'emergency' &&
+      (object.unratified?.writer === 'bypass' || (object.unratified ?? accepted)?.isMixed === true);
     if (writer === 'emergency' || writer === 'bypass') object.unratified = { state: to, writer, isMixed };
     if (writer === 'emergency') this.#overtake(name, ({ kind }) => (kind === 'change' ? 'surely' : 'perhaps'));
+  }
+
+  /** A restart leaves the accepted state as it is, and a scaling takes only the replicas out of it. */
+  brokeGlass(change: Change): void {
+    const object = this.of(change.name);
+    if (!isAlike(object.live, change.to)) return this.written(change, 'emergency');
+    if (!this.stored(change).includes('replicas')) return;
+    object.writers.set('replicas', 'emergency');
+    object.emergencyReplicas = change.to?.replicas;
+    this.#acceptReplicas(change.name, undefined);
+    this.#scaled(change.name);
   }
 
   /** Returns the fields that have changed. */
@@ -295,9 +311,20 @@ export class History {
         ...replicas,
         variants: [...replicas.variants, live],
         source: 'a ratification',
+        isMixed,
         isUncertain,
       });
       this.#overtake(name, (step) => (step.state === 'waiting' ? 'perhaps' : 'surely'));
+    }
+    for (const [name, object] of this.#objects) {
+      const { emergencyReplicas, writers, accepted } = object;
+      object.emergencyReplicas = undefined;
+      if (writers.get('replicas') === 'emergency') writers.delete('replicas');
+      if (emergencyReplicas === undefined || !accepted?.state) continue;
+      const scaled = [accepted.state, ...accepted.variants].map(
+        (one) => one && { ...one, replicas: emergencyReplicas },
+      );
+      object.accepted = { ...accepted, variants: [...accepted.variants, ...scaled] };
     }
     for (const step of this.approvals.flatMap(({ steps }) => steps))
       step.replaces = step.replaces.map((writer) =>
@@ -344,13 +371,17 @@ export class History {
   /** A vote on `scale` accepts only the replicas, and one on a restart nothing. The way back stays as it is. */
   #acceptField(step: Step): void {
     const { name, kind, to } = step;
-    const object = this.of(name);
-    const { accepted } = object;
-    const scaled = (state: State | null) => state && withFields(state, to ?? {}, ['replicas']);
-    if (accepted && kind === 'scale')
-      object.accepted = { ...accepted, state: scaled(accepted.state), variants: accepted.variants.map(scaled) };
+    if (kind === 'scale') this.#acceptReplicas(name, to?.replicas);
     if (kind === 'scale') this.#scaled(name);
     else this.#overtake(name, (other) => (other !== step && other.kind === 'restart' ? 'perhaps' : undefined));
+  }
+
+  #acceptReplicas(name: Name, replicas: number | undefined): void {
+    const object = this.of(name);
+    const { accepted } = object;
+    const scaled = (state: State | null) => state && withFields(state, { replicas });
+    if (accepted)
+      object.accepted = { ...accepted, state: scaled(accepted.state), variants: accepted.variants.map(scaled) };
   }
 
   #scaled(name: Name): void {

@@ -312,7 +312,7 @@ class Player {
       [left, written] = [left - 1, written + 1];
       this.stored.push('break-glass');
       this.journal.push(`   carol: ${name} -> ${text(request.to)}`);
-      oracle.written(request, 'emergency');
+      oracle.brokeGlass(request);
       await this.#observe();
     }
     const votes = await world.closeIncident(incident);

@@ -111,7 +111,9 @@ export class Oracle extends History {
   isAccepted(name: Name): boolean | undefined {
     const { live, accepted, writers, unreportedMs } = this.of(name);
     if (live === null || this.now() < unreportedMs) return undefined;
-    if (writers.values().some(isUnaccepted)) return false;
+    if (writers.entries().some(([field, writer]) => field !== 'replicas' && isUnaccepted(writer))) return false;
+    // Worlds differ in whether they compare the replicas.
+    if (isUnaccepted(writers.get('replicas'))) return undefined;
     return accepted && accepted.isUncertain !== true && isAlike(accepted.state, live) ? true : undefined;
   }
 
@@ -226,7 +228,18 @@ export class Oracle extends History {
     const hasLeft = { 'the member has left': this.left.has(user) };
     const hook = approval.steps.find((step) => step.name === 'hook' && step.to !== null);
     if (name === 'hook' && hook !== undefined && (to === null || (live === null && isAlike(hook.to, to)))) {
-      if (hook.state === 'waiting') return undefined;
+      if (hook.state === 'waiting') {
+        if (to !== null || approval.steps.some((step) => step.name === 'hook' && step.to === null)) return undefined;
+        // Whoever may apply a hook may delete its last run.
+        return verdict(
+          'hook',
+          approval,
+          store,
+          this.#applier(approval, request),
+          this.#until(approval, approval.windowEndMs),
+          { either: { 'the object has changed since the review': true } },
+        );
+      }
       const terms = this.#retrying(approval, request);
       const isLeftOver = to === null && (this.#isDeployer(approval, name, user) || user === approval.user);
       // The next Helm command begins by deleting it.

@@ -37,6 +37,15 @@ test('P1 after an outage, a release and its rollback do what the review promised
   ]);
 });
 
+test('P1 a night that is widened and extended is one ratification', LONG, async () => {
+  const edits = [
+    ...(['restart', 'content', 'replicas'] as const).map((what) => ({ name: 'web', what, value: 2 }) as const),
+    { name: 'front', what: 'content', value: 2 } as const,
+  ];
+  const life: Life = { founded: ['web', 'front'], acts: [{ act: 'night', edits, uses: 2, isRatified: true }] };
+  expect((await play(company(), life, TIMELESS)).stored).toEqual(edits.map(() => 'break-glass'));
+});
+
 test.for(drawLives(SEED, 2, 6))('P1 random life %# finds no surprise', LONG, async (life) => {
   expect((await play(company(), withoutTime(life), TIMELESS)).violations).toEqual([]);
 });

@@ -58,6 +58,31 @@ const CASES: Readonly<Record<string, Life>> = {
       }),
     ],
   },
+  'a night that is widened, runs out and goes on is one ratification, and the next release can roll back to it': {
+    founded: ['web', 'front', 'token'],
+    acts: [
+      {
+        act: 'night',
+        edits: [
+          content('web'),
+          content('front'),
+          content('token'),
+          { name: 'web', what: 'restart', value: 1 },
+          { name: 'web', what: 'replicas', value: 3 },
+        ],
+        uses: 2,
+        isRatified: true,
+      },
+      release([content('web', 3)], { rolledBack: applied }),
+    ],
+  },
+  'whoever may apply a hook may delete the run of another release': {
+    founded: [],
+    acts: [
+      { act: 'release', author: 'bob', edits: [content('settings')], helm: { hook: true, test: false } },
+      release([content('agent', 3)], { applier: 'pipeline', helm: { hook: true, test: false } }),
+    ],
+  },
   'the filling of a token Secret explains no later bypass': {
     founded: [],
     acts: [release([content('token')]), { act: 'bypass', name: 'token', what: 'label', isRatified: false }],

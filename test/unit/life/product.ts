@@ -17,6 +17,7 @@ import { decodeRequest } from '../../../src/change/review.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import type { Policy } from '../../../src/governance/policy.ts';
 import { isLive } from '../../../src/governance/transitions.ts';
+import { at, listAt } from '../../../src/change/json.ts';
 import { USUAL_RESOURCES } from '../../../src/governance/emergency.ts';
 import { stateDocument } from '../../../src/replica/state-document.ts';
 import { breakGlassKey } from '../../../src/modules/emergency/state-keys.ts';
@@ -322,7 +323,9 @@ export class Product {
     ]);
     const adopted = objects.flatMap((request) => {
       const { group, resource, namespace, name: objectName } = this.attest(request).attributes;
-      const content = this.#contentOf(request);
+      // A baseline leaves out the objects of controllers.
+      const owners = listAt(request['object'] as JsonObject, 'metadata', 'ownerReferences');
+      const content = owners.some((owner) => at(owner, 'controller') === true) ? undefined : this.#contentOf(request);
       return content === undefined ? [] : [{ group, resource, namespace, name: objectName, ...content }];
     });
     this.#submit(baselineReport(this.#chain, NODE, adopted, { policy: name, proposal, listed: adopted.length }));
