@@ -316,7 +316,7 @@ export class History {
       });
       this.#overtake(name, (step) => (step.state === 'waiting' ? 'perhaps' : 'surely'));
     }
-    for (const [name, object] of this.#objects) {
+    for (const object of this.#objects.values()) {
       const { emergencyReplicas, writers, accepted } = object;
       object.emergencyReplicas = undefined;
       if (writers.get('replicas') === 'emergency') writers.delete('replicas');
