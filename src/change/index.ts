@@ -68,7 +68,7 @@ export { isKubeletMetrics, KUBELET_METRICS } from './exclusions/kubelet-metrics.
 export { hasStatedTraits } from './traits.ts';
 export { isEviction } from '../governance/effects.ts';
 export { isObservedOnly, reachOf } from './reach.ts';
-export { replayRequest } from './diff/replay.ts';
+export { hidesSomething, replayRequest, withChanges } from './diff/replay.ts';
 export { admissionUidOf, decodeReview, type DecodedAdmissionReview, type Review } from './review.ts';
 export {
   RECORD_HOOK,
@@ -77,7 +77,7 @@ export {
   type HookProfile,
   type WebhookConfigurationOptions,
 } from './gate/webhook-configuration.ts';
-export { hasAllocations, hasRandomSuffix, isTokenVolume, SERVER_MADE } from './canonical/server-made.ts';
+export { hasAllocations, hasRandomSuffix, isTokenVolume, SERVER_MADE, withoutJobUid } from './canonical/server-made.ts';
 export { normalDifference } from './canonical/transition.ts';
 export { at, isList, isObject, jsonEqual, listAt, mapAt, textAt, withMember } from './json.ts';
 export { APP_ARMOR, appArmorProfileOf } from './workloads/app-armor.ts';
@@ -144,6 +144,6 @@ export {
 export { installedHook, NARROWED, type InstalledHook } from './gate/installed-hook.ts';
 export { ACCESS_REQUESTS, DEFAULT_REPLICAS, attestedReplicas, verbOf } from './workloads/access-verbs.ts';
 
-export { contentPaths } from './canonical/result.ts';
+export { contentPaths, withoutEmptyMetadata } from './canonical/result.ts';
 export { gateLagText, OUTDATED_EXEMPTIONS, proposedPolicies, scopeLag } from './gate/gate-lag.ts';
 export { OPERATOR_CONDITION } from './gate/match-conditions.ts';

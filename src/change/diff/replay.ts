@@ -134,7 +134,7 @@ function requestable(value: Json, marker: string | undefined): Json {
   return result;
 }
 
-function hidesSomething(value: Json): boolean {
+export function hidesSomething(value: Json): boolean {
   if (isRedacted(value)) return true;
   if (isList(value)) return value.some(hidesSomething);
   return isObject(value) && Object.keys(value).some((key) => hidesSomething(value[key] as Json));

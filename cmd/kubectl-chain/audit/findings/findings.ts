@@ -9,6 +9,7 @@ import { documentOf, readDocument } from '../../core/chain/state-documents.ts';
 import { qualifiedResource } from '../../core/cluster/objects.ts';
 import { ageOf } from '../../core/output/age.ts';
 import type { View } from '../../core/output/print.ts';
+import { objectName } from '../../core/proposals/review/names.ts';
 import type { RecordJson } from '../../core/records/record.ts';
 import { printable } from '../../core/terminal/printable.ts';
 import { usageError } from '../../core/terminal/usage-error.ts';
@@ -106,11 +107,15 @@ export function findingNumber(text: string): number {
   return Number(number);
 }
 
+const NAMED_MAX = 3;
+
 /** One line in readable form. */
 export function findingLine(finding: FindingJson): string {
-  const { id, cluster, type, subject, state, detail, objectCount } = finding;
-  const count = objectCount === 0 ? '' : ` (${objectCount} objects)`;
-  return `finding/${id} of cluster ${cluster} is ${state}: ${type} ${subject}: ${detail}${count}; repair it, or: kubectl chain propose ratify ${id}`;
+  const { id, cluster, type, subject, state, detail, objects } = finding;
+  const names = [...new Set(objects.map((object) => objectName({ ...object, subresource: '' })))];
+  const more = names.length > NAMED_MAX ? ' and more' : '';
+  const which = names.length === 0 ? '' : ` (${names.slice(0, NAMED_MAX).join(', ')}${more})`;
+  return `finding/${id} of cluster ${cluster} is ${state}: ${type} ${subject}: ${detail}${which}; repair it, or: kubectl chain propose ratify ${id}`;
 }
 
 export const findingView: View<FindingJson> = {

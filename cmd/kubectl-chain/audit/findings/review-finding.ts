@@ -1,15 +1,27 @@
-import { isOpenFinding } from '../../../../src/change/index.ts';
+import { isOpenFinding, renderDiff } from '../../../../src/change/index.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { observersNeeded } from '../../../../src/execution/active-config.ts';
 import { clusterKey, KEY } from '../../../../src/execution/state-keys.ts';
 import { factsHash, factsOf } from '../../../../src/modules/findings/finding-facts.ts';
 import { findingKey } from '../../../../src/modules/findings/state-keys.ts';
 import type { FindingFacts } from '../../../../src/modules/findings/types.ts';
-import { counted, when, type ChangeOf, type PartialReview } from '../../core/config/change-review.ts';
+import { auditKey } from '../../../../src/schema/audit-keys.ts';
+import { FINDING_OBJECTS_MAX } from '../../../../src/schema/limits.ts';
+import {
+  counted,
+  when,
+  type ChangeOf,
+  type PartialReview,
+  type RecordReview,
+} from '../../core/config/change-review.ts';
 import { staleWarning } from '../../core/config/comparison.ts';
 import type { ReviewContext } from '../../core/config/review-context.ts';
 import { describeFinding, findingText } from './findings.ts';
 import { marked } from '../../core/output/line-diff.ts';
+import { objectName } from '../../core/proposals/review/names.ts';
+import { bodyBetween } from '../../core/proposals/review/object-change.ts';
+import { foundSteps, type FoundStep } from './found-steps.ts';
+import { reviewSteps } from './review-changes.ts';
 
 export async function reviewFinding(
   context: ReviewContext,
@@ -24,7 +36,7 @@ export async function reviewFinding(
   const facts = factsOf(finding, cluster.observers, observersNeeded(validators.length, cluster));
   const isSame = factsHash(nativeBackend.sha256, facts) === replaces;
   const since = `${subject} has changed since; below is its present state`;
-  return {
+  const review = {
     title,
     warnings: context.isPending
       ? when(!isSame || !isOpenFinding(finding), staleWarning(subject))
@@ -32,6 +44,37 @@ export async function reviewFinding(
     weakenings: findingWeakenings(isSame && finding.confirmedMs !== null ? facts : undefined),
     diff: marked(' ', findingText(describeFinding(finding)).trimEnd().split('\n')),
   };
+  if (finding.kind !== 'unattributed' || facts.objects.length === 0) return review;
+  if (finding.snapshots === undefined)
+    return {
+      ...review,
+      notes: [
+        'observers recorded no contents, which needs rules 10: read these objects in the cluster before you vote',
+      ],
+    };
+  const steps = await foundSteps(context.session, await context.identity(), finding);
+  const isCut = finding.objects.length >= FINDING_OBJECTS_MAX;
+  const cut = `a finding lists only its first ${FINDING_OBJECTS_MAX} writes, and this vote also accepts later ones, which are not shown`;
+  const count = new Set(steps.map(({ place }) => auditKey.object(place))).size;
+  return {
+    ...review,
+    ...(!isCut && { weakenings: [`it accepts ${counted(count, 'object')} that bypassed the log`] }),
+    warnings: [...review.warnings, ...when(isCut, cut)],
+    notes: [
+      'these changes were already made, without the gate; the log does not say by whom',
+      ...when(
+        facts.objects.some(({ reason }) => reason === 'unjustified'),
+        finding.detail,
+      ),
+    ],
+    objects: await reviewSteps(context, steps, finding.openedLeaf),
+    records: steps.map(reviewVersion),
+  };
+}
+
+function reviewVersion({ place, resourceVersion, before = null, after }: FoundStep): RecordReview {
+  const diff = after === undefined || (before ?? after) === null ? [] : renderDiff(bodyBetween(before, after));
+  return { index: null, title: `${objectName(place)} at resourceVersion ${resourceVersion}`, diff };
 }
 
 /** `facts`: of a confirmed finding. */

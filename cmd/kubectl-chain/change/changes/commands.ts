@@ -71,6 +71,7 @@ export const changeCommands: readonly CommandDefinition[] = [
       ['In a pipeline: check that a release has its votes', 'propose change -f release.yaml --check -o json'],
       ['Propose one release for two clusters', 'propose change -f release/ --cluster-name factory --cluster-name shop'],
       ['Propose to undo the change of record 42', 'propose change --undo 42'],
+      ['Propose to undo all changes of a break-glass', 'propose change --undo breakglass/58 --apply'],
     ],
     flags: (command) =>
       applyFlags(sourceFlags(termFlags(command)))
@@ -117,7 +118,7 @@ export const changeCommands: readonly CommandDefinition[] = [
         )
         .option(
           '--undo <record>',
-          'restore the object as it was before this recorded change; repeat for several',
+          'restore what this record, breakglass/ID or finding/ID changed; repeat for several',
           collect,
         ),
     run: async (terminal, words, given: ProposeChartOptions & TermFlags) => {

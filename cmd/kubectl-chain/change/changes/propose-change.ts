@@ -6,6 +6,7 @@ import { proposerOf } from './change-counter.ts';
 import { checkApplyFlags, proposeSource, type Source } from './author-apply/propose-and-apply.ts';
 import { objectsOfFile, predictionOf, type ProposeChangeOptions } from './predict-source.ts';
 import { filesOf, isSource, stdinFor } from './source.ts';
+import { incidentPrediction, isIncident } from './undo-incident.ts';
 import { changesToUndo, undoRequest } from './undo.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
 import { helmReleaseOf, type HelmRelease } from '../../core/prediction/applied-by.ts';
@@ -27,9 +28,13 @@ export async function proposeChange(terminal: Terminal, options: ProposeChangeOp
     throw usageError('use either -f, -k or --undo; for a chart, use --helm');
   const clusters = [...new Set(options.clusterNames)];
   if (options.undo !== undefined && clusters.length > 1) throw usageError('--undo needs exactly one --cluster-name');
-  const records = options.undo?.map(recordIndex);
+  const incidents = options.undo?.filter(isIncident) ?? [];
+  const records = options.undo?.filter((word) => !isIncident(word)).map(recordIndex);
+  if (incidents.length > 0 && records?.length !== 0)
+    throw usageError('--undo takes either records, or breakglass/ID and finding/ID');
   const stdin = await stdinFor(terminal, options);
   const source: Source = async (there) => {
+    if (incidents.length > 0) return incidentPrediction(there, incidents, options);
     if (records !== undefined) return undoPrediction(there, records, options);
     const read = await readSource(there, { ...options, ...there.options }, stdin);
     const predict = async () => {

@@ -15,6 +15,11 @@ import { fetchBody } from '../../core/records/bodies.ts';
 import { recordByIndex } from '../../core/records/record-reference.ts';
 import { usageError } from '../../core/terminal/usage-error.ts';
 
+export interface Undoer {
+  readonly kube: KubeApi;
+  readonly user: UserInfo;
+}
+
 /** Newest first. Of several changes of one object only the oldest is left, because undoing it undoes them all. Throws CLI_USAGE, CLI_APPLY. */
 export async function changesToUndo(
   session: Session,
@@ -47,7 +52,7 @@ const refusal = ({ attributes }: ChangeAttestation, reason: string): ChainError 
 export async function undoRequest(
   session: Session,
   identity: Identity,
-  { kube, user }: { readonly kube: KubeApi; readonly user: UserInfo },
+  { kube, user }: Undoer,
   attestation: ChangeAttestation,
 ): Promise<PredictedRequest | undefined> {
   const { attributes } = attestation;
@@ -59,6 +64,16 @@ export async function undoRequest(
   if (old === null) return live === undefined ? undefined : deletionRequest(user, { resource, namespace }, live);
   const before = replayRequest({ ...body, whole: { ...body.whole, operation: 'CREATE', new: old } }, undefined);
   if (before === undefined) throw refusal(attestation, 'the change contained values that only their author knows');
+  return restoringRequest({ kube, user }, { resource, namespace }, live, before);
+}
+
+/** Replaces the live object, or creates it. */
+export async function restoringRequest(
+  { kube, user }: Undoer,
+  { resource, namespace }: Pick<PredictedRequest, 'resource' | 'namespace'>,
+  live: JsonObject | undefined,
+  before: JsonObject,
+): Promise<PredictedRequest> {
   const { resourceVersion: _version, uid: _uid, ...metadata } = before['metadata'] as JsonObject;
   const at = live === undefined ? {} : { resourceVersion: textAt(live, 'metadata', 'resourceVersion') };
   const wanted = { ...before, metadata: { ...metadata, ...at } };

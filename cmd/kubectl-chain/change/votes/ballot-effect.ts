@@ -3,6 +3,7 @@ import { currentVotes, isStoppedBy } from '../../../../src/governance/progress/l
 import { stopText } from '../../../../src/governance/progress/stop.ts';
 import { tally } from '../../../../src/governance/tally.ts';
 import type { Proposal } from '../../../../src/modules/proposals/types.ts';
+import { afterRejectedRatification } from '../../audit/findings/after-rejection.ts';
 import type { Session } from '../../core/chain/session.ts';
 import { zonedTime } from '../../core/output/zoned-time.ts';
 import { authorOf, describeProposal, executionOf } from '../../core/proposals/proposal-json.ts';
@@ -34,7 +35,7 @@ export async function ballotEffect(session: Session, before: Proposal, record: n
   const { proposal } = loaded;
   const { progress } = describeProposal(loaded);
   const deciding = before.state === 'OPEN' ? isDeciding(loaded, record) : isStoppedBy(proposal, record);
-  const next = nextStep(proposal, deciding);
+  const next = (await afterRejectedRatification(session, proposal).catch(orUndefined)) ?? nextStep(proposal, deciding);
   const lines = [
     `proposal/${id}: ${progress}`,
     ...(isOverruled(proposal, record) ? [OVERRULED] : []),

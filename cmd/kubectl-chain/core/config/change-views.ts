@@ -9,8 +9,9 @@ import { reviewMember, reviewVotesRequired } from '../../configuration/committee
 import { reviewJoin, reviewRemoval, reviewReplacement } from '../../configuration/committee/review-validator.ts';
 import { yamlDiff, type ChangeOf, type ChangeReview, type PartialReview } from './change-review.ts';
 import { ReviewContext } from './review-context.ts';
-import { reviewBrake, reviewBreakGlass, reviewTickets } from '../../emergency/review-emergency.ts';
+import { reviewBrake, reviewTickets } from '../../emergency/review-emergency.ts';
 import { reviewEngine } from '../../optional/engine/review-engine.ts';
+import { reviewBreakGlass } from '../../audit/findings/review-break-glass.ts';
 import { reviewFinding } from '../../audit/findings/review-finding.ts';
 import { reviewExemption } from '../../configuration/exemptions/review-exemption.ts';
 import { reviewHook } from '../../installation/gate/review-hook.ts';

@@ -12,10 +12,11 @@ import { paintDiff, type Terminal } from '../terminal/terminal.ts';
  */
 export function configText(
   terminal: Terminal,
-  reviews: readonly ChangeReview[],
+  given: readonly ChangeReview[],
   isFull: boolean,
   proposal?: Proposal,
 ): { readonly text: string; readonly note: string } {
+  const reviews = given.map((review) => (review.objects && !isFull ? { ...review, diff: [], records: [] } : review));
   const records = reviews.flatMap((review) => review.records);
   const folded = foldDiffs(
     records.map(({ diff }) => diff),
@@ -26,6 +27,7 @@ export function configText(
   const sections = reviews.flatMap((review) => [
     `\n${printable(review.title)}\n`,
     paint([...review.warnings.map((one) => `! warning: ${one}`), ...review.notes.map((one) => `note: ${one}`)]),
+    review.objects ? `\n${paintDiff(terminal, review.objects)}${isFull ? '\n' : ''}` : '',
     paintDiff(terminal, review.diff),
     ...review.records.map((one) => changeReview(terminal, one.title, folded.diffs[records.indexOf(one)] ?? [])),
   ]);

@@ -77,7 +77,12 @@ const SAID: Readonly<Record<ConfigChange['type'], readonly string[]>> = {
   'finding-ratify': ['configmaps prod-web/smuggled: no-record', 'since resourceVersion 44 is accepted'],
   'brake-set': ['the brake ends early', 'reason: bad release', '+ until: 2025-10-09T09:43:20'],
   'amendment-put': ['+ text: wrong cluster', 'record 3: UPDATE deployments.apps dev/web', '+ mistaken'],
-  'breakglass-ratify': ['incident: INC-7', 'openedBy: alpha/ann', '+ hotfix-1', '+ hotfix-2', 'without alpha'],
+  'breakglass-ratify': [
+    'ann@alpha has already made these changes, for INC-7',
+    'v1 -> hotfix-2',
+    'in between',
+    'without alpha',
+  ],
   'tariff-put': ['approval of each of alpha, beta, gamma', 'each observer up to 36 EUR in 30 days', 'cpu: "0.04"'],
   'correction-put': ['beta owes alpha 12.5 EUR less', 'needs the approval of alpha', '+ reason: outage'],
   'store-put': ['keep cluster prod in the store', 'can read all Secrets', `importSha256: ${hashOf('import')}`],

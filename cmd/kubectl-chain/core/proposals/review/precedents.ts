@@ -91,7 +91,7 @@ async function earlierCreations(session: Session, contents: readonly Content[], 
   return found.filter(({ change }) => change.attributes.operation === 'CREATE');
 }
 
-async function ofCronJob(
+export async function ofCronJob(
   session: Session,
   identity: Identity,
   place: ObjectPlace,

@@ -1,12 +1,12 @@
-import { recordOf, type VerifiedLeaf, type VerifiedRecord } from '../../../src/client/answer.ts';
-import { proposalsOf } from '../../../src/client/approvals/ratification.ts';
-import type { ChainReader } from '../../../src/client/reader.ts';
-import { isChainError } from '../../../src/errors/chain-error.ts';
-import type { Proposal } from '../../../src/modules/proposals/types.ts';
-import { recordAt } from '../core/config/record-review.ts';
-import type { ReviewContext } from '../core/config/review-context.ts';
-import { isOpposed, OBJECTION_MS, objectionsTo } from '../core/proposals/objections.ts';
-import { proposalIds } from '../core/proposals/proposal.ts';
+import { recordOf, type VerifiedLeaf, type VerifiedRecord } from '../../../../src/client/answer.ts';
+import { proposalsOf } from '../../../../src/client/approvals/ratification.ts';
+import type { ChainReader } from '../../../../src/client/reader.ts';
+import { isChainError } from '../../../../src/errors/chain-error.ts';
+import type { Proposal } from '../../../../src/modules/proposals/types.ts';
+import { recordAt } from '../../core/config/record-review.ts';
+import type { ReviewContext } from '../../core/config/review-context.ts';
+import { isOpposed, OBJECTION_MS, objectionsTo } from '../../core/proposals/objections.ts';
+import { proposalIds } from '../../core/proposals/proposal.ts';
 
 const PROPOSALS_PER_REQUEST = 100;
 const PROPOSALS_MAX = 1_000;

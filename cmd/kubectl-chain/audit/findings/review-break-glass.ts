@@ -1,0 +1,70 @@
+import { configTitle } from '../../../../src/client/config-title.ts';
+import { breakGlassKey } from '../../../../src/modules/emergency/state-keys.ts';
+import { mapConcurrently } from '../../core/chain/concurrency.ts';
+import { scopeText } from '../../core/cluster/scope.ts';
+import { counted, when, yamlContext, type ChangeOf, type PartialReview } from '../../core/config/change-review.ts';
+import { recordAt, recordTitle } from '../../core/config/record-review.ts';
+import type { ReviewContext } from '../../core/config/review-context.ts';
+import { exactDuration } from '../../core/output/age.ts';
+import { objectName } from '../../core/proposals/review/names.ts';
+import { printable } from '../../core/terminal/printable.ts';
+import { readUses, storedWrites, type Use } from './break-glass-steps.ts';
+import { overriddenVotes } from './overridden-votes.ts';
+import { READ_AT_ONCE_MAX } from './recent-records.ts';
+import { reviewSteps } from './review-changes.ts';
+
+export async function reviewBreakGlass(
+  context: ReviewContext,
+  change: ChangeOf<'breakglass-ratify'>,
+): Promise<PartialReview> {
+  const { org, id, uses: indexes } = change;
+  const waiting = (await context.document(breakGlassKey(org)))?.unratified.find((one) => one.id === id);
+  const uses = await readUses(context.session, await context.identity(), indexes);
+  const writes = await storedWrites(context.session, uses);
+  const permission = await permissionAt(context, id);
+  const users = [...new Set(uses.map(({ place }) => place.user))].join(', ');
+  const why = permission?.['incident'] === undefined ? 'with a ticket' : `for ${permission['incident']}`;
+  return {
+    title: configTitle(change),
+    warnings: [
+      ...(await overriddenVotes(context, indexes)),
+      ...when(
+        context.isPending && waiting?.uses.join() !== indexes.join(),
+        `breakglass/${id} does not wait for this decision any more, so the proposal will fail`,
+      ),
+    ],
+    notes: [
+      `${users} has already made these changes, ${why}`,
+      ...when(context.isPending, `a rejection undoes nothing by itself, and blocks break-glass for ${org}`),
+    ],
+    objects: [...(await reviewSteps(context, writes, id)), ...otherUses(uses.filter((use) => !writes.includes(use)))],
+    diff: yamlContext(permission),
+    records: await mapConcurrently(uses, READ_AT_ONCE_MAX, async ({ record, diff }) => {
+      return { index: record.index, title: await recordTitle(context, record), diff };
+    }),
+  };
+}
+
+/** One line for the connections to each object, and one for its writes that were never stored. */
+function otherUses(uses: readonly Use[]): readonly string[] {
+  const lines = Map.groupBy(uses, ({ place }) =>
+    place.operation === 'CONNECT'
+      ? `> ${place.subresource} in ${objectName({ ...place, subresource: '' })}; the log does not show what was done there`
+      : `> tried to ${place.operation.toLowerCase()} ${objectName(place)}, which the API server did not store`,
+  );
+  return [...lines].map(([line, { length }]) => printable(length > 1 ? `${line} (${length} times)` : line));
+}
+
+/** The record that opened the break-glass, or that used a ticket. Later records may have widened or extended it. */
+async function permissionAt(context: ReviewContext, index: number): Promise<Record<string, string> | undefined> {
+  const payload = (await recordAt(context, index))?.transaction.payload;
+  if (payload?.kind === 'mutation' && payload.ticket !== undefined)
+    return { ticket: `${payload.ticket.id}.${payload.ticket.number}`, issuedBy: `proposal/${payload.ticket.id}` };
+  if (payload?.kind !== 'breakglass' || payload.open === null) return undefined;
+  const { cluster, match, incident, forMs, uses } = payload.open;
+  return {
+    incident,
+    openedBy: `${payload.org}/${payload.member}`,
+    openedFor: `at first ${counted(uses, 'change')} of ${scopeText(match)} on ${cluster} within ${exactDuration(forMs)}`,
+  };
+}

@@ -1,0 +1,109 @@
+import { beforeEach, expect, test } from 'vitest';
+import type { FoundObject } from '../../../../src/modules/findings/types.ts';
+import { FINDING_OBJECTS_MAX } from '../../../../src/schema/limits.ts';
+import type { Hash } from '../../../../src/types/brand.ts';
+import { findingBy, found } from '../../modules/findings/findings.ts';
+import { attested, updateRequest } from '../chain-fixtures.ts';
+import { committee, updated, type Committee } from '../config/config-samples.ts';
+import { cleanUp, keyFile, newWorld, type World } from '../fake-terminal.ts';
+
+cleanUp();
+let world: World;
+let made: Committee;
+beforeEach(() => {
+  world = newWorld();
+  made = committee(world);
+});
+
+function snapshot(image: string): Hash {
+  const { change, body } = attested(updateRequest(image, image, 'observer', 'dev'));
+  made.node.bodies.set(change.bodyHash, body);
+  return change.bodyHash;
+}
+
+/** A version of dev/web, with the images of its sides. */
+function version(
+  resourceVersion: number,
+  before: string | null | undefined,
+  after: string | null,
+  uid = 'uid-1',
+): FoundObject {
+  return found('web', {
+    group: 'apps',
+    resource: 'deployments',
+    namespace: 'dev',
+    uid,
+    resourceVersion: String(resourceVersion),
+    reason: after === null ? 'deleted' : 'other-content',
+    snapshots: {
+      ...(before !== undefined && { before: before === null ? null : snapshot(before) }),
+      ...(after !== null && { after: snapshot(after) }),
+    },
+  });
+}
+
+function report(objects: readonly FoundObject[], observers = ['alpha', 'beta']): void {
+  for (const org of observers)
+    made.chain.run(
+      findingBy(org, { finding: 'unattributed', subject: 'objects', objects, objectCount: objects.length }),
+    );
+}
+
+const run = (...words: string[]) => world.run(...words, '--dry-run', '--key', keyFile(world, 'ann of alpha'));
+const review = async (...flags: string[]): Promise<string> => (await run('propose', 'ratify', '1', ...flags)).err;
+
+test('an object is shown once, from its first version to its last, in whatever order they were reported', async () => {
+  report([version(10, 'wrong', 'hotfix'), version(9, 'v1', 'wrong')]);
+  const text = await review();
+  expect(text).toMatch(/image: v1 -> hotfix[^]*other values in between/);
+  expect(text).not.toContain('wrong');
+  expect(await review('--full')).toContain('+ wrong');
+});
+
+test('after a long outage, the earlier content comes from the log', async () => {
+  updated(made, 'v2', 'dev');
+  report([version(9, undefined, 'hotfix')]);
+  expect(await review()).toContain('image: v2 -> hotfix');
+});
+
+test.each<[string, () => readonly FoundObject[], RegExp]>([
+  ['without earlier content', () => [version(9, undefined, 'hotfix')], /hotfix[^]*earlier content is unknown/],
+  ['that came and went', () => [version(8, null, 'miner'), version(9, 'miner', null)], /miner[^]*deleted again/],
+  ['that was replaced', () => [version(8, 'v1', null), version(9, null, 'v2', 'uid-2')], /v1 -> v2[^]*created again/],
+  ['that was changed back', () => [version(8, 'v1', 'miner'), version(9, 'miner', 'v1')], /in between/],
+])('the review explains an object %s', async (_what, objects, expected) => {
+  report(objects());
+  expect(await review()).toMatch(expected);
+});
+
+test('P1: one observer cannot choose what voters read', async () => {
+  report([version(9, 'v1', 'harmless')], ['gamma']);
+  report([version(9, 'v1', 'miner')]);
+  expect(await review()).toContain('v1 -> miner');
+});
+
+test('P1: neither can the node that serves the bodies', async () => {
+  report([version(9, 'v1', 'miner')]);
+  made.node.bodies.set(snapshot('miner'), made.node.bodies.get(snapshot('harmless'))!);
+  const text = await review();
+  expect(text).toContain('its content cannot be read');
+  expect(text).not.toContain('harmless');
+});
+
+test('a finding whose list is full warns that the vote accepts more', async () => {
+  report(Array.from({ length: FINDING_OBJECTS_MAX }, (_, i) => version(10 + i, 'v1', 'v2')));
+  expect(await review()).toContain('also accepts later ones, which are not shown');
+});
+
+test.each([
+  [['--undo=breakglass/9'], 'breakglass/9 among those that are not ratified'],
+  [['--undo=finding/x'], 'is not a finding'],
+  [['--undo=finding/1'], 'kind webhook has no contents to restore'],
+  [['--undo=finding/1', '--undo=7'], 'either records, or'],
+])('propose change %j says what is wrong', async (flags, text) => {
+  made.chain.run(findingBy('alpha'));
+  expect(await run('propose', 'change', ...flags)).toMatchObject({
+    code: 1,
+    err: expect.stringContaining(text) as string,
+  });
+});
