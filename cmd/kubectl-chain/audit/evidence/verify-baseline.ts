@@ -47,6 +47,23 @@ export function isAdoptedSince(
   });
 }
 
+/** For an object that was deleted around the gate; undefined unless a vote has accepted that after the record `newest`. */
+export async function verifyRatifiedDeletion(
+  session: Session,
+  object: ObjectName,
+  newest = -1,
+): Promise<Verdict | undefined> {
+  const { deletedBy, voted } = await evaluateOnState(session.reader, (docs) =>
+    validResultsOf(historyOf(docs, nativeBackend.sha256, object)),
+  );
+  if (deletedBy === undefined || voted < newest) return undefined;
+  const kube = new KubeApi(session.terminal, session.options);
+  const resource = await kube.servedResource(object.group, object.resource);
+  const live = await kube.get(pathOf(resource, resource.isNamespaced ? object.namespace : '', object.name));
+  // It may have been created again, with a record, before observers reported the deletion.
+  return live ? undefined : { outcome: 'MATCH', reason: `deleted, as ratified by proposal/${deletedBy}` };
+}
+
 /** Compares an object whose content is not in the log with its baseline or ratified state, or after a scaling with its accepted state; undefined if it has none. `records`: its history, whose last change is `newest`. */
 export async function verifyBaseline(
   session: Session,
@@ -54,6 +71,7 @@ export async function verifyBaseline(
   records: readonly VerifiedRecord[],
   newest: number | undefined,
   options: KeyOptions,
+  compares: 'all' | 'content' = 'all',
 ): Promise<Verdict | undefined> {
   const baseline = await evaluateOnState(session.reader, (docs) => {
     const results = validResultsOf(historyOf(docs, nativeBackend.sha256, object));
@@ -85,7 +103,12 @@ export async function verifyBaseline(
   const writes = records.flatMap(controlPlaneWrites).filter(isWriteTo(object));
   const writerOf = (subresource: string): string | undefined =>
     writes.find((write) => write.subresource === subresource)?.user;
-  if (baseline.replicas !== null && replicas?.asked !== baseline.replicas && writerOf('scale') === undefined)
+  if (
+    compares === 'all' &&
+    baseline.replicas !== null &&
+    replicas?.asked !== baseline.replicas &&
+    writerOf('scale') === undefined
+  )
     return { outcome: 'DRIFT', reason: `the replicas are not ${adopted}` };
   if (isFormOf(baseline, base) || isFormOf(baseline, exact))
     return {

@@ -12,6 +12,7 @@ import type { KeyOptions } from '../../core/output/options.ts';
 import { canonicalise, objectWithoutKey } from '../../core/prediction/canonical.ts';
 import { fetchBody, whyMissing } from '../../core/records/bodies.ts';
 import { madeByControlPlane, type LatestChange } from '../../core/records/latest-change.ts';
+import { withReplicas } from '../findings/net-change.ts';
 import { approvalOf } from './approval.ts';
 import { hasHiddenValues, reviewOf, withAccountAsRecorded } from './as-recorded.ts';
 import { comparedWithRecord } from './compared-sides.ts';
@@ -21,10 +22,10 @@ import type { Verdict } from './verification.ts';
 
 const result = (outcome: Verdict['outcome'], reason: string): Verdict => ({ outcome, reason });
 
-/** Compares a live object with the content of its record. `records`: its history. */
+/** Compares a live object with the content of its record. `records`: its history. `replicas`: of a later scaling. */
 export async function verifyContent(
   session: Session,
-  { record, attributes, attestation }: LatestChange,
+  { record, attributes, attestation, replicas }: LatestChange & { readonly replicas?: number },
   live: JsonObject,
   records: readonly VerifiedRecord[],
   subject: string,
@@ -47,7 +48,7 @@ export async function verifyContent(
     const [code, why] = await whyMissing(session, attestation, error);
     return result(code, why);
   }
-  const recorded = change.new;
+  const recorded = change.new && replicas !== undefined ? withReplicas(change.new, replicas) : change.new;
   const resource = await new KubeApi(session.terminal, session.options).servedResource(
     attributes.group,
     attributes.resource,

@@ -13,7 +13,8 @@ import { exitCode } from '../../core/terminal/exit-code.ts';
 import { usageError } from '../../core/terminal/usage-error.ts';
 import { isAutoRegistered, lossOf } from './lost-writes.ts';
 import { outcomeCode, type Verification } from './verification.ts';
-import { isAdoptedSince, verifyBaseline } from './verify-baseline.ts';
+import { isAdoptedSince, verifyBaseline, verifyRatifiedDeletion } from './verify-baseline.ts';
+import { verifyScaled } from './verify-scaled.ts';
 import { withPods } from './verify-pods.ts';
 import { deletionOf, HISTORY_MAX, searchHistory } from './history-search.ts';
 import { verifyContent } from './verify-content.ts';
@@ -38,7 +39,8 @@ export async function verifyLive(
     const created = await verifyObject(session, place, subject, options);
     if (created.outcome !== 'NOT_LOGGED') verified = created;
   }
-  return verified.outcome === 'MATCH' ? withPods(session, object, verified) : verified;
+  if (verified.outcome === 'MATCH') return withPods(session, object, verified);
+  return { ...verified, ...(await verifyRatifiedDeletion(session, object, verified.record ?? undefined)) };
 }
 
 /** Compares the object in the cluster with its newest recorded change. `lost`: records to pass over, because they may not have been stored. */
@@ -98,7 +100,9 @@ async function verifyObject(
     if (deletion === undefined) return result('DRIFT', 'the object is gone, but no deletion is recorded');
     return result(...afterDeletion(live, deletion));
   }
-  const { outcome, reason, ...details } = await verifyContent(session, latest, live, records, subject, options);
+  const { outcome, reason, ...details } =
+    (await verifyScaled(session, latest, live, subject, options)) ??
+    (await verifyContent(session, latest, live, records, subject, options));
   const loss = outcome === 'DRIFT' && attestation && lost.length < LOST_MAX ? lossOf(latest, live, records) : undefined;
   const earlier = loss && (await verifyObject(session, object, subject, options, [...lost, record.index]));
   if (earlier === undefined || outcomeCode[earlier.outcome] === exitCode.refused)
