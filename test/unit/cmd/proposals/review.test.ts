@@ -51,6 +51,13 @@ test('a shared image names its container if another one keeps the old image', ()
   expect(lines).toContain('    container web, image: shop:1 -> shop:2 (a tag can move)');
 });
 
+test('of two long images, the old one omits its repository only if it stays the same', () => {
+  const repository = 'registry.example/shop/frontend/web-server';
+  const text = (image: string) => linesOf(changeOf('pods', 'web', probe(`${repository}:1`), probe(image))).join('\n');
+  expect(text(`${repository}:2`)).toContain(`image: ...:1 -> ${repository}:2`);
+  expect(text(`other.${repository}:2`)).toContain(`-     ${repository}:1`);
+});
+
 test('a changed argument is shown with its neighbours, and an edited script with its context', () => {
   const flags = Array.from({ length: 30 }, (_, i) => `--flag=${i}`);
   const [old, changed] = [flags, flags.with(15, '--other=1')].map((args) => {

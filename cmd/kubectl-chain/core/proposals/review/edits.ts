@@ -81,10 +81,11 @@ function editOf(place: Place, body: VerifiedBody, change: Change): Edit {
   if (typeof old === 'string' && typeof changed === 'string') {
     const [from, to] = [flow(old), flow(changed)];
     if (/^\w+ [\w-]+, image$/.test(field)) {
-      const named = (name: string) => replacement(name, from, to + (isPinned(changed) ? '' : MOVABLE_TAG));
       // The name of the container matters if another one keeps the old image.
       const isKept = leavesOf(body.whole.new).some(([path, value]) => path.endsWith('.image') && value === old);
-      return edit('image', named(field), named(isKept ? field : 'image'));
+      const shared = imageLines(isKept ? field : 'image', old, changed);
+      const own = imageLines(field, old, changed);
+      return edit('image', own.length > shared.length ? shared : own, shared);
     }
     if (VERSION_LABEL.test(field)) {
       // A new label restarts the Pods, which is no news beside a new image.
@@ -98,6 +99,16 @@ function editOf(place: Place, body: VerifiedBody, change: Change): Edit {
     return edit('content', rows(INDENT, `restarts its Pods (restartedAt: ${flow(changed)})`));
   const topic = /^(label|annotation) /.test(field) ? 'metadata' : 'content';
   return edit(topic, shortLines(field, old, changed) ?? hunkLines(place, body, field, change));
+}
+
+export const repositoryOf = (image: string): string => image.replace(/@sha\d+:\w+$/, '').replace(/:[\w.-]+$/, '');
+
+/** The new image is always whole. The old one omits the same repository, if that makes both fit one line. */
+function imageLines(field: string, old: string, changed: string): readonly string[] {
+  const from = (text: string) => replacement(field, flow(text), flow(changed) + (isPinned(changed) ? '' : MOVABLE_TAG));
+  const repository = repositoryOf(old);
+  const texts = repository === repositoryOf(changed) ? [old, `...${old.slice(repository.length)}`] : [];
+  return texts.map(from).find((lines) => lines.length === 1) ?? from(old);
 }
 
 /** For example "container web, env[MODE].value", "pod label app" or "spec.replicas". */

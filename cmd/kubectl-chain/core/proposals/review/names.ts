@@ -36,6 +36,8 @@ export function objectNames(places: readonly Place[]): string {
 
 /** For example "56 objects in shop". */
 export function objectCount(places: readonly Place[]): string {
-  const namespaces = new Set(places.map(({ namespace }) => namespace || 'the cluster'));
-  return `${new Set(places.map(objectName)).size} objects in ${[...namespaces].join(', ')}`;
+  const namespaces = new Set(places.map(({ namespace }) => namespace));
+  const outside = namespaces.delete('') ? ['cluster-wide'] : [];
+  const where = [...(namespaces.size === 0 ? [] : [`in ${[...namespaces].join(', ')}`]), ...outside];
+  return `${new Set(places.map(objectName)).size} objects ${where.join(' and ')}`;
 }

@@ -2,7 +2,7 @@ import { at, isList, isObject, jsonEqual, listAt, textAt } from '../../../../../
 import type { Json, JsonObject } from '../../../../../src/types/json.ts';
 import { CONTAINER_LISTS, podFacts } from '../summary/pod-facts.ts';
 import { isPinned } from '../summary/summary.ts';
-import { MOVABLE_TAG } from './edits.ts';
+import { MOVABLE_TAG, repositoryOf } from './edits.ts';
 import type { Risk } from './risk.ts';
 
 const PROGRAM_FIELDS = [
@@ -20,7 +20,9 @@ export function programRisks(old: JsonObject | null, changed: JsonObject): reado
   const known = new Set(imagesOf(old).map(({ subject, value }) => `${subject} ${repositoryOf(value)}`));
   const images = imagesOf(changed)
     .filter(({ subject, value }) => !known.has(`${subject} ${repositoryOf(value)}`))
-    .map(({ subject, value }) => `${subject}, new image ${value}${isPinned(value) ? '' : MOVABLE_TAG}`);
+    .map(
+      ({ subject, value }) => `${subject}, new image ${isPinned(value) ? repositoryOf(value) : value + MOVABLE_TAG}`,
+    );
   const before = new Map(containersIn(old, ''));
   const commands = containersIn(changed, '').flatMap(([key, container]) => {
     const was = before.get(key);
@@ -38,8 +40,6 @@ export const commandsOf = (object: JsonObject): readonly string[] =>
 
 const imagesOf = (object: JsonObject | null) =>
   ['spec', 'template'].flatMap((field) => podFacts(at(object, field), field)).filter(({ topic }) => topic === 'image');
-
-const repositoryOf = (image: string): string => image.replace(/@sha\d+:\w+$/, '').replace(/:[\w.-]+$/, '');
 
 /** By their path and name, at any depth, because custom workloads embed them too. */
 function containersIn(value: Json, path: string): readonly (readonly [string, Json])[] {
