@@ -47,6 +47,7 @@ test('three colleagues protect the cluster, and only Alice is cluster-admin', as
     'Kubernetes user of carol, as': 'carol@acme.example',
     'Who may freeze': 'alice carol',
     'Who is on call': 'bob',
+    'Who may repair': '',
   };
   expect(await alice(readme.init, { replies })).toContain('The cluster is guarded.');
   expect(await bob(readme.join)).toContain('You are acme/bob (member, emergency).');
@@ -78,7 +79,7 @@ test('P1: another image needs another vote', async () => {
 
 test("P1: only the deployer writes Helm's release Secrets", async () => {
   const write = 'kubectl create secret generic sh.helm.release.v1.web.v1 --type=helm.sh/release.v1 -n shop';
-  expect(await carol(`! ${write}`)).toContain('--deployer');
+  expect(await carol(`! ${write}`)).toContain('--helm');
   expect(await alice(write)).toContain('created');
 });
 
@@ -147,7 +148,7 @@ test("the node budgets governed objects by its pod's memory limit", async () => 
 });
 
 test('status shows the volume and that it has no backup, and one command grows it without a restart', async () => {
-  const status = await carol('kubectl chain status');
+  const status = await carol('kubectl chain status -o wide');
   expect(status).toMatch(/FULL IN +LAST BACKUP +WRITES MOST\s+acme .*\/day .* never +\S+ \(\d+%\)/);
   expect(status).toContain('the node of acme has no backup');
   const pod = () => site.people.must('alice', 'kubectl get pod/acme-0 -n chain -o jsonpath={.metadata.uid}');
@@ -198,6 +199,31 @@ test('P1: after the restore, Bob and Carol change something without Alice', asyn
   expect(await bob(`! ${change}`)).toContain('GOVERNANCE_VOTES_MISSING');
   await carol(vote);
   expect(await bob(change)).toContain('configmap/prices patched');
+});
+
+test('P1: Bob handles a night with one command, and colleagues accept it with one vote', async () => {
+  const restart = 'kubectl rollout restart deployment/web -n shop';
+  const [refused = ''] = /proposal\/\d+/.exec(await bob(`! ${restart}`)) ?? [];
+  await bob('kubectl chain breakglass open -n shop --incident INC-7');
+  for (const command of [
+    'kubectl delete pod -l app=web -n shop --wait=false',
+    restart,
+    'kubectl set env deployment/web MODE=safe -n shop',
+    'kubectl scale deployment/web --replicas=2 -n shop',
+    'kubectl create secret generic db --from-literal=password=correct-horse -n shop',
+  ])
+    expect(await bob(command)).toMatch(/admitted by break-glass; \d+ changes and \d+ minutes left/);
+  const [vote = ''] = /kubectl chain approve \d+/.exec(await bob('kubectl chain breakglass close')) ?? [];
+
+  const review = await alice(vote);
+  for (const part of ['INC-7', 'pod shop/web-', 'MODE', 'replicas: 1 -> 2', 'secret shop/db'])
+    expect(review).toContain(part);
+  expect(review.match(/^~ deployment shop\/web/gm)).toHaveLength(1);
+  for (const secret of ['correct-horse', btoa('correct-horse')]) expect(review).not.toContain(secret);
+  expect(await carol(vote)).toContain('in force now');
+  await carol('kubectl rollout status deployment/web -n shop --timeout=120s');
+  expect(await carol('kubectl chain verify deployment/web -n shop')).toMatch(/MATCH[^]*ratified/);
+  expect(await site.people.must('carol', `kubectl chain proposals ${refused}`)).toContain('SUPERSEDED');
 });
 
 test('P4: an edit in etcd and the removal of the gate become findings', async () => {

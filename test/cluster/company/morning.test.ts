@@ -160,8 +160,18 @@ test('P4: after a rejected repair, one command restores the objects and closes t
   await expect.poll(() => openFindings(world.committee.reader), WAIT).toEqual([]);
 });
 
+test('P4: break-glass on top of a repair leaves its finding open, and both can be ratified', LONG, async () => {
+  const repair = await outage(['web'], () => kubectl('set image deployment/web nginx=nginx:last'));
+  await chain('bob', 'breakglass open -n shop --incident INC-3 --yes');
+  await kubectl('label deployment web incident=INC-3');
+  await chain('bob', 'breakglass close --yes');
+  expect(await ratify(repair + 1)).toContain('incident');
+  expect(await ratify(repair)).toContain('nginx:repair -> nginx:last');
+  await expectVerified('deployment/web');
+});
+
 test('verify confirms an object that was scaled under an access', LONG, async () => {
-  const id = idIn(await chain('bob', 'propose access -n shop --for 1h --reason INC-3 --yes'));
+  const id = idIn(await chain('bob', 'propose access -n shop --for 1h --reason INC-4 --yes'));
   await world.committee.approve(id, ['bob', 'carol'], 'EXECUTED');
   await kubectl('scale deployment web --replicas=4');
   expect(await chain('alice', 'verify deployment/web -n shop')).toMatch(/MATCH[^]*scaled to 4 under the access/);

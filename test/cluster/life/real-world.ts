@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Verification } from '../../../cmd/kubectl-chain/audit/evidence/verification.ts';
 import type { Response } from '../../../tools/control-plane/request.ts';
-import { FIELDS, USERS, type Name, type State, type User } from '../../life/company.ts';
+import { FIELDS, USERS, type Field, type Name, type State, type User } from '../../life/company.ts';
 import type { Answer, Change, Plan, Request, Review, Timing, World } from '../../life/world.ts';
 import { openFindings } from '../harness/findings.ts';
 import { until } from '../harness/outage.ts';
@@ -20,8 +20,8 @@ const proposalIn = (text: string): { proposal?: number } => {
   return id === undefined ? {} : { proposal: Number(id) };
 };
 
-const isRestart = (from: State | null, to: State | null): boolean =>
-  from !== null && to !== null && FIELDS.filter((field) => from[field] !== to[field]).join() === 'restartedAt';
+const changedFields = (from: State | null, to: State | null): readonly Field[] =>
+  FIELDS.filter((field) => from === null || to === null || from[field] !== to[field]);
 
 /** A new namespace of the company. People use the plugin; tools are plain requests with their own credentials. */
 export class RealWorld implements World {
@@ -33,8 +33,8 @@ export class RealWorld implements World {
   readonly #objects: Objects;
   /** How long the slowest of each has taken. The chain's time of it lies somewhere in between. */
   readonly #longestMs = { event: 0, probe: 0 };
-  /** Written around the gate, and neither ratified nor replaced since. */
-  readonly #bypassed = new Set<Name>();
+  /** Objects with an open finding, and their fields that were written around the gate and not overwritten since. */
+  readonly #bypassed = new Map<Name, readonly Field[]>();
   readonly #approved: number[] = [];
   /** First uses that were not stored. Observers report these only after a minute. */
   readonly #unstored = new Set<string>();
@@ -82,14 +82,18 @@ export class RealWorld implements World {
 
   send(request: Request): Promise<Answer> {
     return this.#timed('event', async () => {
-      const isPartial = request.via === 'scale' || isRestart(this.#objects.state(request.name), request.to);
+      const written = changedFields(this.#objects.state(request.name), request.to);
+      const isPartial = request.via === 'scale' || written.join() === 'restartedAt';
+      const left = this.#bypassed.get(request.name)?.filter((field) => !written.includes(field));
+      const isVoted = left !== undefined && (await this.probe(request)).proposal !== undefined;
       const answer = await this.#objects.write(request);
       if (answer.status >= 300) return refusalOf(answer);
       // Controllers write what the StatefulSet owns.
       for (const name of request.name === 'db' ? NAMES : [request.name]) this.#verified.delete(name);
       await this.#objects.settle();
       await this.#untilReported();
-      if (!isPartial) this.#bypassed.delete(request.name);
+      if (!isPartial && (isVoted || left?.length === 0)) this.#bypassed.delete(request.name);
+      else if (left !== undefined) this.#bypassed.set(request.name, left);
       await this.#untilFindingsSettled();
       return { isAdmitted: true };
     });
@@ -186,13 +190,14 @@ export class RealWorld implements World {
       const { status, text } = await this.#objects.write({ ...change, user: 'carol' });
       if (status >= 300) throw new Error(`the repair of ${change.name} is refused: ${text}`);
     };
+    const written = changedFields(this.#objects.state(change.name), change.to);
     const before = await this.#foundVersions(change.name);
     await (how === 'etcd' ? this.#objects.putIntoEtcd(change) : this.#company.duringOutage(repair));
     this.#verified.clear();
     await this.#objects.settle();
     const isFound = async (): Promise<boolean> => (await this.#foundVersions(change.name)) > before;
     await until(`a finding lists ${change.name}`, isFound, WAIT_MS);
-    this.#bypassed.add(change.name);
+    this.#bypassed.set(change.name, [...(this.#bypassed.get(change.name) ?? []), ...written]);
   }
 
   async ratify(): Promise<void> {
@@ -224,7 +229,7 @@ export class RealWorld implements World {
     const verified = this.#verified.get(name) ?? (await this.verify(name));
     this.#verified.set(name, verified);
     const { outcome, proposal, adopted, unapproved = [] } = verified;
-    // As after a scaling without votes, whose record does not contain the object.
+    // As for an adopted object that a controller has changed.
     if (outcome === 'BODY_UNAVAILABLE') return undefined;
     return outcome === 'MATCH' && (typeof proposal === 'number' || adopted === true) && unapproved.length === 0;
   }
@@ -246,9 +251,9 @@ export class RealWorld implements World {
     );
   }
 
-  /** A recorded write repairs an object, unless it scales or restarts it. A vote must not race with the observer that reports this. */
+  /** A vote must not race with the observer that reports a repair. */
   async #untilFindingsSettled(): Promise<void> {
-    const names = [...this.#bypassed].map(objectName);
+    const names = [...this.#bypassed.keys()].map(objectName);
     const isSettled = async (): Promise<boolean> =>
       (await openFindings(this.#company.committee.reader)).every(
         ({ kind, objects }) => kind !== 'unattributed' || objects.some(({ name }) => names.includes(name)),

@@ -49,6 +49,9 @@ export async function verifyScaled(
     ? await verifyContent(session, { ...found, replicas }, live, records, subject, options)
     : await verifyBaseline(session, attributes, records, record.index, options, 'content');
   const basis = basisOf(record);
-  const how = basis.kind === 'access' ? `under the access of proposal/${basis.proposal}` : `by ${user}`;
+  const how =
+    basis.kind === 'access'
+      ? `under the access of proposal/${basis.proposal}`
+      : `by ${user}${basis.kind === 'break-glass' || basis.kind === 'ticket' ? ' without the votes that it needed' : ''}`;
   return rest && { ...rest, reason: `scaled to ${scaleTo} ${how}; apart from its replicas, ${rest.reason}` };
 }
