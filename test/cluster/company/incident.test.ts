@@ -12,8 +12,6 @@ const kubectl = async (line: string, user = 'bob'): Promise<string> =>
   (await world.playground.kubectl(user, ['--namespace=shop', ...line.split(' ')])).shown;
 const sign = async (line: string, member = 'bob'): Promise<string> =>
   (await world.playground.chain(member, [...line.split(' '), `--context=${member}`, '--yes'])).shown;
-const read = async (line: string): Promise<string> =>
-  (await world.playground.chain(null, [...line.split(' '), '--context=alice'])).shown;
 const follow = (advice: string): Promise<string> => sign(/kubectl chain (breakglass .*)/.exec(advice)?.[1] ?? advice);
 
 const GUARDED_SECRETS = [
@@ -33,7 +31,7 @@ function createSecret(fields: object): Promise<string> {
 }
 
 test('P6 one command covers a usual night, and each write says what is left', LONG, async () => {
-  await read('status --wait-for healthy --timeout 90s');
+  await world.playground.chain(null, ['status', '--wait-for=healthy', '--timeout=90s']);
   expect(await kubectl('create deployment web --image=nginx:1.27')).toContain('breakglass open -n shop --incident ID');
   expect(await sign(OPEN)).toMatch(/breakglass\/\d+ opened/);
   const night = [
@@ -49,8 +47,10 @@ test('P6 one command covers a usual night, and each write says what is left', LO
   ];
   for (const [i, line] of night.entries())
     expect(await kubectl(line), line).toMatch(new RegExp(`break-glass; ${19 - i} changes and \\d+ minutes left`));
-  // No kubelet answers here, but the gate has admitted it before that.
-  expect(await kubectl('exec debug -- date')).not.toContain('denied');
+  // No kubelet answers here, so `kubectl exec` would try again with another protocol.
+  expect(await kubectl('get --raw=/api/v1/namespaces/shop/pods/debug/exec?command=date&stdout=true')).not.toContain(
+    'denied',
+  );
   expect(await kubectl('delete pod debug --wait=false')).toContain('; 9 changes');
   expect(await kubectl('create configmap hers --dry-run=server', 'carol')).toContain('needs 2 approvals');
 });
@@ -74,7 +74,10 @@ test('the commands of its refusals widen and extend it, and one vote ratifies al
   const id = Number(/approve (\d+)/.exec(await sign('breakglass close'))?.[1]);
   expect(await world.committee.liveProposals()).toEqual([id]);
   await world.committee.approve(id, ['alice', 'carol'], 'EXECUTED');
-  expect(await read('verify deployment/web -n shop')).toContain('MATCH');
+  expect(await world.playground.chain('alice', ['verify', 'deployment/web', '--namespace=shop'])).toMatchObject({
+    code: 0,
+    stdout: expect.stringContaining('MATCH') as string,
+  });
 });
 
 test('break-glass does not open for a member who logs in under another name', LONG, async () => {

@@ -145,6 +145,16 @@ describe('a node admits nothing with a ticket', () => {
   });
   const orgs = (...names: string[]) => ({ orgs: names as OrgId[] });
 
+  test('for a token Secret, although it names Secrets', () => {
+    const chain = ticketed();
+    const secrets = { group: '', resource: 'secrets' };
+    decide(chain, [issue({ match: [{ resources: [secrets] }] })]);
+    const problem = (secretType: string) =>
+      chain.app.ticketProblem(asked(chain), use(chain, { id: 2 }), fix('x', { ...secrets, secretType }).attributes);
+    expect(problem('Opaque')).toBeUndefined();
+    expect(problem('kubernetes.io/service-account-token')).toContain('always need votes');
+  });
+
   test('unless it is right in everything', () => {
     const chain = ticketed();
     expect(chain.app.ticketsFor(asked(chain))).toEqual(['1.1', '1.2']);

@@ -5,6 +5,7 @@ import { versionHash } from '../../../../src/ledger/version-hash.ts';
 import type { ValidatorId } from '../../../../src/types/brand.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
+import { ClusterScopes } from '../../../../src/views/cluster-scopes.ts';
 import { CLUSTER, sha256, type TestChain } from '../../state-machine/test-chain.ts';
 import { ALPHA, company, decideBy, newcomer, newestProposal } from '../committee/company.ts';
 import { findingAt, findingBy, found } from './findings.ts';
@@ -53,6 +54,23 @@ const BOB_FIRST = ['bob', 'ann', 'cat'];
 
 test('only colleagues ratify what the member on call may have repaired', () => {
   expect(ratifiedBy(repaired(['bob']), BOB_FIRST)).toEqual(['ann', 'cat']);
+});
+
+test('the ratification of a repair that one colleague has approved waits for the other', () => {
+  const chain = repaired(['bob']);
+  decideBy(chain, ['ann'], ratification(chain));
+  const id = newestProposal(chain);
+  chain.advance(2 * chain.proposal(id).votingMs).block();
+  expect([chain.vote('alpha', id, { member: 'cat' }), chain.state(id)]).toEqual(['DONE OK', 'EXECUTED']);
+});
+
+test.each([
+  [9, undefined],
+  [10, true],
+])('under rules %i, the required gate guards Secrets against repairs: %s', (appVersion, guards) => {
+  const chain = company(undefined, { appVersion });
+  mayRepair(chain, 'bob');
+  expect(new ClusterScopes(chain.app, CLUSTER).current().required.zone?.guardsSecrets).toBe(guards);
 });
 
 test('a ratification cannot take his ballot from another change', () => {
