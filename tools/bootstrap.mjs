@@ -19,6 +19,7 @@ const entries = {
   soak: 'test/soak/main.ts',
   release: 'tools/release/main.ts',
   docs: 'tools/docs/main.ts',
+  site: 'tools/site/main.ts',
   'record-chain': 'test/released/chains/record.ts',
   test: 'test/run.ts',
 };

@@ -1,11 +1,14 @@
 import { spawn } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { describeBinary, type BinaryName } from '../../tools/control-plane/binaries.ts';
 import { ensureBinaries } from '../../tools/control-plane/build.ts';
 import { ROOT } from '../../tools/playground/paths.ts';
+import { mustRun } from '../../tools/playground/run-command.ts';
+import { pictureOf } from '../../tools/docs/picture.ts';
+import { patternOf, stepsOf } from '../transcript.ts';
 
 const TIMEOUT_MS = 390_000;
 const STEPS = 9;
@@ -35,16 +38,31 @@ ln -s "$file" "$output"
   return { ...process.env, PATH, KUBECTL_CHAIN_BINARIES: join(dir, 'binaries'), KUBEBUILDER_ASSETS: '' };
 }
 
+test('the quickstart prints what the README shows, and ends with a summary', { timeout: TIMEOUT_MS }, async () => {
+  const command = [join(ROOT, 'tools', 'bootstrap.mjs'), 'quickstart', '--exit'];
+  const { stdout } = await mustRun(process.execPath, command, { timeoutMs: TIMEOUT_MS - 20_000 });
+  const example = stepsOf(readFileSync(join(ROOT, 'README.md'), 'utf8'));
+  expect(example).not.toEqual([]);
+  for (const step of example) expect(stdout).toMatch(patternOf([`$ ${step.command} ...`, ...step.shown]));
+  expect(pictureOf(stdout)).toContain('SHOP-7');
+  const { ok, steps } = JSON.parse(stdout.trimEnd().split('\n').at(-1) ?? '') as Summary;
+  expect([ok, steps.filter((step) => step.ok).length]).toEqual([true, 5]);
+});
+
 test(
-  'the quickstart shows the chain while kube-apiserver is compiled, then everything else, and ends with a summary',
+  'with four companies, the quickstart shows the chain while kube-apiserver is compiled, then everything else, and ends with a summary',
   async () => {
     const dir = mkdtempSync(join(tmpdir(), 'kubectl-chain-fresh-'));
     onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
     // The command behind `npm run quickstart`; npm itself would not pass on the signal that ends it.
-    const story = spawn(process.execPath, [join(ROOT, 'tools', 'bootstrap.mjs'), 'quickstart', '--exit'], {
-      env: await freshMachine(dir),
-      timeout: TIMEOUT_MS - 20_000,
-    });
+    const story = spawn(
+      process.execPath,
+      [join(ROOT, 'tools', 'bootstrap.mjs'), 'quickstart', '--exit', '--four-companies'],
+      {
+        env: await freshMachine(dir),
+        timeout: TIMEOUT_MS - 20_000,
+      },
+    );
     const output = { stdout: '', stderr: '' };
     let shownBefore = '';
     story.stderr.setEncoding('utf8').on('data', (text: string) => (output.stderr += text));

@@ -17,7 +17,7 @@ const RELEASES = [
 ];
 const MEMBERS = ['alice', 'bob', 'carol'];
 
-/** P9: the README's installation of an earlier release is upgraded by docs/operate/upgrade.md, on a real node, while a proposal waits for its second vote. */
+/** P9: the README's installation of an earlier release is upgraded by docs/operate/upgrade.md, on a real node, with an applied Helm release, and while a proposal waits for its second vote. */
 export async function soak(): Promise<Readonly<Record<string, number>>> {
   const figures: Record<string, number> = {};
   for (const release of RELEASES) figures[`upgradeMs from ${release.version}`] = await upgradeFrom(release);
@@ -31,10 +31,13 @@ async function upgradeFrom(release: (typeof RELEASES)[number]): Promise<number> 
   try {
     const { people } = await prepareCompany(machine, dir);
     const open = await installAndPropose(people);
+    const hasHelm = release.rules >= SINCE_VERSION.addOns;
+    if (hasHelm) await installChart(people);
     const startedMs = performance.now();
     await upgradeNode(people);
     if (release.rules < APP_VERSION_NEWEST) await upgradeRules(people);
     await finish(people, open);
+    if (hasHelm) await continueChart(people);
     if (release.rules < SINCE_VERSION.addOns) await updatePolicy(people);
     await expectOnlyDeployers(people);
     await expectNothingLeft(people);
@@ -58,6 +61,40 @@ async function installAndPropose(people: People): Promise<string> {
   const id = proposalIn(await people.must('alice', 'old-plugin propose change -f menu.yaml --yes -o name 2>/dev/null'));
   await people.must('alice', `old-plugin vote ${id} --approve --yes`);
   return id;
+}
+
+async function releaseChart(people: People, plugin: string, price: number): Promise<void> {
+  const helm = `upgrade --install cart ./cart -n shop --set price=${price}`;
+  const id = proposalIn(
+    await people.must('alice', `${plugin} propose change --yes -o name --helm -- ${helm} 2>/dev/null`),
+  );
+  for (const who of ['alice', 'bob']) await people.must(who, `${plugin} approve ${id} --yes`);
+  await people.must(
+    'alice',
+    `${plugin} wait ${id} --for=approved && helm ${helm} && ${plugin} wait ${id} --for=executed`,
+  );
+}
+
+async function installChart(people: People): Promise<void> {
+  const files = {
+    'Chart.yaml': '{apiVersion: v2, name: cart, version: 1.0.0}',
+    'templates/cart.yaml':
+      'apiVersion: v1\nkind: ConfigMap\nmetadata: {name: cart}\ndata: {price: "{{ .Values.price }}"}',
+  };
+  for (const [name, text] of Object.entries(files))
+    await people.must('alice', `mkdir -p cart/templates && echo '${text}' > cart/${name}`);
+  for (const price of [1, 2]) await releaseChart(people, 'old-plugin', price);
+}
+
+/** The rollback that voters read before the upgrade still works, and so do the next release and its rollback. */
+async function continueChart(people: People): Promise<void> {
+  const price = () => people.must('bob', 'kubectl get configmap/cart -n shop -o jsonpath={.data.price}');
+  await people.must('alice', 'helm rollback cart -n shop');
+  expect(await price()).toBe('1');
+  await releaseChart(people, 'kubectl chain', 3);
+  expect(await price()).toBe('3');
+  await people.must('alice', 'helm rollback cart -n shop');
+  expect(await price()).toBe('1');
 }
 
 async function upgradeNode(people: People): Promise<void> {

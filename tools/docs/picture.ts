@@ -1,6 +1,6 @@
 /** Draws the picture of the README from the output of the quickstart. It only leaves lines out, and marks where. */
 
-const COLUMNS = 128;
+const COLUMNS = 104;
 const CHARACTER_PX = 7.8;
 const LINE_PX = 18;
 const MARGIN_PX = 20;
@@ -21,7 +21,7 @@ function runsOf(transcript: string): Run[] {
     });
 }
 
-/** The lines of a refusal, its votes, the admitted change and its records. @throws Error if the transcript lacks one of them. */
+/** The lines of a proposal, its review, a refusal and the history. @throws Error if the transcript lacks one of them. */
 function scenesOf(transcript: string): string[] {
   let rest = runsOf(transcript);
   const next = (start: string, shown: RegExp): string[] => {
@@ -32,19 +32,25 @@ function scenesOf(transcript: string): string[] {
     const lines = run.output.map((line) => (shown.test(line) && line !== '...' ? line : OMITTED));
     return [`$ ${run.command}`, ...lines.filter((line, i) => line !== OMITTED || lines[i - 1] !== OMITTED)];
   };
-  const refusal = next('kubectl apply -f web.yaml', /./);
-  const id = /proposal\/(\d+)/.exec(refusal.join())?.[1];
   return [
-    '# Alice is cluster-admin, but her change needs the votes of two other organisations',
-    ...refusal,
+    '# Alice proposes a new image; her command waits for the second vote, and then applies it',
+    ...next('kubectl chain propose change', /./),
     '',
+<<<<<<< Updated upstream
     '# Each voter sees exactly the change, and signs it',
     ...next(`kubectl chain approve ${id} `, /^(?:[!+] |proposal\/)| image:? /),
     ...next(`kubectl chain approve ${id} `, /^(?:proposal\/|Your vote)/),
     ...next('kubectl apply -f web.yaml', /./),
+=======
+    '# Bob reads exactly the change, and signs it',
+    ...next('kubectl chain approve', /./),
+>>>>>>> Stashed changes
     '',
-    '# The plugin verifies the history itself; it trusts no node',
-    ...next('kubectl chain audit deployment/web', new RegExp(`^INDEX|(?:ADMITTED|REFUSED) +${id} `)),
+    '# Alone she gets no further, although she is cluster-admin',
+    ...next('kubectl set image', /./),
+    '',
+    '# Who changed what, who approved, and why',
+    ...next('kubectl chain audit', /./),
   ];
 }
 
@@ -52,9 +58,9 @@ function styleOf(line: string): string {
   if (line.startsWith('$ ')) return 'command';
   if (line.startsWith('# ')) return 'comment';
   if (line === OMITTED || line.startsWith('INDEX')) return 'faint';
-  if (line.startsWith('Warning')) return 'warning';
-  if (/^Error| REFUSED /.test(line)) return 'refused';
-  return /^\+| ADMITTED | (?:voted|created)$/.test(line) ? 'admitted' : 'plain';
+  if (/^error| refused/.test(line)) return 'refused';
+  if (/2 of 2| voted$/.test(line)) return 'admitted';
+  return /^~|^ .* -> /.test(line) ? 'change' : 'plain';
 }
 
 function wrapped(line: string): string[] {
@@ -77,11 +83,11 @@ export function pictureOf(transcript: string): string {
       : `<text class="${style}" x="${MARGIN_PX}" y="${MARGIN_PX + 13 + i * LINE_PX}">${escaped(text)}</text>`,
   );
   return `<svg xmlns="http://www.w3.org/2000/svg" width="${width}" height="${height}" viewBox="0 0 ${width} ${height}" role="img">
-<title>A change is refused, two organisations vote, it is admitted, and the audit shows both attempts</title>
+<title>Alice proposes a change, Bob approves it, another one is refused, and the audit shows both</title>
 <style>
 text { font-family: ui-monospace, Menlo, Consolas, 'DejaVu Sans Mono', monospace; font-size: 13px; fill: #c9d1d9 }
 .command { fill: #fff; font-weight: bold } .comment { fill: #79c0ff } .faint { fill: #8b949e }
-.warning { fill: #e3b341 } .refused { fill: #ff7b72 } .admitted { fill: #56d364 }
+.change { fill: #e3b341 } .refused { fill: #ff7b72 } .admitted { fill: #56d364 }
 </style>
 <rect x="0.5" y="0.5" width="${width - 1}" height="${height - 1}" rx="8" fill="#161b22" stroke="#30363d"/>
 ${texts.join('\n')}

@@ -11,10 +11,10 @@ data: {colour: blue}
   'web-other-image.yaml': deployment('nginx:1.28'),
 } as const;
 
-function deployment(image: string): string {
+export function deployment(image: string, namespace = 'prod-shop'): string {
   return `apiVersion: apps/v1
 kind: Deployment
-metadata: {name: web, namespace: prod-shop}
+metadata: {name: web, namespace: ${namespace}}
 spec:
   replicas: 2
   selector: {matchLabels: {app: web}}

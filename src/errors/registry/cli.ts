@@ -189,7 +189,7 @@ export const cliErrors = {
   CLI_TICKET: entry<{ reason: string }>(
     409,
     (p) => `no ticket is ready: ${p.reason}`,
-    'If the chain has no quorum and you have no ticket, start the missing nodes: kubectl chain status shows them.',
+    'If the chain has no quorum and you have no ticket, start the missing nodes: `kubectl chain status` shows them.',
   ),
   CLI_TRIAL: entry<{ problem: string; remedy: string }>(
     409,

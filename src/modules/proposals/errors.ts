@@ -87,7 +87,7 @@ export const proposalsErrors = {
   GOVERNANCE_BALLOT_NOT_NAMED: entry<{ proposal: number; org: string; member: string }>(
     403,
     (p) => `${p.member} of ${p.org} is not an approver of proposal ${p.proposal}`,
-    'kubectl chain show proposal/ID says who is awaited. Every member can comment.',
+    '`kubectl chain show proposal/ID` says who is awaited. Every member can comment.',
   ),
   GOVERNANCE_AUTHOR_IS_APPROVER: entry<{ policy: string; needs: string; author: string }>(
     409,
@@ -104,7 +104,7 @@ export const proposalsErrors = {
     403,
     (p) =>
       `proposal ${p.proposal} is about ${p.member} of ${p.org}, or about this member's changes, so only others vote`,
-    'kubectl chain show proposal/ID says who is awaited. You can comment.',
+    '`kubectl chain show proposal/ID` says who is awaited. You can comment.',
   ),
   GOVERNANCE_BALLOT_LATE: entry<{ proposal: number; deadlineMs: number }>(
     409,

@@ -3,9 +3,13 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ROOT } from '../../../tools/playground/paths.ts';
 
-/** The commands of a section of the README, by the names given in their order. A command that is added there fails the test until somebody types it. */
-function commandsOf<Name extends string>(title: string, names: readonly Name[]): Record<Name, string> {
-  const sections = readFileSync(join(ROOT, 'README.md'), 'utf8').split(/^## /m);
+/** The commands of a section of a page, by the names given in their order. A command that is added there fails the test until somebody types it. */
+function commandsOf<Name extends string>(
+  title: string,
+  names: readonly Name[],
+  page = 'README.md',
+): Record<Name, string> {
+  const sections = readFileSync(join(ROOT, page), 'utf8').split(/^## /m);
   const section = sections.find((text) => text.startsWith(`${title}\n`)) ?? '';
   const commands = [...section.matchAll(/^```\n(.*?)\n```$/gms)]
     .flatMap(([, block = '']) => block.replaceAll(/\\\n */g, '').split('\n'))
@@ -16,5 +20,6 @@ function commandsOf<Name extends string>(title: string, names: readonly Name[]):
 
 export const readme = {
   ...commandsOf('Protect a cluster', ['release', 'loadImage', 'installPlugin', 'generateKey', 'init', 'join']),
-  ...commandsOf('Use it', ['proposeChange', 'approve', 'governWarning', 'governEnforcing']),
+  ...commandsOf('Use it', ['proposeChange', 'approve']),
+  ...commandsOf('6. Keep controllers working', ['governWarning', 'governEnforcing'], 'docs/install/production.md'),
 };

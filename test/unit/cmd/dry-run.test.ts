@@ -207,6 +207,7 @@ test('no other command has --dry-run', () => {
     'propose store',
     'propose engine',
     'propose govern',
+    'propose ungovern',
     'propose tariff',
     'propose team',
     'propose correction',

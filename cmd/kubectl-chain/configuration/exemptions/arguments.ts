@@ -43,7 +43,7 @@ export interface Flags {
 
 export const deployerError = (user: string): ChainError =>
   usageError(
-    `${shortUser(user)} looks like a deployer: with an exemption, whoever can change its repository or pipeline needs no votes. Vote on its releases with kubectl chain propose change, or name single writes with kubectl chain propose exemption --resource`,
+    `${shortUser(user)} looks like a deployer: with an exemption, whoever can change its repository or pipeline needs no votes. Vote on its releases with kubectl chain propose change, or name single writes with kubectl chain propose exemption --resource TYPE`,
   );
 
 /** `NAMESPACE:NAME`, `NAMESPACE/NAME`, or the whole user name. */
@@ -79,7 +79,7 @@ export function allowancesOf(
   const given = (flags ?? []).map((flag) => {
     if (appVersion < SINCE_VERSION.addOns)
       throw usageError(
-        `--allow needs version ${SINCE_VERSION.addOns} of the rules: run kubectl chain propose upgrade first`,
+        `--allow needs version ${SINCE_VERSION.addOns} of the rules: first run kubectl chain propose upgrade`,
       );
     const [, name, words = ''] = /^(?:(.*)=)?(.*)$/s.exec(flag) ?? [];
     const meant = users.filter((user) => name === undefined || [user, shortUser(user)].includes(name));

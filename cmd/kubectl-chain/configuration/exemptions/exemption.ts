@@ -157,6 +157,6 @@ export function unknownControllerError({ rbac }: Survey, user: string, namespace
       ? `you may not list ${rbac.unread.join(', ')}. Ask somebody who may`
       : 'check the names and its RBAC, and --allow for connections and tokens';
   return usageError(
-    `found no write of ${name}${hint} in ${namespaces.join(', ')}: ${remedy}, or say what it writes with kubectl chain propose exemption --profile or --resource`,
+    `found no write of ${name}${hint} in ${namespaces.join(', ')}: ${remedy}, or say what it writes with --profile or --resource of kubectl chain propose exemption`,
   );
 }

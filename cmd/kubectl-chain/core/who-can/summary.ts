@@ -36,7 +36,7 @@ export function summaryLines(facts: Facts, patterns: readonly string[]): readonl
   });
   return [
     ...[...Map.groupBy(answers, ({ lines }) => lines.join('\n')).values()].flatMap((same) => [
-      `Who can change ${same.map(({ namespace }) => namespace).join(', ')} alone (kubectl chain who-can NAMESPACE has the remedies):`,
+      `Who can change ${same.map(({ namespace }) => namespace).join(', ')} alone (remedies: kubectl chain who-can NAMESPACE):`,
       ...(same[0]?.lines ?? []),
     ]),
     ...unreadLines(facts).map((line) => `  ${line}`),

@@ -128,7 +128,7 @@ function ownNodes(home: string, { nodes, content, hash }: Invitation): readonly 
   if (taken !== undefined)
     refuse(
       `the node of ${taken.settings.org} has joined the chain with the genesis ${taken.joined}`,
-      'A node belongs to one chain. To begin again, remove it as in docs/install/manual.md#uninstall.',
+      'A node belongs to one chain. To begin again, remove it as in docs/install/uninstall.md.',
     );
   return own;
 }

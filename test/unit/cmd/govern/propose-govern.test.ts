@@ -241,18 +241,20 @@ test('earlier rules and a single voter are refused', async () => {
 test('propose ungovern deletes only the policy of the namespace, and refuses one that is not governed', async () => {
   const { world, chain, decide } = begin();
   await decide('shop bank');
-  const ungovern = (namespace: string) =>
+  const ungovern = (...words: readonly string[]) =>
     world.run(
       'propose',
       'ungovern',
-      namespace,
+      ...words,
       '--yes',
       '-o=jsonpath={.proposal}',
       '--key',
       keyFile(world, 'ann of alpha'),
     );
   expect((await ungovern('mail')).err).toContain('no policy governs the namespace mail');
+  expect(await ungovern('shop', '--dry-run')).toMatchObject({ code: 0 });
   const { out, err } = await ungovern('shop');
+  expect(out).toBe('2');
   expect(err).not.toContain('stays in force');
   for (const org of ['alpha', 'beta', 'gamma']) chain.vote(org, Number(out));
   chain.advance(1_000).block();
