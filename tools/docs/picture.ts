@@ -36,15 +36,8 @@ function scenesOf(transcript: string): string[] {
     '# Alice proposes a new image; her command waits for the second vote, and then applies it',
     ...next('kubectl chain propose change', /./),
     '',
-<<<<<<< Updated upstream
-    '# Each voter sees exactly the change, and signs it',
-    ...next(`kubectl chain approve ${id} `, /^(?:[!+] |proposal\/)| image:? /),
-    ...next(`kubectl chain approve ${id} `, /^(?:proposal\/|Your vote)/),
-    ...next('kubectl apply -f web.yaml', /./),
-=======
     '# Bob reads exactly the change, and signs it',
     ...next('kubectl chain approve', /./),
->>>>>>> Stashed changes
     '',
     '# Alone she gets no further, although she is cluster-admin',
     ...next('kubectl set image', /./),
