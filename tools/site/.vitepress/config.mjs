@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { anchorOf } from '../../docs/markdown.ts';
 
 const root = fileURLToPath(new URL('../../../', import.meta.url));
-const pages = new Set(globSync(['*.md', '{docs,examples}/**/*.md'], { cwd: root }));
+const pages = new Set(globSync('**/*.md', { cwd: join(root, 'tools/site/dist') }));
 const asIndex = (path) => path.replace(/README\.md/, 'index.md');
 
 /** The manual's table of contents is the sidebar. */
@@ -41,8 +41,7 @@ export default {
   title: 'kubectl-chain',
   description: 'Four-eyes approval for Kubernetes',
   base: process.env.SITE_BASE ?? '/',
-  srcDir: root,
-  srcExclude: ['{cmd,dist,manifests,src,test,tools,webhook}/**'],
+  srcDir: 'dist',
   outDir: join(root, 'dist/site'),
   cacheDir: join(root, '.cache/site'),
   rewrites: asIndex,
@@ -52,8 +51,6 @@ export default {
     anchor: { slugify: anchorOf },
     config: (markdown) => markdown.core.ruler.push('site-links', siteLinks),
   },
-  // The pages are outside this package, and would not find Vue.
-  vite: { resolve: { alias: { vue: join(root, 'tools/site/node_modules/vue') } } },
   themeConfig: {
     search: { provider: 'local' },
     outline: [2, 3],
