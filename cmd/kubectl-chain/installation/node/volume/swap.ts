@@ -33,7 +33,7 @@ interface Volume {
   readonly claimSpec: object;
 }
 
-export interface Swap {
+interface Swap {
   readonly from: Volume;
   readonly to: Volume;
   /** Of the node's claim. */
