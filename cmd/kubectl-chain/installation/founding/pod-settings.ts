@@ -1,5 +1,6 @@
 /** `--set` of `init` and `prepare`: settings that the pod needs from its first start, such as its placement. */
 import { KubeApi } from '../../core/cluster/kube-api.ts';
+import type { GlobalOptions } from '../../core/output/options.ts';
 import { ifPermitted } from '../../core/terminal/api-status.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { usageError } from '../../core/terminal/usage-error.ts';
@@ -8,7 +9,6 @@ import { patchOf } from '../node/set.ts';
 import { DEFAULT_VALUES, valueAt, valuesWith } from '../node/values.ts';
 import { refuse } from './exchange.ts';
 import { namespaceOf } from './layout.ts';
-import type { NodeOptions } from './prepare.ts';
 
 /** Settings that the installation chooses itself, by the advice for each. */
 const RESERVED = {
@@ -32,7 +32,7 @@ const RESERVED = {
 export async function checkedPatches(
   terminal: Terminal,
   org: string,
-  options: NodeOptions,
+  options: GlobalOptions & { readonly set?: readonly string[] },
 ): Promise<readonly unknown[]> {
   const patches = (options.set ?? []).map(patchOf);
   if (patches.length === 0) return [];
