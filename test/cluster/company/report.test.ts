@@ -57,7 +57,7 @@ test('P4: an author and a colleague are two people, and reading the chain is no 
   });
   expect((await chain(null, 'audit -n chain --operation CONNECT -o jsonpath={.items[*].name}')).trim()).toBe('other-0');
   expect(await accountOf(period)).toEqual({
-    lines: ['1 governed change: 1 with a second person', 'exceptions: none'],
+    lines: ['1 governed change: 1 with a second person', 'exceptions: none', expect.stringMatching(/^also recorded: /)],
     banner: 'good',
   });
 });
@@ -68,7 +68,7 @@ test('P6: a period that ends while the member on call repairs without the node i
   await world.playground.startNode(0);
   await expect.poll(() => chain(null, `report ${period}`), { timeout: 90_000, interval: 2_000 }).toContain('1 gap');
   expect(await accountOf(period)).toMatchObject({
-    lines: [expect.any(String), 'exceptions: 1 gap (1 unresolved)'],
+    lines: expect.arrayContaining(['exceptions: 1 gap in the records (1 unresolved)']),
     banner: 'bad',
   });
 });

@@ -8,7 +8,7 @@ import { ticketName } from '../../../../src/modules/emergency/tickets.ts';
 import type { ChangeAttestation, ChangeAttributes } from '../../../../src/types/change.ts';
 import { when } from '../../core/config/change-review.ts';
 import { resourceCell } from '../../core/records/record.ts';
-import { approversOf, authorOf, fourEyesOf } from './approvals.ts';
+import { approversOf, authorOf, fourEyesOf, isGrantedByAnother } from './approvals.ts';
 import { Ballots } from '../../core/records/ballots.ts';
 import type { Decisions } from './decisions.ts';
 import { isNoOp, ObjectHistory } from './object-history.ts';
@@ -181,7 +181,7 @@ export class Admissions {
     const granted =
       proposal === undefined
         ? { notes: ['the proposal of its access is not available'] }
-        : { approvers: approversOf(proposal), reason: proposal.reason };
+        : { approvers: approversOf(proposal), reason: proposal.reason, secondPerson: isGrantedByAnother(proposal) };
     return { basis: 'access', exception: 'access', ...granted };
   }
 

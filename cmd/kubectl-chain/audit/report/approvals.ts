@@ -45,6 +45,13 @@ export function fourEyesOf(proposal: Proposal, votes = proposal.votes): FourEyes
   return { hasSecondPerson, selfApprovals: own.map((vote) => `${idOf(vote)} is both author and approver`) };
 }
 
+/** Whether an access has a second person: somebody other than its holder must have signed for it. */
+export function isGrantedByAnother(proposal: Proposal): boolean {
+  const holders = proposal.config.flatMap((change) => (change.type === 'access-grant' ? [idOf(change)] : []));
+  const signers = [...countedApprovals(asApproved(proposal), proposal.votes), ...consentingAuthors(proposal)];
+  return fourEyesOf(proposal).hasSecondPerson && signers.some((signer) => !holders.includes(idOf(signer)));
+}
+
 /** The state does not say when a ballot was voided. If the others do not suffice, it must still have counted when the proposal was used. */
 function countedApprovals(proposal: Proposal, votes: readonly Vote[]): readonly Vote[] {
   const counted = votes.filter(

@@ -76,6 +76,12 @@ interface Effect {
   readonly diff?: readonly string[];
 }
 
+/** For what voters must weigh, but leaves the rules as strict as they were. */
+const asNotes = ({ weakenings = [], notes = [], ...effect }: Effect): Effect => ({
+  ...effect,
+  notes: [...weakenings, ...notes],
+});
+
 /** The configuration at any time, from the genesis and the executed proposals. */
 export class Configuration {
   readonly policies = new Versions<VotedPolicy>();
@@ -154,7 +160,9 @@ export class Configuration {
     const before = versions.find((one) => versionOf(one) === replaces) ?? versions[0];
     const staff = { teams: this.teams.allAt(timeMs), policies: this.policies.allAt(timeMs) };
     if (!member.roles.includes('member')) this.#leaveTeams(timeMs, (id) => id === who);
-    return { ...memberEffects(who, before, member, staff), diff: yamlDiff(undefined, member) };
+    const effect = { ...memberEffects(who, before, member, staff), diff: yamlDiff(undefined, member) };
+    // A new colleague weakens nothing, unless he may act alone.
+    return replaces === null && !member.roles.includes('emergency') ? asNotes(effect) : effect;
   }
 
   #leaveTeams(timeMs: number, isGone: (id: string) => boolean): void {
@@ -230,7 +238,14 @@ export class Configuration {
         const after = teamAfter(change);
         const before = this.teams.put(change.name, timeMs, after);
         const title = `${after === undefined ? 'remove' : before === undefined ? 'add' : 'change'} team ${change.name}`;
-        return { title, ...teamEffects(change, before, this.policies.allAt(timeMs)), diff: yamlDiff(before, after) };
+        const effect = {
+          title,
+          ...teamEffects(change, before, this.policies.allAt(timeMs)),
+          diff: yamlDiff(before, after),
+        };
+        const joined = (after?.members ?? []).filter((id) => before?.members.includes(id) !== true);
+        const areNewColleagues = joined.every((id) => this.#members.at(id, timeMs - 1) === undefined);
+        return areNewColleagues ? asNotes(effect) : effect;
       }
       case 'validator-join':
       case 'validator-replace': {
@@ -256,7 +271,9 @@ export class Configuration {
         const finding = this.#findings.find(({ cluster, id }) => cluster === change.cluster && id === change.finding);
         const { observers, needed } = this.observersAt(change.cluster, timeMs);
         const isConfirmed = finding !== undefined && finding.confirmedMs !== null;
-        return { weakenings: findingWeakenings(isConfirmed ? factsOf(finding, observers, needed) : undefined) };
+        const effect = { weakenings: findingWeakenings(isConfirmed ? factsOf(finding, observers, needed) : undefined) };
+        // The finding is the exception. To accept a repair changes no rule, unlike accepting a changed webhook.
+        return finding?.kind === 'unattributed' || finding?.kind === 'failed-open' ? asNotes(effect) : effect;
       }
       case 'tariff-put': {
         const before = this.#tariffs.put(change.cluster, timeMs, change.tariff ?? undefined);

@@ -1,3 +1,4 @@
+import { Occurrences, type Occurrence } from './occurrences.ts';
 import { BASIS_TEXT, EXCEPTIONS, type RowBasis, type Exception, type Row } from './row.ts';
 
 export interface Counts {
@@ -17,6 +18,8 @@ export interface Counts {
   readonly events: number;
   /** Rows of each kind. */
   readonly exceptions: Readonly<Record<Exception, number>>;
+  /** The same by incident, vote or period, as the first lines count them. */
+  readonly occurrences: readonly Occurrence[];
   /** The changes by why they got in. */
   readonly bases: Readonly<Record<RowBasis, number>>;
   /** Openings of break-glass, and uses of tickets. */
@@ -44,12 +47,14 @@ export function countsOf(rows: Iterable<Row>): Counts {
   ]);
   const [exceptions, bases] = [zeros(EXCEPTIONS), zeros(Object.keys(BASIS_TEXT) as RowBasis[])];
   const incidents = new Set<number>();
+  const occurrences = new Occurrences();
   const unresolved: Row[] = [];
   const withoutSecondPerson: Record<string, number> = {};
   for (const row of rows) {
     const { type, exception, basis, operation, proposal, stored, incident } = row;
     counts[type === 'change' ? 'changes' : type === 'event' ? 'events' : 'configurationChanges'] += 1;
     if (exception !== null) exceptions[exception] += 1;
+    occurrences.add(row);
     if (operation === 'REJECT') counts.rejections += 1;
     if (incident !== undefined) incidents.add(incident);
     if (row.unresolved) unresolved.push(row);
@@ -65,5 +70,13 @@ export function countsOf(rows: Iterable<Row>): Counts {
     else if (proposal !== null && basis !== 'helm-storage') counts.approved += 1;
     if (stored === 'no') counts.notStored += 1;
   }
-  return { ...counts, withoutSecondPerson, exceptions, bases, incidents: incidents.size, unresolved };
+  return {
+    ...counts,
+    withoutSecondPerson,
+    exceptions,
+    occurrences: occurrences.all,
+    bases,
+    incidents: incidents.size,
+    unresolved,
+  };
 }

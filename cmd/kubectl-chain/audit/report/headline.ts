@@ -1,32 +1,46 @@
 import { counted, when } from '../../core/config/change-review.ts';
 import type { Summary } from './collect.ts';
+import { occurrenceText } from './occurrences.ts';
 import { shortTime } from './row.ts';
 
-function listed(counts: Readonly<Record<string, number>>, unresolved: Summary['unresolved'] = []): string {
-  const parts = Object.entries(counts).flatMap(([kind, count]) => {
-    const open = unresolved.filter(({ exception }) => exception === kind).length;
-    return when(count > 0, `${count} ${kind}${open === 0 ? '' : ` (${open} unresolved)`}`);
-  });
-  return parts.join(', ');
-}
+/** For the keys of `withoutSecondPerson`. Each follows "3 changes". */
+const WHY_ALONE: Readonly<Record<string, string>> = {
+  'break-glass': 'by break-glass',
+  ticket: 'with an emergency ticket',
+  access: 'under an access that one person approved',
+  'no-quorum': 'during an outage',
+  finding: 'under a false name',
+  warned: 'that a policy only warned about',
+  'self-approved': 'that only the author approved',
+  'one-person': 'with one approval and an unknown author',
+  exemption: 'by exempt users',
+  baseline: 'that kept an accepted state',
+  rollback: 'back to an accepted state',
+  'helm-storage': 'of the release history that Helm keeps',
+};
 
-/** What an auditor asks first. It contains no text of users. */
-export function headline({
-  governed,
-  withSecondPerson,
-  withoutSecondPerson,
-  exceptions,
-  unresolved,
-  unenforced,
-}: Summary): readonly string[] {
-  const others =
-    governed === withSecondPerson ? '' : `, ${governed - withSecondPerson} without (${listed(withoutSecondPerson)})`;
+/** What an auditor asks first. Each number names what it counts. It contains no text of users. */
+export function headline(summary: Summary): readonly string[] {
+  const { changes, governed, withSecondPerson, withoutSecondPerson, bases, occurrences, exceptions, unenforced } =
+    summary;
+  const alone = governed - withSecondPerson;
+  const underAccess = bases.access - (withoutSecondPerson['access'] ?? 0);
+  const access = underAccess === 0 ? '' : ` (${underAccess} of them under an approved access)`;
+  const reasons = Object.entries(withoutSecondPerson).map(
+    ([why, count]) => `${counted(count, 'change')} ${WHY_ALONE[why] ?? 'whose approval is not available'}`,
+  );
+  const events = occurrences.map(
+    ({ kind, count, unresolved }) =>
+      `${occurrenceText(kind, count)}${unresolved === 0 ? '' : ` (${unresolved} unresolved)`}`,
+  );
   return [
-    `${counted(governed, 'governed change')}: ${withSecondPerson} with a second person${others}`,
-    `exceptions: ${listed(exceptions, unresolved) || 'none'}`,
+    `${counted(governed, 'governed change')}: ${withSecondPerson} with a second person${access}${alone === 0 ? '' : `, ${alone} without`}`,
+    ...when(alone > 0, `without a second person: ${reasons.join(', ')}`),
+    `exceptions: ${events.join(', ') || 'none'}`,
     ...when(exceptions.finding > 0, 'changes that bypassed the log are not counted above: see the findings'),
     ...unenforced.map(
       ({ since, until }) => `no policy was enforced from ${shortTime(since)} to ${shortTime(until)} UTC`,
     ),
+    ...when(changes > governed, `also recorded: ${counted(changes - governed, 'write')} that needed no approval`),
   ];
 }

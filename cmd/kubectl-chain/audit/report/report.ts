@@ -132,17 +132,15 @@ async function print(
 }
 
 function summaryNote({ summary }: Report): string {
-  const { changes, approved, exceptions, since, until, namespace, provenComplete, controlPlaneWrites } = summary;
-  const total = Object.values(exceptions).reduce((sum, count) => sum + count);
+  const { exceptions, since, until, namespace, provenComplete, controlPlaneWrites } = summary;
   const where = `${namespace === null ? 'all namespaces' : `namespace ${namespace}`} of ${summary.clusters.join(', ')}`;
-  const counts = `${counted(changes, 'change')} (${approved} approved by vote) and ${counted(total, 'exception')}`;
   const gates = Object.entries(summary.gates).map(
     ([cluster, namespaces]) => `note: the gate of ${cluster} covers only the namespaces ${namespaces.join(', ')}\n`,
   );
   const isGuarded = summary.openZones.length === 0 && UNGUARDED.every((kind) => exceptions[kind] === 0);
   const verdict = isGuarded ? ': proven complete' : ': proven complete for the log only';
   return [
-    `note: ${counts} in ${where}, from ${since} to ${until}${provenComplete ? verdict : ''}\n`,
+    `note: the report covers ${where}, from ${since} to ${until}${provenComplete ? verdict : ''}\n`,
     controlPlaneWrites === 0
       ? ''
       : `note: the control plane wrote ${counted(controlPlaneWrites, 'time')}; only --all lists that\n`,

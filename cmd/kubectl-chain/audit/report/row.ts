@@ -125,6 +125,10 @@ export interface Row {
   readonly diff: readonly string[];
 }
 
+/** A write that needs no approval breaks no rule by passing during an outage, although its row has the mark `no-quorum`. */
+export const isException = (row: Row): row is Row & { readonly exception: Exception } =>
+  row.exception !== null && (row.exception !== 'no-quorum' || row.secondPerson !== undefined);
+
 /** Rows from a search of the log, and why some may be missing. */
 export interface SearchedRows {
   readonly rows: readonly Row[];

@@ -18,6 +18,8 @@ const EARLIER_HEADERS = [
   ['0.2.0', /,Record,Entry$| STORED +REASON$/],
   ['0.3.0', /,Basis,Unresolved$| BASIS +REASON$/],
 ] as const;
+/** A table states no version. Until 0.4.0, its first lines counted rows by the name of their exception. */
+const EARLIER_HEADLINE = /^\d+ governed .* without \(|^exceptions: (?:\d+ [a-z-]+(?: \(\d+ unresolved\))?(?:, |$))+$/;
 const STATED_VERSION =
   /(?:^<meta name="generator" content="kubectl-chain |"kind":"ReportSummary".*"version":")(\d[\w.+-]{0,40})"/;
 
@@ -68,6 +70,8 @@ export async function verifyReport(
 function otherVersion(line: number, expected: string, found: string): string | undefined {
   const earlier = line === 1 ? EARLIER_HEADERS.find(([, header]) => header.test(found)) : undefined;
   if (earlier !== undefined) return `kubectl chain ${earlier[0]}`;
+  if ((line <= 2 && EARLIER_HEADLINE.test(found)) || (found === '' && expected.startsWith('also recorded: ')))
+    return 'kubectl chain 0.4.0';
   const [own, stated] = [expected, found].map((text) => STATED_VERSION.exec(text)?.[1]);
   return own === undefined || stated === undefined || own === stated ? undefined : `kubectl chain ${stated}`;
 }

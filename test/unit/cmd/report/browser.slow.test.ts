@@ -92,7 +92,7 @@ test('it prints all rows, not only those on the screen', async () => {
 test('also without scripts, it leads with the open bypass, then the policies', async () => {
   const { page } = await open(html, false);
   expect(await page.innerText('main')).toMatch(
-    /^2 items unresolved[^]*Policies in force[^]*Changes per day[^]*Break-glass 2 incidents in 4 rows[^]*2 approvals -> 1/,
+    /^Unresolved at the end[^]*1 finding\.[^]*1 break-glass incident\.[^]*Policies in force[^]*Changes per day[^]*Break-glass 2 break-glass incidents[^]*2 approvals -> 1/,
   );
   expect(await page.locator('#unresolved tbody tr').allInnerTexts()).toEqual([
     expect.stringMatching(/Bypass[^]*settings/),
@@ -142,7 +142,7 @@ test('each figure leads to as many rows, and a telephone shows all columns', asy
 });
 
 test('with 100,000 rows it shows a hundred at a time, and finds one', async () => {
-  const [row = ''] = /<script type="application\/json">\["change by-no-policy".*\n/.exec(html) ?? [];
+  const [row = ''] = /<script type="application\/json">\["change by-no-policy ungoverned".*\n/.exec(html) ?? [];
   const { page, events } = await open(html.replace(row, row.repeat(100_001 - rowCount)));
   expect([await lines(page), await page.textContent('#count')]).toEqual([100, 'Rows 1 to 100 of 100,000.']);
   await page.fill('#search', 'staging');

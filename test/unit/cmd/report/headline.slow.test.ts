@@ -80,7 +80,7 @@ describe('in one company', () => {
     [
       1,
       ['ann'],
-      '1 governed change: 0 with a second person, 1 without (1 self-approved)\nexceptions: 1 self-approved\n',
+      '1 governed change: 0 with a second person, 1 without\nwithout a second person: 1 change that only the author approved\nexceptions: 1 self-approved proposal\n',
     ],
   ])(
     'that needs %i votes, the report on a change of ann with the votes of %j begins: %j',
@@ -320,7 +320,10 @@ describe('no page is green, and no verdict without exceptions,', () => {
       const file = join(folder, 'account.jsonl');
       writeFileSync(file, readFileSync(file, 'utf8').replace(new RegExp(`^.*"guard/${CLUSTER}".*\n`, 'm'), ''));
     });
-    expect(verdict).toMatchObject({ outcome: 'MATCH', reason: having('exceptions: 1 unobserved') });
+    expect(verdict).toMatchObject({
+      outcome: 'MATCH',
+      reason: having('exceptions: 1 period without proof of monitoring'),
+    });
   });
 });
 
@@ -427,5 +430,5 @@ test('an impersonated write is no ordinary exempt one, also if it is found after
     { exception: 'exempt', count: 1 },
     { exception: null, object: 'deployments.apps/api' },
   ]);
-  expect((await offline(audited, flags)).reason).toContain('exceptions: 1 finding, 1 exempt');
+  expect((await offline(audited, flags)).reason).toContain('exceptions: 1 write under a false name, 1 exempt user');
 });

@@ -1,7 +1,7 @@
 import { timeOf } from '../../../../../src/client/time-text.ts';
 import { UNIT_MS } from '../../../../../src/files/duration.ts';
 import { numberText } from '../progress.ts';
-import { type Row } from '../row.ts';
+import { isException, type Row } from '../row.ts';
 import type { Scope } from '../scope.ts';
 
 const { m: MINUTE_MS, h: HOUR_MS, d: DAY_MS } = UNIT_MS;
@@ -38,10 +38,11 @@ export class Chart {
     this.#bars = Array.from({ length: this.#barAt(untilMs) + 1 }, () => ({ approved: 0, free: 0, exception: 0 }));
   }
 
-  add({ type, time, exception, basis, proposal }: Row): void {
+  add(row: Row): void {
+    const { type, time, basis, proposal } = row;
     const bar = type === 'change' ? this.#bars[this.#barAt(Date.parse(time))] : undefined;
     if (bar !== undefined)
-      bar[exception !== null || basis === 'exemption' ? 'exception' : proposal === null ? 'free' : 'approved'] += 1;
+      bar[isException(row) || basis === 'exemption' ? 'exception' : proposal === null ? 'free' : 'approved'] += 1;
   }
 
   markup(): string {

@@ -1,16 +1,29 @@
-import type { RowBasis, Exception, Row } from '../row.ts';
+import { isException, type RowBasis, type Exception, type Row } from '../row.ts';
 
 /** The rows that a figure counts, a section lists and the filter of the table selects. All three use `groupsOf`, so they agree. */
 export type Group =
-  Row['type'] | Exception | `by-${RowBasis}` | 'exception' | 'unresolved' | 'rejection' | 'retracted' | 'not-stored';
+  | Row['type']
+  | Exception
+  | `by-${RowBasis}`
+  | 'governed'
+  | 'ungoverned'
+  | 'ungoverned-in-outage'
+  | 'exception'
+  | 'unresolved'
+  | 'rejection'
+  | 'retracted'
+  | 'not-stored';
 
 /** A section shows so many rows of its group; the table has all. */
 const SHOWN_MAX = 20;
 
-export function groupsOf({ type, basis, exception, unresolved, operation, retracted, stored }: Row): readonly Group[] {
+export function groupsOf(row: Row): readonly Group[] {
+  const { type, basis, exception, unresolved, operation, retracted, stored, secondPerson } = row;
   const groups: Group[] = [type];
   if (type === 'change' && basis !== '') groups.push(`by-${basis}`);
-  if (exception !== null) groups.push('exception', exception);
+  if (type === 'change') groups.push(secondPerson === undefined ? 'ungoverned' : 'governed');
+  if (isException(row)) groups.push('exception', row.exception);
+  else if (exception !== null) groups.push('ungoverned-in-outage');
   if (unresolved) groups.push('unresolved');
   if (operation === 'REJECT') groups.push('rejection');
   if (retracted) groups.push('retracted');
@@ -21,7 +34,6 @@ export function groupsOf({ type, basis, exception, unresolved, operation, retrac
 export interface Tally {
   count: number;
   readonly first: Row[];
-  readonly incidents: Set<number>;
 }
 
 export class Groups {
@@ -32,12 +44,11 @@ export class Groups {
       const tally = this.of(group);
       tally.count += 1;
       if (tally.first.length < SHOWN_MAX) tally.first.push(row);
-      if (row.incident !== undefined) tally.incidents.add(row.incident);
     }
   }
 
   of(group: Group): Tally {
-    if (!this.#tallies.has(group)) this.#tallies.set(group, { count: 0, first: [], incidents: new Set() });
+    if (!this.#tallies.has(group)) this.#tallies.set(group, { count: 0, first: [] });
     return this.#tallies.get(group) as Tally;
   }
 }

@@ -1,6 +1,7 @@
 import { when } from '../../../core/config/change-review.ts';
 import { sourceText } from '../../../core/proposals/source.ts';
 import { headline } from '../headline.ts';
+import { occurrenceText } from '../occurrences.ts';
 import { numberText } from '../progress.ts';
 import { BASIS_TEXT, ratificationText, shortTime, UNGUARDED, type RowBasis, type Exception, type Row } from '../row.ts';
 import type { Summary } from '../collect.ts';
@@ -37,17 +38,16 @@ export function unresolvedSection(summary: Summary, groups: Groups, caveats: Rea
   const rows = summary.unresolved.toSorted((a, b) => rank(a) - rank(b));
   const exceptions = groups.of('exception').count;
   const others =
-    exceptions === 0
-      ? 'No exception was recorded.'
-      : `The period has <a href="#exceptions">${amount(exceptions, 'exception')}</a> to review.`;
-  const kinds = BY_SEVERITY.flatMap((kind) => {
-    const { length } = rows.filter(({ exception }) => exception === kind);
-    return when(length > 0, `<b>${EXPLAINED[kind][0]}: ${numberText(length)}.</b> ${EXPLAINED[kind][1]}`);
-  });
+    exceptions === 0 ? 'No exception was recorded.' : 'The period has <a href="#exceptions">exceptions</a> to review.';
+  const kinds = BY_SEVERITY.flatMap((exception) =>
+    summary.occurrences
+      .filter((one) => one.exception === exception && one.unresolved > 0)
+      .map(({ kind, unresolved }) => `<b>${occurrenceText(kind, unresolved)}.</b> ${EXPLAINED[exception][1]}`),
+  );
   const named = BY_SEVERITY.filter((kind) => caveats.has(kind)).map((kind) => EXPLAINED[kind][0].toLowerCase());
   const [style, title, text] =
     rows.length > 0
-      ? ['bad', `${amount(rows.length, 'item')} unresolved at the end of the period`, kinds.join('</p><p>')]
+      ? ['bad', 'Unresolved at the end of the period', kinds.join('</p><p>')]
       : summary.unenforced.length > 0
         ? [
             'unguarded',
@@ -73,9 +73,9 @@ export function figureSection(summary: Summary, groups: Groups, chart: string): 
     (basis) => `<li><b>${figure(`by-${basis}`)}</b> ${BASIS_TEXT[basis]}</li>`,
   );
   return `<section id="figures"><h2>The period in figures</h2>
-<ul class="figures"><li><b>${figure('change')}</b>changes in the clusters</li><li><b>+ ${figure('configuration')}</b>changes of the rules</li><li><b>+ ${figure('event')}</b>other events</li><li><b>= ${total}</b>rows in the full list</li></ul>
-${bases.length === 0 ? '' : `<h3>Why the changes got in</h3><ul class="bases">${bases.join('')}</ul>`}
-<p class="quiet">Changes that passed the gate but never took effect: ${figure('not-stored')}. Refused attempts, which changed nothing and have no row: ${numberText(summary.refused)}. Routine writes of Kubernetes itself, listed only on request: ${numberText(summary.controlPlaneWrites)}.</p>
+<ul class="figures"><li><b>${figure('governed')}</b>governed changes</li><li><b>+ ${figure('ungoverned')}</b>writes that needed no approval</li><li><b>+ ${figure('configuration')}</b>changes of the rules</li><li><b>+ ${figure('event')}</b>other events</li><li><b>= ${total}</b>rows in the full list</li></ul>
+${bases.length === 0 ? '' : `<h3>Why the changes and writes got in</h3><ul class="bases">${bases.join('')}</ul>`}
+<p class="quiet">Writes that needed no approval and were recorded after an outage, without their content: ${figure('ungoverned-in-outage')}. Changes that passed the gate but never took effect: ${figure('not-stored')}. Refused attempts, which changed nothing and have no row: ${numberText(summary.refused)}. Routine writes of Kubernetes itself, listed only on request: ${numberText(summary.controlPlaneWrites)}.</p>
 <p>${completenessOf(summary)}</p>
 ${bases.length === 0 ? '' : chart}</section>`;
 }
@@ -96,11 +96,13 @@ function completenessOf({ provenComplete, problems, openZones, gates }: Summary)
   return [verdict, ...limits.map(html)].join(' ');
 }
 
-export function exceptionSection({ openZones }: Summary, groups: Groups): string {
-  const unnamed = ['incomplete', ...(openZones.length === 0 ? ['no-quorum', 'gap'] : [])];
+export function exceptionSection({ openZones, occurrences }: Summary, groups: Groups): string {
+  const unnamed = ['incomplete', 'no-quorum', ...when(openZones.length === 0, 'gap')];
+  const sizeOf = (exception: Exception): string =>
+    occurrences.flatMap((one) => when(one.exception === exception, occurrenceText(one.kind, one.count))).join(', ');
   const absent = BY_SEVERITY.filter((kind) => groups.of(kind).count === 0 && !unnamed.includes(kind));
-  return `<section id="exceptions"><h2>Exceptions <span class="badge">${amount(groups.of('exception').count, 'row')}</span></h2>
-${BY_SEVERITY.map((kind) => article(groups, kind, EXPLAINED[kind])).join('')}
+  return `<section id="exceptions"><h2>Exceptions</h2>
+${BY_SEVERITY.map((kind) => article(groups, kind, EXPLAINED[kind], sizeOf(kind))).join('')}
 ${absent.length === 0 ? '' : `<p class="quiet">None recorded in this period: ${absent.map((kind) => EXPLAINED[kind][0].toLowerCase()).join(', ')}.</p>`}</section>`;
 }
 
@@ -126,7 +128,9 @@ export function filterOptions(groups: Groups): string {
   return [
     '<option value="">everything</option>',
     option('unresolved', 'unresolved'),
-    option('change', 'changes in the clusters'),
+    option('governed', 'governed changes'),
+    option('ungoverned', 'writes that needed no approval'),
+    option('ungoverned-in-outage', 'such writes during an outage'),
     option('configuration', 'changes of the rules'),
     option('event', 'other events'),
     option('rejection', 'rejections'),
@@ -141,11 +145,10 @@ export function filterOptions(groups: Groups): string {
   ].join('');
 }
 
-function article(groups: Groups, group: Group, [title, meaning]: Explained): string {
-  const { count, first, incidents } = groups.of(group);
+function article(groups: Groups, group: Group, [title, meaning]: Explained, size?: string): string {
+  const { count, first } = groups.of(group);
   if (count === 0) return '';
-  const size = `${group === 'break-glass' ? `${amount(incidents.size, 'incident')} in ` : ''}${amount(count, 'row')}`;
-  return `<article><h3>${title} <span class="badge">${size}</span></h3><p>${meaning}</p>\n${rowTable(group, first, count)}</article>\n`;
+  return `<article><h3>${title} <span class="badge">${size ?? amount(count, 'row')}</span></h3><p>${meaning}</p>\n${rowTable(group, first, count)}</article>\n`;
 }
 
 function rowTable(group: Group, rows: readonly Row[], count: number): string {

@@ -63,7 +63,10 @@ export const GLOSSARY: readonly Explained[] = [
     'The history of changes and votes. Each organisation keeps a copy on its own server (node); more than two thirds of them (a quorum) sign each addition.',
   ],
   ['Governed change', 'A change that a policy is about.'],
-  ['Second person', 'Two people signed the change before it got in, or a member approved what another had asked for.'],
+  [
+    'Second person',
+    'Two people signed the change before it got in, or a member approved what another had asked for. Under an access, they approved the access and not each use.',
+  ],
   ['Proposal', 'A numbered request for approval. Voters are named as organisation/person.'],
   ['Observer', "An organisation's program that compares the cluster with the log."],
   ['Open zone', 'What no policy covers. It can be changed even while the gate is down.'],

@@ -1,0 +1,72 @@
+import { isException, type Exception, type Row } from './row.ts';
+
+/** What the exceptions of a period are counted in; `(s)` marks the plural. An incident or a vote has several rows, and counts once. */
+const NOUNS = {
+  incomplete: 'reason(s) why this report is not proven complete',
+  'data-loss': 'restore(s) that lost records',
+  'break-glass': 'break-glass incident(s)',
+  ticket: 'use(s) of an emergency ticket',
+  access: 'grant(s) of access for an incident',
+  'no-quorum': 'governed change(s) let in during an outage',
+  brake: 'use(s) of the brake',
+  'brake-vote': 'vote(s) on a brake',
+  finding: 'finding(s)',
+  impersonated: 'write(s) under a false name',
+  warned: 'change(s) that a policy only warned about',
+  suspended: 'period(s) in which a policy only warned',
+  'self-approved': 'self-approved proposal(s)',
+  exempt: 'exempt user(s) who wrote',
+  weakened: 'vote(s) that weakened the rules',
+  'gate-open': 'period(s) in which the webhook was not fully installed',
+  gap: 'gap(s) in the records',
+  unobserved: 'period(s) without proof of monitoring',
+  'frozen-key': 'frozen key(s)',
+} satisfies Record<Exception, string> & Record<string, string>;
+
+type Kind = keyof typeof NOUNS;
+
+/** How often one kind of exception occurred. */
+export interface Occurrence {
+  readonly kind: Kind;
+  readonly exception: Exception;
+  readonly count: number;
+  /** Of the count, those that were open at the end of the period. */
+  readonly unresolved: number;
+}
+
+export const occurrenceText = (kind: Kind, count: number): string =>
+  `${count} ${NOUNS[kind].replace('(s)', count === 1 ? '' : 's')}`;
+
+function kindOf(exception: Exception, type: Row['type']): Kind {
+  if (exception === 'brake' && type === 'configuration') return 'brake-vote';
+  if (exception === 'finding' && type === 'change') return 'impersonated';
+  return exception === 'warned' && type === 'event' ? 'suspended' : exception;
+}
+
+const COUNTED_BY_PROPOSAL: readonly Kind[] = ['access', 'brake-vote', 'self-approved', 'weakened'];
+
+export class Occurrences {
+  readonly #counts = new Map<Kind, Occurrence>();
+  /** Of each incident and proposal so far, whether it has an unresolved row. */
+  readonly #seen = new Map<string, boolean>();
+
+  add(row: Row): void {
+    if (!isException(row)) return;
+    const { exception } = row;
+    const kind = kindOf(exception, row.type);
+    const id = row.incident ?? (COUNTED_BY_PROPOSAL.includes(kind) ? row.proposal : null);
+    const wasUnresolved = this.#seen.get(`${kind} ${id}`);
+    if (id !== null) this.#seen.set(`${kind} ${id}`, row.unresolved || wasUnresolved === true);
+    const { count = 0, unresolved = 0 } = this.#counts.get(kind) ?? {};
+    this.#counts.set(kind, {
+      kind,
+      exception,
+      count: count + Number(wasUnresolved === undefined),
+      unresolved: unresolved + Number(row.unresolved && wasUnresolved !== true),
+    });
+  }
+
+  get all(): readonly Occurrence[] {
+    return (Object.keys(NOUNS) as Kind[]).flatMap((kind) => this.#counts.get(kind) ?? []);
+  }
+}
