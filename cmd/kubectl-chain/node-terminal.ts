@@ -31,12 +31,15 @@ export function machine(
     sleep: (ms) => new Promise((resolve) => setTimeout(resolve, ms)),
     kubectl: async (...request) => (await import('./core/terminal/kubectl-process.ts')).runKubectl(env, request, show),
     helm: async (call) => (await import('./core/terminal/helm-process.ts')).runHelm(env, call),
-    transport: async (options, kubectlFlags) => {
+    transport: async (options, kubectlFlags, mayLogIn = false) => {
       const [{ httpsTransport }, { PortForwards }] = await Promise.all([
         import('../../src/client/transport.ts'),
         import('./core/cluster/port-forwards.ts'),
       ]);
-      return httpsTransport({ ...options, route: new PortForwards(env, kubectlFlags, options.timeoutMs) });
+      return httpsTransport({
+        ...options,
+        route: new PortForwards(env, kubectlFlags, options.timeoutMs, mayLogIn ? show : undefined),
+      });
     },
   };
 }

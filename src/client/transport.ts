@@ -2,7 +2,7 @@ import type { ClientRequest } from 'node:http';
 import https from 'node:https';
 import type { Duplex } from 'node:stream';
 import { getCACertificates, type TLSSocket } from 'node:tls';
-import { ChainError } from '../errors/chain-error.ts';
+import { ChainError, isChainError } from '../errors/chain-error.ts';
 import type { Hash } from '../types/brand.ts';
 
 /** More than a page of 500 records of 65,535 bytes in base64. */
@@ -10,6 +10,10 @@ const answerBytesMax = 64 * 1024 * 1024;
 
 /** Connections to one node. They stay open, because a TLS handshake takes longer than some answers. */
 const socketsMax = 2;
+
+/** Less than the 75 s after which a node closes an idle connection, and than the 60 s of common load balancers. */
+const IDLE_MS_MAX = 30_000;
+const CLOSED_BY_PEER = ['ECONNRESET', 'EPIPE', 'ECONNREFUSED'];
 
 /** Maximum number of retries after a refusal because of load. */
 const waitsMax = 3;
@@ -24,6 +28,8 @@ export interface Answer {
 export interface Route {
   /** Port on 127.0.0.1 that forwards to this host and port; undefined: connect directly. */
   readonly portTo: (host: string, port: number) => Promise<number | undefined>;
+  /** Makes the next connection use a new forward. False if this host has none. */
+  readonly forget?: (host: string, port: number) => boolean;
   readonly close: () => void;
 }
 
@@ -103,6 +109,7 @@ export function httpsTransport(options: TransportOptions): Transport {
     new RoutedAgent(
       {
         keepAlive: true,
+        timeout: IDLE_MS_MAX,
         maxSockets: socketsMax,
         maxCachedSessions: 0,
         ...(caBundle === '' ? {} : { ca: caBundle }),
@@ -126,6 +133,7 @@ export function httpsTransport(options: TransportOptions): Transport {
     endpoint: string,
     path: string,
     body?: Uint8Array,
+    onAnswer?: (socket: TLSSocket) => void,
   ): Promise<Answer & { readonly retryAfterSeconds?: number }> =>
     new Promise((resolve, reject) => {
       let wasSent = false;
@@ -146,6 +154,7 @@ export function httpsTransport(options: TransportOptions): Transport {
         url,
         { method, agent: agentOf(endpoint), headers, signal: options.signal?.() },
         (response) => {
+          onAnswer?.(response.socket as TLSSocket);
           const chunks: Buffer[] = [];
           let bytes = 0;
           response.on('data', (chunk: Buffer) => {
@@ -167,35 +176,47 @@ export function httpsTransport(options: TransportOptions): Transport {
         wasSent = true;
       });
       endIfSilent(sent, options.timeoutMs);
-      sent.on('error', fail);
+      sent.on('error', (error) => fail(Object.assign(error, { wasReused: sent.reusedSocket })));
       sent.end(body);
     });
+  /**
+   * A node or a proxy may close a connection, or a whole forward, just when it is used again. Each request may be repeated: the natural key of a
+   * transaction has one result.
+   */
+  const onLiveConnection: typeof request = async (...asked) => {
+    let [wasSent, mayForget] = [false, true];
+    for (let attempt = 0; ; attempt += 1) {
+      try {
+        return await request(...asked);
+      } catch (error) {
+        if (!isChainError(error, 'CLIENT_UNREACHABLE')) throw error;
+        // An earlier attempt may have arrived.
+        wasSent ||= error.payload.wasSent === true;
+        const { code = '', wasReused = false } = error.cause as { code?: string; wasReused?: boolean };
+        const failure = new ChainError('CLIENT_UNREACHABLE', { ...error.payload, wasSent }, { cause: error.cause });
+        if (!CLOSED_BY_PEER.includes(code) || attempt > socketsMax) throw failure;
+        if (wasReused) continue;
+        const { hostname, port } = new URL(asked[1]);
+        if (!mayForget || route?.forget?.(hostname, Number(port || 443)) !== true) throw failure;
+        mayForget = false;
+      }
+    }
+  };
   /** An overloaded node (429) has not processed the request, and says how long to wait. This function retries a few times. */
   const withRetryAfter = async (...asked: Parameters<typeof request>): Promise<Answer> => {
     for (let times = 0; ; times += 1) {
-      const { retryAfterSeconds, ...answer } = await request(...asked);
+      const { retryAfterSeconds, ...answer } = await onLiveConnection(...asked);
       if (retryAfterSeconds === undefined || times >= waitsMax) return answer;
       await new Promise((resolve) => setTimeout(resolve, Math.min(retryAfterSeconds, waitSecondsMax) * 1_000));
     }
   };
-  const certificate = (endpoint: string): Promise<Hash> =>
-    new Promise((resolve, reject) => {
-      const fail = (cause: Error): void =>
-        reject(
-          new ChainError(
-            'CLIENT_UNREACHABLE',
-            { endpoints: endpoint, reason: cause.message, wasSent: false },
-            { cause },
-          ),
-        );
-      const sent = https.request(new URL('/livez', endpoint), { agent: agentOf(endpoint) }, (response) => {
-        const { fingerprint256 } = (response.socket as TLSSocket).getPeerCertificate();
-        response.resume();
-        resolve(fingerprint256.replaceAll(':', '').toLowerCase() as Hash);
-      });
-      endIfSilent(sent, options.timeoutMs);
-      sent.on('error', fail).end();
+  const certificate = async (endpoint: string): Promise<Hash> => {
+    let fingerprint = '';
+    await onLiveConnection('GET', endpoint, '/livez', undefined, (socket) => {
+      fingerprint = socket.getPeerCertificate().fingerprint256;
     });
+    return fingerprint.replaceAll(':', '').toLowerCase() as Hash;
+  };
   /** A release signs a request for each object, several at a time. They share the question. */
   const asking = new Map<string, Promise<Hash>>();
   return {

@@ -69,3 +69,42 @@ test.each([
   const { status } = await transport.get(`https://127.0.0.1:${(server.address() as AddressInfo).port}`, '/v1/head');
   expect([status, asked]).toEqual([429, times]);
 });
+
+/** A node that has closed each connection by the time that it is used again. */
+async function forgetfulNode(): Promise<{ server: https.Server; port: number; caBundle: string }> {
+  const names = { ipAddresses: ['127.0.0.1'], dnsNames: ['dev.shop.svc'], days: 1, commonName: 'test' };
+  const own = await makeServerCertificates(names);
+  const used = new Set<Socket>();
+  const server = https.createServer({ key: own.privateKeyPem, cert: own.certificatePem }, ({ socket }, response) => {
+    if (used.has(socket)) socket.destroy();
+    else response.end();
+    used.add(socket);
+  });
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  onTestFinished(() => void server.close());
+  return { server, port: (server.address() as AddressInfo).port, caBundle: own.caBundlePem };
+}
+
+test('a connection that was closed while it was idle fails no request', async () => {
+  const { server, port, caBundle } = await forgetfulNode();
+  const [endpoint, transport] = [`https://127.0.0.1:${port}`, httpsTransport({ caBundle, timeoutMs: 30_000 })];
+  onTestFinished(() => transport.close());
+  const submit = () => transport.post(endpoint, '/v1/transactions', new Uint8Array(1));
+  await Promise.all([transport.get(endpoint, '/v1/head'), transport.get(endpoint, '/v1/head')]);
+  expect(await transport.certificate(endpoint)).toHaveLength(64);
+  expect(await submit()).toMatchObject({ status: 200 });
+  // If the node dies with the request, the outcome stays unknown although the second attempt sent nothing.
+  server.prependOnceListener('request', () => server.close());
+  await expect(submit()).rejects.toMatchObject({ payload: { wasSent: true } });
+});
+
+test('a forward whose tunnel was closed is replaced', async () => {
+  const { port, caBundle } = await forgetfulNode();
+  const dead = createServer((socket) => socket.destroy());
+  await new Promise<void>((resolve) => dead.listen(0, '127.0.0.1', resolve));
+  const ports = [(dead.address() as AddressInfo).port, port];
+  const route = { portTo: async () => ports[0], forget: () => ports.shift() !== undefined, close: () => dead.close() };
+  const transport = httpsTransport({ caBundle, timeoutMs: 30_000, route });
+  onTestFinished(() => transport.close());
+  expect(await transport.get('https://dev.shop.svc:7001', '/v1/head')).toMatchObject({ status: 200 });
+});

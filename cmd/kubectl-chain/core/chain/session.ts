@@ -70,6 +70,8 @@ export async function openSession(
   const kept = readIfExists(genesisFile(home, chain.genesisHash));
   const warn = (message: string): void => terminal.stderr(`warning: ${message}\n`);
   const published = new PublishedNodes(publishedNodesFile(home, chain.genesisHash));
+  const forNodes = optionsForNodes(firstEntryOf(config, chain), context, options);
+  const { hasCredentialPlugin } = forNodes === options ? context : kubeContext(terminal.env, forNodes);
   const reader = new ChainReader({
     genesisHash: chain.genesisHash,
     ...(kept === undefined ? {} : { genesisBytes: utf8Encode(kept) }),
@@ -86,7 +88,9 @@ export async function openSession(
         authorityOf: (endpoint) => published.authorityOf(endpoint),
         timeoutMs: timeoutMs === 0 ? 24 * 3_600_000 : timeoutMs,
       },
-      flagsOf(optionsForNodes(firstEntryOf(config, chain), context, options)),
+      flagsOf(forNodes),
+      // A completion must not ask anything.
+      hasCredentialPlugin && terminal.completionWords === undefined,
     ),
     lastSeen: lastSeen ?? fileLastSeen(lastSeenFile(home, chain.genesisHash), warn),
     nowMs: terminal.nowMs,

@@ -28,6 +28,9 @@ const listedAtOnceMax = 100;
 /** Enough for a page of the largest objects that the API server stores. */
 const answerMax = { bytesMax: 256 * 1024 * 1024, nodesMax: 16_000_000 };
 
+export const withoutTimeout = (args: readonly string[]): readonly string[] =>
+  args.filter((arg) => !arg.startsWith('--request-timeout='));
+
 export interface UserInfo {
   readonly username: string;
   readonly groups: readonly string[];
@@ -53,13 +56,13 @@ export class KubeApi {
 
   /** One request at a time while a credential plugin asks the user: nobody can answer two prompts at once. */
   async #kubectl(args: readonly string[], stdin?: string, files?: KubectlFiles): Promise<KubectlResult> {
-    const { hasCredentialPlugin, serverPath } = this.#context;
+    const { serverPath } = this.#context;
     const lostPath = serverPath === '' ? '' : await (this.#lostPath ??= this.#findLostPath());
     const given = args.map((arg, i) =>
       args[i - 1] === '--raw' ? lostPath + arg : arg.replace(/^--raw=/, `--raw=${lostPath}`),
     );
     while (this.#mayPrompt && this.#running !== undefined) await this.#running;
-    const result = this.#terminal.kubectl([...this.#flags, ...given], stdin, hasCredentialPlugin, files);
+    const result = this.#runAfterLogin([...this.#flags, ...given], stdin, files);
     if (this.#mayPrompt)
       this.#running = result
         .then(({ hasPrompted }) => {
@@ -70,6 +73,17 @@ export class KubeApi {
           this.#running = undefined;
         });
     return result;
+  }
+
+  /** kubectl counts a login against --request-timeout, and then gives up before it has sent the request. So such a request is made again. */
+  async #runAfterLogin(args: readonly string[], stdin?: string, files?: KubectlFiles): Promise<KubectlResult> {
+    const { hasCredentialPlugin } = this.#context;
+    const result = await this.#terminal.kubectl(args, stdin, hasCredentialPlugin, files);
+    const { code, stderr, hasPrompted = false } = result;
+    const isTimedOut = code !== 0 && files === undefined && statusIn(stderr).causes.includes('timed-out');
+    if (!isTimedOut || !(hasPrompted || this.#mayPrompt)) return result;
+    // A plugin without a cache will prompt again. Without a prompt, the server may be out of reach.
+    return this.#terminal.kubectl(hasPrompted ? withoutTimeout(args) : args, stdin, hasCredentialPlugin);
   }
 
   /** The path of the server, if this kubectl omits it from requests with --raw, as all versions before 1.34 did. */

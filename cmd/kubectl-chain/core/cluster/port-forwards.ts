@@ -1,17 +1,31 @@
-import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
+import { spawn, type ChildProcess, type SpawnOptions } from 'node:child_process';
 import { lookup } from 'node:dns/promises';
+import { isatty } from 'node:tty';
 import type { Route } from '../../../../src/client/transport.ts';
 import { statusIn } from '../terminal/api-status.ts';
-import { findKubectl } from '../terminal/kubectl-process.ts';
+import { CredentialPluginOutput } from '../terminal/credential-plugin-output.ts';
+import { findKubectl, runKubectl } from '../terminal/kubectl-process.ts';
 import { withoutUserDefaults } from '../terminal/kuberc.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { CLIENT_ROLE } from './client-access.ts';
+import { withoutTimeout } from './kube-api.ts';
 
 /** SERVICE.NAMESPACE.svc, the names of Services inside the cluster. */
 const serviceHost = /^([a-z0-9-]+)\.([a-z0-9-]+)\.svc$/;
 
-/** kubectl and its child processes end together with this process, however it ends: the shell then reads the end of its input. */
-const exitWithParent = '"$0" "$@" <&- & exec >&- 2>&-; read -r _; trap : TERM; kill 0; wait';
+/** kubectl and its child processes end together with this process, however it ends: the shell then reads the end of descriptor 3. */
+const EXIT_WITH_PARENT =
+  'exec 4<&0; "$0" "$@" <&4 3<&- 4<&- & exec <&3 4<&- >&- 2>&-; read -r _; trap : TERM; kill 0; wait';
+/** A credential plugin may open a browser without a word. One that has prompted gets as long as it needs. */
+const SILENT_LOGIN_MS = 180_000;
+
+interface Target {
+  readonly service: string;
+  readonly namespace: string;
+  readonly port: number;
+  /** Called when a port-forward that was open has ended. */
+  readonly onEnd: () => void;
+}
 
 /**
  * Connections to nodes that are Services of a cluster, for one command. Starts one `kubectl port-forward` for each node, so that a kubeconfig is
@@ -22,12 +36,20 @@ export class PortForwards implements Route {
   readonly #flags: readonly string[];
   readonly #timeoutMs: number;
   readonly #ports = new Map<string, Promise<number>>();
-  readonly #started: ChildProcessWithoutNullStreams[] = [];
+  readonly #started: ChildProcess[] = [];
+  readonly #showLogin: ((text: string) => void) | undefined;
+  #login: Promise<unknown> = Promise.resolve();
+  #hasPrompted = false;
+  #isClosed = false;
 
-  constructor(env: Terminal['env'], flags: readonly string[], timeoutMs: number) {
+  /** `showLogin`: only if a credential plugin may ask the user; it gets the plugin's output. */
+  constructor(env: Terminal['env'], flags: readonly string[], timeoutMs: number, showLogin?: (text: string) => void) {
+    const untimed = withoutTimeout(flags);
+    const isTimeoutChosen = untimed.length < flags.length;
     this.#env = env;
-    this.#flags = flags;
-    this.#timeoutMs = timeoutMs;
+    this.#flags = showLogin ? untimed : flags;
+    this.#timeoutMs = showLogin && !isTimeoutChosen ? Math.max(timeoutMs, SILENT_LOGIN_MS) : timeoutMs;
+    this.#showLogin = showLogin;
   }
 
   async portTo(host: string, port: number): Promise<number | undefined> {
@@ -38,53 +60,109 @@ export class PortForwards implements Route {
     if (isInPod && (await lookup(host).catch(() => undefined)) !== undefined) return undefined;
     const key = `${host}:${port}`;
     // If the port-forward has ended, the next request starts a new one: the pod may be running again.
-    const known = this.#ports.get(key) ?? this.#forward(service, namespace, port, () => this.#ports.delete(key));
+    const onEnd = (): void => {
+      if (this.#ports.get(key) === known) this.#ports.delete(key);
+    };
+    const known = this.#ports.get(key) ?? this.#open({ service, namespace, port, onEnd });
     this.#ports.set(key, known);
+    known.catch(onEnd);
     return known;
   }
 
+  forget(host: string, port: number): boolean {
+    return this.#ports.delete(`${host}:${port}`);
+  }
+
   close(): void {
+    this.#isClosed = true;
     for (const child of this.#started) end(child);
   }
 
-  #forward(service: string, namespace: string, port: number, onEnd: () => void): Promise<number> {
+  /** One at a time while a credential plugin may ask the user: nobody can answer two prompts at once. */
+  #open(target: Target): Promise<number> {
+    if (this.#showLogin === undefined) return this.#forward(target);
+    const opened = this.#login.then(() => this.#forwardAfterLogin(target));
+    this.#login = opened.catch(() => undefined);
+    return opened;
+  }
+
+  /** A port-forward has a session of its own, where a plugin cannot open /dev/tty. Such a plugin gets one run in the foreground, and caches its token. */
+  async #forwardAfterLogin(target: Target): Promise<number> {
+    try {
+      return await this.#forward(target);
+    } catch (error) {
+      const show = this.#showLogin;
+      const isLoginFailure = statusIn((error as Error).message).causes.includes('login-failed');
+      if (show === undefined || !isLoginFailure || this.#hasPrompted || !isatty(0)) throw error;
+      this.#hasPrompted = true;
+      // The progress line never overwrites an open line.
+      show('Logging in to the cluster. ');
+      const { code } = await runKubectl(
+        this.#env,
+        [[...this.#flags, 'get', '--raw', '/version'], undefined, true],
+        show,
+      );
+      show('\n');
+      if (code !== 0) throw error;
+      return this.#forward(target);
+    }
+  }
+
+  #forward({ service, namespace, port, onEnd }: Target): Promise<number> {
+    if (this.#isClosed) return Promise.reject(new Error('the command has ended'));
+    const show = this.#showLogin;
     const target = [`service/${service}`, `:${port}`, `--namespace=${namespace}`, '--address=127.0.0.1'];
     const args = ['port-forward', ...this.#flags, ...target, '--pod-running-timeout=1s'];
-    const kubectl = findKubectl(this.#env);
-    const options = { env: { ...this.#env, ...withoutUserDefaults(this.#env) } };
-    const child =
-      process.platform === 'win32'
-        ? spawn(kubectl, args, options)
-        : spawn('/bin/sh', ['-c', exitWithParent, kubectl, ...args], { ...options, detached: true });
+    const child = spawnKubectl(this.#env, args, show !== undefined && isatty(0));
     this.#started.push(child);
     return new Promise((resolve, reject) => {
-      let reported = '';
+      let isOpen = false;
+      const onPrompt = (text: string): void => {
+        clearTimeout(timer);
+        this.#hasPrompted = true;
+        show?.(text);
+      };
+      const messages = new CredentialPluginOutput(show && onPrompt);
       const fail = (reason: string): void => {
         clearTimeout(timer);
-        onEnd();
+        if (isOpen) onEnd();
         end(child);
-        const refusal = refusalIn(reason);
-        reject(
-          new Error(
-            refusal ??
-              `kubectl port-forward service/${service} -n ${namespace}: ${reason}${rbacRemedy(reason, namespace)}`,
-          ),
-        );
+        const command = `kubectl port-forward service/${service} -n ${namespace}`;
+        reject(new Error(refusalIn(reason) ?? `${command}: ${reason}${rbacRemedy(reason, namespace)}`));
       };
       const timer = setTimeout(() => fail(`timed out after ${this.#timeoutMs} ms`), this.#timeoutMs);
       child.on('error', ({ message }) => fail(message));
-      child.stderr.on('data', (chunk: Buffer) => {
-        reported += chunk.toString();
+      child.stderr?.on('data', (chunk: Buffer) => {
+        if (!isOpen) messages.add(chunk);
       });
-      child.stderr.on('end', () => fail(reported.trim().replace(/^error: /, '') || 'kubectl exited'));
-      child.stdout.on('data', (chunk: Buffer) => {
+      child.stderr?.on('close', () =>
+        fail(
+          messages
+            .end()
+            .trim()
+            .replace(/^error: /, '') || 'kubectl exited',
+        ),
+      );
+      child.stdout?.on('data', (chunk: Buffer) => {
         const local = /^Forwarding from 127\.0\.0\.1:(\d+)/.exec(chunk.toString())?.[1];
         if (local === undefined) return;
+        isOpen = true;
         clearTimeout(timer);
+        messages.end();
         resolve(Number(local));
       });
     });
   }
+}
+
+function spawnKubectl(env: Terminal['env'], args: readonly string[], readsTerminal: boolean): ChildProcess {
+  const kubectl = findKubectl(env);
+  const options: SpawnOptions = {
+    env: { ...env, ...withoutUserDefaults(env) },
+    stdio: [readsTerminal ? 'inherit' : 'ignore', 'pipe', 'pipe', 'pipe'],
+  };
+  if (process.platform === 'win32') return spawn(kubectl, args, options);
+  return spawn('/bin/sh', ['-c', EXIT_WITH_PARENT, kubectl, ...args], { ...options, detached: true });
 }
 
 /** The webhooks also review connections to the pods of the chain. Undefined if they did not refuse this one. */
@@ -101,8 +179,8 @@ const rbacRemedy = (reason: string, namespace: string): string =>
     ? `. Where \`init\` has created this role, an administrator gives you access: kubectl create rolebinding NAME -n ${namespace} --role ${CLIENT_ROLE} --user USER`
     : '';
 
-function end(child: ChildProcessWithoutNullStreams): void {
+function end(child: ChildProcess): void {
   if (process.platform === 'win32') child.kill();
-  for (const stream of [child.stdin, child.stdout, child.stderr]) stream.destroy();
+  for (const stream of child.stdio) stream?.destroy();
   child.unref();
 }

@@ -24,6 +24,9 @@ const CAUSES = {
   /** The same for a webhook that can refuse. */
   'gate-hook-down': /failed calling webhook "[^"]*\.gate\.kubectl-chain\.dev"/,
   /** kubectl's own. */
+  'login-failed': /getting credentials: /,
+  'timed-out':
+    /Client\.Timeout exceeded|(?:server|rate limiter Wait returned an error): (?:context deadline exceeded|net\/http: request canceled)/,
   'no-objects': /no objects passed/,
 } as const;
 

@@ -38,8 +38,10 @@ export function runKubectl(
   show: (text: string) => void,
 ): Promise<KubectlResult> {
   const file = findKubectl(env);
+  // `kubectl exec --stdin` can read its input from nowhere else.
+  const needsStdin = files?.stdin !== undefined || (stdin !== undefined && !args.includes('--filename=-'));
   const [command, given, stdio] =
-    hasCredentialPlugin && files === undefined && isatty(0) && process.platform !== 'win32'
+    hasCredentialPlugin && !needsStdin && isatty(0) && process.platform !== 'win32'
       ? withTerminalAsStdin(file, args, stdin)
       : [file, args, 'pipe' as StdioOptions];
   return new Promise((resolve, reject) => {

@@ -61,8 +61,12 @@ export interface Terminal {
   /** Runs the `helm` on the PATH, and returns its exit code. Throws CLI_HELM_MISSING. */
   readonly helm: (call: HelmCall) => Promise<number>;
   readonly sleep: (ms: number) => Promise<void>;
-  /** HTTPS to nodes. Services of the cluster (hosts that end in .svc) are reached through `kubectl port-forward` with these flags. */
-  readonly transport: (options: TransportOptions, kubectlFlags: readonly string[]) => Promise<Transport>;
+  /** HTTPS to nodes. Services of the cluster (hosts that end in .svc) are reached through `kubectl port-forward` with these flags. `mayLogIn`: a credential plugin may ask the user meanwhile. */
+  readonly transport: (
+    options: TransportOptions,
+    kubectlFlags: readonly string[],
+    mayLogIn?: boolean,
+  ) => Promise<Transport>;
 }
 
 const ansi = { red: 31, green: 32, yellow: 33, cyan: 36 } as const;

@@ -8,6 +8,7 @@ import { userMappings } from '../../configuration/committee/user-mappings.ts';
 import { organisations } from '../../core/chain/identity.ts';
 import { CLIENT_ROLE, clientBinding } from '../../core/cluster/client-access.ts';
 import { flagsOf, KubeApi } from '../../core/cluster/kube-api.ts';
+import { kubeContext } from '../../core/cluster/kubeconfig.ts';
 import { applying, write } from '../../core/installed-gate/writes.ts';
 import type { KubectlOptions } from '../../core/output/options.ts';
 import { printable } from '../../core/terminal/printable.ts';
@@ -59,7 +60,11 @@ async function usersOfMembers(
   const reader = new ChainReader({
     genesisHash,
     endpoints: nodes.map(({ validator }) => validator.apiUrl),
-    transport: await terminal.transport({ caBundle, timeoutMs: REQUEST_TIMEOUT_MS }, flagsOf(options)),
+    transport: await terminal.transport(
+      { caBundle, timeoutMs: REQUEST_TIMEOUT_MS },
+      flagsOf(options),
+      kubeContext(terminal.env, options).hasCredentialPlugin,
+    ),
     lastSeen: memoryLastSeen(),
     nowMs: terminal.nowMs,
     maxAgeMs: STATE_AGE_MAX_MS,

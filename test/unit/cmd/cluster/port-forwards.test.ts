@@ -70,3 +70,13 @@ test.each([
     new RegExp(`^${why}, .*: kubectl get pods -A -l `),
   );
 });
+
+test("a login's prompt is shown once for all nodes, and may outlast the timeout", async () => {
+  const login = '[ -e "$HOME/token" ] || { echo "enter QX7" >&2; sleep 2.2; : > "$HOME/token"; }';
+  const shown: string[] = [];
+  const { env } = fakeKubectl(`${login}; ${stays}`);
+  const ways = new PortForwards(env, ['--request-timeout=2s'], 2_000, (text) => shown.push(text));
+  onTestFinished(() => ways.close());
+  await Promise.all([ways.portTo('dev.shop.svc', 7001), ways.portTo('ops.shop.svc', 7001)]);
+  expect(shown).toEqual(['enter QX7\n']);
+});

@@ -64,11 +64,12 @@ export class Log {
     const [session, options] = [this.#session, this.#options];
     // A finding has no actor, operation, decision or proposal for a filter to match.
     const hasFindings = !isFiltered(options) && options.proposal === undefined;
+    // In parallel, so that both connections to the node are open before many contents are requested at once.
     const [context, all] = await Promise.all([
       this.#context(found, query.namespace),
-      hasFindings ? findingsFor(session, query, this.#isContinued ? FOLLOWED_FINDINGS : Infinity) : [],
+      findingsFor(session, query, this.#isContinued || !hasFindings ? FOLLOWED_FINDINGS : Infinity),
     ]);
-    const findings = all.filter((one) => !this.#seenFindings.has(versionOf(one)) && isRelevant(one, query));
+    const findings = all.filter((one) => hasFindings && !this.#seenFindings.has(versionOf(one)) && isRelevant(one, query));
     const printed =
       options.findings === true && hasFindings
         ? await this.#printFindings(context, found, findings, limit)
