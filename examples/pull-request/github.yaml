@@ -2,6 +2,7 @@
 name: kubectl-chain
 
 on:
+  # A public repository must allow this event in its Actions policy. Without it, the comment `/chain` starts each run.
   pull_request_target:
     types: [opened, synchronize, reopened, edited, closed]
   issue_comment:
@@ -22,6 +23,9 @@ env:
   APPLIER: system:serviceaccount:ci:deployer
   APPLY: kubectl apply --namespace shop --filename release/current.yaml
   SHOW_DIFF: ${{ github.event.repository.private && 'yes' || 'no' }}
+  # Your cloud's login by OIDC, in place of the secret CHAIN_KUBECONFIG. README.md has it for EKS, AKS and GKE.
+  CLUSTER_LOGIN: ''
+  OIDC_AUDIENCE: sts.amazonaws.com
 
   FORGE: github
   FORGE_API: ${{ github.api_url }}/repos/${{ github.repository }}
@@ -35,24 +39,32 @@ permissions:
   contents: read
 
 jobs:
+  # One job for all pull requests. It starts a run only for those whose votes have changed, and needs no key.
   schedule:
     if: github.event_name == 'schedule'
     runs-on: ubuntu-24.04
-    permissions: { contents: read, pull-requests: read, actions: write }
+    timeout-minutes: 10
+    environment: kubectl-chain
+    permissions: { contents: read, pull-requests: read, actions: write, id-token: write }
     steps:
       - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
+        with: { ref: main, persist-credentials: false }
+      - env:
+          PACKAGE: ${{ vars.KUBECTL_CHAIN_PACKAGE }}
+        run: npm install --global "$PACKAGE"
       - env:
           FORGE_TOKEN: ${{ github.token }}
           GH_TOKEN: ${{ github.token }}
+          CHAIN_INVITATION: ${{ secrets.CHAIN_INVITATION }}
+          CHAIN_KUBECONFIG: ${{ secrets.CHAIN_KUBECONFIG }}
         run: |
           numbers=$(ci/pull-request.sh list)
           for number in $numbers; do gh workflow run kubectl-chain.yaml -f pull-request="$number" -f mode=check; done
 
   resolve:
     if: >-
-      github.event_name != 'schedule' && (github.event_name != 'issue_comment' || (
-        github.event.issue.pull_request && startsWith(github.event.comment.body, '/chain') &&
-        contains(fromJSON('["OWNER", "MEMBER", "COLLABORATOR"]'), github.event.comment.author_association)))
+      github.event_name != 'schedule' && (github.event.action != 'edited' || github.event.changes.base) &&
+      (github.event_name != 'issue_comment' || (github.event.issue.pull_request && startsWith(github.event.comment.body, '/chain')))
     runs-on: ubuntu-24.04
     permissions: { contents: read, pull-requests: read }
     outputs:
@@ -64,6 +76,7 @@ jobs:
         if: github.event_name != 'push'
         env:
           FORGE_TOKEN: ${{ github.token }}
+          COMMENTER: ${{ github.event.comment.user.login }}
           ALLOW_FORK: ${{ github.event_name != 'pull_request_target' }}
         run: ci/pull-request.sh resolve >> "$GITHUB_OUTPUT"
 
@@ -91,7 +104,7 @@ jobs:
     # Keep the secrets in this environment, and limit it to the branch main.
     environment: kubectl-chain
     concurrency: kubectl-chain-${{ github.event.number || github.event.issue.number || inputs.pull-request || 'main' }}
-    permissions: { contents: read, pull-requests: write, statuses: write }
+    permissions: { contents: read, pull-requests: write, statuses: write, id-token: write }
     steps:
       - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
         with: { ref: main, persist-credentials: false }

@@ -1,4 +1,10 @@
-# Include this in .gitlab-ci.yml. Its jobs run only in pipelines of the default branch, which a webhook starts for a merge request.
+# Put this at the top of .gitlab-ci.yml: only that file gets the inputs of a pipeline.
+# Its jobs run only in pipelines of the default branch, which a webhook starts for a merge request.
+spec:
+  inputs:
+    pull-request: { description: Number of the merge request, default: '', regex: '^[0-9]*$' }
+    mode: { options: [propose, check, again], default: propose }
+---
 .kubectl-chain:
   # With bash, git, curl, jq, kubectl and the plugin.
   image: $KUBECTL_CHAIN_IMAGE
@@ -10,23 +16,31 @@
     APPLIER: system:serviceaccount:ci:deployer
     APPLY: kubectl apply --namespace shop --filename release/current.yaml
     SHOW_DIFF: 'yes'
+    # Your cloud's login by OIDC, in place of the secret CHAIN_KUBECONFIG. README.md has it for EKS, AKS and GKE.
+    CLUSTER_LOGIN: { value: '', expand: false }
+    OIDC_AUDIENCE: sts.amazonaws.com
 
+    PULL_REQUEST: $[[ inputs.pull-request ]]
+    CHAIN_MODE: $[[ inputs.mode ]]
     FORGE: gitlab
     FORGE_API: $CI_API_V4_URL/projects/$CI_PROJECT_ID
     BASE_BRANCH: $CI_DEFAULT_BRANCH
     BRANCH_URL: $CI_PROJECT_URL/-/tree/$CI_DEFAULT_BRANCH
-    REFRESH_HINT: After you vote, run a pipeline for the default branch with the variable `PULL_REQUEST`.
+    REFRESH_HINT: After you vote, run a pipeline for the default branch with the input `pull-request`.
     GIT_DEPTH: '0'
   rules:
     - if: $CI_COMMIT_BRANCH != $CI_DEFAULT_BRANCH
       when: never
-    - if: $CI_PIPELINE_SOURCE == "push" || $CI_PIPELINE_SOURCE == "trigger" || $PULL_REQUEST
+    - if: $CI_PIPELINE_SOURCE == "push" || $PULL_REQUEST
 
 # Protect the secrets, and limit them to this environment. Otherwise the job that renders would get them.
 .kubectl-chain-secrets:
   extends: .kubectl-chain
   environment: { name: kubectl-chain, action: access }
+  id_tokens:
+    OIDC_TOKEN: { aud: $OIDC_AUDIENCE }
 
+# One job for all merge requests. It starts a pipeline only for those whose votes have changed.
 chain-schedule:
   extends: .kubectl-chain-secrets
   rules:
@@ -35,8 +49,9 @@ chain-schedule:
     - numbers=$(ci/pull-request.sh list)
     - |
       for number in $numbers; do
-        curl --silent --show-error --fail --output /dev/null --form "token=$CI_JOB_TOKEN" --form "ref=$BASE_BRANCH" \
-          --form "variables[PULL_REQUEST]=$number" --form 'variables[CHAIN_MODE]=check' "$FORGE_API/trigger/pipeline"
+        jq --null-input --arg number "$number" '{ref: env.BASE_BRANCH, inputs: {"pull-request": $number, mode: "check"}}' |
+          curl --silent --show-error --fail --output /dev/null --header "Authorization:Bearer $FORGE_TOKEN" \
+            --header Content-Type:application/json --data @- "$FORGE_API/pipeline"
       done
 
 chain-resolve:
@@ -46,10 +61,9 @@ chain-resolve:
       if [ "$CI_PIPELINE_SOURCE" = push ]; then
         echo "COMMIT=$CI_COMMIT_SHA" > resolved.env
       else
-        if [ -n "${PULL_REQUEST:-}" ]; then ALLOW_FORK=true; else PULL_REQUEST=$(jq '.object_attributes.iid' "$TRIGGER_PAYLOAD"); fi
-        export PULL_REQUEST ALLOW_FORK
+        # Only a maintainer can start a pipeline of the default branch without the webhook.
+        [ "$CI_PIPELINE_SOURCE" = trigger ] || export ALLOW_FORK=true
         ci/pull-request.sh resolve > resolved.env
-        echo "PULL_REQUEST=$PULL_REQUEST" >> resolved.env
       fi
   artifacts:
     reports: { dotenv: resolved.env }

@@ -2,14 +2,13 @@ import { existsSync, readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
-import { kubeconfigOf } from '../../../cmd/kubectl-chain/installation/founding/host-node.ts';
-import { writeMemberKey } from '../../../cmd/kubectl-chain/keys/key-files.ts';
 import { ensureBinaries } from '../../../tools/control-plane/build.ts';
 import { ensurePackage } from '../../../tools/control-plane/conda.ts';
-import { runCommand, succeeded } from '../../../tools/playground/run-command.ts';
+import { runCommand } from '../../../tools/playground/run-command.ts';
 import { proposalIn } from '../harness/committee.ts';
-import { withCompany, type World } from '../harness/with-playground.ts';
+import { withCompany } from '../harness/with-playground.ts';
 import { Gitea } from './gitea.ts';
+import { preparePipeline } from './pipeline.ts';
 import { EXAMPLE, REPOSITORY, Repository, WAIT, WORKFLOW, type Files } from './repository.ts';
 
 const PASSWORD = 'open-sesame';
@@ -32,40 +31,6 @@ const resources = (...names: string[]): Files => ({
 
 let gitea: Gitea;
 let repository: Repository;
-
-/** A pipeline as the guide prepares it. Returns its secrets. */
-async function preparePipeline({ playground, committee }: World): Promise<Record<string, string>> {
-  const kubectl = async (line: string) => succeeded([line], await playground.kubectl('alice', line.split(' '))).stdout;
-  const key = join(playground.dir, 'ci.pem');
-  writeMemberKey(key, { name: 'ci', org: 'acme', roles: ['proposer'] }, 'secret');
-  const proposed = await playground.chain('alice', [
-    'propose',
-    'member',
-    '-y',
-    '-f',
-    key.replace('pem', 'descriptor.json'),
-  ]);
-  await committee.approve(proposalIn(succeeded(['propose member'], proposed).stdout), ['alice', 'bob'], 'EXECUTED');
-  await kubectl('create namespace ci');
-  await kubectl('create serviceaccount deployer -n ci');
-  const grant = () =>
-    playground.kubectl(
-      'alice',
-      'create rolebinding ci -n shop --clusterrole edit --serviceaccount ci:deployer'.split(' '),
-    );
-  await committee.approve(proposalIn((await grant()).stderr), ['alice', 'bob']);
-  succeeded(['grant'], await grant());
-  const token = (await kubectl('create token deployer -n ci --duration 2h')).trim();
-  const { apiServerUrl: server, caFile } = playground.cluster;
-  return {
-    CHAIN_KEY: readFileSync(key, 'utf8'),
-    CHAIN_PASSPHRASE: 'secret',
-    CHAIN_INVITATION: readFileSync(join(playground.dir, 'production.invitation.json'), 'utf8'),
-    CHAIN_KUBECONFIG: stringify(
-      kubeconfigOf({ server, caData: readFileSync(caFile, 'base64'), tlsServerName: '', token }),
-    ),
-  };
-}
 
 const world = withCompany({ steady: true }, async (started) => {
   gitea = await Gitea.start(['alice', 'bot', 'mallory']);
@@ -104,15 +69,17 @@ describe('the workflow for GitHub', () => {
     expect(await runCommand(actionlint, ['github.yaml'], { cwd: EXAMPLE })).toMatchObject({ code: 0, shown: '' });
   });
 
-  test('gives secrets only to a job that checks out the base branch, and does not render', () => {
+  test('gives secrets only to jobs that check out the base branch, and do not render', () => {
     const having = (text: string) =>
       Object.keys(WORKFLOW.jobs).filter((name) => JSON.stringify(WORKFLOW.jobs[name]).includes(text));
-    expect([having('secrets.'), having('"environment"'), having('sh render')]).toEqual([
-      ['chain'],
-      ['chain'],
-      ['render'],
-    ]);
-    expect(WORKFLOW.jobs['chain']?.steps[0]?.with?.ref).toBe('main');
+    expect([
+      having('secrets.'),
+      having('"environment"'),
+      having('id-token'),
+      having('CHAIN_KEY'),
+      having('sh render'),
+    ]).toEqual([['schedule', 'chain'], ['schedule', 'chain'], ['schedule', 'chain'], ['chain'], ['render']]);
+    for (const job of ['schedule', 'chain']) expect(WORKFLOW.jobs[job]?.steps[0]?.with?.ref).toBe('main');
     expect(WORKFLOW.jobs['render']?.permissions).toBeUndefined();
   });
 });
@@ -131,7 +98,7 @@ describe('P1 from a pull request to the cluster', { timeout: 400_000 }, () => {
     const source = { url: `${gitea.url}/alice/deploy/pulls/${number}`, commit: await repository.head(number) };
     expect(await world.committee.proposal(id)).toMatchObject({ source, requester: { member: 'ci' }, changeCount: 3 });
     expect(await repository.merge(number)).toContain(BLOCKED);
-    expect((await repository.job('list', {})).stdout).toBe(`${number}\n`);
+    expect((await repository.job('list', {})).stdout).toBe('');
   });
 
   test('P5 the comment has the diff and the voters, no Secret value, and the text of others as text', async () => {
@@ -257,6 +224,7 @@ describe('P1 from a pull request to the cluster', { timeout: 400_000 }, () => {
     for (const one of [tea, cake]) expect(await repository.refresh(one)).toMatch(/^success/);
     expect(await repository.merge(tea)).toBe('merged');
     await deployed(ids[0]);
+    expect((await repository.job('list', {})).stdout.split('\n')).toContain(String(cake));
     expect(await repository.refresh(cake, { CHAIN_MODE: 'check' })).toBe(
       `failure: another change has overtaken proposal/${ids[1]}`,
     );

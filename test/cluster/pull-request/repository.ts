@@ -88,7 +88,7 @@ export class Repository {
       FORGE_LOGIN: 'bot',
       BRANCH_URL: `${this.#gitea.url}/alice/deploy/src/branch/main`,
       ...(command !== 'render' && { FORGE_TOKEN: this.#gitea.tokens['bot'] ?? '' }),
-      ...(['refresh', 'deploy'].includes(command) && this.#secrets),
+      ...(['list', 'refresh', 'deploy'].includes(command) && this.#secrets),
       ...variables,
     };
     const cwd = variables['CHECKOUT'] ?? (await this.#clone());
