@@ -86,6 +86,10 @@ function subjectsOf(playground: Playground): readonly Subject[] {
     ...(peer && { peer }),
   });
   const audit = (namespace: string) => ['chain', 'audit', '-n', namespace, `--limit=${ROWS}`, '--context=alice'];
+  const typed = async (command: readonly string[], keyEnv: Record<string, string>, row: RegExp): Promise<void> => {
+    const { code, shown } = await onTerminal(command, { cwd: dir, env: { ...env, ...keyEnv }, replies: {} });
+    if (code !== 0 || shown.match(row)?.length !== ROWS) throw new Error(`not ${ROWS} rows:\n${shown}`);
+  };
   const shown = (
     how: string,
     peer: Subject,
@@ -96,19 +100,18 @@ function subjectsOf(playground: Playground): readonly Subject[] {
     subject: `kubectl chain audit on a terminal${how}`,
     metric: peer.metric,
     peer,
-    run: async () => {
-      const ran = await onTerminal([kubectl, ...audit(namespace)], {
-        cwd: dir,
-        env: { ...env, ...keyEnv },
-        replies: {},
-      });
-      if (ran.code !== 0 || ran.shown.match(row)?.length !== ROWS) throw new Error(`not ${ROWS} rows:\n${ran.shown}`);
-    },
+    run: () => typed([kubectl, ...audit(namespace)], keyEnv, row),
+  });
+  // Also inside `script`, whose session gets a share of its own on a busy machine.
+  const table = (metric: string, namespace: string): Subject => ({
+    subject: 'kubectl chain audit | cat',
+    metric,
+    run: () => typed(['sh', '-c', '"$@" | cat', 'sh', kubectl, ...audit(namespace)], {}, /^\d.*(ADMITTED|RECORDED)/gm),
   });
   const start = piped('kubectl version --client', 'start', kubectl, ['version', '--client']);
   const get = piped('kubectl get', '50 objects', kubectl, ['--context=alice', 'get', 'configmaps', '-n=bench']);
-  const creations = piped('kubectl chain audit', '50 records', kubectl, audit('bench'), get);
-  const releases = piped('kubectl chain audit', '50 approved images', kubectl, audit('shop'));
+  const creations = table('50 records', 'bench');
+  const releases = table('50 approved images', 'shop');
   const { open, encrypted } = keysOf(playground);
   const locked = { KUBECTL_CHAIN_KEY: encrypted, KUBECTL_CHAIN_PASSPHRASE_FILE: '' };
   return [
@@ -116,6 +119,7 @@ function subjectsOf(playground: Playground): readonly Subject[] {
     piped('kubectl-chain --help', 'start', layout.plugin, ['--help'], start),
     piped('kubectl-chain version --client', 'start', layout.plugin, ['version', '--client'], start),
     get,
+    piped('kubectl chain audit', '50 records', kubectl, audit('bench'), get),
     creations,
     shown('', creations, 'bench', { KUBECTL_CHAIN_KEY: open }, /configmap\/c/g),
     releases,
