@@ -44,8 +44,13 @@ function released(): Audited {
   return audited;
 }
 
-function repair({ chain }: Audited): void {
-  const objects = [found('web', { group: 'apps', resource: 'deployments', reason: 'other-content' })];
+function repair(audited: Audited): void {
+  const { chain } = audited;
+  const snapshot = (image: string) => audited.written('prod-web', 'observer', image).change.bodyHash;
+  const sides = chain.app.info().appVersion >= 10 && {
+    snapshots: { before: snapshot('web:2'), after: snapshot('web:fix') },
+  };
+  const objects = [found('web', { group: 'apps', resource: 'deployments', reason: 'other-content', ...sides })];
   for (const org of ['beta', 'gamma'])
     chain.advance(1_000).run(findingBy(org, { finding: 'unattributed', subject: 'objects', objects, objectCount: 1 }));
 }
@@ -128,24 +133,40 @@ describe("an object's history has", () => {
     ]);
   });
 
-  test('a repair during an outage in its place, and later its ratification among many proposals', async () => {
-    const audited = Audited.found();
-    const refuseMany = (who: string): void => {
-      for (let i = 0; i < 10; i += 1) audited.chain.propose(who, [audited.written(`prod-${who}-${i}`).change]);
-    };
-    audited.approved();
-    refuseMany('beta');
+  test('the values and the diff of a repair, also after its ratification', async () => {
+    const audited = withKey(Audited.found());
     repair(audited);
-    expect((await rowsOf(audited, ...WEB))[0]).toBe('unknown | changed without a record | nobody; not ratified yet');
-    expect(ratify(audited.chain, 1)).toBe('EXECUTED');
-    refuseMany('gamma');
-    audited.change('prod-web');
-    expect((await rowsOf(audited, ...WEB))[1]).toContain(
-      'record | ratified by alpha/ann, beta/ann, gamma/ann (proposal/12)',
-    );
-    for (const other of [['deployment/api', '-n=prod-web'], ['-n=dev'], [...WEB, '--limit=1'], [...WEB, '--until=1h']])
-      expect((await onScreen(audited, other)).out).not.toContain('finding/1');
+    ratify(audited.chain, 1);
+    const { out } = await onScreen(audited, [...WEB, '--diff']);
+    expect(out).toMatch(/image web:2 -> web:fix +ratified by [^]*\n\+ "web:fix"/);
   });
+
+  test.each([9, 10])(
+    'a repair in its place, and its ratification among many proposals (rules %i)',
+    async (appVersion) => {
+      const audited = Audited.found({ appVersion });
+      const proposeMany = (who: string): void => {
+        for (let i = 0; i < 10; i += 1) audited.chain.propose(who, [audited.written(`prod-${who}-${i}`).change]);
+      };
+      audited.approved();
+      proposeMany('beta');
+      repair(audited);
+      expect((await rowsOf(audited, ...WEB))[0]).toBe('unknown | changed without a record | nobody; not ratified yet');
+      expect(ratify(audited.chain, 1)).toBe('EXECUTED');
+      proposeMany('gamma');
+      audited.change('prod-web');
+      expect((await rowsOf(audited, ...WEB))[1]).toContain(
+        'record | ratified by alpha/ann, beta/ann, gamma/ann (proposal/12)',
+      );
+      for (const other of [
+        ['deployment/api', '-n=prod-web'],
+        ['-n=dev'],
+        [...WEB, '--limit=1'],
+        [...WEB, '--until=1h'],
+      ])
+        expect((await onScreen(audited, other)).out).not.toContain('finding/1');
+    },
+  );
 });
 
 test('--findings has one row for each finding, the open ones first', async () => {

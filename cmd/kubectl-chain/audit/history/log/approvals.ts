@@ -77,7 +77,9 @@ export class Approvals {
   }
 
   /** The vote that accepted a finding in the state RATIFIED. */
-  async ofRatified({ cluster, id, openedMs }: Finding): Promise<Approval> {
+  async ofRatified({ cluster, id, openedMs, proposal: named }: Finding): Promise<Approval> {
+    // Before rules 10, a finding does not name its proposal.
+    if (named !== null) await this.#proposals.load([named]);
     const proposal = await this.#proposals.find(
       openedMs,
       ({ state, config }) =>

@@ -67,14 +67,16 @@ export async function bypassRow(context: RowContext, { finding, object, timeMs }
     finding.state === 'RATIFIED'
       ? await context.approvals.ofRatified(finding)
       : { approvedBy: verdicts[finding.state], reason: '' };
+  // Most histories have no such row, and need not load the code of reviews.
+  const { change, diff } = await (await import('./bypass-content.ts')).bypassContent(context, finding, object);
   return {
     index: `finding/${finding.id}`,
     time: timeOf(timeMs),
     by: 'unknown',
     cluster: finding.cluster,
     object: objectWords(object, context.namespace),
-    change: [WHAT_HAPPENED[object.reason]],
-    diff: [],
+    change: [...change, WHAT_HAPPENED[object.reason]],
+    diff,
     ...approval,
   };
 }

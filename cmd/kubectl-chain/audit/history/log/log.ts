@@ -69,7 +69,9 @@ export class Log {
       this.#context(found, query.namespace),
       findingsFor(session, query, this.#isContinued || !hasFindings ? FOLLOWED_FINDINGS : Infinity),
     ]);
-    const findings = all.filter((one) => hasFindings && !this.#seenFindings.has(versionOf(one)) && isRelevant(one, query));
+    const findings = all.filter(
+      (one) => hasFindings && !this.#seenFindings.has(versionOf(one)) && isRelevant(one, query),
+    );
     const printed =
       options.findings === true && hasFindings
         ? await this.#printFindings(context, found, findings, limit)
