@@ -61,7 +61,7 @@ export { customOwnerOf, ownersOf } from './owners.ts';
 export { repeatsDifferently } from './canonical/commands.ts';
 export { ARGO_HOOK_FINALIZER, isToolHook, recreationHint } from './canonical/recreated-objects.ts';
 export { commandMark, isRedacted, TOKEN_ACCOUNT } from './canonical/redact.ts';
-export { pathsOfChanges } from './diff/paths.ts';
+export { pathsOfChanges, pointerOf } from './diff/paths.ts';
 export { renderDiff, yamlScalar } from './diff/render.ts';
 export { approvedCaBundles, approvedContent, isObserved, observedUid, type ObjectPair } from './observed-content.ts';
 export { isKubeletMetrics, KUBELET_METRICS } from './exclusions/kubelet-metrics.ts';

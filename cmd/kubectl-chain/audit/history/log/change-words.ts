@@ -1,6 +1,4 @@
-import type { VerifiedBody } from '../../../../../src/change/body.ts';
-import { isRedacted } from '../../../../../src/change/canonical/redact.ts';
-import { pointerOf } from '../../../../../src/change/diff/paths.ts';
+import { isRedacted, pointerOf, type VerifiedBody } from '../../../../../src/change/index.ts';
 import { BUILTIN_RESOURCES } from '../../../../../src/client/builtin-resources.ts';
 import type { Json } from '../../../../../src/types/json.ts';
 import { qualifiedResource } from '../../../core/cluster/objects.ts';

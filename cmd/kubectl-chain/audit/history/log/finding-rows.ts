@@ -1,4 +1,4 @@
-import { isOpenFinding } from '../../../../../src/change/finding-state.ts';
+import { isOpenFinding } from '../../../../../src/change/index.ts';
 import { timeOf } from '../../../../../src/client/time-text.ts';
 import type { Finding, FoundReason, ListedObject } from '../../../../../src/modules/findings/types.ts';
 import { clusterNameOf, type Session } from '../../../core/chain/session.ts';

@@ -1,4 +1,4 @@
-import type { VerifiedBody } from '../../../../../src/change/body.ts';
+import type { VerifiedBody } from '../../../../../src/change/index.ts';
 import type { VerifiedRecord } from '../../../../../src/client/answer.ts';
 import { configTitle } from '../../../../../src/client/config-title.ts';
 import { mapConcurrently } from '../../../core/chain/concurrency.ts';
