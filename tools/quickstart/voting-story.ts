@@ -67,7 +67,7 @@ export async function exactStep(stage: Stage, id: number): Promise<void> {
   const applied = await stage.run('kubectl apply -f web.yaml --context alice', { stdout: [/web created/] });
   stage.figures['applyApprovedMs'] = applied.ms;
   const other = await stage.run('kubectl apply -f web-other-image.yaml --context alice', {
-    shows: /needs 2 more/,
+    shows: /needs 2 approvals/,
     code: 1,
     stderr: REFUSED,
   });

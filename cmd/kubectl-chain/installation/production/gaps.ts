@@ -35,8 +35,8 @@ ${NODE_SET} notify.secret=${secret} 'notify.receivers=[{urlFile: /notify/heartbe
   const gaps = [
     ...when(
       at(config, 'backup') === undefined,
-      `! Scheduled backups: the node's volume has the only copy of the log. Create a second volume claim:
-${NODE_SET} backup.claim=CLAIM`,
+      `! Scheduled backups: the node's volume has the only copy of the log. Upload it with rclone:
+${NODE_SET} backup.upload.to=REMOTE:BUCKET backup.upload.secret=rclone 'backup.recipients=[AGE_KEY]'`,
     ),
     ...when(
       !receivers.some((receiver) => at(receiver, 'format') === 'heartbeat'),

@@ -1,9 +1,12 @@
+import { generateIdentity, identityToRecipient } from 'age-encryption';
 import { expect, test } from 'vitest';
 import { productionGaps } from '../../../../cmd/kubectl-chain/installation/production/gaps.ts';
 import { nodeObjects } from '../../../../cmd/kubectl-chain/installation/node/objects/all.ts';
 import { patchOf } from '../../../../cmd/kubectl-chain/installation/node/set.ts';
 import { patched, valuesWith } from '../../../../cmd/kubectl-chain/installation/node/values.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
+
+const recipient = await identityToRecipient(await generateIdentity());
 
 function gapsAfter(settings: readonly string[]): string {
   const installed = valuesWith({
@@ -23,7 +26,7 @@ test('each printed command removes its item from what production lacks', () => {
     .split(/^(?=! )/m)
     .slice(1);
   const settings = items.map((item) => {
-    const line = /node set (.*)/.exec(item)![1]!.replace('CLAIM', 'backups').replace('CIDR', '10.0.0.0/28');
+    const line = /node set (.*)/.exec(item)![1]!.replace('AGE_KEY', recipient).replace('CIDR', '10.0.0.0/28');
     return [...line.matchAll(/'([^']*)'|\S+/g)].map(([word, quoted]) => quoted ?? word);
   });
   expect(items).toHaveLength(3);
