@@ -23,17 +23,31 @@ export function summed(...counts: readonly BytesByUser[]): BytesByUser {
 
 /** Of the records among the leaves `[from, to)`, with their bodies. A long range is sampled, which can miss a rare large write, so count short ones. */
 export function bytesWritten(store: Store, from: number, to: number): BytesByUser {
+  const { writes, weight } = sampleOf(store, from, to);
+  return summed(writes.map(([user, bytes]) => [user, bytes * weight]));
+}
+
+/** The users with the most writes among the leaves `[from, to)`, whatever their size. */
+export function topWriters(store: Store, from: number, to: number): VolumeStatus['writers'] {
+  const { writes } = sampleOf(store, from, to);
+  return largestShares(summed(writes.map(([user]) => [user, 1])), writes.length);
+}
+
+export function largestShares(
+  sums: BytesByUser,
+  total = sums.reduce((all, [, sum]) => all + sum, 0),
+): VolumeStatus['writers'] {
+  return sums.slice(0, WRITERS_MAX).map(([user, sum]) => ({ user, percent: Math.round((100 * sum) / total) }));
+}
+
+/** Each write stands for `weight` writes of the range. */
+function sampleOf(store: Store, from: number, to: number): { writes: BytesByUser; weight: number } {
   const count = Math.max(0, to - from);
   const read = Math.min(count, LEAVES_READ_MAX);
   const writes = Array.from({ length: read }, (_, i) =>
     writesAt(store, from + (read === count ? i : Math.floor(((i * GOLDEN_RATIO) % 1) * count))),
   );
-  return summed(writes.flat().map(([user, bytes]) => [user, (bytes * count) / read]));
-}
-
-export function topWriters(written: BytesByUser): VolumeStatus['writers'] {
-  const total = written.reduce((sum, [, bytes]) => sum + bytes, 0);
-  return written.slice(0, WRITERS_MAX).map(([user, bytes]) => ({ user, percent: Math.round((100 * bytes) / total) }));
+  return { writes: writes.flat(), weight: count / read };
 }
 
 /** A record counts with its unpacked size, which stands in for its index entries too. */

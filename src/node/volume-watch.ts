@@ -10,13 +10,15 @@ import { DAY_MS, type Condition } from '../notify/conditions.ts';
 import { escapeForChat } from '../notify/escape.ts';
 import type { VolumeStatus } from '../ports/api-backend.ts';
 import type { BackgroundTask } from './core.ts';
-import { bytesWritten, summed, topWriters, type BytesByUser } from './top-writers.ts';
+import { bytesWritten, largestShares, summed, topWriters, type BytesByUser } from './top-writers.ts';
 import { forecast, withSample, type Forecast, type Sample } from './volume-forecast.ts';
 
 const SAMPLES_KEY = 'volume-samples';
 const CHECK_EVERY_MS = 60_000;
 const HOUR_MS = 3_600_000;
 const WEEK_MS = 7 * DAY_MS;
+/** The writers are counted again when the log has grown by this share of what was counted. */
+const RECOUNT_GROWTH = 0.1;
 /** The default schedule of uploads is hourly, so one run may fail. */
 const UPLOAD_GRACE_MS = 2 * HOUR_MS;
 
@@ -35,6 +37,7 @@ export class VolumeWatch implements BackgroundTask {
   readonly #startedMs: number;
   /** What was written since the last sample, up to this size of the log. */
   #counted: { readonly logSize: number; readonly written: BytesByUser } | undefined;
+  #byWrites = { from: 0, to: 0, writers: [] as VolumeStatus['writers'] };
   #timer: NodeJS.Timeout | undefined;
 
   constructor(deps: Deps) {
@@ -103,23 +106,35 @@ export class VolumeWatch implements BackgroundTask {
   #measure(): Sample {
     const { config, store, chain, now } = this.#deps;
     const { logSize } = chain();
-    const from = (this.#counted ?? this.#samples.at(-1))?.logSize ?? logSize;
+    // The samples of earlier releases have no bytes, so their whole time is counted once.
+    const lastCounted = this.#samples.findLast(({ written }) => written !== undefined) ?? this.#samples[0];
+    const from = (this.#counted ?? lastCounted)?.logSize ?? logSize;
     this.#counted = { logSize, written: summed(this.#counted?.written ?? [], bytesWritten(store, from, logSize)) };
     const files = [config.dataDir, storeDirOf(config.dataDir)].map((dir) => join(dir, databaseFolder, 'data.mdb'));
     return { timeMs: now(), bytes: files.reduce((sum, file) => sum + fileBytes(file), 0), ...this.#counted };
   }
 
   #volume(): Omit<VolumeStatus, 'warnings'> & Forecast {
-    const { config } = this.#deps;
+    const { config, store } = this.#deps;
     const [now, space] = [this.#measure(), diskSpaceAt(config.dataDir)];
-    const writers = topWriters(summed(...[...this.#samples, now].map(({ written = [] }) => written)));
-    return { ...space, ...forecast(this.#samples, now, space), writers, lastBackupMs: lastBackupMs(config.dataDir) };
+    const [from, to] = [Math.min(now.logSize, (this.#samples[0] ?? now).logSize), now.logSize];
+    if (from !== this.#byWrites.from || to - this.#byWrites.to > RECOUNT_GROWTH * (this.#byWrites.to - from))
+      this.#byWrites = { from, to, writers: topWriters(store, from, to) };
+    const { writers } = this.#byWrites;
+    const writersByBytes = largestShares(summed(...[...this.#samples, now].map(({ written = [] }) => written)));
+    return {
+      ...space,
+      ...forecast(this.#samples, now, space),
+      writers,
+      writersByBytes,
+      lastBackupMs: lastBackupMs(config.dataDir),
+    };
   }
 
   #filling(volume: Omit<VolumeStatus, 'warnings'>, shown: (user: string) => string): Condition {
-    const { totalBytes, freeBytes, bytesPerDay, fullInMs, writers } = volume;
+    const { totalBytes, freeBytes, bytesPerDay, fullInMs, writersByBytes = [] } = volume;
     const { org, file } = this.#deps.config;
-    const [top] = writers;
+    const [top] = writersByBytes;
     const size = `${Math.ceil((2 * Math.max(totalBytes, claimedBytes(file))) / 2 ** 30)}Gi`;
     const parts = [
       `the volume of ${org} has ${quantityText(freeBytes)} free`,

@@ -114,8 +114,10 @@ export interface VolumeStatus {
   readonly bytesPerDay: number | null;
   /** Null without growth. */
   readonly fullInMs: number | null;
-  /** The Kubernetes users whose writes take the most bytes; an estimate. */
+  /** The Kubernetes users with the most writes, from a sample of the records. */
   readonly writers: readonly { readonly user: string; readonly percent: number }[];
+  /** Those whose writes take the most bytes; an estimate. Absent before 0.5.0. */
+  readonly writersByBytes?: VolumeStatus['writers'];
   readonly lastBackupMs: number | null;
   /** Each with its remedy. */
   readonly warnings: readonly string[];

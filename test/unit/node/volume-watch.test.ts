@@ -76,8 +76,28 @@ test('one large write among hundreds of small ones names its user, also after a 
     nowMs += HOUR_MS / 2;
     await watch.sample();
   }
-  expect(watch.status()?.writers.map(({ user }) => user)).toEqual(['ann', 'bot']);
-  expect(new VolumeWatch(deps).status()?.writers).toEqual(watch.status()?.writers);
+  expect(watch.status()?.writersByBytes?.map(({ user }) => user)).toEqual(['ann', 'bot']);
+  expect(new VolumeWatch(deps).status()?.writersByBytes).toEqual(watch.status()?.writersByBytes);
+});
+
+test('P9: writers are ranked by the number of their writes, also with the samples of an earlier release', async () => {
+  const node = await nodeWithWrites(['ann', 'bot', 'bot', 'bot']);
+  await node.store.putBody(LARGE_BODY_HASH, LARGE_BODY);
+  const { logSize } = node.app.info().state;
+  await node.store.local.put(
+    'volume-samples',
+    Buffer.from(JSON.stringify([at(0, 0), { ...at(HOUR_MS, 2 ** 50), logSize }])),
+  );
+  const status = new VolumeWatch({
+    ...depsOf(node),
+    chain: () => ({ logSize, validators: 1 }),
+    now: () => HOUR_MS,
+  }).status();
+  expect(status?.writers).toEqual([
+    { user: 'bot', percent: 75 },
+    { user: 'ann', percent: 25 },
+  ]);
+  expect(status?.warnings.join()).toMatch(/ann wrote \d+ % of the bytes/);
 });
 
 test('the warning proposes a size above that of the claim, even if the file system is smaller', async () => {

@@ -6,13 +6,15 @@ import type { View } from '../../core/output/print.ts';
 
 const TIME_MS_MAX = 8.64e15;
 const amount = z.number().min(0);
+const shares = z.array(z.object({ user: z.string(), percent: amount }));
 
 const reportSchema = z.object({
   totalBytes: amount,
   freeBytes: amount,
   bytesPerDay: amount.nullable(),
   fullInMs: amount.nullable(),
-  writers: z.array(z.object({ user: z.string(), percent: amount })),
+  writers: shares,
+  writersByBytes: shares.exactOptional(),
   lastBackupMs: amount.max(TIME_MS_MAX).nullable(),
   warnings: z.array(z.string()),
 });
