@@ -105,7 +105,7 @@ async function restoreFrom(
   try {
     rmSync(staged, { recursive: true, force: true });
     for (const parent of [dataDir, tmpdir()]) removeAbandonedScratch(parent);
-    await stage(from, { staged, overflow, progress }, org, genesis, options);
+    await stage(from, { staged, overflow, progress }, org, genesis, { ...options, meshKeyFile: config.peer.key });
     // The present database may be damaged in any way.
     const present = await storedHead(dataDir, genesis).catch(() => undefined);
     const head = await storedHead(join(staged, 'data'), genesis);

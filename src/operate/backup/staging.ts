@@ -5,6 +5,7 @@ import { dirname, join } from 'node:path';
 import { authorOf, isKeyOf, MESH_KEY_ENTRY, unknownAuthor } from '../../client/backup-signature.ts';
 import type { NodeConfig } from '../../config/config.ts';
 import { readText } from '../../config/files.ts';
+import { readSigningKey } from '../../config/identity.ts';
 import { ChainError, isChainError } from '../../errors/chain-error.ts';
 import { readBackupArchive, requireBackupOf } from '../../files/backup-archive.ts';
 import { decrypted, decrypterFor } from '../../files/backup-encryption.ts';
@@ -37,7 +38,7 @@ export async function stage(
   { staged, overflow, progress }: Staging,
   org: string,
   genesis: LoadedGenesis,
-  { identity, signer }: ArchiveKeys,
+  { identity, signer, meshKeyFile }: ArchiveKeys & { readonly meshKeyFile?: string },
 ): Promise<void> {
   const write = async (name: string, content: AsyncIterable<Buffer>, bytes: number): Promise<void> => {
     const database = DATABASES.find((one) => name === `data/${one}`);
@@ -58,7 +59,9 @@ export async function stage(
     requireBackupOf(file, manifest, { org, chain: genesis.hash });
     const meshKey = join(staged, MESH_KEY_ENTRY);
     const author = authorOf(file, manifest, existsSync(meshKey) ? readFileSync(meshKey, 'utf8') : '');
-    if (author !== signer && !isKeyOf(org, author, genesis.genesis.validators)) unprovenKey = author;
+    if (signer !== undefined && author !== signer) throw unknownAuthor(file, org);
+    const isKnown = author === (signer ?? presentKey(meshKeyFile)) || isKeyOf(org, author, genesis.genesis.validators);
+    if (!isKnown) unprovenKey = author;
   }
   const reason = await firstProblemIn(join(staged, 'data'), genesis, progress).catch((error: unknown) => {
     if (isChainError(error, 'STORE_NOT_FOUND')) return 'it has no database';
@@ -71,6 +74,16 @@ export async function stage(
   // A node that joined later, or got new keys by a vote.
   if (unprovenKey !== undefined && !isKeyOf(org, unprovenKey, await provenValidatorsIn(join(staged, 'data'))))
     throw unknownAuthor(file, org);
+}
+
+/** A node that still has its key knows its own backups, even if their history has a gap. */
+function presentKey(file: string | undefined): PublicKeyHex | undefined {
+  try {
+    return file === undefined ? undefined : readSigningKey('mesh', file, null).publicKey;
+  } catch {
+    // The restore replaces a lost or damaged key.
+    return undefined;
+  }
 }
 
 /**

@@ -5,6 +5,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { signManifest } from '../../../src/client/backup-signature.ts';
 import { canonicalJson } from '../../../src/codec/index.ts';
 import { signBytes } from '../../../src/consensus/index.ts';
+import { encodePrivateKeyPem } from '../../../src/crypto/index.ts';
 import { copyDatabase, openDatabase } from '../../../src/db/index.ts';
 import { backupArchive } from '../../../src/files/backup-archive.ts';
 import { versionHash } from '../../../src/ledger/version-hash.ts';
@@ -155,16 +156,24 @@ test('P3: an archive must be signed by a key that the genesis or its unbroken hi
   const source = new DecidedChain(replaced).grow(2);
   const [whole, withGap] = [join(temporaryFolder(), 'data'), await backupWithGap(source)];
   await copyDatabase((await Node.of(source)).dir, whole);
-  const stageSigned = async (dataDir: string, key: string): Promise<void> => {
+  const stageSigned = async (dataDir: string, key: string, known = {}): Promise<void> => {
     const [file, staged] = [join(temporaryFolder(), 'archive'), temporaryFolder()];
     const summary = { version: '0.5.0', chain: source.genesis.hash, org: 'delta', height: 1, timeMs: 1, validators: 4 };
     const files = new Map([['data/db/data.mdb', join(dataDir, 'db', 'data.mdb')]]);
     writeFileSync(file, await buffer(await backupArchive(summary, files, (one) => signManifest(one, signerOf(key)))));
     const overflow = new Overflow(staged, join(staged, 'data'));
-    await stage(file, { staged, overflow, progress: () => undefined }, 'delta', source.genesis, {});
+    await stage(file, { staged, overflow, progress: () => undefined }, 'delta', source.genesis, known);
   };
   await stageSigned(withGap, 'delta tls');
   await stageSigned(whole, 'delta new tls');
+  const meshKeyFile = join(temporaryFolder(), 'peer.key');
+  await stageSigned(whole, 'delta new tls', { meshKeyFile });
+  writeFileSync(meshKeyFile, encodePrivateKeyPem(sha256('seed of delta new tls'), null), { mode: 0o600 });
+  await stageSigned(withGap, 'delta new tls', { meshKeyFile });
+  await expect(stageSigned(withGap, 'mallory', { meshKeyFile })).rejects.toMatchObject({ code: 'BACKUP_SIGNATURE' });
+  const signer = signerOf('delta new tls').publicKey;
+  await stageSigned(withGap, 'delta new tls', { signer });
+  await expect(stageSigned(whole, 'delta tls', { signer })).rejects.toMatchObject({ code: 'BACKUP_SIGNATURE' });
   await expect(stageSigned(whole, 'alpha tls')).rejects.toMatchObject({ code: 'BACKUP_SIGNATURE' });
   await expect(stageSigned(withGap, 'delta new tls')).rejects.toMatchObject({ code: 'BACKUP_SIGNATURE' });
 });

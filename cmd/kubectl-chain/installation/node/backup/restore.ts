@@ -93,7 +93,7 @@ export async function restore(terminal: Terminal, file: string, options: Restore
       const stopped = await findNode(kube, { node: name, chainNamespace: namespace });
       await untilStopped(terminal, kube, stopped);
       await prepareClaim(terminal, kube, stopped, size);
-      await fillVolume(terminal, kube, stopped, open, signer === undefined ? flags : [...flags, `--signer=${signer}`]);
+      await fillVolume(terminal, kube, stopped, open, flags, signer);
     } catch (error) {
       // A new node stays stopped: on an empty volume it would create other keys.
       if (isInstalled(target) && target.statefulSet.spec?.replicas !== 0) await scale(kube, node, 1);

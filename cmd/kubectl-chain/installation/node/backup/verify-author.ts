@@ -37,8 +37,7 @@ export async function verifyAuthor(
       warnOfMissingTrust(terminal, file, options);
     if (isKeyOf(org, author, founders) || (session === undefined && !isFounder)) return undefined;
     if (session === undefined || !isKeyOf(org, author, await laterValidators(session))) throw unknownAuthor(file, org);
-    // The image of an unsigned backup does not know the flag.
-    return manifest.signature?.key;
+    return author;
   } finally {
     session?.reader.close();
   }
