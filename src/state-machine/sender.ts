@@ -33,7 +33,7 @@ function breakGlassFacts(
   const own = [...recent, ...(glass.open === null ? [] : [glass.open])].findLast(
     (one) => one.member === member && one.cluster === cluster,
   );
-  if (own === undefined) return { obstacle: openingObstacle(glass, undefined) };
+  if (own === undefined) return { obstacle: openingObstacle(glass, member, undefined) };
   const running = runningIncident(docs, org, own, timeMs);
   const isAtLimit = running !== undefined && limitsOf(running.total).uses <= 0;
   const left =
@@ -42,6 +42,6 @@ function breakGlassFacts(
       : { state: 'open' as const, usesLeft: own.usesLeft, leftMs: own.untilMs - timeMs };
   return {
     breakGlass: { incident: own.incident, isAtLimit, ...left },
-    obstacle: openingObstacle(glass, isAtLimit ? undefined : running?.id),
+    obstacle: openingObstacle(glass, member, isAtLimit ? undefined : running?.id),
   };
 }

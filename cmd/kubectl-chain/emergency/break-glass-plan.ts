@@ -13,6 +13,7 @@ import {
   type Incident,
 } from '../../../src/modules/emergency/incident.ts';
 import type { BreakGlass, BreakGlassPayload, Scope } from '../../../src/modules/emergency/types.ts';
+import { readProposal } from '../../../src/modules/proposals/proposals.ts';
 import {
   BREAK_GLASS_USES_MAX,
   EMERGENCY_MS_MAX,
@@ -80,13 +81,21 @@ export async function planOpening(
       `the rules of this chain allow --for of at most 1h, and --uses from 1 to ${BREAK_GLASS_USES_MAX}; for more: kubectl chain propose upgrade`,
     );
   const nowMs = Math.max(terminal.nowMs(), reader.chainTimeMs);
-  const { glass, running } = await evaluateOnState(reader, (docs) => ({
-    glass: breakGlassOf(docs, org),
-    running: runningIncident(docs, org, { ...asked, member: member.name }, nowMs),
-  }));
+  const { glass, running, vote } = await evaluateOnState(reader, (docs) => {
+    const own = breakGlassOf(docs, org);
+    const found = runningIncident(docs, org, { ...asked, member: member.name }, nowMs);
+    const waiting = own.unratified.find(({ id }) => id === found?.id);
+    return { glass: own, running: found, vote: waiting && readProposal(docs, waiting.proposal) };
+  });
   const reason = refusalReason(glass, running, member.name, asked);
   if (reason !== undefined) throw new ChainError('GOVERNANCE_BREAK_GLASS_REFUSED', { org, reason });
-  const warnings = waitingWarnings(glass, running, asked.incident);
+  const warnings = [
+    ...waitingWarnings(glass, running, asked.incident),
+    ...when(
+      (vote?.votes.length ?? 0) > 0,
+      `this ends proposal/${vote?.id}, so those who have voted on it must vote again on the whole incident`,
+    ),
+  ];
   if (running === undefined) return { open: asked, warnings };
 
   // A default never takes away what is left.
@@ -115,7 +124,7 @@ function refusalReason(
   if (open?.total && open.member === member && open.cluster === asked.cluster && open.incident !== asked.incident)
     return `you have it open already; to widen or extend it, use --incident ${shellWord(open.incident)}`;
   const isAtLimit = running !== undefined && limitsOf(running.total).uses <= 0;
-  const obstacle = openingObstacle(glass, isAtLimit ? undefined : running?.id);
+  const obstacle = openingObstacle(glass, member, isAtLimit ? undefined : running?.id);
   if (obstacle !== undefined) return `${obstacle.reason}: ${obstacle.command}`;
   if (!isAtLimit) return undefined;
   return `${asked.incident} has had its ${INCIDENT_USES_MAX} changes; another --incident starts a new one, with its own ratification`;

@@ -46,11 +46,17 @@ export function runningIncident(
 export const waitingIncidents = ({ unratified }: BreakGlass): readonly Unratified[] =>
   unratified.filter(({ id, uses }) => id !== uses[0]);
 
-/** Undefined if the organisation may open a break-glass, or continue the one with this id. */
-export function openingObstacle(glass: BreakGlass, continues: number | undefined): Obstacle | undefined {
+/** Undefined if the member may open a break-glass, or continue the one with this id. */
+export function openingObstacle(
+  glass: BreakGlass,
+  member: string,
+  continues: number | undefined,
+): Obstacle | undefined {
   const { open, unratified } = glass;
+  if (open !== null && open.member !== member)
+    return { reason: `${open.member} has it open; ask them before you close it`, command: 'kubectl chain status' };
   if (open !== null && open.id !== continues)
-    return { reason: `${open.member} has it open; close that first`, command: 'kubectl chain breakglass close' };
+    return { reason: 'you have it open; close that first', command: 'kubectl chain breakglass close' };
   const overdue = unratified.find(({ isOverdue }) => isOverdue);
   if (overdue !== undefined)
     return {

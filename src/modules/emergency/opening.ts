@@ -25,7 +25,7 @@ export function executeBreakGlass(x: Execution, { org, member, open }: BreakGlas
   const { cluster, match, incident, forMs, uses, continues } = open;
   checkRole(x.docs, org, member, 'emergency');
   clusterByName(x.docs, cluster);
-  const problem = scopeProblem(match) ?? openingObstacle(glass, continues)?.reason;
+  const problem = scopeProblem(match) ?? openingObstacle(glass, member, continues)?.reason;
   if (problem !== undefined) throw refusal(org, problem);
   const asked = { member, cluster, match, incident, untilMs: x.timeMs + forMs, usesLeft: uses };
   if (continues !== undefined) return continueIncident(x, org, { ...asked, id: continues });

@@ -99,7 +99,7 @@ export interface EndedBreakGlass extends Pick<OpenBreakGlass, 'id' | 'member' | 
   readonly cause: 'used-up' | 'expired' | 'closed';
 }
 
-/** Why break-glass cannot be opened, and the command that changes this. */
+/** Why break-glass cannot be opened, and the next command. */
 export interface Obstacle {
   readonly reason: string;
   readonly command: string;
