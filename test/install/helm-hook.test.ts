@@ -77,6 +77,11 @@ test('P1: one round of votes approves a release and the exemption of its hook, a
   const review = await people.type('bob', await Promise.race([voteCommand.promise, applying.then(() => 'false')]));
   expect(await applying).toContain('the hook job/keygen will be refused if it writes secrets in shop');
   await people.must('alice', 'kubectl get secret session login -n shop');
+  // The hook runs only at the installation.
+  await people.must(
+    'alice',
+    `kubectl chain propose change --apply --dry-run --exempt shop:keygen --helm -- upgrade --${helm}`,
+  );
 
   const [removal = 'false'] = /kubectl chain propose exemption .*--remove/.exec(review) ?? [];
   const [proposal] = /proposal\/\d+/.exec(await people.type('alice', removal)) ?? [];

@@ -43,18 +43,27 @@ export async function chooseExemptions(
   wanted: readonly ClusterRequests[],
   options: ExemptOptions,
 ): Promise<readonly ConfigChange[]> {
-  const [release, other] = wanted;
-  if (other !== undefined && options.exempt !== undefined)
-    throw usageError('--exempt needs exactly one --cluster-name');
-  if (release === undefined || other !== undefined) return [];
+  const isAlone = wanted.length === 1;
+  if (!isAlone && options.exempt !== undefined) throw usageError('--exempt needs exactly one --cluster-name');
+  const changes: ConfigChange[] = [];
+  for (const release of wanted) changes.push(...(await chooseInCluster(release, options, isAlone)));
+  return changes;
+}
+
+async function chooseInCluster(
+  release: ClusterRequests,
+  options: ExemptOptions,
+  isAlone: boolean,
+): Promise<readonly ConfigChange[]> {
   const { terminal } = release.session;
   const say = (lines: readonly string[]): void => terminal.stderr(lines.map((line) => `${printable(line)}\n`).join(''));
   const accounts = accountsOf(release.requests);
-  const chosen = namedUsers(accounts, options.exempt ?? []);
   const survey = await surveyFor(release);
+  const chosen = namedUsers(survey, accounts, options.exempt ?? []);
   const allowances = allowancesOf(options.allow, chosen, survey.appVersion);
   const namespaces = distinct(release.requests.map(({ namespace }) => namespace).filter(Boolean));
-  const mayAsk = terminal.isInteractive && options.yes !== true && options.dryRun !== true && chosen.length === 0;
+  const mayAsk =
+    isAlone && terminal.isInteractive && options.yes !== true && options.dryRun !== true && chosen.length === 0;
   const offer = `  To propose a lasting exemption too, add${options.helm === true ? ' before --helm' : ''}: --exempt`;
   const byHand: string[] = [];
   for (const account of accounts) {
@@ -73,7 +82,8 @@ export async function chooseExemptions(
       continue;
     }
     say([`warning: ${isHook ? 'the hook ' : ''}${workload} will be refused if it writes ${text}`]);
-    if (obstacle !== undefined) {
+    if (!isAlone) byHand.push(name);
+    else if (obstacle !== undefined) {
       say([`  No exemption is offered for ${name}: ${obstacle}.`]);
       byHand.push(name);
     } else if (!rights.includes('objects')) say([`${offer} ${name} --allow ${name}=${lacking}`]);
@@ -132,10 +142,11 @@ async function surveyFor(release: ClusterRequests): Promise<ReleaseSurvey> {
 }
 
 /** Throws CLI_USAGE. */
-function namedUsers(accounts: readonly ReleaseAccount[], flags: readonly string[]): string[] {
+function namedUsers(survey: ReleaseSurvey, accounts: readonly ReleaseAccount[], flags: readonly string[]): string[] {
   const known = accounts.map(({ user }) => user);
   const users = flags.flatMap((flag) => flag.split(',')).map((name) => userNamed(name, []));
-  const unknown = users.find((user) => !known.includes(user));
+  // A pipeline repeats its flags at each upgrade, where an installation's hook does not run.
+  const unknown = users.find((user) => !known.includes(user) && !exemptUsers(survey).includes(user));
   if (unknown === undefined) return users;
   throw usageError(
     `--exempt ${shortUser(unknown)}: nothing that this command starts has that account; it uses ${known.map(shortUser).join(', ') || 'none'}`,
@@ -179,8 +190,11 @@ function elsewhereNote(survey: ReleaseSurvey, user: string, own: readonly string
 const singleWrites = (name: string, [namespace]: readonly string[]): string =>
   `kubectl chain propose exemption --serviceaccount ${name} -n ${namespace} --resource TYPE --name NAME`;
 
-function leftoverNotes({ policies }: ReleaseSurvey, namespaces: readonly string[]): readonly string[] {
-  return exemptUsersIn(policies.flatMap(({ spec }) => spec.exclude))
+const exemptUsers = ({ policies }: ReleaseSurvey): readonly string[] =>
+  exemptUsersIn(policies.flatMap(({ spec }) => spec.exclude));
+
+function leftoverNotes(survey: ReleaseSurvey, namespaces: readonly string[]): readonly string[] {
+  return exemptUsers(survey)
     .filter((user) => namespaces.includes(accountOf(user)?.namespace ?? ''))
     .map(shortUser)
     .flatMap((name) => [

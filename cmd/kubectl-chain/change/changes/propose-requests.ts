@@ -197,7 +197,10 @@ async function proposeParts(
   const votesNow = options.apply !== true && (await confirmWithVote(terminal, options, identity, question));
   const release = matched.length > 1 ? { replaces, ...(options.isTask && { task: true as const }) } : undefined;
   const { record, ids } = await submitProposals(session, identity, fresh, options.reason ?? '', release, source);
-  const added = await proposeExemptions(session, identity, exemptions, options);
+  const added = await proposeExemptions(session, identity, exemptions, options).catch((error: unknown) => {
+    terminal.stderr(`note: the release is open as proposal/${ids[0]}, but its exemption could not be proposed\n`);
+    throw error;
+  });
   const names = ids.map((id) => `proposal/${id}`);
   const outcome = { proposal: ids[0], proposals: [...others, ...ids, ...idsOf(added)], changes, org, member, record };
   await printOutcome(terminal, options, names, 'proposed', outcome);

@@ -56,12 +56,12 @@ export function chartApplier(chart: ChartSource, voted: RenderedChart): typeof a
 /** Undefined if Helm renders the same by itself. Throws CLI_NOT_APPLIED. */
 function renderingToPin({ rendering, again }: RenderedChart, now: Rendering): string | undefined {
   const { postRendered, rest, inputs } = rendering;
-  if (now.inputs === undefined || inputs === undefined) return postRendered || undefined;
-  if ([again, now].every((one) => one.postRendered === postRendered && one.rest === rest)) return undefined;
-  // Helm would store them beside objects that were rendered from others.
-  if (now.inputs !== inputs)
+  const isExact = now.inputs !== undefined && inputs !== undefined;
+  if (isExact && [again, now].every((one) => one.postRendered === postRendered && one.rest === rest)) return undefined;
+  // Helm would store other values beside the voted objects, or run hooks and create definitions that nobody has seen.
+  if (isExact ? now.inputs !== inputs : again.rest === rest && now.rest !== rest)
     throw new ChainError('CLI_NOT_APPLIED', { reason: 'the chart or its values have changed since the proposal' });
-  return postRendered;
+  return postRendered || undefined;
 }
 
 const isDeletedForHelm = ({ operation, recreates, precedesHelm }: PredictedRequest): boolean =>

@@ -85,6 +85,10 @@ async function dryRun(helm: Helm, { verb, release, chart, flags, stdin }: HelmCo
       at(revision, 'chart', 'metadata'),
       at(revision, 'chart', 'values'),
       listAt(revision, 'chart', 'templates').map((file) => at(file, 'data')),
+      // Other files may be a log that this run writes.
+      listAt(revision, 'chart', 'files').flatMap((file) =>
+        textAt(file, 'name').startsWith('crds/') ? textAt(file, 'data') : [],
+      ),
     ]),
   };
 }
