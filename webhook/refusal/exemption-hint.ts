@@ -2,13 +2,18 @@ import { accountOf, isDeployer, shortUser } from '../../src/governance/accounts.
 import { HELM_RELEASE } from '../../src/governance/rights.ts';
 import type { Proposal } from '../../src/modules/proposals/types.ts';
 import type { ChangeAttributes } from '../../src/types/change.ts';
+import { roleShownBy } from '../../src/governance/controllers/roles.ts';
+import { controllerRemedy } from '../../src/governance/controllers/refused.ts';
 
-/** The lasting remedy for a refused ServiceAccount: a controller repeats its writes with other values, so a vote on one of them does not help for long. */
+/** The lasting remedy for a refused scheduler or ServiceAccount: a controller repeats its writes with other values, so a vote on one of them does not help for long. */
 export function exemptionHint(
-  { user, namespace, secretType }: ChangeAttributes,
+  attributes: ChangeAttributes,
   proposal: Proposal | null,
   leaf: number | null,
 ): readonly string[] {
+  const { user, namespace, secretType } = attributes;
+  // People read this one in the events of a Pod that stays Pending.
+  if (roleShownBy(attributes) === 'scheduler') return [controllerRemedy({ user, needs: 'scheduler' })];
   if (secretType === HELM_RELEASE) return [];
   if (accountOf(user) === undefined) return [];
   // With an exemption, whoever can push to its repository would need no votes.

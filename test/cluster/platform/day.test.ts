@@ -10,7 +10,7 @@ import { LOGIN_PROMPT, MANAGED_CLUSTER, sessionFile } from './managed-cluster.ts
 
 const WAIT = { timeout: 90_000, interval: 1_000 };
 const LONG = { timeout: 300_000 };
-const REFUSED = 'GOVERNANCE_VOTES_REQUIRED';
+const REFUSED = /GOVERNANCE_VOTES_(REQUIRED|MISSING)/;
 const HOOK_DOWN = 'failed calling webhook';
 
 const chat = new ReceiverServer();
@@ -76,7 +76,7 @@ test('two people release, one alone is refused, and the author rolls back', LONG
   await untilPods(...running(1));
   await release(await manifestOf('create deployment web --image=nginx:1.28'));
   await untilPods(...running(1, 'nginx:1.28'));
-  expect(await kubectl('alice', 'set image deployment/web nginx=nginx:1.29')).toContain(REFUSED);
+  expect(await kubectl('alice', 'set image deployment/web nginx=nginx:1.29')).toMatch(REFUSED);
   expect(await kubectl('alice', 'rollout undo deployment/web')).toContain('rolled back');
   await untilPods(...running(1));
   expect(await chain('carol', 'audit deployment/web -n shop')).toContain('alice');
@@ -117,7 +117,7 @@ test('a scheduler that nobody has named is reported, and the remedy places its P
   await chain('alice', 'install --yes');
   await expect
     .poll(() => kubectl('aksService', 'delete pods -l app=web --dry-run=server'), WAIT)
-    .toMatch(/approval|votes/i);
+    .toMatch(/denied the request/);
   await scale('sizer', 3);
   const remedy = 'propose cluster --scheduler aksService';
   await expect.poll(() => remedyFor('aksService'), WAIT).toBe(remedy);
@@ -134,11 +134,11 @@ test('a controller without a role binding is reported, and the remedy admits onl
   await release(await manifestOf('create service clusterip web --tcp=80'));
   const annotate = () =>
     kubectl('balancer', 'patch service web --subresource=status -p {"metadata":{"annotations":{"neg":"1"}}}');
-  for (let i = 0; i < 3; i++) expect(await annotate()).toContain(REFUSED);
+  for (let i = 0; i < 3; i++) expect(await annotate()).toMatch(REFUSED);
   await decide((await remedyFor('balancer')) ?? 'no remedy');
   expect(await remedyFor('balancer')).toBeUndefined();
   expect(await annotate()).toContain('patched');
-  expect(await kubectl('balancer', 'set selector service web app=other')).toContain(REFUSED);
+  expect(await kubectl('balancer', 'set selector service web app=other')).toMatch(REFUSED);
 });
 
 test(

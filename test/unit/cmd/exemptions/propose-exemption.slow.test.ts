@@ -195,6 +195,10 @@ test.each(['--refused', '-n prod-* --resource pods/binding', '-n prod-* --resour
   },
 );
 
+test('a refused Binding names the remedy for a scheduler', () => {
+  expect(exemptionHint(attributesOf(BINDING), null, 1).join()).toContain('propose cluster --scheduler cloud');
+});
+
 const ROLE_BINDING = { group: 'rbac.authorization.k8s.io', resource: 'rolebindings' };
 
 test.each<[string, Partial<ChangeAttributes>, Partial<ChangeAttributes>]>([
