@@ -158,7 +158,7 @@ export function exemption({
   role,
 }: OperatorWrites): string {
   if (role !== undefined)
-    return `new ${role}: ${user} may ${ROLE_POWERS[role]} without votes, in all namespaces${credential ? ', with its token' : ''}`;
+    return `new ${role}: in all namespaces and without votes, ${user} may ${ROLE_POWERS[role]}${credential ? ', with its token' : ''}`;
   const what = resources.map((resource) => qualifiedResource({ group, resource })).join(', ');
   const which = names === undefined ? '' : ` named ${names.join(', ')}`;
   const owned = ownerKinds === undefined ? '' : ` owned by a ${ownerKinds.join(' or ')}`;

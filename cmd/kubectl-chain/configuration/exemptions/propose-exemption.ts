@@ -185,6 +185,11 @@ function removal(
   else if (canonicalText(operators) !== canonicalText(cluster.operators ?? []))
     session.terminal.stderr("warning: the cluster's record still exempts these writes: leave out --policy\n");
   if (changes.length > 0) return changes;
+  const named = operators.find(({ user, role }) => role !== undefined && users.includes(user));
+  if (named !== undefined)
+    throw usageError(
+      `the role of ${named.user} can only be removed as a whole: kubectl chain propose cluster ${named.role === 'scheduler' ? '--revoke-scheduler' : '--revoke-autoscaler'} ${named.user}`,
+    );
   const exempt = distinct([
     ...usersIn(policies.flatMap(({ spec }) => spec.exclude)),
     ...(cluster.operators ?? []).map(({ user }) => user),

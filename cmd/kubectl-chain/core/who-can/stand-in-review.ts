@@ -54,7 +54,7 @@ export async function standInReview(
       );
     if (rbac !== undefined && !accountOf(user) && !user.includes('*') && !rbac.users.includes(user))
       warnings.push(
-        `no role binding names the user ${user}: check the spelling. A ServiceAccount is ${ACCOUNT_PREFIX}NAMESPACE:NAME`,
+        `no role binding names the user ${user}: check the spelling, unless a group or the platform gives it its rights. A ServiceAccount is ${ACCOUNT_PREFIX}NAMESPACE:NAME`,
       );
     if (accountOf(user)?.name === 'default')
       warnings.push(`every Pod of its namespace that names no ServiceAccount runs as ${name}`);

@@ -64,12 +64,15 @@ test.each(['--scheduler', '--exempt'])(
 );
 
 test('votes give and take roles', async () => {
-  const { decide } = begin();
+  const { propose, decide } = begin();
   expect(await decide('cluster --platform aks --autoscaler aksService')).toEqual([
     'scheduler aksService',
     'autoscaler aksService',
   ]);
   expect(await decide('cluster --revoke-scheduler aksService')).toEqual(['autoscaler aksService']);
+  expect((await propose('exemption --actor aksService -n shop --remove')).err).toContain(
+    '--revoke-autoscaler aksService',
+  );
   expect(await decide('exemption --actor aksService --remove')).toBeUndefined();
 });
 
