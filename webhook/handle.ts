@@ -20,8 +20,8 @@ import { invalidAnswer, podUnreadAnswer, silentAnswer } from './messages.ts';
 import { namedRole } from './steps/named-role.ts';
 
 /** In this order; the first answer counts. */
-const FIRST_STEPS: readonly Step[] = [canary, exclude, ticket, empty, dryRun, nodeConnection];
-const CLOSED_STEPS: readonly Step[] = [...FIRST_STEPS, requireChange, bootstrap, namedRole, decide];
+const FIRST_STEPS: readonly Step[] = [canary, exclude, ticket, empty, dryRun, nodeConnection, namedRole];
+const CLOSED_STEPS: readonly Step[] = [...FIRST_STEPS, requireChange, bootstrap, decide];
 /** The ledger gets this much less time than the API server, so that its own "unknown" still arrives. */
 const LEDGER_RESERVE_MS = 200;
 

@@ -31,7 +31,7 @@ import { RefusalCount, summaryCheckMs } from '../../webhook/ledger/refusals.ts';
 import { ReviewThread } from '../../webhook/review/review-thread.ts';
 import type { Hook } from '../../webhook/review/read-review.ts';
 import type { RefusedControllers } from '../../webhook/ledger/refused-controllers.ts';
-import type { RefusedController } from '../governance/controllers/refused.ts';
+import type { RefusedController } from '../types/refused-controller.ts';
 
 const { sha256, hmacSha256 } = nativeBackend;
 /** Failovers probe each 500 ms and wait 400 ms for the answer. */

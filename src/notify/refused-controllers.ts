@@ -1,6 +1,7 @@
-import { controllerRemedy, refusedText, type RefusedController } from '../governance/controllers/refused.ts';
+import { controllerRemedy, refusedText } from '../governance/controllers/refused.ts';
 import type { Condition } from './conditions.ts';
 import { escapeForChat } from './escape.ts';
+import type { RefusedController } from '../types/refused-controller.ts';
 
 export function refusedCondition(refused: RefusedController): Condition {
   const user = escapeForChat(refused.user);

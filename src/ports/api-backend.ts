@@ -5,7 +5,7 @@ import type { ObserverStatus } from '../types/observing.ts';
 import type { TxResult } from '../types/transaction.ts';
 import type { ProposedChange } from '../modules/proposals/types.ts';
 import type { ErrorCode } from '../errors/registry.ts';
-import type { RefusedController } from '../governance/controllers/refused.ts';
+import type { RefusedController } from '../types/refused-controller.ts';
 
 /** A decided header with its certificate and the parts of its app hash. Everything that a node returns is proven against one. */
 export interface CertifiedHeader {

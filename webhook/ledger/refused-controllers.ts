@@ -1,6 +1,6 @@
 import { builtInOperator } from '../../src/change/index.ts';
 import { accountOf } from '../../src/governance/accounts.ts';
-import { isRoutineWrite, type RefusedController } from '../../src/governance/controllers/refused.ts';
+import { isRoutineWrite } from '../../src/governance/controllers/refused.ts';
 import { hasRole, roleEntry, roleShownBy } from '../../src/governance/controllers/roles.ts';
 import { matchedPolicies } from '../../src/governance/match.ts';
 import { operatorProblem } from '../../src/governance/operators.ts';
@@ -9,6 +9,7 @@ import type { AdmissionOutcome } from '../../src/ports/admission-ledger.ts';
 import type { ControlPlaneRole, OperatorWrites } from '../../src/types/chain.ts';
 import type { ChangeAttributes } from '../../src/types/change.ts';
 import { SINCE_VERSION } from '../../src/types/rules.ts';
+import type { RefusedController } from '../../src/types/refused-controller.ts';
 
 /** The work queues of Kubernetes retry after 1,000 s at the latest, so a write that stays away longer was given up. */
 const FORGET_AFTER_MS = 30 * 60_000;
@@ -21,6 +22,9 @@ const WRITES_MAX = 64;
 
 const PROGRAM =
   /^(system:(?!admin$|anonymous$)|eks:)|\.gserviceaccount\.com$|^[^@]*(controller|operator|scheduler|scaler|provisioner|manager|agent|service)[^@/]*$/i;
+
+/** E-mail addresses, users of an OIDC issuer, and sessions of an AWS role. */
+const PERSON = /@(?!.*\.gserviceaccount\.com$)|#|:assumed-role\//;
 
 interface Deps {
   readonly isMember: (user: string) => boolean;
@@ -53,8 +57,11 @@ export class RefusedControllers {
   decided(write: ChangeAttributes, outcome: AdmissionOutcome): void {
     const { user } = write;
     if (roleShownBy(write) === 'autoscaler') putNewest(this.#autoscalers, user, true, USERS_MAX);
-    if (outcome.kind === 'admitted') this.#byUser.get(user)?.delete(keyOf(write));
-    if (outcome.kind !== 'refused' || outcome.code === 'GOVERNANCE_BRAKE') return;
+    // Voters know what they have rejected. Only a scheduler is still reported then, because no Pod starts without it.
+    const isRejected =
+      outcome.kind === 'refused' && outcome.code === 'GOVERNANCE_REJECTED' && roleShownBy(write) === undefined;
+    if (outcome.kind === 'admitted' || isRejected) this.#byUser.get(user)?.delete(keyOf(write));
+    if (outcome.kind !== 'refused' || isRejected || outcome.code === 'GOVERNANCE_BRAKE') return;
     if (!isRoutineWrite(write) || this.#deps.isMember(user)) return;
     const writes = this.#byUser.get(user) ?? new Map<string, Refused>();
     const earlier = writes.get(keyOf(write));
@@ -107,12 +114,11 @@ export class RefusedControllers {
 
 /** Nobody should be advised to exempt a person. */
 function isLikelyController(user: string, refused: readonly Refused[]): boolean {
+  if (PERSON.test(user)) return refused.some(({ write }) => roleShownBy(write) !== undefined);
   const isOfProgram = ({ write }: Refused): boolean =>
     write.subresource === 'status' || roleShownBy(write) !== undefined;
   if (PROGRAM.test(user) || refused.some(isOfProgram)) return true;
-  return (
-    !user.includes('@') && refused.some(({ write, count }) => write.operation !== 'CONNECT' && count >= REPETITIONS_MIN)
-  );
+  return refused.some(({ write, count }) => write.operation !== 'CONNECT' && count >= REPETITIONS_MIN);
 }
 
 const keyOf = ({

@@ -1,18 +1,8 @@
 /** Advice about refused controllers, for the node and the plugin alike. No rule of the chain depends on it. */
-import type { ControlPlaneRole } from '../../types/chain.ts';
 import type { ChangeAttributes } from '../../types/change.ts';
 import { accountOf, isDeployer, shortUser } from '../accounts.ts';
 import { HELM_RELEASE } from '../rights.ts';
-
-/** A user that is no member, and that the gate has refused several times of late. */
-export interface RefusedController {
-  readonly user: string;
-  readonly refusals: number;
-  /** Empty if only objects without a namespace were refused. */
-  readonly namespaces: readonly string[];
-  /** The role that would admit it; `exemption`; or `impersonated` for a ServiceAccount that never showed its token. */
-  readonly needs: ControlPlaneRole | 'exemption' | 'impersonated';
-}
+import type { RefusedController } from '../../types/refused-controller.ts';
 
 /** A new workload or a new image, which is what votes are for. */
 export const isDeployersWrite = ({

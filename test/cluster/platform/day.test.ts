@@ -117,7 +117,7 @@ test('a scheduler that nobody has named is reported, and the remedy places its P
   await chain('alice', 'install --yes');
   await expect
     .poll(() => kubectl('aksService', 'delete pods -l app=web --dry-run=server'), WAIT)
-    .toMatch(/denied the request/);
+    .toMatch(/needs 2 approvals/);
   await scale('sizer', 3);
   const remedy = 'propose cluster --scheduler aksService';
   await expect.poll(() => remedyFor('aksService'), WAIT).toBe(remedy);

@@ -130,6 +130,7 @@ function otherValues(value: unknown): unknown[] {
     'observe',
     'exec',
     'scale',
+    'autoscaler',
   ];
   return [signerOf('other').publicKey, `${value}0`, ...words].filter((other) => other !== value);
 }

@@ -30,6 +30,7 @@ import { pin, type World } from '../fake-terminal.ts';
 import { attested, newChain, updateRequest } from '../chain-fixtures.ts';
 import { BRAKES_KEY } from '../../../../src/modules/emergency/state-keys.ts';
 import { GRANT } from '../../modules/access/grants.ts';
+import { roleEntry } from '../../../../src/governance/controllers/roles.ts';
 
 export const [alpha, beta, gamma, delta] = ['alpha', 'beta', 'gamma', 'delta'] as [OrgId, OrgId, OrgId, OrgId];
 export const AUTHORITY = rootCertificates[0] ?? '';
@@ -147,6 +148,7 @@ const SAMPLES: Samples = {
         credential: 'token' as const,
         reason: 'addresses of pods',
       },
+      roleEntry('scheduler', 'placer'),
     ];
     const zones = {
       failClosed: 'governed',

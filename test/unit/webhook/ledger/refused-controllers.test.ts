@@ -61,6 +61,8 @@ test.each<[Write, number, string]>([
 test.each<[string, Write, string?]>([
   ['a member', { ...BINDING, user: 'alice' }],
   ['a person without a key', { user: 'manager@example.com' }],
+  ['a person after a new login', { user: 'arn:aws:sts::1:assumed-role/ops/session-2', subresource: 'status' }],
+  ['what voters have rejected', { user: 'system:lb' }, 'GOVERNANCE_REJECTED'],
   ['a deployer', { user: 'system:serviceaccount:argocd:controller', credential: 'token' }],
   ['whoever changes images', { subresource: '', paths: ['/spec/template/spec/containers/0/image'] }],
   ['what a brake stops', BINDING, 'GOVERNANCE_BRAKE'],
