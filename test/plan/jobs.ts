@@ -37,6 +37,7 @@ const EXCLUSIVE_FILES = testFiles(
   // server compiles match conditions.
   'cluster/{bypass,govern,histories/histories,lying-observed,mutations,store}',
   'cluster/{taken-names,webhook-configuration,year/year,zones}',
+  'cli/screens',
   'install/default',
   'fault/record-hook',
   // The nodes of a released state have fixed ports.
