@@ -148,6 +148,7 @@ scene('Alice installs, and Bob joins', async () => {
   expectToFit(joined);
   await type('carol', 'kubectl chain join production.invitation.json');
   expect(await show('bob', 'kubectl chain policies')).toContain('2 members');
+  expect(await type('alice', printedCommand(initDialogue, 'who-can'))).toContain('User alice');
   const check = await type('alice', 'kubectl chain check');
   expect(check).toMatch(/^Still missing for production/);
   expect(rest).toContain(check.split('\n\n')[0]);
@@ -242,7 +243,9 @@ scene('The node is down, and Bob repairs', async () => {
   await show('alice', `kubectl chain approve ${proposalIn(await type('carol', ratify))}`);
   // `node backup` runs this in the pod.
   await type('alice', 'chain-node backup --config orgs/acme/node.yaml --archive acme.tar.gz');
-  expect(await status('carol')).toContain('Nothing needs attention');
+  const calm = await status('carol');
+  expect(calm).toContain('Nothing needs attention');
+  expect(await quietly('carol', printedCommand(calm, 'report'))).toMatch(/^gap /m);
 });
 
 scene('Carol looks back', async () => {

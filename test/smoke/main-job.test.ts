@@ -105,8 +105,7 @@ test('P1: a change is refused until two other organisations approve it; then it 
   const updated = await refused('update-web');
   await vote(updated, 'bob');
   const shown = await chain('show', `proposal/${updated}`, signedBy('bob')[0] ?? '');
-  expect(shown).toMatch(/^-.*nginx:1\.27/m);
-  expect(shown).toMatch(/^\+.*nginx:1\.28/m);
+  expect(shown).toContain('image: nginx:1.27 -> nginx:1.28');
   await vote(updated, 'carol');
   await reached(updated, 'approved');
   expect(await refused('update-web-other-image')).not.toBe(updated);
