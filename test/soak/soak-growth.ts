@@ -39,14 +39,9 @@ async function assertAnswered(people: People, who: string, name: string): Promis
 async function pods(machine: Machine, dir: string): Promise<void> {
   const people = new People(machine, dir, 'pods');
   await signInColleagues(people);
-  for (const title of [
-    'Set it up',
-    'Change something',
-    'At night, alone',
-    'Pipelines, auditors and the broker',
-    'Grow to four organisations',
-  ])
+  for (const title of ['Set it up', 'Change something', 'At night, alone', 'Pipelines, auditors and the broker'])
     await play(people, section('one-company', title));
+  await play(people, section('grow', 'Grow to four organisations'));
   await assertAllObserve(people, 'bob', 4);
   const gate = await people.must('alice', GATE);
   const proposal = await people.must('ida', 'kubectl chain proposals 5 -o json');
