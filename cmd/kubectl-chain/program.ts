@@ -81,8 +81,8 @@ const DAILY: readonly Example[] = [
 
 const EMERGENCIES: readonly Example[] = [
   ['on call: act alone, vote afterwards', 'breakglass open -n NS --incident ID'],
-  ['one vote for exec, restart and scale', 'propose access -n NS --reason ID'],
-  ['stop changes, even approved ones', 'brake -n NS --reason TEXT'],
+  ['ask for 1h of exec, restart and scale', 'propose access -n NS --reason TEXT'],
+  ['stop even approved changes for 1h', 'brake -n NS --reason TEXT'],
   ['suspend a lost or stolen key', 'keys freeze MEMBER'],
 ];
 

@@ -74,6 +74,6 @@ export function accessLine(change: AttestedChange, sender: Sender | undefined, a
   const asked = verb === 'scale' ? (attestedReplicas(change) ?? min) : min;
   const range = min <= asked && asked <= max ? '' : ` --replicas ${Math.min(min, asked)}-${Math.max(max, asked)}`;
   return [
-    `One vote for a whole incident: kubectl chain propose access -n ${attributes.namespace} --for 1h${range} --reason INCIDENT`,
+    `For 1h of exec, restart and scale: kubectl chain propose access -n ${attributes.namespace} --for 1h${range} --reason INCIDENT`,
   ];
 }

@@ -158,7 +158,7 @@ export function emergencyLines({ brakes, breakGlass, access }: EmergenciesJson):
     ),
     ...access.map(
       ({ proposal, org, member, scope, reason, until, uses }) =>
-        `ACCESS of ${org}/${member} until ${until}: ${scope} (uses: ${uses}): ${reason}; to end it: kubectl chain withdraw ${proposal}`,
+        `ACCESS of ${org}/${member} until ${until}: ${scope} (uses so far: ${uses}): ${reason}; to end it: kubectl chain withdraw ${proposal}`,
     ),
   ];
 }

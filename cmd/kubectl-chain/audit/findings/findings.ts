@@ -115,7 +115,10 @@ export function findingLine(finding: FindingJson): string {
   const names = [...new Set(objects.map((object) => objectName({ ...object, subresource: '' })))];
   const more = names.length > NAMED_MAX ? ' and more' : '';
   const which = names.length === 0 ? '' : ` (${names.slice(0, NAMED_MAX).join(', ')}${more})`;
-  return `finding/${id} of cluster ${cluster} is ${state}: ${type} ${subject}: ${detail}${which}; repair it, or: kubectl chain propose ratify ${id}`;
+  const ratify = `kubectl chain propose ratify ${id}`;
+  if (type === 'unattributed' && subject === 'objects' && state === 'CONFIRMED')
+    return `finding/${id} of cluster ${cluster}: something changed without a record${which}. It may be a colleague's repair during an outage, so ask before you revert it. To see it, and vote to keep it: ${ratify}`;
+  return `finding/${id} of cluster ${cluster} is ${state}: ${type} ${subject}: ${detail}${which}; correct it, or accept it: ${ratify}`;
 }
 
 export const findingView: View<FindingJson> = {

@@ -35,7 +35,10 @@ export async function reviewBreakGlass(
     ],
     notes: [
       `${users} has already made these changes, ${why}`,
-      ...when(context.isPending, `a rejection undoes nothing by itself, and blocks break-glass for ${org}`),
+      ...when(
+        context.isPending,
+        `a rejection undoes nothing, and blocks break-glass for ${org} until a later vote accepts this`,
+      ),
     ],
     objects: [...(await reviewSteps(context, writes, id)), ...otherUses(uses.filter((use) => !writes.includes(use)))],
     diff: yamlContext(permission),

@@ -61,7 +61,7 @@ export async function reviewFinding(
     ...(!isCut && { weakenings: [`it accepts ${counted(count, 'object')} that bypassed the log`] }),
     warnings: [...review.warnings, ...when(isCut, cut)],
     notes: [
-      'these changes were already made, without the gate; the log does not say by whom',
+      'these changes were already made, without votes; the log does not say by whom',
       ...when(
         facts.objects.some(({ reason }) => reason === 'unjustified'),
         finding.detail,

@@ -117,8 +117,10 @@ async function applyStep({ reader }: Session, proposal: Proposal): Promise<reado
   const { id, state, kind, unused, origin, release, caller, executed, reserved, grants } = proposal;
   const isReady = state === 'APPROVED' && kind === 'change' && unused === 'READY' && executed + reserved.length === 0;
   if (!isReady || release !== undefined || isRestricted(grants)) return [];
-  const next = `Next, ${caller ?? authorOf(proposal)}`;
-  if (grants?.helm !== undefined) return [`${next} runs Helm, or a waiting --apply does`];
+  const member = proposal.electors.length === 1 ? proposal.requester.member : null;
+  const next = `Next, ${caller ?? member ?? authorOf(proposal)}`;
+  if (grants?.helm !== undefined)
+    return [`${next} runs the proposed Helm command; with --apply, that happens by itself`];
   if (origin !== 'refusal' && caller === undefined)
     return [`${next} applies it, unless --apply or a deployment tool does: kubectl chain apply ${id}`];
   const details = proposal.details === '' ? undefined : await reader.details(proposal.details).catch(orUndefined);

@@ -49,7 +49,7 @@ export function describeCompany(terms: Terms, more: readonly LabelledRow[] = [])
     ],
     ['Members', ...orgs.flatMap(({ members }) => members.map((member) => memberText(terms, member)))],
     ['Exempt', ...when(exempt.size > 0, [...exempt].join(', '))],
-    ['Helm', ...when(deployers.length > 0, `${allOf(deployers)} may write release Secrets`)],
+    ['Helm', ...when(deployers.length > 0, `${allOf(deployers)} may edit release history alone`)],
     ['Node down', ...new Set(clusters.map(outageText))],
     ...more,
   ]);
@@ -72,7 +72,7 @@ function outageText({ failClosed, namespaces, recoveryUsers = [] }: ClusterRecor
     recoveryUsers.length === 0
       ? 'protected changes are refused'
       : `only ${allOf(recoveryUsers)} can make protected changes, without votes`;
-  return `${governed}; other writes pass unrecorded`;
+  return `${governed}; unprotected ones go unrecorded`;
 }
 
 /**

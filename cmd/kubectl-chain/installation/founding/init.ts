@@ -120,7 +120,7 @@ async function initCompany(terminal: Terminal, org: string, given: Named, runtim
   await refuseNetworkStorage(new KubeApi(terminal, given), given.storageClass);
   await checkedPatches(terminal, org, given);
   terminal.stderr(
-    `This installs an admission webhook, and its node: a pod in the namespace ${namespaceOf(given)}.\nThe node can read everything, Secrets too. Members may port-forward to it.\n`,
+    `This installs an admission webhook, and its server (the "node") as a pod in the namespace ${namespaceOf(given)}.\nThe node can read everything, Secrets too. Members reach its API by port-forward.\n`,
   );
   const gatePlan = await planGate(terminal, ['pod'], given);
   const options = {

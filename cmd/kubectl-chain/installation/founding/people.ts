@@ -44,9 +44,9 @@ const GRANTS = [
   },
 ] as const;
 
-const REPAIR_QUESTION = `While the node is down, even those on call are refused. Whoever may repair then can also skip the
-votes at other times, by provoking a timeout; lasting changes are reported.
-Who may repair while the node is down?`;
+const REPAIR_QUESTION = `While the node is down, protected changes wait, even in an emergency, unless somebody on call may
+repair. That person could also skip the votes by provoking a timeout; lasting changes are reported.
+Who may repair workloads then?`;
 
 const holders = ({ members }: Pick<Founder, 'members'>, role: MemberRole): readonly string[] =>
   members.filter(({ roles }) => roles.includes(role)).map(({ name }) => name);

@@ -44,7 +44,8 @@ ${NODE_SET} backup.upload.to=REMOTE:BUCKET backup.upload.secret=rclone 'backup.r
     ),
     ...when(
       networkPolicies !== undefined && !isWebhookLimited(networkPolicies),
-      `! A restricted webhook port: any Pod that learns its URL can forge records. Name your API servers:
+      `! A restricted webhook port: now any Pod that learns its URL can forge records. Allow only your
+  API servers; a wrong range refuses all protected changes until you correct it:
 ${NODE_SET} 'networkPolicy.webhookFrom=[{ipBlock: {cidr: CIDR}}]'`,
     ),
   ];

@@ -76,7 +76,7 @@ export function pastGapLines(gaps: readonly GapJson[], nowMs: number): readonly 
     if (last === undefined) return [];
     const length = humanDuration(Date.parse(last.until) - Date.parse(last.since));
     const before = earlier.length === 0 ? '' : ', and earlier this week';
-    return `cluster ${cluster} had a gap in its records for ${length} from ${last.since}${before}, so the log may lack writes that need no votes: kubectl chain report -A --since 7d`;
+    return `cluster ${cluster} had a gap in its records for ${length} from ${last.since}${before}, so the log may lack writes of that time: kubectl chain report -A --since 7d`;
   });
 }
 

@@ -54,7 +54,7 @@ function withoutPod({ name, namespace, set, warning }: NodeFacts): OutageCause {
   if (set === null)
     return {
       cause: `${title} does not exist`,
-      repair: `install it again, by \`kubectl chain join INVITATION\` where it was prepared, or by Helm. If its volume is gone too: ${RESTORE}`,
+      repair: `install it again: whoever ran init (or prepare) runs \`kubectl chain join INVITATION\` on the same machine. If Helm installed it, use Helm. Only if its volume claim is gone too: ${RESTORE}`,
     };
   if (set?.spec?.replicas === 0) return { cause: `${title} is scaled to zero`, repair: scale };
   if (set === undefined)

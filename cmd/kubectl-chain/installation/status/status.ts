@@ -74,13 +74,16 @@ export async function status(terminal: Terminal, options: StatusOptions): Promis
         if (isUnavailable(error) && mayWait()) return undefined;
         if (isChainError(error, 'CLIENT_UNREACHABLE')) {
           const [gate, genesis] = [await installedGate(session), await storedGenesis(session)];
-          terminal.stderr(
-            isForPerson && genesis?.validators.length === 1
-              ? await soleNodeDown(session, gate, genesis)
-              : unreachableLine(session, genesis) +
-                  unreachableGapLines(genesis, gate.mode) +
-                  (await wayOut(session, gate)),
-          );
+          if (isForPerson && genesis?.validators.length === 1) {
+            terminal.stderr(await soleNodeDown(session, gate, genesis));
+            throw new ChainError(
+              error.code,
+              { ...error.payload, remedy: 'See above for the cause, and what to do.' },
+              { cause: error },
+            );
+          }
+          terminal.stderr(unreachableLine(session, genesis) + unreachableGapLines(genesis, gate.mode));
+          terminal.stderr(await wayOut(session, gate));
         }
         throw error;
       })

@@ -19,7 +19,7 @@ export function summary(found: StatusJson, governance: Governance, nowMs: number
   return [
     hanging(
       '',
-      `${verdict(found, governance)}. ${problems.length === 0 ? 'Nothing needs attention.' : `${attention}:`}`,
+      `${verdict(found, governance)}. ${problems.length === 0 ? 'Nothing needs attention now.' : `${attention}:`}`,
     ),
     ...problems.map((problem) => hanging('! ', withLocalTimes(problem))),
     '\n',
@@ -27,6 +27,7 @@ export function summary(found: StatusJson, governance: Governance, nowMs: number
       ['Rules', ...rules, ...when(rules.length === 0, 'none yet: kubectl chain propose govern NAMESPACE')],
       ['Votes', votesText(found.openProposals, governance.awaitingMe)],
       [found.validators === 1 ? 'Node' : 'Nodes', nodesText(found, nowMs)],
+      ['Setup', ...when(problems.length === 0, 'not examined here: kubectl chain check')],
       ['Notes', ...[...ticketLines(found), ...found.notes].map(withLocalTimes)],
     ]),
   ].join('');

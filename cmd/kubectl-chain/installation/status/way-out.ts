@@ -68,14 +68,14 @@ export async function soleNodeDown(session: Session, gate: InstalledGate, genesi
   const mode = gate.mode === 'unknown' ? genesis.clusters[0]?.failClosed : gate.mode;
   const effect =
     mode === 'governed'
-      ? 'Protected changes are refused, and other writes pass without a record.'
+      ? 'Protected changes are refused, and unprotected ones are not recorded.'
       : 'All changes are refused.';
   const rows = labelled([
     ['Cause', ...causes.map(({ cause }) => cause)],
     ['Remedy', ...causes.map(({ repair }) => repair)],
     ['While down', `Pods keep running. ${effect}`, ...meanwhileLines(gate, genesis)],
   ]);
-  return `The node of ${printable(session.chain.name)} does not answer.\n${causes.length === 0 ? USUAL_REPAIRS : ''}${rows}\n`;
+  return `The server that approves changes for ${printable(session.chain.name)} (its node) does not answer.\n${causes.length === 0 ? USUAL_REPAIRS : ''}${rows}\n`;
 }
 
 function effectLine({ mode }: InstalledGate): string {

@@ -30,7 +30,9 @@ test('voters read the risks of an access, and status, audit and report show its 
   const { leaf } = chain.review({ ...restart(), keyId: chain.app.clusterKeyId('prod')! });
 
   await run('ann of alpha', 'withdraw', '1', '--dry-run');
-  expect((await world.run('status')).err).toMatch(/^ACCESS of alpha\/ann until .* \(uses: 1\): INC-7; .* withdraw 1$/m);
+  expect((await world.run('status')).err).toMatch(
+    /^ACCESS of alpha\/ann until .* \(uses so far: 1\): INC-7; .* withdraw 1$/m,
+  );
   expect((await world.run('audit', '-A', '--decision=ACCESS')).out).toMatch(new RegExp(`^${leaf} .*ACCESS`, 'm'));
   expect((await run('bob of beta', 'withdraw', '1')).out).toBe('proposal/1 access closed\n');
   expect((await world.run('status')).err).not.toContain('ACCESS');

@@ -161,7 +161,7 @@ test('a restart promises nothing but itself', async () => {
   expect(await rows(id)).toMatchInlineSnapshot(`
     "Apply       anybody, once, within 1h of the approval
     Roll back   no rollback: a restart changes no content
-    Drift       this approval lets nobody write anything again
+    Drift       this approval cannot be used again later
     "
   `);
   expect(await names(id)).toEqual(['apply']);
@@ -175,7 +175,7 @@ test('a creation, a deletion and another approval scope have no rollback', async
   const strict = reviewed({ binding: 'strict' });
   expect((await strict.json(strict.shop.approve([[strict.shop.web, V2]]))).rights).toMatchObject({
     'roll-back': ['no rollback: the approval scope is strict, not result'],
-    repair: ['this approval lets nobody write anything again'],
+    repair: ['this approval cannot be used again later'],
   });
 });
 

@@ -125,5 +125,5 @@ export function nextStep(findings: readonly Finding[], namesCluster: boolean): s
   // To ratify a missing webhook would be to accept it.
   return open.objects.length === 0
     ? `For details: kubectl chain show finding/${open.id}${flag}\n`
-    : `To review finding/${open.id} and start a vote on it: kubectl chain propose ratify ${open.id}${flag}\n`;
+    : `To review finding/${open.id} and vote to keep it: kubectl chain propose ratify ${open.id}${flag}\n`;
 }

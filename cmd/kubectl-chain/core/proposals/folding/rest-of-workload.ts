@@ -39,7 +39,7 @@ const TOLERATIONS = ['not-ready', 'unreachable'].map((state) => ({
 const isOwnToken = (volume: JsonObject): boolean =>
   volume['name'] === 'kube-api-access-*****' && isTokenVolume({ ...volume, name: 'kube-api-access-xxxxx' });
 
-const TITLE = '@@ also approved: the rest of the object (~ harmless fields folded; see --full)';
+const TITLE = '@@ also approved: the rest of the object, which stays as it is (--full shows all)';
 
 /** What an UPDATE leaves of a workload, in a line for each container and one for the Pod. Undefined for any other object. */
 export function restOfWorkload(place: Place, body: VerifiedBody): readonly string[] | undefined {

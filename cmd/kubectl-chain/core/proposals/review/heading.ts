@@ -18,7 +18,7 @@ const SIGNATURE = {
 } as const;
 
 export function authorLine(actor: string, org: string): string {
-  return org === '' ? `${actor} (no organisation is responsible for this user)` : `${actor} (${org})`;
+  return org === '' ? `${actor} (not a member)` : `${actor} (${org})`;
 }
 
 /** Who proposes what and why, and where the vote stands. What only an auditor needs is left out, unless `isFull`. */

@@ -1,4 +1,4 @@
-import { ROLLBACKS, type Right } from '../../../../../src/modules/admission/grants/rules.ts';
+import { isRunnable, ROLLBACKS, type Right } from '../../../../../src/modules/admission/grants/rules.ts';
 import type { GrantName } from '../../../../../src/types/grant.ts';
 import { wrap } from '../../output/wrap.ts';
 import { printable } from '../../terminal/printable.ts';
@@ -87,14 +87,16 @@ function rollbackRow(lines: readonly GrantLine[], { changes }: HeldRights): read
 
 function driftRow(lines: readonly GrantLine[], { changes }: HeldRights): readonly string[] {
   const keep = lineOf(lines, 'keep');
+  const runsOnce = changes.every(({ change }) => isRunnable(change.attributes) && change.commitment.passing !== true);
+  const until = `until another is accepted${runsOnce ? '; that does not run it again' : ''}`;
   const row = [
-    ...(keep ? [`${keep.who} may write this state again${replicasText(changes)}, until another is accepted`] : []),
+    ...(keep ? [`${keep.who} may write this state again${replicasText(changes)}, ${until}`] : []),
     ...(changes.some(({ acceptsReplicas }) => acceptsReplicas)
       ? ['whoever may repair the drift of the object may set these replicas again']
       : []),
     ...others(lines, keep, ['keep']),
   ];
-  return row.length > 0 ? row : ['this approval lets nobody write anything again'];
+  return row.length > 0 ? row : ['this approval cannot be used again later'];
 }
 
 /** No diff shows these numbers. */
