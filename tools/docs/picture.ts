@@ -43,7 +43,7 @@ function scenesOf(transcript: string): string[] {
     ...next('kubectl set image', /./),
     '',
     '# Who changed what, who approved, and why',
-    ...next('kubectl chain audit', /./),
+    ...next('kubectl chain audit', /^(?:INDEX|\d)/),
   ];
 }
 
