@@ -16,31 +16,39 @@ const WHY_ALONE: Readonly<Record<string, string>> = {
   exemption: 'by exempt users',
   baseline: 'that kept an accepted state',
   rollback: 'back to an accepted state',
-  'helm-storage': 'of the release history that Helm keeps',
 };
 
 /** What an auditor asks first. Each number names what it counts. It contains no text of users. */
 export function headline(summary: Summary): readonly string[] {
   const { changes, governed, withSecondPerson, withoutSecondPerson, bases, occurrences, exceptions, unenforced } =
     summary;
-  const alone = governed - withSecondPerson;
+  // Helm's history of an approved release changes nothing that runs, and would read as so many unreviewed changes.
+  const { 'helm-storage': ofHelm = 0, ...byReason } = withoutSecondPerson;
+  const alone = governed - ofHelm - withSecondPerson;
+  const isRatified = (why: string): boolean =>
+    ['break-glass', 'ticket'].includes(why) && !summary.unresolved.some(({ exception }) => exception === why);
+  const others = [
+    ...when(changes > governed, `${counted(changes - governed, 'write')} that needed no approval`),
+    ...when(ofHelm > 0, `${counted(ofHelm, 'bookkeeping write')} by Helm for approved releases`),
+  ];
   const underAccess = bases.access - (withoutSecondPerson['access'] ?? 0);
   const access = underAccess === 0 ? '' : ` (${underAccess} of them under an approved access)`;
-  const reasons = Object.entries(withoutSecondPerson).map(
-    ([why, count]) => `${counted(count, 'change')} ${WHY_ALONE[why] ?? 'whose approval is not available'}`,
+  const reasons = Object.entries(byReason).map(
+    ([why, count]) =>
+      `${counted(count, 'change')} ${WHY_ALONE[why] ?? 'whose approval is not available'}${isRatified(why) ? ' (ratified afterwards)' : ''}`,
   );
   const events = occurrences.map(
     ({ kind, count, unresolved }) =>
       `${occurrenceText(kind, count)}${unresolved === 0 ? '' : ` (${unresolved} unresolved)`}`,
   );
   return [
-    `${counted(governed, 'governed change')}: ${withSecondPerson} with a second person${access}${alone === 0 ? '' : `, ${alone} without`}`,
+    `${counted(governed - ofHelm, 'governed change')}: ${withSecondPerson} with a second person${access}${alone === 0 ? '' : `, ${alone} without`}`,
     ...when(alone > 0, `without a second person: ${reasons.join(', ')}`),
     `exceptions: ${events.join(', ') || 'none'}`,
     ...when(exceptions.finding > 0, 'changes that bypassed the log are not counted above: see the findings'),
     ...unenforced.map(
       ({ since, until }) => `no policy was enforced from ${shortTime(since)} to ${shortTime(until)} UTC`,
     ),
-    ...when(changes > governed, `also recorded: ${counted(changes - governed, 'write')} that needed no approval`),
+    ...when(others.length > 0, `also recorded: ${others.join(', ')}`),
   ];
 }

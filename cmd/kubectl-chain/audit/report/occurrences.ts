@@ -17,7 +17,7 @@ const NOUNS = {
   'self-approved': 'self-approved proposal(s)',
   exempt: 'exempt user(s) who wrote',
   weakened: 'vote(s) that weakened the rules',
-  'gate-open': 'period(s) in which the webhook was not fully installed',
+  'gate-open': 'period(s) with the webhook not installed or not yet updated',
   gap: 'gap(s) in the records',
   unobserved: 'period(s) without proof of monitoring',
   'frozen-key': 'frozen key(s)',

@@ -44,6 +44,9 @@ const TABLE: readonly Column[] = [
 /** A longer cell moves the rest of its line, and does not widen all others. */
 const COLUMN_WIDTH_MAX = 80;
 
+/** Keeps each count on one line with its noun. */
+const wrappedAtCommas = (line: string): string => line.match(/\S.{0,96}(?:,(?= )|$)|\S.*/g)?.join('\n  ') ?? line;
+
 /** Like `table`, without holding the rows. */
 export function* tableLines(report: Report, withHeaders: boolean): Generator<string> {
   const headers = TABLE.map(([header]) => header);
@@ -54,7 +57,7 @@ export function* tableLines(report: Report, withHeaders: boolean): Generator<str
     widths = cellsOf(row).map(({ length }, i) => Math.max(widths[i] ?? 0, Math.min(length, COLUMN_WIDTH_MAX)));
     isEmpty = false;
   }
-  if (withHeaders) yield `${headline(report.summary).join('\n')}\n`;
+  if (withHeaders) yield `${headline(report.summary).map(wrappedAtCommas).join('\n')}\n`;
   if (withHeaders && !isEmpty) yield `\n${tableLine(headers, widths)}`;
   for (const row of report.rows()) yield tableLine(cellsOf(row), widths);
 }

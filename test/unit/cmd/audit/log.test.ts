@@ -72,7 +72,7 @@ describe('on a terminal, audit says who changed what, who approved and why', () 
     audited.change('dev', 'mallory');
     expect(await rowsOf(audited, '--actor=mallory')).toEqual([
       'mallory | deployment dev/web | image | no vote needed',
-      'mallory | deployment prod-web/web | image | refused (proposal/2)',
+      'mallory | deployment prod-web/web | image | refused (proposal/2) | needed votes',
     ]);
   });
 

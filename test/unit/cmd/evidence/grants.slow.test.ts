@@ -119,11 +119,16 @@ describe('readers name the grants of a release that was rolled back', { timeout:
     );
   });
 
+  test('the log of audit, where a rollback is not shown as a vote on its content', async () => {
+    expect(await printed('audit', String(recordOf('restore')), '--diff')).toMatch(/rollback[^]*proposal\/2/);
+  });
+
   test("report and feed, where Helm's Secret does not count as approved", async () => {
     const { rows, summary } = await audited.report('-A');
     const expected = ALL.map(({ grant, basis }) => ({ grant, basis }));
     expect(rows.filter(({ type }) => type === 'change')).toMatchObject(expected);
     expect(summary).toMatchObject({ changes: 8, approved: 7 });
+    expect(await printed('report')).toMatch(/^7 governed changes: 7 with a second person\n[^]*1 bookkeeping write/);
     expect(linesOf(await printed('feed', '--since=1h')).filter(({ type }) => type === 'mutation')).toMatchObject(
       expected,
     );

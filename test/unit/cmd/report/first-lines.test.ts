@@ -35,6 +35,10 @@ test('changes and incidents are counted apart, and each number says which it cou
     'exceptions: 1 break-glass incident (1 unresolved)',
     'also recorded: 1 write that needed no approval',
   ]);
+  for (const org of ['beta', 'gamma']) audited.chain.vote(org, 2);
+  expect(await firstLines(audited)).toContain(
+    'without a second person: 3 changes by break-glass (ratified afterwards)',
+  );
 });
 
 test('a change under an access that others approved has a second person', async () => {

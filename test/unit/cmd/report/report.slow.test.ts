@@ -273,7 +273,7 @@ describe('a period with exceptions', () => {
   test('as a table has a line for each row, after its headline', async () => {
     const [headline, table = ''] = (await world.run('report')).out.trimEnd().split('\n\n');
     const lines = table.split('\n');
-    expect(headline).toMatch(/\nexceptions: 2 break-glass incidents \(1 unresolved\), .*1 finding \(1 unresolved\), /);
+    expect(headline).toMatch(/\nexceptions: 2 break-glass incidents \(1 unresolved\),[^]*1 finding \(1 unresolved\),/);
     expect(lines).toHaveLength(1 + (await audited.report('--since=30d')).rows.length);
     expect(lines[2]).toMatch(/^break-glass .* alpha\/ann .* INC-4711: checkout is down; ratified on /);
   });

@@ -144,5 +144,5 @@ function withoutAdmission({ decision, code, proposal, undecided }: RecordJson): 
     return { approvedBy: undecided === undefined ? 'no vote needed' : 'nobody: NO-QUORUM', reason: '' };
   if (decision === 'WAITING') return { approvedBy: 'not decided', reason: 'a witness is missing' };
   const approvedBy = `${decision.toLowerCase()}${proposal === null ? '' : ` (proposal/${proposal})`}`;
-  return { approvedBy, reason: code === 'GOVERNANCE_VOTES_REQUIRED' ? '' : code };
+  return { approvedBy, reason: code === 'GOVERNANCE_VOTES_REQUIRED' ? 'needed votes' : code };
 }

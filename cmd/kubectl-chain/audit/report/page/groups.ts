@@ -6,6 +6,7 @@ export type Group =
   | Exception
   | `by-${RowBasis}`
   | 'governed'
+  | 'helm-history'
   | 'ungoverned'
   | 'ungoverned-in-outage'
   | 'exception'
@@ -21,7 +22,9 @@ export function groupsOf(row: Row): readonly Group[] {
   const { type, basis, exception, unresolved, operation, retracted, stored, secondPerson } = row;
   const groups: Group[] = [type];
   if (type === 'change' && basis !== '') groups.push(`by-${basis}`);
-  if (type === 'change') groups.push(secondPerson === undefined ? 'ungoverned' : 'governed');
+  const isHelmHistory = basis === 'helm-storage' && exception === null;
+  if (type === 'change' && isHelmHistory) groups.push('helm-history');
+  else if (type === 'change') groups.push(secondPerson === undefined ? 'ungoverned' : 'governed');
   if (isException(row)) groups.push('exception', row.exception);
   else if (exception !== null) groups.push('ungoverned-in-outage');
   if (unresolved) groups.push('unresolved');

@@ -69,11 +69,13 @@ export function figureSection(summary: Summary, groups: Groups, chart: string): 
   const count = (group: Group): number => groups.of(group).count;
   const figure = (group: Group): string => linkTo(group, numberText(count(group)));
   const total = linkTo('', numberText(count('change') + count('configuration') + count('event')));
+  const ofHelm =
+    count('helm-history') === 0 ? '' : `<li><b>+ ${figure('helm-history')}</b>bookkeeping writes by Helm</li>`;
   const bases = BASES.filter((basis) => count(`by-${basis}`) > 0).map(
     (basis) => `<li><b>${figure(`by-${basis}`)}</b> ${BASIS_TEXT[basis]}</li>`,
   );
   return `<section id="figures"><h2>The period in figures</h2>
-<ul class="figures"><li><b>${figure('governed')}</b>governed changes</li><li><b>+ ${figure('ungoverned')}</b>writes that needed no approval</li><li><b>+ ${figure('configuration')}</b>changes of the rules</li><li><b>+ ${figure('event')}</b>other events</li><li><b>= ${total}</b>rows in the full list</li></ul>
+<ul class="figures"><li><b>${figure('governed')}</b>governed changes</li><li><b>+ ${figure('ungoverned')}</b>writes that needed no approval</li>${ofHelm}<li><b>+ ${figure('configuration')}</b>changes of the rules</li><li><b>+ ${figure('event')}</b>other events</li><li><b>= ${total}</b>rows in the full list</li></ul>
 ${bases.length === 0 ? '' : `<h3>Why the changes and writes got in</h3><ul class="bases">${bases.join('')}</ul>`}
 <p class="quiet">Writes that needed no approval and were recorded after an outage, without their content: ${figure('ungoverned-in-outage')}. Changes that passed the gate but never took effect: ${figure('not-stored')}. Refused attempts, which changed nothing and have no row: ${numberText(summary.refused)}. Routine writes of Kubernetes itself, listed only on request: ${numberText(summary.controlPlaneWrites)}.</p>
 <p>${completenessOf(summary)}</p>
@@ -131,6 +133,7 @@ export function filterOptions(groups: Groups): string {
     option('governed', 'governed changes'),
     option('ungoverned', 'writes that needed no approval'),
     option('ungoverned-in-outage', 'such writes during an outage'),
+    ifAny('helm-history', 'bookkeeping writes by Helm'),
     option('configuration', 'changes of the rules'),
     option('event', 'other events'),
     option('rejection', 'rejections'),
