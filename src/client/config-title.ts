@@ -54,7 +54,7 @@ export function configTitle(change: ConfigChange): string {
     case 'brake-set':
       return `${change.untilMs === 0 ? 'release the brake of' : 'extend the brake of'} ${change.org}`;
     case 'breakglass-ratify':
-      return `accept what ${change.org} changed without votes (breakglass/${change.id}): ${recordsText(change.uses)}`;
+      return `accept what ${change.org} changed without votes (breakglass/${change.id})`;
     case 'access-grant':
       return `access for ${change.org}/${change.member} in ${change.namespaces.join(', ')}`;
     case 'tickets-put':
@@ -85,8 +85,3 @@ export function accessText({ verbs, replicas, names, namespaces, cluster }: Acce
   const only = names === undefined ? '' : `, only for the names ${names.join(', ')}`;
   return `${allowed.join(', ')} in ${namespaces.join(', ')} on ${cluster}${only}`;
 }
-
-const LISTED_RECORDS_MAX = 4;
-
-const recordsText = (records: readonly number[]): string =>
-  records.length > LISTED_RECORDS_MAX ? `${records.length} records` : `records ${records.join(', ')}`;

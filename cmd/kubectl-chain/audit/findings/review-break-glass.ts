@@ -7,6 +7,7 @@ import { recordAt, recordTitle } from '../../core/config/record-review.ts';
 import type { ReviewContext } from '../../core/config/review-context.ts';
 import { exactDuration } from '../../core/output/age.ts';
 import { objectName } from '../../core/proposals/review/names.ts';
+import type { Risk } from '../../core/proposals/review/risk.ts';
 import { printable } from '../../core/terminal/printable.ts';
 import { readUses, storedWrites, type Use } from './break-glass-steps.ts';
 import { overriddenVotes } from './overridden-votes.ts';
@@ -21,6 +22,8 @@ export async function reviewBreakGlass(
   const waiting = (await context.document(breakGlassKey(org)))?.unratified.find((one) => one.id === id);
   const uses = await readUses(context.session, await context.identity(), indexes);
   const writes = await storedWrites(context.session, uses);
+  const connections = uses.filter(({ place }) => place.operation === 'CONNECT');
+  const unstored = uses.filter((use) => !writes.includes(use) && !connections.includes(use));
   const permission = await permissionAt(context, id);
   const users = [...new Set(uses.map(({ place }) => place.user))].join(', ');
   const why = permission?.['incident'] === undefined ? 'with a ticket' : `for ${permission['incident']}`;
@@ -40,7 +43,10 @@ export async function reviewBreakGlass(
         `a rejection undoes nothing, and blocks break-glass for ${org} until a later vote accepts this`,
       ),
     ],
-    objects: [...(await reviewSteps(context, writes, id)), ...otherUses(uses.filter((use) => !writes.includes(use)))],
+    objects: [
+      ...(await reviewSteps(context, writes, id, connections.map(connectionRisk))),
+      ...new Set(unstored.map(unstoredLine)),
+    ],
     diff: yamlContext(permission),
     records: await mapConcurrently(uses, READ_AT_ONCE_MAX, async ({ record, diff }) => {
       return { index: record.index, title: await recordTitle(context, record), diff };
@@ -48,15 +54,14 @@ export async function reviewBreakGlass(
   };
 }
 
-/** One line for the connections to each object, and one for its writes that were never stored. */
-function otherUses(uses: readonly Use[]): readonly string[] {
-  const lines = Map.groupBy(uses, ({ place }) =>
-    place.operation === 'CONNECT'
-      ? `> ${place.subresource} in ${objectName({ ...place, subresource: '' })}; the log does not show what was done there`
-      : `> tried to ${place.operation.toLowerCase()} ${objectName(place)}, which the API server did not store`,
-  );
-  return [...lines].map(([line, { length }]) => printable(length > 1 ? `${line} (${length} times)` : line));
-}
+const connectionRisk = ({ place }: Use): Risk => ({
+  label: 'access',
+  place: { ...place, subresource: '' },
+  text: `${place.subresource}; the log does not show what was done there`,
+});
+
+const unstoredLine = ({ place }: Use): string =>
+  printable(`tried to ${place.operation.toLowerCase()} ${objectName(place)}, which the API server did not store`);
 
 /** The record that opened the break-glass, or that used a ticket. Later records may have widened or extended it. */
 async function permissionAt(context: ReviewContext, index: number): Promise<Record<string, string> | undefined> {

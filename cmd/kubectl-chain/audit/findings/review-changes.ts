@@ -5,11 +5,13 @@ import { evaluateOnState } from '../../core/chain/state-documents.ts';
 import { when } from '../../core/config/change-review.ts';
 import type { ReviewContext } from '../../core/config/review-context.ts';
 import { bodyBetween, type ObjectChange } from '../../core/proposals/review/object-change.ts';
+import { objectRisks } from '../../core/proposals/review/object-risks.ts';
 import { reviewLines, reviewObjects } from '../../core/proposals/review/objects-review.ts';
 import { ofCronJob } from '../../core/proposals/review/precedents.ts';
+import type { Risk } from '../../core/proposals/review/risk.ts';
 import { orUndefined } from '../../core/terminal/or-undefined.ts';
 import { printable } from '../../core/terminal/printable.ts';
-import { interimPaths, isRecreated, netChanges, type NetChange, type Step } from './net-change.ts';
+import { interimPaths, isRecreated, netChanges, type NetChange, type Side, type Step } from './net-change.ts';
 import { READ_AT_ONCE_MAX } from './recent-records.ts';
 
 /**
@@ -20,15 +22,37 @@ export async function reviewSteps(
   context: ReviewContext,
   steps: readonly Step[],
   sinceLeaf: number,
+  moreRisks: readonly Risk[] = [],
 ): Promise<readonly string[]> {
-  const changes = await mapConcurrently(netChanges(steps), READ_AT_ONCE_MAX, async (net) => {
+  const nets = netChanges(steps);
+  const changes = await mapConcurrently(nets, READ_AT_ONCE_MAX, async (net) => {
     const remarks = [...remarksOn(net), ...(await laterVote(context, net, sinceLeaf))];
     const change = await withPrecedent(context, net, objectChange(net, remarks));
     // Otherwise the loss of a claim's data would read like an edit.
     const deletion = net.before && isRecreated(net) ? [{ place: net.place, body: bodyBetween(net.before, null) }] : [];
     return [...deletion, change];
   });
-  return reviewLines(reviewObjects(changes.flat(), false));
+  const review = reviewObjects(changes.flat(), false, [...moreRisks, ...nets.flatMap(interimRisks)]);
+  return [countsOf(nets), ...reviewLines(review), ...review.note.split('\n').filter(Boolean)];
+}
+
+function countsOf(nets: readonly NetChange[]): string {
+  const byVerb = Map.groupBy(nets, ({ place, before, after }) =>
+    place.subresource === 'eviction' ? 'deleted' : before === null ? 'created' : after === null ? 'deleted' : 'changed',
+  );
+  const counts = [...byVerb].map(([verb, { length }]) => `${length} ${verb}`);
+  return `Objects: ${counts.join(', ') || 'none changed'}`;
+}
+
+/** A workload that was privileged for an hour must not read as unchanged. */
+function interimRisks({ place, before = null, after, steps }: NetChange): readonly Risk[] {
+  const risksOf = (state: Side) => (state ? objectRisks({ place, body: bodyBetween(before, state) }, false) : []);
+  const shown = after ?? (before === null ? steps.findLast((step) => step.after)?.after : null);
+  const lasting = new Set(risksOf(shown).map(({ text }) => text));
+  return steps
+    .flatMap((step) => risksOf(step.after))
+    .filter(({ text }) => !lasting.has(text))
+    .map((risk) => ({ ...risk, text: `${risk.text} (for a time)` }));
 }
 
 function objectChange({ place, before, after, steps }: NetChange, remarks: readonly string[]): ObjectChange {

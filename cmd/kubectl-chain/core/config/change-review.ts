@@ -18,7 +18,7 @@ export interface ChangeReview {
   readonly diff: readonly string[];
   /** The records that it is about. */
   readonly records: readonly RecordReview[];
-  /** Of a ratification: each object before and after. People then see `diff` and `records` only with --full. */
+  /** Of a ratification: each object before and after. People then see `weakenings`, `diff` and `records` only with --full. */
   readonly objects?: readonly string[];
 }
 

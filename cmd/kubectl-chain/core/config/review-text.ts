@@ -16,7 +16,9 @@ export function configText(
   isFull: boolean,
   proposal?: Proposal,
 ): { readonly text: string; readonly note: string } {
-  const reviews = given.map((review) => (review.objects && !isFull ? { ...review, diff: [], records: [] } : review));
+  const reviews = given.map((review) =>
+    review.objects && !isFull ? { ...review, weakenings: [], diff: [], records: [] } : review,
+  );
   const records = reviews.flatMap((review) => review.records);
   const folded = foldDiffs(
     records.map(({ diff }) => diff),

@@ -53,11 +53,11 @@ const run = (...words: string[]) => world.run(...words, '--dry-run', '--key', ke
 const review = async (...flags: string[]): Promise<string> => (await run('propose', 'ratify', '1', ...flags)).err;
 
 test('an object is shown once, from its first version to its last, in whatever order they were reported', async () => {
-  report([version(10, 'wrong', 'hotfix'), version(9, 'v1', 'wrong')]);
+  report([version(10, 'web:wrong', 'web:2'), version(9, 'web:1', 'web:wrong')]);
   const text = await review();
-  expect(text).toMatch(/image: v1 -> hotfix[^]*other values in between/);
-  expect(text).not.toContain('wrong');
-  expect(await review('--full')).toContain('+ wrong');
+  expect(text).toMatch(/Objects: 1 changed[^]*image: web:1 -> web:2[^]*other values in between/);
+  expect(text).not.toContain('web:wrong');
+  expect(await review('--full')).toContain('+ "web:wrong"');
 });
 
 test('after a long outage, the earlier content comes from the log', async () => {
@@ -70,7 +70,11 @@ test.each<[string, () => readonly FoundObject[], RegExp]>([
   ['without earlier content', () => [version(9, undefined, 'hotfix')], /hotfix[^]*earlier content is unknown/],
   ['that came and went', () => [version(8, null, 'miner'), version(9, 'miner', null)], /miner[^]*deleted again/],
   ['that was replaced', () => [version(8, 'v1', null), version(9, null, 'v2', 'uid-2')], /v1 -> v2[^]*created again/],
-  ['that was changed back', () => [version(8, 'v1', 'miner'), version(9, 'miner', 'v1')], /in between/],
+  [
+    'that was changed back',
+    () => [version(8, 'v1', 'miner'), version(9, 'miner', 'v1')],
+    /! runs[^]*miner[^]*for a time[^]*in between/,
+  ],
 ])('the review explains an object %s', async (_what, objects, expected) => {
   report(objects());
   expect(await review()).toMatch(expected);

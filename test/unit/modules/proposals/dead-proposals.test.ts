@@ -38,7 +38,8 @@ describe('an overtaken proposal', () => {
     const { chain } = web;
     web.request(V2);
     if (by === 'votes') web.approve(web.request(V3).proposal);
-    else openBreakGlass(chain);
+    // It must stay open, because its end closes the member's refusals.
+    else openBreakGlass(chain, 2);
     const { leaf } = chain.review(web.change(V1, V3));
     const states = ['beta', 'beta', 'gamma'].map((node) => {
       chain.observe(node, [persisted(leaf, web.uid)]);
