@@ -51,11 +51,12 @@ export function contentReview(
     const role = roleOf(content);
     const precedent = isFull ? undefined : (precedents[i] ?? precedentAmong(contents.slice(0, i), content));
     const brief = precedent ? [] : briefLines;
+    const namesRest = brief.length === 0 && (contents.length === 1 || (precedent !== undefined && role === undefined));
     return {
       place: change.attributes,
       body,
       remark,
-      extra: isFull ? lines : brief.length === 0 && contents.length === 1 ? unchangedLines(content, precedent) : brief,
+      extra: isFull ? lines : namesRest ? unchangedLines(content, precedent) : brief,
       ...(diff && (body === undefined || body.whole.operation === 'CONNECT') && { diff }),
       ...(role && { role }),
       ...(precedent && { precedent }),

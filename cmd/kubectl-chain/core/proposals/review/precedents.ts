@@ -2,8 +2,8 @@ import { referencesOf } from '../../../../../src/change/index.ts';
 import { textAt } from '../../../../../src/change/json.ts';
 import { parseJson } from '../../../../../src/codec/index.ts';
 import { nativeBackend } from '../../../../../src/crypto/index.ts';
-import { storedResult, type ValidResults } from '../../../../../src/modules/admission/results/accepted-state.ts';
-import { objectStateOf } from '../../../../../src/modules/admission/results/reviewed-base.ts';
+import { storedResult } from '../../../../../src/modules/admission/results/accepted-state.ts';
+import { objectStateOf, type ObjectState } from '../../../../../src/modules/admission/results/reviewed-base.ts';
 import { reviewedRequests, ungovernedRequests } from '../../../../../src/modules/proposals/details.ts';
 import type { ObjectPlace } from '../../../../../src/types/change.ts';
 import type { JsonObject } from '../../../../../src/types/json.ts';
@@ -64,16 +64,16 @@ export async function precedentsOf(
   return mapConcurrently(contents, READ_AT_ONCE_MAX, (content) => find(content).catch(orUndefined));
 }
 
-const resultsOf = ({ reader }: Session, places: readonly ObjectPlace[]): Promise<readonly ValidResults[]> =>
-  evaluateOnState(reader, (docs) => places.map((place) => objectStateOf(docs, sha256, place).results));
+const statesOf = ({ reader }: Session, places: readonly ObjectPlace[]): Promise<readonly ObjectState[]> =>
+  evaluateOnState(reader, (docs) => places.map((place) => objectStateOf(docs, sha256, place)));
 
 /** Newest first. The proven state names these proposals, so the proposer cannot point to one that was never approved. */
 async function earlierCreations(session: Session, contents: readonly Content[], id: number): Promise<Approved[]> {
-  const results = await resultsOf(
+  const states = await statesOf(
     session,
     contents.map(({ change }) => change.attributes),
   );
-  const ids = results.flatMap(({ approved }) => approved.flatMap((one) => (one.adopted ? [] : one.proposal)));
+  const ids = states.flatMap(({ results }) => results.approved.flatMap((one) => (one.adopted ? [] : one.proposal)));
   const newest = [...new Set(ids)].filter((other) => other < id).toSorted((a, b) => b - a);
   const found: Approved[] = [];
   for (const { proposal } of await loadProposals(session.reader, newest.slice(0, EARLIER_PROPOSALS_MAX), false)) {
@@ -100,10 +100,12 @@ export async function ofCronJob(
   const [owner] = referencesOf(job);
   if (place.group !== 'batch' || place.resource !== 'jobs' || owner?.kind !== 'CronJob') return undefined;
   const parent = { ...place, resource: 'cronjobs', subresource: '', name: owner.name };
-  const [results] = await resultsOf(session, [parent]);
-  const accepted = results && storedResult(results);
+  const [state] = await statesOf(session, [parent]);
+  const accepted = state && storedResult(state.results);
   if (accepted === undefined || accepted.removed) return undefined;
-  // The log has no content of a baseline.
+  // The log has no content of a baseline, so the live object stands in for it, unless that was written around the gate.
+  if (accepted.adopted && (state?.witnessed.found?.leaf ?? -1) > (state?.results.accepted?.leaf ?? -1))
+    return undefined;
   const cronJob = await (accepted.adopted
     ? liveCronJob(session, parent, owner.uid)
     : approvedObjects(session, identity)(accepted));

@@ -76,7 +76,9 @@ function precedentSections(changes: readonly ObjectChange[]): readonly Section[]
   const known = changes.filter(({ precedent }) => precedent !== undefined);
   return [...Map.groupBy(known, ({ precedent }) => precedent?.title)].map(([title, alike]) => {
     const names =
-      alike.length > NAMED_MAX ? `hooks and tests, ${objectCount(alike.map(({ place }) => place))}` : namesOf(alike);
+      alike.length > NAMED_MAX && alike.every(({ role }) => role)
+        ? `hooks and tests, ${objectCount(alike.map(({ place }) => place))}`
+        : namesOf(alike);
     const isEdited = alike.some(({ precedent }) => precedent?.body.changes.length !== 0);
     return {
       title: titleRows('+', `${names}: ${title}${isEdited ? ', edited above' : ''}`),
