@@ -58,6 +58,12 @@ test('of two long images, the old one omits its repository only if it stays the 
   expect(text(`other.${repository}:2`)).toContain(`-     ${repository}:1`);
 });
 
+test('the long rest of an object comes after the edits of all objects', () => {
+  const adopted = { ...changeOf('deployments', 'web', web('1'), web('2')), extra: Array<string>(50).fill('rest') };
+  const lines = linesOf(adopted, changeOf('configmaps', 'login', { data: { a: 'b' } }, { data: { a: 'c' } }));
+  expect(lines.slice(0, lines.indexOf('    rest'))).toContain('    data.a: b -> c');
+});
+
 test('a changed argument is shown with its neighbours, and an edited script with its context', () => {
   const flags = Array.from({ length: 30 }, (_, i) => `--flag=${i}`);
   const [old, changed] = [flags, flags.with(15, '--other=1')].map((args) => {

@@ -19,8 +19,8 @@ import { COLUMNS, INDENT, rows } from './rows.ts';
 
 /** One changed field. Objects that have an edit with the same `shared` lines show it once. */
 export interface Edit {
-  /** `version`: one of the labels in which a chart repeats its version. */
-  readonly topic: 'image' | 'content' | 'metadata' | 'version';
+  /** `version`: one of the labels in which a chart repeats its version. `extra`: what a review adds about the object. */
+  readonly topic: 'image' | 'content' | 'metadata' | 'version' | 'extra';
   readonly lines: readonly string[];
   readonly shared: readonly string[];
 }

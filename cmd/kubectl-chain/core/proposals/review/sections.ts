@@ -16,7 +16,8 @@ export interface Section {
 
 /** More objects are counted, if they share only the version of their chart or are hooks that voters know. */
 const NAMED_MAX = 2;
-const TOPICS: readonly Edit['topic'][] = ['image', 'content', 'metadata', 'version'];
+const EXTRA_LINES_MAX = 5;
+const TOPICS: readonly Edit['topic'][] = ['image', 'content', 'metadata', 'version', 'extra'];
 const ROLES = { hook: 'hook', test: 'test', 'rollback-hook': 'rollback hook', revert: 'step back' };
 const SIGNS = { create: '+', change: '~', delete: '-', access: '>' };
 
@@ -39,7 +40,12 @@ function updateOf({ precedent, body }: ObjectChange): VerifiedBody | undefined {
 function editSections(changes: readonly ObjectChange[]): readonly Section[] {
   const all = changes.flatMap((change, index) => editsIn(change).map((edit) => ({ change, index, edit })));
   const distinct = [...Map.groupBy(all, ({ edit }) => edit.shared.join('\n')).values()];
-  const sets = Map.groupBy(distinct, (alike) => [...new Set(alike.map(({ index }) => index))].join());
+  // The long, unchanged rest of one object must not bury the edits of the next.
+  const isApart = ({ topic, lines }: Edit): boolean =>
+    changes.length > 1 && topic === 'extra' && lines.length > EXTRA_LINES_MAX;
+  const sets = Map.groupBy(distinct, (alike) =>
+    [alike.some(({ edit }) => isApart(edit)), ...new Set(alike.map(({ index }) => index))].join(),
+  );
   const rankOf = ({ topic }: Edit): number => TOPICS.indexOf(topic);
   return [...sets.values()]
     .map((set) => {
@@ -52,10 +58,10 @@ function editSections(changes: readonly ObjectChange[]): readonly Section[] {
       return { objects, edits, rank: rankOf(edits[0] as Edit) };
     })
     .toSorted((a, b) => a.rank - b.rank || a.objects.length - b.objects.length)
-    .map(({ objects, edits, rank }) => {
+    .map(({ objects, edits }) => {
       const linesOf = (isImage: boolean) =>
         edits.flatMap((one) => ((one.topic === 'image') === isImage ? one.lines : []));
-      const isCounted = TOPICS[rank] === 'version' && objects.length > NAMED_MAX;
+      const isCounted = edits.every(({ topic }) => topic === 'version') && objects.length > NAMED_MAX;
       const count = `${objects.some(isWayBack) ? 'step back: ' : ''}${objectCount(objects.map(({ place }) => place))}`;
       return {
         title: [...titleRows('~', isCounted ? count : namesOf(objects)), ...linesOf(true)],
@@ -68,7 +74,7 @@ function editsIn(change: ObjectChange): readonly Edit[] {
   const edits = editsOf(change.place, updateOf(change) as VerifiedBody);
   if (change.precedent !== undefined && !isWayBack(change)) return edits;
   const lines = [...(edits.length > 0 ? [] : [`${INDENT}no field changes`]), ...extraLines(change)];
-  return lines.length === 0 ? edits : [...edits, { topic: 'metadata', lines, shared: lines }];
+  return lines.length === 0 ? edits : [...edits, { topic: 'extra', lines, shared: lines }];
 }
 
 /** Names the objects of which only the difference to a known one is shown. */
