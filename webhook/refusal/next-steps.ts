@@ -61,6 +61,10 @@ export function afterVotes(
   { id }: Proposal,
   attributes: ChangeAttributes,
 ): { readonly line: string; readonly isObvious: boolean } {
+  const { operation, group, resource, subresource } = attributes;
+  // `kubectl debug --copy-to` gives a container a random name, which the paths of a creation do not show.
+  if (operation === 'CREATE' && group === '' && resource === 'pods' && subresource === '')
+    return { line: `Then run your command again; after kubectl debug: kubectl chain apply ${id}`, isObvious: true };
   return canApply(attributes) && repeatsDifferently(attributes)
     ? { line: `Then, instead of repeating your command: kubectl chain apply ${id}`, isObvious: false }
     : { line: 'Then run your command again.', isObvious: true };

@@ -42,7 +42,7 @@ function replacementLines({ origin, changeCount }: Proposal, attributes: ChangeA
   const isAlone = origin === 'refusal' || changeCount === 1;
   if (operation !== 'DELETE' || !isAlone || (resource === 'pods' && hasRandomSuffix(name))) return [];
   const object = `${resource}${group === '' ? '' : `.${group}`}/${/^[\w.:-]+$/.test(name) ? name : 'NAME'}`;
-  return [`To replace it, not only delete it: kubectl chain propose change -f FILE --recreate ${object}`];
+  return [`It stays missing afterwards. To replace it: kubectl chain propose change -f FILE --recreate ${object}`];
 }
 
 function nearApprovalLine(proposal: number, paths: readonly string[] | undefined): string {

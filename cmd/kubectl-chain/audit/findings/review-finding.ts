@@ -58,7 +58,7 @@ export async function reviewFinding(
   const count = new Set(steps.map(({ place }) => auditKey.object(place))).size;
   return {
     ...review,
-    ...(!isCut && { weakenings: [`it accepts ${counted(count, 'object')} that bypassed the log`] }),
+    ...(!isCut && { weakenings: acceptedWith({ ...facts, objectCount: count }) }),
     warnings: [...review.warnings, ...when(isCut, cut)],
     notes: [
       'these changes were already made, without votes; the log does not say by whom',
