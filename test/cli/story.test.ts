@@ -221,7 +221,7 @@ describe('kubectl chain, as kubectl starts it, against a real API server with fo
   describe('with a kubeconfig of a platform, and defaults of the user for kubectl', () => {
     const proposal = ['propose', 'change', '-f=three.yaml', '--chain=playground', '--key=alice', '--dry-run'];
     /** In the diff, whether the object already exists or not. */
-    const change = /^\+ .*"3"\r?$/m;
+    const change = /^ .*apple: ("2" -> )?"3"\r?$/m;
     let own: Readonly<Record<string, string>>;
     /** KUBECONFIG of somebody with these credentials for the platform. */
     const platform = (credentials: object): Promise<string> =>

@@ -136,7 +136,11 @@ async function ratify(...findings: readonly Finding[]): Promise<void> {
   const { committee, playground } = world;
   const words = findings.map(({ id }) => `finding/${id}`);
   const { stdout, stderr } = await playground.chain('alice', ['propose', 'ratify', ...words, '--yes']);
-  for (const { detail } of findings) expect(stderr).toContain(detail);
+  for (const { detail, snapshots, objects } of findings.map(agreed)) {
+    // With their contents, the review shows the objects instead of the observers' summary.
+    const shown = snapshots === undefined || objects.length === 0 ? [detail] : objects.map(({ name }) => name);
+    for (const text of shown) expect(stderr).toContain(text);
+  }
   await committee.approve(proposalIn(stdout), ['alice', 'bob', 'carol'], 'EXECUTED');
   for (const finding of findings) await closed(finding, 'RATIFIED');
 }

@@ -202,7 +202,7 @@ describe('an unapproved mutator excuses nothing', { timeout: 300_000 }, () => {
     pod = await nextPod('unexcused', pod);
     const { id } = await findingOf(pod);
     const { stdout, stderr } = await playground.chain('alice', ['propose', 'ratify', String(id), '--yes']);
-    expect(stderr).toContain(`mutatingadmissionpolicies.${GROUP} logs`);
+    expect(stderr).toMatch(new RegExp(`mutatingadmissionpolic(y|ies.${GROUP}) logs`));
     await committee.approve(proposalIn(stdout), ['alice', 'bob', 'carol'], 'EXECUTED');
     await untilObserved('its approval', ({ objects }) =>
       objects.every(({ unapprovedIn }) => unapprovedIn.length === 0),

@@ -20,7 +20,7 @@ export const WAYS = {
   token: { title: 'get the token of somebody who can', remedy: "revoke, or govern the account's namespace" },
   certificate: { title: 'issue a client certificate', remedy: 'limit approve to other signers' },
   'break-glass': { title: 'break the glass, and get votes later', remedy: 'remove the role emergency' },
-  repair: { title: 'repair while the chain is down', remedy: 'propose cluster --revoke-repair, then install' },
+  repair: { title: 'repair while the chain is down', remedy: 'propose cluster --revoke-repair' },
   access: { title: 'use an access', remedy: 'withdraw its proposal' },
   volumes: { title: 'rebind or delete volumes', remedy: 'propose govern --cover volumes' },
   nodes: { title: 'stop Pods by tainting or deleting Nodes', remedy: 'revoke' },
