@@ -28,7 +28,8 @@ type Kind = keyof typeof NOUNS;
 /** How often one kind of exception occurred. */
 export interface Occurrence {
   readonly kind: Kind;
-  readonly exception: Exception;
+  /** The `exception` of its rows. Under that name, a script that searches for the rows would find the summary. */
+  readonly category: Exception;
   readonly count: number;
   /** Of the count, those that were open at the end of the period. */
   readonly unresolved: number;
@@ -60,7 +61,7 @@ export class Occurrences {
     const { count = 0, unresolved = 0 } = this.#counts.get(kind) ?? {};
     this.#counts.set(kind, {
       kind,
-      exception,
+      category: exception,
       count: count + Number(wasUnresolved === undefined),
       unresolved: unresolved + Number(row.unresolved && wasUnresolved !== true),
     });

@@ -55,7 +55,7 @@ export async function verifyReport(
   if (release !== undefined)
     return say(
       exitCode.couldNot,
-      `UNPROVEN: nothing was checked: ${name} claims the format of ${release}, and this is ${version}\n  run the same command with that release, or without --verify for today's report of the period`,
+      `UNPROVEN: nothing was checked: ${name} claims the format of kubectl chain ${release}, and this is ${version}\n  run the same command with that release, or without --verify for today's report of the period`,
     );
   const from = Math.max(0, expected.split('').findIndex((unit, i) => unit !== found[i]) - 60);
   const excerpt = (text: string): string => printable(text.slice(from, from + 200));
@@ -69,11 +69,11 @@ export async function verifyReport(
 /** An honest report of another release differs first in its version, or in a header without the later columns. */
 function otherVersion(line: number, expected: string, found: string): string | undefined {
   const earlier = line === 1 ? EARLIER_HEADERS.find(([, header]) => header.test(found)) : undefined;
-  if (earlier !== undefined) return `kubectl chain ${earlier[0]}`;
+  if (earlier !== undefined) return earlier[0];
   if ((line <= 2 && EARLIER_HEADLINE.test(found)) || (found === '' && expected.startsWith('also recorded: ')))
-    return 'kubectl chain 0.4.0';
+    return '0.4.0';
   const [own, stated] = [expected, found].map((text) => STATED_VERSION.exec(text)?.[1]);
-  return own === undefined || stated === undefined || own === stated ? undefined : `kubectl chain ${stated}`;
+  return own === undefined || stated === undefined || own === stated ? undefined : stated;
 }
 
 /**

@@ -41,7 +41,7 @@ export function unresolvedSection(summary: Summary, groups: Groups, caveats: Rea
     exceptions === 0 ? 'No exception was recorded.' : 'The period has <a href="#exceptions">exceptions</a> to review.';
   const kinds = BY_SEVERITY.flatMap((exception) =>
     summary.occurrences
-      .filter((one) => one.exception === exception && one.unresolved > 0)
+      .filter((one) => one.category === exception && one.unresolved > 0)
       .map(({ kind, unresolved }) => `<b>${occurrenceText(kind, unresolved)}.</b> ${EXPLAINED[exception][1]}`),
   );
   const named = BY_SEVERITY.filter((kind) => caveats.has(kind)).map((kind) => EXPLAINED[kind][0].toLowerCase());
@@ -101,7 +101,7 @@ function completenessOf({ provenComplete, problems, openZones, gates }: Summary)
 export function exceptionSection({ openZones, occurrences }: Summary, groups: Groups): string {
   const unnamed = ['incomplete', 'no-quorum', ...when(openZones.length === 0, 'gap')];
   const sizeOf = (exception: Exception): string =>
-    occurrences.flatMap((one) => when(one.exception === exception, occurrenceText(one.kind, one.count))).join(', ');
+    occurrences.flatMap((one) => when(one.category === exception, occurrenceText(one.kind, one.count))).join(', ');
   const absent = BY_SEVERITY.filter((kind) => groups.of(kind).count === 0 && !unnamed.includes(kind));
   return `<section id="exceptions"><h2>Exceptions</h2>
 ${BY_SEVERITY.map((kind) => article(groups, kind, EXPLAINED[kind], sizeOf(kind))).join('')}
