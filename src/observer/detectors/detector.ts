@@ -18,6 +18,8 @@ export interface Problem {
    * with the full coverage.
    */
   readonly isComplete?: boolean;
+  /** The oldest version that may still turn out to be a bypass. A report's `throughVersion` stays below it. */
+  readonly oldestWaiting?: bigint | undefined;
   /** For a finding that has only some of the objects. */
   readonly describe?: (objects: readonly FoundObject[]) => Pick<Problem, 'detail' | 'throughVersion'>;
 }

@@ -18,7 +18,7 @@ const stuckAfterMs = 180_000;
 interface Deps {
   readonly attribution: Pick<
     Attribution,
-    'counts' | 'defect' | 'hasJudged' | 'hasReached' | 'reported' | 'problemVersions' | 'isComplete'
+    'counts' | 'defect' | 'hasJudged' | 'hasReached' | 'reported' | 'problemVersions' | 'isComplete' | 'oldestWaiting'
   >;
   /** The unapproved mutators that may have changed these objects. */
   readonly suspects: (objects: readonly FoundObject[]) => readonly FoundObject[];
@@ -115,6 +115,7 @@ export class UnattributedDetector implements Detector {
         objectCount: objects.length,
         coverage: this.coverage(),
         isComplete: coverage().isComplete && attribution.isComplete,
+        oldestWaiting: attribution.oldestWaiting,
       },
     ];
   };

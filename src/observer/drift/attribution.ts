@@ -101,6 +101,15 @@ export class Attribution implements ObjectSink {
     return new Map(this.#found.all().map(({ object, at }) => [object, at]));
   }
 
+  /** The oldest version that still waits to be judged. */
+  get oldestWaiting(): bigint | undefined {
+    let oldest: bigint | undefined;
+    for (const { waiting } of this.#busy.values())
+      for (const { resourceVersion } of waiting)
+        if (oldest === undefined || resourceVersion < oldest) oldest = resourceVersion;
+    return oldest;
+  }
+
   /** True once everything from the first lists has been judged. */
   get isComplete(): boolean {
     return this.hasJudged(this.#listedMs);

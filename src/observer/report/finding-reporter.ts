@@ -1,4 +1,5 @@
 import { isRepairable } from '../../change/index.ts';
+import { FINDING_OBJECTS_MAX } from '../../schema/limits.ts';
 import type { OrgId } from '../../types/brand.ts';
 import type { Finding, FindingKind, FoundObject, FindingPayload } from '../../modules/findings/types.ts';
 import { keyOfFound } from '../drift/found-objects.ts';
@@ -122,8 +123,6 @@ export class FindingReporter {
   async #found(detector: Detector, found: Episode): Promise<void> {
     const { number: episode, finding, problem } = found;
     const { kind, subject, value, detail, coverage } = problem;
-    // A ratification accepts each object up to that version, also those that this observer has not compared.
-    const throughVersion = problem.isComplete === false ? '' : problem.throughVersion;
     const mine = finding?.reports.find(({ org }) => org === this.#deps.org);
     const key = `${kind} ${subject} ${episode}`;
     const over = this.#alreadyClosed(problem, finding);
@@ -133,7 +132,11 @@ export class FindingReporter {
     if (over.length > 0 && objects.length === 0) return void this.#unreportedMs.delete(title);
     const named = this.#named.get(key) ?? new Set(finding && namedBy(finding, this.#deps.org));
     this.#named.set(key, named);
-    const fresh = bounded(objects.filter((object) => !named.has(keyOfFound(object))));
+    const unnamed = objects.filter((object) => !named.has(keyOfFound(object)));
+    const fresh = bounded(unnamed);
+    // Until the next report, the list would look complete to voters. A full list gets a warning in their review.
+    const isPartial = fresh.length < unnamed.length && named.size + fresh.length < FINDING_OBJECTS_MAX;
+    const throughVersion = isPartial ? '' : comparedThrough(problem);
     const isCovered = throughVersion === '' || mine?.throughVersion !== '';
     const isReported = mine !== undefined && mine.holds && mine.value === value && fresh.length === 0 && isCovered;
     if (isReported) {
@@ -210,6 +213,13 @@ export class FindingReporter {
       if (this.#inFlightMs.get(key) === nowMs) this.#inFlightMs.delete(key);
     }
   }
+}
+
+/** A ratification accepts every object up to this version, so it must not reach one that is not compared yet. */
+function comparedThrough({ isComplete, throughVersion, oldestWaiting }: Problem): string {
+  if (isComplete === false) return '';
+  if (oldestWaiting === undefined || oldestWaiting > BigInt(throughVersion)) return throughVersion;
+  return oldestWaiting > 0n ? String(oldestWaiting - 1n) : '';
 }
 
 function titleOf({ finding, problem: { kind, subject } }: Episode): string {

@@ -55,11 +55,13 @@ export async function reviewFinding(
   const steps = await foundSteps(context.session, await context.identity(), finding);
   const isCut = finding.objects.length >= FINDING_OBJECTS_MAX;
   const cut = `a finding lists only its first ${FINDING_OBJECTS_MAX} writes, and this vote also accepts later ones, which are not shown`;
+  const unconfirmed = finding.objects.length - facts.objects.length;
+  const unshown = `this vote may also accept ${counted(unconfirmed, 'write')} that too few observers have confirmed: see --full`;
   const count = new Set(steps.map(({ place }) => auditKey.object(place))).size;
   return {
     ...review,
     ...(!isCut && { weakenings: acceptedWith({ ...facts, objectCount: count }) }),
-    warnings: [...review.warnings, ...when(isCut, cut)],
+    warnings: [...review.warnings, ...when(isCut, cut), ...when(unconfirmed > 0, unshown)],
     notes: [
       'these changes were already made, without votes; the log does not say by whom',
       ...when(

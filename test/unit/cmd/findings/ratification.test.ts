@@ -94,6 +94,14 @@ test('P1: neither can the node that serves the bodies', async () => {
   expect(text).not.toContain('harmless');
 });
 
+test('a write that too few observers have confirmed gets a warning', async () => {
+  report([version(9, 'v1', 'v2')]);
+  expect(await review()).not.toContain('may also accept');
+  report([found('smuggled')], ['gamma']);
+  expect(await review()).toContain('may also accept 1 write');
+  expect(await review('--full')).toContain('smuggled');
+});
+
 test('a finding whose list is full warns that the vote accepts more', async () => {
   report(Array.from({ length: FINDING_OBJECTS_MAX }, (_, i) => version(10 + i, 'v1', 'v2')));
   expect(await review()).toContain('also accepts later ones, which are not shown');

@@ -439,9 +439,11 @@ describe('an honest cluster causes no finding, however slow its parts are (P4)',
     held = Promise.reject(new TypeError('x is not a function'));
     await check();
     expect([attribution.defect, attribution.hasJudged(nowMs)]).toEqual(['x is not a function', false]);
+    expect(attribution.oldestWaiting).toBe(11n);
     held = undefined;
     await check();
     expect([attribution.defect, attribution.hasJudged(nowMs)]).toEqual(['', true]);
+    expect(attribution.oldestWaiting).toBeUndefined();
   });
 
   test('it forgets a resource that is not watched any more', async () => {

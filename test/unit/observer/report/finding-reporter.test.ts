@@ -253,6 +253,28 @@ describe('an observer keeps the log equal to what it sees (P4)', () => {
     expect(said.map(({ sequence, objects, throughVersion, coverage }) => [sequence, objects.length, throughVersion, coverage?.compared])).toEqual([[1, 1, '', 1], [2, 0, '7', 2_113]]);
   }); // prettier-ignore
 
+  test.each([
+    [5n, '4'],
+    [7n, '6'],
+    [8n, '7'],
+  ])(
+    'P4 while version %s waits to be compared, a vote accepts versions through %s',
+    async (oldestWaiting, throughVersion) => {
+      problems = [{ ...gone, kind: 'unattributed', objects: [object('first')], throughVersion: '7', oldestWaiting }];
+      await reporter.report();
+      expect(said).toMatchObject([{ throughVersion }]);
+    },
+  );
+
+  test('P4 if a list needs two reports, only the second states a version', async () => {
+    const objects = Array.from({ length: 45 }, (_, i) => object(String(i).padEnd(250, 'x')));
+    problems = [{ ...gone, kind: 'unattributed', objects, throughVersion: '7' }];
+    await reporter.report();
+    known = [finding({ kind: 'unattributed', episode: 1, reports: [report('alpha')] })];
+    await reporter.report();
+    expect(said.map(({ throughVersion }) => throughVersion)).toEqual(['', '7']);
+  });
+
   test('names each object once, at most 50 per report', async () => {
     const objects = Array.from({ length: 70 }, (_, i) => object(`o${i}`));
     problems = [{ ...gone, kind: 'unattributed', subject: 'objects', objects, objectCount: 70 }];
