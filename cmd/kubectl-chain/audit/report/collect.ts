@@ -1,6 +1,8 @@
 import type { LoggedRecord, LogRange } from '../../../../src/client/log-range.ts';
 import { timeOf } from '../../../../src/client/time-text.ts';
 import { matchesAnyGlob } from '../../../../src/governance/pattern.ts';
+import { INCIDENT_MS_MAX } from '../../../../src/schema/limits.ts';
+import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import { version } from '../../../../src/version.ts';
 import { when } from '../../core/config/change-review.ts';
 import { absentGates } from './gate/absent-gates.ts';
@@ -24,7 +26,7 @@ import { coversCluster, isInPeriod, overlapsPeriod, type Scope } from './scope.t
 import type { Source } from './source/source.ts';
 import { Spool } from './spool.ts';
 
-/** The log is read this much beyond both ends of the period: a brake lasts at most an hour, as does break-glass by default, and observers report within minutes. */
+/** The log is read this much beyond both ends of the period: a brake lasts at most an hour, and observers report within minutes. */
 const MARGIN_MS = 3_600_000;
 
 /** The first line of `-o jsonl`; fields may be added, never removed. */
@@ -136,7 +138,11 @@ export class Report {
     const [source, scope, { configuration }] = [this.#source, this.scope, this.decisions];
     const sizeAt = (ms: number): Promise<number> => source.sizeAt(Math.min(ms, scope.head.header.timeMs));
     const period = { from: await sizeAt(scope.sinceMs - 1), to: await sizeAt(scope.untilMs) };
-    const read = { from: await sizeAt(scope.sinceMs - MARGIN_MS), to: await sizeAt(scope.untilMs + MARGIN_MS) };
+    const marginFrom = await sizeAt(scope.sinceMs - MARGIN_MS);
+    // Only a break-glass is sought before the margin. Under earlier rules it is shorter, and exports lack those leaves.
+    const hasIncidents = scope.head.header.appVersion >= SINCE_VERSION.incidents;
+    const from = hasIncidents ? await sizeAt(scope.sinceMs - INCIDENT_MS_MAX) : marginFrom;
+    const read = { from, to: await sizeAt(scope.untilMs + MARGIN_MS) };
     const clusters = configuration.clusters.allAt(scope.untilMs).filter(({ name }) => coversCluster(scope, name));
     // A cluster that was added after the period had no gate in it.
     const names = scope.cluster === null ? clusters.map(({ name }) => name) : [scope.cluster];
@@ -151,9 +157,11 @@ export class Report {
     const changes = new Changes(source, scope, this.decisions, (change) => this.#keep(change));
     await changes.recallEmergencies(period.from);
     for await (const { index, block, records } of source.blocks(read)) {
-      for (const record of records)
+      for (const record of records) {
+        if (record.index < marginFrom && record.transaction.payload.kind !== 'breakglass') continue;
         if (record.leaf.result.decision === 'DONE') await this.#addEvents(record, block.timeMs);
         else await changes.add(record, block.timeMs);
+      }
       progress.show('the log', index + 1 - read.from, read.to - read.from);
     }
     await changes.addLateTickets(period.to);

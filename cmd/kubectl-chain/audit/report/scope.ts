@@ -27,7 +27,7 @@ export interface Scope {
   /** Up to this time, the log is proven to have no block after `head`. */
   readonly asOfMs: number;
   readonly head: {
-    readonly header: { readonly height: number; readonly timeMs: number };
+    readonly header: { readonly height: number; readonly timeMs: number; readonly appVersion: number };
     readonly state: { readonly logSize: number; readonly logRoot: string };
   };
   /** Null for all. */
@@ -109,11 +109,12 @@ export interface BlockEnd {
   readonly index: number;
   readonly height: number;
   readonly timeMs: number;
+  readonly appVersion: number;
 }
 
 /** Everything up to this block. */
-export function scopeUpTo({ index, height, timeMs }: BlockEnd): Scope {
-  const head = { header: { height, timeMs }, state: { logSize: index + 1, logRoot: '' } };
+export function scopeUpTo({ index, height, timeMs, appVersion }: BlockEnd): Scope {
+  const head = { header: { height, timeMs, appVersion }, state: { logSize: index + 1, logRoot: '' } };
   return { ...ALL_CHANGES, sinceMs: 0, untilMs: timeMs, asOfMs: timeMs, head };
 }
 

@@ -84,6 +84,28 @@ test('each write says what is left, each refusal how to go on, and the night sta
   expect(rows.filter(({ time, until }) => typeof until === 'string' && until < String(time))).toEqual([]);
 });
 
+test.each([
+  ['still open', 1],
+  ['closed', 0],
+])('a report of the fourth hour of a break-glass that is %s has %i openings', async (state, openings) => {
+  const { chain, world, run } = night();
+  await run(`${OPEN} INC-7 --for 4h`);
+  if (state === 'closed') await run('breakglass close');
+  chain.advance(3.5 * HOUR_MS).block();
+  const { out } = await world.run('report', '-A', '-o=jsonl', '--since=30m');
+  expect(out).toContain('provenComplete');
+  expect(out.match(/break-glass opened/g) ?? []).toHaveLength(openings);
+});
+
+test('the review of the ratification names an exec as a risk, and not as a changed object', async () => {
+  const { run, write } = night();
+  await run(`${OPEN} INC-7 --uses 1`);
+  write({ operation: 'CONNECT', group: '', resource: 'pods', subresource: 'exec', name: 'web-0' });
+  const { err } = await run('approve 1 --dry-run', 'ann');
+  expect(err).toMatch(/none changed.*! access.*pod prod-web\/web-0.*exec; the log does not show what was done there/);
+  expect(err).not.toContain('did not store');
+});
+
 test('an extension stops at the limits, and the advice then starts a new incident', async () => {
   const { chain, run, unprompted, follow, write } = night();
   await run(`${OPEN} INC-7`);

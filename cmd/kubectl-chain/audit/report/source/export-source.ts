@@ -168,7 +168,7 @@ export class ExportSource implements Source {
         start += record.bytes.length + 1;
       }
       if (index - (this.#marks.at(-1)?.index ?? -Infinity) >= LEAVES_PER_MARK)
-        this.#marks.push({ index, start, height: block.height, timeMs: block.timeMs });
+        this.#marks.push({ index, start, height: block.height, timeMs: block.timeMs, appVersion: block.appVersion });
       start += bytes.length + 1;
     }
   }
@@ -199,8 +199,8 @@ export class ExportSource implements Source {
     this.#proven.set(leaf.index, leaf.bytes);
     const decoded = decodeProven(PERIOD.account, () => decodeLeaf(leaf.bytes));
     if (decoded.kind !== 'block') return this.#note(decodeProven(PERIOD.account, () => recordIn(leaf)) as LoggedRecord);
-    const { height, timeMs } = decoded.leaf.block;
-    this.#ends.push({ index: leaf.index, height, timeMs });
+    const { height, timeMs, appVersion } = decoded.leaf.block;
+    this.#ends.push({ index: leaf.index, height, timeMs, appVersion });
   }
 
   #addState(json: Json): void {
