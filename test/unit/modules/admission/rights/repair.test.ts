@@ -194,6 +194,18 @@ describe('P1 the accepted state', () => {
     expect(heal(shop, { ...HOTFIX, team: 'ops' }, ARGO)).toBe(NEEDS_VOTES);
   });
 
+  test('after break-glass on top of a repair there is none, until the next approval', () => {
+    const shop = synced();
+    const labelled = { ...HOTFIX, team: 'ops' };
+    reportBypass(shop.web.put(HOTFIX));
+    openBreakGlass(shop.chain, 2);
+    shop.web.patch({ team: 'ops' });
+    ratifyBreakGlass(shop.chain, closeBreakGlass(shop.chain));
+    expect(ratify(shop.chain, 1)).toBe('EXECUTED');
+    for (const content of [V2, HOTFIX, labelled]) expect(heal(shop, content, ARGO)).toBe(NEEDS_VOTES);
+    expect(heal(synced(V3, shop), V3, ARGO)).toBe('keep');
+  });
+
   test('emergency replicas stay, and are accepted by their ratification', () => {
     const shop = synced({ ...V2, replicas: 2 });
     const scale = (replicas: number): string => shop.ask(shop.web, { ...V2, replicas }, ARGO);
