@@ -35,8 +35,11 @@ interface ReviewAdditions {
   readonly risks?: readonly Risk[];
 }
 
-export const roleOf = ({ change, grant }: Pick<Content, 'change' | 'grant'>): ObjectChange['role'] =>
-  grant ?? (change.commitment.passing ? 'hook' : undefined);
+export function roleOf({ change, grant }: Pick<Content, 'change' | 'grant'>): ObjectChange['role'] {
+  // With this scope, only the proposer states that a deleted object is a hook.
+  const isStated = change.attributes.operation === 'DELETE' && change.binding === 'diff';
+  return grant ?? (change.commitment.passing && !isStated ? 'hook' : undefined);
+}
 
 /** What a signature approves, for the author as for the voters and for `show`. `contents`: the changes, and then the follow-ups, each with its base. */
 export function contentReview(

@@ -108,7 +108,7 @@ function briefChanges(proposal: ProposalJson): string {
   const [, operation, resource = '', group = '', subresource = '', name = ''] =
     /^([A-Z]+) ([^ ./]+)\.?([^ /]*)\/?(\S*) (.*)$/.exec(cell) ?? [];
   if (operation === undefined) return cell;
-  return `${operation.toLowerCase()} ${objectName({ group, resource, subresource, namespace: '', name })}`;
+  return `${operation.toLowerCase()} ${objectName({ group, resource, subresource, namespace: '', name: '' })}${name}`;
 }
 
 /** A proposal stays APPROVED after its changes were applied, or its approval has lapsed. */

@@ -51,6 +51,19 @@ test('a shared image names its container if another one keeps the old image', ()
   expect(lines).toContain('    container web, image: shop:1 -> shop:2 (a tag can move)');
 });
 
+test('objects that give two new images to opposite containers share no edit', () => {
+  const pod = (...images: string[]) => ({ spec: { containers: images.map((image, i) => ({ name: `c${i}`, image })) } });
+  const old = pod('a:1', 'a:1');
+  const lines = linesOf(changeOf('pods', 'x', old, pod('a:2', 'a:3')), changeOf('pods', 'y', old, pod('a:3', 'a:2')));
+  expect(lines.join('\n')).toContain('~ pod shop/y\n    container c0, image: a:1 -> a:3');
+});
+
+test('a name cannot pass for a remark of the review', () => {
+  expect(linesOf(changeOf('roles', 'web (hook): as in proposal 3', null, {}))[0]).toBe(
+    '+ role shop/"web (hook): as in proposal 3"',
+  );
+});
+
 test('of two long images, the old one omits its repository only if it stays the same', () => {
   const repository = 'registry.example/shop/frontend/web-server';
   const text = (image: string) => linesOf(changeOf('pods', 'web', probe(`${repository}:1`), probe(image))).join('\n');

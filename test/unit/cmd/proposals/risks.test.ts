@@ -52,6 +52,11 @@ const DANGERS: readonly [words: string, Resource, Edit][] = [
   ['args', 'deployments', inContainer({ args: ['serve', '--no-login'] })],
   ['lifecycle', 'deployments', inContainer({ lifecycle: { postStart: { exec: { command: ['sh'] } } } })],
   ['LD_PRELOAD', 'deployments', inContainer({ env: [{ name: 'LD_PRELOAD', value: '/tmp/x' }] })],
+  ['volume claim bank', 'deployments', mounting({ persistentVolumeClaim: { claimName: 'bank' } })],
+  ['hostAliases', 'deployments', inPod({ hostAliases: [{ ip: '192.0.2.1', hostnames: ['bank.example'] }] })],
+  ['tolerations', 'deployments', inPod({ tolerations: [{ operator: 'Exists' }] })],
+  ['closes port 80', 'services', inSpec({ ports: [{ port: 81 }] })],
+  ['auth-url', 'ingresses', inMetadata({ annotations: { 'nginx.ingress.kubernetes.io/auth-url': '' } })],
   ['0 replicas', 'statefulsets', inSpec({ replicas: 0 })],
   ['LoadBalancer', 'services', inSpec({ type: 'LoadBalancer' })],
   ['selector', 'services', inSpec({ selector: { app: 'other' } })],
@@ -114,6 +119,23 @@ test.each(DANGERS)('P1 "%s" of one of the %s of any large release is among the r
     }),
     { numRuns: 4, seed: words.length },
   );
+});
+
+const running = (value: string) => ({ containers: [{ name: 'a', args: ['$(TASK)'], env: [{ name: 'TASK', value }] }] });
+
+test.each([
+  ['changes its TASK', 'pods', running('report'), running('drop')],
+  ['another schedule', 'cronjobs', { schedule: '0 0 1 * *' }, { schedule: '* * * * *' }],
+  ['no longer uses the volume claim db', 'pods', { volumes: [{ persistentVolumeClaim: { claimName: 'db' } }] }, {}],
+])('"%s" is a risk', (words, resource, old, spec) => {
+  expect(reviewObjects([changeOf(resource, 'web', { spec: old }, { spec })], false).risks.join()).toContain(words);
+});
+
+test('P1 an ungoverned creation does not hide the deletion of a governed hook', () => {
+  const deleted = { ...changeOf('secrets', 'key', {}, null), role: 'hook' as const };
+  const created = { ...changeOf('secrets', 'key', null, {}), role: 'hook' as const };
+  expect(linesOf(deleted, created).join()).not.toContain('deletes');
+  expect(linesOf(deleted, { ...created, statedBy: 'ci' })[0]).toBe('! deletes data   secret shop/key');
 });
 
 test('a new version alone has no risk', () => {

@@ -81,9 +81,10 @@ function editOf(place: Place, body: VerifiedBody, change: Change): Edit {
   if (typeof old === 'string' && typeof changed === 'string') {
     const [from, to] = [flow(old), flow(changed)];
     if (/^\w+ [\w-]+, image$/.test(field)) {
-      // The name of the container matters if another one keeps the old image.
+      // The name of the container matters if another one keeps the old image, or replaces it with a third.
       const isKept = leavesOf(body.whole.new).some(([path, value]) => path.endsWith('.image') && value === old);
-      const shared = imageLines(isKept ? field : 'image', old, changed);
+      const isSplit = body.changes.some((one) => 'old' in one && one.old === old && one.new !== changed);
+      const shared = imageLines(isKept || isSplit ? field : 'image', old, changed);
       const own = imageLines(field, old, changed);
       return edit('image', own.length > shared.length ? shared : own, shared);
     }

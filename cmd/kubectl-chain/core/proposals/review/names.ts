@@ -19,6 +19,9 @@ function kindOf(place: Place, count: number): string {
 const prefixOf = ({ group, resource, namespace }: Place): string =>
   namespace === '' || (group === '' && resource === 'namespaces') ? '' : `${namespace}/`;
 
+/** The name of an RBAC object can be any text, which must not pass for several names or for a remark of the review. */
+const quotedIfAmbiguous = (name: string): string => (/^[\w.:@*+=-]*$/.test(name) ? name : JSON.stringify(name));
+
 /** For example "deployment shop/web". Not escaped. */
 export const objectName = (place: Place): string => objectNames([place]);
 
@@ -27,7 +30,7 @@ export function objectNames(places: readonly Place[]): string {
   const kinds = Map.groupBy(places, (place) => `${kindOf(place, 2)} ${prefixOf(place)}`);
   return [...kinds.values()]
     .map((alike) => {
-      const names = [...new Set(alike.map(({ name }) => name))];
+      const names = [...new Set(alike.map(({ name }) => quotedIfAmbiguous(name)))];
       const first = alike[0] as Place;
       return `${kindOf(first, names.length)} ${prefixOf(first)}${names.join(', ')}`;
     })

@@ -60,7 +60,8 @@ export const isSamePlace = (a: Place, b: Place): boolean =>
 
 /** If `all` deletes an object and creates it again: for one of the two steps, the other. */
 export function otherStep(all: readonly ObjectChange[], step: ObjectChange): ObjectChange | undefined {
-  const isOwn = ({ role = 'hook' }: ObjectChange): boolean => role === 'hook';
+  // Nobody checks an ungoverned creation, so it must not excuse a governed deletion.
+  const isOwn = ({ role = 'hook', statedBy }: ObjectChange): boolean => role === 'hook' && statedBy === step.statedBy;
   const other = { create: 'delete', delete: 'create', change: '', access: '' }[actionOf(step)];
   if (other === '' || !isOwn(step)) return undefined;
   return all.find((one) => isSamePlace(one.place, step.place) && actionOf(one) === other && isOwn(one));

@@ -8,6 +8,7 @@ import { isBuiltIn } from './names.ts';
 import { actionOf, type ObjectChange } from './object-change.ts';
 import { programRisks } from './program-risks.ts';
 import type { Risk } from './risk.ts';
+import { wiringRisks } from './wiring-risks.ts';
 
 const RETENTION = ['spec', 'persistentVolumeClaimRetentionPolicy'];
 /** With these annotations, a cloud gives its own rights to the Pods of a ServiceAccount. */
@@ -118,7 +119,7 @@ function risksBetween(place: Place, whole: VerifiedBody['whole']): readonly Risk
       const [was, is] = [old, changed].map((object) => textAt(object, 'metadata', 'annotations', key));
       return is === '' || is === was ? [] : [{ label: 'privilege', text: `cloud identity: ${is}` }];
     }),
-    ...(old === null ? [] : updateRisks(place, old, changed)),
+    ...(old === null ? [] : [...updateRisks(place, old, changed), ...wiringRisks(place.resource, old, changed)]),
   ];
 }
 
@@ -136,6 +137,7 @@ function updateRisks({ resource, subresource }: Place, old: JsonObject, changed:
       'scales to 0 replicas',
     ],
     [becomes(true, 'spec', 'suspend'), 'outage', 'is suspended'],
+    [resource === 'cronjobs' && differs('spec', 'schedule'), 'runs', 'on another schedule'],
     [resource === 'services' && differs('spec', 'selector'), 'exposure', 'its selector sends traffic to other Pods'],
     [replaced.length > 0, 'secret', `replaces or removes the value of ${replaced.join(', ')}`],
     [becomes('Delete', 'spec', 'persistentVolumeReclaimPolicy'), 'deletes data', 'when its claim is deleted'],

@@ -52,8 +52,11 @@ function containersIn(value: Json, path: string): readonly (readonly [string, Js
 }
 
 function changedFields(old: Json, changed: Json): readonly string[] {
+  // The kubelet expands $(NAME) in a command line.
+  const program = JSON.stringify(PROGRAM_FIELDS.map((path) => at(changed, ...path)));
+  const decidesCode = (name: string): boolean => LOADER_VARIABLE.test(name) || program.includes(`$(${name})`);
   const variables = listAt(changed, 'env')
-    .filter((one) => LOADER_VARIABLE.test(textAt(one, 'name')))
+    .filter((one) => decidesCode(textAt(one, 'name')))
     .filter((one) => !listAt(old, 'env').some((other) => jsonEqual(one, other)));
   return [
     ...PROGRAM_FIELDS.filter((path) => !jsonEqual(at(old, ...path), at(changed, ...path))).map((path) =>
