@@ -1,6 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { generateIdentity, identityToRecipient } from 'age-encryption';
 import type { Command } from 'commander';
 import { expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
@@ -12,12 +13,14 @@ import { buildProgram } from '../../../cmd/kubectl-chain/program.ts';
 import { caBundleOf } from '../../../cmd/kubectl-chain/core/chain/session.ts';
 import { firstLine } from '../../../cmd/kubectl-chain/core/chain/signing-key.ts';
 import { readPublicKey } from '../../../cmd/kubectl-chain/core/chain/ssh-agent.ts';
+import { readInput } from '../../../cmd/kubectl-chain/core/terminal/files.ts';
 import type { Terminal } from '../../../cmd/kubectl-chain/core/terminal/terminal.ts';
 import { signMemberDescriptor } from '../../../src/client/descriptor.ts';
 import { readBrokerConfig } from '../../../src/broker/config.ts';
 import { makeAuthority } from '../../../src/pki/certificates.ts';
 import { readNodeConfig } from '../../../src/config/config.ts';
 import { descriptorLine, readSecret, readText } from '../../../src/config/files.ts';
+import { decrypterFor, encrypterFor } from '../../../src/files/backup-encryption.ts';
 import { makeGenesis, readGenesis } from '../../../src/operate/genesis-command.ts';
 import { readSentryConfig } from '../../../src/sentry/config.ts';
 import type { OrgId } from '../../../src/types/brand.ts';
@@ -82,6 +85,8 @@ const nodeDescriptor = descriptorOf(validatorOf('epsilon'));
 const descriptorFile = join(world.home, 'epsilon.json');
 const paramsFile = join(world.home, 'params.yaml');
 const pair = { key: 'k.pem', certificate: 'c.pem' };
+const ageKey = await generateIdentity();
+const encrypted = await encrypterFor([await identityToRecipient(ageKey)]).encrypt('backup');
 
 const kinds: Readonly<Record<string, Kind>> = {
   ChangePolicy: proposal(
@@ -198,6 +203,14 @@ const kinds: Readonly<Record<string, Kind>> = {
     flags: ['--ssh'],
     sample: 'ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIOMqqnkVzrm0SdG6UOoqKLsabgH5C9okWi0dh2l9GKJl zoë\n',
     read: (file) => readPublicKey(file).publicKey,
+  },
+  'a private age key': {
+    flags: ['--identity'],
+    sample: `# created by zoë\n${ageKey}\n`,
+    read: async (file) => {
+      const texts = [await readInput(terminalOf(world), file), readText('age identity', file)];
+      return Promise.all(texts.map((text) => decrypterFor(file, text).decrypt(encrypted, 'text')));
+    },
   },
   'a passphrase': {
     flags: ['--passphrase-file', '--broker-password-file'],

@@ -304,7 +304,9 @@ describe('approvals prove themselves offline', { timeout: 300_000 }, () => {
     const id = opened('v1', 'v2');
     for (const org of ['beta', 'gamma']) chain.vote(org, id);
     chain.review(attested(updateRequest('v1', 'v2', 'ci')).change);
-    expect((await world.run('show', `proposal/${id}`)).out).toContain('as ann@alpha, applied by ci [');
+    expect((await world.run('show', `proposal/${id}`)).out).toMatch(
+      /^proposal\/1 by ann@alpha [^]*\n~ deployment prod-web\/web \(applied by ci\)\n/,
+    );
   });
 
   test('break-glass names its incident and its ratification', async () => {
