@@ -58,7 +58,7 @@ export {
   type ClusterOperators,
 } from './gate/operator-exemptions.ts';
 export { customOwnerOf, ownersOf } from './owners.ts';
-export { repeatsDifferently } from './canonical/commands.ts';
+export { mayBeDebugCopy, repeatsDifferently } from './canonical/commands.ts';
 export { ARGO_HOOK_FINALIZER, isToolHook, recreationHint } from './canonical/recreated-objects.ts';
 export { commandMark, isRedacted, TOKEN_ACCOUNT } from './canonical/redact.ts';
 export { pathsOfChanges, pointerOf } from './diff/paths.ts';

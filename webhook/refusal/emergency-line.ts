@@ -1,5 +1,5 @@
 import { DEFAULT_REPLICAS, attestedReplicas, verbOf } from '../../src/change/index.ts';
-import { shellWord } from '../../src/codec/shell-word.ts';
+import { shellWord } from '../../src/errors/shell-word.ts';
 import { visibleText } from '../../src/codec/visible-text.ts';
 import { accountOf } from '../../src/governance/accounts.ts';
 import { isGuardedSecret, isPermitted, USUAL_RESOURCES } from '../../src/governance/emergency.ts';

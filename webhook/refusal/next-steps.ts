@@ -1,4 +1,4 @@
-import { repeatsDifferently } from '../../src/change/index.ts';
+import { mayBeDebugCopy, repeatsDifferently } from '../../src/change/index.ts';
 import { registry } from '../../src/errors/registry.ts';
 import { awaitsClaim, isSamePerson } from '../../src/governance/author.ts';
 import { AWAITS_CLAIM, progressText } from '../../src/governance/progress/text.ts';
@@ -61,9 +61,7 @@ export function afterVotes(
   { id }: Proposal,
   attributes: ChangeAttributes,
 ): { readonly line: string; readonly isObvious: boolean } {
-  const { operation, group, resource, subresource } = attributes;
-  // `kubectl debug --copy-to` gives a container a random name, which the paths of a creation do not show.
-  if (operation === 'CREATE' && group === '' && resource === 'pods' && subresource === '')
+  if (mayBeDebugCopy(attributes))
     return { line: `Then run your command again; after kubectl debug: kubectl chain apply ${id}`, isObvious: true };
   return canApply(attributes) && repeatsDifferently(attributes)
     ? { line: `Then, instead of repeating your command: kubectl chain apply ${id}`, isObvious: false }

@@ -1,6 +1,6 @@
 /** From the arguments of `breakglass open` and the state to what the member signs. Everything that the chain would refuse fails here, before any prompt. */
 import { canonicalText } from '../../../src/codec/index.ts';
-import { shellWord } from '../../../src/codec/shell-word.ts';
+import { shellWord } from '../../../src/errors/shell-word.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import { scopeProblem, USUAL_RESOURCES } from '../../../src/governance/emergency.ts';
 import { breakGlassOf } from '../../../src/modules/emergency/break-glass.ts';

@@ -1,4 +1,4 @@
-import { shellWord } from '../../../src/codec/shell-word.ts';
+import { shellWord } from '../../../src/errors/shell-word.ts';
 import type { Identity } from '../core/chain/identity.ts';
 import { withClusterContext, type Session } from '../core/chain/session.ts';
 import { registeredClusters, userBindings } from '../core/chain/state-documents.ts';

@@ -8,7 +8,7 @@ import type { KeyOptions, ListOptions } from '../core/output/options.ts';
 import { isTable, printOne, type View } from '../core/output/print.ts';
 import { hanging } from '../core/output/prose.ts';
 import { orUndefined } from '../core/terminal/or-undefined.ts';
-import { shellWord } from '../../../src/codec/shell-word.ts';
+import { shellWord } from '../../../src/errors/shell-word.ts';
 import type { Terminal } from '../core/terminal/terminal.ts';
 
 interface IdentityJson {

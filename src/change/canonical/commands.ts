@@ -12,6 +12,12 @@ const RANDOM_NAME = /\[name=debugger-[a-z0-9]{5}\]/;
 export const repeatsDifferently = ({ paths }: Pick<ChangeAttributes, 'paths'>): boolean =>
   paths.some((path) => TIME_FIELD.test(path) || RANDOM_NAME.test(path));
 
+/** `kubectl debug --copy-to` gives a container a random name, which the paths of a creation do not show. */
+export const mayBeDebugCopy = (
+  change: Pick<ChangeAttributes, 'operation' | 'group' | 'resource' | 'subresource'>,
+): boolean =>
+  change.operation === 'CREATE' && change.group === '' && change.resource === 'pods' && change.subresource === '';
+
 /** kubectl names its command in the field manager. These make one kind of edit, unlike `apply` and `replace`. */
 const IMPERATIVE_MANAGER = /^kubectl-(annotate|autoscale|create|edit|expose|label|patch|rollout|run|set)$/;
 

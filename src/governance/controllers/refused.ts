@@ -1,4 +1,5 @@
 /** Advice about refused controllers, for the node and the plugin alike. No rule of the chain depends on it. */
+import { shellWord } from '../../errors/shell-word.ts';
 import type { ChangeAttributes } from '../../types/change.ts';
 import { accountOf, isDeployer, shortUser } from '../accounts.ts';
 import { HELM_RELEASE } from '../rights.ts';
@@ -34,7 +35,7 @@ export function refusedText({ user, refusals, namespaces, needs }: RefusedContro
 
 /** A sentence that ends in the command. */
 export function controllerRemedy({ user, needs }: Pick<RefusedController, 'user' | 'needs'>): string {
-  const word = /^[\w@.:/+=-]+$/.test(user) ? user : `'${user.replaceAll("'", `'\\''`)}'`;
+  const word = shellWord(user);
   if (needs === 'impersonated')
     return `It showed no token, so somebody may impersonate it: kubectl chain audit -A --actor ${word}`;
   if (needs !== 'exemption') return `If it is the cluster's ${needs}: kubectl chain propose cluster --${needs} ${word}`;

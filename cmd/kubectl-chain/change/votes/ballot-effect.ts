@@ -1,4 +1,4 @@
-import { repeatsDifferently } from '../../../../src/change/index.ts';
+import { mayBeDebugCopy, repeatsDifferently } from '../../../../src/change/index.ts';
 import { currentVotes, isStoppedBy } from '../../../../src/governance/progress/later-votes.ts';
 import { stopText } from '../../../../src/governance/progress/stop.ts';
 import { tally } from '../../../../src/governance/tally.ts';
@@ -124,6 +124,8 @@ async function applyStep({ reader }: Session, proposal: Proposal): Promise<reado
   if (origin !== 'refusal' && caller === undefined)
     return [`${next} applies it, unless --apply or a deployment tool does: kubectl chain apply ${id}`];
   const details = proposal.details === '' ? undefined : await reader.details(proposal.details).catch(orUndefined);
+  if (details?.changes.some(mayBeDebugCopy))
+    return [`${next} runs the refused command again; after kubectl debug: kubectl chain apply ${id}`];
   // Only the author has the values of a Secret.
   return details?.changes.some((change) => change.resource !== 'secrets' && repeatsDifferently(change))
     ? [`${next} applies it, instead of repeating the command: kubectl chain apply ${id}`]

@@ -4,7 +4,7 @@ import { proposalView, proposalViewFor } from '../../../../cmd/kubectl-chain/cor
 import { refusedAnswer } from '../../../../webhook/refusal/answer.ts';
 import type { ChainOptions } from '../../state-machine/test-chain.ts';
 import { FakeNode, FakeTransport } from '../../client/fake-node.ts';
-import { newChain, refused } from '../chain-fixtures.ts';
+import { attested, newChain, refused, updateRequest } from '../chain-fixtures.ts';
 import { cleanUp, keyFile, newWorld, pin } from '../fake-terminal.ts';
 
 const endpoint = 'https://a.example';
@@ -62,6 +62,28 @@ test.each([
 test.each(['proposals', 'proposals 1'])('the wide table of `%s` shows the digest', async (command) => {
   const { world, change } = committee({ approvals: 2 });
   expect((await world.run(...command.split(' '), '-o', 'wide')).out).toContain(` ${change.digest.diff.slice(0, 16)} `);
+});
+
+test('the deciding vote on a refused Pod names `apply`, which a copy by kubectl debug needs', async () => {
+  const { as, chain, node } = committee({ approvals: 1 });
+  const { change, body } = attested({
+    ...(updateRequest('', '', 'ann@alpha') as object),
+    kind: { group: '', version: 'v1', kind: 'Pod' },
+    resource: { group: '', version: 'v1', resource: 'pods' },
+    operation: 'CREATE',
+    object: {
+      apiVersion: 'v1',
+      kind: 'Pod',
+      metadata: { name: 'web', namespace: 'prod-web' },
+      spec: { containers: [{ name: 'debugger-x7k2p', image: 'busybox' }] },
+    },
+    oldObject: null,
+    options: null,
+  });
+  node.bodies.set(change.bodyHash, body);
+  chain.review(change);
+  chain.held(2);
+  expect((await as('ann of beta', 'approve', '2', '--yes')).err).toMatch(/kubectl debug: kubectl chain apply 2\n$/);
 });
 
 test('the outcome of a claim names the proposal, the signer and the record', async () => {
