@@ -5,7 +5,7 @@ import { withCompany } from '../harness/with-playground.ts';
 
 const HOOK_DOWN = 'failed calling webhook';
 const UPDATED = 'Updated the gate';
-const ADMIN_MUST = 'A cluster-admin must run: kubectl chain install';
+const ADMIN_MUST = 'A cluster-admin must run';
 
 const world = withCompany({ company: { onCall: ['bob'], mayFreeze: ['alice'] } });
 

@@ -71,7 +71,7 @@ async function followIn(session: Session, record: ClusterRecord): Promise<void> 
   terminal.stderr(
     `warning: ${printable(gateLagText(record.name, lag))}.\n` +
       `  This command cannot update it: ${last.obstacle}.\n` +
-      '  A cluster-admin must run: kubectl chain install\n',
+      '  A cluster-admin must run this, unless one is waiting with --apply: kubectl chain install\n',
   );
 }
 
