@@ -9,7 +9,7 @@ export const clientErrors = {
   CLIENT_UNREACHABLE: entry<Endpoints & { reason: string; wasSent?: boolean; remedy?: string }>(
     503,
     (p) => `cannot reach any node (${p.endpoints}): ${p.reason}`,
-    'If the nodes are running, check the endpoints of this chain (`kubectl chain trust list`) and the network.',
+    'For the cause, run `kubectl chain status`. If the nodes are running, check the network and `kubectl chain trust list`.',
   ),
   CLIENT_NO_VERIFIED_ANSWER: entry<Endpoints & { reason: string }>(
     502,

@@ -6,7 +6,8 @@ import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
 import { policyDigest } from '../../../../src/ledger/version-hash.ts';
 import { KEY, orgKey, policyKey, policyVersionKey } from '../../../../src/execution/state-keys.ts';
 import { adopts } from '../../../../src/modules/baselines/adoption.ts';
-import type { ClusterRecord } from '../../../../src/types/chain.ts';
+import type { ClusterRecord, Organisation } from '../../../../src/types/chain.ts';
+import { organisations } from '../../core/chain/identity.ts';
 import { clusterRecords } from '../../core/chain/state-documents.ts';
 import { when, withRemarks, type ChangeOf, type PartialReview } from '../../core/config/change-review.ts';
 import { compare } from '../../core/config/comparison.ts';
@@ -14,7 +15,8 @@ import type { ReviewContext } from '../../core/config/review-context.ts';
 import { withStandIns } from '../../core/who-can/stand-in-review.ts';
 import { baselineNotes } from './baseline-notes.ts';
 import { opensHelm } from './namespace-policy.ts';
-import { policyWeakenings, uncovered } from './policy-weakenings.ts';
+import { policyWeakenings, selectorText, uncovered } from './policy-weakenings.ts';
+import { neededVotes, placesText } from './policy-words.ts';
 import { reopened, zoneNotes } from './zone-notes.ts';
 import { withApprovers } from '../teams/review-team.ts';
 import { controllerLines, inOneLine } from '../../core/coverage/powers.ts';
@@ -34,6 +36,7 @@ export async function reviewPolicy(
   const zone = after && zoneNotes(clusters, after);
   const baseline = after?.baseline === undefined ? [] : await baselineNotes(context, name, after);
   const inForce = (await context.document(policyKey(name)))?.spec;
+  const committee = after === undefined && context.isPending ? await organisations(context.session) : undefined;
   const review = await compare<PolicySpec>(context, {
     subject: `policy ${name}`,
     inForce,
@@ -56,6 +59,7 @@ export async function reviewPolicy(
       const notes = [...controllers, ...deployers, ...(zone?.notes ?? []), ...(adopts(before, after) ? baseline : [])];
       if (before === undefined)
         return after?.mode === 'warn' ? { notes: ['it only warns, and refuses nothing'] } : { ...zone, notes };
+      if (after === undefined && before.mode !== 'warn') return { weakenings: removalWeakenings(before, committee) };
       return {
         ...zone,
         notes,
@@ -63,11 +67,22 @@ export async function reviewPolicy(
       };
     },
   });
+  if (after === undefined && review.weakenings?.length && !review.warnings?.length)
+    return { ...review, isDiffOptional: true };
   const exempted = uncovered(after?.exclude ?? [], inForce?.exclude ?? []);
   const staffed = after && context.isPending ? await withApprovers(context, review, { name, spec: after }) : review;
   const showsApprovals = context.isPending && inForce === undefined && after?.require.approvals === 1;
   const notes = isSole && showsApprovals ? await approvalsNotes(context, orgs) : [];
   return withStandIns(context, withRemarks(staffed, { notes }), exempted, after?.clusters ?? []);
+}
+
+/** Names everything that the policy matched. No `committee` for an ended proposal: today's members say nothing about that time. */
+function removalWeakenings(spec: PolicySpec, committee: readonly Organisation[] | undefined): readonly string[] {
+  const votes = committee ? `the approval of ${neededVotes(spec.require, committee, 'count')}` : 'its votes';
+  return [
+    `a change in ${placesText([spec])} no longer needs ${votes}`,
+    ...spec.match.map((selector) => `it stops governing: ${selectorText(selector)}`),
+  ];
 }
 
 /** In one company, `approvals: 1` reads like one person. */

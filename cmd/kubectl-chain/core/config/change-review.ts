@@ -16,6 +16,8 @@ export interface ChangeReview {
   readonly notes: readonly string[];
   /** YAML, each line behind `- `, `+ ` or two spaces. */
   readonly diff: readonly string[];
+  /** The remarks say all that `diff` does, so people see it only with --full. */
+  readonly isDiffOptional?: true;
   /** The records that it is about. */
   readonly records: readonly RecordReview[];
   /** Of a ratification: each object before and after. People then see `weakenings`, `diff` and `records` only with --full. */

@@ -7,7 +7,7 @@ import { printable } from '../terminal/printable.ts';
 import { paintDiff, type Terminal } from '../terminal/terminal.ts';
 
 /**
- * The reviews for a terminal: the weakenings of all changes, then each change. The configuration itself is never folded. `note` belongs on the
+ * The reviews for a terminal: the weakenings of all changes, then each change. New configuration is never folded. `note` belongs on the
  * screen with the question.
  */
 export function configText(
@@ -30,7 +30,9 @@ export function configText(
     `\n${printable(review.title)}\n`,
     paint([...review.warnings.map((one) => `! warning: ${one}`), ...review.notes.map((one) => `note: ${one}`)]),
     review.objects ? `\n${paintDiff(terminal, review.objects)}${isFull ? '\n' : ''}` : '',
-    paintDiff(terminal, review.diff),
+    review.isDiffOptional && !isFull
+      ? `--full shows its ${counted(review.diff.length, 'line')}.\n`
+      : paintDiff(terminal, review.diff),
     ...review.records.map((one) => changeReview(terminal, one.title, folded.diffs[records.indexOf(one)] ?? [])),
   ]);
   const text = [

@@ -72,19 +72,19 @@ export function assessObservers(
       : [],
     reasons: [
       ...lateLines(name, asked),
-      ...(looking.length < needed
-        ? [
-            `cluster ${name} needs ${needed} observers that see everything, and has ${looking.length}${unconfiguredNote(asked)}`,
-          ]
-        : []),
+      ...(looking.length < needed ? [tooFewObserversLine(name, needed, looking.length) + unconfiguredNote(asked)] : []),
       ...(looking.length >= needed && unproven.length > 0
         ? [`cluster ${name}: fewer than ${needed} observers see webhook ${unproven.join(', ')} refuse`]
         : []),
     ],
   };
-  const isSound = judged.alarms.length + judged.reasons.length === 0;
+  // Without a guard, the API server already asks a webhook that the observers have not reported yet.
+  const isSound = guard !== undefined && judged.alarms.length + judged.reasons.length === 0;
   return isSound || nowMs - sinceMs >= SETTLED_AFTER_MS ? judged : { ...result, isSettling: true };
 }
+
+export const tooFewObserversLine = (cluster: string, needed: number, watching: number): string =>
+  `cluster ${cluster} needs ${needed} observers that see everything, and has ${watching}`;
 
 /** When the cluster got its webhooks: from the chain, or else from the first request to a node. Undefined if it has none. */
 function hookedSinceMs(guard: ExpectedHooks | undefined, reports: readonly ClusterReport[]): number | undefined {

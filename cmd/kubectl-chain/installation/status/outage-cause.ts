@@ -16,6 +16,8 @@ export interface NodeFacts {
 export interface OutageCause {
   readonly cause: string;
   readonly repair: string;
+  /** The user sees no trace of the installation in the cluster. */
+  readonly mayBeUninstalled?: true;
 }
 
 const MESSAGE_CHARS_MAX = 400;
@@ -49,7 +51,7 @@ function quoted(message = ''): string {
 
 function withoutPod({ name, namespace, set, warning }: NodeFacts): OutageCause {
   const title = `statefulset ${namespace}/${name}`;
-  const scale = `kubectl scale statefulset/${name} -n ${namespace} --replicas=1`;
+  const scale = `a cluster-admin runs: kubectl scale statefulset/${name} -n ${namespace} --replicas=1`;
   const describe = `kubectl describe statefulset/${name} -n ${namespace}`;
   if (set === null)
     return {

@@ -34,6 +34,11 @@ const POLL_EVERY_MS = 500;
 const WATCH_EVERY_MS = 2_000;
 const TIMEOUT_DEFAULT_MS = 60_000;
 
+const SEE_ABOVE = 'See above for the cause, and what to do.';
+/** In place of the usual remedy, which points to this command. */
+const CHECK_ENDPOINTS =
+  'If the nodes are running, check the endpoints of this chain (`kubectl chain trust list`) and the network.';
+
 const view: View<StatusJson> = {
   kind: 'Status',
   name: ({ chain }) => `chain/${chain}`,
@@ -76,14 +81,11 @@ export async function status(terminal: Terminal, options: StatusOptions): Promis
           const [gate, genesis] = [await installedGate(session), await storedGenesis(session)];
           if (isForPerson && genesis?.validators.length === 1) {
             terminal.stderr(await soleNodeDown(session, gate, genesis));
-            throw new ChainError(
-              error.code,
-              { ...error.payload, remedy: 'See above for the cause, and what to do.' },
-              { cause: error },
-            );
+            throw new ChainError(error.code, { ...error.payload, remedy: SEE_ABOVE }, { cause: error });
           }
           terminal.stderr(unreachableLine(session, genesis) + unreachableGapLines(genesis, gate.mode));
           terminal.stderr(await wayOut(session, gate));
+          throw new ChainError(error.code, { remedy: CHECK_ENDPOINTS, ...error.payload }, { cause: error });
         }
         throw error;
       })
@@ -92,8 +94,10 @@ export async function status(terminal: Terminal, options: StatusOptions): Promis
     return { session, ...checked };
   };
   return poll(terminal, WATCH_EVERY_MS, async () => {
-    const { session, found, governance } = await poll(terminal, POLL_EVERY_MS, check);
-    await (governance ? printSummary(terminal, found, governance) : printForPrograms(terminal, options, found));
+    const { session, found, governance, isSettling } = await poll(terminal, POLL_EVERY_MS, check);
+    await (governance
+      ? printSummary(terminal, found, governance, isSettling)
+      : printForPrograms(terminal, options, found));
     if (isTable(options) && found.health === 'unavailable')
       terminal.stderr(found.store === undefined ? await wayOut(session, await installedGate(session)) : STORE_WAY_OUT);
     if (options.waitFor !== undefined && !found.healthy)
@@ -125,8 +129,13 @@ async function printSection<T extends object>(
   await printList(terminal, options, of, rows);
 }
 
-async function printSummary(terminal: Terminal, found: StatusJson, governance: Governance): Promise<void> {
-  terminal.stdout(summary(found, governance, terminal.nowMs()));
+async function printSummary(
+  terminal: Terminal,
+  found: StatusJson,
+  governance: Governance,
+  isSettling: boolean,
+): Promise<void> {
+  terminal.stdout(summary(found, governance, isSettling, terminal.nowMs()));
   if (found.store !== undefined) await printSection(terminal, {}, replicaView(found.store), found.store.replicas);
   await printSection(terminal, {}, releaseView, found.releases);
 }

@@ -7,20 +7,32 @@ import { ageOf, humanDuration } from '../../core/output/age.ts';
 import { hanging, labelled } from '../../core/output/prose.ts';
 import { withLocalTimes } from '../../core/output/zoned-time.ts';
 import { emergencyLines, ticketLines } from '../../emergency/emergencies.ts';
+import { tooFewObserversLine } from '../gate/observer-assessment.ts';
+import { currentGapLines } from './gaps.ts';
 import type { Governance } from './governance.ts';
 import type { StatusJson } from './status-json.ts';
 import type { VolumeJson } from './volume-json.ts';
 
-export function summary(found: StatusJson, governance: Governance, nowMs: number): string {
+/** `isSettling`: the webhooks are so new that no observer has tested them. */
+export function summary(found: StatusJson, governance: Governance, isSettling: boolean, nowMs: number): string {
   const { specs, orgs } = governance;
-  const problems = [...leadingWarnings(found), ...emergencyLines(found), ...missingIn(found.notes, found.warnings)];
+  const isStarting = isSoleObserverStarting(found, isSettling);
+  const explained = [...found.notes, ...(isStarting ? startWarnings(found) : [])];
+  const problems = [
+    ...leadingWarnings(found),
+    ...emergencyLines(found),
+    ...missingIn(explained, found.warnings).map(withoutRepetition),
+  ];
   const attention = `${counted(problems.length, 'thing')} ${problems.length === 1 ? 'needs' : 'need'} attention`;
   const rules = ruleSentences(specs, orgs);
+  const heading = isStarting
+    ? [
+        `${found.chain} is starting, and has not tested its gate yet: kubectl chain status --wait-for healthy`,
+        ...when(problems.length > 0, `${attention}:`),
+      ]
+    : [`${verdict(found, governance)}. ${problems.length === 0 ? 'Nothing needs attention now.' : `${attention}:`}`];
   return [
-    hanging(
-      '',
-      `${verdict(found, governance)}. ${problems.length === 0 ? 'Nothing needs attention now.' : `${attention}:`}`,
-    ),
+    ...heading.map((line) => hanging('', line)),
     ...problems.map((problem) => hanging('! ', withLocalTimes(problem))),
     '\n',
     labelled([
@@ -32,6 +44,22 @@ export function summary(found: StatusJson, governance: Governance, nowMs: number
     ]),
   ].join('');
 }
+
+/** An observer that takes too long reports itself as late, so this state cannot hide a lasting fault. */
+function isSoleObserverStarting({ validators, clusters, health, nodes }: StatusJson, isSettling: boolean): boolean {
+  if (validators > 1 || clusters.length > 1 || health === 'unavailable' || health === 'unprotected') return false;
+  return isSettling || nodes.some(({ observerState }) => observerState === 'starting');
+}
+
+/** The warnings that only mean that the observer is starting. */
+const startWarnings = ({ clusters, gaps }: StatusJson): readonly string[] => [
+  ...clusters.map(({ name }) => tooFewObserversLine(name, 1, 0)),
+  ...currentGapLines(gaps),
+];
+
+/** The JSON keeps the client's whole error, which names the endpoint again. */
+const withoutRepetition = (warning: string): string =>
+  warning.replace(/(?<= cannot be reached: )cannot reach any node \(\S+\): /, '');
 
 /** What comes before all other warnings. */
 export function leadingWarnings({ alarms, missing, validators, quorum, liars }: StatusJson): readonly string[] {

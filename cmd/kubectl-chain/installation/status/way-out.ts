@@ -14,8 +14,8 @@ import { namespaceOfNodes, nodeCauses } from './node-pods.ts';
 import type { OutageCause } from './outage-cause.ts';
 
 export interface InstalledGate {
-  /** Unknown to a member who may not read the gate. */
-  readonly mode: FailClosed | 'unknown';
+  /** `none`: it is not installed. Unknown to a member who may not read the gate. */
+  readonly mode: FailClosed | 'none' | 'unknown';
   readonly recoveryUsers: readonly string[];
 }
 
@@ -27,6 +27,8 @@ const USUAL_REPAIRS = `  find pods that do not run:  kubectl get pods -A -l 'app
 const REMOVAL =
   'a cluster-admin runs `kubectl chain uninstall`, repairs, and runs `kubectl chain install` as the first time; observers report this.';
 
+const NO_GATE = 'no gate is installed in the cluster of this kube context';
+
 export const STORE_WAY_OUT = `note: without a quorum, a cluster in the store can be neither read nor changed; its Pods keep running. Start the missing nodes.
   The way out if they do not come back: chain-node store export (docs/optional/store.md). For other clusters, see docs/operate/emergencies.md.
 `;
@@ -37,8 +39,8 @@ const kubeOf = ({ terminal, options, context }: Session): KubeApi | undefined =>
 
 export async function installedGate(session: Session): Promise<InstalledGate> {
   const kube = kubeOf(session);
-  const gates: readonly JsonObject[] = (kube && (await ifReadable(webhookConfigurations(kube))))?.filter(isGate) ?? [];
-  if (gates.length === 0) return { mode: 'unknown', recoveryUsers: [] };
+  const gates = (kube && (await ifReadable(webhookConfigurations(kube))))?.filter(isGate);
+  if (!gates?.length) return { mode: gates ? 'none' : 'unknown', recoveryUsers: [] };
   const isOpen = (entry: JsonObject): boolean => textAt(entry, 'name').endsWith(openEntryName(hookEntryName('')));
   return {
     mode: gates.flatMap(entriesOf).some(isOpen) ? 'governed' : 'all',
@@ -53,7 +55,7 @@ export const storedGenesis = async ({ reader }: Session): Promise<Genesis | unde
 /** What the gate does meanwhile, why the nodes are down, and how to change production before they are back. */
 export async function wayOut(session: Session, gate: InstalledGate): Promise<string> {
   const genesis = await storedGenesis(session);
-  const causes = genesis === undefined ? [] : await causesOf(session, genesis);
+  const causes = genesis === undefined ? [] : await causesOf(session, gate, genesis);
   const repairs = causes.map(({ cause, repair }) => `  cause:  ${printable(cause)}\n  repair: ${printable(repair)}\n`);
   return [
     effectLine(gate),
@@ -64,21 +66,31 @@ export async function wayOut(session: Session, gate: InstalledGate): Promise<str
 
 /** The same for a person whose company has one node, and cannot reach it. */
 export async function soleNodeDown(session: Session, gate: InstalledGate, genesis: Genesis): Promise<string> {
-  const causes = await causesOf(session, genesis);
-  const mode = gate.mode === 'unknown' ? genesis.clusters[0]?.failClosed : gate.mode;
-  const effect =
-    mode === 'governed'
-      ? 'Protected changes are refused, and unprotected ones are not recorded.'
-      : 'All changes are refused.';
+  const causes = await causesOf(session, gate, genesis);
+  const verdict = gate.mode === 'none' ? `Nothing is protected: ${NO_GATE}.\n` : '';
   const rows = labelled([
     ['Cause', ...causes.map(({ cause }) => cause)],
     ['Remedy', ...causes.map(({ repair }) => repair)],
-    ['While down', `Pods keep running. ${effect}`, ...meanwhileLines(gate, genesis)],
+    ['While down', ...whileDownLines(gate, genesis, causes)],
   ]);
-  return `The server that approves changes for ${printable(session.chain.name)} (its node) does not answer.\n${causes.length === 0 ? USUAL_REPAIRS : ''}${rows}\n`;
+  return `${verdict}The server that approves changes for ${printable(session.chain.name)} (its node) does not answer.\n${causes.length === 0 ? USUAL_REPAIRS : ''}${rows}\n`;
+}
+
+function whileDownLines(gate: InstalledGate, genesis: Genesis, causes: readonly OutageCause[]): readonly string[] {
+  if (gate.mode === 'none') return [];
+  const isGoverned = (gate.mode === 'unknown' ? genesis.clusters[0]?.failClosed : gate.mode) === 'governed';
+  const known = isGoverned
+    ? 'Protected changes are refused, and unprotected ones are not recorded.'
+    : 'All changes are refused.';
+  const effect =
+    gate.mode === 'unknown' && causes.every(({ mayBeUninstalled }) => mayBeUninstalled)
+      ? `You cannot see whether the gate is installed. If it was uninstalled, nothing is protected. Otherwise ${known.toLowerCase()}`
+      : known;
+  return [`Pods keep running. ${effect}`, ...meanwhileLines(gate, genesis)];
 }
 
 function effectLine({ mode }: InstalledGate): string {
+  if (mode === 'none') return `note: nothing is protected: ${NO_GATE}.\n`;
   if (mode === 'unknown') return 'note: start the missing nodes:\n';
   return mode === 'governed'
     ? 'note: the gate refuses only what a policy can reach (failClosed: governed). The way out is to start the missing nodes:\n'
@@ -86,6 +98,7 @@ function effectLine({ mode }: InstalledGate): string {
 }
 
 function meanwhileLines({ mode, recoveryUsers }: InstalledGate, genesis: Genesis | undefined): readonly string[] {
+  if (mode === 'none') return [];
   const ratified = 'can change governed objects now, with kubectl as usual; colleagues ratify the finding afterwards.';
   const removal = `The way out if the gate refuses that (failClosed: all): ${REMOVAL}`;
   const more = `For ${genesis?.validators.length === 1 ? 'more' : 'tickets, and for a cluster in the store'}, see docs/operate/emergencies.md.`;
@@ -101,7 +114,7 @@ function meanwhileLines({ mode, recoveryUsers }: InstalledGate, genesis: Genesis
 }
 
 /** Empty if nothing is known beyond the usual repairs. */
-async function causesOf(session: Session, genesis: Genesis): Promise<readonly OutageCause[]> {
+async function causesOf(session: Session, gate: InstalledGate, genesis: Genesis): Promise<readonly OutageCause[]> {
   const [kube, namespace] = [kubeOf(session), namespaceOfNodes(genesis)];
   const [sole, ...others] = genesis.validators;
   if (sole === undefined) return [];
@@ -111,7 +124,7 @@ async function causesOf(session: Session, genesis: Genesis): Promise<readonly Ou
     const found = kube === undefined ? [] : await nodeCauses(kube, namespace, orgs, session.terminal.nowMs());
     if (others.length > 0 || found.some((one) => one !== undefined)) return found.flatMap((one) => one ?? []);
     if (found.length > 0) return [runningCause(namespace, sole.org)];
-    if (isInCluster) return kube === undefined ? [] : [missingCause(namespace)];
+    if (isInCluster) return kube === undefined ? [] : [missingCause(namespace, gate)];
   } catch (error) {
     if (!isChainError(error, 'CLI_KUBECTL')) throw error;
     if (isInCluster) return [unreadCause(namespace, error.payload.reason)];
@@ -124,18 +137,24 @@ const runningCause = (namespace: string, org: string): OutageCause => ({
   repair: `run this again in a minute, and read kubectl logs ${org}-0 -n ${namespace}`,
 });
 
-const missingCause = (namespace: string): OutageCause => ({
+const missingCause = (namespace: string, { mode }: InstalledGate): OutageCause => ({
   cause: `the namespace ${namespace} of this kube context has no node`,
-  repair: 'check --context. If the node was deleted: kubectl chain node restore BACKUP --accept-data-loss REASON',
+  repair:
+    mode === 'none'
+      ? 'none, if kubectl-chain was uninstalled on purpose. Otherwise check --context, or see docs/operate/emergencies.md'
+      : 'check --context. If the node was deleted by accident: kubectl chain node restore BACKUP --accept-data-loss REASON',
+  mayBeUninstalled: true,
 });
 
 const unreadCause = (namespace: string, reason: string): OutageCause => ({
   cause: `unknown, because you cannot list the pods in ${namespace}: ${reason.split('\n').at(-1)}`,
-  repair: 'the node may be running: restore your access to the API server, or ask an administrator to run this command',
+  repair: 'the node may be running: restore your access to the API server, or ask a cluster-admin to run this command',
+  mayBeUninstalled: true,
 });
 
 const hostCause = (apiUrl: string): OutageCause => ({
   cause: `the node runs on a host, and does not serve at ${apiUrl}`,
   repair:
     'check that host and its firewall, then its disk and the log of the node, and start it: chain-node start --config FILE, or its systemd unit',
+  mayBeUninstalled: true,
 });

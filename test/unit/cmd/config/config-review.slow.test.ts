@@ -57,7 +57,7 @@ const withoutHoles = (text: string): string =>
 
 const SAID: Readonly<Record<ConfigChange['type'], readonly string[]>> = {
   'policy-put': ['2 approvals -> 1', '-   approvals: 2\n', '+   approvals: 1\n', '+ when: object.spec.replicas > 1'],
-  'policy-delete': ['no longer needs its 2 approvals', '-   - namespaces: [prod-*]'],
+  'policy-delete': ['no longer needs', 'it stops governing: ', 'namespaces [prod-*]'],
   'exemption-put': ['robot may UPDATE deployments.apps named web', 'who can act as robot', 'users: [retired]'],
   'cluster-put': ['2 webhooks -> 1', 'gamma no longer observes', 'new exemption: driver may CREATE blocks.example.com'],
   'binding-put': ['beta/ann no longer counts as the author', '- org: beta\n', '+ org: gamma\n'],

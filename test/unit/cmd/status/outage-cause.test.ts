@@ -26,8 +26,8 @@ const diagnosis = (facts: object): string => {
 // prettier-ignore
 test.each<[string, object, RegExp]>([
   ['a ready pod', pod({ phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] }), /^none$/],
-  ['scaled to zero', { set: { spec: { replicas: 0 } } }, /is scaled to zero -> kubectl scale statefulset\/acme -n chain --replicas=1$/],
-  ['no pod, for a member who reads only Pods', {}, /scaled to zero, deleted, or cannot create one -> kubectl scale/],
+  ['scaled to zero', { set: { spec: { replicas: 0 } } }, /is scaled to zero -> a cluster-admin runs: kubectl scale statefulset\/acme -n chain --replicas=1$/],
+  ['no pod, for a member who reads only Pods', {}, /scaled to zero, deleted, or cannot create one -> a cluster-admin runs: kubectl scale/],
   ['a deleted StatefulSet', { set: null }, /does not exist -> install it again/],
   ['a refused pod', { set: { spec: { replicas: 1 } }, warning: { message: 'exceeded quota' } }, /not created its pod: exceeded quota/],
   ['a drain', unscheduled('0/1 nodes are available: 1 node(s) were unschedulable. preemption: no'), /unschedulable\. -> after a drain: kubectl uncordon/],

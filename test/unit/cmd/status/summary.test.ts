@@ -1,10 +1,12 @@
 import { expect, test } from 'vitest';
 import { main } from '../../../../cmd/kubectl-chain/main.ts';
 import { hanging } from '../../../../cmd/kubectl-chain/core/output/prose.ts';
+import { soleNodeDown, installedGate, wayOut } from '../../../../cmd/kubectl-chain/installation/status/way-out.ts';
+import { openSession } from '../../../../cmd/kubectl-chain/core/chain/session.ts';
 import { FakeTransport } from '../../client/fake-node.ts';
 import { findingBy } from '../../modules/findings/findings.ts';
 import { newChain } from '../chain-fixtures.ts';
-import { cleanUp, newWorld, pin, terminalOf } from '../fake-terminal.ts';
+import { cleanUp, keyFile, newWorld, pin, terminalOf } from '../fake-terminal.ts';
 
 cleanUp();
 
@@ -61,6 +63,85 @@ test('P9: policies counts members on a terminal; a pipe and -o keep the tables',
   expect((await world.run('policies')).out).toMatch(/^shop +1 /m);
   for (const command of ['policies', 'status'])
     expect(await onTerminal(command, '-o=table')).toBe((await world.run(command)).out);
+});
+
+test('a starting observer is one line, which hides no finding and leaves the JSON alone', async () => {
+  const { world, chain, node, onTerminal } = company();
+  const status = node.status.bind(node);
+  const reports = (askedSinceMs: number, secondsAgo: number | null, late = false): void => {
+    const observing = { looks: [{ name: 'canaries', secondsAgo, late, reason: '' }] };
+    node.status = () => ({ ...status(), cluster: { name: 'prod', askedSinceMs, observing } as never });
+  };
+  chain.block();
+  reports(0, null);
+  expect(await onTerminal('status')).toMatch(/^demo is starting, .*: kubectl chain status --wait-for healthy\n/);
+  expect(await onTerminal('status')).not.toContain('observers that see');
+  expect((await world.run('status', '-o=json')).out).toContain('needs 1 observers');
+  reports(chain.nowMs, 1);
+  expect(await onTerminal('status')).toMatch(/^demo is starting/);
+  reports(0, null, true);
+  expect(await onTerminal('status')).not.toContain('is starting');
+  reports(0, null);
+  chain.run(findingBy('alpha', { finding: 'webhook', subject: 'hook-0' }));
+  expect(await onTerminal('status')).toMatch(/^demo does NOT protect shop now/);
+});
+
+test('an endpoint that cannot be reached is named once', async () => {
+  const screen = await company().onTerminal('status', '--endpoint=https://a.example', '--endpoint=https://b.example');
+  expect(screen).toContain('https://b.example cannot be reached: ');
+  expect(screen).not.toContain('any node');
+});
+
+test('while the node is down, other commands point to status, which does not point to itself', async () => {
+  const { world } = company();
+  world.transport = new FakeTransport();
+  const [other, status] = [await world.run('proposals'), await world.run('status')];
+  expect([other.code, status.code]).toEqual([3, 3]);
+  expect(other.err).toContain('\nFor the cause, run `kubectl chain status`');
+  expect(status.err).not.toContain('kubectl chain status');
+});
+
+test('after uninstall, nobody is told that changes are refused', async () => {
+  const { world } = company();
+  const screens = async (code: number, stderr: string) => {
+    world.kubectl = (args) =>
+      args.join().includes('services/')
+        ? { code: 1, stdout: Buffer.from(''), stderr: 'Error from server (NotFound): gone' }
+        : { code, stdout: Buffer.from('{"items":[]}'), stderr };
+    const opened = await openSession(terminalOf(world, { out: '', err: '' }), {});
+    const session = { ...opened, context: { ...opened.context, server: 'https://kube.example' } };
+    const [{ genesis }, gate] = [await session.reader.genesis(), await installedGate(session)];
+    const validators = genesis.validators.map((one) => ({ ...one, apiUrl: 'https://alpha.chain.svc:7001' }));
+    return [await soleNodeDown(session, gate, { ...genesis, validators }), await wayOut(session, gate)] as const;
+  };
+  for (const screen of await screens(0, '')) {
+    expect(screen).toMatch(/^(note: n|N)othing is protected: no gate is installed/);
+    expect(screen).not.toMatch(/refuse|node restore/);
+  }
+  const [ofMember] = await screens(1, 'Error from server (Forbidden): no access');
+  expect(ofMember.replaceAll(/\s+/g, ' ')).toContain('If it was uninstalled, nothing is protected. Otherwise');
+});
+
+test('the review of ungovern counts members, names all that the policy matched, and leaves its text to --full', async () => {
+  const { world, chain } = company();
+  chain.block();
+  const review = async (...flags: string[]): Promise<string> => {
+    const { out, err } = await world.run(
+      'propose',
+      'ungovern',
+      'shop',
+      '--dry-run',
+      '--key',
+      keyFile(world, 'ann of alpha'),
+      ...flags,
+    );
+    return out + err;
+  };
+  const short = await review();
+  expect(short).toContain('a change in shop no longer needs the approval of 2 members');
+  expect(short).toContain('it stops governing: namespaces [shop]');
+  expect(short).not.toContain('approvals: 1');
+  expect(await review('--full')).toContain('approvals: 1');
 });
 
 test('a long sentence is wrapped, but never inside a command', () => {
