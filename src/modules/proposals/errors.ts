@@ -39,7 +39,7 @@ export const proposalsErrors = {
     (p) => `proposal ${p.proposal} does not exist`,
     'List the proposals: kubectl chain proposals.',
   ),
-  GOVERNANCE_PROPOSAL_CLOSED: entry<{ proposal: number; state: string }>(
+  GOVERNANCE_PROPOSAL_CLOSED: entry<{ proposal: number; state: string; remedy?: string }>(
     409,
     (p) => `proposal ${p.proposal} is ${p.state}`,
     READ_PROPOSAL,
@@ -59,10 +59,10 @@ export const proposalsErrors = {
     (p) => `you have no claim on proposal ${p.proposal} to withdraw`,
     READ_PROPOSAL,
   ),
-  GOVERNANCE_WITHDRAWAL_NOT_POSSIBLE: entry<{ proposal: number; reason: string }>(
+  GOVERNANCE_WITHDRAWAL_NOT_POSSIBLE: entry<{ proposal: number; reason: string; remedy?: string }>(
     403,
     (p) => `cannot withdraw proposal ${p.proposal}: ${p.reason}`,
-    'Only its author can withdraw a proposal: while it is open, from rules 9 on while its approval is unused, and from rules 10 on afterwards too.',
+    'Only the member who proposed it can withdraw a proposal. While it is open, its voters can reject it.',
   ),
   GOVERNANCE_POLICY_NOT_IN_FORCE: entry<{ digest: string }>(
     409,

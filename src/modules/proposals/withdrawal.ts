@@ -27,10 +27,7 @@ export function executeWithdrawal(x: Execution, { org, member, proposal: id }: W
   const proposal = proposalById(x, id);
   const refuse = (reason: string): ChainError =>
     new ChainError('GOVERNANCE_WITHDRAWAL_NOT_POSSIBLE', { proposal: id, reason });
-  if (proposal.origin !== 'propose')
-    throw refuse(
-      `a refusal opened it; ${proposal.state === 'APPROVED' ? 'its voters can reject it' : 'withdraw your claim instead'}`,
-    );
+  if (proposal.origin !== 'propose') throw refuse('a refusal opened it; its voters can reject it');
   if (proposal.requester.org !== org || proposal.requester.member !== member) throw refuse('somebody else proposed it');
   const isGivenUp =
     (x.appVersion >= SINCE_VERSION.pullRequests && isRenounceable(proposal)) || canBeStopped(x, proposal);

@@ -1,4 +1,3 @@
-import { configTitle } from '../../../../src/client/config-title.ts';
 import { breakGlassKey } from '../../../../src/modules/emergency/state-keys.ts';
 import { mapConcurrently } from '../../core/chain/concurrency.ts';
 import { scopeText } from '../../core/cluster/scope.ts';
@@ -28,7 +27,7 @@ export async function reviewBreakGlass(
   const users = [...new Set(uses.map(({ place }) => place.user))].join(', ');
   const why = permission?.['incident'] === undefined ? 'with a ticket' : `for ${permission['incident']}`;
   return {
-    title: configTitle(change),
+    title: `accept what ${users || org} changed without votes (breakglass/${id})`,
     warnings: [
       ...(await overriddenVotes(context, indexes)),
       ...when(

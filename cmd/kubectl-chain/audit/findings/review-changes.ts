@@ -32,7 +32,9 @@ export async function reviewSteps(
     const deletion = net.before && isRecreated(net) ? [{ place: net.place, body: bodyBetween(net.before, null) }] : [];
     return [...deletion, change];
   });
-  const review = reviewObjects(changes.flat(), false, [...moreRisks, ...nets.flatMap(interimRisks)]);
+  const review = reviewObjects(changes.flat(), false, [...moreRisks, ...nets.flatMap(interimRisks)], {
+    groupsEdits: false,
+  });
   return [countsOf(nets), ...reviewLines(review), ...review.note.split('\n').filter(Boolean)];
 }
 

@@ -95,6 +95,12 @@ export async function withdraw(terminal: Terminal, word: string, options: Signin
     const { org, member } = identity;
     if (options.dryRun === true)
       return printOutcome(terminal, options, `proposal/${id}`, `would be withdrawn as ${org}/${member.name} (dry run)`);
+    if (proposal.origin === 'refusal')
+      throw new ChainError('GOVERNANCE_WITHDRAWAL_NOT_POSSIBLE', {
+        proposal: id,
+        reason: 'a refusal opened it',
+        remedy: `It expires by itself. To end it sooner, ask its voters to run: kubectl chain reject ${id}`,
+      });
     await confirm(terminal, options, `withdraw proposal/${id} as ${org}/${member.name}`);
     const content = { kind: 'withdrawal', proposal: id } as const;
     await submitAndPrint(session, identity, options, content, `proposal/${id}`, 'withdrawn');

@@ -63,6 +63,9 @@ export async function vote(terminal: Terminal, words: readonly string[], options
     for (const id of ids) {
       try {
         const one = await review(session, identity, id, choice, options.full === true);
+        const { state } = one.proposal;
+        const hasEnded = state !== 'OPEN' && state !== 'APPROVED';
+        if (hasEnded && options.dryRun !== true && !isInReleaseOf(reviewed, id)) throw closedError(id, state);
         reviewed.push(one);
         // A release is decided in all its clusters together. Later, each cluster is by itself.
         if (one.proposal.state === 'OPEN') for (const other of one.proposal.release?.proposals ?? []) ids.add(other);
@@ -78,6 +81,16 @@ export async function vote(terminal: Terminal, words: readonly string[], options
     throw failure;
   });
 }
+
+const isInReleaseOf = (reviewed: readonly Reviewed[], id: number): boolean =>
+  reviewed.some(({ proposal }) => proposal.release?.proposals.includes(id) === true);
+
+const closedError = (proposal: number, state: string): ChainError =>
+  new ChainError('GOVERNANCE_PROPOSAL_CLOSED', {
+    proposal,
+    state,
+    remedy: 'It takes no more votes. To review what waits for yours now: kubectl chain vote',
+  });
 
 export async function review(
   session: Session,
@@ -95,10 +108,8 @@ export async function review(
     proposal.endCode === 'GOVERNANCE_OBJECT_CHANGED'
   )
     throw new ChainError('GOVERNANCE_OBJECT_CHANGED', { proposal: id });
-  if (loaded.lastInState !== null)
-    throw new ChainError('GOVERNANCE_PROPOSAL_CLOSED', { proposal: id, state: proposal.state });
-  if (proposal.stop !== undefined)
-    throw new ChainError('GOVERNANCE_PROPOSAL_CLOSED', { proposal: id, state: 'stopped' });
+  if (loaded.lastInState !== null) throw closedError(id, proposal.state);
+  if (proposal.stop !== undefined) throw closedError(id, 'stopped');
   if (proposal.kind === 'change' && loaded.details === undefined) throw missingBody(proposal);
   const termsHash = checkedTerms(chain.genesisHash, proposal, loaded.details);
   if (proposal.kind === 'configuration')
@@ -175,8 +186,7 @@ export async function castBallots(
     const ballot = ballotOf(session, identity, { proposal, termsHash }, choice, options.reason ?? '');
     // The first ballot of a release may decide all its proposals.
     const before = reviewed.slice(0, i);
-    const isDecided = (error: unknown): boolean =>
-      isTooLate(error) && before.some((one) => one.proposal.release?.proposals.includes(id) === true);
+    const isDecided = (error: unknown): boolean => isTooLate(error) && isInReleaseOf(before, id);
     const recorded = await signAndSubmit(session, identity, ballot).catch((error: unknown) => {
       if (isDecided(error)) return undefined;
       throw error;

@@ -213,3 +213,17 @@ test('a node can neither change a value nor omit a record', async () => {
   audited.world.transport = new FakeTransport().add(ENDPOINT, audited.node, emptied);
   expect(await onScreen(audited, ['-n=prod-web'])).toMatchObject({ code: 4, out: '' });
 });
+
+test('repeated reviews of a request are one row, unless a write or much time is between them', async () => {
+  const audited = Audited.found();
+  audited.breakGlass('INC-7', 9);
+  const { change } = audited.written('prod-web');
+  const count = async (...flags: string[]) => (await rowsOf(audited, ...WEB, ...flags)).length;
+  for (let i = 0; i < 3; i += 1) audited.chain.advance(100).review(change);
+  expect([await count(), await count('--all')]).toEqual([2, 4]);
+  audited.change('prod-web');
+  audited.chain.advance(100).review(change);
+  expect(await count()).toBe(4);
+  audited.chain.advance(20_000).review(change);
+  expect(await count()).toBe(5);
+});

@@ -40,7 +40,7 @@ test('break-glass tells whom it allows what, and status shows it and the vote th
     `alpha/ann changed something without votes (INC-7, records ${leaf}): the other voters decide about it: kubectl chain approve 1`,
   );
   const voted = await run('ann of beta', 'vote', '1', '--approve');
-  expect(voted.err).toContain(`accept what alpha changed without votes`);
+  expect(voted.err).toContain(`accept what ann@alpha changed without votes`);
   made.chain.vote('gamma', 1, { choice: 'reject' });
   made.chain.advance(73 * 3_600_000).block();
   const late = await world.run('status');
@@ -69,4 +69,27 @@ test.each([
 test('a member without a Kubernetes user is refused before signing', async () => {
   const { err } = await run('bob of alpha', 'breakglass', 'open', 'deploy', '--incident=INC-7');
   expect(err).toContain('no Kubernetes user of cluster prod belongs to alpha/bob');
+});
+
+const fixOf = (to: string) => ({ ...leading({ to }), keyId: made.chain.app.clusterKeyId('prod')! });
+
+test('the approval of a superseded ratification fails before its review and question', async () => {
+  for (const image of ['first', 'second']) {
+    await run('ann of alpha', 'breakglass', 'open', 'deploy/web', '-n=prod-web', '--incident=INC-7');
+    made.chain.advance(1_000).review(fixOf(image));
+    await run('ann of alpha', 'breakglass', 'close');
+  }
+  const { code, err } = await run('ann of beta', 'approve', '1');
+  expect(code).toBe(1);
+  expect(err).toMatch(/^error: proposal 1 is SUPERSEDED \[GOVERNANCE_PROPOSAL_CLOSED\]\n.*kubectl chain vote\n$/);
+});
+
+test('the withdrawal of a refused change names the command that ends it', async () => {
+  made.chain.review(fixOf('fix'));
+  made.chain.held(1);
+  const { code, err } = await run('ann of alpha', 'withdraw', '1');
+  expect(code).toBe(1);
+  expect(err).toMatch(/\[GOVERNANCE_WITHDRAWAL_NOT_POSSIBLE\]\n.*kubectl chain reject 1\n$/);
+  for (const org of ['beta', 'gamma']) made.chain.vote(org, 1, { choice: 'reject' });
+  expect((await world.run('proposals', '1')).out).toContain('REJECTED');
 });

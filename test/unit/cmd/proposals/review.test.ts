@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { againstTemplate } from '../../../../cmd/kubectl-chain/core/proposals/review/cron-job-run.ts';
-import { bodyBetween } from '../../../../cmd/kubectl-chain/core/proposals/review/object-change.ts';
+import { bodyBetween, isSameHook } from '../../../../cmd/kubectl-chain/core/proposals/review/object-change.ts';
 import { reviewLines, reviewObjects } from '../../../../cmd/kubectl-chain/core/proposals/review/objects-review.ts';
 import type { Json } from '../../../../src/types/json.ts';
 import type { Plain } from '../../change/reviews.ts';
@@ -168,4 +168,31 @@ test('P1 any new value is shown, and no text adds a line or moves the cursor', (
     }),
     { numRuns: 500, seed: 1 },
   );
+});
+
+test('a test with a random suffix is compared with its predecessor, and shows every difference', () => {
+  const isKnown = (resource: string, name: string) =>
+    isSameHook(changeOf(resource, 'web-test-jm8fi', null, {}).place, changeOf(resource, name, null, {}).place);
+  expect(isKnown('pods', 'web-test-lzeyy')).toBe(true);
+  expect(isKnown('pods', 'api-test-lzeyy')).toBe(false);
+  expect(isKnown('roles', 'web-test-lzeyy')).toBe(false);
+  const textOf = (image: string) =>
+    linesOf(
+      testOf(
+        { metadata: { name: 'ping-jm8fi' }, ...probe('curl:1') },
+        { metadata: { name: 'ping-lzeyy' }, ...probe(image) },
+      ),
+    ).join('\n');
+  expect(textOf('curl:1')).toMatch(/^~ .*\n.*ping-jm8fi -> ping-lzeyy\n.*as in proposal 3, edited above$/);
+  expect(textOf('miner:1')).toContain('! runs');
+});
+
+test('without groups, each object is named once, and a scaled one by its kind', () => {
+  const cart = changeOf('deployments', 'cart', { spec: { replicas: 1 } }, { spec: { replicas: 2 } });
+  const changes = [
+    changeOf('deployments', 'web', { spec: { replicas: 1 } }, { spec: { replicas: 2, minReadySeconds: 5 } }),
+    { ...cart, place: { ...cart.place, subresource: 'scale' } },
+  ];
+  const { sections } = reviewObjects(changes, false, [], { groupsEdits: false });
+  expect(sections.flatMap(({ title }) => title)).toEqual(['~ deployment shop/web', '~ deployment shop/cart']);
 });

@@ -22,6 +22,7 @@ import {
   nextStep,
 } from './finding-rows.ts';
 import { recordRows } from './record-rows.ts';
+import { withoutRetries } from './retries.ts';
 import type { LogRow, RowContext } from './row.ts';
 import { wrappedRows, type Cells } from './wrapped-table.ts';
 
@@ -96,7 +97,8 @@ export class Log {
       .flatMap((finding) => bypassesIn(finding, query))
       .filter(({ timeMs }) => timeMs >= sinceMs)
       .toSorted((a, b) => b.timeMs - a.timeMs);
-    const rows = [...(await recordRows(context, found.lines, found))];
+    const lines = this.#options.all === true ? found.lines : await withoutRetries(this.#session.reader, found);
+    const rows = [...(await recordRows(context, lines, found))];
     for (const bypass of bypasses.slice(0, limit)) rows.push(await bypassRow(context, bypass));
     const shown = rows.toSorted((a, b) => Date.parse(b.time) - Date.parse(a.time)).slice(0, limit);
     await this.#write(shown, query.chain?.by !== 'object', context.namesCluster && query.chain === null);
@@ -105,7 +107,7 @@ export class Log {
         this.#session.terminal.stderr(
           `note: finding/${id} lists only its first ${objects.length} objects, so changes may be missing here\n`,
         );
-    return { count: shown.length, hasMore: found.hasMore || found.lines.length + bypasses.length > limit };
+    return { count: shown.length, hasMore: found.hasMore || lines.length + bypasses.length > limit };
   }
 
   async #printFindings(

@@ -12,7 +12,8 @@ const singular = (resource: string): string =>
 function kindOf(place: Place, count: number): string {
   const { group, resource, subresource } = place;
   const kind = isBuiltIn(place) ? (count === 1 ? singular(resource) : resource) : `${resource}.${group}`;
-  return subresource === '' ? kind : `${kind}/${subresource}`;
+  // Its edit of the replicas says that an object is scaled.
+  return subresource === '' || subresource === 'scale' ? kind : `${kind}/${subresource}`;
 }
 
 /** For the API server, a Namespace is in itself. */

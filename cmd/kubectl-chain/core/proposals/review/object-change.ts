@@ -58,6 +58,16 @@ export const isSamePlace = (a: Place, b: Place): boolean =>
   a.group === b.group &&
   a.subresource === b.subresource;
 
+/**
+ * Charts end the name of a test with random characters. That is ignored only for Pods and Jobs: the name of another object, such as a Role or a
+ * ConfigMap, decides who uses it.
+ */
+export function isSameHook(a: Place, b: Place): boolean {
+  const withoutSuffix = (place: Place): Place => ({ ...place, name: place.name.replace(/-[a-z\d]{5,10}$/, '-*') });
+  const isRun = ['/pods', 'batch/jobs'].includes(`${a.group}/${a.resource}`);
+  return isRun ? isSamePlace(withoutSuffix(a), withoutSuffix(b)) : isSamePlace(a, b);
+}
+
 /** If `all` deletes an object and creates it again: for one of the two steps, the other. */
 export function otherStep(all: readonly ObjectChange[], step: ObjectChange): ObjectChange | undefined {
   // Nobody checks an ungoverned creation, so it must not excuse a governed deletion.

@@ -21,11 +21,12 @@ export interface ObjectsReview {
 /** After a longer review, its risks may have left the screen. */
 const SCREEN_LINES = 40;
 
-/** `isFull`: each object has its own section, with its whole diff. */
+/** `isFull`: each object has its own section, with its whole diff. `groupsEdits`: an edit of several objects is shown once, so an object may be in several sections. */
 export function reviewObjects(
   changes: readonly ObjectChange[],
   isFull: boolean,
   moreRisks: readonly Risk[] = [],
+  { groupsEdits = true } = {},
 ): ObjectsReview {
   // A tool deletes its hook before each run, so the two requests are one step.
   const isRerun = (one: ObjectChange): boolean =>
@@ -37,7 +38,7 @@ export function reviewObjects(
     ...steps.flatMap((one) => objectRisks(one, otherStep(steps, one) !== undefined)),
     ...moreRisks,
   ]);
-  const sections = isFull ? changes.map(fullSection) : sectionsOf(steps);
+  const sections = isFull ? changes.map(fullSection) : sectionsOf(steps, groupsEdits);
   const lines = sections.flatMap(({ title, lines }) => [...title, ...lines]);
   const notes = [
     risks.length > 0 && lines.length > SCREEN_LINES && 'the review begins with its risks, marked with !',

@@ -20,7 +20,7 @@ import { sessionIn } from '../dependents.ts';
 import { loadProposals } from '../proposal.ts';
 import { againstTemplate } from './cron-job-run.ts';
 import { objectName } from './names.ts';
-import { bodyBetween, isSamePlace, type Precedent } from './object-change.ts';
+import { bodyBetween, isSameHook, type Precedent } from './object-change.ts';
 
 const { sha256 } = nativeBackend;
 const READ_AT_ONCE_MAX = 8;
@@ -48,12 +48,14 @@ export async function precedentsOf(
     const role = roleOf(content);
     if (!object || attributes.operation !== 'CREATE' || role === 'revert') return undefined;
     if (role === undefined) return ofCronJob(session, identity, attributes, object);
-    const same = (await (earlier ??= earlierCreations(session, contents, id))).filter(
+    const alike = (await (earlier ??= earlierCreations(session, contents, id))).filter(
       (one) =>
         roleOf(one) === role &&
         one.isUngoverned === content.isUngoverned &&
-        isSamePlace(one.change.attributes, attributes),
+        isSameHook(one.change.attributes, attributes),
     );
+    const named = alike.filter(({ change }) => change.attributes.name === attributes.name);
+    const same = named.length > 0 ? named : alike;
     const found: Precedent[] = [];
     for (const one of same.filter((other) => other.id === same[0]?.id)) {
       const known = (await fetchBody(session, identity, one.change)).whole.new;

@@ -22,11 +22,12 @@ const ROLES = { hook: 'hook', test: 'test', 'rollback-hook': 'rollback hook', re
 const SIGNS = { create: '+', change: '~', delete: '-', access: '>' };
 
 /** The changes below the risks: first the edits, then the objects that are shown whole. A deletion is already among the risks. */
-export function sectionsOf(changes: readonly ObjectChange[]): readonly Section[] {
+export function sectionsOf(changes: readonly ObjectChange[], groupsEdits: boolean): readonly Section[] {
   const { edited = [], whole = [] } = Object.groupBy(changes, (one) => (updateOf(one) ? 'edited' : 'whole'));
   // The edits of a step back must not read like those of the release.
   const { forward = [], back = [] } = Object.groupBy(edited, (one) => (isWayBack(one) ? 'back' : 'forward'));
-  return [...editSections(forward), ...precedentSections(forward), ...wholeSections(whole), ...editSections(back)];
+  const edits = groupsEdits ? editSections(forward) : forward.flatMap((one) => editSections([one]));
+  return [...edits, ...precedentSections(forward), ...wholeSections(whole), ...editSections(back)];
 }
 
 const isWayBack = ({ role, precedent }: ObjectChange): boolean =>
