@@ -149,7 +149,7 @@ test("the node budgets governed objects by its pod's memory limit", async () => 
 
 test('status shows the volume and that it has no backup, and one command grows it without a restart', async () => {
   const status = await carol('kubectl chain status -o wide');
-  expect(status).toMatch(/FULL IN +LAST BACKUP +WRITES MOST\s+acme .*\/day .* never +\S+ \(\d+%\)/);
+  expect(status).toMatch(/FULL IN +LAST BACKUP +WRITES MOST +NEXT WRITERS\s+acme .*\/day .* never +\S+ \(\d+%\)/);
   expect(status).toContain('the node of acme has no backup');
   const pod = () => site.people.must('alice', 'kubectl get pod/acme-0 -n chain -o jsonpath={.metadata.uid}');
   const before = await pod();

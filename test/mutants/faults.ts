@@ -2,7 +2,6 @@ import type { Fault } from './fault.ts';
 import { addOnFaults } from './faults/add-ons.ts';
 import { approvalFaults } from './faults/approvals.ts';
 import { consensusFaults } from './faults/consensus.ts';
-import { incidentFaults } from './faults/incidents.ts';
 import { logFaults } from './faults/log.ts';
 import { namespaceFaults } from './faults/namespaces.ts';
 import { receiptFaults } from './faults/receipts.ts';
@@ -17,5 +16,4 @@ export const faults: readonly Fault[] = [
   ...approvalFaults,
   ...namespaceFaults,
   ...addOnFaults,
-  ...incidentFaults,
 ];

@@ -156,4 +156,11 @@ export const approvalFaults: readonly Fault[] = [
     replace: 'false',
     test: 'test/unit/modules/admission/grants/windows.test.ts',
   },
+  {
+    fault: 'Continuing an incident hides its earlier changes from the ratification.',
+    file: 'src/modules/emergency/opening.ts',
+    find: '(open ?? waiting)?.uses',
+    replace: 'open?.uses',
+    test: 'test/unit/modules/emergency/incident.test.ts',
+  },
 ];
