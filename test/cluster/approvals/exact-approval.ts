@@ -59,7 +59,11 @@ describe('P1 exact approval', () => {
       await committee.approve(id, ['bob', 'carol']);
       for (const [how, request] of Object.entries(stretched)) {
         const answer = await ask(playground, 'alice', ns, request);
-        expect([how, isRefused(answer), answer.message]).toEqual([how, true, expect.stringMatching(/needs 2 approvals/)]);
+        expect([how, isRefused(answer), answer.message]).toEqual([
+          how,
+          true,
+          expect.stringMatching(/needs 2 approvals/),
+        ]);
         expect([how, proposalOf(answer)]).not.toEqual([how, id]);
       }
 
