@@ -5,7 +5,7 @@ import { tolerantReader } from '../../core/chain/tolerant-reader.ts';
 import { followCommittee, withSession, type Session } from '../../core/chain/session.ts';
 import type { GlobalOptions } from '../../core/output/options.ts';
 import { Decisions } from '../report/decisions.ts';
-import { RETRY_MS } from '../report/object-history.ts';
+import { RETRY_MS } from '../history/log/retries.ts';
 import { NodeSource } from '../report/source/node-source.ts';
 import { poll } from '../../core/terminal/poll.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';

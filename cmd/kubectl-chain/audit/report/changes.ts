@@ -8,7 +8,7 @@ import { undecidedText, UndecidedWrites, type UndecidedWrite } from '../../core/
 import { Admissions, type Change } from './admissions.ts';
 import { NOT_OPENED, type Decisions } from './decisions.ts';
 import { Impersonations } from './impersonations.ts';
-import { RETRY_MS } from './object-history.ts';
+import { RETRY_MS } from '../history/log/retries.ts';
 import { newRow, referenceOf, shortTime, timeText, type Ratification, type Row } from './row.ts';
 import { coversCluster, isInPeriod, type Scope } from './scope.ts';
 import type { Source } from './source/source.ts';

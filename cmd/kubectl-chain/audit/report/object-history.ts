@@ -6,10 +6,9 @@ import { repeatKeyOf } from '../../../../src/modules/emergency/repeated-reviews.
 import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import { auditKey } from '../../../../src/schema/audit-keys.ts';
 import type { ChangeAttestation, Operation } from '../../../../src/types/change.ts';
+import { RETRY_MS } from '../history/log/retries.ts';
 import type { Source } from './source/source.ts';
 
-/** After a conflict, the API server has a request reviewed again at once. A review takes this long at most. */
-export const RETRY_MS = 10_000;
 /** Histories beyond these limits are read from the source. */
 const OBJECTS_MAX = 10_000;
 const STEPS_MAX = 8;

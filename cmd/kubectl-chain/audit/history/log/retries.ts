@@ -4,8 +4,10 @@ import { changesOf, previousLeaf } from '../../../../../src/ledger/audit-index.t
 import { repeatKeyOf } from '../../../../../src/modules/emergency/repeated-reviews.ts';
 import { auditKey } from '../../../../../src/schema/audit-keys.ts';
 import type { RecordJson } from '../../../core/records/record.ts';
-import { RETRY_MS } from '../../report/object-history.ts';
 import type { SearchResult } from '../audit-search.ts';
+
+/** After a conflict, the API server has a request reviewed again at once. A review takes this long at most. */
+export const RETRY_MS = 10_000;
 
 /** One line for a request that the API server had reviewed again after a conflict: the stored attempt, or else the last. */
 export async function withoutRetries(
