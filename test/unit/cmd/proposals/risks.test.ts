@@ -55,6 +55,9 @@ const DANGERS: readonly [words: string, Resource, Edit][] = [
   ['volume claim bank', 'deployments', mounting({ persistentVolumeClaim: { claimName: 'bank' } })],
   ['hostAliases', 'deployments', inPod({ hostAliases: [{ ip: '192.0.2.1', hostnames: ['bank.example'] }] })],
   ['tolerations', 'deployments', inPod({ tolerations: [{ operator: 'Exists' }] })],
+  ['nodeSelector', 'deployments', inPod({ nodeSelector: { 'node-role.kubernetes.io/control-plane': '' } })],
+  ['NFS share bank:/', 'deployments', mounting({ nfs: { server: 'bank', path: '/' } })],
+  ['targetPort of port 80', 'services', inSpec({ ports: [{ port: 80, targetPort: 9000 }] })],
   ['closes port 80', 'services', inSpec({ ports: [{ port: 81 }] })],
   ['auth-url', 'ingresses', inMetadata({ annotations: { 'nginx.ingress.kubernetes.io/auth-url': '' } })],
   ['0 replicas', 'statefulsets', inSpec({ replicas: 0 })],
@@ -123,12 +126,44 @@ test.each(DANGERS)('P1 "%s" of one of the %s of any large release is among the r
 
 const running = (value: string) => ({ containers: [{ name: 'a', args: ['$(TASK)'], env: [{ name: 'TASK', value }] }] });
 
+const database = (volumeMounts: readonly Plain[]) => ({
+  volumeClaimTemplates: [{ metadata: { name: 'data' } }],
+  template: { spec: { containers: [{ name: 'db', volumeMounts }] } },
+});
+
 test.each([
   ['changes its TASK', 'pods', running('report'), running('drop')],
   ['another schedule', 'cronjobs', { schedule: '0 0 1 * *' }, { schedule: '* * * * *' }],
   ['no longer uses the volume claim db', 'pods', { volumes: [{ persistentVolumeClaim: { claimName: 'db' } }] }, {}],
+  ['no longer uses the volume claim data', 'statefulsets', database([{ name: 'data' }]), database([])],
+  [
+    'loses the container login',
+    'pods',
+    { containers: [{ name: 'a' }, { name: 'login' }] },
+    { containers: [{ name: 'a' }] },
+  ],
 ])('"%s" is a risk', (words, resource, old, spec) => {
   expect(reviewObjects([changeOf(resource, 'web', { spec: old }, { spec })], false).risks.join()).toContain(words);
+});
+
+test.each<[string, string, Plain, Plain]>([
+  ['other addresses', 'endpointslices', { endpoints: [] }, { endpoints: [{ addresses: ['192.0.2.1'] }] }],
+  ['get its token', 'serviceaccounts', { automountServiceAccountToken: false }, {}],
+  [
+    'no longer keeps',
+    'persistentvolumeclaims',
+    { metadata: { annotations: { 'helm.sh/resource-policy': 'keep' } } },
+    {},
+  ],
+])('"%s" is a risk of %s', (words, resource, old, changed) => {
+  expect(reviewObjects([changeOf(resource, 'web', old, changed)], false).risks.join()).toContain(words);
+});
+
+test("a new Pod's claims and tolerations are risks, but not the tolerations that every Pod gets", () => {
+  const risksOf = (spec: Plain): string => reviewObjects([changeOf('pods', 'p', null, { spec })], false).risks.join();
+  const volumes = [{ name: 'v', persistentVolumeClaim: { claimName: 'orders' } }];
+  expect(risksOf({ volumes, tolerations: [{ operator: 'Exists' }] })).toMatch(/claim orders.*sets its tolerations/);
+  expect(risksOf({ tolerations: [{ key: 'node.kubernetes.io/not-ready', operator: 'Exists' }] })).toBe('');
 });
 
 test('P1 an ungoverned creation does not hide the deletion of a governed hook', () => {

@@ -11,6 +11,9 @@ import type { Risk } from './risk.ts';
 import { wiringRisks } from './wiring-risks.ts';
 
 const RETENTION = ['spec', 'persistentVolumeClaimRetentionPolicy'];
+const KEPT = ['metadata', 'annotations', 'helm.sh/resource-policy'];
+const AUTOMOUNT = 'automountServiceAccountToken';
+const ENDPOINT_FIELDS = ['subsets', 'endpoints'];
 /** With these annotations, a cloud gives its own rights to the Pods of a ServiceAccount. */
 const CLOUD_IDENTITIES = [
   'eks.amazonaws.com/role-arn',
@@ -119,7 +122,8 @@ function risksBetween(place: Place, whole: VerifiedBody['whole']): readonly Risk
       const [was, is] = [old, changed].map((object) => textAt(object, 'metadata', 'annotations', key));
       return is === '' || is === was ? [] : [{ label: 'privilege', text: `cloud identity: ${is}` }];
     }),
-    ...(old === null ? [] : [...updateRisks(place, old, changed), ...wiringRisks(place.resource, old, changed)]),
+    ...(old === null ? [] : updateRisks(place, old, changed)),
+    ...wiringRisks(place.resource, old, changed),
   ];
 }
 
@@ -139,6 +143,17 @@ function updateRisks({ resource, subresource }: Place, old: JsonObject, changed:
     [becomes(true, 'spec', 'suspend'), 'outage', 'is suspended'],
     [resource === 'cronjobs' && differs('spec', 'schedule'), 'runs', 'on another schedule'],
     [resource === 'services' && differs('spec', 'selector'), 'exposure', 'its selector sends traffic to other Pods'],
+    [
+      resource.startsWith('endpoint') && ENDPOINT_FIELDS.some((field) => differs(field)),
+      'exposure',
+      'sends traffic to other addresses',
+    ],
+    [
+      resource === 'serviceaccounts' && at(old, AUTOMOUNT) === false && differs(AUTOMOUNT),
+      'privilege',
+      'its Pods get its token',
+    ],
+    [at(old, ...KEPT) === 'keep' && differs(...KEPT), 'owner', 'Helm no longer keeps it after an uninstall'],
     [replaced.length > 0, 'secret', `replaces or removes the value of ${replaced.join(', ')}`],
     [becomes('Delete', 'spec', 'persistentVolumeReclaimPolicy'), 'deletes data', 'when its claim is deleted'],
     [becomes('Delete', ...RETENTION, 'whenDeleted'), 'deletes data', 'its volume claims, when it is deleted'],

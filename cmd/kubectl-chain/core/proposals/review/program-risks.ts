@@ -15,7 +15,7 @@ const PROGRAM_FIELDS = [
 const LOADER_VARIABLE =
   /^(LD_\w+|(PYTHON|CLASS|NODE_)?PATH|(NODE|_JAVA|JAVA_TOOL|JDK_JAVA)_OPTIONS|BASH_ENV|RUBYOPT|PERL5OPT|(HTTPS?|ALL)_PROXY)$/i;
 
-/** Other code than before: a new container, another repository or another command. A new version of the same image is an ordinary change. */
+/** Other code than before: a new or removed container, another repository or another command. A new version of the same image is an ordinary change. */
 export function programRisks(old: JsonObject | null, changed: JsonObject): readonly Risk[] {
   const known = new Set(imagesOf(old).map(({ subject, value }) => `${subject} ${repositoryOf(value)}`));
   const images = imagesOf(changed)
@@ -24,12 +24,17 @@ export function programRisks(old: JsonObject | null, changed: JsonObject): reado
       ({ subject, value }) => `${subject}, new image ${isPinned(value) ? repositoryOf(value) : value + MOVABLE_TAG}`,
     );
   const before = new Map(containersIn(old, ''));
-  const commands = containersIn(changed, '').flatMap(([key, container]) => {
+  const after = new Map(containersIn(changed, ''));
+  const commands = [...after].flatMap(([key, container]) => {
     const was = before.get(key);
     const fields = was === undefined ? [] : changedFields(was, container);
     return fields.length === 0 ? [] : [`container ${textAt(container, 'name')} changes its ${fields.join(', ')}`];
   });
-  return [...images, ...commands].map((text) => ({ label: 'runs', text }));
+  // A sidecar may be what checks logins.
+  const removed = [...before].flatMap(([key, was]) =>
+    after.has(key) ? [] : `loses the container ${textAt(was, 'name')}`,
+  );
+  return [...images, ...commands, ...removed].map((text) => ({ label: 'runs', text }));
 }
 
 /** The command line of each container that has one, as JSON. */
