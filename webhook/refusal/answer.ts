@@ -13,7 +13,7 @@ import { accessLine, breakGlassLine } from './emergency-line.ts';
 import { exemptionHint } from './exemption-hint.ts';
 import { headline } from './headline.ts';
 import { helmLines, isHelmRecord } from './helm-lines.ts';
-import { afterVotes, commandsOf, proposalLines } from './next-steps.ts';
+import { afterVotes, commandsOf, proposalLines, repeatedApprovalLine } from './next-steps.ts';
 import { lapseOf, noteLines } from './notes.ts';
 
 const LINES_MAX = 4;
@@ -58,6 +58,9 @@ function messageLines(
   const isUndecided = proposal === null || proposal.state === 'OPEN';
   if (isUndecided && isHelmRecord(attributes))
     return [...helmLines(attributes, outcome, appVersion).slice(0, LINES_MAX - ofIncident.length), ...ofIncident];
+
+  const repeated = repeatedApprovalLine(attributes, outcome);
+  if (repeated !== undefined) return [first, repeated, ...ofIncident];
 
   const steps = proposal === null ? [registry[code].remedy] : proposalLines(attributes, outcome, proposal, sender);
   const after = proposal?.state === 'OPEN' ? afterVotes(proposal, attributes) : undefined;

@@ -68,6 +68,16 @@ export function afterVotes(
     : { line: 'Then run your command again.', isObvious: true };
 }
 
+/** For somebody who repeats an approved restart, which then differs only in its time. */
+export function repeatedApprovalLine(
+  attributes: ChangeAttributes,
+  { proposal, otherApproved, differences = [] }: Refused,
+): string | undefined {
+  const isRepeated = differences.length > 0 && differences.every((path) => repeatsDifferently({ paths: [path] }));
+  if (proposal?.state !== 'OPEN' || otherApproved === null || !isRepeated || !canApply(attributes)) return undefined;
+  return `proposal/${proposal.id} is OPEN, but an earlier attempt is approved. Apply that instead: kubectl chain apply ${otherApproved}`;
+}
+
 /** The commands for programs, and for the warning of a dry run. */
 export function commandsOf(
   proposal: Proposal,

@@ -189,6 +189,13 @@ describe('a change that lacks votes', () => {
     expect(await near([])).toContain('its voters saw the difference to another object');
   });
 
+  it('sends whoever repeats an approved restart to that approval, and not to another vote', async () => {
+    const differences = ['/spec/template/metadata/annotations/kubectl.kubernetes.io~1restartedAt'];
+    const { message } = (await ask(scaled(), answering({ ...refused, otherApproved: 5, differences }))).status;
+    expect(message).toMatch(/is OPEN.*kubectl chain apply 5$/);
+    expect(message).not.toContain('chain approve');
+  });
+
   it('names the approval of this change that was not used in time', async () => {
     const previous = proposal({ id: 3, unused: 'LAPSED', deadlineExecutionMs: Date.UTC(2026, 0, 2, 3, 4, 5) });
     const { message, details } = (await ask(scaled(), answering({ ...refused, previous }))).status;
