@@ -108,17 +108,23 @@ export function findingNumber(text: string): number {
 }
 
 const NAMED_MAX = 3;
+const GATE_KINDS: readonly string[] = ['webhook', 'canary', 'guard'];
 
-/** One line in readable form. */
-export function findingLine(finding: FindingJson): string {
+/** One line in readable form. `namesCluster`: the chain has several, and each numbers its own findings. */
+export function findingLine(finding: FindingJson, namesCluster: boolean): string {
   const { id, cluster, type, subject, state, detail, objects } = finding;
   const names = [...new Set(objects.map((object) => objectName({ ...object, subresource: '' })))];
   const more = names.length > NAMED_MAX ? ' and more' : '';
   const which = names.length === 0 ? '' : ` (${names.slice(0, NAMED_MAX).join(', ')}${more})`;
-  const ratify = `kubectl chain propose ratify ${id}`;
+  const flag = namesCluster ? ` --cluster-name ${cluster}` : '';
+  const ratify = `kubectl chain propose ratify ${id}${flag}`;
+  // To ratify a missing webhook would be to accept it.
+  const step = GATE_KINDS.includes(type)
+    ? `for details: kubectl chain show finding/${id}${flag}`
+    : `correct it, or accept it: ${ratify}`;
   if (type === 'unattributed' && subject === 'objects' && state === 'CONFIRMED')
     return `finding/${id} of cluster ${cluster}: something changed without a record${which}. It may be a colleague's repair during an outage, so ask before you revert it. To see it, and vote to keep it: ${ratify}`;
-  return `finding/${id} of cluster ${cluster} is ${state}: ${type} ${subject}: ${detail}${which}; correct it, or accept it: ${ratify}`;
+  return `finding/${id} of cluster ${cluster} is ${state}: ${type} ${subject}: ${detail}${which}; ${step}`;
 }
 
 export const findingView: View<FindingJson> = {

@@ -5,7 +5,7 @@ import { expectedHooksKey } from '../../../../src/modules/findings/state-keys.ts
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import { policiesInForce } from '../../core/chain/policies-in-force.ts';
 import { clusterOf, withReadSession, type Session } from '../../core/chain/session.ts';
-import { documentOf } from '../../core/chain/state-documents.ts';
+import { documentOf, registeredClusters } from '../../core/chain/state-documents.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
 import { listerOf } from '../../core/cluster/list-of.ts';
 import { coveredNamespaces } from '../../core/coverage/holes.ts';
@@ -150,6 +150,7 @@ async function findings({ reader }: Session, { name }: ClusterRecord): Promise<L
   const open = await openFindings(reader, [name]);
   const layer = { layer: 'findings', required: true, notCovered: 'what happened in a resource before it was governed' };
   if (open.length === 0) return { ...layer, state: 'ok', found: 'none is open' };
-  const found = open.map((finding) => findingLine(describeFinding(finding))).join(' | ');
+  const namesCluster = (await registeredClusters(reader)).length > 1;
+  const found = open.map((finding) => findingLine(describeFinding(finding), namesCluster)).join(' | ');
   return { ...layer, state: 'missing', summary: `${open.length} open`, found };
 }

@@ -154,7 +154,7 @@ export async function provenPart(
       ...(documentOf(values, JOINERS_KEY) ?? []).map(joinerLine),
       ...ratificationLines(exceptions),
       ...brokenTicketLines(exceptions),
-      ...findings.map(findingLine),
+      ...findings.map((finding) => findingLine(finding, names.length > 1)),
       ...pastGapLines(gaps, nowMs),
       ...records.flatMap(spoolWarning),
       ...doubleSigners.map(doubleSignerLine),

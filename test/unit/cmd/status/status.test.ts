@@ -83,6 +83,8 @@ describe('P4 status of a cluster', () => {
     const { code, err, out } = await world.run('status');
     expect([code, err]).toEqual([0, expect.stringMatching(/^warning: cluster prod is NOT PROTECTED now/) as string]);
     expect(err.split('\n')[0]).toContain(alarm);
+    expect(err).toContain('kubectl chain show finding/1');
+    expect(err).not.toContain('ratify');
     expect(out).toMatch(/^CHAIN +HEALTH .*\n\S+ +unprotected /);
     expect(await json()).toMatchObject({
       health: 'unprotected',
