@@ -125,16 +125,20 @@ function reported(x: Execution, finding: Finding, payload: FindingPayload, org: 
   const reports = [...finding.reports.filter((other) => other.org !== org), report].sort((a, b) =>
     a.org < b.org ? -1 : 1,
   );
-  return payload.objects.reduce<Finding>((known, object) => withObject(x, known, object, org), { ...finding, reports });
+  const time = x.appVersion < SINCE_VERSION.separateFindings ? {} : { reportedMs: x.timeMs };
+  return payload.objects.reduce<Finding>(
+    (known, object) => withObject(known, { ...object, ...time }, org, FINDING_OBJECTS_MAX),
+    { ...finding, reports },
+  );
 }
 
-function withObject(x: Execution, finding: Finding, found: FoundObject, org: OrgId): Finding {
+/** Notes that this organisation has named an object, unless `max` others are listed. */
+export function withObject(finding: Finding, found: FoundObject, org: OrgId, max: number): Finding {
   const { content, snapshots: sides, ...object } = found;
   const known = finding.objects.findIndex((other) => isSame(other, object));
   const at = known < 0 ? finding.objects.length : known;
-  const time = x.appVersion < SINCE_VERSION.separateFindings ? {} : { reportedMs: x.timeMs };
-  const listed: ListedObject = finding.objects[at] ?? { ...object, ...time, by: [] };
-  if (at >= FINDING_OBJECTS_MAX || listed.by.includes(org)) return finding;
+  const listed: ListedObject = finding.objects[at] ?? { ...object, by: [] };
+  if (at >= max || listed.by.includes(org)) return finding;
   const objects = finding.objects.toSpliced(at, 1, namedBy(listed, org));
   let { contents, snapshots } = finding;
   if (content !== undefined) contents = attestedBy(contents, { object: at, content, by: [org] }, org);

@@ -6,7 +6,7 @@ import { mapConcurrently } from '../../core/chain/concurrency.ts';
 import type { Identity } from '../../core/chain/identity.ts';
 import type { Session } from '../../core/chain/session.ts';
 import { diffOrReason } from '../../core/records/bodies.ts';
-import { isNeverStored } from '../../core/records/record.ts';
+import { isNeverStored, isSeenStored } from '../../core/records/record.ts';
 import { printable } from '../../core/terminal/printable.ts';
 import type { Step } from './net-change.ts';
 import { READ_AT_ONCE_MAX, recentRecords } from './recent-records.ts';
@@ -48,13 +48,15 @@ export async function storedWrites(session: Session, uses: readonly Use[]): Prom
   const stored = await mapConcurrently(objects, READ_AT_ONCE_MAX, async (own) => {
     // Only the records of a history come with the reports of observers.
     const history = await recentRecords(session, (own[0] as Use).place);
-    const lost = new Set(history.filter((record) => isNeverStored(record, values)).map(({ index }) => index));
-    return own.filter((use, i) => !lost.has(use.record.index) && !createsExisting(use, own[i + 1]));
+    return own.filter((use, i) => {
+      const record = history.find(({ index }) => index === use.record.index) ?? use.record;
+      return isSeenStored(record, values) || !(isNeverStored(record, values) || createsExisting(use, own[i + 1]));
+    });
   });
   return stored.flat();
 }
 
-/** The next write shows this at once; observers report it only after a minute. */
+/** The next write suggests this at once, but a controller may also have replaced the object. Observers report a lost write only after a minute. */
 const createsExisting = ({ place, uid }: Use, next: Use | undefined): boolean =>
   place.operation === 'CREATE' &&
   place.subresource === '' &&

@@ -16,6 +16,7 @@ import {
 } from '../../core/config/change-review.ts';
 import { staleWarning } from '../../core/config/comparison.ts';
 import type { ReviewContext } from '../../core/config/review-context.ts';
+import { withAllWrites } from './all-writes.ts';
 import { describeFinding, findingText } from './findings.ts';
 import { marked } from '../../core/output/line-diff.ts';
 import { objectName } from '../../core/proposals/review/names.ts';
@@ -52,10 +53,14 @@ export async function reviewFinding(
         'observers recorded no contents, which needs rules 10: read these objects in the cluster before you vote',
       ],
     };
-  const steps = await foundSteps(context.session, await context.identity(), finding);
-  const isCut = finding.objects.length >= FINDING_OBJECTS_MAX;
-  const cut = `a finding lists only its first ${FINDING_OBJECTS_MAX} writes, and this vote also accepts later ones, which are not shown`;
-  const unconfirmed = finding.objects.length - facts.objects.length;
+  const whole = await withAllWrites(context.session, finding);
+  const shown = whole ?? finding;
+  const steps = await foundSteps(context.session, await context.identity(), shown);
+  // An observer counts all writes before it has named them.
+  const isCut =
+    whole === undefined || (finding.objects.length >= FINDING_OBJECTS_MAX && steps.length < facts.objectCount);
+  const cut = `only ${steps.length} writes can be read, and this vote also accepts later ones, which are not shown`;
+  const unconfirmed = shown.objects.length - steps.length;
   const unshown = `this vote may also accept ${counted(unconfirmed, 'write')} that too few observers have confirmed: see --full`;
   const count = new Set(steps.map(({ place }) => auditKey.object(place))).size;
   return {

@@ -16,6 +16,7 @@ import { FINDING_OBJECTS_MAX } from '../../../../src/schema/limits.ts';
 import type { Json, JsonObject } from '../../../../src/types/json.ts';
 import { readUses, storedWrites } from '../../audit/findings/break-glass-steps.ts';
 import { findingById, findingNumber } from '../../audit/findings/findings.ts';
+import { withAllWrites } from '../../audit/findings/all-writes.ts';
 import { foundSteps } from '../../audit/findings/found-steps.ts';
 import { netChanges, withoutAt, type NetChange, type Step } from '../../audit/findings/net-change.ts';
 import { identityOf, type Identity } from '../../core/chain/identity.ts';
@@ -110,11 +111,12 @@ async function ofFinding(session: Session, identity: Identity, word: string): Pr
     throw usageError(
       `--undo ${word}: a finding of the kind ${finding.kind} has no contents to restore; for its repair, run: kubectl chain status`,
     );
-  if (finding.objects.length >= FINDING_OBJECTS_MAX)
+  const whole = await withAllWrites(session, finding);
+  if (whole === undefined)
     session.terminal.stderr(
       `warning: ${word} lists only its first ${FINDING_OBJECTS_MAX} writes; later ones are not undone\n`,
     );
-  return { leaf: finding.openedLeaf, steps: await foundSteps(session, identity, finding) };
+  return { leaf: finding.openedLeaf, steps: await foundSteps(session, identity, whole ?? finding) };
 }
 
 /** The way back for one object. It has both fields if only a part can be restored, and neither if there is nothing to do. */

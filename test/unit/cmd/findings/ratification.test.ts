@@ -102,8 +102,28 @@ test('a write that too few observers have confirmed gets a warning', async () =>
   expect(await review('--full')).toContain('smuggled');
 });
 
-test('a finding whose list is full warns that the vote accepts more', async () => {
-  report(Array.from({ length: FINDING_OBJECTS_MAX }, (_, i) => version(10 + i, 'v1', 'v2')));
+/** Both observers report a full list, and count one more write. */
+function reportFull(later: readonly FoundObject[], sequence = 2): void {
+  const first = Array.from({ length: FINDING_OBJECTS_MAX }, (_, i) => version(10 + i, 'v1', 'v1'));
+  const finding = { finding: 'unattributed', subject: 'objects', objectCount: FINDING_OBJECTS_MAX + 1 } as const;
+  for (const org of ['alpha', 'beta']) {
+    made.chain.run(findingBy(org, { ...finding, objects: first }));
+    made.chain.run(findingBy(org, { ...finding, objects: later, sequence }));
+  }
+}
+
+test('P1: harmless writes that fill the list of a finding do not hide a later one', async () => {
+  reportFull([version(99, 'v1', 'miner')]);
+  const text = await review();
+  expect(text).toContain('image: v1 -> miner');
+  expect(text).not.toContain('also accept');
+});
+
+test.each<[string, () => void]>([
+  ['a write that is counted and not yet named', () => reportFull([])],
+  ['a report that cannot be found', () => reportFull([version(99, 'v1', 'miner')], 3)],
+])('the review warns of %s', async (_what, fill) => {
+  fill();
   expect(await review()).toContain('also accepts later ones, which are not shown');
 });
 

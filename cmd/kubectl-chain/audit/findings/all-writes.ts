@@ -1,0 +1,45 @@
+import { KEY } from '../../../../src/execution/state-keys.ts';
+import { withObject } from '../../../../src/modules/findings/finding.ts';
+import type { Finding, FindingPayload } from '../../../../src/modules/findings/types.ts';
+import { FINDING_OBJECTS_MAX } from '../../../../src/schema/limits.ts';
+import type { Session } from '../../core/chain/session.ts';
+import { readDocument } from '../../core/chain/state-documents.ts';
+import { recordPages } from '../../core/records/history.ts';
+import { orUndefined } from '../../core/terminal/or-undefined.ts';
+
+/** Each write costs two requests for its contents. */
+const WRITES_MAX = 1_000;
+
+/**
+ * The state lists a finding's first writes; the observers' reports on the log name all. Undefined if there are too
+ * many, or if a report is missing: the state has each observer's last sequence number, so a node cannot hide one.
+ */
+export async function withAllWrites(session: Session, finding: Finding): Promise<Finding | undefined> {
+  if (finding.objects.length < FINDING_OBJECTS_MAX) return finding;
+  const reports = (await reportsOn(session, finding).catch(orUndefined)) ?? [];
+  const validators = (await readDocument(session.reader, KEY.validators)) ?? [];
+  let whole = finding;
+  for (const { org, sequence } of finding.reports) {
+    const own = reports.filter(({ node }) => validators.some((one) => one.id === node && one.org === org));
+    if (new Set(own.map((report) => report.sequence)).size !== sequence) return undefined;
+    for (const object of own.flatMap(({ objects }) => objects)) whole = withObject(whole, object, org, WRITES_MAX + 1);
+  }
+  return whole.objects.length > WRITES_MAX ? undefined : whole;
+}
+
+async function reportsOn({ reader }: Session, finding: Finding): Promise<readonly FindingPayload[]> {
+  const { cluster, kind, subject, episode, openedLeaf } = finding;
+  const before = Math.max(...finding.reports.map(({ leaf }) => leaf)) + 1;
+  const reports: FindingPayload[] = [];
+  for await (const { records } of recordPages(reader, { kind: 'finding', before: String(before) })) {
+    for (const {
+      index,
+      transaction: { payload },
+    } of records) {
+      if (index < openedLeaf) return reports;
+      if (index >= before || payload.kind !== 'finding' || payload.cluster !== cluster) continue;
+      if (payload.finding === kind && payload.subject === subject && payload.episode === episode) reports.push(payload);
+    }
+  }
+  return reports;
+}
