@@ -139,6 +139,9 @@ test('a running node loses no record, even if its move is killed while it has no
     '#!/bin/bash\nkubectl "$@" || exit\n[[ "$*" != *"delete persistentvolumeclaim/data-acme-0 "* ]] || kill -9 $PPID\n',
   );
   await alice(`chmod +x dying-kubectl && ! KUBECTL_CHAIN_KUBECTL=$PWD/dying-kubectl ${move}`);
+  expect(await alice('! kubectl chain status')).toMatch(/being\s+moved/);
+  for (const command of ['set logLevel=debug', 'restore full.tar.gz --accept-data-loss INC-1'])
+    expect(await alice(`! kubectl chain node ${command} --yes`)).toContain('has not finished');
   await alice('! kubectl get pvc/data-acme-0 -n chain');
   expect(await alice(move)).toMatch(/earlier move has not finished[^]*node\/acme moved/);
   expect(await alice(move)).toContain('node/acme unchanged');

@@ -147,6 +147,11 @@ const CASES = {
       },
     },
   },
+  'recipients in node.yaml': {
+    org: 'acme',
+    backup: { upload: { to: ':s3:bucket' } },
+    config: { backup: { recipients: [RECIPIENT] } },
+  },
   'a limited webhook port': {
     org: 'acme',
     cluster: { hook: 'a' },

@@ -62,7 +62,7 @@ spec:
                 - --verbose
                 - --immutable
                 # With recipients, earlier archives that are not encrypted stay in the cluster.
-                - --include=/{{ .Values.org }}.*.tar.gz{{ if .Values.backup.recipients }}.age{{ end }}
+                - --include=/{{ .Values.org }}.*.tar.gz{{ if dig "backup" "recipients" .Values.backup.recipients (.Values.config | default dict) }}.age{{ end }}
                 - --
                 - /backup
                 - {{ $upload.to | quote }}

@@ -11,6 +11,7 @@ import { priorityClasses } from './objects/disruption.ts';
 import { PROMETHEUS_API } from './objects/monitoring.ts';
 import { NODE_LABEL, VERSION_LABEL, when, type KubeObject } from './objects/parts.ts';
 import { disruptionBudget, hookObjects, newHookPath } from './objects/shared.ts';
+import { recipientsOf } from './objects/upload.ts';
 import { refuse } from './refuse.ts';
 import { valueAt, type NodeSpec } from './values.ts';
 
@@ -61,7 +62,7 @@ export async function planNode(kube: KubeApi, node: NodeSpec, scale: { readonly 
   const warnings = hidden
     .filter((object) => (sameIn(base, object) === undefined) !== (sameIn(wanted, object) === undefined))
     .map((object) => `you may not manage ${titleOf(object)}, so it is left to a cluster administrator`);
-  if (values.backup.upload.to !== '' && values.backup.recipients.length === 0)
+  if (values.backup.upload.to !== '' && recipientsOf(values).length === 0)
     warnings.push(
       "uploaded backups hold the node's private keys, and are not encrypted until you set backup.recipients",
     );

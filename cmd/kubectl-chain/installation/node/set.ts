@@ -14,6 +14,7 @@ import { isMap } from './merge.ts';
 import { refuse } from './refuse.ts';
 import { DEFAULT_VALUES, imageValues, patched, valueAt, type NodeValues } from './values.ts';
 import { growVolume } from './volume/grow.ts';
+import { refuseDuringSwap } from './volume/swap.ts';
 
 type Options = GlobalOptions & NodeChoice & ChangeOptions & { readonly volumeSize?: string };
 
@@ -79,6 +80,7 @@ async function change(
 ): Promise<void> {
   const kube = new KubeApi(terminal, options);
   const node = await findNode(kube, options);
+  await refuseDuringSwap(kube, node);
   const values = edit(node.values);
   const { size } = values.storage;
   const isGrowth = options.volumeSize !== undefined || bytesIn(size) !== bytesIn(node.values.storage.size);

@@ -37,9 +37,10 @@ export async function nodeCauses(
   const inNamespace = (path: string, group = 'api'): string => `/${group}/v1/namespaces/${namespace}/${path}`;
 
   const pods = await kube.items<Pod>(inNamespace(`pods?${NODES}`));
-  const [sets, claims, warnings, services] = await Promise.all([
+  const [sets, claims, configMaps, warnings, services] = await Promise.all([
     ifReadable(kube.items<StatefulSet>(inNamespace(`statefulsets?${NODES}`, 'apis/apps'))),
     ifReadable(kube.items<PersistentVolumeClaim>(inNamespace('persistentvolumeclaims'))),
+    ifReadable(kube.items<Named>(inNamespace('configmaps'))),
     ifReadable(kube.items<Warning>(inNamespace('events?fieldSelector=type%3DWarning'))),
     Promise.all(orgs.map((org) => ifReadable(kube.get(inNamespace(`services/${org}`))))),
   ]);
@@ -56,7 +57,8 @@ export async function nodeCauses(
       .toSorted((a, b) => (a.lastTimestamp ?? '').localeCompare(b.lastTimestamp ?? ''))
       .at(-1);
     const volume = pod?.spec?.volumes?.find((one) => one.name === 'data')?.persistentVolumeClaim;
-    return { name, namespace, pod, set, claim: volume && named(claims, volume.claimName), warning };
+    const isMoving = Boolean(named(configMaps, `${name}-move`));
+    return { name, namespace, pod, set, claim: volume && named(claims, volume.claimName), warning, isMoving };
   };
   return [...names].sort().map((name) => outageCause(factsOf(name), nowMs));
 }

@@ -9,6 +9,8 @@ export interface NodeFacts {
   /** Null: it does not exist. Undefined: it cannot be read. */
   readonly set?: StatefulSet | null | undefined;
   readonly claim?: PersistentVolumeClaim | null | undefined;
+  /** `node move` has begun, and not ended. */
+  readonly isMoving?: boolean;
   /** The newest warning Event about the pod, or without a pod about the StatefulSet. */
   readonly warning?: { readonly reason?: string; readonly message?: string } | undefined;
 }
@@ -49,7 +51,12 @@ function quoted(message = ''): string {
   return line === '' ? '' : `: ${line.length > MESSAGE_CHARS_MAX ? `...${line.slice(-MESSAGE_CHARS_MAX)}` : line}`;
 }
 
-function withoutPod({ name, namespace, set, warning }: NodeFacts): OutageCause {
+function withoutPod({ name, namespace, set, warning, isMoving }: NodeFacts): OutageCause {
+  if (isMoving === true)
+    return {
+      cause: `the node ${name} is being moved to another volume`,
+      repair: 'do not start it yourself. If that command was interrupted, run the same `kubectl chain node move` again',
+    };
   const title = `statefulset ${namespace}/${name}`;
   const scale = `a cluster-admin runs: kubectl scale statefulset/${name} -n ${namespace} --replicas=1`;
   const describe = `kubectl describe statefulset/${name} -n ${namespace}`;

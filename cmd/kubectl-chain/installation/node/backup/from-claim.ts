@@ -3,7 +3,7 @@ import type { KubeApi } from '../../../core/cluster/kube-api.ts';
 import type { Terminal } from '../../../core/terminal/terminal.ts';
 import { throughGateIfAsked } from '../gate-bypass.ts';
 import { installedNodes } from '../installed.ts';
-import { backupClaimOf } from '../objects/upload.ts';
+import { backupClaimOf, recipientsOf } from '../objects/upload.ts';
 import { isOpenShift } from '../plan.ts';
 import { refuse } from '../refuse.ts';
 import { DEFAULT_VALUES, withImage } from '../values.ts';
@@ -46,7 +46,7 @@ export async function fromClaim(
     const path = `/backup/${name}`;
     await save({
       send: (stdout) => kube.run([...exec, '--', 'node', '-e', PRINT, path], undefined, { stdout }),
-      recipients: values.backup.recipients,
+      recipients: recipientsOf(values),
       ...(name.endsWith('.age') && { encryptedFile: { name, size: Number(await evaluate(SIZE, path)) } }),
     });
   };

@@ -11,6 +11,7 @@ import { throughGateIfAsked } from '../gate-bypass.ts';
 import { findNode, getObjects, type InstalledNode } from '../installed.ts';
 import { backedUpSecrets, nodeConfig } from '../objects/node-config.ts';
 import { when } from '../objects/parts.ts';
+import { recipientsOf } from '../objects/upload.ts';
 import { refuse } from '../refuse.ts';
 import { DEFAULT_VALUES, valueAt, withImage, type NodeSpec, type NodeValues } from '../values.ts';
 import { besideUserOf, withHelperPod } from '../volume/helper-pod.ts';
@@ -30,14 +31,14 @@ export async function fromNode(
   const node = await findNode(kube, options);
   const { name, namespace, values } = node;
   const state = JSON.stringify(await clusterStateOf(kube, node));
-  const configured = valueAt(nodeConfig(values), ['backup', 'recipients']) as readonly string[] | undefined;
+  const configured = valueAt(nodeConfig(values), ['backup', 'recipients']);
   const saveFrom = (exec: readonly string[], config: string): Promise<void> => {
     const includes = ['-', ...backedUpSecrets(values)].map((dir) => `--include=${dir}`);
     // The plugin encrypts, because it could not verify an encrypted archive.
     const flags = [`--config=${config}`, '--archive=-', ...includes, ...when(configured !== undefined, '--no-encrypt')];
     const send = (stdout: Writable) =>
       kube.run([...exec, '--stdin', '--', 'chain-node', 'backup', ...flags], state, { stdout }).catch(explainOldImage);
-    return save({ send, recipients: configured ?? values.backup.recipients });
+    return save({ send, recipients: recipientsOf(values) });
   };
   await throughGateIfAsked(terminal, kube, node, options.bypassGate, async () => {
     if ((options.fromVolume ?? options.image) === undefined && (await keepsRunning(kube, node))) {

@@ -23,6 +23,7 @@ import { patchOf } from '../set.ts';
 import { refuseNetworkStorage } from '../storage-class.ts';
 import { patched } from '../values.ts';
 import { scale, untilStopped } from '../volume/stop.ts';
+import { refuseDuringSwap } from '../volume/swap.ts';
 import { fillVolume } from './fill-volume.ts';
 import { namespaceObjects, needsUsersOfChain, readPodBackup } from './pod-backup.ts';
 import {
@@ -51,6 +52,7 @@ export async function restore(terminal: Terminal, file: string, options: Restore
   const { manifest } = backup;
   const target = await targetOf(kube, file, backup, options);
   const { name, namespace } = target;
+  if (isInstalled(target)) await refuseDuringSwap(kube, target);
   const patches = (options.set ?? []).map(patchOf);
   if (isInstalled(target) && target.isHelmManaged && patches.length > 0)
     refuse(`Helm manages the settings of the node ${name}`, 'Change them with Helm, and restore without --set.');

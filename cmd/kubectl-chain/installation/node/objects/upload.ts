@@ -2,7 +2,7 @@
  * Carries scheduled backups out of the cluster, with rclone. It runs in pods of its own: as a sidecar, it would get the observer's token, and an image that
  * cannot be pulled would take the gate down.
  */
-import type { NodeSpec, NodeValues } from '../values.ts';
+import { valueAt, type NodeSpec, type NodeValues } from '../values.ts';
 import {
   metadataOf,
   nonEmpty,
@@ -17,6 +17,10 @@ import {
 const RESOURCES = { requests: { cpu: '10m', memory: '64Mi' }, limits: { memory: '512Mi' } };
 
 export const hasSchedule = ({ backup }: NodeValues): boolean => backup.claim !== '' || backup.upload.to !== '';
+
+/** The setting `config`, and so a manual edit of `node.yaml`, overrides the others. */
+export const recipientsOf = (values: NodeValues): readonly string[] =>
+  (valueAt(values, ['config', 'backup', 'recipients']) as readonly string[] | undefined) ?? values.backup.recipients;
 
 /** The user's claim, or else the one in which archives wait for their upload. */
 export const backupClaimOf = ({ name, values }: NodeSpec): string => values.backup.claim || `${name}-backups`;
@@ -65,7 +69,7 @@ function podTemplate(node: NodeSpec): object {
     ],
   });
   // With recipients, earlier archives that are not encrypted stay in the cluster.
-  const archives = `/${values.org}.*.tar.gz${backup.recipients.length > 0 ? '.age' : ''}`;
+  const archives = `/${values.org}.*.tar.gz${recipientsOf(values).length > 0 ? '.age' : ''}`;
   const besideNode = { topologyKey: 'kubernetes.io/hostname', labelSelector: { matchLabels: selectorOf(node) } };
   return {
     metadata: { labels: { ...selectorOf(node), 'app.kubernetes.io/name': 'kubectl-chain-upload' } },

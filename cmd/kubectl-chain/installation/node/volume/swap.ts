@@ -6,6 +6,7 @@
  */
 import type { ConfigMap, PersistentVolumeClaim } from '../../../../../src/kube/objects.ts';
 import type { KubeApi } from '../../../core/cluster/kube-api.ts';
+import { ifPermitted } from '../../../core/terminal/api-status.ts';
 import { pollUntil } from '../../../core/terminal/poll.ts';
 import type { Terminal } from '../../../core/terminal/terminal.ts';
 import { write } from '../apply.ts';
@@ -81,6 +82,15 @@ async function volumeOf(kube: KubeApi, claim: PersistentVolumeClaim | undefined)
 export async function unfinishedSwap(kube: KubeApi, node: NodeSpec): Promise<Swap | undefined> {
   const text = (await getObjects<ConfigMap>(kube, recordOf(node)))[0]?.data?.['swap.json'];
   return text === undefined ? undefined : (JSON.parse(text) as Swap);
+}
+
+/** Meanwhile the node may have no claim: a start would give it an empty volume, and a restore would give up records that are intact. Throws CLI_NODE. */
+export async function refuseDuringSwap(kube: KubeApi, node: NodeSpec): Promise<void> {
+  if ((await ifPermitted(unfinishedSwap(kube, node))) === undefined) return;
+  refuse(
+    `a move of the node ${node.name} to another volume has not finished`,
+    'Nothing was changed, and its data is kept. Run the same `kubectl chain node move` again, or see "An interrupted move" in docs/operate/node.md.',
+  );
 }
 
 /** Keeps the claim of an earlier attempt if it fits: a class without a provisioner may have no other volume. Returns true if its files may be deleted. */
