@@ -11,9 +11,16 @@ export const shortUser = (user: string): string => (accountOf(user) ? user.slice
 
 const DEPLOYER =
   /\b(argo-?cd|flux|kustomize-controller|helm|fleet|kapp|spinnaker|terraform|atlantis|jenkins|tekton|gitlab|github|ci|cicd|pipelines?|deploy|deployer)\b/i;
+/** Such an account may share a deployer's namespace. */
+const OPERATOR = /.-operator$|^cert-manager/;
+/** The account of a hook, which is named after its chart. */
+const HOOK = /-(init|certgen)$/;
 
 /**
  * Whether a user or field manager is named like a tool that applies what people give it. Its exemption would be theirs. The answer only chooses advice:
  * no rule of the chain depends on it.
  */
-export const isDeployer = (name: string): boolean => DEPLOYER.test(name);
+export function isDeployer(user: string): boolean {
+  const { name = '' } = accountOf(user) ?? {};
+  return !HOOK.test(name) && DEPLOYER.test(OPERATOR.test(name) ? name : user);
+}

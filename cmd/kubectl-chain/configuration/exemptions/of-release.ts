@@ -1,6 +1,6 @@
 /** The hooks and operators of a release whose writes the gate will refuse, by the RBAC that the release gives them. */
 import { isToolHook } from '../../../../src/change/index.ts';
-import { at, jsonEqual, textAt } from '../../../../src/change/json.ts';
+import { at, isObject, jsonEqual, listAt, textAt, without } from '../../../../src/change/json.ts';
 import { utf8Decode } from '../../../../src/codec/index.ts';
 import { pathOf } from '../../../../src/codec/object-path.ts';
 import { ACCOUNT_PREFIX, accountOf, isDeployer } from '../../../../src/governance/accounts.ts';
@@ -68,7 +68,9 @@ export async function surveyOfRelease(kube: KubeApi, objects: readonly JsonObjec
     objects
       .filter((one) => kinds.includes(textAt(one, 'kind')) && textAt(one, 'apiVersion').startsWith(RBAC_GROUP))
       .map(withoutFalseNamespace);
-  const [roles, rolebindings] = [ofKinds('Role', 'ClusterRole'), ofKinds('RoleBinding', 'ClusterRoleBinding')];
+  const clusterRoles = ofKinds('ClusterRole');
+  const roles = [...ofKinds('Role'), ...clusterRoles.map((role) => aggregated(role, clusterRoles))];
+  const rolebindings = ofKinds('RoleBinding', 'ClusterRoleBinding');
   if (rolebindings.length === 0) return { rbac: new Rbac({}), clusterScoped: new Set() };
   for (const binding of rolebindings) {
     const name = textAt(binding, 'roleRef', 'name');
@@ -88,7 +90,21 @@ export async function surveyOfRelease(kube: KubeApi, objects: readonly JsonObjec
 
 /** Many charts give a ClusterRoleBinding a namespace, which the API server drops. */
 const withoutFalseNamespace = (object: JsonObject): JsonObject =>
-  textAt(object, 'kind').startsWith('Cluster') ? { ...object, metadata: { name: nameOf(object) } } : object;
+  textAt(object, 'kind').startsWith('Cluster')
+    ? { ...object, metadata: without(at(object, 'metadata') as JsonObject, ['namespace']) }
+    : object;
+
+/** The cluster fills in the rules of such a role only after the installation. Charts select their own roles by `matchLabels`. */
+function aggregated(role: JsonObject, all: readonly JsonObject[]): JsonObject {
+  const selectors = listAt(role, 'aggregationRule', 'clusterRoleSelectors').map((one) => at(one, 'matchLabels'));
+  const isSelected = (other: JsonObject): boolean =>
+    selectors
+      .filter(isObject)
+      .some((labels) => Object.entries(labels).every(([key, value]) => at(other, 'metadata', 'labels', key) === value));
+  return selectors.length === 0
+    ? role
+    : { ...role, rules: all.filter(isSelected).flatMap((one) => listAt(one, 'rules')) };
+}
 
 /** Each write that its RBAC allows in a namespace and that needs votes, with the policies that ask for them. */
 export function refusedWrites(

@@ -4,9 +4,11 @@ import {
   exemptionChanges,
   obstacleTo,
   refusedWrites,
+  surveyOfRelease,
   type ReleaseSurvey,
 } from '../../../../cmd/kubectl-chain/configuration/exemptions/of-release.ts';
 import { namespacePolicy } from '../../../../cmd/kubectl-chain/configuration/policies/namespace-policy.ts';
+import { KubeApi } from '../../../../cmd/kubectl-chain/core/cluster/kube-api.ts';
 import { matching, requestOf, type Probe } from '../../../../cmd/kubectl-chain/core/coverage/requests.ts';
 import { writeRequest } from '../../../../cmd/kubectl-chain/core/prediction/predict-request.ts';
 import { parseExemptions, parsePolicySpec } from '../../../../src/governance/policy-parse.ts';
@@ -15,7 +17,10 @@ import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { withExemptions } from '../../../../src/modules/committee/exemptions.ts';
 import type { ClusterId } from '../../../../src/types/brand.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
+import { cleanUp, newWorld, terminalOf } from '../fake-terminal.ts';
 import { account, siteOf } from './sites.ts';
+
+cleanUp();
 
 const KEYGEN = account('keygen');
 const [SHOP, BANK] = [policyOf('shop'), policyOf('bank')];
@@ -106,4 +111,27 @@ test.each([
   expect(obstacleTo(surveyOf([rule], user), { user, isHook, workload: 'job/one', isNew: true }, ['shop'])).toBe(
     obstacle,
   );
+});
+
+test('a ClusterRole has the rules that the cluster will aggregate into it', async () => {
+  const rbac = (kind: string, name: string, fields: JsonObject, labels = {}): JsonObject => ({
+    apiVersion: 'rbac.authorization.k8s.io/v1',
+    kind,
+    metadata: { name, labels },
+    ...fields,
+  });
+  const creates = (resource: string) => ({ rules: [{ apiGroups: [''], resources: [resource], verbs: ['create'] }] });
+  const world = newWorld();
+  world.kubectl = () => ({ code: 0, stderr: '', stdout: Buffer.from('') });
+  const survey = await surveyOfRelease(new KubeApi(terminalOf(world), {}), [
+    rbac('ClusterRole', 'all', { aggregationRule: { clusterRoleSelectors: [{ matchLabels: { part: 'keygen' } }] } }),
+    rbac('ClusterRole', 'part', creates('secrets'), { part: 'keygen' }),
+    rbac('ClusterRole', 'other', creates('services'), { part: 'other' }),
+    rbac('ClusterRoleBinding', 'all', {
+      roleRef: { kind: 'ClusterRole', name: 'all' },
+      subjects: [{ kind: 'User', name: KEYGEN }],
+    }),
+  ]);
+  const refused = refusedWrites({ ...surveyOf([]), ...survey }, KEYGEN, 'shop', ['objects']);
+  expect(refused.map(({ entry }) => entry.resources?.[0]?.resource)).toEqual(['secrets']);
 });

@@ -48,6 +48,11 @@ function commands(): readonly (string | undefined)[] {
 test.each<[Write, number, string]>([
   [BINDING, 3, 'propose cluster --scheduler cloud'],
   [{ user: KEDA, credential: 'token' }, 3, 'propose exemption --serviceaccount keda:operator --refused'],
+  ...['ci:postgres-operator', 'argocd:argocd-redis-secret-init'].map((account): [Write, number, string] => [
+    { user: `system:serviceaccount:${account}`, credential: 'token' },
+    3,
+    `propose exemption --serviceaccount ${account} --refused`,
+  ]),
   [{ user: KEDA }, 3, `audit -A --actor ${KEDA}`],
   [{ user: 'system:lb' }, 3, 'propose exemption --actor system:lb --refused'],
   [{ user: 'a $(b)' }, 5, "propose exemption --actor 'a $(b)' --refused"],
@@ -64,6 +69,7 @@ test.each<[string, Write, string?]>([
   ['a person after a new login', { user: 'arn:aws:sts::1:assumed-role/ops/session-2', subresource: 'status' }],
   ['what voters have rejected', { user: 'system:lb' }, 'GOVERNANCE_REJECTED'],
   ['a deployer', { user: 'system:serviceaccount:argocd:controller', credential: 'token' }],
+  ['an operator that deploys', { user: 'system:serviceaccount:ops:flux-operator', credential: 'token' }],
   ['whoever changes images', { subresource: '', paths: ['/spec/template/spec/containers/0/image'] }],
   ['what a brake stops', BINDING, 'GOVERNANCE_BRAKE'],
 ])('nobody is advised to exempt %s', (_what, write, code) => {
