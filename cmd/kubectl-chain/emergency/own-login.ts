@@ -20,6 +20,12 @@ export async function checkLogin(
   const { terminal, reader, options } = withClusterContext(session, cluster);
   const user = await currentUser(terminal, options);
   const flaws = (users: readonly string[]): readonly string[] => users.flatMap((one) => userNameWarning(one) ?? []);
+  if (user === undefined && mapped.every(changesAtEachLogin))
+    throw usageError(
+      printable(
+        `your Kubernetes user is unknown, and ${mapped.join(' or ')} may be that of an earlier login. Log in, so that this works: kubectl auth whoami`,
+      ),
+    );
   if (user === undefined) return flaws(mapped);
   if (mapped.includes(user)) return flaws([user]);
   const mismatch = `you are logged in as ${user}, but break-glass admits only ${mapped.join(' or ')}`;

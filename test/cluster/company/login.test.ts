@@ -1,6 +1,7 @@
-import { mkdtempSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
+import { delimiter, dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
+import { ensureBinaries } from '../../../tools/control-plane/build.ts';
 import { succeeded } from '../../../tools/playground/run-command.ts';
 import { onTerminal } from '../../cli/on-terminal.ts';
 import { withCompany } from '../harness/with-playground.ts';
@@ -28,7 +29,8 @@ async function withLogin(login: string, ...args: readonly string[]): Promise<str
   const exec = { apiVersion, command: 'sh', args: ['-c', script], interactiveMode: 'Always' };
   const KUBECONFIG = join(cwd, 'kubeconfig');
   writeFileSync(KUBECONFIG, JSON.stringify({ ...kubeconfig, users: [{ name, user: { exec } }] }));
-  const env = { ...playground.env, KUBECONFIG, KUBERNETES_SERVICE_HOST: '', PAGER: 'cat' };
+  const PATH = [playground.env['PATH'], dirname((await ensureBinaries(['helm'])).helm)].join(delimiter);
+  const env = { ...playground.env, PATH, KUBECONFIG, KUBERNETES_SERVICE_HOST: '', PAGER: 'cat' };
   const signal = AbortSignal.timeout(100_000);
   return (await onTerminal([playground.layout.plugin, ...args], { cwd, env, replies: { 'Code: ': 'QX7' }, signal }))
     .shown;
@@ -52,3 +54,12 @@ test.each(['echo "open your browser" >&2', 'true'])(
     expect(shown).toMatch(/validatingwebhookconfiguration\S*\/kubectl-chain/);
   },
 );
+
+test('a credential plugin that insists on a terminal works for Helm too', LONG, async () => {
+  const chart = join(world.playground.dir, 'chart');
+  mkdirSync(join(chart, 'templates'), { recursive: true });
+  writeFileSync(join(chart, 'Chart.yaml'), '{apiVersion: v2, name: web, version: 1.0.0}');
+  writeFileSync(join(chart, 'templates/web.yaml'), 'apiVersion: v1\nkind: ConfigMap\nmetadata: {name: web}');
+  const propose = ['propose', 'change', '--key=alice', '--dry-run', '--helm', '--'];
+  expect(await withLogin('true', ...propose, 'install', 'web', chart, '-n', 'shop')).toContain('configmap shop/web');
+});

@@ -7,7 +7,7 @@ import { FakeNode, FakeTransport } from '../../client/fake-node.ts';
 import { company } from '../../modules/committee/company.ts';
 import { HOUR_MS } from '../../modules/emergency/acts.ts';
 import { glassOf } from '../../modules/emergency/tickets.ts';
-import { changeOf } from '../../state-machine/test-chain.ts';
+import { changeOf, persisted } from '../../state-machine/test-chain.ts';
 import { cleanUp, keyFile, newWorld, pin } from '../fake-terminal.ts';
 
 const ENDPOINT = 'https://a.example';
@@ -16,9 +16,9 @@ const SERVICE = { group: '', resource: 'services' };
 cleanUp();
 
 /** Bob is on call in a company of three. */
-function night(appVersion = 10) {
+function night(appVersion = 10, userOf?: (name: string) => string) {
   const spec = { clusters: ['*'], match: [{ namespaces: ['prod-web'] }], require: { approvals: 1 } };
-  const chain = company(undefined, { policies: [{ name: 'production', spec }], appVersion });
+  const chain = company(undefined, { policies: [{ name: 'production', spec }], appVersion }, userOf);
   const world = newWorld();
   world.transport = new FakeTransport().add(ENDPOINT, new FakeNode(chain));
   world.nowMs = () => chain.nowMs;
@@ -106,6 +106,18 @@ test('the review of the ratification names an exec as a risk, and not as a chang
   expect(err).not.toContain('did not store');
 });
 
+test('P1: a Pod that observers saw stays in the review, although a controller replaced it', async () => {
+  const { chain, run } = night();
+  await run(`${OPEN} INC-7 --uses 2`);
+  const pod = { user: 'bob@alpha', group: '', resource: 'pods', name: 'db-1' };
+  const { leaf } = chain.review(changeOf('created', { ...pod, operation: 'CREATE', uid: 'own' }));
+  chain.review(changeOf('deleted', { ...pod, operation: 'DELETE', uid: 'replacement' }));
+  const review = async () => (await run('approve 1 --dry-run', 'ann')).err;
+  expect(await review()).toContain('tried to create');
+  expect(chain.observe('alpha', [persisted(leaf!, 'own')])).toBe('DONE OK');
+  expect(await review()).not.toContain('tried to create');
+});
+
 test('an extension stops at the limits, and the advice then starts a new incident', async () => {
   const { chain, run, unprompted, follow, write } = night();
   await run(`${OPEN} INC-7`);
@@ -184,6 +196,12 @@ test.each([
   });
   expect((await run(`${OPEN} INC-7 --kubeconfig ${file}`)).err).toMatch(text);
   expect(chain.app.emergencies().breakglass).toBe(Number(opens));
+});
+
+test('without a login, it does not open for a name that changes at each login', async () => {
+  const { chain, run } = night(10, (name) => `arn:aws:sts::1:assumed-role/${name}/botocore-session-1767340800`);
+  expect((await run(`${OPEN} INC-7`)).err).toContain('kubectl auth whoami');
+  expect(chain.app.emergencies().breakglass).toBe(0);
 });
 
 test("a vote releases one colleague's brake, or all", async () => {

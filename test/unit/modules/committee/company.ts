@@ -14,7 +14,11 @@ export const ALPHA = 'alpha' as OrgId;
 const ALL_ROLES: readonly MemberRole[] = ['member', 'operator', 'auditor', 'emergency'];
 
 /** Alpha with these people, each of whom has every role and the Kubernetes user `NAME@alpha`. It needs two votes, and is alone unless `orgs` is given. */
-export function company(people: readonly string[] = ['ann', 'bob', 'cat'], options: ChainOptions = {}): TestChain {
+export function company(
+  people: readonly string[] = ['ann', 'bob', 'cat'],
+  options: ChainOptions = {},
+  userOf = (name: string): string => `${name}@alpha`,
+): TestChain {
   const genesis = genesisOf({ orgs: ['alpha'], policies: [], ...options });
   const members = people.map((name) => ({ name, key: signerOf(`${name} of alpha`).publicKey, roles: ALL_ROLES }));
   return alone({
@@ -24,7 +28,7 @@ export function company(people: readonly string[] = ['ann', 'bob', 'cat'], optio
         ? { ...org, members, votesRequired: options.votesRequired ?? 2 }
         : { ...org, votesRequired: 1 },
     ),
-    bindings: people.map((member) => ({ cluster: CLUSTER, user: `${member}@alpha`, org: ALPHA, member })),
+    bindings: people.map((member) => ({ cluster: CLUSTER, user: userOf(member), org: ALPHA, member })),
   }).ready();
 }
 
