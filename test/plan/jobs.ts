@@ -30,6 +30,7 @@ export type Job = Batch | Soak | { readonly kind: 'static checks' } | { readonly
 const EXCLUSIVE_FILES = testFiles(
   // They use both cores.
   'cluster/{attribution,quickstart,store-signers}',
+  'cli/four-companies',
   'install/{chart,release}',
   'fault/etcd/storage',
   // They have limits of the product to keep: a finding within five or ten seconds, an answer of the record hook or a decision in the open zone within

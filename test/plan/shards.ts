@@ -13,7 +13,7 @@ const FILE_SHARDS = {
     'cluster/{chosen-namespaces,install,match-conditions,match-conditions/*,mutations,webhook-configuration,zones}',
     'fault/record-hook',
   ),
-  governance: testFiles('cluster/{govern,govern/holes,operations,taken-names,workflow}'),
+  governance: testFiles('cluster/{govern,govern/{add-ons,holes},operations,taken-names,workflow}'),
   controllers: testFiles('cluster/{controllers,who-can}/*'),
   company: testFiles('cluster/company/*'),
   helm: testFiles('cluster/helm/*'),
@@ -23,14 +23,19 @@ const FILE_SHARDS = {
   observer: testFiles('cluster/{attribution,lying-observed,mirrors,histories/*,year/*}'),
   clients: testFiles(
     'cluster/{kubeconfig,oidc,peers,playground,tutorial}',
-    'cli/story',
+    'cli/{four-companies,story}',
     'released/evidence',
     'tools/{build,cluster}',
   ),
   packages: testFiles('install/{alerts,chart-objects,init,installer,package,release}'),
   kubelet: testFiles('install/{chart,founding,helm-hook,store,trial}'),
   volumes: testFiles('install/backup'),
-  store: testFiles('cluster/store*', 'fault/etcd/{history,main-chain,same-answers,server,storage}', 'sim/store/*'),
+  store: testFiles(
+    'cluster/store*',
+    'fault/etcd/{history,main-chain,same-answers,server,storage}',
+    'released/store',
+    'sim/store/*',
+  ),
   optional: testFiles('cluster/{cometbft,metering,metering/*,releases}', 'fault/cometbft/{crashes,edges,move}'),
 };
 
