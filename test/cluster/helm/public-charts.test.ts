@@ -108,6 +108,18 @@ describe.concurrent.each([
     }
   });
 
+  test('a test with a random name does not lengthen the review of a new image', STEP, async () => {
+    const name = '{{ .Release.Name }}-probe-{{ randAlphaNum 5 | lower }}';
+    const spec = { restartPolicy: 'Never', containers: [{ name: 'main', image: 'prober:1' }] };
+    const probe = manifest('v1', 'Pod', { name, annotations: { 'helm.sh/hook': 'test' } }, { spec });
+    const { pipeline, helm } = begin('probed', web('web:1'), probe);
+    await pipeline.oneRound(`${PROPOSE} --apply ${helm}`);
+    writeChart(pipeline, web('web:2'), probe);
+    const { shown } = await pipeline.oneRound(`${PROPOSE} --apply ${helm}`);
+    expect(shown).toContain('helm test may need another vote');
+    expect(shown).not.toContain('prober:1');
+  });
+
   test('--force replaces objects, and the vote covers what that removes', STEP, async () => {
     const service = manifest('v1', 'Service', { name: '{{ .Release.Name }}' }, { spec: { ports: [{ port: 80 }] } });
     const { pipeline, release, helm, get } = begin('force', web('web:1'), service, configMap('settings'));

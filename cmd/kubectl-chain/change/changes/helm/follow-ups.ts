@@ -11,6 +11,8 @@ import { clusterOf, type Session } from '../../../core/chain/session.ts';
 import type { PredictedRequest } from '../../../core/prediction/canonical.ts';
 import type { ClusterRequests } from '../../../core/prediction/cluster-requests.ts';
 import { requestKey, type Aftermath, type LaterStep } from '../../../core/prediction/helm-aftermath.ts';
+import type { Place } from '../../../core/proposals/folding/defaults.ts';
+import { isSameHook } from '../../../core/proposals/review/object-change.ts';
 import { classifyChanges, shortTitle, type GovernedChange } from '../governed-changes.ts';
 import type { ProposalPlan, ShownFollowUp } from '../submit-proposal.ts';
 import { waysBack } from './ways-back.ts';
@@ -102,7 +104,19 @@ async function distinctChanges(
   for (const { resource, name, randomPaths } of requests)
     if (randomPaths !== undefined)
       warn(`${resource.resource}/${name} differs in each rendering (${randomPaths.join(', ')})`);
-  const stable = requests.filter(({ randomPaths }) => randomPaths === undefined);
+  // The stored revision has such a test under a fixed name. Voters would read all of it, for a run after a rollback.
+  const renamed = requests.filter(({ randomPaths }) => randomPaths?.includes('/metadata/name')).map(placeOf);
+  const stable = requests.filter(
+    (one) => one.randomPaths === undefined && !renamed.some((place) => isSameHook(place, placeOf(one))),
+  );
   const { governed: found } = await classifyChanges(quiet, identity, await clusterOf(session), stable);
   return [...new Map(found.map((one) => [boundDigest(one.change.digest, one.change.binding), one])).values()];
 }
+
+const placeOf = ({ resource: { group, resource }, namespace, name }: PredictedRequest): Place => ({
+  group,
+  resource,
+  subresource: '',
+  namespace,
+  name,
+});
