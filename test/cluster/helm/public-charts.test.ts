@@ -237,3 +237,23 @@ test('one proposal recreates a StatefulSet with a larger volume, and changes its
 test('there is no finding', async () => {
   expect(await allFindings(world.committee.reader)).toEqual([]);
 });
+
+test("one warning names the objects that a chart's own mutating webhook may change", STEP, async () => {
+  const pipeline = new Pipeline(world, 'alice', { helm: programs.helm });
+  const webhook = {
+    name: 'rules.shop.example',
+    admissionReviewVersions: ['v1'],
+    sideEffects: 'None',
+    clientConfig: { service: { namespace: 'shop', name: 'operator' } },
+    rules: [{ operations: ['CREATE'], apiGroups: [''], apiVersions: ['v1'], resources: ['configmaps'] }],
+  };
+  const mutator = manifest(
+    'admissionregistration.k8s.io/v1',
+    'MutatingWebhookConfiguration',
+    { name: 'rules' },
+    { webhooks: [webhook] },
+  );
+  writeChart(pipeline, mutator, configMap('a'), configMap('b'));
+  const { stderr } = await pipeline.run(`${PROPOSE} --dry-run --helm -- install rules ./chart -n shop`);
+  expect(stderr.match(/^.*cannot be predicted/gm), stderr).toEqual([expect.stringMatching(/rules-a, .*rules-b/)]);
+});

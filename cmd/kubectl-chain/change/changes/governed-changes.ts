@@ -37,6 +37,8 @@ export interface GovernedChange {
   readonly isKept: boolean;
   /** Lines for the proposer, after the diffs. */
   readonly remarks: readonly string[];
+  /** Why the real request may differ. Many changes can share one. */
+  readonly warning?: string | undefined;
 }
 
 type FormedRequest = Awaited<ReturnType<typeof canonicalise>> & { readonly request: PredictedRequest };
@@ -101,10 +103,8 @@ export async function classifyChanges(
         policies: matched.map(({ digest }) => digest),
         isRecreated: recreates !== undefined,
         isKept: request.isKept === true,
-        remarks: [
-          ...(recreates === undefined ? [] : recreationNotes(steps, change, recreates, apply)),
-          ...(warning === undefined ? [] : [`warning: ${shortTitle(change)}: ${warning}`]),
-        ],
+        remarks: recreates === undefined ? [] : recreationNotes(steps, change, recreates, apply),
+        warning,
       });
       const bound = randomPaths.filter((path) => change.commitment.ignored?.includes(path) !== true);
       if (bound.length > 0) random.push(`${shortTitle(change)} (${bound.join(', ')})`);
