@@ -116,7 +116,8 @@ describe.concurrent.each([
     await pipeline.oneRound(`${PROPOSE} --apply ${helm}`);
     writeChart(pipeline, web('web:2'), probe);
     const { shown } = await pipeline.oneRound(`${PROPOSE} --apply ${helm}`);
-    expect(shown).toContain('helm test may need another vote');
+    // Only Helm 4 gives its hooks to the post-renderer, which keeps the name that voters saw.
+    expect(shown).toContain(tool === 'helm4' ? 'as in proposal' : 'helm test may need another vote');
     expect(shown).not.toContain('prober:1');
   });
 
