@@ -3,6 +3,7 @@ export const FROZEN = [
   { version: 7, lastBlockId: '85d9e33f3b5b95a6f7f019612ec440c0f255fc657a1091e73c389dec27da35e8', kinds: 55 },
   { version: 8, lastBlockId: '30bf947d880217b719efa7a340fa23313eb4674774e060339f450a03c62e77ea', kinds: 65 },
   { version: 9, lastBlockId: 'ffee7c52303595524f237a1d86572fc68afd9463ea891008d6cc32f7971c5cfa', kinds: 65 },
+  { version: 10, lastBlockId: 'a23acb22462629b3eb71cc74943ef0de9f66234dbe90c6c9ce0f2050a520725c', kinds: 65 },
 ];
 
 /** Releases with a file of cases, and the hash of its text. Never change an entry. */
