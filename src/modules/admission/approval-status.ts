@@ -27,8 +27,8 @@ import { standingRejection } from '../proposals/rejections.ts';
 import { heldFor, type HeldDigest } from './held-digest.ts';
 import { secondStepOf } from './recreation.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
-import { hasLeft } from './grants/deployers.ts';
-import { holds } from './grants/rights.ts';
+import { hasLeft, isNamedDeployer } from './grants/deployers.ts';
+import { holds, isUnchecked } from './grants/rights.ts';
 import { actionOf } from './grants/rules.ts';
 import { standingOf, undoesNothing } from './grants/standing.ts';
 import { earlierStandingOf, holdsEarlier, mayRestoreEarlier } from './legacy/standing.ts';
@@ -218,13 +218,23 @@ function unproposedStatus(
 
 /** A Helm command that comes too early, or from another user, must not open proposals for its Secret and its hooks. */
 function earlyForHelm(request: Request): ApprovalStatus | undefined {
-  const { change, matched, binding, timeMs } = request;
+  const { change, binding, timeMs } = request;
   const proposal = liveHelmReleases(request).find((one) => unusedCount(one) > 0);
   if (proposal === undefined) return undefined;
-  const isDeployer = proposal.grants && isGrantee('named-deployer', proposal.grants, change.attributes, matched);
-  const obstacle = isDeployer ? obstacleTo(proposal, change.attributes, timeMs) : 'GOVERNANCE_OTHER_APPLIER';
+  const obstacle = isFromDeployer(request, proposal)
+    ? obstacleTo(proposal, change.attributes, timeMs)
+    : 'GOVERNANCE_OTHER_APPLIER';
   const code = proposal.state === 'OPEN' ? pendingReason(proposal) : obstacle;
   return code && { kind: 'pending', binding, proposal, code, use: undefined };
+}
+
+function isFromDeployer(request: Request, { grants, deployerMember }: Proposal): boolean {
+  if (grants === undefined) return false;
+  const { change, matched, appVersion } = request;
+  // App version 10 does not ask whether the member has left, and its blocks contain the code of the refusal.
+  if (appVersion < SINCE_VERSION.formerDeployers)
+    return isGrantee('named-deployer', grants, change.attributes, matched);
+  return isUnchecked(request) || isNamedDeployer(request, { ...grants, deployerMember });
 }
 
 /** Anybody can send the CREATE of an existing object. Its refusal must not take the digest from the proposal that updates the object. */

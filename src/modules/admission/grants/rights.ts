@@ -23,7 +23,7 @@ export function holds(request: Request, results: ValidResults, rollout: Rollout 
 }
 
 /** Observers attest these kinds afterwards, and cannot know who wrote them. */
-const isUnchecked = ({ change }: Request): boolean => isObservedOnly(change.attributes.group);
+export const isUnchecked = ({ change }: Request): boolean => isObservedOnly(change.attributes.group);
 
 function mayApply(request: Request, rollout: Rollout, name: GrantName): boolean {
   const { docs, sha256, change, timeMs } = request;

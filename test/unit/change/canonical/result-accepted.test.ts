@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { verifyBody } from '../../../../src/change/index.ts';
 import { attestReview, bytesOf, clone, context, deployment, review, sha256, type Plain } from '../reviews.ts';
 
@@ -7,7 +8,7 @@ const DAEMON_SETS = { group: 'apps', version: 'v1', resource: 'daemonsets', kind
 const SECRETS = { group: '', version: 'v1', resource: 'secrets', kind: 'Secret', name: 'web' };
 
 /** The commitments of a write, whose body must verify. */
-function commitmentOf(target: typeof SECRETS, oldObject: Plain | null, object: Plain, appVersion = 10) {
+function commitmentOf(target: typeof SECRETS, oldObject: Plain | null, object: Plain, appVersion = APP_VERSION_NEWEST) {
   const sent = review(oldObject === null ? 'CREATE' : 'UPDATE', target, { object, oldObject });
   const { attestation, body } = attestReview(bytesOf(sent), { ...context, appVersion });
   verifyBody(body, attestation, sha256);

@@ -1,6 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
 import { breakGlassLine, breakGlassWarning } from '../../../../webhook/refusal/emergency-line.ts';
 import { FakeNode, FakeTransport } from '../../client/fake-node.ts';
@@ -16,7 +17,7 @@ const SERVICE = { group: '', resource: 'services' };
 cleanUp();
 
 /** Bob is on call in a company of three. */
-function night(appVersion = 10, userOf?: (name: string) => string) {
+function night(appVersion = APP_VERSION_NEWEST, userOf?: (name: string) => string) {
   const spec = { clusters: ['*'], match: [{ namespaces: ['prod-web'] }], require: { approvals: 1 } };
   const chain = company(undefined, { policies: [{ name: 'production', spec }], appVersion }, userOf);
   const world = newWorld();

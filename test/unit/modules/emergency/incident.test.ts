@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { versionHash } from '../../../../src/ledger/version-hash.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
 import { changeOf, CLUSTER, sha256, type ChainOptions } from '../../state-machine/test-chain.ts';
@@ -125,7 +126,7 @@ describe('a ratification that one colleague has approved', () => {
   });
 
   test.each(['a rejection', 'a freeze of her key', 'rules 9'])('times out with %s', (why) => {
-    const { chain, open, pass } = supported({ appVersion: why === 'rules 9' ? 9 : 10 });
+    const { chain, open, pass } = supported({ appVersion: why === 'rules 9' ? 9 : APP_VERSION_NEWEST });
     if (why === 'a rejection') chain.vote('alpha', 1, { member: 'cat', choice: 'reject' });
     if (why === 'a freeze of her key') freeze(chain, 'alpha', 'ann', 'cat');
     pass(73);

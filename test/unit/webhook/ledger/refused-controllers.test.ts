@@ -1,4 +1,5 @@
 import { beforeEach, expect, test } from 'vitest';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { refusedControllerWarnings } from '../../../../cmd/kubectl-chain/installation/status/refused-controllers.ts';
 import { roleEntry } from '../../../../src/governance/controllers/roles.ts';
 import type { Policy } from '../../../../src/governance/policy.ts';
@@ -17,7 +18,7 @@ const KEDA = 'system:serviceaccount:keda:operator';
 let state: { policies: readonly Policy[]; operators: OperatorWrites[]; appVersion: number; nowMs: number };
 let controllers: RefusedControllers;
 beforeEach(() => {
-  state = { policies: [governing('shop')], operators: [], appVersion: 10, nowMs: 0 };
+  state = { policies: [governing('shop')], operators: [], appVersion: APP_VERSION_NEWEST, nowMs: 0 };
   controllers = new RefusedControllers({
     isMember: (user) => user === 'alice',
     policies: () => state.policies,

@@ -1,5 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { alone } from '../../../state-machine/test-chain.ts';
+import { APP_VERSION_NEWEST } from '../../../../../src/ledger/app-version.ts';
+import { alone, ORGS } from '../../../state-machine/test-chain.ts';
+import { decideByAll, removal } from '../../committee/member-keys.ts';
 import { GovernedObject } from '../results/governed-object.ts';
 import { SPEC } from '../results/results.ts';
 import { CI, DAY_MS, EDITOR, HELM, HOOK, HOUR_MS, MINUTE_MS, NEEDS_VOTES, running, type Shop, V1, V2 } from './shop.ts';
@@ -13,6 +15,20 @@ describe("P1 Helm's Secrets", () => {
     expect(shop.store()).toBe('GOVERNANCE_WINDOW_NOT_OPEN');
     shop.pass(HOUR_MS);
     expect([shop.store(EDITOR), shop.store()]).toEqual(['GOVERNANCE_OTHER_APPLIER', 'helm-storage']);
+  });
+
+  test.each([
+    [10, ['GOVERNANCE_WINDOW_NOT_OPEN', NEEDS_VOTES]],
+    [APP_VERSION_NEWEST, ['GOVERNANCE_OTHER_APPLIER', 'GOVERNANCE_OTHER_APPLIER']],
+  ])('are refused under rules %i if their deployer has left before the release began: %j', (appVersion, refusals) => {
+    const shop = running({ appVersion });
+    const leaver = { user: 'ann@delta' };
+    shop.approve([[shop.web, V2]], { ...HELM, applier: leaver.user, notBeforeMs: shop.chain.nowMs + HOUR_MS });
+    expect(shop.store(leaver)).toBe('GOVERNANCE_WINDOW_NOT_OPEN');
+    expect(decideByAll(shop.chain, [removal(shop.chain, 'delta', 'ann')], ORGS.slice(0, 3))).toBe('EXECUTED');
+    const beforeWindow = shop.store(leaver);
+    shop.pass(HOUR_MS);
+    expect([beforeWindow, shop.store(leaver)]).toEqual(refusals);
   });
 
   test('are only those of this release and of their type', () => {
