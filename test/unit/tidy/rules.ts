@@ -201,7 +201,7 @@ export function wrongImports(path: string, text: string): string[] {
   });
 }
 
-const resolvedImports = (path: string, text: string): string[] =>
+export const resolvedImports = (path: string, text: string): string[] =>
   importsOf(text).flatMap((target) => (target.startsWith('.') ? [resolveImport(path, target)] : []));
 
 const tendermint = /^src\/(?:consensus\/|replica\/tendermint\/|codec\/consensus-|types\/consensus\.ts)/;
