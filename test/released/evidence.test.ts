@@ -17,7 +17,10 @@ const RELEASES = [
   { commit: '2611a59', layout: 2, rules: 7 },
   { commit: 'f18d2348', layout: 3, rules: 8 },
   { commit: '885e109d', layout: 3, rules: 9 },
+  { commit: 'a943ee48', layout: 3, rules: 10 },
 ];
+/** From the release of these rules on, the manual tells a verifier to stop at rules that it does not cover. */
+const TOO_NEW_SINCE_RULES = 9;
 const GO_VERIFIER = 'test/vectors/go';
 const SINCE = '--since=2001-01-01';
 
@@ -83,15 +86,24 @@ describe.each(RELEASES)('P9: of release $commit', ({ commit, layout, rules }) =>
     for (const words of exports) await expectMatch(commit, audited, ...words);
   });
 
-  test('the verifier that was written from the manual accepts the newest rules in its layout', async () => {
-    const { audited, exports } = history(APP_VERSION_NEWEST, layout);
+  async function expectOfVerifier(appVersion: number, outcome: string): Promise<void> {
+    const { audited, exports } = history(appVersion, layout);
     const program = verifier(join(home, commit, GO_VERIFIER));
     for (const words of exports) {
       const bundle = await exported(audited, ...words, `--layout=${layout}`);
       const { stdout } = await mustRun(program, [audited.chain.app.genesisHash, bundle]);
-      expect(JSON.parse(stdout), stdout).toMatchObject({ outcome: 'MATCH' });
+      expect(JSON.parse(stdout), stdout).toMatchObject({ outcome });
     }
-  });
+  }
+
+  if (rules < TOO_NEW_SINCE_RULES)
+    test('the verifier that was written from the manual accepts the newest rules in its layout', () =>
+      expectOfVerifier(APP_VERSION_NEWEST, 'MATCH'));
+  else
+    test('the verifier that was written from the manual accepts its rules, and calls later ones too new', async () => {
+      await expectOfVerifier(rules, 'MATCH');
+      if (rules < APP_VERSION_NEWEST) await expectOfVerifier(APP_VERSION_NEWEST, 'TOO_NEW');
+    });
 });
 
 test('P9: the plugin of 0.3 accepts a period of rules 7, and reads its account in layout 3', async () => {
