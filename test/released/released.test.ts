@@ -12,6 +12,7 @@ const RELEASES: Readonly<Record<string, readonly string[]>> = {
   '2611a59': ['approvals', 'period', 'statement'],
   f18d2348: ['approvals', 'period'],
   '885e109d': ['period'],
+  a943ee48: ['period'],
 };
 
 let now: Readonly<Record<string, Surface>>;

@@ -23,6 +23,7 @@ test.each([
   ['2611a59', 207],
   ['f18d2348', 214],
   ['885e109d', 214],
+  ['a943ee48', 214],
 ])('P9: the store of %s has its %i objects as they were, and takes writes under the newest rules', (release, count) =>
   StoredState.use(`${release}-store`, async (state) => {
     const configs = state.configs.map((file) => readNodeConfig(file));

@@ -12,6 +12,7 @@ import type { People } from '../install/people.ts';
 import { compiledPrograms } from '../install/programs.ts';
 
 const RELEASES = [
+  { commit: 'a943ee48', version: '0.5.0', rules: 10 },
   { commit: '885e109d', version: '0.4.0', rules: 9 },
   { commit: 'f18d2348', version: '0.3.0', rules: 8 },
 ];
