@@ -164,7 +164,10 @@ test('hooks and plugin evaluate a condition by the rules in force', { timeout: T
   const create = (price: string) =>
     kubectl('buyer', ['create', '--filename=-'], { stdin: JSON.stringify(offer(price)) });
   expect((await propose('change', offer('999.50'))).stderr).toContain('configmaps/offer needs no vote');
-  expect((await create('1000.50')).stderr).toContain('expensive');
+  const refusal = (await create('1000.50')).stderr;
+  expect(refusal).toContain('creating configmap default/offer needs 1 approval (GOVERNANCE_VOTES_REQUIRED)');
+  // The refusal leaves the policy to its proposal.
+  expect((await committee.proposal(proposalIn(refusal))).requirements).toMatchObject([{ policy: 'expensive' }]);
   expect(await create('999.50')).toMatchObject({ code: 0 });
 });
 
