@@ -85,9 +85,12 @@ export class ChainReader extends LogReader {
     return this.pool.liars;
   }
 
-  /** The time of the newest block that was verified; 0 before the first. */
-  get chainTimeMs(): number {
-    return this.#options.lastSeen.get()?.timeMs ?? 0;
+  /**
+   * The time that the chain would give to a request now. The newest verified block may be much older, because an idle chain makes none. It only counts
+   * if this machine's clock is behind it.
+   */
+  requestTimeMs(): number {
+    return Math.max(this.#options.nowMs(), this.#options.lastSeen.get()?.timeMs ?? 0);
   }
 
   get endpoints(): readonly string[] {

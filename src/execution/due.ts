@@ -22,11 +22,16 @@ export function removeDue(x: Execution, ids: ReadonlySet<string>): void {
   if (left.length !== list.length) x.docs.put(KEY.due, { due: left });
 }
 
-/** Takes the transitions that are due at the block's time off the list, oldest first. */
+/** The transitions that a block with this time would run, oldest first. */
+export function dueAt(docs: ReadDocuments, timeMs: number): readonly Due[] {
+  const oldest = dueList(docs).slice(0, DUE_PER_BLOCK_MAX);
+  return oldest.filter((due) => due.dueMs <= timeMs);
+}
+
+/** Takes the transitions that are due at the block's time off the list. */
 export function takeDue(x: Execution): readonly Due[] {
-  const list = dueList(x.docs);
-  const dueNow = list.filter((due) => due.dueMs <= x.timeMs).slice(0, DUE_PER_BLOCK_MAX);
-  if (dueNow.length > 0) x.docs.put(KEY.due, { due: list.slice(dueNow.length) });
+  const dueNow = dueAt(x.docs, x.timeMs);
+  if (dueNow.length > 0) x.docs.put(KEY.due, { due: dueList(x.docs).slice(dueNow.length) });
   return dueNow;
 }
 

@@ -34,10 +34,11 @@ export interface Receiptable {
   readonly untilHeight: number;
 }
 
-/** Synchronous reads of the committed state. All reads in one turn of the event loop belong to one state. */
-export interface LedgerReader {
-  readonly genesisHash: Hash;
-  /** Dry run at the time of the last block. Writes nothing. */
+/**
+ * What the gate would answer to a request that arrived now. They go by the time that its block would have, not by that of the last block, and by the
+ * state after the deadlines that have passed in between. They write nothing.
+ */
+export interface Predictions {
   evaluate(change: AttestedChange): Evaluation;
   /** Policies that only warn, and would match the change if they were enforced. */
   warnedBy(attributes: ChangeAttributes): readonly Warned[];
@@ -53,6 +54,15 @@ export interface LedgerReader {
   ): { readonly code: ErrorCode; readonly proposal: Proposal; readonly binding: BindingMode } | null;
   /** The brake that stops this change, which votes would admit; null if none does. */
   brakeOn(change: AttestedChange): Brake | null;
+  /** The newest approval that can still be used for such an operation on this object, with any change; null if there is none. */
+  approvedFor(attributes: ChangeAttributes): number | null;
+  /** The latest time until which an earlier request reserves the approval of this change (milliseconds); null if none does. */
+  leaseOf(change: AttestedChange): number | null;
+}
+
+/** Synchronous reads of the committed state. All reads in one turn of the event loop belong to one state. */
+export interface LedgerReader extends Predictions {
+  readonly genesisHash: Hash;
   /** Names of the tickets that the node of an organisation has for a user. */
   ticketsFor(request: TicketRequest): readonly string[];
   /** Why that node may not admit a change with a ticket now, or may not make it ready; undefined if it may. */
@@ -64,8 +74,6 @@ export interface LedgerReader {
   proposal(id: number): Proposal | undefined;
   /** The current state of the vote, by policy. */
   countsOf(proposal: Proposal): readonly Count[];
-  /** The newest approval that can still be used for such an operation on this object, with any change; null if there is none. */
-  approvedFor(attributes: ChangeAttributes): number | null;
   /** The previous proposal for the same change, while it is in the state. */
   previousProposal(proposal: Proposal): Proposal | null;
   /** Approved digests of the changes of a proposal, in order. */
@@ -78,8 +86,6 @@ export interface LedgerReader {
   gatheredDetails(id: number): ProposalDetails | undefined;
   /** True if a vote has erased this body. */
   isErased(body: Hash): boolean;
-  /** The latest time until which an earlier request reserves the approval of this change (milliseconds); null if none does. */
-  leaseOf(change: AttestedChange): number | null;
   /** How many brakes, break-glasses and accesses are in effect, and how many uses of a break-glass wait for a decision, or have waited too long. */
   emergencies(): Readonly<Record<'brake' | 'breakglass' | 'access' | 'ratification' | 'overdue', number>>;
   /** For each organisation, when the oldest vote began that still needs its ballot; null if none does. */

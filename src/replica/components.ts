@@ -115,6 +115,7 @@ export class ReplicaComponents {
       source: store,
       precommitBytes: signBytes,
       verifyVote: signatures.votes.verify,
+      nowMs: this.#options.blockTimeMs ?? now,
       onDefect: (err) => this.#options.log.error({ err }, 'a bug in chain-node: report it'),
       ...(appVersionNewest === undefined ? {} : { appVersionNewest }),
       ...(block === undefined || state === undefined ? {} : { last: { header: decodeBlock(block).header, state } }),

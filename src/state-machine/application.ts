@@ -13,7 +13,8 @@ import { signerOf } from './admit-tx.ts';
 import { checkTransaction, mempoolEntryOf } from './check-tx.ts';
 import { pairHintOf } from '../modules/admission/pairing.ts';
 import { cometAt } from '../modules/engine/heights.ts';
-import { DocumentReader, Documents } from '../execution/documents.ts';
+import { DocumentReader, Documents, type ReadDocuments } from '../execution/documents.ts';
+import { dueAt } from '../execution/due.ts';
 import { beginExecution, executeTxs, type BlockFacts } from './execute-block.ts';
 import type { Chain } from '../execution/execution.ts';
 import { writeGenesisState } from './genesis-state.ts';
@@ -22,6 +23,7 @@ import { ChangeHashes } from '../execution/change-hashes.ts';
 import { genesisHashOf } from '../ledger/genesis.ts';
 import { blockIdOf } from '../ledger/header.ts';
 import { checkContinues, checkResults } from './next-header.ts';
+import { createPredictions, type Upcoming } from './predictions.ts';
 import { createReader, type Committed } from './reader.ts';
 import { sealBlock, type BlockTerms } from './seal-block.ts';
 import type { StateOverlay } from '../ledger/state/state-overlay.ts';
@@ -29,7 +31,7 @@ import { infoAfter, infoAtGenesis, type LastBlock } from './start-info.ts';
 import { StateTree } from '../ledger/state/state-tree.ts';
 import { TxCache } from './tx-cache.ts';
 import type { DecodedTransaction } from '../ledger/transaction.ts';
-import { configKinds } from './kinds.ts';
+import { configKinds, runDueTransitions } from './kinds.ts';
 
 export type { LastBlock };
 
@@ -42,6 +44,8 @@ export interface ApplicationOptions {
   readonly precommitBytes: PrecommitBytes;
   /** Verifies precommits, most of which the caller has verified already. Default: the verifier of the backend. */
   readonly verifyVote?: VerifyEd25519;
+  /** The clock by which this node gives new blocks their time. Only predictions read it; without it, no time passes between blocks. */
+  readonly nowMs?: () => number;
   /** Absent on a new chain. */
   readonly last?: LastBlock;
   /** Lower only if the simulator runs an older binary. */
@@ -63,6 +67,7 @@ export function createApplication(options: ApplicationOptions): Application & Le
   const engine = new StateMachine(options);
   return Object.assign(
     createReader(engine.chain, engine.cache, options.source, () => engine.committed()),
+    createPredictions(engine.chain.sha256, () => engine.upcoming()),
     {
       info: () => engine.info(),
       checkTx: (tx: Uint8Array, nowMs: number) => engine.checkTx(tx, nowMs),
@@ -93,6 +98,8 @@ class StateMachine {
   /** Their messages. */
   readonly #defects = new Set<string>();
   #last: ApplicationInfo;
+  /** The committed state after this number of due transitions, kept until the next block. */
+  #afterDue: { readonly count: number; readonly docs: ReadDocuments } | undefined;
 
   constructor(options: ApplicationOptions) {
     const { genesis, backend, source, last } = options;
@@ -138,8 +145,26 @@ class StateMachine {
   }
 
   committed(): Committed {
-    const { timeMs, state, appVersion } = this.#last;
-    return { docs: this.#docs, base: this.#base, tree: this.#tree, timeMs, appVersion, state };
+    const { timeMs, state } = this.#last;
+    return { docs: this.#docs, base: this.#base, tree: this.#tree, timeMs, state };
+  }
+
+  /** What a transaction would meet in a block that began now. An idle chain makes no blocks, so its last one may be much older. */
+  upcoming(): Upcoming {
+    const { appVersion, validators } = this.#last;
+    const timeMs = this.#nextTimeMs(this.#options.nowMs?.() ?? 0);
+    const count = dueAt(this.#docs, timeMs).length;
+    if (count === 0 || this.outdated() !== null) return { docs: this.#docs, timeMs, appVersion };
+    if (this.#afterDue?.count !== count) {
+      const x = beginExecution(this.chain, this.#overlay(), validators, this.#facts(timeMs, []), this.#docs);
+      runDueTransitions(x);
+      this.#afterDue = { count, docs: x.docs };
+    }
+    return { docs: this.#afterDue.docs, timeMs, appVersion };
+  }
+
+  #nextTimeMs(nowMs: number): number {
+    return Math.max(nowMs, this.#last.timeMs + 1);
   }
 
   headerOf(height: Height): BlockHeader | undefined {
@@ -170,8 +195,7 @@ class StateMachine {
   checkTx(bytes: Uint8Array, nowMs: number): CheckResult {
     try {
       const tx = this.cache.decode(bytes);
-      const timeMs = Math.max(nowMs, this.#last.timeMs + 1);
-      const facts = this.#facts(timeMs, []);
+      const facts = this.#facts(this.#nextTimeMs(nowMs), []);
       const x = beginExecution(this.chain, this.#overlay(), this.#last.validators, facts, this.#docs);
       const { org } = checkTransaction(x, tx, { nowMs, last: facts.last });
       const pair = pairHintOf(this.chain, this.#docs, tx.payload, org, this.#last.timeMs);
@@ -255,6 +279,7 @@ class StateMachine {
       params: executed.params,
     };
     this.#executed.clear();
+    this.#afterDue = undefined;
     this.#headers.set(header.height, header);
     this.#headers.delete(header.height - HEADERS_MAX);
   }

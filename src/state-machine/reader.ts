@@ -1,30 +1,21 @@
 import type { AppState, ChainParams, ClusterRecord, Joiner, Organisation } from '../types/chain.ts';
-import type { ChangeAttributes, AttestedChange } from '../types/change.ts';
 import type { Hash, OrgId } from '../types/brand.ts';
 import type { Proposal } from '../modules/proposals/types.ts';
 import type { TxResult } from '../types/transaction.ts';
-import type { Evaluation } from '../ports/admission-ledger.ts';
-import type { LedgerReader } from '../ports/ledger-reader.ts';
+import type { LedgerReader, Predictions } from '../ports/ledger-reader.ts';
 import type { StateReader, TreeSource } from '../ports/state.ts';
 import type { StateProof } from '../ledger/state/state-proof.ts';
 import type { StateTree } from '../ledger/state/state-tree.ts';
 import type { DecodedTransaction } from '../ledger/transaction.ts';
 import type { TxCache } from './tx-cache.ts';
-import { changeTitle } from '../codec/change-title.ts';
-import { approversText, fewestApprovals } from '../governance/approvers.ts';
-import { approverExclusionOf } from '../governance/author.ts';
-import { voters } from '../governance/electors.ts';
-import type { PolicySpec } from '../governance/policy.ts';
-import { matchedPolicies, warningPolicies } from '../governance/match.ts';
 import { progressOf } from '../governance/progress/progress.ts';
 import { countRequirement, isAsked } from '../governance/tally.ts';
-import { unusedCount } from '../governance/transitions.ts';
 import { checkDetails } from '../modules/proposals/details.ts';
 import { gatheredDetails } from '../modules/admission/gathering.ts';
 import { decodeLeaf } from '../ledger/leaf.ts';
 import { breakGlassOf } from '../modules/emergency/break-glass.ts';
 import { brakesOf } from '../modules/emergency/brake.ts';
-import { clusterRecord, organisation, organisations, readPolicies } from '../execution/active-config.ts';
+import { clusterRecord, organisation, readPolicies } from '../execution/active-config.ts';
 import type { DocumentReader } from '../execution/documents.ts';
 import { dueList } from '../execution/due.ts';
 import { epochOf } from '../modules/receipts/epoch.ts';
@@ -36,15 +27,12 @@ import { KEY, naturalKeyKey, tombstoneKey } from '../execution/state-keys.ts';
 import { listOf } from '../execution/lists.ts';
 import { naturalKeyOf } from './natural-key.ts';
 import { digestsOfProposal, liveProposalIds, readProposal, useOf } from '../modules/proposals/proposals.ts';
-import { senderOf } from './sender.ts';
-import { waitingProposal } from './waiting-proposal.ts';
 import { waitingWitnesses } from '../modules/admission/pairing.ts';
 import { ticketProblem, ticketsFor } from '../modules/emergency/tickets.ts';
 import { newestSet, setNumber, validatorsAt } from '../modules/committee/validator-sets.ts';
 import { cometAt, setAtComet } from '../modules/engine/heights.ts';
 import { enginePeriods, nextEngine } from '../modules/engine/periods.ts';
 import { cometNodes } from '../modules/engine/report.ts';
-import { permissionOf, type Permission } from '../modules/admission/permission.ts';
 import { openAccesses } from '../modules/access/access.ts';
 
 /** The data of the application that reads need; `docs` and `timeMs` are those of the last committed block. */
@@ -53,8 +41,6 @@ export interface Committed {
   readonly base: StateReader;
   readonly tree: StateTree;
   readonly timeMs: number;
-  /** The rules of the next block. */
-  readonly appVersion: number;
   readonly state: AppState;
 }
 
@@ -63,7 +49,6 @@ const SEARCHED_PROPOSALS_MAX = 500;
 /** Any reader of the API chooses keys. */
 const KEPT_VALUES_MAX = 64;
 const KEPT_VALUE_BYTES_MAX = 16 * 1024;
-const OBSTACLES = ['GOVERNANCE_WINDOW_NOT_OPEN', 'GOVERNANCE_OTHER_APPLIER'];
 
 function previousProposal(docs: DocumentReader, { id, instance, cluster, caller }: Proposal): Proposal | null {
   if (instance === 1) return null;
@@ -82,37 +67,11 @@ export function createReader(
   cache: TxCache,
   source: TreeSource,
   committed: () => Committed,
-): LedgerReader {
+): Omit<LedgerReader, keyof Predictions> {
   const docs = (): DocumentReader => committed().docs;
   const live = (): readonly Proposal[] => liveProposalIds(docs()).map((id) => readProposal(docs(), id) as Proposal);
-  const status = (change: AttestedChange): Permission => {
-    const matched = matchedPolicies(readPolicies(docs()), change.attributes);
-    return permissionOf(docs(), chain.sha256, matched, change, committed().timeMs, committed().appVersion);
-  };
   return {
     genesisHash: chain.hash,
-    evaluate: (change) => evaluation(docs(), change.attributes, status(change)),
-    warnedBy: (attributes) =>
-      warningPolicies(readPolicies(docs()), attributes).map(({ name, spec }) => ({
-        policy: name,
-        approvals: approvalsNeeded(docs(), spec),
-        ...(spec.require.approvers && { approvers: approversText(spec.require.approvers) }),
-      })),
-    waitingProposal: (attributes) => waitingProposal(docs(), chain.sha256, attributes),
-    senderOf: (attributes) => senderOf(docs(), chain.sha256, attributes, committed().timeMs),
-    refusedOpenProposal: (change) => {
-      const found = status(change);
-      if (found.kind === 'rejected')
-        return { code: 'GOVERNANCE_REJECTED', proposal: found.proposal, binding: found.binding };
-      // The state of an approval may change at the start of the next block, which first runs due transitions. Its terms do not.
-      const isKnown = found.kind === 'pending' && (found.proposal.state === 'OPEN' || OBSTACLES.includes(found.code));
-      return isKnown ? { code: found.code, proposal: found.proposal, binding: found.binding } : null;
-    },
-    brakeOn: (change) => {
-      if (brakesOf(docs()).length === 0) return null;
-      const found = status(change);
-      return found.kind === 'braked' ? found.brake : null;
-    },
     ticketsFor: (request) => ticketsFor(docs(), chain, request),
     ticketProblem: (request, use, change) => ticketProblem(docs(), chain, request, use, change),
     pairHash: (attestation) => chain.changeHashes.pairHash(attestation),
@@ -125,14 +84,6 @@ export function createReader(
         const progress = progressOf(proposal, requirement, (org) => organisation(docs(), org));
         return { policy, approvals, approvedBy: count.approvedBy.length, missingOrgs: count.missingOrgs, progress };
       }),
-    approvedFor: (attributes) => {
-      const title = changeTitle(attributes);
-      const isAlike = (one: Proposal): boolean =>
-        one.title === title &&
-        one.cluster === attributes.cluster &&
-        (one.caller ?? attributes.user) === attributes.user;
-      return live().findLast((one) => isAlike(one) && one.unused === 'READY' && unusedCount(one) > 0)?.id ?? null;
-    },
     previousProposal: (proposal) => previousProposal(docs(), proposal),
     digestsOf: (id) => digestsOfProposal(docs(), id),
     use: (id, index) => useOf(docs(), id, index),
@@ -140,10 +91,6 @@ export function createReader(
       checkDetails(proposal, digestsOfProposal(docs(), proposal.id), details, readPolicies(docs()), chain.sha256),
     gatheredDetails: (id) => gatheredDetails(docs(), id),
     isErased: (body) => docs().get(tombstoneKey(body)) !== undefined,
-    leaseOf: (change) => {
-      const found = status(change);
-      return found.kind === 'pending' ? (found.use?.leaseMs ?? null) : null;
-    },
     emergencies: () => emergencies(docs(), committed().timeMs),
     askedSince: () => {
       const all = live();
@@ -214,35 +161,6 @@ function askedSince(docs: DocumentReader, proposals: readonly Proposal[], org: O
   // The deadline of a ratification can move.
   if (found?.kind === 'configuration') return found.openedMs;
   return found === undefined ? null : (found.deadlineVotingMs as number) - found.votingMs;
-}
-
-/** As in the progress of a vote, the approval of the only organisation is counted in people. */
-function approvalsNeeded(docs: DocumentReader, { require }: PolicySpec): number {
-  const [sole, other] = organisations(docs);
-  if (sole === undefined || other !== undefined || require.approvals === 0) return fewestApprovals(require);
-  const excluded = require.approvers ? approverExclusionOf({ electors: [sole.name] }, require) : require.excludeAuthor;
-  const eligible = voters(sole).length - (excluded === 'person' ? 1 : 0);
-  return Math.max(fewestApprovals(require), Math.min(sole.votesRequired, eligible));
-}
-
-function evaluation(docs: DocumentReader, attributes: ChangeAttributes, status: Permission): Evaluation {
-  if (status.kind === 'unmatched') return { kind: 'unmatched' };
-  if (status.kind === 'valid-result')
-    return status.isAdopted
-      ? { kind: 'adopted' }
-      : { kind: 'approved', proposal: status.proposal, ...(status.grant && { grant: status.grant }) };
-  if (status.kind === 'usable') return { kind: 'approved', proposal: status.proposal.id };
-  if (status.kind === 'access') return { kind: 'access', proposal: status.access.proposal };
-  if (status.kind === 'braked') return { kind: 'braked', brake: status.brake };
-  if (status.kind === 'emergency') return { kind: 'emergency', org: status.org };
-  const matched = matchedPolicies(readPolicies(docs), attributes);
-  return {
-    kind: 'needs-votes',
-    policies: matched.map((policy) => policy.name),
-    approvals: Math.max(...matched.map((policy) => approvalsNeeded(docs, policy.spec))),
-    proposal: status.kind === 'pending' || status.kind === 'rejected' ? status.proposal : null,
-    ...(status.kind === 'pending' && OBSTACLES.includes(status.code) && { obstacle: status.code }),
-  };
 }
 
 function recorded(

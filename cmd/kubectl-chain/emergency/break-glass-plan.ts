@@ -70,7 +70,7 @@ export function askedOpening(words: readonly string[], options: BreakGlassOption
 
 /** Throws CLI_USAGE, GOVERNANCE_BREAK_GLASS_REFUSED. */
 export async function planOpening(
-  { reader, terminal }: Session,
+  { reader }: Session,
   { org, member }: Identity,
   asked: Asked & { readonly cluster: ClusterId },
   options: BreakGlassOptions,
@@ -80,7 +80,7 @@ export async function planOpening(
     throw usageError(
       `the rules of this chain allow --for of at most 1h, and --uses from 1 to ${BREAK_GLASS_USES_MAX}; for more: kubectl chain propose upgrade`,
     );
-  const nowMs = Math.max(terminal.nowMs(), reader.chainTimeMs);
+  const nowMs = reader.requestTimeMs();
   const { glass, running, vote } = await evaluateOnState(reader, (docs) => {
     const own = breakGlassOf(docs, org);
     const found = runningIncident(docs, org, { ...asked, member: member.name }, nowMs);

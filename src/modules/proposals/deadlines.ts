@@ -36,7 +36,7 @@ export function runDeadline(x: Execution, number: string, what: string, change?:
       return;
     case 'window':
     case 'rejection':
-      // Nodes answer by the time of their last block, so this block is all that is needed.
+      // Whoever waits for this moment watches the time of the last block, so this block is all that is needed.
       return;
     default:
       throw new Error(`unknown scheduled transition ${number}/${what}`);

@@ -100,8 +100,10 @@ export class Product {
     return this.#chain.nowMs;
   }
 
+  /** As a node's ticker, it makes a block only if a transition is due. */
   pass(ms: number): void {
-    this.#chain.advance(ms).block();
+    const chain = this.#chain.advance(ms);
+    if ((chain.app.nextDue()?.dueMs ?? Infinity) <= chain.nowMs) chain.block();
   }
 
   // --- the webhook

@@ -230,6 +230,7 @@ export class TestChain {
       backend: rememberingBackend,
       source,
       precommitBytes: signBytes,
+      nowMs: () => this.nowMs,
       ...(appVersionNewest === undefined ? {} : { appVersionNewest }),
     });
   }
@@ -242,6 +243,7 @@ export class TestChain {
       backend: rememberingBackend,
       source: this.source,
       precommitBytes: signBytes,
+      nowMs: () => this.nowMs,
       last: { header: block.header, state },
     });
   }

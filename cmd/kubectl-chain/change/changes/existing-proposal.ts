@@ -58,7 +58,7 @@ export async function predictAdmissions(
   applying: Applying = {},
 ): Promise<readonly PredictedAdmission[]> {
   const { policies, appVersion } = await attestRulesInForce(session);
-  const nowMs = session.terminal.nowMs();
+  const nowMs = session.reader.requestTimeMs();
   const person = { org: identity.org, member: identity.member.name };
   return evaluateOnState(session.reader, (docs) =>
     found.map((one): PredictedAdmission => {

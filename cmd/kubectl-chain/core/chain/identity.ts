@@ -88,12 +88,11 @@ export async function signAndSubmit(
   identity: Identity,
   content: Content<MemberPayload>,
 ): Promise<{ readonly index: number; readonly result: TxResult }> {
-  const { reader, terminal, chain } = session;
+  const { reader, chain } = session;
   const payload = {
     v: 1,
     chain: chain.genesisHash,
-    // The chain's time is ahead if a node's clock once was.
-    notAfterMs: Math.max(terminal.nowMs(), reader.chainTimeMs) + transactionLifeMs,
+    notAfterMs: reader.requestTimeMs() + transactionLifeMs,
     org: identity.org,
     member: identity.member.name,
     ...content,

@@ -19,7 +19,7 @@ export async function usableSecondSteps(
   const policies = await listedDocuments(reader, KEY.policies, policyKey);
   const changes = changesOf(details, sha256);
   return evaluateOnState(reader, (docs) => {
-    const timeMs = docs.get(KEY.meta)?.timeMs ?? 0;
+    const timeMs = reader.requestTimeMs();
     return changes.flatMap((change) => {
       const step = secondStepOf(
         docs,

@@ -21,7 +21,7 @@ const BODIES_AT_ONCE_MAX = 8;
 
 /** `unread`: what the answer lacks. */
 export async function readApprovalRights(
-  { reader, terminal }: Session,
+  { reader }: Session,
   kube: KubeApi,
   rules: Rules,
   namespace: string,
@@ -41,7 +41,7 @@ export async function readApprovalRights(
     const isRecreating = (await usableSecondSteps(reader, proposal, details)).length > 0;
     return recent.push({ proposal, details, isRecreating });
   });
-  const approvals = { ...found, rules, namespace, appVersion, nowMs: terminal.nowMs(), recent };
+  const approvals = { ...found, rules, namespace, appVersion, nowMs: reader.requestTimeMs(), recent };
   return { rights: await evaluateOnState(reader, (docs) => heldRights(docs, approvals)), unread };
 }
 

@@ -4,7 +4,7 @@ import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { encodeDetails, hashOfDetails } from '../../../../src/modules/proposals/details.ts';
 import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import { FakeNode, FakeTransport } from '../../client/fake-node.ts';
-import { HELM, HOOK, MINUTE_MS, NEEDS_VOTES, Shop, V1, V2 } from '../../modules/admission/grants/shop.ts';
+import { DAY_MS, HELM, HOOK, MINUTE_MS, NEEDS_VOTES, Shop, V1, V2 } from '../../modules/admission/grants/shop.ts';
 import { SPEC } from '../../modules/admission/results/results.ts';
 import { emergencyGenesis, openBreakGlass } from '../../modules/emergency/acts.ts';
 import { alone, sha256 } from '../../state-machine/test-chain.ts';
@@ -59,6 +59,19 @@ test('the review of an update ends with its three rights', async () => {
   );
   expect(JSON.parse(await run('proposals', String(id), '-o=json'))).toMatchObject({ grants });
   expect(JSON.parse(await run('proposals', '--limit=1', '-o=json'))).toMatchObject({ items: [{ grants }] });
+});
+
+test('on an idle chain, the second step of a recreation is shown as ready only until its month is over', async () => {
+  const { shop, chain, json } = reviewed();
+  const id = shop.approve([
+    [shop.web, null],
+    [shop.web, V2, null],
+  ]);
+  shop.ask(shop.web, null);
+  shop.pass(DAY_MS);
+  expect((await json(id)).changes[1]?.state).toBe('READY');
+  chain.advance(30 * DAY_MS);
+  expect((await json(id)).changes[1]?.state).toBe('LAPSED');
 });
 
 test('under earlier rules it lists the grants above the change', async () => {

@@ -45,7 +45,7 @@ export async function planSteps(
   const formed = await canonicalForms(session, identity, cluster.name, requests, rules);
   const changed = formed.filter((one) => !isUnchanged(one));
   // The chain has opened these windows, even if this machine's clock is behind.
-  const nowMs = Math.max(session.terminal.nowMs(), ...approved.map(({ grants }) => grants?.notBeforeMs ?? 0));
+  const nowMs = Math.max(session.reader.requestTimeMs(), ...approved.map(({ grants }) => grants?.notBeforeMs ?? 0));
   const judged = await evaluateOnState(session.reader, (docs) =>
     changed.map(({ change, request }) => {
       const { attributes } = change;

@@ -32,7 +32,7 @@ export async function storageObstacle({ session, helm }: ClusterRequests): Promi
       nativeBackend.sha256,
       matched,
       { ...change, attributes },
-      session.terminal.nowMs(),
+      session.reader.requestTimeMs(),
       rules.appVersion,
     ),
   );

@@ -41,7 +41,7 @@ interface WaysBack {
 export async function waysBack(session: Session, forward: readonly GovernedChange[]): Promise<WaysBack> {
   const { policies, appVersion } = await attestRulesInForce(session);
   const hasRights = appVersion >= SINCE_VERSION.rights;
-  const timeMs = session.terminal.nowMs();
+  const timeMs = session.reader.requestTimeMs();
   return evaluateOnState(session.reader, (docs) => {
     const [restorable, tainted] = [new Map<string, Restorable>(), new Map<string, readonly Hash[]>()];
     for (const one of forward) {

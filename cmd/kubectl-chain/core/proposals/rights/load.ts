@@ -1,5 +1,4 @@
 import type { ChainReader } from '../../../../../src/client/reader.ts';
-import { KEY } from '../../../../../src/execution/state-keys.ts';
 import { SINCE_VERSION } from '../../../../../src/types/rules.ts';
 import { appVersionInForce } from '../../chain/app-version.ts';
 import { policiesInForce } from '../../chain/policies-in-force.ts';
@@ -13,7 +12,7 @@ export async function rightsOf(reader: ChainReader, proposals: readonly Granting
   if (proposals.length === 0 || (await appVersionInForce(reader)) < SINCE_VERSION.rights) return [];
   const policies = await policiesInForce({ reader });
   return evaluateOnState(reader, (docs) => {
-    const now = { docs, timeMs: docs.get(KEY.meta)?.timeMs ?? 0 };
+    const now = { docs, timeMs: reader.requestTimeMs() };
     return proposals.map((one) => describeRights(one, heldRights(now, policies, one)));
   });
 }

@@ -1,0 +1,111 @@
+import { changeTitle } from '../codec/change-title.ts';
+import { organisations, readPolicies } from '../execution/active-config.ts';
+import type { ReadDocuments } from '../execution/documents.ts';
+import { approversText, fewestApprovals } from '../governance/approvers.ts';
+import { approverExclusionOf } from '../governance/author.ts';
+import { voters } from '../governance/electors.ts';
+import { matchedPolicies, warningPolicies } from '../governance/match.ts';
+import type { PolicySpec } from '../governance/policy.ts';
+import { unusedCount } from '../governance/transitions.ts';
+import { permissionOf, type Permission } from '../modules/admission/permission.ts';
+import { brakesOf } from '../modules/emergency/brake.ts';
+import { liveProposalIds, readProposal } from '../modules/proposals/proposals.ts';
+import type { Proposal } from '../modules/proposals/types.ts';
+import type { Evaluation } from '../ports/admission-ledger.ts';
+import type { Sha256 } from '../ports/crypto.ts';
+import type { Predictions } from '../ports/ledger-reader.ts';
+import type { AttestedChange, ChangeAttributes } from '../types/change.ts';
+import { senderOf } from './sender.ts';
+import { waitingProposal } from './waiting-proposal.ts';
+
+/** The time and the rules of a block that begins now, and the state after its due transitions. */
+export interface Upcoming {
+  readonly docs: ReadDocuments;
+  readonly timeMs: number;
+  readonly appVersion: number;
+}
+
+const OBSTACLES = ['GOVERNANCE_WINDOW_NOT_OPEN', 'GOVERNANCE_OTHER_APPLIER'];
+
+/** They get no access to the last block, so that none of them can answer by its time. */
+export function createPredictions(sha256: Sha256, upcoming: () => Upcoming): Predictions {
+  const permission = (change: AttestedChange, { docs, timeMs, appVersion } = upcoming()): Permission => {
+    const matched = matchedPolicies(readPolicies(docs), change.attributes);
+    return permissionOf(docs, sha256, matched, change, timeMs, appVersion);
+  };
+  return {
+    evaluate: (change) => {
+      const now = upcoming();
+      return evaluation(now.docs, change.attributes, permission(change, now));
+    },
+    warnedBy: (attributes) => {
+      const { docs } = upcoming();
+      return warningPolicies(readPolicies(docs), attributes).map(({ name, spec }) => ({
+        policy: name,
+        approvals: approvalsNeeded(docs, spec),
+        ...(spec.require.approvers && { approvers: approversText(spec.require.approvers) }),
+      }));
+    },
+    waitingProposal: (attributes) => waitingProposal(upcoming().docs, sha256, attributes),
+    senderOf: (attributes) => {
+      const { docs, timeMs } = upcoming();
+      return senderOf(docs, sha256, attributes, timeMs);
+    },
+    refusedOpenProposal: (change) => {
+      const found = permission(change);
+      if (found.kind === 'rejected')
+        return { code: 'GOVERNANCE_REJECTED', proposal: found.proposal, binding: found.binding };
+      // An approval that is in use may become free before the request has its block. Its terms do not change.
+      const isKnown = found.kind === 'pending' && (found.proposal.state === 'OPEN' || OBSTACLES.includes(found.code));
+      return isKnown ? { code: found.code, proposal: found.proposal, binding: found.binding } : null;
+    },
+    brakeOn: (change) => {
+      const now = upcoming();
+      if (brakesOf(now.docs).length === 0) return null;
+      const found = permission(change, now);
+      return found.kind === 'braked' ? found.brake : null;
+    },
+    approvedFor: (attributes) => approvedFor(upcoming().docs, attributes),
+    leaseOf: (change) => {
+      const found = permission(change);
+      return found.kind === 'pending' ? (found.use?.leaseMs ?? null) : null;
+    },
+  };
+}
+
+function approvedFor(docs: ReadDocuments, attributes: ChangeAttributes): number | null {
+  const title = changeTitle(attributes);
+  const isAlike = (one: Proposal): boolean =>
+    one.title === title && one.cluster === attributes.cluster && (one.caller ?? attributes.user) === attributes.user;
+  const live = liveProposalIds(docs).map((id) => readProposal(docs, id) as Proposal);
+  return live.findLast((one) => isAlike(one) && one.unused === 'READY' && unusedCount(one) > 0)?.id ?? null;
+}
+
+/** As in the progress of a vote, the approval of the only organisation is counted in people. */
+function approvalsNeeded(docs: ReadDocuments, { require }: PolicySpec): number {
+  const [sole, other] = organisations(docs);
+  if (sole === undefined || other !== undefined || require.approvals === 0) return fewestApprovals(require);
+  const excluded = require.approvers ? approverExclusionOf({ electors: [sole.name] }, require) : require.excludeAuthor;
+  const eligible = voters(sole).length - (excluded === 'person' ? 1 : 0);
+  return Math.max(fewestApprovals(require), Math.min(sole.votesRequired, eligible));
+}
+
+function evaluation(docs: ReadDocuments, attributes: ChangeAttributes, status: Permission): Evaluation {
+  if (status.kind === 'unmatched') return { kind: 'unmatched' };
+  if (status.kind === 'valid-result')
+    return status.isAdopted
+      ? { kind: 'adopted' }
+      : { kind: 'approved', proposal: status.proposal, ...(status.grant && { grant: status.grant }) };
+  if (status.kind === 'usable') return { kind: 'approved', proposal: status.proposal.id };
+  if (status.kind === 'access') return { kind: 'access', proposal: status.access.proposal };
+  if (status.kind === 'braked') return { kind: 'braked', brake: status.brake };
+  if (status.kind === 'emergency') return { kind: 'emergency', org: status.org };
+  const matched = matchedPolicies(readPolicies(docs), attributes);
+  return {
+    kind: 'needs-votes',
+    policies: matched.map((policy) => policy.name),
+    approvals: Math.max(...matched.map((policy) => approvalsNeeded(docs, policy.spec))),
+    proposal: status.kind === 'pending' || status.kind === 'rejected' ? status.proposal : null,
+    ...(status.kind === 'pending' && OBSTACLES.includes(status.code) && { obstacle: status.code }),
+  };
+}
