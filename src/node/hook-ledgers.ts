@@ -1,12 +1,14 @@
 import { createAdmissionLedger } from '../../webhook/ledger/admission.ts';
 import { entitled, type ClusterKeys } from '../../webhook/ledger/cluster-keys.ts';
 import type { CommandLines } from '../../webhook/ledger/command-lines.ts';
+import { awaitingEarlierWrites } from '../../webhook/ledger/earlier-writes.ts';
 import { KnownRefusals } from '../../webhook/ledger/known-refusals.ts';
 import { LoadShedder } from '../../webhook/ledger/load-shedder.ts';
 import { MutationSubmitter, type PutBody } from '../../webhook/ledger/mutation-submitter.ts';
 import { OpenZone } from '../../webhook/ledger/open-zone.ts';
 import { OutageDetector } from '../../webhook/ledger/outage-detector.ts';
 import { QuorumCheck } from '../../webhook/ledger/quorum-check.ts';
+import type { SpooledObjects } from '../../webhook/ledger/spooled-objects.ts';
 import type { TicketService } from '../../webhook/ledger/tickets.ts';
 import { isNodeConnection } from '../change/index.ts';
 import type { ErrorCode } from '../errors/registry.ts';
@@ -34,6 +36,7 @@ interface Deps extends Pick<NodeCore, 'self' | 'host' | 'own' | 'log'> {
   readonly commandLines: CommandLines;
   readonly clusterKeys: ClusterKeys;
   readonly tickets: TicketService;
+  readonly spooled: SpooledObjects;
   readonly reserve: Pick<DiskReserve, 'reason'>;
   /** Counts another refusal for this open proposal. */
   readonly refusedAgain: (proposal: number) => void;
@@ -55,6 +58,8 @@ export function hookLedgers(deps: Deps): {
   const now = (): number => Date.now();
   const warn = (message: string, details: object): void => log.warn(details, message);
   const readBarrier = (limitMs: number): Promise<boolean> => host.readBarrier(limitMs);
+  const allowedAreRecorded = (limitMs: number): Promise<boolean> => host.allowedAreRecorded(limitMs);
+  const awaitEarlierWrites = awaitingEarlierWrites({ allowedAreRecorded, spooled: deps.spooled });
   const policies = policiesOf(app);
   const putBody: PutBody = (hash, bytes, command, unmatched) => {
     const sealed = command === undefined ? undefined : commandLines.sealed(cluster, hash, command);
@@ -65,9 +70,11 @@ export function hookLedgers(deps: Deps): {
     reader: app,
     clusterKey: () => clusterKeys.get(cluster),
     readBarrier,
+    awaitEarlierWrites,
     knownRefusals: new KnownRefusals({
       reader: app,
       readBarrier,
+      awaitEarlierWrites,
       now,
       putBody,
       hasCommand: (hash) => bodies.sealed(hash) !== undefined,
@@ -84,7 +91,7 @@ export function hookLedgers(deps: Deps): {
       reader: app,
       signed: (payload, submit) => own.signed(payload, submit),
       submitter,
-      allowedAreRecorded: (limitMs) => host.allowedAreRecorded(limitMs),
+      allowedAreRecorded,
       putBody,
       now,
       warn,

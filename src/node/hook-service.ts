@@ -117,6 +117,7 @@ export class HookService {
       ...this.#deps,
       cluster: name,
       tickets: this.#tickets,
+      spooled: this.#records.spooled,
       refusedAgain,
     });
     this.#refusedControllers = refusedControllers;

@@ -137,7 +137,9 @@ export interface AdmissionLedger {
   ): Promise<AdmissionOutcome>;
   /** Resolves to true when every block that was decided before the call is applied here, and to false if nobody knows after this time. */
   readBarrier(limitMs: number): Promise<boolean>;
-  /** Dry run: only reads committed state, records nothing. */
+  /** Resolves when the state here has the writes of this object that were allowed before the call, and after this time at the latest. */
+  awaitEarlierWrites(object: ChangeAttributes, limitMs: number): Promise<void>;
+  /** What the real request would get now. It records nothing. */
   evaluate(change: AttestedChange): Evaluation;
   /** Policies that only warn, and would match the change if they were enforced. */
   warnedBy(attributes: ChangeAttributes): readonly Warned[];

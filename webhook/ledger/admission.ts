@@ -15,6 +15,7 @@ interface Deps {
     Pick<Application, 'info'>;
   readonly clusterKey: AdmissionLedger['clusterKey'];
   readonly readBarrier: AdmissionLedger['readBarrier'];
+  readonly awaitEarlierWrites: AdmissionLedger['awaitEarlierWrites'];
   /** The stages of a change, in their order. */
   readonly quorum: QuorumCheck;
   readonly knownRefusals: KnownRefusals;
@@ -37,6 +38,7 @@ export function createAdmissionLedger(deps: Deps): AdmissionLedger {
     senderOf: (attributes) => deps.reader.senderOf(attributes),
     clusterKey: deps.clusterKey,
     readBarrier: deps.readBarrier,
+    awaitEarlierWrites: deps.awaitEarlierWrites,
     appVersion: () => deps.reader.info().appVersion,
     ...(tickets && { ticketAnswer: (user, use) => tickets.answer(user, use) }),
     async decide(attestation, body, deadlineMs, command, imperative) {

@@ -4,8 +4,8 @@ import type { Hash } from '../../src/types/brand.ts';
 import { timeLeftMs, type PutBody, type RequestedChange } from './mutation-submitter.ts';
 import { brakedOutcome } from './outcome.ts';
 
-/** A request waits for the read barrier for this share of its time; the rest is for a decision of the chain. */
-const waitShare = 0.5;
+/** Each wait takes at most this share of the time that a request has left; the rest is for a decision of the chain. */
+const WAIT_SHARE = 0.5;
 
 interface Deps {
   readonly reader: Pick<
@@ -13,6 +13,7 @@ interface Deps {
     'evaluate' | 'refusedOpenProposal' | 'brakeOn' | 'countsOf' | 'approvedFor' | 'previousProposal'
   >;
   readonly readBarrier: AdmissionLedger['readBarrier'];
+  readonly awaitEarlierWrites: AdmissionLedger['awaitEarlierWrites'];
   readonly now: () => number;
   readonly putBody: PutBody;
   readonly hasCommand: (body: Hash) => boolean;
@@ -33,19 +34,19 @@ export class KnownRefusals {
 
   /** Undefined if the chain must decide. */
   async outcomeOf(change: RequestedChange): Promise<AdmissionOutcome | undefined> {
-    const { reader, readBarrier, now, putBody, hasCommand, refusedAgain } = this.#deps;
+    const { reader, readBarrier, awaitEarlierWrites, now, putBody, hasCommand, refusedAgain } = this.#deps;
     const { attestation, body, command } = change;
     if (reader.evaluate(attestation).kind === 'unmatched') return undefined;
     // A missing block may have the deciding vote. Or it has the proposal: then the other webhooks refuse from their state, and an attestation of this
     // node would wait for theirs in vain.
-    if (!(await readBarrier(timeLeftMs(change, now()) * waitShare))) return undefined;
+    if (!(await readBarrier(timeLeftMs(change, now()) * WAIT_SHARE))) return undefined;
+    // The record of an earlier write may turn the request into a repair of drift. One that is admitted anyway need not wait.
+    if (reader.evaluate(attestation).kind === 'needs-votes')
+      await awaitEarlierWrites(attestation.attributes, timeLeftMs(change, now()) * WAIT_SHARE);
     const brake = reader.brakeOn(attestation);
     if (brake !== null) return brakedOutcome(brake, null, null);
     const open = reader.refusedOpenProposal(attestation);
     if (open === null) return undefined;
-    // The state has the time of the last block, which may be from before the window.
-    if (open.code === 'GOVERNANCE_WINDOW_NOT_OPEN' && now() >= (open.proposal.grants?.notBeforeMs ?? 0))
-      return undefined;
 
     refusedAgain(open.proposal.id);
     // The command line of the first request may be on nodes that are gone, or that did not keep it.

@@ -10,6 +10,7 @@ import type { Payload } from '../../src/types/transaction.ts';
 import type { RecordedChange, SpoolEntry, SpooledRecordPayload } from '../../src/modules/admission/types.ts';
 import type { Submitter } from '../../src/replica/pool/submitter.ts';
 import { withTimeout } from '../with-timeout.ts';
+import { SpooledObjects } from './spooled-objects.ts';
 
 export interface SpoolBounds {
   readonly recordsMax: number;
@@ -87,6 +88,7 @@ interface Deps {
  * order and by one writer. So nothing is recorded twice, and after a restart the service continues where the log ends.
  */
 export class RecordService implements RecordLedger {
+  readonly spooled = new SpooledObjects();
   readonly #deps: Deps;
   #gap: Gap | undefined;
   #stopped = false;
@@ -167,6 +169,7 @@ export class RecordService implements RecordLedger {
     const appended = await withTimeout(deadlineMs - this.#deps.now(), appending);
     if (appended === undefined) return { kind: 'lost', reason: 'the disk is slow' };
     if (appended === 'refused') return { kind: 'lost', reason: 'the disk refuses it' };
+    this.spooled.added(change.attributes, appended + closing.entries.length);
     return { kind: 'spooled' };
   }
 
@@ -319,6 +322,7 @@ export class RecordService implements RecordLedger {
     const head = reader.spoolHead(node, spool.id);
     if (head === undefined || head.next <= spool.first) return;
     spool.drop(head.next);
+    this.spooled.recordedBefore(head.next);
     this.#measure();
   }
 

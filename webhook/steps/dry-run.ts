@@ -1,7 +1,7 @@
 import type { AttestedChange } from '../../src/change/index.ts';
 import { changeTitle } from '../../src/codec/change-title.ts';
 import { basisOfUse, grantText, reviewedAs } from '../../src/governance/basis.ts';
-import type { AdmissionLedger } from '../../src/ports/admission-ledger.ts';
+import type { AdmissionLedger, Evaluation } from '../../src/ports/admission-ledger.ts';
 import type { Answer } from '../answer.ts';
 import { brakeText, plural, warningsOf } from '../messages.ts';
 import { commandsOf } from '../refusal/next-steps.ts';
@@ -17,13 +17,22 @@ const WAIT_MAX_MS = 1_000;
  */
 export const dryRun: Step = ({ review: { change }, deadlineMs }, { ledger }) => {
   if (change === undefined || !change.dryRun) return undefined;
-  const limitMs = Math.min(WAIT_MAX_MS, (deadlineMs - Date.now()) / 2);
-  return ledger.readBarrier(limitMs).then(() => predictedAnswer(change, ledger));
+  return predict(change, ledger, deadlineMs);
 };
 
-function predictedAnswer(change: AttestedChange, ledger: AdmissionLedger): Answer {
+/** It waits for the same blocks as the real request would. */
+async function predict(change: AttestedChange, ledger: AdmissionLedger, deadlineMs: number): Promise<Answer> {
+  const { attestation } = change;
+  const halfOfRestMs = (): number => (deadlineMs - Date.now()) / 2;
+  const hasQuorum = await ledger.readBarrier(Math.min(WAIT_MAX_MS, halfOfRestMs()));
+  const evaluation = ledger.evaluate(attestation);
+  if (!hasQuorum || evaluation.kind === 'unmatched') return answerOf(evaluation, change, ledger);
+  await ledger.awaitEarlierWrites(attestation.attributes, halfOfRestMs());
+  return answerOf(ledger.evaluate(attestation), change, ledger);
+}
+
+function answerOf(evaluation: Evaluation, change: AttestedChange, ledger: AdmissionLedger): Answer {
   const { attributes } = change.attestation;
-  const evaluation = ledger.evaluate(change.attestation);
   const warned = warningsOf(attributes, ledger.warnedBy(attributes));
   switch (evaluation.kind) {
     case 'unmatched':

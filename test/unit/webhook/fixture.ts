@@ -57,6 +57,7 @@ export class ScriptedLedger implements AdmissionLedger {
   readonly senderOf = (): undefined => undefined;
   readonly waitingProposal = (): undefined => undefined;
   readBarrier = (): Promise<boolean> => Promise.resolve(true);
+  readonly awaitEarlierWrites = (): Promise<void> => Promise.resolve();
   key: Uint8Array | undefined = new Uint8Array(32).fill(7);
   readonly asked: { attestation: ChangeAttestation; body: Uint8Array; deadlineMs: number }[] = [];
   evaluated = 0;

@@ -1,55 +1,17 @@
 import { describe, expect, test, vi } from 'vitest';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import type { SubmitOutcome } from '../../../../src/replica/pool/submitter.ts';
-import type { Json } from '../../../../src/types/json.ts';
 import type { ProposedChange } from '../../../../src/modules/proposals/types.ts';
 import { refusedAnswer } from '../../../../webhook/refusal/answer.ts';
 import { emergencyGenesis, engageBrake } from '../../modules/emergency/acts.ts';
 import { applied, chainOf, leading, SPEC } from '../../modules/admission/results/results.ts';
 import { alone, hashOf, type TestChain } from '../../state-machine/test-chain.ts';
-import { testLedger, type Deps } from './test-ledger.ts';
+import { hookOf, type Deps } from './test-ledger.ts';
 
 const tx = hashOf('tx');
 const governed = leading({ to: 'v1' });
 const free = leading({ to: 'v1' }, { namespace: 'dev' });
 const newChain = (): TestChain => alone(emergencyGenesis()).ready();
-
-/** The hook of a node on this chain. Each transaction gets a block, unless it has this `outcome`. */
-function hookOf(chain: TestChain, more: Partial<Deps> = {}, outcome?: SubmitOutcome) {
-  const signed: Deps['signed'] = async (payload) => {
-    if (outcome !== undefined) return outcome;
-    const { hash, leaf, result } = chain.run(payload())!;
-    return { kind: 'committed', tx: hash, height: chain.blocks.length, leaf, result };
-  };
-  const done = (): Promise<void> => Promise.resolve();
-  const ledger = testLedger({
-    chain: chain.app.genesisHash,
-    node: 'alpha',
-    signed,
-    reader: chain.app,
-    putBody: done,
-    bodyOrgs: () => [],
-    notReadyReason: () => null,
-    waitUntilReady: done,
-    readBarrier: () => Promise.resolve(true),
-    queuedMs: () => null,
-    allowedAreRecorded: () => Promise.resolve(true),
-    witnessed: () => Promise.resolve(false),
-    refusedAgain: () => undefined,
-    now: () => chain.nowMs,
-    warn: () => undefined,
-    ...more,
-  } as unknown as Deps);
-  let reviews = 0;
-  const decide = (change: ProposedChange, command?: Json) =>
-    ledger.decide(
-      { ...change, admissionUid: `asked-${(reviews += 1)}` },
-      new Uint8Array(1),
-      chain.nowMs + 5_000,
-      command,
-    );
-  return { ledger, decide };
-}
 
 test('a refusal names a near approval only while its own proposal is open', async () => {
   const chain = newChain();

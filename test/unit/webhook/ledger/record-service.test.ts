@@ -136,6 +136,14 @@ describe('while the quorum answers', () => {
     expect(anchored()).toEqual(['a']);
   });
 
+  test('whoever waits for the writes of an object goes on when they are in the log', async () => {
+    await begin();
+    await record('a');
+    let seen: string[] | undefined;
+    void service.spooled.untilRecorded(pod('a').attributes, 2 ** 30).then(() => (seen = anchored()));
+    await eventually(() => expect(seen).toEqual(['a']));
+  });
+
   test('writes that come one after the other share a transaction', async () => {
     await begin();
     // However slow the disk is, all of them come while the first one waits for company.
