@@ -3,7 +3,28 @@ import type { ChangeAttributes, Replicas, ResultMarks } from '../../types/change
 import type { Json, JsonObject } from '../../types/json.ts';
 import type { WholeChange } from './canonical-change.ts';
 import { at, isList, isObject, jsonEqual, mapAt, member, textAt, withMember, without } from '../json.ts';
-import { ARGO_HOOK_FINALIZER, isToolHook } from './recreated-objects.ts';
+import { isToolHook } from './recreated-objects.ts';
+import {
+  ALLOCATED,
+  ARGO_INSTALLATION,
+  ASSIGNED,
+  ASSIGNED_ANNOTATIONS,
+  BALANCER,
+  CA_BUNDLES,
+  DELETION_MARKS,
+  EACH,
+  HOOK_FINALIZERS,
+  LEFT_OUT,
+  METADATA_MAPS,
+  OF_TOKEN,
+  RECREATABLE,
+  RESTARTED,
+  SELECTED,
+  TEMPLATE_COUNTER,
+  TOOL_ANNOTATIONS,
+  TOOL_LABELS,
+  type Path,
+} from './result-tables.ts';
 import { replaceTokenVolume, SERVER_MADE, withoutJobUid } from './server-made.ts';
 import { TOKEN_SECRET } from '../../governance/rights.ts';
 import { pointerOf } from '../diff/paths.ts';
@@ -16,7 +37,6 @@ interface Result {
 }
 
 export type Kind = Pick<ChangeAttributes, 'group' | 'resource'>;
-type Path = readonly string[];
 /** The normal form of app versions 3 to 6 (`result`), 7 to 9 (`transition`), and today. Stored bodies are checked with each for ever. */
 export type Rules = 'result' | 'transition' | 'accepted';
 
@@ -112,18 +132,12 @@ export function onlyAddsMarks(kind: Kind, [old, changed]: readonly (JsonObject |
   );
 }
 
-/** The result does not show whether these exist, so a request that removes them is a different change. */
-const LEFT_OUT: readonly Path[] = [['spec', 'replicas'], ['status']];
-
 function replicasOf(old: JsonObject | null, changed: JsonObject): Replicas | undefined {
   const [was, asked] = [old, changed].map((object) => at(object ?? undefined, 'spec', 'replicas'));
   return Number.isSafeInteger(asked)
     ? { asked: asked as number, was: Number.isSafeInteger(was) ? (was as number) : null }
     : undefined;
 }
-
-/** `kubectl rollout restart` sets it to the current time. */
-const RESTARTED: Path = ['spec', 'template', 'metadata', 'annotations', 'kubectl.kubernetes.io/restartedAt'];
 
 const RFC_3339 = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d{1,9})?(?:Z|[+-]\d\d:\d\d)$/;
 
@@ -144,83 +158,8 @@ function isRestart(old: JsonObject, changed: JsonObject, rules: Rules): boolean 
   return jsonEqual(rest(old), rest(changed));
 }
 
-/**
- * Kinds of hooks that may be deleted and created again with one approval. The deletion of none of them deletes other
- * objects.
- */
-const RECREATABLE = [
-  '/configmaps',
-  '/pods',
-  '/secrets',
-  '/serviceaccounts',
-  'batch/jobs',
-  'rbac.authorization.k8s.io/clusterrolebindings',
-  'rbac.authorization.k8s.io/clusterroles',
-  'rbac.authorization.k8s.io/rolebindings',
-  'rbac.authorization.k8s.io/roles',
-];
 const isRecreatable = (object: JsonObject | null, { group, resource }: Kind): boolean =>
   object !== null && isToolHook(object) && RECREATABLE.includes(`${group}/${resource}`);
-
-/** `*` stands for each element of a list. */
-const EACH = '*';
-
-const ALLOCATED: readonly Path[] = [
-  ['spec', 'clusterIP'],
-  ['spec', 'clusterIPs'],
-  ['spec', 'healthCheckNodePort'],
-  ['spec', 'ports', EACH, 'nodePort'],
-];
-/** Values that the cluster adds after the request that created the object, so that later requests repeat them. */
-const ASSIGNED: Readonly<Record<string, readonly Path[]>> = {
-  '/persistentvolumeclaims': [['spec', 'volumeName']],
-  '/pods': [['spec', 'nodeName']],
-  '/services': ALLOCATED,
-};
-/** Certificate authorities, which controllers fill in. Without its authority a server is not trusted, so only a vote may remove one. */
-const CA_BUNDLES: Readonly<Record<string, readonly Path[]>> = {
-  'admissionregistration.k8s.io/mutatingwebhookconfigurations': [['webhooks', EACH, 'clientConfig', 'caBundle']],
-  'admissionregistration.k8s.io/validatingwebhookconfigurations': [['webhooks', EACH, 'clientConfig', 'caBundle']],
-  'apiextensions.k8s.io/customresourcedefinitions': [['spec', 'conversion', 'webhook', 'clientConfig', 'caBundle']],
-  'apiregistration.k8s.io/apiservices': [['spec', 'caBundle']],
-};
-/** What the cluster writes into a token Secret after its creation, and when the token is used. */
-const OF_TOKEN: readonly Path[] = [
-  ...['ca.crt', 'namespace', 'token'].map((key) => ['data', key]),
-  ['metadata', 'annotations', 'kubernetes.io/service-account.uid'],
-  ['metadata', 'labels', 'kubernetes.io/legacy-token-last-used'],
-];
-const TEMPLATE_COUNTER = 'deprecated.daemonset.template.generation';
-const ASSIGNED_ANNOTATIONS: readonly Path[] = [
-  'autoscaling.alpha.kubernetes.io/conditions',
-  'autoscaling.alpha.kubernetes.io/current-metrics',
-  'deployment.kubernetes.io/revision',
-  TEMPLATE_COUNTER,
-  'pv.kubernetes.io/bind-completed',
-  'pv.kubernetes.io/bound-by-controller',
-  'pv.kubernetes.io/migrated-to',
-  'volume.beta.kubernetes.io/storage-provisioner',
-  'volume.kubernetes.io/selected-node',
-  'volume.kubernetes.io/storage-provisioner',
-].map((name) => ['metadata', 'annotations', name]);
-
-/** Labels and annotations that tools write for themselves. For objects that a selector or the scheduler may match, every label counts. */
-const TOOL_ANNOTATIONS: readonly Path[] = [
-  'argocd.argoproj.io/tracking-id',
-  'meta.helm.sh/release-name',
-  'meta.helm.sh/release-namespace',
-].map((name) => ['metadata', 'annotations', name]);
-const ARGO_INSTALLATION: Path = ['metadata', 'annotations', 'argocd.argoproj.io/installation-id'];
-const TOOL_LABELS: readonly Path[] = [
-  'app.kubernetes.io/managed-by',
-  'argocd.argoproj.io/instance',
-  'helm.toolkit.fluxcd.io/name',
-  'helm.toolkit.fluxcd.io/namespace',
-  'kustomize.toolkit.fluxcd.io/name',
-  'kustomize.toolkit.fluxcd.io/namespace',
-].map((name) => ['metadata', 'labels', name]);
-const SELECTED = ['/pods', '/namespaces', '/nodes'];
-const METADATA_MAPS: readonly Path[] = [['metadata', 'annotations'], ['metadata', 'labels'], RESTARTED.slice(0, -1)];
 
 const toolMetadataOf = ({ group, resource }: Kind): readonly Path[] =>
   SELECTED.includes(`${group}/${resource}`) ? TOOL_ANNOTATIONS : [...TOOL_ANNOTATIONS, ...TOOL_LABELS];
@@ -256,23 +195,10 @@ function withoutPath(value: Json, [key = '', ...rest]: Path): Json {
   return isLeft(inner) ? value : without(value, [key]);
 }
 
-/** With this finalizer the service controller keeps a Service until its load balancer is deleted. */
-const BALANCER = 'service.kubernetes.io/load-balancer-cleanup';
-
 function isHeldByBalancer(object: JsonObject | null, { group, resource }: Kind): boolean {
   const finalizers = at(object ?? undefined, 'metadata', 'finalizers');
   return group === '' && resource === 'services' && isList(finalizers) && finalizers.includes(BALANCER);
 }
-
-/**
- * These only say how soon a hook is gone. Argo CD also removes its finalizer from a Job that the cluster is deleting already, and no request can set
- * the marks of that.
- */
-const HOOK_FINALIZERS = [ARGO_HOOK_FINALIZER, 'foregroundDeletion'];
-const DELETION_MARKS: readonly Path[] = [
-  ['metadata', 'deletionTimestamp'],
-  ['metadata', 'deletionGracePeriodSeconds'],
-];
 
 function withoutFinalizers(object: JsonObject, names: readonly Json[]): JsonObject {
   const finalizers = at(object, 'metadata', 'finalizers');

@@ -9,6 +9,7 @@ import { at, isList, isObject, jsonEqual, mapAt, member, newObject, textAt, with
 import { IGNORED_BYTES_MAX, IGNORED_MAX, PATHS_MAX } from '../limits.ts';
 import { TOOL_HOOK_ANNOTATIONS } from './recreated-objects.ts';
 import { pathsOfChanges, pointerOf } from '../diff/paths.ts';
+import { UNORDERED } from './result-tables.ts';
 import { normalForm, resultOf, withoutEmptyMetadata, type Kind, type Rules } from './result.ts';
 
 /** The bytes behind the commitments of the approval scope `result`, and the marks beside them. */
@@ -142,9 +143,6 @@ function withFinalizerSet(metadata: JsonObject): JsonObject {
   for (const name of finalizers) set[name as string] = true;
   return withMember(metadata, 'finalizers', set);
 }
-
-/** Keyed lists in which the position of a new element means nothing. */
-const UNORDERED = ['conditions', 'imagePullSecrets', 'ownerReferences', 'secrets', 'volumes'];
 
 /** Without the entries that only change free paths, and without positions that mean nothing. */
 function governed(changes: readonly Change[], free: ReadonlySet<string>): readonly Change[] {
