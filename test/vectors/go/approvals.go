@@ -178,7 +178,7 @@ func (b *bundle) approval(raw []byte, r any, log included, chain string, isEmerg
 	}
 	key := fmt.Sprintf("proposal/%d", id)
 	p := entries[key]
-	terms := pick(p, "cluster config details electors executionMs id instance kind nonce openedHeight openedMs origin reason requester requirements title votingMs release reviews")
+	terms := pick(p, "cluster config details electors executionMs id instance kind nonce openedHeight openedMs origin reason requester requirements title votingMs release reviews source")
 	must(p != nil && hashOf("terms", with(terms, object{"v": 1, "chain": chain, "digests": list(entries[key+"/digests"], "digests")})) == text(p, "termsHash"), "other terms")
 	all := []ballot{}
 	for _, i := range order {

@@ -1,6 +1,6 @@
 // Command verify reads one JSON document with a log and what was claimed about it from standard input, and checks every claim with
 // golang.org/x/mod/sumdb/note and tlog. It prints one JSON line a claim. It shares no code with the program that made them.
-// With arguments, it verifies bundles: verify GENESIS-HASH FOLDER..., or contents: verify FILE
+// With arguments, it verifies bundles: verify GENESIS-HASH FOLDER..., or contents: verify FILE. `verify --tables` prints the tables of the contents.
 package main
 
 import (
@@ -74,6 +74,10 @@ type verdict struct {
 func main() {
 	if len(os.Args) > 2 {
 		bundles(os.Args[1], os.Args[2:])
+		return
+	}
+	if len(os.Args) == 2 && os.Args[1] == "--tables" {
+		printTables()
 		return
 	}
 	if len(os.Args) == 2 {
