@@ -54,7 +54,7 @@ export function hasStatusSubresource({ group, version, resource }: ResourceName)
  * Lists that Kubernetes itself merges by key (patchMergeKey, x-kubernetes-list-map-keys), by the name of their field. The first key that every
  * element has and that is unique is used. Without such a key, the list is compared as a whole, in order.
  */
-const LIST_KEYS: Readonly<Record<string, readonly (readonly string[])[]>> = {
+export const LIST_KEYS: Readonly<Record<string, readonly (readonly string[])[]>> = {
   addresses: [['type']],
   claims: [['name']],
   conditions: [['type']],

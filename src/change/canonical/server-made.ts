@@ -53,7 +53,7 @@ export function replaceServerMade(object: JsonObject, review: Review): JsonObjec
 
 // --- Job: the selector that the server generates contains the Job's own new uid, in these places only.
 
-const JOB_UID_PLACES = [
+export const JOB_UID_PLACES = [
   ['spec', 'selector', 'matchLabels', 'batch.kubernetes.io/controller-uid'],
   ['spec', 'selector', 'matchLabels', 'controller-uid'],
   ['spec', 'template', 'metadata', 'labels', 'batch.kubernetes.io/controller-uid'],

@@ -5,6 +5,8 @@ import { describe, expect, test } from 'vitest';
 import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { rotationBytes } from '../../../../src/modules/committee/key-rotation.ts';
 import type { OrgId } from '../../../../src/types/brand.ts';
+import { CASES } from '../../../vectors/contents/cases.ts';
+import { reviewOf } from '../../../vectors/contents/vectors.ts';
 import { verifier } from '../../../vectors/go/verifier.ts';
 import {
   CLUSTER,
@@ -99,7 +101,7 @@ function scene(options: ChainOptions = {}) {
     return found;
   };
   const proven = async (leaf: number): Promise<Found> => verified(await exported(leaf, '--approvals'));
-  return { chain, world, request, opened, approved, stored, exported, verified, proven };
+  return { chain, node, world, request, opened, approved, stored, exported, verified, proven };
 }
 
 function edit(path: string, change: (file: File) => unknown): void {
@@ -109,6 +111,34 @@ function edit(path: string, change: (file: File) => unknown): void {
 }
 
 describe('approvals prove themselves offline', { timeout: 300_000 }, () => {
+  test('P9 for an update of a token Secret, whose filled fields are in no result', async () => {
+    const spec = { clusters: ['*'], match: [{ namespaces: ['prod'] }], require: { approvals: 2 }, binding: 'result' };
+    const { chain, node, exported, verified, proven } = scene({ policies: [{ name: 'production', spec }] });
+    const update = CASES.find(({ name }) => name === 'a token Secret that the cluster has filled')!;
+    const { change, body } = attested(reviewOf(update)['request']);
+    node.bodies.set(change.bodyHash, body);
+    expect(chain.propose('alpha', [change])).toBe('DONE OK');
+    chain.held(1);
+    for (const org of ['beta', 'gamma']) chain.vote(org, 1);
+    const { leaf, result } = chain.review(change);
+    expect(result).toMatchObject({ decision: 'ADMITTED', binding: 'result', proposal: 1 });
+    expect((await verified(await exported(leaf))).outcome).toBe('MATCH');
+    expect(await proven(leaf)).toMatchObject({ outcome: 'MATCH', approval: { status: 'APPROVED' } });
+  });
+
+  test('P9 for a proposal that names its source', async () => {
+    const { chain, node, proven } = scene();
+    const { change, body } = attested(updateRequest('web:1', 'web:2'));
+    node.bodies.set(change.bodyHash, body);
+    expect(chain.propose('alpha', [change], { source: { url: 'https://git.example/shop/pull/7' } })).toBe('DONE OK');
+    chain.held(1);
+    for (const org of ['beta', 'gamma']) chain.vote(org, 1);
+    expect(await proven(chain.review(change).leaf)).toMatchObject({
+      outcome: 'MATCH',
+      approval: { status: 'APPROVED' },
+    });
+  });
+
   test.each([{ approvals: 2 }, { approvals: 1, excludeAuthor: 'none' }])(
     'for a use of an access under %j',
     async (require) => {
