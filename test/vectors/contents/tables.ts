@@ -11,13 +11,14 @@ import { SINCE_VERSION } from '../../../src/types/rules.ts';
 export const repositoryFile = (path: string): string => readFileSync(join(import.meta.dirname, '../../..', path), 'utf8');
 export const PAGE = repositoryFile('docs/reference/evidence-contents.md');
 
-const unread = new Set(Object.keys(tables));
+const exported = { ...tables };
+const unread = new Set(Object.keys(exported));
 function table<Name extends keyof typeof tables>(name: Name): (typeof tables)[Name] {
   unread.delete(name);
-  return tables[name];
+  return exported[name];
 }
 
-export interface Removal {
+interface Removal {
   readonly of: string;
   readonly since: number;
   readonly path: Path;
