@@ -9,4 +9,5 @@ export const FROZEN = [
 /** Releases with a file of cases, and the hash of its text. Never change an entry. */
 export const FROZEN_CASES = [
   { commit: '885e109d', sha256: '22e6c2216a9737ef88bbd4bbb00b062fae21e26d28c0e65bdf3baa40e76373c1' },
+  { commit: 'a943ee48', sha256: '853ea657297e16847a2097d73706e4c451bfd6a98d0a415f46013af020b5e4e2' },
 ];
