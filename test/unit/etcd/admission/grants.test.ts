@@ -42,6 +42,22 @@ test('a release that names no applier rolls back through any API server', async 
   expect(await signer.verdict(MAP, null)).toBe('recorded');
 });
 
+test("without an applier, Helm's Secret and the removal of data still count only for the deployer's organisation", async () => {
+  const signer = await start();
+  const claim = objectOf('v1', 'PersistentVolumeClaim', 'shop/data');
+  const helm = { namespace: 'shop', name: 'web', finishMs: 60_000 };
+  approve(signer, signer.change('persistentvolumeclaims', null, claim), { release: true, helm });
+  const place = 'shop/sh.helm.release.v1.web.v1';
+  const secret = objectOf('v1', 'Secret', place, { type: 'helm.sh/release.v1' });
+  expect(await signer.review('secrets', null, secret)).toBe('ADMITTED');
+  expect(await signer.verdict(`secrets/${place}`, secret)).toContain('helm-storage grant of ann@alpha');
+
+  await signer.review('persistentvolumeclaims', null, claim);
+  signer.has('persistentvolumeclaims/shop/data', claim).has('namespaces/shop', objectOf('v1', 'Namespace', 'shop'));
+  expect(await signer.review('persistentvolumeclaims', claim, null)).toBe('ADMITTED');
+  expect(await signer.verdict('persistentvolumeclaims/shop/data', null)).toContain('remove-data grant of ann@alpha');
+});
+
 test("with an applier, a rollback and Helm's Secret count only for the deployer's organisation", async () => {
   const signer = await start({ exclude: [{ secretTypes: ['helm.sh/release.v1'], groups: ['deployers'] }] });
   const helm = { namespace: 'shop', name: 'web', finishMs: 60_000 };
@@ -80,6 +96,34 @@ test.each([
   chain.advance(400 * 86_400_000).block();
   expect(await signer.review('configmaps', drifted, map, sender)).toBe('ADMITTED');
   expect(await signer.has(MAP, drifted).verdict(MAP, map)).toContain(verdict);
+});
+
+test.each([
+  ['its name', { users: [ACCOUNT] }, SINCE_VERSION.storeUsers, 'recorded'],
+  ['its name', { users: [ACCOUNT] }, SINCE_VERSION.storeUsers - 1, 'not bound to gamma'],
+  ['a group that no token has', { groups: ['admins'] }, SINCE_VERSION.storeUsers, 'not bound to gamma'],
+])(
+  "a ServiceAccount that is exempt by %s (%j), under rules %i, at another organisation's API server: %s",
+  async (_what, exempt, appVersion, verdict) => {
+    const signer = await Signer.start([{ match: [{ namespaces: ['shop'] }], exclude: [exempt] }], { appVersion });
+    expect(await signer.review('configmaps', null, map, { user: ACCOUNT, groups: ['admins'] })).toBe('ADMITTED');
+    expect(await signer.verdict(MAP, map)).toContain(verdict);
+  },
+);
+
+test("ServiceAccounts write Helm's Secret as the applier, and roll back as a deployer of the policy, through any API server", async () => {
+  const signer = await start({ exclude: [{ secretTypes: ['helm.sh/release.v1'], users: [ACCOUNT] }] });
+  const applier = { user: 'system:serviceaccount:ci:applier', hasUserUid: true } as const;
+  const helm = { namespace: 'shop', name: 'web', finishMs: 60_000 };
+  approve(signer, signer.change('configmaps', null, map), { release: true, helm, applier: applier.user });
+  const place = 'shop/sh.helm.release.v1.web.v1';
+  const secret = objectOf('v1', 'Secret', place, { type: 'helm.sh/release.v1' });
+  expect(await signer.review('secrets', null, secret, applier)).toBe('ADMITTED');
+  expect(await signer.verdict(`secrets/${place}`, secret)).toBe('recorded');
+  await signer.review('configmaps', null, map, applier);
+  signer.has(MAP, map).has('namespaces/shop', objectOf('v1', 'Namespace', 'shop'));
+  expect(await signer.review('configmaps', map, null, { user: ACCOUNT, hasUserUid: true })).toBe('ADMITTED');
+  expect(await signer.verdict(MAP, null)).toBe('recorded');
 });
 
 test('a rollback restores a pruned webhook configuration, and removes a created one', async () => {

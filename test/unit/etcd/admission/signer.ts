@@ -6,6 +6,7 @@ import { createWriteCheck } from '../../../../src/etcd/admission/write-check.ts'
 import type { KeyRange, KeyValue, ProposedWrite, Verdict, WriteCheck } from '../../../../src/etcd/ports.ts';
 import type { ProposedChange } from '../../../../src/modules/proposals/types.ts';
 import type { OrgId, ValidatorId } from '../../../../src/types/brand.ts';
+import type { OperatorWrites } from '../../../../src/types/chain.ts';
 import { alone, CLUSTER, genesisOf, hashOf, sha256, type TestChain } from '../../state-machine/test-chain.ts';
 import { context as anyCluster, type Plain } from '../../change/reviews.ts';
 import { DecidedChain, Node } from '../../replica/snapshot/snapshot-fixture.ts';
@@ -23,11 +24,11 @@ const isIn = ({ key, end }: KeyRange, one: KeyValue): boolean => one.key === key
 export class Signer {
   readonly chain: TestChain;
   readonly used = new Set<string>();
+  readonly bodies = new Map<string, Uint8Array>();
   /** What the other nodes have stored already, and this one gets at its next read barrier. */
   catchUp = (): unknown => undefined;
   readonly #objects = new Map<string, KeyValue>();
   readonly #replaced: (KeyValue & { readonly ageMs: number })[] = [];
-  readonly #bodies = new Map<string, Uint8Array>();
   readonly #decided: DecidedChain;
   #node!: Node;
   #check!: WriteCheck;
@@ -40,7 +41,12 @@ export class Signer {
   /** Each policy needs two approvals. */
   static async start(
     policies: readonly object[],
-    { isInstalled = true, waitMs = 0, appVersion = APP_VERSION_NEWEST } = {},
+    {
+      isInstalled = true,
+      waitMs = 0,
+      appVersion = APP_VERSION_NEWEST,
+      operators = [] as readonly OperatorWrites[],
+    } = {},
   ): Promise<Signer> {
     const specs = policies.map((spec, i) => ({
       name: `p${i}`,
@@ -51,7 +57,8 @@ export class Signer {
       ...org,
       members: org.members.map((one) => ({ ...one, roles: ['member', 'emergency'] as const })),
     }));
-    const signer = new Signer(alone({ ...genesis, orgs }).ready());
+    const clusters = genesis.clusters.map((cluster) => ({ ...cluster, ...(operators.length > 0 && { operators }) }));
+    const signer = new Signer(alone({ ...genesis, orgs, clusters }).ready());
     const seen = [{ name: 'hook-0', hash: hookEntryHash(GATE['webhooks'][0], sha256), client: hashOf('client') }];
     for (const node of (isInstalled ? ['alpha', 'beta'] : []) as ValidatorId[])
       signer.chain.run({ kind: 'guard-seen', node, cluster: CLUSTER, sequence: 0, hooks: seen, throughVersion: '1' });
@@ -74,13 +81,18 @@ export class Signer {
       },
       main,
       leaves,
-      bodies: new RecordBodies(async (hash) => this.#bodies.get(hash)),
+      bodies: new RecordBodies(async (hash) => this.bodies.get(hash)),
       governance: governanceOf(main, CLUSTER, []),
       context,
       hurry: () => undefined,
       waitMs,
       now: () => this.chain.nowMs,
     });
+  }
+
+  /** The main chain as this node has it. */
+  get host(): Pick<Node, 'app' | 'store'> {
+    return this.#node;
   }
 
   /** `key` is below `/registry/`. */
@@ -94,6 +106,13 @@ export class Signer {
   lost(key: string, ageMs: number): this {
     this.#replaced.push({ ...(this.#objects.get(`/registry/${key}`) as KeyValue), ageMs });
     this.#objects.delete(`/registry/${key}`);
+    return this;
+  }
+
+  /** Empties the store, and keeps the main chain. */
+  clear(): this {
+    this.#objects.clear();
+    this.#replaced.length = 0;
     return this;
   }
 
@@ -112,7 +131,7 @@ export class Signer {
     const rules = { ...context, appVersion: this.#node.app.info().appVersion, policies: this.chain.policies() };
     const { attestation, body } = attest(review, rules);
     const { admissionUid: _uid, ...change } = attestation;
-    this.#bodies.set(change.bodyHash, body);
+    this.bodies.set(change.bodyHash, body);
     return { ...change, keyId: hashOf('cluster key') };
   }
 

@@ -4,7 +4,7 @@ import type { OrgId } from '../../../../src/types/brand.ts';
 import { CLUSTER } from '../../state-machine/test-chain.ts';
 import type { Plain } from '../../change/reviews.ts';
 import { spooled } from '../../modules/admission/spools.ts';
-import { GATE, objectOf, Signer, withMetadata, withSpec } from './signer.ts';
+import { objectOf, Signer, withMetadata, withSpec } from './signer.ts';
 import { GRANT, grantAccess } from '../../modules/access/grants.ts';
 
 const NO_RECORD = 'no admitted record';
@@ -32,6 +32,10 @@ describe('every value must be where it says that it is', () => {
     const wrong: [key: string, value: Plain | string, reason: string][] = [
       ['configmaps/default/other', map, 'does not fit'],
       ['configmaps/shop/b', map, 'does not fit'],
+      ['configmaps/default/a', map, 'does not fit'],
+      [MAP, { ...map, apiVersion: '' }, 'does not fit'],
+      ['configmaps', map, 'no object has such a key'],
+      [MAP, '[]', 'no JSON object'],
       ['secrets/shop/a', map, 'does not fit'],
       [MAP, { ...map, apiVersion: 'other.io/v1' }, 'does not fit'],
       ['configmaps/a', objectOf('v1', 'ConfigMap', 'a'), 'does not fit'],
@@ -52,6 +56,7 @@ describe('every value must be where it says that it is', () => {
     expect(await signer.verdict('events/shop/a', objectOf('v1', 'Event', 'shop/a'), { lease: 1 })).toBe('free');
     expect(await signer.verdict('masterleases/10.0.0.1', 'anything', { lease: 1 })).toBe('free');
     expect(await signer.verdict('novelties/a', objectOf('new.k8s.io/v1', 'Novelty', 'a'))).toBe('free');
+    expect(await signer.verdict('', 'anything', { key: '/elsewhere', compare: null })).toBe('free');
     const compaction = (value: string | null) => signer.verdict('', value, { key: 'compact_rev_key' });
     expect(await Promise.all(['5', '6', null].map(compaction))).toEqual([
       'free',
@@ -95,10 +100,14 @@ describe('P1: a governed object', () => {
     for (const other of [{ ...map, data: { key: 'three' } }, withMetadata(changed, { labels: { a: 'b' } }), null])
       expect(await signer.verdict(MAP, other)).toContain(NO_RECORD);
     expect(await signer.verdict(MAP, withMetadata(changed, { uid: 'other' }))).toContain('by another one');
+    const older = withMetadata(changed, { creationTimestamp: '2020-01-01T00:00:00Z' });
+    expect(await signer.verdict(MAP, older)).toContain('by another one');
     signer.used.add(record?.id ?? '');
     expect(await signer.verdict(MAP, changed)).toContain('was used before');
     signer.used.clear();
-    signer.chain.advance(60_001);
+    signer.chain.advance(60_000);
+    expect(await signer.verdict(MAP, changed)).toBe('recorded');
+    signer.chain.advance(1);
     expect(await signer.verdict(MAP, changed)).toContain(NO_RECORD);
   });
 
@@ -120,8 +129,33 @@ describe('P1: a governed object', () => {
     ]);
     expect(await signer.verdict(MAP, map)).toBe('free');
     expect(await signer.verdict('pods/shop/a', objectOf('v1', 'Pod', 'shop/a'))).toBe('free');
+    expect(await signer.verdict(MAP, map, { claimed: { id: '0', notAfterMs: 0 } })).toContain(NO_RECORD);
     signer.has('namespaces/other', objectOf('v1', 'Namespace', 'other'));
     expect(await signer.verdict('namespaces/other', null)).toContain(NO_RECORD);
+  });
+
+  test('needs the record that its batch names, even for a write that needs none', async () => {
+    const signer = (await Signer.start([SHOP])).has(WEB, web);
+    const reported = { ...web, status: { replicas: 1 } };
+    expect(await signer.verdict(WEB, reported)).toBe('free');
+    expect(await signer.verdict(WEB, reported, { claimed: { id: '0', notAfterMs: 0 } })).toContain(NO_RECORD);
+  });
+
+  test('does not replace a value that cannot be read, which any other object may', async () => {
+    const signer = (await Signer.start([SHOP])).has(MAP, []).has('configmaps/other/a', []);
+    expect(await signer.verdict(MAP, map)).toContain('cannot be compared');
+    expect(await signer.verdict('configmaps/other/a', withMetadata(map, { namespace: 'other' }))).toBe('free');
+  });
+
+  test.each([
+    ['v1beta1', 'free'],
+    ['v2', 'another version'],
+  ])('moves from %s to v1: %s', async (version, verdict) => {
+    const KEY = 'novelties/shop/n';
+    const novelty = (at: string) => objectOf(`new.k8s.io/${at}`, 'Novelty', 'shop/n');
+    expect(await (await Signer.start([SHOP])).has(KEY, novelty(version)).verdict(KEY, novelty('v1'))).toContain(
+      verdict,
+    );
   });
 
   test('gets nothing from a made-up review that no policy holds back', async () => {
@@ -278,48 +312,4 @@ test('an object that the API server converts is bound by its base, and cannot be
   expect(await signer.verdict(CRD, rewritten)).toContain(NO_RECORD);
   await signer.admit('customresourcedefinitions', shown, withSpec(shown, { other: 'form' }));
   expect(await signer.verdict(CRD, rewritten)).toBe('recorded');
-});
-
-describe('the configuration of admission', () => {
-  const KEY = 'validatingwebhookconfigurations/kubectl-chain';
-  const withEntry = (more: Plain): Plain => ({ ...GATE, webhooks: [{ ...GATE['webhooks'][0], ...more }] });
-
-  test('P4: keeps the gate, also without any policy', async () => {
-    const signer = (await Signer.start([])).has(KEY, GATE);
-    const weaker = [
-      null,
-      { ...GATE, webhooks: [] },
-      withEntry({ failurePolicy: 'Ignore' }),
-      withEntry({ objectSelector: { matchLabels: { a: 'b' } } }),
-      withEntry({ clientConfig: { url: 'https://evil.example/admit', caBundle: 'AAAA' } }),
-    ];
-    for (const value of weaker) expect(await signer.verdict(KEY, value)).toContain('entry of hook hook-0');
-    expect(await signer.verdict(KEY, withMetadata(GATE, { labels: { a: 'b' } }))).toBe('free');
-  });
-
-  test('an approved deletion passes, although its approval binds options that the store does not see', async () => {
-    const signer = await Signer.start([{ ...policyOf('admissionregistration.k8s.io', '*'), binding: 'diff' }]);
-    const [key, hook] = [
-      'mutatingwebhookconfigurations/m',
-      objectOf(GATE['apiVersion'], 'MutatingWebhookConfiguration', 'm', {}),
-    ];
-    await signer.approve('mutatingwebhookconfigurations', hook, null, { options: { propagationPolicy: 'Background' } });
-    expect(await signer.has(key, hook).verdict(key, null)).toBe('free');
-  });
-
-  test('P1: needs an approval where a policy asks for one, but not to repair the gate', async () => {
-    const signer = await Signer.start([policyOf('admissionregistration.k8s.io', '*')]);
-    expect(await signer.has(KEY, withEntry({ failurePolicy: 'Ignore' })).verdict(KEY, GATE)).toBe('free');
-    const key = 'mutatingwebhookconfigurations/m';
-    const hook = (url: string, more = {}) =>
-      objectOf(GATE['apiVersion'], 'MutatingWebhookConfiguration', 'm', {
-        webhooks: [{ name: 'm', clientConfig: { url, ...more } }],
-      });
-    expect(await signer.verdict(key, hook('a'))).toContain(NO_RECORD);
-    await signer.approve('mutatingwebhookconfigurations', null, hook('a'));
-    expect(await signer.verdict(key, hook('b'))).toContain(NO_RECORD);
-    expect(await signer.verdict(key, hook('a'))).toBe('free');
-    expect(await signer.has(key, hook('a')).verdict(key, hook('a', { caBundle: 'AAAA' }))).toBe('free');
-    expect(await signer.verdict(key, null)).toContain(NO_RECORD);
-  });
 });

@@ -1,19 +1,23 @@
 import { expect } from 'vitest';
-import { BUILT_IN } from '../../../../../src/etcd/admission/keys.ts';
+import { BUILT_IN, pluralOf } from '../../../../../src/etcd/admission/keys.ts';
+import { groupOf } from '../../../../../src/etcd/admission/stored-object.ts';
 import type { Plain } from '../../../change/reviews.ts';
 import { objectOf, Signer, withMetadata } from '../signer.ts';
 
 export const RBAC = 'rbac.authorization.k8s.io';
+export const TERMINATING = { deletionTimestamp: '2025-10-09T09:00:00Z' };
+const NAMESPACES = ['shop', 'default', 'kube-system', 'kube-public'].map((name) => objectOf('v1', 'Namespace', name));
 export let signer: Signer;
 
 /** Its policy governs every object. */
-export async function startSigner(): Promise<void> {
-  signer = await Signer.start([{ match: [{ resources: [{ group: '*', resource: '*' }] }] }]);
-  store(...['shop', 'default', 'kube-system'].map((name) => objectOf('v1', 'Namespace', name)));
+export async function startSigner(options?: Parameters<typeof Signer.start>[1]): Promise<void> {
+  signer = await Signer.start([{ match: [{ resources: [{ group: '*', resource: '*' }] }] }], options);
+  store(...NAMESPACES);
 }
 
-export function pathOf({ kind, metadata }: Plain): string {
-  const folder = BUILT_IN.entries().find(([, resource]) => resource.kind === kind)?.[0];
+export function pathOf({ apiVersion, kind, metadata }: Plain): string {
+  const builtIn = BUILT_IN.entries().find(([, resource]) => resource.kind === kind)?.[0];
+  const folder = builtIn ?? `${groupOf(apiVersion)}/${pluralOf(kind)}`;
   return [folder, metadata.namespace, metadata.name].filter(Boolean).join('/');
 }
 
@@ -30,7 +34,25 @@ export const expecting =
       expect.soft(found, JSON.stringify(write)).toMatch(verdict);
     }
   };
-export const [passes, needsRecord] = [expecting(/^free$/), expecting(/no admitted record/)];
+export const [FREE, NEEDS_RECORD] = [/^free$/, /no admitted record/];
+export const [passes, needsRecord] = [expecting(FREE), expecting(NEEDS_RECORD)];
+
+type Case = readonly [verdict: RegExp, write: Plain, ...stored: readonly Plain[]];
+
+/**
+ * Each case starts with a store that has the namespaces, the `common` objects, the object that the case deletes, and its own objects. Of two objects
+ * with one key, the later one counts.
+ */
+export async function expectVerdicts(common: readonly Plain[], cases: Readonly<Record<string, Case>>): Promise<void> {
+  for (const [index, [what, [verdict, write, ...stored]]] of Object.entries(cases).entries()) {
+    const deleted: Plain | undefined = write['deleted'];
+    signer.clear();
+    // A signer remembers a CRD by its revision, so each case has another one.
+    for (const object of [...NAMESPACES, ...common, ...(deleted ? [deleted] : []), ...stored])
+      signer.has(pathOf(object), object, index + 1);
+    expect.soft(await signer.verdict(pathOf(deleted ?? write), deleted ? null : write), what).toMatch(verdict);
+  }
+}
 
 export const owned = (object: Plain, { apiVersion, kind, metadata: { name, uid } }: Plain): Plain =>
   withMetadata(object, { ownerReferences: [{ apiVersion, kind, name, uid, controller: true }] });

@@ -1,11 +1,15 @@
 import { beforeEach, expect, test } from 'vitest';
+import type { Plain } from '../../../change/reviews.ts';
 import { objectOf, withMetadata, withSpec } from '../signer.ts';
 import {
   claim,
   deletionOf,
   expecting,
+  expectVerdicts,
+  FREE,
   labels,
   needsRecord,
+  NEEDS_RECORD,
   node,
   owned,
   passes,
@@ -15,6 +19,7 @@ import {
   startSigner,
   store,
   templateOf,
+  TERMINATING,
   workload,
 } from './stored-objects.ts';
 
@@ -101,4 +106,51 @@ test('a ControllerRevision has the template of its owner, for good', async () =>
   store(revision('web:1'));
   await passes({ ...revision('web:1'), revision: 3 }, deletionOf(revision('web:1')));
   await needsRecord(revision('evil'));
+});
+
+test('a Job with a time to live is deleted only after it has finished', async () => {
+  const job = (spec: Plain, type: string, status: string) =>
+    deletionOf(objectOf('batch/v1', 'Job', 'shop/j', { spec, status: { conditions: [{ type, status }] } }));
+  const expiring = { ttlSecondsAfterFinished: 60 };
+  await expectVerdicts([], {
+    complete: [FREE, job(expiring, 'Complete', 'True')],
+    failed: [FREE, job(expiring, 'Failed', 'True')],
+    'not complete': [NEEDS_RECORD, job(expiring, 'Complete', 'False')],
+    suspended: [NEEDS_RECORD, job(expiring, 'Suspended', 'True')],
+    'without a time to live': [NEEDS_RECORD, job({}, 'Complete', 'True')],
+  });
+});
+
+test('a controller adopts or releases a Pod, and touches no other owner', async () => {
+  const [set, db] = [workload('ReplicaSet'), workload('StatefulSet')];
+  const stranger = { apiVersion: 'v1', kind: 'Namespace', name: 'shop', uid: 'uid-shop' };
+  const shared = (object: Plain) =>
+    withMetadata(object, { ownerReferences: [...(object['metadata'].ownerReferences ?? []), stranger] });
+  const misnamed = withMetadata(pod, { name: 'other-0' });
+  const tracked = withMetadata(owned(pod, set), { finalizers: ['batch.kubernetes.io/job-tracking'] });
+  await expectVerdicts([set, db, pod], {
+    'an adoption beside another owner': [FREE, shared(owned(pod, set)), shared(pod)],
+    'an adoption that adds another owner': [NEEDS_RECORD, shared(owned(pod, set))],
+    'an adoption that drops another owner': [NEEDS_RECORD, owned(pod, set), shared(pod)],
+    'an adoption by a terminating controller': [NEEDS_RECORD, owned(pod, set), withMetadata(set, TERMINATING)],
+    'a StatefulSet releases a Pod with another name': [FREE, misnamed, owned(misnamed, db)],
+    'a StatefulSet releases a Pod with its name': [NEEDS_RECORD, pod, owned(pod, db)],
+    'a ReplicaSet releases a Pod with another name': [NEEDS_RECORD, misnamed, owned(misnamed, set)],
+    'the end of job tracking': [FREE, owned(pod, set), tracked],
+  });
+});
+
+test('P1 a new object needs a controller of its own kind, and a revision copies the metadata of the template', async () => {
+  const [web, db] = [workload('Deployment'), workload('StatefulSet')];
+  const revision = (metadata: Plain) => {
+    const data = { spec: { template: { ...templateOf('web:1'), metadata } } };
+    return owned(objectOf('apps/v1', 'ControllerRevision', 'shop/r', { data }), db);
+  };
+  await expectVerdicts([web, db], {
+    'a ReplicaSet of a Deployment': [FREE, owned(workload('ReplicaSet'), web)],
+    'a Pod of a Deployment': [NEEDS_RECORD, owned(pod, web)],
+    'a revision': [FREE, revision({ labels })],
+    'with other labels': [NEEDS_RECORD, revision({ labels: { app: 'bank' } })],
+    'with a finalizer': [NEEDS_RECORD, revision({ labels, finalizers: ['example.com/hold'] })],
+  });
 });
