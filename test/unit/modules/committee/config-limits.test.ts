@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { CLUSTERS_MAX, MEMBERS_MAX } from '../../../../src/schema/limits.ts';
+import { CLUSTERS_MAX, MEMBERS_MAX, TEAMS_MAX } from '../../../../src/schema/limits.ts';
 import { POLICIES_MAX } from '../../../../src/governance/policy.ts';
 import { versionHash } from '../../../../src/ledger/version-hash.ts';
 import type { ClusterId, OrgId } from '../../../../src/types/brand.ts';
@@ -8,6 +8,8 @@ import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { utf8Decode } from '../../../../src/codec/index.ts';
 import { signDescriptor } from '../../../../src/ledger/descriptor.ts';
 import { alone, CLUSTER, genesisOf, sha256, signerOf, validatorOf } from '../../state-machine/test-chain.ts';
+import { decideByAll } from './member-keys.ts';
+import { team } from './teams.ts';
 
 const alpha = 'alpha' as OrgId;
 const INVALID = 'REFUSED GOVERNANCE_CONFIG_INVALID';
@@ -51,6 +53,20 @@ test(`an organisation has at most ${MEMBERS_MAX} members`, () => {
       replaces: null,
     })),
   ).toEqual(['DONE OK', INVALID]);
+});
+
+test(`a chain has at most ${TEAMS_MAX} teams, which can still change`, () => {
+  const chain = alone({ orgs: [alpha], policies: [] });
+  const put = (...teams: readonly string[]): string =>
+    decideByAll(
+      chain,
+      teams.map((name) => team(chain, name, 'alpha/ann')),
+      [alpha],
+    );
+  for (let first = 0; first < TEAMS_MAX; first += 16)
+    expect(put(...names(TEAMS_MAX).slice(first, first + 16))).toBe('EXECUTED');
+  expect(put('more')).toBe(INVALID);
+  expect(decideByAll(chain, [team(chain, 'n0', 'alpha/bob')], [alpha])).toBe('EXECUTED');
 });
 
 test('no user is bound to a member who does not exist', () => {

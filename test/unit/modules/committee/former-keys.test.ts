@@ -24,6 +24,7 @@ describe('a key that its member has replaced', () => {
   test.each([
     [APP_VERSION_NEWEST, 150 * DAY_MS - 1, 'DONE OK'],
     [APP_VERSION_NEWEST, 150 * DAY_MS, CONFLICT],
+    [7, 31 * DAY_MS, 'DONE OK'],
     [5, 29 * DAY_MS, 'DONE OK'],
     [5, 31 * DAY_MS, CONFLICT],
   ])('under version %i identifies the member in a vote after %i ms: %s', (appVersion, ms, verdict) => {
@@ -34,7 +35,7 @@ describe('a key that its member has replaced', () => {
     expect(chain.configure('alpha', [change])).toBe(verdict);
   });
 
-  test.each([5, APP_VERSION_NEWEST])('under version %i does not come back by a vote on roles', (appVersion) => {
+  test.each([5, 7, APP_VERSION_NEWEST])('under version %i does not come back by a vote on roles', (appVersion) => {
     const chain = newChain(appVersion);
     const change = withRoles(chain, 'beta', 'bob', ['member', 'operator']);
     rotate(chain, 'beta', 'bob', 'next');
@@ -42,6 +43,19 @@ describe('a key that its member has replaced', () => {
     expect(memberOf(chain, 'beta', 'bob').key).toBe(signerOf('next').publicKey);
   });
 });
+
+test.each([
+  [3, 'LEDGER_RULES', 'EXECUTED'],
+  [4, 'DONE OK', 'APPROVED'],
+])(
+  'under version %i a replaced key freezes its member: %s, and a vote for another key is %s',
+  (appVersion, frozen, state) => {
+    const chain = newChain(appVersion);
+    rotate(chain, 'beta', 'bob', 'stolen');
+    expect(freeze(chain, 'beta', 'bob')).toBe(frozen);
+    expect(decideByAll(chain, [newKey(chain, 'gamma', 'bob', 'next')], ORGS)).toBe(state);
+  },
+);
 
 test('nobody gets a key for which anybody could sign', () => {
   const chain = newChain();
@@ -82,6 +96,31 @@ describe('a member keeps the key that a vote would replace', () => {
     chain.withdraw('beta', 1, 'bob');
     chain.configure('alpha', [newKey(chain, 'beta', 'bob', 'other')]);
     expect(chain.withdraw('beta', 2, 'bob')).toBe('DONE OK');
+  });
+
+  test.each([
+    ['beta', 'ann'],
+    ['gamma', 'bob'],
+  ])('but %s/%s cannot do that in its place', (org, member) => {
+    const chain = newChain();
+    chain.configure('alpha', [newKey(chain, 'beta', 'bob', 'next')]);
+    expect([chain.withdraw(org, 1, member), chain.state(1)]).toEqual([expect.stringMatching(/^REFUSED/), 'OPEN']);
+  });
+
+  test.each([
+    [30 * DAY_MS - 1, 'OPEN'],
+    [30 * DAY_MS, 'WITHDRAWN'],
+  ])('and tries that again after %i ms: the vote is %s', (ms, state) => {
+    const chain = newChain();
+    const propose = (): string => chain.configure('alpha', [newKey(chain, 'beta', 'bob', 'next')]);
+    propose();
+    chain.withdraw('beta', 1, 'bob');
+    const againMs = chain.nowMs + ms;
+    chain.advance(ms - 1_000);
+    propose();
+    chain.nowMs = againMs;
+    chain.withdraw('beta', 2, 'bob');
+    expect(chain.state(2)).toBe(state);
   });
 
   test('also if its own proposal is approved already', () => {

@@ -4,8 +4,17 @@ import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { versionHash } from '../../../../src/ledger/version-hash.ts';
 import type { OrgId } from '../../../../src/types/brand.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
-import { freeze, memberOf, newKey, removal, rotate, verdict, withRoles } from './member-keys.ts';
-import { alone, sha256, signerOf, type ChainOptions, type TestChain } from '../../state-machine/test-chain.ts';
+import { decideByAll, freeze, memberOf, newKey, removal, rotate, verdict, withRoles } from './member-keys.ts';
+import { team } from './teams.ts';
+import {
+  alone,
+  CLUSTER,
+  ORGS,
+  sha256,
+  signerOf,
+  type ChainOptions,
+  type TestChain,
+} from '../../state-machine/test-chain.ts';
 
 const DAY_MS = 86_400_000;
 const delta = 'delta' as OrgId;
@@ -129,4 +138,53 @@ test.each([
   const chain = chainWith({ appVersion });
   chain.configure('alpha', [removal(chain, 'delta', 'bob')]);
   expect(chain.vote('delta', 1, { member: 'bob', choice: 'reject' })).toContain(code);
+});
+
+describe('under rules 8, delta/bob rejects', () => {
+  const unbinding = (): ConfigChange => {
+    const binding = { cluster: CLUSTER, user: 'ann@delta', org: delta, member: 'ann' };
+    return { type: 'binding-delete', cluster: CLUSTER, user: binding.user, replaces: versionHash(sha256, binding) };
+  };
+  /** Bob gets another key, and an auditor gets the one that he has now. */
+  const passingKeyTo = (chain: TestChain, org: string, name: string): readonly ConfigChange[] => {
+    const before = memberOf(chain, org, name);
+    const member = { name, key: memberOf(chain, 'delta', 'bob').key, roles: ['auditor'] as const };
+    const put = { type: 'member-put', org: org as OrgId, member, replaces: versionHash(sha256, before) } as const;
+    return [newKey(chain, 'delta', 'bob', 'next'), put];
+  };
+  const OWN = 'REFUSED GOVERNANCE_BALLOT_OWN';
+
+  test.each<[string, string, (chain: TestChain) => readonly ConfigChange[]]>([
+    ['the loss of his role', OWN, (chain) => [demotion(chain)]],
+    ['the loss of his role, after the removal of a user mapping', OWN, (chain) => [unbinding(), demotion(chain)]],
+    ['the removal of a user mapping', 'DONE OK', () => [unbinding()]],
+    ['an auditor who gets his key', 'DONE OK', (chain) => passingKeyTo(chain, 'delta', 'eve')],
+    ['a namesake who gets his key', 'DONE OK', (chain) => passingKeyTo(chain, 'beta', 'bob')],
+    ['the removal of a colleague', 'DONE OK', (chain) => [removal(chain, 'delta', 'ann')]],
+    ['the removal of a namesake', 'DONE OK', (chain) => [removal(chain, 'beta', 'bob')]],
+  ])('%s: %s', (_what, outcome, config) => {
+    const chain = chainWith({ appVersion: 8 });
+    expect(chain.configure('alpha', config(chain))).toBe('DONE OK');
+    expect(chain.vote('delta', 1, { member: 'bob', choice: 'reject' })).toBe(outcome);
+  });
+});
+
+test.each([
+  [6, 'DONE OK'],
+  [7, 'REFUSED GOVERNANCE_BALLOT_OWN'],
+])('under rules %i, a member rejects the loss of its role: %s', (appVersion, outcome) => {
+  const chain = chainWith({ appVersion });
+  chain.configure('alpha', [demotion(chain)]);
+  expect(chain.vote('delta', 1, { member: 'bob', choice: 'reject' })).toBe(outcome);
+});
+
+test.each([
+  ['who is removed from it', 'beta', 'REFUSED GOVERNANCE_BALLOT_OWN'],
+  ['who stays in it', 'gamma', 'DONE OK'],
+  ['who was never in it', 'delta', 'DONE OK'],
+])('a smaller team is rejected by a member %s', (_who, org, outcome) => {
+  const chain = chainWith();
+  decideByAll(chain, [team(chain, 'database', 'beta/bob', 'gamma/bob')], ORGS);
+  chain.configure('alpha', [team(chain, 'database', 'gamma/bob')]);
+  expect(chain.vote(org, 2, { member: 'bob', choice: 'reject' })).toBe(outcome);
 });

@@ -3,7 +3,7 @@ import { isAsked } from '../../../../src/governance/tally.ts';
 import { upgradeMark } from '../../../../src/ledger/index.ts';
 import type { OrgId } from '../../../../src/types/brand.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
-import { decideByAll, freeze, removal, votesRequired } from '../committee/member-keys.ts';
+import { decideByAll, freeze, removal, votesRequired, withRoles } from '../committee/member-keys.ts';
 import { changeOf, genesisOf, ORGS, sha256, TestChain, type ChainOptions } from '../../state-machine/test-chain.ts';
 
 const specOf = (require: object) => ({ clusters: ['*'], match: [{}], require: { approvals: 1, ...require } });
@@ -276,6 +276,21 @@ describe('the upgrade to version 7', () => {
     expect(chain.state(id)).toBe('APPROVED READY');
     upgrade(chain);
     expect(chain.state(id)).toBe(state);
+  });
+
+  // The recount passes over a frozen member who does not vote, so a second one would show once that member votes again.
+  test('P9 counts again in its first block only', () => {
+    const chain = chainWith(required, { appVersion: 5 });
+    const id = proposed(chain, 'delta', 'bob');
+    for (const org of ['alpha', 'beta', 'delta']) chain.vote(org, id);
+    expect(decideByAll(chain, [withRoles(chain, 'delta', 'bob', ['auditor'])], ORGS)).toBe('EXECUTED');
+    const promotion = withRoles(chain, 'delta', 'bob', ['member']);
+    expect(freeze(chain, 'delta', 'bob')).toBe('DONE OK');
+    upgrade(chain);
+    expect(decideByAll(chain, [promotion], ORGS)).toBe('EXECUTED');
+    const before = chain.proposal(id);
+    chain.block();
+    expect(chain.proposal(id)).toEqual(before);
   });
 });
 

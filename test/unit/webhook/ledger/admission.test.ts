@@ -177,11 +177,55 @@ describe('P8: a change that would not be decided in time', () => {
   });
 });
 
+describe('a change that no policy matched on this node', () => {
+  const EXPIRED = committed('EXPIRED', 'LEDGER_EXPIRED');
+  const REJECTED: SubmitOutcome = { kind: 'rejected', code: 'LEDGER_NOT_A_HOOK', message: '' };
+
+  // The caller waits until 9,000.
+  it.each([
+    ['is sent again if it expired because of a new policy', EXPIRED, 'unmatched', 'approved', 8_999, 2],
+    ['is not sent again once the caller has given up', EXPIRED, 'unmatched', 'approved', 9_000, 1],
+    ['is not sent again if still no policy matches', EXPIRED, 'unmatched', 'unmatched', 2_000, 1],
+    ['is not sent again after another failure', REJECTED, 'unmatched', 'approved', 2_000, 1],
+    ['differs from a matched one, which is never sent again', EXPIRED, 'approved', 'approved', 2_000, 1],
+  ])('%s', async (_what, first, before, after, answeredMs, sent) => {
+    const node = { kind: before, nowMs: 1_000, sent: 0 };
+    const submit = (): Promise<SubmitOutcome> => {
+      Object.assign(node, { kind: after, nowMs: answeredMs, sent: node.sent + 1 });
+      return Promise.resolve(node.sent === 1 ? first : committed('ADMITTED', 'OK'));
+    };
+    const reader = {
+      refusedOpenProposal: () => null,
+      brakeOn: () => null,
+      epoch: () => null,
+      info: () => ({ timeMs: 1_000 }),
+      evaluate: () => ({ kind: node.kind }),
+    };
+    const more = { reader, submitter: { submit }, now: () => node.nowMs } as unknown as Partial<Deps>;
+    const { kind } = await ledger(first, more).decide();
+    expect([node.sent, kind]).toEqual([sent, sent === 2 ? 'admitted' : 'unavailable']);
+  });
+});
+
 describe('a refused change whose proposal is open', () => {
   it('is answered from the committed state, without another transaction', async () => {
     const repeated = ledger(committed('ADMITTED', 'OK'), {}, { id: 3 } as Proposal);
     expect(await repeated.decide()).toMatchObject({ kind: 'refused', proposal: { id: 3 }, height: null });
     expect(repeated.submitted()).toBe(0);
+  });
+
+  it.each([
+    ['OPEN', ['/spec/replicas']],
+    ['APPROVED', undefined],
+  ])('names its differences from a similar approval only while it is open: %s', async (state, differences) => {
+    const nearApproval = () => ({ proposal: { id: 2 }, paths: ['/spec/replicas'] });
+    const node = ledger(
+      committed('ADMITTED', 'OK'),
+      { nearApproval } as unknown as Partial<Deps>,
+      { id: 3, state } as Proposal,
+    );
+    const answer = await node.decide();
+    expect(answer.kind === 'refused' && answer.differences).toEqual(differences);
   });
 });
 

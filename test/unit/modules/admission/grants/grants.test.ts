@@ -1,6 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { upgradeMark } from '../../../../../src/ledger/app-version.ts';
-import { ORGS, sha256 } from '../../../state-machine/test-chain.ts';
+import { LEASE_MS } from '../../../../../src/modules/admission/reservation.ts';
+import { REPORTED_MS } from '../../../../../src/modules/admission/results/accepted-state.ts';
+import { changeOf, ORGS, sha256 } from '../../../state-machine/test-chain.ts';
 import { baselineReport, baseOf } from '../../baselines/reports.ts';
 import { decideByAll } from '../../committee/member-keys.ts';
 import { SPEC } from '../results/results.ts';
@@ -37,6 +39,34 @@ describe('P1 the way forward', () => {
       shop.web.report(reported);
       expect(shop.ask(shop.web, V1, EDITOR)).toBe('GOVERNANCE_OTHER_APPLIER');
     }
+  });
+
+  // A block ends at most 100 leases, in the order of their ids as text. So that of change 99 still exists in the block at its end.
+  test.each([
+    [LEASE_MS, 'GOVERNANCE_OTHER_APPLIER'],
+    [LEASE_MS + 1, 'keep'],
+  ])('under rules 9, keep: %i ms after a first use that nobody has reported: %s', (ms, outcome) => {
+    const { chain, web } = new Shop({ appVersion: 9 });
+    const changes = Array.from({ length: 101 }, (_, i) =>
+      i === 99 ? web.change(null, V1, CI.user) : changeOf(`other ${i}`, { name: `other-${i}`, uid: `other-${i}` }),
+    );
+    expect(chain.propose('alpha', changes, { body: { terms: { applier: CI.user } } })).toBe('DONE OK');
+    web.approve(1);
+    chain.block(...changes.map((change) => chain.attest(change, 'alpha')));
+    chain.advance(ms);
+    const { grant, code } = web.request(V1, EDITOR);
+    expect(grant?.name ?? code).toBe(outcome);
+  });
+
+  test.each([
+    [REPORTED_MS, NEEDS_VOTES],
+    [REPORTED_MS + 1, 'keep'],
+  ])('under rules 9, keep: %i ms after a rollback: %s', (ms, outcome) => {
+    const shop = running({ appVersion: 9 });
+    shop.release([[shop.web, V2]]);
+    expect(shop.chain.review(shop.web.change(V2, V1)).result.grant?.name).toBe('restore');
+    shop.chain.advance(ms);
+    expect(shop.ask(shop.web.put({ image: 'drift' }), V1, EDITOR)).toBe(outcome);
   });
 
   test('the API server may review the creation of a Job twice', () => {

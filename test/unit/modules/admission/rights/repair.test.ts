@@ -268,6 +268,46 @@ describe('P9 after the upgrade to rules 10', () => {
     expect(heal(shop, V1, ARGO)).toBe(NEEDS_VOTES);
   });
 
+  test.each([
+    [30 * DAY_MS, 'keep'],
+    [30 * DAY_MS + 1, NEEDS_VOTES],
+  ])('%i ms after its first block, a controller repairs an earlier approval: %s', (ms, outcome) => {
+    const shop = upgraded((earlier) => earlier.pass(DAY_MS));
+    const beganMs = shop.chain.block().block.header.timeMs;
+    shop.web.control({ image: 'drift' });
+    shop.chain.nowMs = beganMs + ms;
+    expect(shop.ask(shop.web, V1, ARGO)).toBe(outcome);
+  });
+
+  test('within these days, an approval of the new rules is repaired only by those who applied it', () => {
+    const shop = upgraded((earlier) => earlier.pass(DAY_MS));
+    shop.release([[shop.web, V2]]);
+    shop.pass(DAY_MS);
+    expect(heal(shop, V2, ARGO)).toBe(NEEDS_VOTES);
+  });
+
+  test.each<[string, How, How, string]>([
+    ['with its token', ARGO, ARGO, 'restore'],
+    ['without its token', ARGO, { user: ARGO.user }, NEEDS_VOTES],
+    ['who is somebody else', CI, EDITOR, NEEDS_VOTES],
+  ])('the sole applier of an earlier approval, or a user %s, rolls it back', (_who, applier, user, outcome) => {
+    const shop = upgraded((earlier) => {
+      earlier.approve([[earlier.web, V2]]);
+      earlier.ask(earlier.web, V2, applier);
+    });
+    expect(shop.ask(shop.web, V1, user)).toBe(outcome);
+  });
+
+  test('a sole applier who has left rolls nothing back', () => {
+    const leaver = { user: 'ann@delta' };
+    const shop = upgraded((earlier) => {
+      earlier.approve([[earlier.web, V2]]);
+      earlier.ask(earlier.web, V2, leaver);
+    });
+    expect(decideByAll(shop.chain, [removal(shop.chain, 'delta', 'ann')], ORGS.slice(0, 3))).toBe('EXECUTED');
+    expect(shop.ask(shop.web, V1, leaver)).toBe(NEEDS_VOTES);
+  });
+
   test('the time for a rollback goes on, also for its sole applier, and does not restart', () => {
     const shop = upgraded((earlier) => {
       earlier.approve([[earlier.web, V2]]);
