@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { attestRequest, mutableEntries, reachesAny, type AttestContext } from '../../../../src/change/index.ts';
+import { isMutator, withResolvedSelectors } from '../../../../src/change/workloads/mutator-reach.ts';
 import type { Selector } from '../../../../src/governance/policy.ts';
 import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { requestOf } from '../../../../src/observer/watch/normalised-object.ts';
@@ -51,6 +52,7 @@ test('P9 under rules 8 no mutator is harmless', () => {
   expect(isHarmless(null, injector(elsewhere), 8)).toBe(false);
 });
 
+const cluster = (resource: string): Selector => ({ resources: resources(resource), scopes: ['Cluster'] });
 const deployments = { namespaces: ['prod-*'], resources: resources('apps deployments') };
 
 test.each<[string, boolean, Selector, readonly JsonObject[]]>([
@@ -59,6 +61,27 @@ test.each<[string, boolean, Selector, readonly JsonObject[]]>([
   ['the Pods of governed templates', true, deployments, [{ resourceRules: rulesFor('', 'pods') }]],
   ['an ungoverned kind', false, deployments, [{ resourceRules: rulesFor('db.example', 'dbs') }]],
   ['everything, bound elsewhere', false, deployments, [{}, elsewhere]],
+  [
+    'Nodes, where only Volumes are governed',
+    false,
+    cluster('persistentvolumes'),
+    [{ resourceRules: rulesFor('', 'nodes') }],
+  ],
+  ['governed Nodes', true, cluster('nodes'), [{ resourceRules: rulesFor('', 'nodes') }]],
+  ['Nodes in namespaces', false, cluster('nodes'), [{ resourceRules: rulesFor('', 'nodes', 'Namespaced') }]],
+  [
+    'ClusterRoles',
+    false,
+    { namespaces: ['shop'] },
+    [{ resourceRules: rulesFor('rbac.authorization.k8s.io', 'clusterroles') }],
+  ],
+  [
+    'a custom resource called nodes',
+    true,
+    { namespaces: ['shop'] },
+    [{ resourceRules: rulesFor('db.example', 'nodes') }],
+  ],
+  ['a governed Namespace', true, { ...cluster('namespaces'), namespaces: ['shop'] }, [byNamespace('In', 'shop')]],
   ['Nodes, whatever the namespace', true, { resources: resources('nodes'), scopes: ['Cluster'] }, [elsewhere]],
 ])('a mutator for %s reaches a governed object: %s', (_what, reaches, entry, matches) => {
   expect(reachesAny([entry], matches)).toBe(reaches);
@@ -68,4 +91,21 @@ test('only policies that are enforced in this cluster count, without their entri
   const { spec } = governing('bank');
   const others = [{ spec: { ...spec, mode: 'warn' as const } }, { spec: { ...spec, clusters: ['test'] } }];
   expect(mutableEntries('prod', [shop, ...others])).toEqual([{ namespaces: ['shop'] }]);
+});
+
+test('a validating webhook is no mutator', () => {
+  const validating = { ...INJECTORS, resource: 'validatingwebhookconfigurations' };
+  expect([INJECTORS, validating].map(isMutator)).toEqual([true, false]);
+});
+
+test('the selector of a webhook or a policy is resolved to the namespaces that it selects now', () => {
+  const namespaces = new Map<string, JsonObject>([
+    ['shop', { inject: 'yes' }],
+    ['dev', {}],
+  ]);
+  const named = byNamespace('In', 'shop');
+  expect(withResolvedSelectors(injector(BY_LABEL), namespaces)).toEqual(injector(named));
+  expect(withResolvedSelectors({ spec: { matchConstraints: BY_LABEL } }, namespaces)).toEqual({
+    spec: { matchConstraints: { matchPolicy: 'Equivalent', objectSelector: {}, ...named } },
+  });
 });

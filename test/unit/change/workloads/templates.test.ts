@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { appArmorProfileOf } from '../../../../src/change/workloads/app-armor.ts';
 import { followsTemplate, keepsPrograms, requestedLabels } from '../../../../src/change/workloads/templates.ts';
 import { podCreate, type Plain } from '../reviews.ts';
 
@@ -75,4 +76,13 @@ test("the requested labels are those of the template, and the controller's own",
   expect(requestedLabels(pod({ app: 'other', mesh: 'on', ...own }), owner)).toEqual({ app: 'db', ...own });
   for (const labels of ['text', ['list']])
     expect(requestedLabels(pod(own), ownerOf('StatefulSet', templateOf({}, { labels })))).toEqual(own);
+});
+
+test.each([
+  ['unconfined', { type: 'Unconfined' }],
+  ['runtime/default', { type: 'RuntimeDefault' }],
+  ['localhost/strict', { type: 'Localhost', localhostProfile: 'strict' }],
+  ['', undefined],
+])('the AppArmor annotation "%s" stands for the profile %j', (annotation, profile) => {
+  expect(appArmorProfileOf(annotation)).toEqual(profile);
 });
