@@ -50,6 +50,21 @@ test('P1 an abstention shows that a key is not lost, so the freeze stays', () =>
   expect(after(OBJECTION_PERIOD_MS, chain)).toBe('EXECUTED: ann dan');
 });
 
+test('P1 an abstention neither ends the wait nor begins it again', () => {
+  const chain = withFrozen(['bob']);
+  decideBy(chain, ['ann', 'bob'], cat(chain));
+  const { deadlineExecutionMs } = chain.proposal(1);
+  chain.advance(HOUR_MS).vote('alpha', 1, { member: 'dan', choice: 'abstain' });
+  expect(chain.proposal(1)).toMatchObject({ state: 'APPROVED', deadlineExecutionMs });
+});
+
+test('a later ballot begins no wait where no key is frozen', () => {
+  const chain = company(FOUR, DELAYED);
+  decideBy(chain, ['ann', 'bob'], cat(chain));
+  expect(chain.vote('alpha', 1, { member: 'dan', choice: 'abstain' })).toBe('DONE OK');
+  expect(after(HOUR_MS, chain)).toBe('EXECUTED: ann bob dan');
+});
+
 test('P1 silence thaws no key while she remains a voter', () => {
   const chain = withFrozen(['bob']);
   decideBy(chain, ['ann', 'bob'], withRoles(chain, 'alpha', 'cat', ['member']));

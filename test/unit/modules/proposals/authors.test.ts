@@ -251,6 +251,21 @@ describe('the votes that an organisation needs', () => {
   });
 });
 
+test.each([
+  [7, 'EXECUTED', 'OPEN'],
+  [8, 'EXECUTED', 'SUPERSEDED'],
+])(
+  'P9 under version %i, a lower threshold leaves a vote with enough ballots %s, and a competing one %s',
+  (appVersion, ...states) => {
+    const chain = chainWith({}, { orgs: ['alpha'], votesRequired: 2, appVersion });
+    chain.configure('alpha', [removal(chain, 'alpha', 'eve')]);
+    chain.vote('alpha', 1);
+    chain.configure('alpha', [votesRequired(chain, 'alpha', 1)], 'bob');
+    expect(decideByAll(chain, [votesRequired(chain, 'alpha', 1)], ['alpha'])).toBe('EXECUTED');
+    expect([chain.state(1), chain.state(2)]).toEqual(states);
+  },
+);
+
 describe('the upgrade to version 7', () => {
   const required = { requiredOrgs: ['delta'], approvals: 2 };
 

@@ -68,6 +68,11 @@ describe('P1 an approval that has begun', () => {
     expect(shop.ask(shop.web, V2)).toBe(REJECTED);
   });
 
+  test('returns after a rollback while the rest of it can still be applied', () => {
+    const { shop } = begun();
+    expect([shop.ask(shop.settings, null), shop.ask(shop.settings, V1)]).toEqual(['remove', 'reapply']);
+  });
+
   test('takes no further approval, and no withdrawal but that of its proposer', () => {
     const { shop, id } = begun();
     expect(shop.chain.vote('delta', id)).toBe('REFUSED GOVERNANCE_BALLOT_IN_USE');

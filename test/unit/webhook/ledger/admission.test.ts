@@ -91,6 +91,19 @@ describe('P8: the answer to a review matches its outcome', () => {
     expect([(await node.decide()).kind, node.submitted()]).toEqual([answer, submitted]);
   });
 
+  it('admitted by break-glass only if the result says so', async () => {
+    const byBreakGlass = await ledger(committed('ADMITTED', 'GOVERNANCE_BREAK_GLASS')).decide();
+    expect(byBreakGlass).toMatchObject({ kind: 'admitted', byBreakGlass: true });
+    expect(await ledger(committed('ADMITTED', 'OK')).decide()).not.toHaveProperty('byBreakGlass');
+  });
+
+  it('unavailable without a quorum, with the nodes that are missing', async () => {
+    const outage = { missing: ['beta'], missingHooks: [], hasTicket: false };
+    const more = { notReadyReason: () => ({ code: 'NO_QUORUM' }), outage: () => outage } as unknown as Partial<Deps>;
+    const answer = await ledger(committed('ADMITTED', 'OK'), more).decide();
+    expect(answer).toEqual({ kind: 'unavailable', code: 'NO_QUORUM', outage });
+  });
+
   it('not admitted as long as the witness of the other hook is missing', async () => {
     expect((await ledger(committed('WAITING', 'OK')).decide()).kind).not.toBe('admitted');
   });

@@ -104,11 +104,31 @@ test.each<[AdmissionOutcome, string]>([
   [UNKNOWN, 'undecided'],
   [{ kind: 'unavailable', code: 'NODE_NOT_READY' }, 'undecided'],
   [{ kind: 'unavailable', code: 'LEDGER_TX_TOO_LARGE' }, 'unavailable'],
+  [{ kind: 'unavailable', code: 'CODEC_JSON_DUPLICATE_KEY' }, 'unavailable'],
   [{ kind: 'overloaded', code: 'MEMPOOL_FULL' }, 'overloaded'],
 ])('after %j, an ungoverned write is %s, and a governed one keeps that outcome', async (outcome, kind) => {
   const { node, ask } = route();
   node.outcome = outcome;
   expect([await ask(free), await ask(recovery)]).toEqual([kind, outcome.kind]);
+});
+
+test.each([
+  [1_000, 10_000, true],
+  [999, 10_000, false],
+  [1_000, 9_999, false],
+])('a request that failed after %i ms shows a stall %i ms after its start: %s', (failedMs, askedMs, isStalled) => {
+  let nowMs = 0;
+  const outages = new OutageDetector({
+    knownOutage: () => undefined,
+    lacksWitness: () => false,
+    height: () => 1,
+    now: () => nowMs,
+  });
+  const attempt = outages.attempt();
+  nowMs = failedMs;
+  outages.failed(attempt);
+  nowMs = askedMs;
+  expect(outages.isStalled).toBe(isStalled);
 });
 
 describe('a governed write of the recovery set that times out', () => {
@@ -137,6 +157,8 @@ describe('a governed write of the recovery set that times out', () => {
     await retried();
     node.outcome = refusedOften;
     expect(await ask()).toBe('undecided');
+    node.outcome = { kind: 'overloaded', code: 'MEMPOOL_FULL' };
+    expect(await ask()).toBe('overloaded');
   });
 
   test('P6 passes once the other hook has been silent for ten seconds, until a review is decided', async () => {
@@ -173,7 +195,7 @@ test.each([
     node.outage = 'NO_QUORUM';
     const change = changeOf('repair', { namespace });
     expect([await ask(change), await ask(free)]).toEqual([kind, 'undecided']);
-    chain.nowMs += 2 * brake.forMs;
+    chain.nowMs += brake.forMs;
     expect(await ask(change)).toBe('undecided');
   },
 );

@@ -7,6 +7,7 @@ import { refusedCondition } from '../../../../src/notify/refused-controllers.ts'
 import type { AdmissionOutcome } from '../../../../src/ports/admission-ledger.ts';
 import type { OperatorWrites } from '../../../../src/types/chain.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
+import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import { RefusedControllers } from '../../../../webhook/ledger/refused-controllers.ts';
 import { governing } from '../../governance/governed-namespace.ts';
 import { attributesOf } from '../../state-machine/test-chain.ts';
@@ -110,4 +111,40 @@ test('a user name calls nobody in a chat', () => {
 test('a person who applies many objects once is no controller', () => {
   for (let i = 0; i < 20; i++) decide({ user: 'dave', name: `web-${i}` }, 1);
   expect(commands()).toEqual([]);
+});
+
+test('refusals from before a pause of half an hour do not count', () => {
+  decide(BINDING, 2);
+  state.nowMs += 30 * 60_000;
+  decide(BINDING, 1);
+  expect(commands()).toEqual([]);
+});
+
+test('a rejection ends the report of its write, unless a scheduler sent it', () => {
+  for (const write of [{ user: 'system:lb' }, BINDING]) {
+    decide(write);
+    decide(write, 1, 'refused', 'GOVERNANCE_REJECTED');
+  }
+  expect(controllers.current().map(({ user }) => user)).toEqual(['cloud']);
+});
+
+test.each([
+  [SINCE_VERSION.addOns - 1, 'exemption'],
+  [SINCE_VERSION.addOns, 'impersonated'],
+])('under rules %i, a ServiceAccount without a token is reported with the need %s', (appVersion, needs) => {
+  state.appVersion = appVersion;
+  decide({ user: KEDA });
+  expect(controllers.current()).toMatchObject([{ needs }]);
+});
+
+test('whoever reports on autoscalers needs an exemption for any write but a scaling', () => {
+  decide({ group: 'autoscaling', resource: 'horizontalpodautoscalers', subresource: 'status' }, 1, 'admitted');
+  decide({ subresource: 'status', paths: ['/status/replicas'] });
+  expect(controllers.current()).toMatchObject([{ needs: 'exemption' }]);
+});
+
+test('only the newest 32 users are remembered', () => {
+  const users = Array.from({ length: 33 }, (_, i) => `system:lb-${i}`);
+  for (const user of users) decide({ user });
+  expect(controllers.current().map(({ user }) => user)).toEqual(users.slice(1));
 });
