@@ -121,6 +121,7 @@ async function runBatch({ name, files, selection, workers, env }: Batch): Promis
       '--config',
       join(root, 'test', 'vitest.config.ts'),
       '--reporter=default',
+      `--reporter=${join(root, 'test', 'plan', 'file-times.ts')}`,
       '--reporter=json',
       `--outputFile.json=${report}`,
       ...(workers === undefined ? [] : ['--fileParallelism', `--maxWorkers=${workers}`]),
