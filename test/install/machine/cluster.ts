@@ -2,13 +2,13 @@
  * Runs on the machine of `machine.sh`: a complete cluster with one real node, until the machine ends. If the folder already has a cluster, it
  * continues with that one, as after a power failure. Arguments: image archives. With STORE=chain, it is the cluster of a playground without etcd.
  */
-import { execFileSync, spawn } from 'node:child_process';
-import { appendFileSync, existsSync, writeFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { createInterface } from 'node:readline';
 import { attachCluster, startCluster, type Cluster } from '../../../tools/control-plane/cluster.ts';
 import { startPlayground } from '../../../tools/playground/playground.ts';
 import { ensureKubernetes, RELEASE } from './kubernetes.ts';
+import { publishServiceNames } from './service-names.ts';
 
 const { DIR = '', NODE_IP = '', STORE } = process.env;
 const dir = join(DIR, 'cluster');
@@ -53,20 +53,8 @@ const kubeconfigs = users.map(({ name }) => {
 const programs = [kubelet, kubeProxy, ...kubeconfigs, cluster.caFile, ...process.argv.slice(2)];
 execFileSync(join(import.meta.dirname, 'node.sh'), programs, { stdio: ['ignore', 'ignore', 'inherit'] });
 
-const services = spawn(
-  cluster.kubectl,
-  [
-    '--kubeconfig',
-    cluster.kubeconfig,
-    ...['get', 'services', '--all-namespaces', '--watch', '--no-headers'],
-    '--output=custom-columns=:.spec.clusterIP,:.metadata.name,:.metadata.namespace',
-  ],
-  { stdio: ['ignore', 'pipe', 'inherit'] },
-);
-createInterface(services.stdout).on('line', (line) => {
-  const [address, name, namespace] = line.trim().split(/\s+/);
-  appendFileSync(join(DIR, 'etc', 'names', 'services'), `${address} ${name}.${namespace}.svc.cluster.local\n`);
-});
 kubectl('wait', '--for=create', 'node/node1', '--timeout=60s');
 kubectl('wait', '--for=condition=Ready', 'node/node1', '--timeout=60s');
 console.log('ready');
+// This never returns, and so keeps the machine running.
+await publishServiceNames(cluster, join(DIR, 'etc', 'names', 'services'));
