@@ -30,7 +30,7 @@ jobs:
       image: golang:1.26-bookworm
       options: --privileged --init
       volumes: ['/usr/share/miniconda:/usr/share/miniconda']
-    # Up to 45 minutes of tests; with a cold cache, Kubernetes is compiled too.
+    # Up to 50 minutes of tests; with a cold cache, Kubernetes is compiled too.
     timeout-minutes: 90
     env:
       CACHE_NAME: without-kubelet

@@ -15,11 +15,7 @@ const REST_FILES = without(testFiles('**/*'), [...QUICK_FILES, ...SHARDED_FILES]
 /** Those of them that start the machine of ../install. It needs cgroup v1, which GitHub's runners lack. */
 const KUBELET_FILES = testFiles('install/default');
 
-const restWith = (files: readonly string[]): readonly Job[] => [
-  { kind: 'static checks' },
-  ...batchesOf(files),
-  { kind: 'planted faults' },
-];
+const restWith = (files: readonly string[]): readonly Job[] => [{ kind: 'static checks' }, ...batchesOf(files)];
 
 /** What `.ci/run` adds: among it, every file that no shard names. */
 export const REST = restWith(REST_FILES);
@@ -53,6 +49,6 @@ export function jobsOf([name, ...args]: readonly string[]): readonly Job[] {
   if (name === 'store' || name === 'cometbft')
     return args.length > 0 ? [selected(['cluster', 'cli'], args, VARIANTS[name])] : shard(`on-${name}`);
   if (name === 'rest') return rest(args);
-  if (name === 'all' && args.length === 0) return [...QUICK, ...REST, ...batchesOf(SHARDED_FILES)];
+  if (name === 'all' && args.length === 0) return [...QUICK, ...REST, ...batchesOf(SHARDED_FILES), ...shard('mutants')];
   throw new Error(`to choose tests, name their tier: npm run test:TIER -- FILE (${Object.keys(TIERS).join(', ')})`);
 }

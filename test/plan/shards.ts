@@ -1,42 +1,34 @@
 /** All tests that `.ci/run` leaves out, in shards for at most 30 minutes on two cores. ../README.md says which to run after a change. */
-import { testFiles } from '../tiers.ts';
+import { testFiles, without } from '../tiers.ts';
 import { batchesOf, type Environment, type Job, type Soak } from './jobs.ts';
 
 const FILE_SHARDS = {
   consensus: testFiles(
-    'sim/**/{core,fixed,large,receipts,recovered,upgraded}.slow',
-    'fault/{bad-start,damaged-folder,lying-node,notify,recovery,restore,set-change,snapshot}',
+    'sim/{large,recovered}.slow',
+    'fault/{bad-start,lying-node,notify,recovery,set-change,snapshot}',
     'cluster/upgrade',
   ),
-  'four-nodes': testFiles('cluster/{approvals,nodes}'),
+  'four-nodes': testFiles('cli/{four-companies,story}'),
   admission: testFiles(
-    'cluster/{chosen-namespaces,install,match-conditions,match-conditions/*,mutations,webhook-configuration,zones}',
-    'fault/record-hook',
+    'cluster/{chosen-namespaces,install,match-conditions,match-conditions/*,mutations,webhook-configuration}',
   ),
-  governance: testFiles('cluster/{govern,govern/{add-ons,holes},operations,taken-names,workflow}'),
-  controllers: testFiles('cluster/{controllers,who-can}/*'),
-  company: testFiles('cluster/company/*'),
-  helm: testFiles('cluster/helm/*'),
+  governance: testFiles('cluster/{govern/holes,taken-names,workflow}'),
+  controllers: testFiles('cluster/controllers/*'),
+  company: without(testFiles('cluster/company/*'), testFiles('cluster/company/{morning,night,people}')),
+  helm: testFiles('cluster/helm/public-charts'),
   platform: testFiles('cluster/platform/*'),
   life: testFiles('cluster/life/{deadlines,long}'),
   'pull-request': testFiles('cluster/pull-request/*'),
-  observer: testFiles('cluster/{attribution,lying-observed,mirrors,histories/*,year/*}'),
-  clients: testFiles(
-    'cluster/{kubeconfig,oidc,peers,playground,tutorial}',
-    'cli/{four-companies,story}',
-    'released/evidence',
-    'tools/{build,cluster}',
-  ),
+  observer: testFiles('cluster/{lying-observed,mirrors,histories/*,year/*}'),
+  clients: testFiles('cluster/{kubeconfig,oidc,peers,playground}', 'tools/{build,cluster}'),
   packages: testFiles('install/{alerts,chart-objects,init,installer,package,release}'),
   kubelet: testFiles('install/{chart,founding,helm-hook,store,trial}'),
   volumes: testFiles('install/backup'),
-  store: testFiles(
-    'cluster/store*',
-    'fault/etcd/{history,main-chain,same-answers,server,storage}',
-    'released/store',
-    'sim/store/*',
+  store: testFiles('cluster/store*', 'fault/etcd/*', 'released/store', 'sim/store/*'),
+  optional: testFiles(
+    'cluster/{cometbft,metering,metering/*,releases}',
+    'fault/{broker,cometbft/{crashes,edges,move}}',
   ),
-  optional: testFiles('cluster/{cometbft,metering,metering/*,releases}', 'fault/cometbft/{crashes,edges,move}'),
 };
 
 export const SHARDED_FILES: readonly string[] = Object.values(FILE_SHARDS).flat();
@@ -81,6 +73,7 @@ const SOAK_SHARDS = {
 
 export const SHARDS: ReadonlyMap<string, readonly Job[]> = new Map<string, readonly Job[]>([
   ...Object.entries(FILE_SHARDS).map(([name, files]) => [name, batchesOf(files)] as const),
+  ['mutants', [{ kind: 'planted faults' }]],
   ['on-store', batchesOf(ON_STORE, VARIANTS.store)],
   ['on-cometbft', batchesOf(ON_COMETBFT, VARIANTS.cometbft)],
   ...Object.entries(SOAK_SHARDS),

@@ -1,10 +1,11 @@
 import { existsSync, globSync, readFileSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { basename, dirname, join, relative } from 'node:path';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import type { Job } from '../../plan/jobs.ts';
 import { jobsOf, QUICK, REST } from '../../plan/parts.ts';
 import { KUBELET_SHARDS, SHARDS } from '../../plan/shards.ts';
+import { testFiles, without } from '../../tiers.ts';
 
 const cwd = join(import.meta.dirname, '..', '..', '..');
 const read = (path: string): string => readFileSync(join(cwd, path), 'utf8');
@@ -23,7 +24,8 @@ test('every test file is in exactly one part or shard, and in `test:all`', () =>
 });
 
 test('so are the static checks and the planted faults', () => {
-  expect(jobs.filter((job) => !('name' in job))).toEqual([{ kind: 'static checks' }, { kind: 'planted faults' }]);
+  for (const some of [jobs, jobsOf(['all'])])
+    expect(some.filter((job) => !('name' in job))).toEqual([{ kind: 'static checks' }, { kind: 'planted faults' }]);
 });
 
 test('every soak is in a shard', () => {
@@ -87,7 +89,7 @@ test('a pull request runs what `.ci/run` runs, less the kubelet, on a hosted run
   expect(rest.filter((job) => job.kind !== 'batch')).toEqual(REST.filter((job) => job.kind !== 'batch'));
 });
 
-test('shards run nightly, by hand and for tags, and only a pushed tag is published', () => {
+test('the workflow starts shards by its schedule, by hand and for tags, and only a pushed tag is published', () => {
   const names = Object.keys(workflow.jobs);
   const tests = names.filter((name) => name !== 'build' && name !== 'publish');
   expect(startedBy('push', 'tag')).toEqual(names);
@@ -101,26 +103,55 @@ test('one shard runs approvals, nodes and an outage on CometBFT', () => {
   expect(jobsOf(['cometbft'])).toMatchObject([{ files, env: { PLAYGROUND_ENGINE: 'cometbft' } }]);
 });
 
-test.each([1, 2, 3, 4, 5, 6, 7, 8, 9])('CI runs one of the main tests of P%i', (promise) => {
-  const row = new RegExp(`^\\| P${promise} \\|.*`, 'm').exec(read('docs/promises.md'))?.[0] ?? '';
-  // A scenario runs with the test file that is named after its directory.
-  const files = (row.match(/[\w./-]+\.ts/g) ?? []).map((path) =>
-    path.endsWith('.test.ts') ? `test/${path}` : `test/${dirname(path)}.test.ts`,
+/** The rows of the table at the end of docs/promises.md. */
+const mainTests = [...read('docs/promises.md').matchAll(/^\| (P\d) \|(.*)\|(.*)\|$/gm)].map(([, promise, ...cells]) => {
+  const [ofCi = [], ofShards = []] = cells.map((cell) =>
+    (cell.match(/[\w./-]+\.ts/g) ?? []).map((path) => `test/${path}`),
   );
-  expect(files.filter((file) => inCi.includes(file))).not.toEqual([]);
+  return { promise, ofCi, ofShards };
 });
 
-test('CI runs the default installation, and a test of each optional feature', () => {
+/** A scenario runs with the test file that is named after its directory, if that file imports it. */
+function runsIn(files: readonly string[], path: string): boolean {
+  if (path.endsWith('.test.ts')) return files.includes(path);
+  const file = `${dirname(path)}.test.ts`;
+  return files.includes(file) && read(file).includes(`import './${relative(dirname(file), path)}';`);
+}
+
+test.each(mainTests)('the manual says truthfully where the main tests of $promise run', ({ ofCi, ofShards }) => {
+  expect(ofCi.filter((path) => !runsIn(inCi, path))).toEqual([]);
+  expect(ofShards.filter((path) => !runsIn(filesIn([...SHARDS.values()].flat()), path))).toEqual([]);
+});
+
+test('CI runs at least three quarters of the main tests, and some of each promise', () => {
+  const ofCi = new Set(mainTests.flatMap((row) => row.ofCi)).size;
+  const ofShards = new Set(mainTests.flatMap((row) => row.ofShards)).size;
+  expect(ofCi / (ofCi + ofShards)).toBeGreaterThanOrEqual(0.75);
+  const covered = mainTests.filter((row) => row.ofCi.length > 0).map(({ promise }) => promise);
+  expect(covered).toEqual(['P1', 'P2', 'P3', 'P4', 'P5', 'P6', 'P7', 'P8', 'P9']);
+});
+
+test('CI tests each promise on a real API server, except P7, which is only about the validators', () => {
+  const lacking = mainTests.filter(({ ofCi }) => !ofCi.some((path) => path.startsWith('test/cluster/')));
+  expect(lacking.map(({ promise }) => promise)).toEqual(['P7']);
+});
+
+test('CI runs what the users of one company do every day', () => {
+  const daily = testFiles('install/default', 'cluster/{approvals,company/{morning,night,people},helm/helm,tutorial}');
+  expect(without(daily, inCi)).toEqual([]);
+});
+
+test('CI runs a test of each optional feature', () => {
   const shortTests = {
-    broker: 'test/fault/broker.test.ts',
+    broker: 'test/unit/broker/data.test.ts',
     clusters: 'test/unit/cmd/releases/releases.slow.test.ts',
     cometbft: 'test/fault/cometbft/released.test.ts',
     metering: 'test/unit/cmd/metering/metering.slow.test.ts',
-    store: 'test/fault/etcd/etcdctl.test.ts',
+    store: 'test/unit/etcd/service.slow.test.ts',
   };
   const features = globSync('docs/optional/[a-z]*.md', { cwd }).map((page) => basename(page, '.md'));
   expect(Object.keys(shortTests)).toEqual(features.filter((name) => name !== 'README').sort());
-  for (const file of ['test/install/default.test.ts', ...Object.values(shortTests)]) expect(inCi).toContain(file);
+  expect(without(Object.values(shortTests), inCi)).toEqual([]);
 });
 
 test('the map names every shard and every directory of sources, and nothing else', () => {
