@@ -61,13 +61,17 @@ export function heldRights(docs: ReadDocuments, approvals: Approvals): readonly 
   const reading = { ...approvals, docs, policyDeployers };
   // What a proposal has deleted is not in the cluster.
   const changed = recent.flatMap(({ details }) => details.changes.filter((one) => one.namespace === namespace));
+  // Only Helm itself marks objects with their release, and another tool may have applied the proposal.
+  const proposed = recent.flatMap(({ proposal: { grants } }) =>
+    grants?.helm?.namespace === namespace ? [grants.helm.name] : [],
+  );
   const names = policies.map(({ name }) => name);
   return [
     ...recent.flatMap((one) => proposalRights(reading, one)),
     ...[...objects, ...changed].flatMap(({ group, resource, name }) =>
       objectRights(reading, { cluster: rules.cluster.name, group, resource, namespace, name }),
     ),
-    ...releases
+    ...[...new Set([...releases, ...proposed])]
       .flatMap((name) => helmHoldersOf(docs, sha256, rules.cluster.name, { namespace, name }, names))
       .flatMap(({ user, member, proposal, untilMs = Infinity }) =>
         held('helm-storage', unlessLeft(reading, { deployer: user, deployerMember: member }), untilMs, proposal),

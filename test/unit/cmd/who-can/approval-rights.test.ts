@@ -110,6 +110,16 @@ test("Helm's Secrets are a way, and tests a right for 30 days, until the member 
   expect([await rights(shop), shop.store()]).toEqual([[], NEEDS_VOTES]);
 });
 
+test("Helm's Secrets are listed even if no object names the release, because another tool has applied it", async () => {
+  const shop = running();
+  shop.approve([[shop.web, V2]], { ...HELM, helm: { ...HELM.helm, name: 'rendered' } });
+  shop.ask(shop.web, V2, ARGO);
+  shop.pass(DAY_MS);
+  expect(await rights(shop)).toContain('User ann@alpha helm-release');
+  expect(await rights(shop, 'prod-other')).toEqual([]);
+  expect(shop.store({}, 'rendered')).toBe('helm-storage');
+});
+
 test('an access is a way in its namespace, while it is open', async () => {
   const shop = new Shop();
   grantAccess(shop.chain);
