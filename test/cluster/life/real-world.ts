@@ -220,8 +220,9 @@ export class RealWorld implements World {
   }
 
   async whoCan(): Promise<readonly User[]> {
-    const { items } = await this.#company.json<{ items: readonly { subject: string }[] }>(['who-can', this.namespace]);
-    const listed = items.map(({ subject }) => subject.split(/[ /:]/).at(-1));
+    type Tables = Record<'items' | 'rights', readonly { subject: string }[]>;
+    const { items, rights } = await this.#company.json<Tables>(['who-can', this.namespace]);
+    const listed = [...items, ...rights].map(({ subject }) => subject.split(/[ /:]/).at(-1));
     return USERS.filter((user) => listed.includes(user));
   }
 
