@@ -20,6 +20,20 @@ describe.each(['argo', 'helm'] as const)('P1 every kind in a namespace, deployed
   });
 });
 
+test('P1 a dry run admits a repair of drift that follows an exempt write at once', LONG, async () => {
+  const namespace = await company().newNamespace();
+  const all = `/api/v1/namespaces/${namespace}/configmaps`;
+  const settings = (mode: string) => ({ metadata: { name: 'settings' }, data: { mode } });
+  await company().request('alice', all, { method: 'POST', body: settings('accepted') });
+  await company().govern(namespace);
+  // Receipts admit this write, and its block comes half a second later.
+  await company().request('operator', `${all}/settings`, { method: 'PUT', body: settings('drifted') });
+  const repair = { method: 'PUT', body: settings('accepted') };
+  const { headers } = await company().request('alice', `${all}/settings?dryRun=All`, repair);
+  await company().ungovern(namespace);
+  expect(String(headers['warning'])).toContain('leads to the adopted baseline');
+});
+
 test.for(drawLives(1_000 + SEED, 16, 12))('P1 random life %# finds no surprise', LONG, async (life) => {
   expect((await play(company(), withoutTime(life), TIMELESS)).violations).toEqual([]);
 });
