@@ -125,8 +125,9 @@ export class FindingsCheck {
     // `install` repairs those; a ratification would accept that the gate is missing.
     const ids = open.filter(({ kind }) => !ABOUT_THE_GATE.includes(kind)).map(({ id }) => String(id));
     if (ids.length > 0) {
-      const { shown } = await plugin(this.#run, ['propose', 'ratify', ...ids, '--yes', '--output=name']);
-      const proposal = await committee.proposal(proposalIn(shown));
+      // The review, on standard error, can name other proposals.
+      const { stdout } = await plugin(this.#run, ['propose', 'ratify', ...ids, '--yes', '--output=name']);
+      const proposal = await committee.proposal(proposalIn(stdout));
       await Promise.all([...new Set([AUTHOR, ...voters])].map((person) => committee.vote(person, proposal)));
     }
     return open.length === 0;
