@@ -1,4 +1,10 @@
+import type { ChangeAttributes } from '../types/change.ts';
+
 export const ACCOUNT_PREFIX = 'system:serviceaccount:';
+
+/** The role `edit` may impersonate ServiceAccounts. */
+export const isUser = (name: string, { user, credential }: ChangeAttributes): boolean =>
+  user === name && (credential === 'token' || !user.startsWith(ACCOUNT_PREFIX));
 
 /** Undefined unless the user is a ServiceAccount. */
 export function accountOf(user: string): { readonly namespace: string; readonly name: string } | undefined {

@@ -30,7 +30,7 @@ const FAMILIAR_GROUPS = [
 
 /** `restarting deployment shop/web needs 2 approvals (GOVERNANCE_VOTES_REQUIRED).` */
 export const headline = (attributes: ChangeAttributes, outcome: Refused): string =>
-  `${actionOf(attributes)} ${objectOf(attributes)} ${verdictOf(outcome)} (${outcome.code}).`;
+  `${actionOf(attributes)} ${objectOf(attributes)} ${verdictOf(outcome, attributes)} (${outcome.code}).`;
 
 function actionOf(attributes: ChangeAttributes): string {
   const { operation, subresource } = attributes;
@@ -47,10 +47,10 @@ function objectOf({ group, resource, namespace, name }: ChangeAttributes): strin
 const singular = (resource: string): string =>
   resource === 'endpoints' ? resource : resource.replace(/ies$/, 'y').replace(/(?<=ss)es$|s$/, '');
 
-function verdictOf({ code, proposal, counts, brake, leaseMs }: Refused): string {
+function verdictOf({ code, proposal, counts, brake, leaseMs }: Refused, attributes: ChangeAttributes): string {
   if (proposal === null) return brake ? `is stopped: ${brakeText(brake)}` : 'is refused';
   if (leaseMs !== null) return 'is approved once, and an earlier request uses the approval';
-  const obstacle = obstacleText(proposal, code);
+  const obstacle = obstacleText(proposal, code, attributes);
   if (obstacle !== undefined) return obstacle;
   if (proposal.state === 'REJECTED') return 'was rejected';
   if (proposal.stop !== undefined) return `is no longer approved: proposal/${proposal.id} ${stopText(proposal.stop)}`;

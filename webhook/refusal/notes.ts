@@ -17,7 +17,7 @@ export function noteLines(
   const lapsed = lapseOf(previous);
   const recreation = passing === undefined ? replacementLines(proposal, attributes) : [passing];
   return [
-    ...(obstacleText(proposal, code) === undefined ? restrictionLines(proposal) : []),
+    ...(obstacleText(proposal, code, attributes) === undefined ? restrictionLines(proposal) : []),
     ...(lapsed === undefined
       ? []
       : [

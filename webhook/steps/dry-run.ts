@@ -86,7 +86,7 @@ function answerOf(evaluation: Evaluation, change: AttestedChange, ledger: Admiss
             ].join('; ');
       const needs =
         proposal !== null && obstacle !== undefined
-          ? `${obstacleText(proposal, obstacle)} (${obstacle})`
+          ? `${obstacleText(proposal, obstacle, attributes)} (${obstacle})`
           : `needs ${plural(approvals, 'approval')} (${policies.join(', ')})`;
       return {
         outcome: 'dry-run',

@@ -1,7 +1,7 @@
 import { isObservedOnly } from '../../change/index.ts';
 import { boundDigest } from '../../codec/change-digest.ts';
 import { nativeBackend } from '../../crypto/index.ts';
-import { isUser } from '../../modules/admission/grants/deployers.ts';
+import { isUser } from '../../governance/accounts.ts';
 import { isFollowUp, helmReleaseOf } from '../../modules/admission/grants/helm.ts';
 import { actionOf, GRANTS } from '../../modules/admission/grants/rules.ts';
 import { isApplier } from '../../modules/admission/grants/window.ts';

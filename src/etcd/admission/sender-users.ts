@@ -1,10 +1,10 @@
 import { isObservedOnly } from '../../change/index.ts';
 import { nativeBackend } from '../../crypto/index.ts';
-import { accountOf } from '../../governance/accounts.ts';
+import { accountOf, isUser } from '../../governance/accounts.ts';
 import { usedGrant, type Basis } from '../../governance/basis.ts';
 import { holdsForAnybody, matchedPolicies, policyMatches } from '../../governance/match.ts';
 import { userBindingKey } from '../../execution/state-keys.ts';
-import { isPolicyDeployer, isUser } from '../../modules/admission/grants/deployers.ts';
+import { isPolicyDeployer } from '../../modules/admission/grants/deployers.ts';
 import { GRANTS } from '../../modules/admission/grants/rules.ts';
 import { isApplier } from '../../modules/admission/grants/window.ts';
 import { stateDocument } from '../../replica/state-document.ts';

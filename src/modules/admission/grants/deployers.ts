@@ -1,7 +1,7 @@
 import { organisation } from '../../../execution/active-config.ts';
 import type { ReadDocuments } from '../../../execution/documents.ts';
 import { formerUserBindingKey, userBindingKey } from '../../../execution/state-keys.ts';
-import { ACCOUNT_PREFIX } from '../../../governance/accounts.ts';
+import { isUser } from '../../../governance/accounts.ts';
 import type { Person } from '../../../governance/author.ts';
 import { isAbout } from '../../../governance/match.ts';
 import type { Policy } from '../../../governance/policy.ts';
@@ -19,10 +19,6 @@ export type Asked = Pick<Request, 'docs' | 'sha256' | 'change' | 'matched'>;
 
 /** What a proposal says about its deployer, also as its rollout keeps it. */
 export type Deploying = Pick<GrantList, 'deployer' | 'helm'> & Pick<Proposal, 'deployerMember'>;
-
-/** The role `edit` may impersonate ServiceAccounts. */
-export const isUser = (name: string, { user, credential }: ChangeAttributes): boolean =>
-  user === name && (credential === 'token' || !user.startsWith(ACCOUNT_PREFIX));
 
 const personOf = (binding: UserBinding | undefined): Person | undefined =>
   binding?.member ? { org: binding.org, member: binding.member } : undefined;

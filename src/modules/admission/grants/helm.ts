@@ -12,7 +12,7 @@ import type { Proposal } from '../../proposals/types.ts';
 import type { Request, Standing } from '../request.ts';
 import { isOutdated, type ValidResults } from '../results/accepted-state.ts';
 import { isMet } from '../results/valid-result.ts';
-import { isUser } from './deployers.ts';
+import { isUser } from '../../../governance/accounts.ts';
 import { rolloutOf, type Rollout } from './rollout.ts';
 import { actionOf, GRANTS, MONTH_MS } from './rules.ts';
 import type { Sha256 } from '../../../ports/crypto.ts';

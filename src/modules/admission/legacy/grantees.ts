@@ -2,7 +2,8 @@ import { isObservedOnly } from '../../../change/index.ts';
 import type { Policy } from '../../../governance/policy.ts';
 import type { ChangeAttributes } from '../../../types/change.ts';
 import type { GrantList } from '../../../types/grant.ts';
-import { isUser, namesDeployer } from '../grants/deployers.ts';
+import { isUser } from '../../../governance/accounts.ts';
+import { namesDeployer } from '../grants/deployers.ts';
 import type { EarlierGrant } from './grants.ts';
 import type { EarlierRolloutFields } from './fields.ts';
 

@@ -1,11 +1,13 @@
 import { describe, expect, test, vi } from 'vitest';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import type { SubmitOutcome } from '../../../../src/replica/pool/submitter.ts';
 import type { ProposedChange } from '../../../../src/modules/proposals/types.ts';
 import { refusedAnswer } from '../../../../webhook/refusal/answer.ts';
+import { decideByAll, removal } from '../../modules/committee/member-keys.ts';
 import { emergencyGenesis, engageBrake } from '../../modules/emergency/acts.ts';
 import { applied, chainOf, leading, SPEC } from '../../modules/admission/results/results.ts';
-import { alone, hashOf, type TestChain } from '../../state-machine/test-chain.ts';
+import { alone, hashOf, ORGS, type TestChain } from '../../state-machine/test-chain.ts';
 import { hookOf, type Deps } from './test-ledger.ts';
 
 const tx = hashOf('tx');
@@ -129,4 +131,19 @@ test('early requests and those of other users leave no record, and the first one
   );
   expect(chain.blocks.length).toBe(blocks);
   expect(await decide(governed)).toMatchObject({ kind: 'admitted', proposal: 1 });
+});
+
+test('an applier who has left is told that the change needs a new proposal', async () => {
+  const chain = chainOf([SPEC], APP_VERSION_NEWEST);
+  const ofLeaver = leading({ to: 'v1' }, { user: 'ann@delta' });
+  chain.propose('alpha', [ofLeaver], { body: { terms: { applier: 'ann@delta' } } });
+  chain.held(1).vote('beta', 1);
+  chain.vote('gamma', 1);
+  expect(decideByAll(chain, [removal(chain, 'delta', 'ann')], ORGS.slice(0, 3))).toBe('EXECUTED');
+  const outcome = await hookOf(chain).decide(ofLeaver);
+  const answer =
+    outcome.kind === 'refused' && refusedAnswer({ ...ofLeaver, admissionUid: '' }, outcome, chain.app.info());
+  expect(answer && answer.refusal?.message).toContain(
+    'needs a new proposal: user ann@delta has lost the right to apply it, because a member has left (GOVERNANCE_OTHER_APPLIER)',
+  );
 });
