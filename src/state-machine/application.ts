@@ -149,7 +149,10 @@ class StateMachine {
     return { docs: this.#docs, base: this.#base, tree: this.#tree, timeMs, state };
   }
 
-  /** What a transaction would meet in a block that began now. An idle chain makes no blocks, so its last one may be much older. */
+  /**
+   * What a transaction would meet in a block that began now. An idle chain makes no blocks, so its last one may be much older.
+   * Only the due transitions run here, not the other steps at the start of a block, such as the removal of expired keys.
+   */
   upcoming(): Upcoming {
     const { appVersion, validators } = this.#last;
     const timeMs = this.#nextTimeMs(this.#options.nowMs?.() ?? 0);

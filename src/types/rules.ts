@@ -100,6 +100,6 @@ export const SINCE_VERSION = {
   rights: 10,
   /** Break-glass can be continued, and no emergency covers token Secrets or Helm's. A supported ratification stays open, and colleagues have a brake each. */
   incidents: 10,
-  /** A member who has left is not treated as the deployer of a Helm release that has not begun. */
+  /** A member who has left is not treated as the deployer of a Helm release that is not yet fully applied. */
   formerDeployers: 11,
 } as const;

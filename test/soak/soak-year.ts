@@ -27,7 +27,7 @@ const EVENTS: readonly YearEvent[] = [
 const log = (line: string): void => void process.stderr.write(`${new Date().toISOString()} ${line}\n`);
 
 const CLUSTERS: Readonly<Record<string, () => Promise<Readonly<Record<string, readonly string[]>>>>> = {
-  // The default installation: its disk, its nights, its clock and its people. The shard `company` runs the same.
+  // The default installation: its disk, its nights, its clock and its people.
   company: async () => {
     runClusterTest('test/cluster/company/', '.', {});
     return {};
