@@ -1,7 +1,7 @@
 import type { Reporter, TestModule } from 'vitest/node';
 
 /** Vitest has already printed the time of quicker files, and hundreds of them would bury the slow ones. */
-const LISTED_MS_MIN = 1_000;
+const LISTED_MS_MIN = 5_000;
 
 /** Includes the imports and the start of a playground, which vitest's JSON report leaves out. */
 function durationMsOf(file: TestModule): number {
@@ -20,6 +20,6 @@ export default class FileTimes implements Reporter {
     const quick = times.filter(({ durationMs }) => durationMs < LISTED_MS_MIN);
     for (const { path, durationMs } of times.slice(0, times.length - quick.length)) console.log(row(durationMs, path));
     const quickMs = quick.reduce((sum, { durationMs }) => sum + durationMs, 0);
-    if (quick.length > 0) console.log(row(quickMs, `files of less than a second: ${quick.length}`));
+    if (quick.length > 0) console.log(row(quickMs, `the quicker files together (${quick.length})`));
   }
 }
