@@ -43,6 +43,10 @@ export function configTitle(change: ConfigChange): string {
       return `${change.type} ${descriptorIn(change.descriptor)?.org ?? '(invalid descriptor)'}`;
     case 'validator-remove':
       return `${change.type} ${change.org}`;
+    case 'replicas-put':
+      return change.addresses.length === 0
+        ? 'run a single node'
+        : `run ${change.addresses.length} replicas of the node`;
     case 'guard-put':
       return `${change.type} ${change.cluster}/${change.hook}`;
     case 'tombstone': {

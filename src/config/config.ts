@@ -4,6 +4,7 @@ import { ChainError } from '../errors/chain-error.ts';
 import { millisecondsSchema } from '../files/duration.ts';
 import { readLimited } from '../files/limits.ts';
 import { decodeText } from '../files/text.ts';
+import { REPLICAS_MAX } from '../governance/replicas.ts';
 import { documentIn } from './files.ts';
 import { receiverSchema } from './receiver.ts';
 
@@ -113,6 +114,12 @@ export const nodeConfigSchema = z.strictObject({
   dataDir: file,
   /** These keys are not registered yet: the node follows the chain, and takes part from the height at which they are registered. */
   joining: z.boolean().default(false),
+  /** Which of the company's replicas this process is. All have the same key files. The variable CHAIN_NODE_REPLICA overrides it. */
+  replica: z
+    .int()
+    .min(0)
+    .max(REPLICAS_MAX - 1)
+    .default(0),
   keys: z.strictObject({ vote: file, tx: file, checkpoint: file, passphraseFile: file.optional() }),
   peer: z.strictObject({ listen: listenSchema, key: file, certificate: file }),
   api: z.strictObject({ listen: listenSchema, key: file, certificate: file }),
@@ -230,6 +237,8 @@ export function readConfigFile<T>(
   return { config: parsed.data, fail };
 }
 
+export const REPLICA_VARIABLE = 'CHAIN_NODE_REPLICA';
+
 /** Throws the errors of `readConfigFile`. */
 export function readNodeConfig(path: string): NodeConfig {
   const absolute = resolve(path);
@@ -246,7 +255,11 @@ export function readNodeConfig(path: string): NodeConfig {
   const names = [cluster?.name, ...observe.map(({ name }) => name)];
   for (const i of observe.keys())
     if (names.indexOf(names[i + 1]) <= i) fail(['observe', i, 'name'], 'this cluster is already named');
-  return Object.freeze({ ...absolutePaths(config, dirname(absolute)), file: absolute });
+  // The pods of a StatefulSet share their configuration file.
+  const replica = process.env[REPLICA_VARIABLE] ?? String(config.replica);
+  if (!/^\d$/.test(replica) || Number(replica) >= REPLICAS_MAX)
+    fail(['replica'], `${REPLICA_VARIABLE} must be a number from 0 to ${REPLICAS_MAX - 1}`);
+  return Object.freeze({ ...absolutePaths(config, dirname(absolute)), replica: Number(replica), file: absolute });
 }
 
 function absolutePaths(config: z.infer<typeof nodeConfigSchema>, base: string): z.infer<typeof nodeConfigSchema> {

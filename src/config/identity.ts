@@ -7,6 +7,7 @@ import type { Validator } from '../types/chain.ts';
 import type { PublicKeyHex } from '../types/brand.ts';
 import type { NodeConfig } from './config.ts';
 import { readSecret, readText } from './files.ts';
+import { replicaSeed } from './replica-keys.ts';
 import { RotatingKey } from './rotating-key.ts';
 
 export interface CertificateFiles {
@@ -20,6 +21,8 @@ export interface NodeIdentity {
   readonly vote: Signer;
   /** The private vote key, which CometBFT gets; null if only a remote signer has it. */
   readonly voteSeed: Uint8Array | null;
+  /** The private vote key of replica 0, from which the keys of the other replicas are derived. */
+  readonly firstVoteSeed: Uint8Array | null;
   readonly tx: RotatingKey;
   readonly checkpoint: RotatingKey;
   /** Key of the mesh certificate. */
@@ -29,7 +32,7 @@ export interface NodeIdentity {
   readonly webhook: (CertificateFiles & { readonly clientCa?: string; readonly pathSecret?: string }) | null;
 }
 
-/** Reads all secrets of a node. Throws NODE_FILE_UNREADABLE, NODE_KEY_UNUSABLE, NODE_VOTE_KEY_ABSENT or NODE_TLS_PAIR. */
+/** Reads the key files, which are those of replica 0. Throws NODE_FILE_UNREADABLE, NODE_KEY_UNUSABLE, NODE_VOTE_KEY_ABSENT or NODE_TLS_PAIR. */
 export function loadIdentity(config: NodeConfig): NodeIdentity {
   const passphrase = passphraseOf(config);
   const { vote, voteSeed } = readVoteKey(config);
@@ -44,11 +47,36 @@ export function loadIdentity(config: NodeConfig): NodeIdentity {
   return {
     vote,
     voteSeed,
+    firstVoteSeed: voteSeed,
     tx,
     checkpoint,
     tlsKey,
     peer,
     ...serverFiles(config),
+  };
+}
+
+/** The keys with which this replica takes part. Throws the errors of `loadIdentity`. */
+export async function loadReplicaIdentity(config: NodeConfig): Promise<NodeIdentity> {
+  const first = loadIdentity(config);
+  const { replica, keys } = config;
+  const { firstVoteSeed } = first;
+  if (replica === 0) return first;
+  if (firstVoteSeed === null) throw absentVoteKey(config, 'a replica');
+  const voteSeed = replicaSeed(firstVoteSeed, replica, 'voteKey');
+  // Keys cannot rotate while there are replicas, so a file with a next key changes nothing.
+  const held = (purpose: 'tx' | 'checkpoint'): RotatingKey =>
+    new RotatingKey(keys[purpose], () => signerFromSeed(replicaSeed(firstVoteSeed, replica, `${purpose}Key`)));
+  const { makePeerCertificate } = await import('../pki/certificates.ts');
+  const mesh = await makePeerCertificate(replicaSeed(firstVoteSeed, replica, 'tlsKey'));
+  return {
+    ...first,
+    vote: signerFromSeed(voteSeed),
+    voteSeed,
+    tx: held('tx'),
+    checkpoint: held('checkpoint'),
+    tlsKey: mesh.publicKey,
+    peer: { key: mesh.privateKeyPem, cert: mesh.certificatePem },
   };
 }
 

@@ -17,7 +17,7 @@ import { domainHashHex } from './domain-hash.ts';
  *   8  a gate that fails closed only for what policies can reach; a vote can add namespaces to a gate
  *   9  status reports and harmless mutators can be free; exemptions that follow RBAC, and need a token; an approval is a list of grants
  *  10  an object has one accepted state, and an approval gives three rights
- *  11  a member who has left is not treated as the deployer of a Helm release that is not yet fully applied
+ *  11  a member who has left is not treated as the deployer of a Helm release that is not yet fully applied; replicas
  */
 export const APP_VERSION_NEWEST = 11;
 

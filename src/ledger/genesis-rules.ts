@@ -4,6 +4,7 @@ import type { PublicKeyHex } from '../types/brand.ts';
 import { SINCE_VERSION } from '../types/rules.ts';
 import { ChainError } from '../errors/chain-error.ts';
 import { operatorProblem } from '../governance/operators.ts';
+import { replicaCount, replicaCountProblem } from '../governance/replicas.ts';
 import { EMBEDDED_VALIDATORS_MAX } from '../schema/limits.ts';
 import { faultyMax } from '../math/quorum.ts';
 import { configPolicyOutOfRange, paramsOutOfRange, type OutOfRange } from './params-range.ts';
@@ -37,6 +38,27 @@ export function validateGenesis(genesis: Genesis, isRegistrableKey: IsRegistrabl
   checkUngovernedRetention(genesis);
   checkRange('/configPolicy', configPolicyOutOfRange(genesis.configPolicy));
   checkStore(genesis);
+  checkReplicas(genesis);
+}
+
+function checkReplicas({ replicas, appVersion, orgs, store }: Genesis): void {
+  if (replicas === undefined) return;
+  const needed = SINCE_VERSION.replicas;
+  if (appVersion < needed) throw new ChainError('LEDGER_RULES', { needed, appVersion });
+  const reason =
+    store === undefined ? replicasProblem(orgs, replicas) : 'a chain cannot have both replicas and the store';
+  if (reason !== undefined) throw new ChainError('LEDGER_GENESIS_REPLICAS', { path: '/replicas', reason });
+}
+
+/** Why a chain cannot have replicas with these peer addresses, in a genesis or by a vote. */
+export function replicasProblem(orgs: readonly Organisation[], addresses: readonly string[]): string | undefined {
+  const [company, other] = orgs;
+  if (company === undefined || other !== undefined) return 'only a chain of one organisation can have replicas';
+  if (addresses.length === 1) return 'a single node needs no address';
+  const invalid = addresses.find((peerAddress) => addressProblem({ peerAddress, apiUrl: '' }) !== undefined);
+  if (invalid !== undefined) return `the address ${JSON.stringify(invalid)} is not host:port`;
+  if (new Set(addresses).size < addresses.length) return 'each replica needs an address of its own';
+  return replicaCountProblem(company.name, replicaCount(addresses));
 }
 
 function checkStore({ store, appVersion, clusters, validators }: Genesis): void {

@@ -7,7 +7,13 @@ import { checkVersion } from './canonical-structure.ts';
 import { domainHashHex } from './domain-hash.ts';
 import { validateGenesis } from './genesis-rules.ts';
 import { BINDINGS_MAX, CLUSTERS_MAX, GENESIS_BYTES_MAX, NAME_MAX, GENESIS_POLICIES_MAX } from '../schema/limits.ts';
-import { configPolicySchema, namedSchemas, paramsSchema, storeDefinitionShape } from '../schema/chain.ts';
+import {
+  configPolicySchema,
+  namedSchemas,
+  paramsSchema,
+  replicaAddressesSchema,
+  storeDefinitionShape,
+} from '../schema/chain.ts';
 import { ms, positive } from '../schema/scalars.ts';
 
 /**
@@ -41,6 +47,7 @@ const genesisSchema: z.ZodType<Genesis> = z.strictObject({
   configPolicy: configPolicySchema,
   params: paramsSchema,
   store: z.strictObject(storeDefinitionShape).exactOptional(),
+  replicas: replicaAddressesSchema.exactOptional(),
 });
 
 export interface LoadedGenesis {

@@ -1,6 +1,15 @@
 import type { Amendment } from '../modules/amendments/types.ts';
 import type { Hash } from '../types/brand.ts';
-import type { ChainParams, ConfigPolicy, UserBinding, ClusterRecord, Member, Team, Validator } from '../types/chain.ts';
+import type {
+  ChainParams,
+  ConfigPolicy,
+  UserBinding,
+  ClusterRecord,
+  Member,
+  Replicas,
+  Team,
+  Validator,
+} from '../types/chain.ts';
 import type { Sha256 } from '../ports/crypto.ts';
 import type { Brake } from '../modules/emergency/types.ts';
 import type { ExpectedHook } from '../modules/findings/types.ts';
@@ -25,6 +34,7 @@ export function versionHash(
     | ConfigPolicy
     | ExpectedHook
     | Validator
+    | Replicas
     | Brake
     | AccessGrant
     | Amendment

@@ -158,6 +158,11 @@ export class HookService {
     return this.#admission;
   }
 
+  /** Whether it has answered writes whose records are not in the log yet. */
+  get holdsRecords(): boolean {
+    return (this.#records?.status().pending ?? 0) > 0;
+  }
+
   /** Requests in progress are still answered. */
   async stop(): Promise<void> {
     this.#awaitsHook = false;

@@ -16,7 +16,7 @@ import { clockGuardOf, type ClockGuard } from './clock-guard.ts';
 import type { BackgroundTask, NodeCore } from './core.ts';
 import type { ConsensusHost } from '../replica/host.ts';
 import type { DoubleSigning } from '../replica/ordering/engine-switch.ts';
-import { checkIdentity, type NodeIdentity } from '../config/identity.ts';
+import type { NodeIdentity } from '../config/identity.ts';
 import { listening } from '../config/listen.ts';
 import { addressOf } from '../config/receiver.ts';
 import { createMetrics, type NodeMetrics } from '../replica/metrics.ts';
@@ -24,7 +24,7 @@ import { serveMetrics } from './metrics/server.ts';
 import { OwnTransactions } from '../replica/signing/own-transactions.ts';
 import { notificationTasks } from './notifications.ts';
 import { offChainParts, type OffChain } from './off-chain.ts';
-import { initialIdentity, registeredIn } from './own-validator.ts';
+import { checkOpened, initialIdentity } from './own-validator.ts';
 import { servePeer } from './peer-requests.ts';
 import type { NodePorts } from './ports.ts';
 import { Readiness } from './readiness.ts';
@@ -67,7 +67,7 @@ export class ChainNode {
   /** Checks keys and data, and applies all blocks on disk. Does not listen yet. Throws coded errors. */
   static async open(options: NodeOptions): Promise<ChainNode> {
     const { config, genesis, log, fatal, onSnapshot } = options;
-    const { identity, self } = initialIdentity(config, genesis);
+    const { identity, self } = await initialIdentity(config, genesis);
     // A wrong file is an error at the start. Each notification reads the files again, because addresses change.
     for (const receiver of config.notify) addressOf(receiver);
     await mkdir(config.dataDir, { recursive: true, mode: 0o700 }).catch(() => undefined);
@@ -99,7 +99,7 @@ export class ChainNode {
       onHistoryComplete: () => opened.node?.onHistoryComplete(),
     });
     try {
-      if (!config.joining) checkIdentity(identity, registeredIn(host, config.org));
+      await checkOpened(config, identity, host);
     } catch (error) {
       await host.stop();
       throw error;
@@ -135,7 +135,7 @@ export class ChainNode {
     this.#core = core;
     this.clock = clockGuardOf(core, options.onClockJump ?? options.fatal);
     this.#offChain = offChainParts(core);
-    this.#validator = validatorDuties(core);
+    this.#validator = validatorDuties(core, () => this.#services.hook.holdsRecords);
 
     const parts: NodeParts = {
       metrics,

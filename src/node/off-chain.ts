@@ -5,7 +5,7 @@ import { attestationAt } from '../views/stored-leaf.ts';
 import { Bodies } from '../replica/bodies.ts';
 import { BodyRetention } from '../replica/body-retention.ts';
 import { stateDocument } from '../replica/state-document.ts';
-import type { ClusterId } from '../types/brand.ts';
+import type { ClusterId, OrgId, ValidatorId } from '../types/brand.ts';
 import { ClusterKeys, entitled } from '../../webhook/ledger/cluster-keys.ts';
 import { CommandLines } from '../../webhook/ledger/command-lines.ts';
 import type { NodeCore } from './core.ts';
@@ -14,6 +14,8 @@ const { sha256 } = nativeBackend;
 
 /** What a node stores beside the chain. */
 export interface OffChain {
+  /** What a peer may read depends on its organisation. */
+  readonly orgOf: (peer: ValidatorId) => OrgId;
   readonly clusterKeys: ClusterKeys;
   readonly bodies: Bodies;
   readonly commandLines: CommandLines;
@@ -23,12 +25,16 @@ export interface OffChain {
 export function offChainParts({ config, self, host, own, log, info, warn, now }: NodeCore): OffChain {
   const { app, mesh, store } = host;
   const clusters = (): readonly ClusterId[] => stateDocument(app, KEY.clusters) ?? [];
+  const orgOf = (peer: ValidatorId): OrgId =>
+    [...app.validators(), ...app.joiners().map(({ validator }) => validator)].find(({ id }) => id === peer)?.org ??
+    (peer as string as OrgId);
   const clusterKeys = new ClusterKeys({
     dir: join(config.dataDir, 'cluster-keys'),
     self: self.id,
     org: self.org,
     sha256,
     network: mesh,
+    orgOf,
     cluster: (name) => app.cluster(name),
     registered: (name) => app.clusterKeyId(name),
     clusters,
@@ -64,5 +70,11 @@ export function offChainParts({ config, self, host, own, log, info, warn, now }:
     network: mesh,
     proposal: (id) => app.proposal(id),
   });
-  return { clusterKeys, bodies, commandLines, retention: new BodyRetention({ app, bodies, store, sha256, log }) };
+  return {
+    orgOf,
+    clusterKeys,
+    bodies,
+    commandLines,
+    retention: new BodyRetention({ app, bodies, store, sha256, log }),
+  };
 }

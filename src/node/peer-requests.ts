@@ -23,11 +23,11 @@ export async function servePeer(
 ): Promise<Uint8Array> {
   switch (method) {
     case 'body':
-      return offChain.bodies.serve(from, request);
+      return offChain.bodies.serve(offChain.orgOf(from), request);
     case 'command-line':
-      return offChain.commandLines.serve(from, request);
+      return offChain.commandLines.serve(offChain.orgOf(from), request);
     case 'cluster-key':
-      return offChain.clusterKeys.serve(from, request);
+      return offChain.clusterKeys.serve(offChain.orgOf(from), request);
     case 'handover':
       return validator.handovers.serve(request);
     case 'validator-sets':

@@ -8,6 +8,7 @@ import { Joining } from '../replica/signing/joining.ts';
 import { KeyRotations } from '../replica/signing/key-rotation.ts';
 import { LossReport } from '../replica/signing/loss-report.ts';
 import { Poller } from '../replica/signing/poller.ts';
+import { ReplicaChanges } from '../replica/signing/replica-changes.ts';
 import type { Hash } from '../types/brand.ts';
 import type { BackgroundTask, NodeCore } from './core.ts';
 import { Ticker } from './ticker.ts';
@@ -23,7 +24,7 @@ export interface ValidatorDuties {
   readonly all: readonly BackgroundTask[];
 }
 
-export function validatorDuties(core: NodeCore): ValidatorDuties {
+export function validatorDuties(core: NodeCore, holdsRecords: () => boolean): ValidatorDuties {
   const { config, genesis, self, identity, host, own, info, warn, now } = core;
   const { app, mesh, store } = host;
   const chain = genesis.hash;
@@ -73,8 +74,20 @@ export function validatorDuties(core: NodeCore): ValidatorDuties {
   const joining = new Joining({
     self: self.id,
     app,
+    connected: () => mesh.connected(),
     catchingUpTo: () => host.catchingUpTo,
     publish: (join) => own.submit({ kind: 'validator-join', ...join }),
+  });
+  const replicas = new ReplicaChanges({
+    chain,
+    self: self.id,
+    firstVoteSeed: identity.firstVoteSeed,
+    app,
+    connected: () => mesh.connected(),
+    isCatchingUp: () => host.catchingUpTo !== null,
+    holdsRecords,
+    publish: (change) => own.submit(change),
+    now,
   });
   const engineReport = new EngineReport({
     config,
@@ -102,6 +115,6 @@ export function validatorDuties(core: NodeCore): ValidatorDuties {
     checkpoints,
     handovers,
     losses,
-    all: [ticker, handovers, new Poller([rotations, joining, engineReport, losses])],
+    all: [ticker, handovers, new Poller([rotations, joining, replicas, engineReport, losses])],
   };
 }

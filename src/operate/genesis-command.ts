@@ -14,7 +14,7 @@ import { checkReceiptsParameter } from '../ledger/genesis-rules.ts';
 import { APP_VERSION_NEWEST, genesisBytes, loadGenesis, type LoadedGenesis } from '../ledger/index.ts';
 import { PARAM_RANGES } from '../ledger/params-range.ts';
 import { unreachablePartsOf, type UnreachablePart } from '../modules/committee/policy-reach.ts';
-import { gateScopeShape, operatorSchema, storeDefinitionShape } from '../schema/chain.ts';
+import { gateScopeShape, operatorSchema, replicaAddressesSchema, storeDefinitionShape } from '../schema/chain.ts';
 import type { ChainParams, ConfigPolicy, Genesis } from '../types/chain.ts';
 import { SINCE_VERSION } from '../types/rules.ts';
 import { descriptorLine, documentIn, readText } from '../config/files.ts';
@@ -92,6 +92,7 @@ const planSchema = z.strictObject({
     })
     .default({}),
   store: z.strictObject(storeDefinitionShape).exactOptional(),
+  replicas: replicaAddressesSchema.exactOptional(),
 });
 
 /**
@@ -151,6 +152,7 @@ export async function makeGenesis(
     },
     params: { ...paramsOfNewChain(plan.appVersion), ...params, ...(receipts === true && { receipts }) },
     ...(plan.store && { store: plan.store }),
+    ...(plan.replicas && { replicas: plan.replicas }),
   };
   // Encodes and decodes it again, so that the checks see what the others will read.
   return loadGenesis(genesisBytes(genesis as unknown as Genesis), nativeBackend);

@@ -7,7 +7,7 @@ import { ChainError } from '../errors/chain-error.ts';
 import { isPeersFault } from '../replica/blocks/blame.ts';
 import type { NodeConfig } from '../config/config.ts';
 import { bindAddress } from '../config/listen.ts';
-import { loadIdentity, type CertificateFiles } from '../config/identity.ts';
+import { loadReplicaIdentity, type CertificateFiles } from '../config/identity.ts';
 import { unregisteredValidator } from '../replica/signing/joining.ts';
 import { decodeRange, encodeRangeRequest } from '../replica/blocks/sync.ts';
 
@@ -72,8 +72,8 @@ export class PeerBlocks {
   async #connected(): Promise<Mesh> {
     if (this.#mesh !== undefined) return this.#mesh;
     const config = this.#config;
-    const identity = loadIdentity(config);
-    const self = this.#validators.find(({ org }) => org === config.org) ?? unregisteredValidator(config, identity);
+    const identity = await loadReplicaIdentity(config);
+    const self = unregisteredValidator(config, identity);
     const others = this.#validators.filter(({ id }) => id !== self.id);
     const mesh = this.#open(self.id, identity.peer);
     this.#mesh = mesh;

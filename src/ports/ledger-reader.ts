@@ -3,6 +3,7 @@ import type {
   ClusterRecord,
   CometPosition,
   Joiner,
+  Replicas,
   Organisation,
   Validator,
   ValidatorSet,
@@ -111,6 +112,8 @@ export interface LedgerReader extends Predictions {
   validatorSetNumber(n: number): ValidatorSet | undefined;
   /** Admitted by a vote, but not validators yet. */
   joiners(): readonly Joiner[];
+  /** Undefined if the chain never had replicas. */
+  replicas(): Replicas | undefined;
   /** Oldest first. The last one decides the next height. */
   enginePeriods(): readonly EnginePeriod[];
   /** For any height up to the next one; undefined if the embedded engine decides it. */

@@ -169,8 +169,8 @@ export class Bodies {
     );
   }
 
-  /** Answers another validator. Throws BODY_UNKNOWN or BODY_FORBIDDEN. */
-  serve(from: ValidatorId, request: Uint8Array): Uint8Array {
+  /** Answers a peer, which belongs to the organisation `from`. Throws BODY_UNKNOWN or BODY_FORBIDDEN. */
+  serve(from: OrgId, request: Uint8Array): Uint8Array {
     const hash = toHex(request) as Hash;
     const bytes = this.#deps.isErased(hash) ? undefined : this.#deps.store.getBody(hash);
     if (bytes === undefined) throw new ChainError('BODY_UNKNOWN', { hash });

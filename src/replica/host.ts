@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { faultyMax, quorumOf } from '../math/quorum.ts';
 import { ChainError } from '../errors/chain-error.ts';
+import { replicaNumber } from '../governance/replicas.ts';
 import type { Mesh } from '../net/index.ts';
 import type { Application, ExecutedBlock } from '../ports/application.ts';
 import type { LedgerReader } from '../ports/ledger-reader.ts';
@@ -314,14 +315,18 @@ async function openCometBft(
 
 /** The nodes that may connect: validators, joining nodes, and leaving nodes until the handover. */
 function peersOf(
-  chain: Pick<LedgerReader, 'validatorSet' | 'validatorSetNumber' | 'joiners'>,
+  chain: Pick<LedgerReader, 'validatorSet' | 'validatorSetNumber' | 'joiners' | 'replicas'>,
   self: ValidatorId,
 ): readonly PeerAddress[] {
   const set = chain.validatorSet();
   const leaving = set.n > 0 && set.handover === null ? (chain.validatorSetNumber(set.n - 1)?.validators ?? []) : [];
   const joining = chain.joiners().map(({ validator }) => validator);
   const peers = new Map<ValidatorId, PeerAddress>();
-  for (const { id, tlsKey, peerAddress } of [...leaving, ...joining, ...set.validators])
-    if (id !== self) peers.set(id, { id, tlsKey, address: peerAddress });
+  // The address with which replica 0 began now leads to any replica.
+  const addresses = chain.replicas()?.addresses ?? [];
+  for (const validator of [...leaving, ...joining, ...set.validators]) {
+    const { id, tlsKey, peerAddress } = validator;
+    if (id !== self) peers.set(id, { id, tlsKey, address: addresses[replicaNumber(validator)] ?? peerAddress });
+  }
   return [...peers.values()];
 }

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { REPLICAS_MAX } from '../governance/replicas.ts';
 import {
   FAIL_CLOSED_MODES,
   type BlockHeader,
@@ -56,6 +57,8 @@ export const rolesSchema = z
   .array(z.enum(['member', 'proposer', 'operator', 'auditor', 'emergency']))
   .max(5)
   .refine((list) => new Set(list).size === list.length, 'each role once');
+
+export const replicaAddressesSchema = z.array(text(ADDRESS_MAX)).max(REPLICAS_MAX);
 
 export const memberSchema: z.ZodType<Member> = z.strictObject({ name, key: memberPublicKey, roles: rolesSchema });
 

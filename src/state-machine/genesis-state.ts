@@ -9,6 +9,7 @@ import { policyDigest } from '../ledger/version-hash.ts';
 import { readPolicies } from '../execution/active-config.ts';
 import type { Documents } from '../execution/documents.ts';
 import type { Chain } from '../execution/execution.ts';
+import { REPLICAS_KEY } from '../modules/committee/state-keys.ts';
 import { writeFirstSet } from '../modules/committee/validator-sets.ts';
 import { userBindingKey, userBindingsKey, clusterKey, KEY, orgKey, policyKey } from '../execution/state-keys.ts';
 import { LIVE_PROPOSALS_KEY } from '../modules/proposals/state-keys.ts';
@@ -38,6 +39,7 @@ export function writeGenesisState(docs: Documents, chain: Chain, genesis: Genesi
   }
   for (const binding of genesis.bindings)
     docs.put(userBindingKey(chain.sha256, binding.cluster, binding.user), binding);
+  if (genesis.replicas !== undefined) docs.put(REPLICAS_KEY, { addresses: genesis.replicas, proposal: 0 });
   if (genesis.store !== undefined) writeStoreRecord(docs, chain, genesis.store, 1);
   if (genesis.policies.length > POLICIES_MAX)
     throw new ChainError('GOVERNANCE_TOO_MANY_POLICIES', { max: POLICIES_MAX });

@@ -1,4 +1,4 @@
-import type { AppState, ChainParams, ClusterRecord, Joiner, Organisation } from '../types/chain.ts';
+import type { AppState, ChainParams, ClusterRecord, Organisation } from '../types/chain.ts';
 import type { Hash, OrgId } from '../types/brand.ts';
 import type { Proposal } from '../modules/proposals/types.ts';
 import type { TxResult } from '../types/transaction.ts';
@@ -22,7 +22,8 @@ import { epochOf } from '../modules/receipts/epoch.ts';
 import { receiptable } from '../modules/receipts/receiptable.ts';
 import type { Chain } from '../execution/execution.ts';
 import { clusterKeyIdKey, observerKey, spoolKey, spoolsKey } from '../modules/admission/state-keys.ts';
-import { joinerKey, JOINERS_KEY } from '../modules/committee/state-keys.ts';
+import { joinersOf } from '../modules/committee/joiners.ts';
+import { REPLICAS_KEY } from '../modules/committee/state-keys.ts';
 import { KEY, naturalKeyKey, tombstoneKey } from '../execution/state-keys.ts';
 import { listOf } from '../execution/lists.ts';
 import { naturalKeyOf } from './natural-key.ts';
@@ -107,7 +108,8 @@ export function createReader(
     validatorsAt: (height) => validatorsAt(docs(), height),
     validatorSet: () => newestSet(docs()),
     validatorSetNumber: (n) => setNumber(docs(), n),
-    joiners: () => listOf(docs(), JOINERS_KEY).map((org) => docs().get(joinerKey(org)) as Joiner),
+    joiners: () => joinersOf(docs()),
+    replicas: () => docs().get(REPLICAS_KEY),
     enginePeriods: () => enginePeriods(docs()),
     cometAt: (height) => cometAt(docs(), height),
     setAtComet: (position) => setAtComet(docs(), position),

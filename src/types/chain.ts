@@ -12,7 +12,7 @@ export interface Member {
   readonly frozen?: true;
 }
 
-/** The validator of an organisation. It has one key for each purpose. Its power is always 1. */
+/** The node of an organisation, or one of its replicas: see `governance/replicas.ts`. It has one key for each purpose. Its power is always 1. */
 export interface Validator {
   readonly id: ValidatorId;
   readonly org: OrgId;
@@ -39,7 +39,15 @@ export interface ValidatorSet {
   readonly handover: LeafIndex | null;
 }
 
-/** An organisation that the committee has admitted and whose node is not a validator yet. Stored under `joiner/<org>`. */
+/** What the genesis or the last vote says about replicas. From app version 11 on. */
+export interface Replicas {
+  /** Where the replicas reach each other, by their number. Empty for a single node. */
+  readonly addresses: readonly string[];
+  /** The vote; 0 for the genesis. */
+  readonly proposal: number;
+}
+
+/** A node that the committee has admitted and that is not a validator yet. Stored under `joiner/<id>`. */
 export interface Joiner {
   readonly validator: Validator;
   readonly organisation: Organisation;
@@ -195,6 +203,8 @@ export interface Genesis {
   readonly params: ChainParams;
   /** From app version 7 on. */
   readonly store?: StoreDefinition;
+  /** The peer addresses of the replicas, which join as after a vote. From app version 11 on. */
+  readonly replicas?: readonly string[];
 }
 
 /** Its id is SHA-256(domain || RFC 8785 bytes); the id does not contain the round. */

@@ -102,4 +102,6 @@ export const SINCE_VERSION = {
   incidents: 10,
   /** A member who has left is not treated as the deployer of a Helm release that is not yet fully applied. */
   formerDeployers: 11,
+  /** The only company of a chain can run its node as four or seven replicas. */
+  replicas: 11,
 } as const;

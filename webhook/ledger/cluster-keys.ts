@@ -25,6 +25,7 @@ interface Deps {
   readonly org: OrgId;
   readonly sha256: Sha256;
   readonly network: PeerNetwork;
+  readonly orgOf: (peer: ValidatorId) => OrgId;
   readonly cluster: (name: ClusterId) => ClusterRecord | undefined;
   /** Id that the chain registers for a cluster, if any. */
   readonly registered: (name: ClusterId) => Hash | undefined;
@@ -90,11 +91,11 @@ export class ClusterKeys {
   }
 
   /** Answers a node of the mesh; only organisations of the cluster's record get the key. */
-  serve(from: ValidatorId, request: Uint8Array): Uint8Array {
+  serve(from: OrgId, request: Uint8Array): Uint8Array {
     const cluster = new TextDecoder().decode(request) as ClusterId;
     const record = this.#deps.cluster(cluster);
     const held = this.get(cluster);
-    if (record === undefined || held === undefined || !entitled(record).has(from as string as OrgId))
+    if (record === undefined || held === undefined || !entitled(record).has(from))
       throw new ChainError('CLUSTER_KEY_MISSING', { cluster });
     return held.key;
   }
@@ -114,8 +115,8 @@ export class ClusterKeys {
   }
 
   async #fetch(cluster: ClusterId, record: ClusterRecord): Promise<void> {
-    const { network, registered, sha256, info } = this.#deps;
-    for (const peer of network.connected().filter((id) => entitled(record).has(id as string as OrgId))) {
+    const { network, orgOf, registered, sha256, info } = this.#deps;
+    for (const peer of network.connected().filter((id) => entitled(record).has(orgOf(id)))) {
       const key = await network
         .request(peer, 'cluster-key', new TextEncoder().encode(cluster), requestTimeoutMs)
         .catch(() => null);

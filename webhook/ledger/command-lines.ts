@@ -5,7 +5,7 @@ import { nativeBackend } from '../../src/crypto/index.ts';
 import { ChainError } from '../../src/errors/chain-error.ts';
 import { changesOf, decodeDetails } from '../../src/modules/proposals/details.ts';
 import type { PeerNetwork } from '../../src/ports/network.ts';
-import type { ClusterId, Hash, OrgId, ValidatorId } from '../../src/types/brand.ts';
+import type { ClusterId, Hash, OrgId } from '../../src/types/brand.ts';
 import type { Json } from '../../src/types/json.ts';
 import type { Proposal, ProposedChange } from '../../src/modules/proposals/types.ts';
 import type { Bodies } from '../../src/replica/bodies.ts';
@@ -102,7 +102,7 @@ export class CommandLines {
   }
 
   /** Answers another validator that may have the body, with the stored, encrypted form. Throws BODY_UNKNOWN or BODY_FORBIDDEN. */
-  serve(from: ValidatorId, request: Uint8Array): Uint8Array {
+  serve(from: OrgId, request: Uint8Array): Uint8Array {
     const hash = toHex(request) as Hash;
     const sealed = this.#deps.bodies.sealed(hash);
     if (sealed === undefined) throw new ChainError('BODY_UNKNOWN', { hash });

@@ -1,3 +1,4 @@
+import { replicaNumber } from '../../governance/replicas.ts';
 import type { ClusterRecord, Validator } from '../../types/chain.ts';
 import type { ChangeAttributes } from '../../types/change.ts';
 
@@ -10,11 +11,12 @@ type Request = Pick<ChangeAttributes, 'operation' | 'group' | 'resource' | 'subr
 export function isNodeConnection(
   { operation, group, resource, subresource, namespace, name }: Request,
   cluster: Pick<ClusterRecord, 'chainNamespace'> | undefined,
-  validators: readonly Pick<Validator, 'org' | 'apiUrl'>[],
+  validators: readonly Pick<Validator, 'id' | 'org' | 'apiUrl'>[],
 ): boolean {
   if (operation !== 'CONNECT' || group !== '' || resource !== 'pods' || subresource !== 'portforward') return false;
-  const service = /^(.+)-0$/.exec(name)?.[1];
+  const [, service, replica] = /^(.+)-(\d)$/.exec(name) ?? [];
   if (service === undefined || namespace !== cluster?.chainNamespace) return false;
+  if (!validators.some((one) => replicaNumber(one) === Number(replica))) return false;
   return validators.some(
     ({ org, apiUrl }) => org === service || apiUrl.startsWith(`https://${service}.${namespace}.svc:`),
   );

@@ -78,6 +78,11 @@ export const nodeErrors = {
     (p) => `organisation ${p.org} has no validator on this chain`,
     'Check `org` in the configuration and the genesis file.',
   ),
+  NODE_REPLICA_DATA: entry<{ replica: number; dataDir: string; reason: string }>(
+    500,
+    (p) => `replica ${p.replica} cannot start from ${p.dataDir}: ${p.reason}`,
+    'Give it a copy of a running replica: `kubectl chain node rebuild POD` for a pod, or `chain-node backup` and `chain-node restore` on a host.',
+  ),
   FSCK_USAGE: entry<Record<never, never>>(
     400,
     () => 'no data directory was given',

@@ -22,6 +22,16 @@ export const committeeErrors = {
     (p) => `${p.node} cannot become a validator yet: ${p.reason}`,
     'The node retries when it has synced. The committee must have admitted it: kubectl chain propose validator.',
   ),
+  LEDGER_REPLICA: entry<{ replica: string; reason: string }>(
+    409,
+    (p) => `the replica ${p.replica} cannot join or leave: ${p.reason}`,
+    'No action is needed if another replica was faster. To change the number of replicas, run `kubectl chain node scale`.',
+  ),
+  LEDGER_GENESIS_REPLICAS: entry<{ path: string; reason: string }>(
+    400,
+    (p) => `genesis ${p.path}: ${p.reason}`,
+    'List the peer addresses of four or seven replicas, or remove `replicas` from the plan.',
+  ),
   LEDGER_HANDOVER: entry<{ set: number; reason: string }>(
     409,
     (p) => `the handover to validator set ${p.set} was not used: ${p.reason}`,

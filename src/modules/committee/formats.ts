@@ -6,10 +6,13 @@ import type {
   EvidencePayload,
   ValidatorJoinPayload,
   HandoverPayload,
+  ReplicaAdmitPayload,
+  ReplicaLeavePayload,
 } from './types.ts';
 import { ofMember, ofNode } from '../../schema/payload-base.ts';
 import {
   clusterId,
+  count,
   hash,
   memberPublicKey,
   memberSignatureText,
@@ -24,7 +27,14 @@ import {
 } from '../../schema/scalars.ts';
 import { NOTE_MAX, USER_MAX, DESCRIPTOR_MAX, TEAM_MEMBERS_MAX } from '../../schema/limits.ts';
 import { noIndexes, type TransactionFormats, type ConfigSchemas } from '../../schema/format.ts';
-import { chainSchemas, memberSchema, paramsSchema, configPolicySchema } from '../../schema/chain.ts';
+import {
+  chainSchemas,
+  memberSchema,
+  paramsSchema,
+  configPolicySchema,
+  replicaAddressesSchema,
+} from '../../schema/chain.ts';
+import { REPLICAS_MAX } from '../../governance/replicas.ts';
 import { MEMBER_ID } from '../../types/chain.ts';
 
 const keyRotation: z.ZodType<KeyRotationPayload> = z.strictObject({
@@ -62,6 +72,25 @@ const validatorJoin: z.ZodType<ValidatorJoinPayload> = z.strictObject({
   appHash: hash,
 });
 
+const replica = z
+  .int()
+  .min(1)
+  .max(REPLICAS_MAX - 1);
+
+const replicaAdmit: z.ZodType<ReplicaAdmitPayload> = z.strictObject({
+  ...ofNode('replica-admit'),
+  replica,
+  keys: z.strictObject({ voteKey: publicKey, txKey: publicKey, tlsKey: publicKey, checkpointKey: publicKey }),
+  proof: signatureText,
+  vote: count,
+});
+
+const replicaLeave: z.ZodType<ReplicaLeavePayload> = z.strictObject({
+  ...ofNode('replica-leave'),
+  replica,
+  set: positive,
+});
+
 const handover: z.ZodType<HandoverPayload> = z.strictObject({
   ...ofNode('handover'),
   set: positive,
@@ -87,6 +116,8 @@ export const transactions = {
   'member-key': { schema: memberKey, indexes: noIndexes },
   'key-freeze': { schema: keyFreeze, indexes: noIndexes },
   'validator-join': { schema: validatorJoin, indexes: noIndexes },
+  'replica-admit': { schema: replicaAdmit, indexes: noIndexes },
+  'replica-leave': { schema: replicaLeave, indexes: noIndexes },
   handover: { schema: handover, indexes: noIndexes },
   evidence: { schema: evidence, indexes: noIndexes },
 } satisfies Partial<TransactionFormats>;
@@ -153,4 +184,9 @@ export const configChanges = {
     replaces: hash,
   }),
   'validator-remove': z.strictObject({ type: z.literal('validator-remove'), org: orgId, replaces: hash }),
+  'replicas-put': z.strictObject({
+    type: z.literal('replicas-put'),
+    addresses: replicaAddressesSchema,
+    replaces: hash.nullable(),
+  }),
 } satisfies Partial<ConfigSchemas>;

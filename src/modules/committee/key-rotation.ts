@@ -11,6 +11,7 @@ import { keysInUse } from './keys-in-use.ts';
 import { orgKey } from '../../execution/state-keys.ts';
 import { noteFormerKey } from './member-keys.ts';
 import { noteRotation } from './node-rotations.ts';
+import { isReplicated, KEYS_ARE_SHARED } from './replicas.ts';
 import { changeSet } from './validator-sets.ts';
 
 const DOMAIN = utf8Encode('kubectl-chain/key-rotation/v1\0');
@@ -43,6 +44,7 @@ export function executeKeyRotation(x: Execution, payload: KeyRotationPayload): O
   const { node, purpose, from, to, proofs } = payload;
   const refuse = (reason: string): ChainError => new ChainError('LEDGER_KEY_ROTATION', { owner: node, reason });
   const validator = validatorById(x.validators, node);
+  if (isReplicated(x.docs)) throw refuse(KEYS_ARE_SHARED);
   const field = FIELD[purpose];
   if (validator[field] !== from) throw refuse(`its current ${purpose} key is a different one`);
   checkNewKey(x, to, refuse);

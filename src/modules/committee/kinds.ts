@@ -23,6 +23,7 @@ import { addsVoter, putMember, deleteMember, putVotesRequired } from './members.
 import { isProposer } from '../../governance/electors.ts';
 import { versionOfParams, putParams, putConfigPolicy } from './params.ts';
 import { EMBEDDED_VALIDATORS_MAX } from '../../schema/limits.ts';
+import { executeReplicaAdmit, executeReplicaLeave, putReplicas } from './replicas.ts';
 import { deleteTeam, putTeam } from './teams.ts';
 
 /** Binaries that know only 23 validators read no longer note of a handover, and no longer list of organisations. */
@@ -93,6 +94,24 @@ export const transactions = {
     naturalKey: (p) => [p.node, p.height],
     check: executeAfterLastBlock,
     execute: executeValidatorJoin,
+  },
+  'replica-admit': {
+    since: SINCE_VERSION.replicas,
+    signer: byNode,
+    lane: 'reserved',
+    isSentByAllNodes: false,
+    naturalKey: (p) => [p.node, p.replica, p.vote],
+    check: 'execute',
+    execute: executeReplicaAdmit,
+  },
+  'replica-leave': {
+    since: SINCE_VERSION.replicas,
+    signer: byNode,
+    lane: 'reserved',
+    isSentByAllNodes: false,
+    naturalKey: (p) => [p.node, p.replica, p.set],
+    check: executeAfterLastBlock,
+    execute: executeReplicaLeave,
   },
   handover: {
     since: ({ before, after }) =>
@@ -253,6 +272,14 @@ export const configChanges = {
     requiredOrgs: 'none',
     isAlone: false,
     apply: removeValidator,
+  },
+  'replicas-put': {
+    since: SINCE_VERSION.replicas,
+    comesIntoForce: 'after-delay',
+    voters: 'all',
+    requiredOrgs: 'none',
+    isAlone: false,
+    apply: putReplicas,
   },
 } satisfies Partial<ConfigKinds>;
 

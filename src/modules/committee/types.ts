@@ -1,6 +1,14 @@
 import type { ClusterId, Hash, PublicKeyHex, ValidatorId, OrgId } from '../../types/brand.ts';
 import type { MemberPayload, NodePayload } from '../../types/payload-base.ts';
-import type { ClusterRecord, UserBinding, Member, ChainParams, ConfigPolicy, Team } from '../../types/chain.ts';
+import type {
+  ClusterRecord,
+  UserBinding,
+  Member,
+  ChainParams,
+  ConfigPolicy,
+  Team,
+  Validator,
+} from '../../types/chain.ts';
 
 export type NodeKeyPurpose = 'tx' | 'checkpoint' | 'tls';
 
@@ -51,6 +59,27 @@ export interface ValidatorJoinPayload extends NodePayload {
   readonly appHash: Hash;
 }
 
+export type ReplicaKeys = Pick<Validator, 'voteKey' | 'txKey' | 'tlsKey' | 'checkpointKey'>;
+
+/** The keys of a replica that a vote asks for. Natural key (node, replica, vote). */
+export interface ReplicaAdmitPayload extends NodePayload {
+  readonly kind: 'replica-admit';
+  readonly replica: number;
+  readonly keys: ReplicaKeys;
+  /** Signature of the vote key of replica 0 over `replicaBytes`, standard base64. */
+  readonly proof: string;
+  /** The proposal that asked for it. It only tells this admission from that after an earlier vote. */
+  readonly vote: number;
+}
+
+/** A replica that the vote no longer asks for leaves the validator set. Natural key (node, replica, set). */
+export interface ReplicaLeavePayload extends NodePayload {
+  readonly kind: 'replica-leave';
+  readonly replica: number;
+  /** The number of the set that it leaves. */
+  readonly set: number;
+}
+
 /** The checkpoint after the block that changed the validator set, signed by a quorum of the old set and one of the new set. Natural key (set). */
 export interface HandoverPayload extends NodePayload {
   readonly kind: 'handover';
@@ -67,6 +96,8 @@ declare module '../../types/transaction.ts' {
     'member-key': MemberKeyPayload;
     'key-freeze': KeyFreezePayload;
     'validator-join': ValidatorJoinPayload;
+    'replica-admit': ReplicaAdmitPayload;
+    'replica-leave': ReplicaLeavePayload;
     handover: HandoverPayload;
     evidence: EvidencePayload;
   }
@@ -133,5 +164,11 @@ declare module '../../types/config-change.ts' {
     'validator-replace': { readonly type: 'validator-replace'; readonly descriptor: string; readonly replaces: Hash };
     /** Also for an organisation that was admitted and is not a validator yet. */
     'validator-remove': { readonly type: 'validator-remove'; readonly org: OrgId; readonly replaces: Hash };
+    /** The peer address of each replica, or none for a single node. From app version 11 on. */
+    'replicas-put': {
+      readonly type: 'replicas-put';
+      readonly addresses: readonly string[];
+      readonly replaces: Hash | null;
+    };
   }
 }

@@ -20,6 +20,9 @@ import { userBindingKey, userBindingsKey, KEY, orgKey } from '../../execution/st
 import { breakGlassKey, endedBreakGlassKey } from '../emergency/state-keys.ts';
 import { joinerKey, JOINERS_KEY } from './state-keys.ts';
 import { checkRoomForJoiner } from './committee-size.ts';
+import { replicaNumber } from '../../governance/replicas.ts';
+import { forgetJoiner } from './joiners.ts';
+import { isReplicated, KEYS_ARE_SHARED } from './replicas.ts';
 import { keysInUse } from './keys-in-use.ts';
 import { addToList, listOf, removeFromList } from '../../execution/lists.ts';
 import { isNamedByTariff } from '../metering/committee-changes.ts';
@@ -70,10 +73,12 @@ export function executeValidatorJoin(x: Execution, { node, height, appHash }: Va
   if (obstacle !== undefined) throw new ChainError('LEDGER_JOIN', { node, reason: `it ${obstacle}` });
   changeSet(x, [...newestSet(x.docs).validators, admitted.validator], [admitted.validator.id]);
   forgetJoiner(x, node);
-  x.docs.put(orgKey(node), admitted.organisation);
-  addToList(x, KEY.orgs, node);
   // A quorum of the validators of this epoch does not tolerate as many faulty ones as the larger set does.
   beginClosing(x);
+  // A replica changes nobody's vote, so open proposals go on.
+  if (replicaNumber(admitted.validator) > 0) return done();
+  x.docs.put(orgKey(node), admitted.organisation);
+  addToList(x, KEY.orgs, node);
   supersedeOpen(x);
   return done();
 }
@@ -81,6 +86,7 @@ export function executeValidatorJoin(x: Execution, { node, height, appHash }: Va
 /** Other keys or another address; position and power stay the same. */
 export function replaceValidator(x: Execution, { type, descriptor, replaces }: Change<'validator-replace'>): void {
   const { org, validator } = open(x, descriptor);
+  if (isReplicated(x.docs)) throw invalidConfig(type, KEYS_ARE_SHARED);
   const { validators } = newestSet(x.docs);
   const before = validators.find((other) => other.org === org);
   checkReplaces(type, org, versionAt(x, votedValidator(x, before, validator, replaces)), replaces);
@@ -100,6 +106,7 @@ export function replaceValidator(x: Execution, { type, descriptor, replaces }: C
 
 /** Removes an organisation with its members and votes. Nothing in the configuration may name it any more. */
 export function removeValidator(x: Execution, { type, org, replaces }: Change<'validator-remove'>): void {
+  if (isReplicated(x.docs)) throw invalidConfig(type, 'replicas leave by `kubectl chain node scale`');
   forgetEngineReport(x.docs, org);
   const admitted = joiner(x, org);
   if (admitted !== undefined) {
@@ -175,9 +182,4 @@ function checkKeys(x: Execution, type: string, keys: readonly string[], own: Rea
 
 function joiner(x: Execution, org: string): Joiner | undefined {
   return x.docs.get(joinerKey(org));
-}
-
-function forgetJoiner(x: Execution, org: string): void {
-  x.docs.delete(joinerKey(org));
-  removeFromList(x, JOINERS_KEY, org);
 }

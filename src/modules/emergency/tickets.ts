@@ -1,4 +1,5 @@
 import { needsSshsig, sshKeyOf } from '../../codec/ssh-key.ts';
+import { isReplicated } from '../committee/replicas.ts';
 import { encodeSshsig } from '../../codec/sshsig.ts';
 import type { Hash, LeafIndex, OrgId, PublicKeyHex } from '../../types/brand.ts';
 import type { ClusterRecord } from '../../types/chain.ts';
@@ -70,7 +71,7 @@ export function issueTickets(
 ): void {
   checkRole(x.docs, org, member, 'emergency');
   clusterByName(x.docs, cluster);
-  const problem = storeReason(x.docs, cluster) ?? scopeProblem(match);
+  const problem = storeReason(x.docs, cluster) ?? replicasReason(x.docs) ?? scopeProblem(match);
   if (problem !== undefined) throw invalidConfig(type, problem);
   if (untilMs <= x.timeMs || untilMs > x.timeMs + VALID_MAX_MS)
     throw invalidConfig(type, 'tickets must expire within a year');
@@ -83,8 +84,13 @@ export function issueTickets(
   x.docs.put(TICKETS_KEY, [...issued, added]);
 }
 
+/** Without a quorum, no replica could know that another has used the ticket. */
+const replicasReason = (docs: ReadDocuments): string | undefined =>
+  isReplicated(docs) ? 'replicas accept no tickets; prepare for repairs with --may-repair instead' : undefined;
+
 /** Names of the tickets that this node has for the user, as far as the log knows. */
 export function ticketsFor(docs: ReadDocuments, chain: Chain, { cluster, user, org, nowMs }: TicketRequest): string[] {
+  if (isReplicated(docs)) return [];
   const binding = userBindingOf(docs, chain, cluster, user);
   const hooks = clusterRecord(docs, cluster)?.hooks ?? [];
   const isKeeper = hooks[0]?.orgs.includes(org) === true;
@@ -117,6 +123,7 @@ export function ticketProblem(
   if (person.frozen === true) return `the key of ${owner} is frozen`;
   const flaw =
     storeReason(docs, request.cluster) ??
+    replicasReason(docs) ??
     unusableNowReason(docs, chain, request, issued, use) ??
     invalidUseReason(chain, org, issued, use, [person.key], change);
   if (flaw !== undefined) return flaw;

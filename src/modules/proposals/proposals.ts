@@ -4,6 +4,7 @@ import { SINCE_VERSION } from '../../types/rules.ts';
 import { ChainError } from '../../errors/chain-error.ts';
 import type { ErrorCode } from '../../errors/registry.ts';
 import { isUnclaimedAutomatic } from '../../governance/author.ts';
+import { organisationsOf } from '../../governance/replicas.ts';
 import { bodyHolders, bodyHoldersNeeded } from '../../governance/tally.ts';
 import { electorsOf } from '../../governance/electors.ts';
 import { thresholdsFor } from '../../governance/members/recusal.ts';
@@ -330,7 +331,7 @@ function recounted(
 
 /** The vote starts when enough organisations have the bodies. A configuration proposal contains everything itself. */
 export function beginVotingIfHeld(x: Execution, proposal: Proposal, isNew = false): Proposal {
-  const orgs = x.validators.map((validator) => validator.org);
+  const orgs = organisationsOf(x.validators);
   const needed = proposal.kind === 'configuration' ? 0 : bodyHoldersNeeded(proposal.requester.org, orgs);
   const begins = proposal.deadlineVotingMs === null && bodyHolders(proposal).length >= needed;
   const deadlineMs = x.timeMs + proposal.votingMs;

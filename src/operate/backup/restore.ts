@@ -13,6 +13,7 @@ import {
   boundedFence,
   cometFolderKey,
   fenceKey,
+  replicaKey,
   unboundedFence,
   walCreatedKey,
 } from '../../replica/signing/signing-fence.ts';
@@ -79,12 +80,12 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
 }
 
 async function restoreInPlace(
-  { dataDir }: NodeConfig,
+  { dataDir, replica }: NodeConfig,
   genesis: LoadedGenesis,
   options: RestoreOptions,
   kept: string,
 ): Promise<Plan> {
-  const plan = planOf(await storedHead(dataDir, genesis), undefined, options);
+  const plan = planOf(await storedHead(dataDir, genesis), undefined, options, replica);
   await fence(dataDir, genesis, plan);
   if (plan.loss !== undefined) setAside(dataDir, AHEAD_OF_BACKUP, kept);
   return plan;
@@ -109,7 +110,7 @@ async function restoreFrom(
     // The present database may be damaged in any way.
     const present = await storedHead(dataDir, genesis).catch(() => undefined);
     const head = await storedHead(join(staged, 'data'), genesis);
-    const plan = planOf(head, present, options);
+    const plan = planOf(head, present, options, config.replica);
     const isLossAccepted = plan.loss !== undefined || options.acceptDataLoss !== undefined;
     if (overflow.deletesDatabase && present !== undefined && present.height > head.height && !isLossAccepted)
       throw new ChainError('BACKUP_UNSAFE', {
@@ -132,12 +133,13 @@ async function restoreFrom(
 }
 
 /** Blocks are lost only if no peer has them: the node is the only validator, or all restore and name the height of their newest backup. */
-function planOf(backup: StoredHead, present: StoredHead | undefined, options: RestoreOptions): Plan {
+function planOf(backup: StoredHead, present: StoredHead | undefined, options: RestoreOptions, replica: number): Plan {
   const { height, timeMs, validators } = backup;
   const { through, storeThrough, acceptDataLoss: reason } = options;
   const unsafe = (why: string): ChainError => new ChainError('BACKUP_UNSAFE', { reason: why });
   const withoutLoss = { height, through, storeThrough, loss: undefined };
-  if (validators > 1) {
+  // A new replica begins with a copy of the only validator, which goes on running.
+  if (validators > 1 || replica > 0) {
     if (reason === undefined || through === undefined) return withoutLoss;
     if (through < height) throw unsafe(`--through is ${through}, but the backup has height ${height}`);
     return { ...withoutLoss, loss: { height: through, untilMs: Date.now(), reason } };
@@ -172,6 +174,7 @@ async function fence(dataDir: string, genesis: LoadedGenesis, { through, storeTh
     await store.local.delete(walCreatedKey);
     await store.local.delete(cometFolderKey);
     await store.local.delete(forkKey);
+    await store.local.delete(replicaKey);
     await fenceStoreFolder(dataDir, storeThrough);
   } finally {
     await store.close();

@@ -11,6 +11,8 @@ export const fenceKey = 'observe';
 export const walCreatedKey = 'wal/created';
 /** Node-local value: the same for the directory of CometBFT. */
 export const cometFolderKey = 'cometbft/created';
+/** Node-local value: the number of the replica whose consensus log this is. Absent while the chain has never had replicas. */
+export const replicaKey = 'replica';
 const certificateBytesMax = 65_535;
 const askIntervalMs = 200;
 const askTimeoutMs = 2_000;

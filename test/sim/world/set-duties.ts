@@ -75,6 +75,7 @@ export class SetDuties {
     const joining = new Joining({
       self: id,
       app,
+      connected: () => mesh.connected(),
       catchingUpTo: () => host.catchingUpTo,
       publish: (join) => publish({ kind: 'validator-join', ...join }),
     });

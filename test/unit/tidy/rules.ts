@@ -34,11 +34,11 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   client: [...plain, 'change', 'governance', 'vote-formats.ts', 'files'],
   pki: [...pure, 'crypto'],
   kube: [...pure, 'change', 'files', 'time-slicer.ts', 'version.ts'],
-  config: [...pure, 'crypto', 'files', 'pki'],
+  config: [...pure, 'governance', 'crypto', 'files', 'pki'],
   'replica/pool': [...pure, 'schema'],
   'replica/blocks': [...plain, 'vote-formats.ts', 'db', 'replica/pool'],
   'replica/ordering': [...plain, 'vote-formats.ts', 'replica/pool', 'replica/blocks'],
-  'replica/signing': [...plain, 'vote-formats.ts', 'db', 'config', 'replica/pool', 'replica/ordering'],
+  'replica/signing': [...plain, 'governance', 'vote-formats.ts', 'db', 'config', 'replica/pool', 'replica/ordering'],
   'replica/receipts': [...plain, 'db', 'replica/pool', 'replica/signing'],
   'replica/snapshot': [...plain, 'state-machine', 'vote-formats.ts', 'db', 'client', 'replica/blocks'],
   'replica/tendermint': [
@@ -51,7 +51,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   ],
   replica: [
     ...['replica/ordering', 'replica/tendermint', 'replica/cometbft'],
-    ...[...plain, 'state-machine', 'change', 'vote-formats.ts', 'db', 'net', 'config'],
+    ...[...plain, 'state-machine', 'change', 'governance', 'vote-formats.ts', 'db', 'net', 'config'],
     ...['replica/pool', 'replica/blocks', 'replica/signing', 'replica/receipts', 'replica/snapshot'],
   ],
   views: [...plain, 'change', 'governance', 'db', 'replica'],

@@ -265,6 +265,8 @@ export class Configuration {
         const shrinks = before.some(({ org }) => org === change.org);
         return { weakenings: removalWeakenings(change.org, shrinks ? before.length : undefined) };
       }
+      case 'replicas-put':
+        return {};
       case 'guard-put':
         return { weakenings: hookWeakenings(change.announced), diff: yamlDiff(undefined, change.announced) };
       case 'finding-ratify': {

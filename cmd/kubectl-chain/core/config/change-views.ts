@@ -6,6 +6,7 @@ import { reviewAmendment, reviewErasure } from '../../audit/history/review-erasu
 import type { Session } from '../chain/session.ts';
 import { reviewUserBinding, reviewCluster } from '../../configuration/cluster-records/review-cluster.ts';
 import { reviewMember, reviewVotesRequired } from '../../configuration/committee/review-member.ts';
+import { reviewReplicas } from '../../configuration/committee/review-replicas.ts';
 import { reviewJoin, reviewRemoval, reviewReplacement } from '../../configuration/committee/review-validator.ts';
 import { yamlDiff, type ChangeOf, type ChangeReview, type PartialReview } from './change-review.ts';
 import { ReviewContext } from './review-context.ts';
@@ -49,6 +50,7 @@ const CHANGE_VIEWS: { readonly [T in ConfigChange['type']]: ChangeView<ChangeOf<
   'validator-join': reviewJoin,
   'validator-replace': reviewReplacement,
   'validator-remove': reviewRemoval,
+  'replicas-put': reviewReplicas,
   // An upgrade is signed as the erasure of a reserved hash.
   tombstone: (context, change, all) => {
     const version = versionActivatedBy(change.body);

@@ -134,6 +134,8 @@ const TRANSACTION_VIEWS: { readonly [K in Payload['kind']]: TransactionView<Extr
         : { cluster: open.cluster, name: open.cluster, reason: open.incident },
     ),
     'validator-join': listed(['JOIN'], ['validators'], ({ node }) => ({ name: node })),
+    'replica-admit': listed(['ADMIT-REPLICA'], ['validators'], ({ replica }) => ({ name: `replica ${replica}` })),
+    'replica-leave': listed(['LEAVE'], ['validators'], ({ replica }) => ({ name: `replica ${replica}` })),
     'engine-ready': listed(['ENGINE-READY', 'ENGINE-NOT-READY'], ['validators'], ({ node, cometbft }) => ({
       operation: cometbft === null ? 'ENGINE-NOT-READY' : 'ENGINE-READY',
       name: node,

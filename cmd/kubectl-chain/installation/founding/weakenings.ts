@@ -106,6 +106,11 @@ const TERMS: Checks<Terms> = {
     const imported = when(store.importSha256 !== undefined, `the hash is ${store.importSha256}`);
     return [`the nodes ${title}`, ...[...weakenings, ...notes, ...imported].map((line) => `store: ${line}`)];
   },
+  replicas: ({ replicas = [] }) =>
+    when(
+      replicas.length > 0,
+      `the ${replicas.length} replicas share their keys, so they are not independent witnesses`,
+    ),
   namespace: ({ namespace }) => [
     `whoever controls the namespace ${namespace} controls the Services of the webhooks, and the pods behind them`,
   ],
