@@ -3,7 +3,9 @@ import { isDeepStrictEqual } from 'node:util';
 import { keyIdOf } from '../../../../src/crypto/index.ts';
 import { shortUser } from '../../../../src/governance/accounts.ts';
 import { parsePolicySpec } from '../../../../src/governance/policy-parse.ts';
+import { replicaCount } from '../../../../src/governance/replicas.ts';
 import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
+import { faultyMax } from '../../../../src/math/quorum.ts';
 import { configPolicyDefault, paramsOfNewChain } from '../../../../src/operate/genesis-command.ts';
 import type { ClusterRecord, HookGroup, MemberRole } from '../../../../src/types/chain.ts';
 import { PLATFORMS } from '../../configuration/cluster-records/platforms.ts';
@@ -26,7 +28,8 @@ const ROLES: Readonly<Record<Exclude<MemberRole, 'member'>, string>> = {
 
 /** `more`: further rows, which come last. */
 export function describeCompany(terms: Terms, more: readonly LabelledRow[] = []): string {
-  const { appVersion, orgs, clusters } = terms;
+  const { appVersion, orgs, clusters, replicas = [] } = terms;
+  const spare = faultyMax(replicaCount(replicas));
   const specs = terms.policies.map(({ spec }) => parsePolicySpec(spec, appVersion));
   const operators = clusters.flatMap((cluster) => cluster.operators ?? []);
   const exempt = new Set([
@@ -50,7 +53,14 @@ export function describeCompany(terms: Terms, more: readonly LabelledRow[] = [])
     ['Members', ...orgs.flatMap(({ members }) => members.map((member) => memberText(terms, member)))],
     ['Exempt', ...when(exempt.size > 0, [...exempt].join(', '))],
     ['Helm', ...when(deployers.length > 0, `${allOf(deployers)} may edit release history alone`)],
-    ['Node down', ...new Set(clusters.map(outageText))],
+    [
+      'Replicas',
+      ...when(
+        spare > 0,
+        `${replicas.length}, of which ${spare} may be down; they add no vote and no independent witness`,
+      ),
+    ],
+    [spare === 0 ? 'Node down' : 'More down', ...new Set(clusters.map(outageText))],
     ...more,
   ]);
   return rows + special.map((line) => hanging('! ', line)).join('');
@@ -79,7 +89,7 @@ function outageText({ failClosed, namespaces, recoveryUsers = [] }: ClusterRecor
  * What `init --govern` would write for the facts that the rows show. A field is copied only if a row shows it, so any other choice of the founder
  * remains as a weakening.
  */
-function usualTerms({ appVersion, orgs, clusters, bindings, policies }: Terms): Terms {
+function usualTerms({ appVersion, orgs, clusters, bindings, policies, replicas }: Terms): Terms {
   const names = orgs.map(({ name }) => name);
   const ofPlatforms = PLATFORMS.flatMap(({ operators = [] }) => operators);
   const governing = policies.flatMap(({ name, spec }) => {
@@ -108,6 +118,7 @@ function usualTerms({ appVersion, orgs, clusters, bindings, policies }: Terms): 
     policies: governing,
     configPolicy: configPolicyDefault,
     params: paramsOfNewChain(appVersion),
+    ...(replicas && { replicas }),
     namespace: namespaceOf({}),
     podsRewritten: false,
   };

@@ -151,7 +151,7 @@ async function checkRequests(kube: KubeApi, requests: readonly Request[], namesp
 function genesisOf(
   terminal: Terminal,
   requests: readonly Request[],
-  { appVersion, clusters, bindings, policies, params: { receipts } }: Terms,
+  { appVersion, clusters, bindings, policies, params: { receipts }, replicas }: Terms,
   created: string,
   options: FoundOptions,
 ): Promise<LoadedGenesis> {
@@ -166,6 +166,7 @@ function genesisOf(
     bindings,
     policies,
     ...(receipts && { params: { receipts } }),
+    ...(replicas && { replicas }),
   };
   const written = (file: string, text: string): string => {
     const path = join(folderOf(terminal, name), file);

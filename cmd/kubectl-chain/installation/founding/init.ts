@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { replicaCount } from '../../../../src/governance/replicas.ts';
 import { FAIL_CLOSED_MODES } from '../../../../src/types/chain.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
 import { kubeContext } from '../../core/cluster/kubeconfig.ts';
@@ -7,27 +8,29 @@ import { readProductionGaps } from '../production/gaps.ts';
 import { install } from '../gate/install.ts';
 import { checkGovernable, warnOfMissing } from '../../configuration/govern/namespaces.ts';
 import type { GovernOptions } from '../../configuration/govern/dialogue.ts';
+import { checkedCount, untilSettled } from '../node/replicas/membership.ts';
 import { refuseNetworkStorage } from '../node/storage-class.ts';
 import { confirm } from '../../core/terminal/confirm.ts';
 import { homeFolder, writePrivately } from '../../core/terminal/home.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { usageError } from '../../core/terminal/usage-error.ts';
-import { isOnHost, readInvitation, readRequest, type Invitation } from './exchange.ts';
+import { isOnHost, readInvitation, readRequest, refuse, type Invitation } from './exchange.ts';
 import { checkCluster, found, type FoundOptions } from './found.ts';
-import { namedNamespaces, planGate } from './gate-plan.ts';
+import { joinedGenesis, namedNamespaces, planGate } from './gate-plan.ts';
 import { heartbeatUrlIn } from './heartbeat.ts';
 import { accept } from './join.ts';
-import { checkedLabel, foundingFolder, namespaceOf, writePublicly } from './layout.ts';
+import { checkedLabel, firstPort, foundingFolder, namespaceOf, writePublicly } from './layout.ts';
 import { choosePeople, type PeopleOptions } from './people.ts';
 import { planTerms } from './plan-terms.ts';
 import { kubelet, type PodRuntime } from './pod-node.ts';
 import { checkedPatches } from './pod-settings.ts';
-import { plannedFounder, prepareNode, requestOf, withoutOutput, type NodeOptions } from './prepare.ts';
+import { addressOf, plannedFounder, prepareNode, requestOf, withoutOutput, type NodeOptions } from './prepare.ts';
 
 export interface InitOptions extends NodeOptions, PeopleOptions, GovernOptions, Omit<FoundOptions, 'name'> {
   readonly request?: readonly string[];
   readonly name?: string;
   readonly heartbeatFile?: string;
+  readonly replicas?: string;
   readonly dir: string;
 }
 
@@ -57,6 +60,7 @@ export async function init(
     'onCall',
     'mayFreeze',
     'heartbeatFile',
+    'replicas',
   );
   const isOnlyPlan =
     !isAboutNode &&
@@ -71,6 +75,10 @@ export async function init(
     throw usageError('--only-protected needs --govern NAMESPACE or --protect NAMESPACE');
   if (options.direct === true && (request?.length !== 1 || !request.map(readRequest).every(isOnHost)))
     throw usageError('--direct is for one node on a host: give one --request, from `prepare --address`');
+  if (given.replicas !== undefined && (request !== undefined || orgs.length > 1))
+    throw usageError(
+      '--replicas is for one company whose node runs as a pod; with several companies, each runs one node',
+    );
   if (request !== undefined) {
     if (orgs.length > 0 || isAboutNode)
       throw usageError('with --request, the requests name the organisations, their members and their nodes');
@@ -113,21 +121,43 @@ When ${nodesHave} started, you run:
 `);
 }
 
+/** The addresses for the genesis; undefined for one node. A repeated `init` must make the same genesis. */
+function plannedReplicas(
+  terminal: Terminal,
+  org: string,
+  options: Named,
+  runtime: PodRuntime,
+): readonly string[] | undefined {
+  const joined = joinedGenesis(terminal, options);
+  const created = replicaCount(joined?.replicas);
+  const count = options.replicas === undefined ? created : checkedCount(org, options.replicas);
+  if (joined !== undefined && count !== created)
+    refuse(
+      `the chain ${options.name} was created with --replicas ${created}`,
+      `Change that by a vote: \`kubectl chain node scale ${count}\`.`,
+    );
+  if (joined !== undefined || count === 1) return joined?.replicas;
+  const port = options.address === undefined ? firstPort : addressOf(options.address).port;
+  return runtime.replicaAddresses({ org, namespace: namespaceOf(options), port }, count);
+}
+
 /** All steps of a committee, for a committee of one. */
 async function initCompany(terminal: Terminal, org: string, given: Named, runtime: PodRuntime): Promise<void> {
   const heartbeat = given.heartbeatFile === undefined ? {} : { heartbeatUrl: heartbeatUrlIn(given.heartbeatFile) };
+  const replicas = plannedReplicas(terminal, org, given, runtime);
   await checkCluster(terminal, given);
   await refuseNetworkStorage(new KubeApi(terminal, given), given.storageClass);
   await checkedPatches(terminal, org, given);
   terminal.stderr(
-    `This installs an admission webhook, and its server (the "node") as a pod in the namespace ${namespaceOf(given)}.\nThe node can read everything, Secrets too. Members reach its API by port-forward.\n`,
+    `This installs an admission webhook, and its server (the "node") as ${replicas === undefined ? 'a pod' : `${replicas.length} pods`} in the namespace ${namespaceOf(given)}.\nThe node can read everything, Secrets too. Members reach its API by port-forward.\n`,
   );
   const gatePlan = await planGate(terminal, ['pod'], given);
   const options = {
     ...given,
     ...(await choosePeople(terminal, plannedFounder(terminal, org, COMPANY_VOTES, given), given)),
   };
-  const terms = await planTerms(terminal, [plannedFounder(terminal, org, COMPANY_VOTES, options)], gatePlan, options);
+  const founder = plannedFounder(terminal, org, COMPANY_VOTES, options);
+  const terms = await planTerms(terminal, [founder], gatePlan, options, replicas);
   await confirm(terminal, options, `guard ${contextText(terminal, options)}`);
   const node = await prepareNode(
     terminal,
@@ -142,12 +172,17 @@ async function initCompany(terminal: Terminal, org: string, given: Named, runtim
   const invitation = readInvitation(file);
   terminal.stderr(describeIdentity(invitation));
   await accept(terminal, invitation, { ...options, ...heartbeat }, runtime);
+  const kube = new KubeApi(terminal, options);
+  const joined = { ...options, chain: options.chain ?? options.name };
+  if (replicas !== undefined && !('dir' in node.settings)) {
+    await runtime.startReplicas(terminal, kube, node.settings, joined);
+    await untilSettled(terminal, joined);
+  }
   terminal.stderr('waiting for the node, then installing the webhook\n');
   const gate = { name: 'kubectl-chain', failurePolicy: 'Fail' };
-  await install(withoutOutput(terminal), { ...options, ...gate, chain: options.chain ?? options.name, yes: true });
+  await install(withoutOutput(terminal), { ...joined, ...gate, yes: true });
   terminal.stdout(`${file}\n`);
   // Again, because the last lines are those that people read.
-  const kube = new KubeApi(terminal, options);
   await warnOfMissing(terminal, kube, namedNamespaces(options));
   terminal.stderr(`
 ${options.mode === 'warn' ? 'The gate is installed, and only warns' : 'The cluster is guarded'}. Next, send ${file} to your colleagues, who run:

@@ -33,6 +33,7 @@ export async function planTerms(
   founders: readonly Founder[],
   gate: GatePlan,
   options: Options,
+  replicas?: readonly string[],
 ): Promise<Terms> {
   const { protect = [], govern = [] } = options;
   const kube = new KubeApi(terminal, options);
@@ -63,6 +64,7 @@ export async function planTerms(
       ...paramsOfNewChain(gate.appVersion),
       ...(beginsWithReceipts(terminal, options) && { receipts: true as const }),
     },
+    ...(replicas && { replicas }),
     namespace: namespaceOf(options),
     podsRewritten: await isOpenShift(kube),
   };

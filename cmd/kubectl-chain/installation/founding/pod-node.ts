@@ -3,6 +3,7 @@ import type { Pod } from '../../../../src/kube/objects.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
 import { nameOf } from '../../core/cluster/objects.ts';
+import type { GlobalOptions } from '../../core/output/options.ts';
 import { applyNode } from '../node/apply.ts';
 import { changeNode } from '../node/change.ts';
 import { installedNodes, isReady, type InstalledNode } from '../node/installed.ts';
@@ -27,9 +28,27 @@ interface PodFlags {
 export interface PodRuntime {
   readonly prepare: typeof preparePod;
   readonly configure: typeof configurePod;
+  /** The peer address of each replica, for the genesis. */
+  readonly replicaAddresses: (
+    node: Pick<PodSettings, 'org' | 'namespace' | 'port'>,
+    count: number,
+  ) => readonly string[];
+  /** Called when the first node has its genesis. Starts the others, each from a copy of a running one; they join by themselves. */
+  readonly startReplicas: (
+    terminal: Terminal,
+    kube: KubeApi,
+    settings: PodSettings,
+    chain: GlobalOptions,
+  ) => Promise<void>;
 }
 
-export const kubelet: PodRuntime = { prepare: preparePod, configure: configurePod };
+export const kubelet: PodRuntime = {
+  prepare: preparePod,
+  configure: configurePod,
+  replicaAddresses: ({ org, namespace, port }, count) =>
+    Array.from({ length: count }, (_, replica) => `${org}-replica-${replica}.${namespace}.svc:${port}`),
+  startReplicas: async () => undefined,
+};
 
 export const namespaceManifest = (name: string): object => ({
   apiVersion: 'v1',

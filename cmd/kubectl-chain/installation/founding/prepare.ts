@@ -137,7 +137,7 @@ export async function prepareNode(
   return node;
 }
 
-function addressOf(text: string): { readonly host: string; readonly port: number } {
+export function addressOf(text: string): { readonly host: string; readonly port: number } {
   const [, host, port = firstPort] =
     /^([a-z0-9](?:[a-z0-9.-]*[a-z0-9])?|\[[0-9a-f:.]+\])(?::([1-9]\d{0,4}))?$/.exec(text.toLowerCase()) ?? [];
   if (host === undefined || Number(port) > 65_532)

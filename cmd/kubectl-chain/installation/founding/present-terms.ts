@@ -1,6 +1,7 @@
 import { memoryLastSeen } from '../../../../src/client/last-seen.ts';
 import { ChainReader } from '../../../../src/client/reader.ts';
 import { KEY } from '../../../../src/execution/state-keys.ts';
+import { REPLICAS_KEY } from '../../../../src/modules/committee/state-keys.ts';
 import { STORE_KEY } from '../../../../src/modules/store/state-keys.ts';
 import { appVersionInForce } from '../../core/chain/app-version.ts';
 import { organisations } from '../../core/chain/identity.ts';
@@ -42,9 +43,10 @@ export async function presentTerms(
 
 async function readTerms(reader: ChainReader, { genesis, content }: Invitation): Promise<Terms | undefined> {
   if (!(await reader.freshness()).isFresh) return undefined;
-  const { values } = await reader.state([KEY.params, KEY.configPolicy, STORE_KEY]);
+  const { values } = await reader.state([KEY.params, KEY.configPolicy, STORE_KEY, REPLICAS_KEY]);
   const clusters = await clusterRecords(reader);
   const store = documentOf(values, STORE_KEY);
+  const replicas = documentOf(values, REPLICAS_KEY)?.addresses ?? [];
   return {
     appVersion: await appVersionInForce(reader),
     orgs: await organisations({ reader }),
@@ -54,6 +56,7 @@ async function readTerms(reader: ChainReader, { genesis, content }: Invitation):
     params: documentOf(values, KEY.params) ?? genesis.params,
     configPolicy: documentOf(values, KEY.configPolicy) ?? genesis.configPolicy,
     ...(store && { store }),
+    ...(replicas.length > 0 && { replicas }),
     namespace: content.namespace,
     podsRewritten: content.podsRewritten,
   };
