@@ -5,6 +5,7 @@ import type { LoadedGenesis } from '../ledger/index.ts';
 import type { ConsensusHost } from '../replica/host.ts';
 import type { OwnTransactions } from '../replica/signing/own-transactions.ts';
 import type { Validator } from '../types/chain.ts';
+import type { Duty } from './duty.ts';
 
 /** What most parts of a node need. */
 export interface NodeCore {
@@ -14,6 +15,8 @@ export interface NodeCore {
   readonly identity: NodeIdentity;
   readonly host: ConsensusHost;
   readonly own: OwnTransactions;
+  /** Whether this replica is the one that does what must happen once. */
+  readonly duty: Duty;
   readonly log: Logger;
   readonly info: (message: string, details: object) => void;
   readonly warn: (message: string, details: object) => void;

@@ -14,6 +14,7 @@ import type { NodeConfig } from '../config/config.ts';
 import { evidenceOf } from '../replica/signing/evidence.ts';
 import { clockGuardOf, type ClockGuard } from './clock-guard.ts';
 import type { BackgroundTask, NodeCore } from './core.ts';
+import { Duty } from './duty.ts';
 import type { ConsensusHost } from '../replica/host.ts';
 import type { DoubleSigning } from '../replica/ordering/engine-switch.ts';
 import type { NodeIdentity } from '../config/identity.ts';
@@ -90,7 +91,12 @@ export class ChainNode {
       serve: async (from, method, request) => {
         const { node } = opened;
         if (node === undefined) throw new ChainError('NODE_NOT_READY', { reason: 'it is starting' });
-        const responders = { offChain: node.#offChain, validator: node.#validator, backend: node.#services.backend };
+        const responders = {
+          offChain: node.#offChain,
+          validator: node.#validator,
+          backend: node.#services.backend,
+          duty: node.#core.duty,
+        };
         return servePeer(responders, from, method, request);
       },
       fatal,
@@ -131,7 +137,16 @@ export class ChainNode {
     const own = new OwnTransactions({ chain, self: self.id, key: identity.tx, app, submitter, log });
     this.#own = own;
 
-    const core: NodeCore = { config, genesis, self, identity, host, own, log, info, warn, now };
+    const duty = new Duty({
+      self,
+      validators: () => app.info().validators,
+      network: mesh,
+      isReady: () => this.#readiness.of().ready,
+      nowMs: () => performance.now(),
+      info,
+    });
+
+    const core: NodeCore = { config, genesis, self, identity, host, own, duty, log, info, warn, now };
     this.#core = core;
     this.clock = clockGuardOf(core, options.onClockJump ?? options.fatal);
     this.#offChain = offChainParts(core);
@@ -183,6 +198,7 @@ export class ChainNode {
     await beforeWebhook?.();
     await this.#services.hook.start();
     this.#readiness.markStarted();
+    this.#core.duty.start();
     await this.#observe();
     for (const task of this.#tasks) task.start();
     this.#offChain.bodies.consider(this.#host.app.liveProposals().map(({ id }) => id));
@@ -197,12 +213,14 @@ export class ChainNode {
   async stop(): Promise<void> {
     this.#readiness.drain();
     this.#startupSync.stop();
+    const handedOver = this.#core.duty.stop();
     for (const task of this.#tasks) task.stop();
     for (const observer of this.#services.observers) observer.stop();
     await this.#services.hook.stop();
     await this.#store?.stop();
     await this.#services.api.stop();
     this.#offChain.bodies.stop();
+    await handedOver;
     await this.#host.stop();
     await this.#stopMetrics?.();
   }

@@ -1,6 +1,7 @@
 import { ChainError } from '../errors/chain-error.ts';
 import type { ValidatorId } from '../types/brand.ts';
 import { NodeApiBackend } from './api-backend.ts';
+import type { Duty } from './duty.ts';
 import type { OffChain } from './off-chain.ts';
 import type { ValidatorDuties } from './validator-duties.ts';
 import { decodeSetsRequest, encodeSets } from '../replica/blocks/validator-sets.ts';
@@ -12,11 +13,12 @@ interface Responders {
   readonly offChain: OffChain;
   readonly validator: ValidatorDuties;
   readonly backend: NodeApiBackend;
+  readonly duty: Duty;
 }
 
 /** Answers requests of peers that are not about blocks. Throws API_NOT_FOUND, and errors of each part. */
 export async function servePeer(
-  { offChain, validator, backend }: Responders,
+  { offChain, validator, backend, duty }: Responders,
   from: ValidatorId,
   method: string,
   request: Uint8Array,
@@ -34,6 +36,8 @@ export async function servePeer(
       return encodeSets(backend.handovers(decodeSetsRequest(request), SETS_MAX));
     case 'cosign':
       return validator.checkpoints.serve(request);
+    case 'duty':
+      return duty.serve();
     default:
       throw new ChainError('API_NOT_FOUND', { what: `method ${method}` });
   }
