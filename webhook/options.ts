@@ -102,6 +102,8 @@ export interface WebhookOptions {
   readonly evictionObstacle?: (eviction: ChangeAttributes, facts: EvictionFacts) => Promise<string | undefined>;
   /** Parses large requests outside of the event loop; without it, all are parsed in the event loop. */
   readonly reader?: ReviewReader;
+  /** True while the API server should keep no connection to this node, although the node still answers. */
+  readonly dropsIdleCallers?: () => boolean;
   /** For /readyz, which shows the reasons. */
   readonly ready: () => { readonly ready: boolean; readonly reasons: readonly string[] };
   /** True for a while after a vote has taken this node out of its webhook: callers of the gate are sent to another node. */

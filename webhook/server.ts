@@ -31,6 +31,8 @@ export interface Webhook {
     readonly host: string;
     readonly port: number;
   }): Promise<{ readonly host: string; readonly port: number }>;
+  /** Whether an API server has a connection open. */
+  readonly hasCallers: boolean;
   /** New connections get the new certificate and authority; open connections keep the old ones. */
   setTls(tls: WebhookTls): void;
   /**
@@ -184,7 +186,15 @@ export function createWebhook(options: WebhookOptions): Webhook {
   });
   answerErrors(app, { metrics, logger });
 
+  const dropping = setInterval(() => {
+    if (options.dropsIdleCallers?.() === true && performance.now() - askedMs > QUIET_MS)
+      app.server.closeIdleConnections();
+  }, QUIET_MS).unref();
+
   return {
+    get hasCallers() {
+      return connections.hasCallers;
+    },
     listen: async ({ host, port }) => {
       await app.listen({ host, port });
       const address = app.server.address() as AddressInfo;
@@ -199,6 +209,7 @@ export function createWebhook(options: WebhookOptions): Webhook {
     },
     close: async () => {
       closing = true;
+      clearInterval(dropping);
       const endMs = performance.now() + limits.drainTimeoutMs;
       const timer = setTimeout(() => connections.destroyAll(), limits.drainTimeoutMs);
       let ending: NodeJS.Timeout | undefined;

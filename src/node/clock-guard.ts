@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeDatabase } from '../db/index.ts';
 import { ChainError } from '../errors/chain-error.ts';
+import { organisationsOf } from '../governance/replicas.ts';
 import { apiServerTimeMs } from '../kube/server-time.ts';
 import type { Condition } from '../notify/conditions.ts';
 import type { NodeCore } from './core.ts';
@@ -21,7 +22,7 @@ interface Deps {
   readonly elapsedMs: () => number;
   /** The time of the last block. */
   readonly chainTimeMs: () => number;
-  /** False where other validators refuse a block from the future, or no API server is to be asked. */
+  /** False where other organisations refuse a block from the future, or no API server is to be asked. Replicas may share one machine's clock. */
   readonly isNeeded: () => boolean;
   /** Undefined if it does not answer. */
   readonly apiServerTimeMs: () => Promise<number | undefined>;
@@ -37,7 +38,7 @@ export function clockGuardOf({ config: { cluster }, host, now }: NodeCore, onJum
     nowMs: now,
     elapsedMs: () => performance.now(),
     chainTimeMs: () => host.app.info().timeMs,
-    isNeeded: () => isChecked && host.app.info().validators.length === 1,
+    isNeeded: () => isChecked && organisationsOf(host.app.info().validators).length === 1,
     // The observer reports a kubeconfig that cannot be read.
     apiServerTimeMs: () => ask().catch(() => undefined),
     local: host.store.local,

@@ -59,7 +59,14 @@ export function hookLedgers(deps: Deps): {
   const warn = (message: string, details: object): void => log.warn(details, message);
   const readBarrier = (limitMs: number): Promise<boolean> => host.readBarrier(limitMs);
   const allowedAreRecorded = (limitMs: number): Promise<boolean> => host.allowedAreRecorded(limitMs);
-  const awaitEarlierWrites = awaitingEarlierWrites({ allowedAreRecorded, spooled: deps.spooled });
+  const awaitEarlierWrites = awaitingEarlierWrites({
+    allowedAreRecorded,
+    spooled: deps.spooled,
+    replicas: () =>
+      app.validators().flatMap(({ id, org }) => (org === self.org && host.mesh.connected().includes(id) ? [id] : [])),
+    network: host.mesh,
+    readBarrier,
+  });
   const policies = policiesOf(app);
   const putBody: PutBody = (hash, bytes, command, unmatched) => {
     const sealed = command === undefined ? undefined : commandLines.sealed(cluster, hash, command);
@@ -168,7 +175,10 @@ function knownOutage(deps: Deps): ErrorCode | undefined {
 
 function missingNodes({ host, self, cluster }: Deps): Omit<Outage, 'hasTicket'> {
   const present = new Set([self.id, ...host.mesh.connected()]);
-  const missing = host.app.validators().flatMap(({ id, org }) => (present.has(id) ? [] : [org]));
+  const validators = host.app.validators();
+  const missing = validators.flatMap(({ id }) => (present.has(id) ? [] : [id]));
+  const isMissing = (org: string): boolean =>
+    org !== self.org && !validators.some((one) => one.org === org && present.has(one.id));
   const hooks = host.app.cluster(cluster)?.hooks ?? [];
-  return { missing, missingHooks: hooks.filter(({ orgs }) => orgs.every((org) => missing.includes(org))) };
+  return { missing, missingHooks: hooks.filter(({ orgs }) => orgs.every(isMissing)) };
 }

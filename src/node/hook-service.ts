@@ -23,9 +23,11 @@ import type { NodeMetrics } from '../replica/metrics.ts';
 import { operatorsOf } from '../views/voted-operators.ts';
 import { policiesOf } from '../views/current-policies.ts';
 import type { OwnTransactions } from '../replica/signing/own-transactions.ts';
+import { hasReplicas } from '../governance/replicas.ts';
 import type { NodePorts } from './ports.ts';
 import type { Readiness, Ready } from './readiness.ts';
 import { RecordService, SPOOL_BOUNDS_DEFAULT, type SpoolBounds } from '../../webhook/ledger/record-service.ts';
+import type { SpooledObjects } from '../../webhook/ledger/spooled-objects.ts';
 import { TicketService } from '../../webhook/ledger/tickets.ts';
 import { RefusalCount, summaryCheckMs } from '../../webhook/ledger/refusals.ts';
 import { ReviewThread } from '../../webhook/review/review-thread.ts';
@@ -38,6 +40,8 @@ const { sha256, hmacSha256 } = nativeBackend;
 const unreadySeenMs = 1_200;
 /** An API server keeps an idle connection for 90 s, whatever probes say about its node. */
 const leavingMs = 90_000;
+const emptySpoolMs = 5_000;
+const spoolCheckMs = 50;
 
 type WebhookTls = NodeIdentity['webhook'];
 
@@ -140,6 +144,7 @@ export class HookService {
       evictionObstacle: this.#deps.evictionObstacle,
       isForged: this.#deps.isForged,
       ready: () => this.ready(),
+      dropsIdleCallers: () => this.#deps.readiness.isLeaving,
       isLeaving: () => this.#isLeaving(name),
       logger: this.#deps.log.child({ part: 'webhook' }),
       metrics: webhookMetrics(this.#deps.metrics, () => (this.#askedSinceMs ??= Date.now())),
@@ -158,9 +163,14 @@ export class HookService {
     return this.#admission;
   }
 
-  /** Whether it has answered writes whose records are not in the log yet. */
+  /** Whether it has answered writes whose records are not in the log yet, or an API server can still bring it one. */
   get holdsRecords(): boolean {
-    return (this.#records?.status().pending ?? 0) > 0;
+    return (this.#records?.status().pending ?? 0) > 0 || this.#webhook?.hasCallers === true;
+  }
+
+  /** Only the replicas of this node learn what its spool has. */
+  spooledFor(org: string): SpooledObjects | undefined {
+    return org === this.#deps.self.org ? this.#records?.spooled : undefined;
   }
 
   /** Requests in progress are still answered. */
@@ -173,7 +183,17 @@ export class HookService {
     await this.#webhook?.close();
     await this.#reviews?.close();
     this.#tickets?.stop();
+    await this.#emptySpool();
     await this.#records?.stop();
+  }
+
+  /** The other replicas go on observing, and would miss these records until this one is back. */
+  async #emptySpool(): Promise<void> {
+    const { host } = this.#deps;
+    if (!hasReplicas(host.app.validators())) return;
+    const untilMs = performance.now() + emptySpoolMs;
+    while (this.holdsRecords && host.notReadyReason() === null && performance.now() < untilMs)
+      await sleep(spoolCheckMs);
   }
 
   setTls(tls: NonNullable<WebhookTls>): void {

@@ -29,6 +29,8 @@ import { checkOpened, initialIdentity } from './own-validator.ts';
 import { servePeer } from './peer-requests.ts';
 import type { NodePorts } from './ports.ts';
 import { Readiness } from './readiness.ts';
+import { readyOtherReplicas } from './ready-replicas.ts';
+import { ReplicaReadiness } from './replica-readiness.ts';
 import { ScheduledBackups } from './scheduled-backups.ts';
 import { nodeServices, type NodeParts, type Services } from './services.ts';
 import { validatorDuties, type ValidatorDuties } from './validator-duties.ts';
@@ -95,6 +97,7 @@ export class ChainNode {
           offChain: node.#offChain,
           validator: node.#validator,
           backend: node.#services.backend,
+          hook: node.#services.hook,
           duty: node.#core.duty,
         };
         return servePeer(responders, from, method, request);
@@ -132,7 +135,15 @@ export class ChainNode {
     this.#metrics = metrics;
     this.#host = host;
     this.#startupSync = new StartupSyncCheck({ network: mesh, app, isEngineStarting: () => host.isEngineStarting });
-    this.#readiness = new Readiness(host, this.#startupSync);
+    const replica = new ReplicaReadiness({
+      self,
+      app,
+      connected: () => app.validators().filter(({ id }) => id === self.id || mesh.connected().includes(id)).length,
+      fenceReason: () => host.fenceReason,
+      readyOthers: () => readyOtherReplicas(this.#core),
+      now: () => performance.now(),
+    });
+    this.#readiness = new Readiness(host, this.#startupSync, replica);
 
     const own = new OwnTransactions({ chain, self: self.id, key: identity.tx, app, submitter, log });
     this.#own = own;
@@ -168,6 +179,7 @@ export class ChainNode {
     const backups = config.backup === undefined ? [] : [new ScheduledBackups(core, config.backup, metrics)];
     this.#tasks = [
       ...this.#validator.all,
+      replica,
       tls,
       expiry,
       retention,

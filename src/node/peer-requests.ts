@@ -2,6 +2,8 @@ import { ChainError } from '../errors/chain-error.ts';
 import type { ValidatorId } from '../types/brand.ts';
 import { NodeApiBackend } from './api-backend.ts';
 import type { Duty } from './duty.ts';
+import { serveSpooled } from '../../webhook/ledger/earlier-writes.ts';
+import type { HookService } from './hook-service.ts';
 import type { OffChain } from './off-chain.ts';
 import type { ValidatorDuties } from './validator-duties.ts';
 import { decodeSetsRequest, encodeSets } from '../replica/blocks/validator-sets.ts';
@@ -12,13 +14,14 @@ const SETS_MAX = 100;
 interface Responders {
   readonly offChain: OffChain;
   readonly validator: ValidatorDuties;
+  readonly hook: HookService;
   readonly backend: NodeApiBackend;
   readonly duty: Duty;
 }
 
 /** Answers requests of peers that are not about blocks. Throws API_NOT_FOUND, and errors of each part. */
 export async function servePeer(
-  { offChain, validator, backend, duty }: Responders,
+  { offChain, validator, backend, duty, hook }: Responders,
   from: ValidatorId,
   method: string,
   request: Uint8Array,
@@ -30,6 +33,9 @@ export async function servePeer(
       return offChain.commandLines.serve(offChain.orgOf(from), request);
     case 'cluster-key':
       return offChain.clusterKeys.serve(offChain.orgOf(from), request);
+    case 'has-spooled':
+    case 'until-recorded':
+      return serveSpooled(hook.spooledFor(offChain.orgOf(from)), method, request);
     case 'handover':
       return validator.handovers.serve(request);
     case 'validator-sets':

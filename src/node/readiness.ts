@@ -1,5 +1,6 @@
 import type { StartupSyncCheck } from '../replica/signing/startup-sync-check.ts';
 import type { ConsensusHost } from '../replica/host.ts';
+import type { ReplicaReadiness } from './replica-readiness.ts';
 
 export interface Ready {
   readonly ready: boolean;
@@ -11,6 +12,7 @@ export interface Ready {
 export class Readiness {
   readonly #host: Pick<ConsensusHost, 'halted' | 'catchingUpTo' | 'snapshot'>;
   readonly #startupSync: Pick<StartupSyncCheck, 'reason'>;
+  readonly #replica: Pick<ReplicaReadiness, 'reason' | 'isLeaving'>;
   /** True until all ports are open, so that no request is sent to a closed one. */
   #starting = true;
   #draining = false;
@@ -18,9 +20,15 @@ export class Readiness {
   constructor(
     host: Pick<ConsensusHost, 'halted' | 'catchingUpTo' | 'snapshot'>,
     startupSync: Pick<StartupSyncCheck, 'reason'>,
+    replica: Pick<ReplicaReadiness, 'reason' | 'isLeaving'>,
   ) {
+    this.#replica = replica;
     this.#host = host;
     this.#startupSync = startupSync;
+  }
+
+  get isLeaving(): boolean {
+    return this.#replica.isLeaving;
   }
 
   markStarted(): void {
@@ -44,6 +52,8 @@ export class Readiness {
       );
     else if (catchingUpTo !== null) reasons.push(`it is catching up to height ${catchingUpTo}`);
     else if (!this.#starting && this.#startupSync.reason !== '') reasons.push(this.#startupSync.reason);
+    const { reason } = this.#replica;
+    if (reason !== undefined) reasons.push(reason);
     reasons.push(...more);
     return { ready: reasons.length === 0, reasons };
   }

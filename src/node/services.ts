@@ -1,4 +1,5 @@
 /** Connects the webhook, the observers and the query API to each other and to the replica. It starts none of them. */
+import { organisationsOf } from '../governance/replicas.ts';
 import type { StoreService } from '../etcd/service.ts';
 import { NodeApiBackend } from './api-backend.ts';
 import { ApiService } from './api-service.ts';
@@ -59,11 +60,16 @@ export function nodeServices(core: NodeCore, parts: NodeParts): Services {
   const volume = new VolumeWatch({
     config,
     store,
-    chain: () => ({ logSize: app.info().state.logSize, validators: app.info().validators.length }),
+    chain: () => ({ logSize: app.info().state.logSize, validators: organisationsOf(app.validators()).length }),
     now,
     warn,
   });
-  const reserve = new DiskReserve({ dataDir: config.dataDir, validators: () => app.validators().length, info, warn });
+  const reserve = new DiskReserve({
+    dataDir: config.dataDir,
+    organisations: () => organisationsOf(app.validators()).length,
+    info,
+    warn,
+  });
   const hook: HookService = new HookService({
     ...cluster,
     reserve,

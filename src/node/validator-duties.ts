@@ -1,5 +1,7 @@
 import { toHex } from '../codec/index.ts';
 import { nativeBackend } from '../crypto/index.ts';
+import { hasReplicas } from '../governance/replicas.ts';
+import { FENCE_TICK } from '../modules/clock/tick.ts';
 import { originOf, rootOf } from '../ledger/index.ts';
 import { Checkpoints } from '../replica/signing/checkpoints.ts';
 import { EngineReport } from '../replica/signing/engine-report.ts';
@@ -105,9 +107,13 @@ export function validatorDuties(core: NodeCore, holdsRecords: () => boolean): Va
     store,
     publish: (claim) => own.submit({ kind: 'data-loss', ...claim }),
   });
+  const nextDue = (): ReturnType<typeof app.nextDue> =>
+    host.isFencedForBlocks && hasReplicas(app.validators())
+      ? { dueMs: app.info().timeMs, id: FENCE_TICK }
+      : app.nextDue();
   const ticker = new Ticker(
     // An old state contains deadlines that the others applied long ago.
-    { nextDue: () => (host.catchingUpTo === null ? app.nextDue() : null) },
+    { nextDue: () => (host.catchingUpTo === null ? nextDue() : null) },
     ({ dueMs, id }) => void own.submit({ kind: 'tick', dueMs, id, height: app.info().height }),
     now,
   );

@@ -21,7 +21,7 @@ export interface Count {
 /** What a node without a quorum knows about the ways out. */
 export interface Outage {
   /** Validators to which it is not connected. */
-  readonly missing: readonly OrgId[];
+  readonly missing: readonly string[];
   /** Webhooks of the cluster that have only such nodes. */
   readonly missingHooks: readonly { readonly name: string; readonly orgs: readonly OrgId[] }[];
   /** It has an unused ticket of the user. */

@@ -194,6 +194,11 @@ export class ConsensusHost {
     return this.#components.engine.fenceReason || this.lostHistoryReason;
   }
 
+  /** Whether only further blocks can end its fence. */
+  get isFencedForBlocks(): boolean {
+    return (this.#components.fence?.through ?? 0) > this.app.info().height;
+  }
+
   /** Whether its engine is a process that has not joined the others yet. */
   get isEngineStarting(): boolean {
     return this.#components.engine.isStarting;

@@ -11,11 +11,11 @@ const REOPEN_FACTOR = 1.1;
 
 interface Deps extends Pick<NodeCore, 'info' | 'warn'> {
   readonly dataDir: string;
-  readonly validators: () => number;
+  readonly organisations: () => number;
 }
 
 /**
- * Keeps the end of the disk for votes and governed changes: other writes then pass as in an outage. Only for a chain with one validator. In a committee,
+ * Keeps the end of the disk for votes and governed changes: other writes then pass as in an outage. Only for a chain of one organisation, whose replicas fill their disks together. In a committee,
  * a node must store the blocks of the others anyway, and its webhook must not let the other webhooks wait.
  */
 export class DiskReserve {
@@ -50,7 +50,7 @@ export class DiskReserve {
 
   #space(): { readonly freeBytes: number; readonly reserveBytes: number } {
     const noReserve = { freeBytes: 0, reserveBytes: 0 };
-    if (this.#deps.validators() > 1) return noReserve;
+    if (this.#deps.organisations() > 1) return noReserve;
     try {
       const { bavail, blocks, bsize } = statfsSync(this.#deps.dataDir);
       return {

@@ -10,7 +10,7 @@ import type { Validator } from '../../types/chain.ts';
 import type { PolledDuty } from './poller.ts';
 
 /** A replica that must leave is no longer ready. This is the time in which its Service stops sending it requests. */
-const LEAVE_AFTER_MS = 6_000;
+const LEAVE_AFTER_MS = 10_000;
 /** A replica that has only restarted should first hand in its records, so the others wait this long before they remove it. */
 const ABSENT_AFTER_MS = 30_000;
 
@@ -26,7 +26,7 @@ interface Deps {
   readonly app: Pick<LedgerReader, 'replicas' | 'validatorSet' | 'joiners'>;
   readonly connected: () => readonly ValidatorId[];
   readonly isCatchingUp: () => boolean;
-  /** Whether it has answered writes whose records are not in the log yet. Only a validator can hand them in. */
+  /** Whether it has records that are not in the log yet, or may still get some. Only a validator can hand them in. */
   readonly holdsRecords: () => boolean;
   readonly publish: (change: ReplicaChange) => Promise<unknown>;
   readonly now: () => number;

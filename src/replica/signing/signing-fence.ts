@@ -123,6 +123,11 @@ export class SigningFence {
       : `it signs nothing up to height ${through}: ${why}`;
   }
 
+  /** The last height that it may not sign; null while that is unknown. */
+  get through(): number | null {
+    return this.#stored.through;
+  }
+
   get #needed(): number {
     const validators = this.#deps.validators();
     return Math.min(quorumOf(validators), validators - 1);

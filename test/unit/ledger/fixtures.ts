@@ -420,6 +420,21 @@ export const payloads: readonly Payload[] = [
     reason: 'no record',
   },
   { ...base, kind: 'validator-join', node, height: 7, appHash: hashOf('state') },
+  {
+    ...base,
+    kind: 'replica-admit',
+    node,
+    replica: 1,
+    keys: {
+      voteKey: hashOf('replica key') as string as PublicKeyHex,
+      txKey: hashOf('replica key') as string as PublicKeyHex,
+      tlsKey: hashOf('replica key') as string as PublicKeyHex,
+      checkpointKey: hashOf('replica key') as string as PublicKeyHex,
+    },
+    proof: `${'A'.repeat(86)}==`,
+    vote: 3,
+  },
+  { ...base, kind: 'replica-leave', node, replica: 3, set: 3 },
   { ...base, kind: 'handover', node, set: 1, before: 'a note\n', after: 'another note\n' },
   {
     v: 1,

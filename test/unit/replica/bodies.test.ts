@@ -63,7 +63,7 @@ function node(more: Partial<Deps> = {}) {
   });
   const asks = (org: string, hash = bodyHash): string => {
     try {
-      return bodies.serve(org as ValidatorId, Buffer.from(hash, 'hex')).length > 0 ? 'has it' : 'nothing';
+      return bodies.serve(org as OrgId, Buffer.from(hash, 'hex')).length > 0 ? 'has it' : 'nothing';
     } catch (error) {
       return (error as ChainError).code;
     }

@@ -1,14 +1,15 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { isNodeConnection } from '../../../src/change/index.ts';
 import { APP_VERSION_NEWEST } from '../../../src/ledger/app-version.ts';
-import type { OrgId } from '../../../src/types/brand.ts';
+import type { OrgId, ValidatorId } from '../../../src/types/brand.ts';
 import type { ChangeAttributes } from '../../../src/types/change.ts';
 import { review } from '../change/reviews.ts';
 import { makeCertificates, ScriptedLedger, send, start, type Certificates, type Running } from './fixture.ts';
 
 const VALIDATORS = [
-  { org: 'acme' as OrgId, apiUrl: 'https://ledger.chain.svc:7001' },
-  { org: 'liar' as OrgId, apiUrl: 'https://db.shop.svc:7001' },
+  { id: 'acme' as ValidatorId, org: 'acme' as OrgId, apiUrl: 'https://ledger.chain.svc:7001' },
+  { id: 'acme-replica-2' as ValidatorId, org: 'acme' as OrgId, apiUrl: '' },
+  { id: 'liar' as ValidatorId, org: 'liar' as OrgId, apiUrl: 'https://db.shop.svc:7001' },
 ];
 const USUAL = {
   isNodeConnection: (request: ChangeAttributes) => isNodeConnection(request, { chainNamespace: 'chain' }, VALIDATORS),
@@ -26,6 +27,8 @@ afterAll(() => running.webhook.close());
 test.each<[string, boolean, object, Partial<ScriptedLedger>]>([
   ['the pod of a node', false, {}, {}],
   ["the pod behind a node's address", false, { name: 'ledger-0' }, {}],
+  ['the pod of a replica', false, { name: 'ledger-2' }, {}],
+  ['a pod with the name of a replica that the chain does not have', true, { name: 'acme-3' }, {}],
   ['another pod there', true, { name: 'acme-broker-0' }, {}],
   ['its namesake in another namespace', true, { namespace: 'shop' }, {}],
   ['a pod elsewhere that an organisation calls its node', true, { namespace: 'shop', name: 'db-0' }, {}],

@@ -73,6 +73,7 @@ const SAID: Readonly<Record<ConfigChange['type'], readonly string[]>> = {
   'validator-join': ['add organisation epsilon', 'name: zoe', 'roles: [member, emergency]', 'epsilon.example:26600'],
   'validator-replace': ['whoever has the new keys', `+ txKey: ${signerOf('next').publicKey}`, 'without any effect'],
   'validator-remove': ['remove organisation delta', 'tolerated faults 1 -> 0', '-   - name: eve'],
+  'replicas-put': ['run 4 replicas instead of a single node', 'replica-3.example:7000', 'add no vote'],
   tombstone: ['erase the content of record 3', 'UPDATE deployments.apps dev/web on prod by ann@alpha', '+ personal'],
   'finding-ratify': ['configmaps prod-web/smuggled: no-record', 'since resourceVersion 44 is accepted'],
   'brake-set': ['the brake ends early', 'reason: bad release', '+ until: 2025-10-09T09:43:20'],

@@ -201,6 +201,7 @@ const SAMPLES: Samples = {
     replaces: versionOf(of(chain, 'delta')),
   }),
   'validator-remove': ({ chain }) => ({ org: delta, replaces: versionOf(of(chain, 'delta')) }),
+  'replicas-put': () => ({ addresses: [0, 1, 2, 3].map((n) => `replica-${n}.example:7000`), replaces: null }),
   tombstone: (made) => ({ body: updated(made, 'personal', 'dev').body, replaces: null }),
   'finding-ratify': ({ chain }) => {
     const report = { finding: 'unattributed', subject: 'objects', objectCount: 1, throughVersion: '44' } as const;

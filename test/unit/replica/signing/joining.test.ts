@@ -15,6 +15,7 @@ async function saidWhile(ahead: number): Promise<readonly number[]> {
       info: () => ({ height }),
       headerOf: () => ({ appHash: 'ab'.repeat(32) as Hash }),
     } as never,
+    connected: () => [],
     catchingUpTo: () => height + ahead,
     publish: async (join) => said.push(join.height),
   });

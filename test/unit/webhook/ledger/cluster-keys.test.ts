@@ -70,6 +70,7 @@ function node(org: string, more: Partial<Deps> = {}): ClusterKeys {
     org: org as OrgId,
     sha256,
     network: { connected: () => [], request: () => Promise.reject(new Error('nobody')) } as never,
+    orgOf: (peer) => peer as string as OrgId,
     cluster: () => record,
     registered: () => keyId,
     clusters: () => [cluster],
@@ -88,8 +89,8 @@ test('P5: only organisations that serve or observe the cluster get its key', asy
   writeFileSync(join(dir, `${cluster}.key`), key);
   const keys = node('alpha', { dir });
   await vi.waitFor(() => expect(keys.get(cluster)?.keyId).toBe(keyId), LONG_WAIT);
-  for (const org of ['beta', 'gamma', 'delta']) expect(keys.serve(org as ValidatorId, request)).toEqual(key);
-  expect(() => keys.serve('epsilon' as ValidatorId, request)).toThrow(
+  for (const org of ['beta', 'gamma', 'delta']) expect(keys.serve(org as OrgId, request)).toEqual(key);
+  expect(() => keys.serve('epsilon' as OrgId, request)).toThrow(
     expect.objectContaining({ code: 'CLUSTER_KEY_MISSING' }),
   );
 });

@@ -42,9 +42,7 @@ function node(peers: readonly Peer[] = []): Peer {
     connected: () => peers.map((_, i) => String(i) as ValidatorId),
     request: async (to: ValidatorId, method: string, bytes: Uint8Array) => {
       const peer = peers[Number(to)] as Peer;
-      return method === 'body'
-        ? peer.bodies.serve('beta' as ValidatorId, bytes)
-        : peer.lines.serve('beta' as ValidatorId, bytes);
+      return method === 'body' ? peer.bodies.serve('beta' as OrgId, bytes) : peer.lines.serve('beta' as OrgId, bytes);
     },
   };
   const bodies = new Bodies({
@@ -127,7 +125,7 @@ describe('P5: a command line', () => {
 
   it('is not sent to a node that may not read its body', () => {
     const hash = Buffer.from(attestation.bodyHash, 'hex');
-    expect(() => hook.lines.serve('epsilon' as ValidatorId, hash)).toThrow(
+    expect(() => hook.lines.serve('epsilon' as OrgId, hash)).toThrow(
       expect.objectContaining({ code: 'BODY_FORBIDDEN' }),
     );
   });

@@ -1,6 +1,6 @@
 import { setImmediate } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
-import { SpooledObjects } from '../../../../webhook/ledger/spooled-objects.ts';
+import { objectKey, SpooledObjects } from '../../../../webhook/ledger/spooled-objects.ts';
 import { dryRun } from '../../../../webhook/steps/dry-run.ts';
 import type { ReviewState, StepContext } from '../../../../webhook/steps/step.ts';
 import { V1 } from '../../modules/admission/grants/shop.ts';
@@ -70,10 +70,13 @@ describe('a request waits for the spool', () => {
     spooled.added(web, 0);
     spooled.added(other, 1);
     spooled.added({ ...web, subresource: 'scale' }, 2);
-    const wait = spooled.untilRecorded(web, 60_000);
+    const wait = spooled.untilRecorded(objectKey(web), 60_000);
     spooled.added(web, 3);
     spooled.recordedBefore(2);
-    expect([await hasEnded(wait), await hasEnded(spooled.untilRecorded(other, 60_000))]).toEqual([false, true]);
+    expect([await hasEnded(wait), await hasEnded(spooled.untilRecorded(objectKey(other), 60_000))]).toEqual([
+      false,
+      true,
+    ]);
     spooled.recordedBefore(3);
     expect(await hasEnded(wait)).toBe(true);
   });
@@ -81,6 +84,6 @@ describe('a request waits for the spool', () => {
   test('only until its limit', async () => {
     const spooled = new SpooledObjects();
     spooled.added(web, 0);
-    await expect(spooled.untilRecorded(web, 1)).resolves.toBeUndefined();
+    await expect(spooled.untilRecorded(objectKey(web), 1)).resolves.toBeUndefined();
   });
 });

@@ -6,6 +6,7 @@ import { canonicalJson } from '../../../../src/codec/index.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { decodeTransaction, signTransaction, transactionHash } from '../../../../src/ledger/index.ts';
 import { RecordService, SPOOL_BOUNDS_DEFAULT, type SpoolBounds } from '../../../../webhook/ledger/record-service.ts';
+import { objectKey } from '../../../../webhook/ledger/spooled-objects.ts';
 import type { SubmitOutcome } from '../../../../src/replica/pool/submitter.ts';
 import type { RecordOutcome } from '../../../../src/ports/record-ledger.ts';
 import { Spool } from '../../../../src/db/index.ts';
@@ -140,7 +141,7 @@ describe('while the quorum answers', () => {
     await begin();
     await record('a');
     let seen: string[] | undefined;
-    void service.spooled.untilRecorded(pod('a').attributes, 2 ** 30).then(() => (seen = anchored()));
+    void service.spooled.untilRecorded(objectKey(pod('a').attributes), 2 ** 30).then(() => (seen = anchored()));
     await eventually(() => expect(seen).toEqual(['a']));
   });
 

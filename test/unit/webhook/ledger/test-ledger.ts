@@ -20,8 +20,10 @@ type StageDeps = ConstructorParameters<typeof QuorumCheck>[0] &
 /** What the admission ledger and all its stages need. Without `spooled`, the spool is empty. */
 export type Deps = Omit<StageDeps, 'awaitEarlierWrites'> & { readonly spooled?: SpooledObjects };
 
+const alone = { replicas: () => [], network: { request: () => Promise.reject(new Error('it has no peers')) } };
+
 export function testLedger({ spooled = new SpooledObjects(), ...given }: Deps): AdmissionLedger {
-  const deps = { ...given, awaitEarlierWrites: awaitingEarlierWrites({ ...given, spooled }) };
+  const deps = { ...given, awaitEarlierWrites: awaitingEarlierWrites({ ...given, spooled, ...alone }) };
   return createAdmissionLedger({
     ...deps,
     quorum: new QuorumCheck(deps),
