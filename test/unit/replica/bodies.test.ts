@@ -5,7 +5,7 @@ import { ChainError } from '../../../src/errors/chain-error.ts';
 import { detailsOf, encodeDetails } from '../../../src/modules/proposals/details.ts';
 import { ObservedApprovals } from '../../../src/observer/drift/observed-approvals.ts';
 import { ANYBODY, Bodies, nodesOfCluster } from '../../../src/replica/bodies.ts';
-import type { Hash, OrgId, ValidatorId } from '../../../src/types/brand.ts';
+import type { Hash, OrgId } from '../../../src/types/brand.ts';
 import type { Proposal, ProposalDetails } from '../../../src/modules/proposals/types.ts';
 import { attested, updateRequest } from '../cmd/chain-fixtures.ts';
 
