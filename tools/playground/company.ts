@@ -50,11 +50,16 @@ interface CompanyPlan {
   /** The members' keys get the passphrase of the playground. */
   readonly encryptsKeys: boolean;
   readonly node: NodeState;
+  /** Of the address that the company publishes. */
+  readonly apiPort: number;
+  /** None for a single node. */
+  readonly replicaAddresses: readonly string[];
   readonly hook: HookState;
   readonly nodeAgents: readonly string[];
   readonly canary: object | undefined;
-  /** Starts the node, and the failover that takes the place of the webhook's Service. */
+  /** Starts the first node, and what takes the place of the webhook's Service. */
   readonly start: (chain: Pick<PlaygroundState, 'chainName' | 'genesisHash' | 'nodes' | 'hooks'>) => Promise<void>;
+  readonly startReplicas: () => Promise<void>;
 }
 
 /** No kubelet renews the token. */
@@ -93,6 +98,7 @@ export async function runInit(site: Site, plan: CompanyPlan): Promise<void> {
     yes: true,
     // `init` passes this on to `install`.
     nodeAgent: plan.nodeAgents,
+    ...(plan.replicaAddresses.length > 0 && { replicas: String(plan.replicaAddresses.length) }),
     ...plan.flags,
   };
   const log = (text: string): void => appendFileSync(join(layout.dir, 'init.log'), text);
@@ -100,14 +106,18 @@ export async function runInit(site: Site, plan: CompanyPlan): Promise<void> {
   await init(terminal, [COMPANY.name], options, localProcess(site, plan));
 }
 
-function localProcess({ layout, cluster }: Site, { node, hook, nodeAgents, canary, start }: CompanyPlan): PodRuntime {
+function localProcess({ layout, cluster }: Site, plan: CompanyPlan): PodRuntime {
+  const { node, apiPort, hook, nodeAgents, canary, start, startReplicas } = plan;
   const files = layout.org(node.org);
   return {
+    replicaAddresses: () => plan.replicaAddresses,
+    startReplicas,
+
     async prepare(_terminal, kube, settings) {
       const { org: name, namespace } = settings;
       const values = valuesWith(preparedValues(settings));
       await applyAll(kube, [namespaceManifest(namespace), nodeService({ name, namespace, values })]);
-      return generateNodeKeys(layout, node, settings);
+      return generateNodeKeys(layout, { ...node.ports, api: apiPort }, settings);
     },
 
     async configure(_terminal, kube, settings, duties, { heartbeatUrl }) {
@@ -152,7 +162,7 @@ async function mountedReceivers(
 /** The work of the pod's init container. Returns the node's descriptor. */
 async function generateNodeKeys(
   layout: PlaygroundLayout,
-  { ports }: NodeState,
+  ports: NodeState['ports'],
   { org, members, votesRequired }: PodSettings,
 ): Promise<string> {
   const { dir, nodeDir } = layout.org(org);

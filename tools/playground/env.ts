@@ -1,7 +1,7 @@
 import { writeFileAtomically } from '../control-plane/files.ts';
 import type { Cluster } from '../control-plane/cluster.ts';
 import { hookUrl } from './hooks.ts';
-import type { PlaygroundLayout } from './layout.ts';
+import { filesOf, type PlaygroundLayout } from './layout.ts';
 import { UNBOUND_USER } from './organisations.ts';
 import { CLUSTER_NAME } from './paths.ts';
 import { membersOf, storeOf, type PlaygroundState } from './state.ts';
@@ -18,14 +18,16 @@ export function writeEnv(layout: PlaygroundLayout, cluster: Cluster, state: Play
     chainHome: layout.chainHome,
     profile: state.profile,
     cluster: CLUSTER_NAME,
-    nodes: state.nodes.map(({ org, ports, process, logFile, enginePort }) => ({
+    ...(state.apiPort !== undefined && { apiUrl: `https://127.0.0.1:${state.apiPort}` }),
+    nodes: state.nodes.map(({ org, replica = 0, ports, process, logFile, enginePort }) => ({
       org,
+      ...(state.apiPort !== undefined && { replica }),
       pid: process?.pid ?? -1,
       apiUrl: `https://127.0.0.1:${ports.api}`,
       peerAddress: `127.0.0.1:${ports.peer}`,
       metricsUrl: `http://127.0.0.1:${ports.metrics}/metrics`,
-      dataDir: layout.org(org).dataDir,
-      configFile: layout.org(org).config,
+      dataDir: filesOf(layout, { org, replica }).dataDir,
+      configFile: filesOf(layout, { org, replica }).config,
       logFile,
       ...(enginePort !== undefined && { cometbftAddress: `127.0.0.1:${enginePort}` }),
     })),

@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { replicaId } from '../../src/governance/replicas.ts';
 
 /** Absolute paths of everything below the directory of a playground. `dir` is absolute. */
 export function playgroundLayout(dir: string) {
@@ -53,3 +54,9 @@ export function playgroundLayout(dir: string) {
 }
 
 export type PlaygroundLayout = ReturnType<typeof playgroundLayout>;
+
+/** The files that each replica has for itself. All others are those of its organisation. */
+export const filesOf = (
+  layout: PlaygroundLayout,
+  { org, replica = 0 }: { readonly org: string; readonly replica?: number },
+): Record<'dir' | 'config' | 'dataDir' | 'log', string> => layout.org(replicaId(org, replica));

@@ -1,5 +1,6 @@
 /** `npm run playground -- COMMAND --dir D`: starts a real API server with a chain, which keeps running. */
 import { parseArgs } from 'node:util';
+import { REPLICA_COUNTS } from '../../src/governance/replicas.ts';
 import { APP_VERSION_NEWEST, EMBEDDED_VALIDATORS_MAX } from '../../src/ledger/index.ts';
 import { FAIL_CLOSED_MODES } from '../../src/types/chain.ts';
 import { SINCE_VERSION } from '../../src/types/rules.ts';
@@ -11,6 +12,7 @@ import { CONTROL_PLANES, ENGINES, isRunning, STORES, type ControlPlane } from '.
 
 const USAGE = `usage: npm run playground -- COMMAND --dir D
   up      --company [--control-plane api|full]   start what \`kubectl chain init\` installs: three members, one node, shop governed
+          [--replicas 1|4|7]   run the node as replicas, behind one address for the webhook and one for the API
   up      [--orgs 4] [--control-plane api|full] [--profile witnessed|single]   start several organisations, with a node each
           [--rules N] [--receipts]   found the chain on an older version of its rules, or with receipts
           [--store etcd|chain] [--import FILE]   chain: no etcd, the API server uses node 0; FILE: from \`chain-node store import\`
@@ -31,6 +33,7 @@ const OPTIONS = {
   dir: { type: 'string' },
   node: { type: 'string' },
   company: { type: 'boolean' },
+  replicas: { type: 'string' },
   orgs: { type: 'string' },
   profile: { type: 'string' },
   'control-plane': { type: 'string' },
@@ -68,6 +71,8 @@ async function up(dir: string, values: Values): Promise<void> {
     throw new UsageError(
       `--company cannot be combined with --${conflict}: it takes the defaults of \`kubectl chain init\``,
     );
+  const replicas = oneOf('replicas', values.replicas, REPLICA_COUNTS.map(String));
+  if (replicas !== undefined && values.company !== true) throw new UsageError('--replicas needs --company');
   const profile = oneOf<Profile>('profile', values.profile, PROFILES);
   const controlPlane = oneOf<ControlPlane>('control-plane', values['control-plane'], CONTROL_PLANES);
   const store = oneOf('store', values.store, STORES);
@@ -96,6 +101,7 @@ async function up(dir: string, values: Values): Promise<void> {
     cluster: { mayDownload: values.download === true || findOnPath('go') === undefined },
     signal: interrupted.signal,
     ...(values.company === true ? { company: {} } : {}),
+    ...(replicas === undefined ? {} : { replicas: Number(replicas) }),
     ...(values.orgs === undefined ? {} : { orgs: wholeNumber('orgs', values.orgs, EMBEDDED_VALIDATORS_MAX) }),
     ...(values.rules === undefined ? {} : { appVersion: wholeNumber('rules', values.rules, APP_VERSION_NEWEST) }),
     ...(values.receipts === true ? { receipts: true } : {}),
@@ -138,7 +144,12 @@ async function up(dir: string, values: Values): Promise<void> {
 
 async function status(dir: string): Promise<void> {
   const { state, cluster } = await attachPlayground(dir);
-  const nodes = state.nodes.map((node) => ({ org: node.org, pid: node.process?.pid ?? -1, running: isRunning(node) }));
+  const nodes = state.nodes.map((node) => ({
+    org: node.org,
+    replica: node.replica,
+    pid: node.process?.pid ?? -1,
+    running: isRunning(node),
+  }));
   const hooks = state.hooks.map((hook) => ({
     name: hook.name,
     pid: hook.process?.pid ?? -1,

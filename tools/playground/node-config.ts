@@ -11,6 +11,9 @@ import type { NodeState } from './state.ts';
 export const committeeValues = ({ org }: NodeState): NodeValues =>
   valuesWith({ org, cluster: { name: CLUSTER_NAME, hook: 'any' } });
 
+export const listenersOf = ({ ports }: NodeState): object =>
+  Object.fromEntries(Object.entries(ports).map(([name, port]) => [name, { listen: `127.0.0.1:${port}` }]));
+
 /** Writes the node.yaml that `init` makes of these values, with the files and ports of the playground. `patch` is a JSON merge patch. */
 export function writeNodeConfig(layout: PlaygroundLayout, node: NodeState, values: NodeValues, patch: object): void {
   const { genesis, dataDir, nodeDir, hookPath, observerKubeconfig, config } = layout.org(node.org);
@@ -22,7 +25,6 @@ export function writeNodeConfig(layout: PlaygroundLayout, node: NodeState, value
     metricsHost: '127.0.0.1',
     access: { kubeconfig: observerKubeconfig },
   });
-  const listeners = Object.entries(node.ports).map(([name, port]) => [name, { listen: `127.0.0.1:${port}` }]);
-  const local = mergePatch(generated, { genesisFile: genesis, ...Object.fromEntries(listeners) });
+  const local = mergePatch(generated, { genesisFile: genesis, ...listenersOf(node) });
   writeFileSync(config, stringify(mergePatch(local, patch)));
 }

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, rmSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { untilSettled } from '../../cmd/kubectl-chain/installation/node/replicas/membership.ts';
 import { JSON_STORAGE } from '../../src/etcd/transfer/setup.ts';
 import type { FailClosed } from '../../src/types/chain.ts';
 import type { EngineName } from '../../src/types/chain.ts';
@@ -21,7 +23,7 @@ import { writeEnv } from './env.ts';
 import { makeGenesis, makeKeys, runGenesisCommands, runKeyCommands, writePassphrase, writePlan } from './founding.ts';
 import { addFakeNodes, nodeAgents, waitUntilDeployed } from './full-control-plane.ts';
 import { failoverArguments, installHooks, waitUntilHooked, writeHookConfig, writeHookFiles } from './hooks.ts';
-import { playgroundLayout, type PlaygroundLayout } from './layout.ts';
+import { filesOf, playgroundLayout, type PlaygroundLayout } from './layout.ts';
 import { committeeValues, writeNodeConfig } from './node-config.ts';
 import { endWithChildren, getApi, httpsGet, nodeArguments, startProgram, waitForProgram } from './node-process.ts';
 import { OBSERVERS_GROUP, observerUser, writeObserverKubeconfigs } from './observers.ts';
@@ -37,8 +39,9 @@ import {
 } from './organisations.ts';
 import { linkPrograms, pinChain, writeApiAuthorities, writeLaunchers } from './plugin.ts';
 import { PortReservation } from './ports.ts';
+import { fillReplicas, peerAddresses, planReplicas, servicesArguments, writeReplicaConfig } from './replicas.ts';
 import { runCommand, type CommandOptions, type CommandResult, type Runner } from './run-command.ts';
-import { runPlugin, type PluginOptions } from './run-plugin.ts';
+import { pipedTerminal, runPlugin, type PluginOptions } from './run-plugin.ts';
 import {
   engineOf,
   hasState,
@@ -63,6 +66,8 @@ export interface PlaygroundOptions {
   readonly dir: string;
   /** One company, as `init` installs it with these additional flags. Only `CompanyOptions` apply to it. */
   readonly company?: InitFlags;
+  /** Runs the company's node as this many replicas, behind stand-ins for their Services. With 1, it can grow later. Default: one node behind a failover. */
+  readonly replicas?: number;
   /** Their number, or who they are, sorted by name. Default: 4. */
   readonly orgs?: number | readonly Organisation[];
   /** Default: witnessed if there are at least four organisations. */
@@ -122,6 +127,7 @@ export type CompanyOptions = Pick<
   PlaygroundOptions,
   | 'dir'
   | 'company'
+  | 'replicas'
   | 'controlPlane'
   | 'cluster'
   | 'beforeInstall'
@@ -159,7 +165,7 @@ export interface Playground {
   readonly env: Readonly<Record<string, string>>;
   /** By index in `state.nodes`. Returns when the process has ended. */
   readonly kill: (index: number) => Promise<void>;
-  /** SIGTERM; returns when the process has ended. */
+  /** SIGTERM; returns when the process has ended. Like a pod, a replica is first taken out of its Services. */
   readonly stopNode: (index: number) => Promise<void>;
   readonly pause: (index: number) => void;
   readonly resume: (index: number) => void;
@@ -173,6 +179,13 @@ export interface Playground {
   readonly waitUntilHooked: () => Promise<void>;
   /** Restarts the failover of a webhook with only these nodes of its group. Returns when one of them answers through it. */
   readonly onlyAsk: (hookIndex: number, nodeIndexes: readonly number[]) => Promise<void>;
+  /** Empties the data folder of a stopped replica, and restores a backup of a running one there. It does not start it. */
+  readonly fill: (index: number, fromIndex: number) => Promise<void>;
+  /**
+   * Changes the number of replicas of a company that began with the option `replicas`. `vote` must have the members decide for these peer addresses.
+   * Returns when the last handover is recorded, new replicas are ready, and those that have left are deleted.
+   */
+  readonly scale: (count: number, vote: (addresses: readonly string[]) => Promise<void>) => Promise<void>;
   /** Ends everything; the data stays. May be called more than once. */
   readonly stop: () => Promise<void>;
 }
@@ -186,7 +199,10 @@ export interface EarlyPlayground {
 }
 
 const READY_TIMEOUT_MS = 60_000;
+const JOIN_TIMEOUT_MS = 180_000;
 const STOP_GRACE_MS = 20_000;
+/** A pod waits longer, because kube-proxy learns of its end later. Here only the handshakes in progress need time. */
+const PRE_STOP_MS = 500;
 const ATTEMPTS_MAX = 3;
 
 /**
@@ -253,15 +269,20 @@ export async function stopPlayground(dir: string): Promise<void> {
 }
 
 async function foundCompany(layout: PlaygroundLayout, options: CompanyOptions): Promise<Playground> {
-  const { onProgress: say = () => {}, detached = false, controlPlane = 'api' } = options;
+  const { onProgress: say = () => {}, detached = false, controlPlane = 'api', replicas, signal } = options;
   const profile = 'single';
   reset(layout);
   const ports = new PortReservation();
   let cluster: Cluster | undefined;
   try {
-    const [node] = await planNodes(layout, [COMPANY], ports, false, false);
-    const [hook] = await planHooks(layout, hookGroups([COMPANY], profile), ports);
-    assert(node && hook);
+    const nodes = await (replicas === undefined
+      ? planNodes(layout, [COMPANY], ports, false, false)
+      : planReplicas(layout, 0, replicas, ports));
+    const [apiPort] = await ports.take(replicas === undefined ? 0 : 1);
+    const [failover] = await planHooks(layout, hookGroups([COMPANY], profile), ports);
+    const [node, ...copies] = nodes;
+    assert(node && failover);
+    const hook = replicas === undefined ? failover : { ...failover, args: servicesArguments(layout) };
     await linkPrograms(layout);
     say('starting etcd and kube-apiserver');
     cluster = await startControlPlane(layout, options, { users: COMPANY_USERS });
@@ -276,6 +297,8 @@ async function foundCompany(layout: PlaygroundLayout, options: CompanyOptions): 
       flags: options.company ?? {},
       encryptsKeys: detached,
       node,
+      apiPort: apiPort ?? node.ports.api,
+      replicaAddresses: peerAddresses(nodes),
       hook,
       nodeAgents: nodeAgents(controlPlane),
       canary: options.canary,
@@ -287,12 +310,17 @@ async function foundCompany(layout: PlaygroundLayout, options: CompanyOptions): 
           detached,
           profile,
           controlPlane,
+          ...(apiPort !== undefined && { apiPort }),
           ...chain,
         };
         writeState(layout, state);
         writeHookFiles(layout, state.hooks, state.nodes, options.steady);
         writeApiAuthorities(layout, state);
         await startPrograms(playground, ports, options);
+      },
+      startReplicas: async () => {
+        say(`starting ${copies.length} more replicas from a copy of the first`);
+        await addReplicas(playground, copies, ports, signal);
       },
     });
     await playground.waitUntilHooked();
@@ -448,7 +476,14 @@ async function startAgain(
   const isSame = orgs === state.nodes.length && profile === state.profile && controlPlane === state.controlPlane;
   const engine = engineOf(state);
   const isOtherKind = state.isCompany ? options.orgs !== undefined : options.company !== undefined;
-  if (!isSame || isOtherKind || (options.store ?? store) !== store || (options.engine ?? engine) !== engine) {
+  const hasOtherReplicas = (options.replicas ?? state.nodes.length) !== state.nodes.length;
+  if (
+    !isSame ||
+    isOtherKind ||
+    hasOtherReplicas ||
+    (options.store ?? store) !== store ||
+    (options.engine ?? engine) !== engine
+  ) {
     throw new Error(
       `${layout.dir} contains a playground with other options: start it without options, or delete the folder`,
     );
@@ -568,9 +603,30 @@ async function startPrograms(
   await Promise.all(nodes.map((_, i) => playground.waitUntilReady(i)));
   for (const [i, hook] of hooks.entries()) {
     signal?.throwIfAborted();
-    await ports.release(hook.port);
+    await ports.release(hook.port, playground.state.apiPort ?? 0);
     await startFailover(layout, i);
   }
+}
+
+/** Returns when they are ready. */
+async function addReplicas(
+  playground: Playground,
+  added: readonly NodeState[],
+  ports: PortReservation,
+  signal?: AbortSignal,
+): Promise<void> {
+  const { layout } = playground;
+  const [first] = playground.state.nodes;
+  assert(first);
+  for (const node of added) writeReplicaConfig(layout, node);
+  await fillReplicas(layout, first, added);
+  const { nodes } = await updateState(layout, (state) => ({ ...state, nodes: [...state.nodes, ...added] }));
+  for (const node of added) {
+    signal?.throwIfAborted();
+    await ports.release(...Object.values(node.ports));
+    await playground.startNode(nodes.indexOf(node), { isReady: false });
+  }
+  await Promise.all(nodes.map((_, i) => playground.waitUntilReady(i, JOIN_TIMEOUT_MS)));
 }
 
 /** Returns when a node answers through it. */
@@ -578,7 +634,7 @@ async function startFailover(layout: PlaygroundLayout, index: number): Promise<v
   const state = await updateState(layout, async (current) => {
     const hook = current.hooks[index];
     if (hook === undefined) throw new Error(`hook ${index} does not exist`);
-    return withHook(current, index, await startProgram(hook, current.detached));
+    return withHook(current, index, { process: await startProgram(hook, current.detached) });
   });
   const started = state.hooks[index];
   if (started === undefined) return;
@@ -642,6 +698,10 @@ function handle(layout: PlaygroundLayout, cluster: Cluster): Playground {
 
   async function end(index: number, signal: 'SIGKILL' | 'SIGTERM'): Promise<void> {
     const process = processOf(index);
+    if (signal === 'SIGTERM' && nodeAt(index).replica !== undefined) {
+      await updateState(layout, (state) => withNode(state, index, { isEnding: true }));
+      await sleep(PRE_STOP_MS);
+    }
     await endWithChildren(process, async () => {
       sendSignal(process, signal);
       // A stopped process would not receive SIGTERM.
@@ -668,13 +728,35 @@ function handle(layout: PlaygroundLayout, cluster: Cluster): Playground {
       const node = current.nodes[index];
       if (node === undefined || isRunning(node)) return current;
       const args = program === undefined ? node.args : [...program, ...node.args.slice(1)];
-      return withNode(current, index, await startProgram({ ...node, args }, current.detached));
+      return withNode(current, index, {
+        process: await startProgram({ ...node, args }, current.detached),
+        isEnding: false,
+      });
     });
     writeOut(state);
     if (isReady) await waitUntilReady(index);
   }
 
-  return {
+  async function scale(count: number, vote: (addresses: readonly string[]) => Promise<void>): Promise<void> {
+    const { nodes, apiPort } = readState(layout);
+    if (apiPort === undefined) throw new Error('only a company that began with the option `replicas` can scale');
+    const ports = new PortReservation();
+    try {
+      const added = await planReplicas(layout, nodes.length, count, ports);
+      await vote(peerAddresses([...nodes, ...added].slice(0, count)));
+      if (added.length > 0) await addReplicas(playground, added, ports);
+      const ignore = (): void => {};
+      await untilSettled(pipedTerminal(pluginEnv, ignore, ignore), { context: COMPANY.person });
+    } finally {
+      await ports.releaseAll();
+    }
+    const leavers = nodes.slice(count);
+    await Promise.all(leavers.map((_, i) => end(count + i, 'SIGTERM')));
+    writeOut(await updateState(layout, (state) => ({ ...state, nodes: state.nodes.slice(0, count) })));
+    for (const node of leavers) rmSync(filesOf(layout, node).dataDir, { recursive: true, force: true });
+  }
+
+  const playground: Playground = {
     dir: layout.dir,
     layout,
     cluster,
@@ -726,9 +808,16 @@ function handle(layout: PlaygroundLayout, cluster: Cluster): Playground {
         hook,
         nodes.filter((_, i) => nodeIndexes.includes(i)),
       );
+      await updateState(layout, (state) => withHook(state, hookIndex, { only: nodeIndexes }));
       await terminate(hook.process, STOP_GRACE_MS);
       await startFailover(layout, hookIndex);
     },
+    fill: async (index, fromIndex) => {
+      if (isRunning(nodeAt(index))) throw new Error(`node ${index} is running: stop it first`);
+      await fillReplicas(layout, nodeAt(fromIndex), [nodeAt(index)]);
+    },
+    scale,
     stop: () => stopEverything(layout, cluster),
   };
+  return playground;
 }

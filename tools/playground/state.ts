@@ -20,6 +20,10 @@ export interface Member {
 
 export interface NodeState extends ProgramState, Member {
   readonly ports: { readonly peer: number; readonly api: number; readonly metrics: number; readonly webhook: number };
+  /** Its number, if the company began with the option `replicas`. */
+  readonly replica?: number;
+  /** It was told to stop, so the Services give it no new connections. */
+  readonly isEnding?: boolean;
   /** Only if the chain takes the place of etcd. */
   readonly storePorts?: { readonly api: number; readonly peer: number };
   /** Of its CometBFT, if the playground began with that engine. */
@@ -30,6 +34,8 @@ export interface HookState extends ProgramState, HookGroup {
   readonly port: number;
   /** The secret end of its URL. Without one, the API server presents a client certificate. */
   readonly pathSecret?: string;
+  /** The only replicas that get its connections. */
+  readonly only?: readonly number[];
 }
 
 export const CONTROL_PLANES = ['api', 'full'] as const;
@@ -52,6 +58,8 @@ export interface PlaygroundState {
   readonly controlPlane: ControlPlane;
   readonly chainName: string;
   readonly genesisHash: string;
+  /** The one published address of the API of all replicas. Only with the option `replicas`. */
+  readonly apiPort?: number;
   readonly nodes: readonly NodeState[];
   readonly hooks: readonly HookState[];
 }
@@ -88,7 +96,7 @@ export function isRunning(program: ProgramState | undefined): boolean {
 
 export function membersOf({ nodes, isCompany }: Pick<PlaygroundState, 'nodes' | 'isCompany'>): readonly Member[] {
   const colleagues = isCompany ? COMPANY.colleagues.map((person) => ({ org: COMPANY.name, person })) : [];
-  return [...nodes, ...colleagues];
+  return [...nodes.filter(({ replica = 0 }) => replica === 0), ...colleagues];
 }
 
 export function storeOf({ nodes }: Pick<PlaygroundState, 'nodes'>): Store {
@@ -100,10 +108,10 @@ export function engineOf({ nodes }: Pick<PlaygroundState, 'nodes'>): EngineName 
   return nodes[0]?.enginePort === undefined ? 'embedded' : 'cometbft';
 }
 
-export function withNode(state: PlaygroundState, index: number, process: ProcessIdentity): PlaygroundState {
-  return { ...state, nodes: state.nodes.map((node, i) => (i === index ? { ...node, process } : node)) };
+export function withNode(state: PlaygroundState, index: number, change: Partial<NodeState>): PlaygroundState {
+  return { ...state, nodes: state.nodes.map((node, i) => (i === index ? { ...node, ...change } : node)) };
 }
 
-export function withHook(state: PlaygroundState, index: number, process: ProcessIdentity): PlaygroundState {
-  return { ...state, hooks: state.hooks.map((hook, i) => (i === index ? { ...hook, process } : hook)) };
+export function withHook(state: PlaygroundState, index: number, change: Partial<HookState>): PlaygroundState {
+  return { ...state, hooks: state.hooks.map((hook, i) => (i === index ? { ...hook, ...change } : hook)) };
 }
