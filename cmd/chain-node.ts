@@ -61,8 +61,16 @@ program
   .option('--votes-required <n>', "number of members who must agree for the organisation's vote", count, 1)
   .option('--passphrase-file <file>', 'encrypt the keys with the first line of this file')
   .option('--once', 'if the keys already exist, keep them, apply the other options, and print the descriptor')
+  .addOption(
+    new Option(
+      '--wait-for-copy <replicas>',
+      'these replicas generate no keys, but wait for a copy of a running one: all, or all but the first',
+    )
+      .choices(['all', 'further'])
+      .implies({ once: true }),
+  )
   .action(async (options: Record<string, never>) => {
-    const [{ keygen }, { keygenOnce }, { readSecret }] = await Promise.all([
+    const [{ keygen }, { keygenOnce, untilCopied }, { readSecret }] = await Promise.all([
       import('../src/operate/keygen.ts'),
       import('../src/operate/keygen-once.ts'),
       import('../src/config/files.ts'),
@@ -77,6 +85,7 @@ program
       votesRequired: number;
       passphraseFile?: string;
       once?: true;
+      waitForCopy?: 'all' | 'further';
     };
     const wanted = {
       org: o.org,
@@ -88,6 +97,7 @@ program
       votesRequired: o.votesRequired,
       passphrase: o.passphraseFile === undefined ? null : readSecret('passphrase file', o.passphraseFile),
     };
+    if (o.waitForCopy !== undefined) await untilCopied(o.dir, o.waitForCopy);
     if (o.once) process.stdout.write(await keygenOnce(wanted));
     else
       console.log(

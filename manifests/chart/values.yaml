@@ -4,6 +4,9 @@ org: ''
 # Name of the node's objects. Default: the release name. Set it for each node if a release has several, as subcharts. Never change it: the volume with the keys has this name.
 fullnameOverride: ''
 
+# -- 1, 4 or 7, for a company that is alone on its chain. Change it only when `kubectl chain node scale` says so: see "Replicas" in docs/install/chart.md.
+replicas: 1
+
 image:
   repository: kubectl-chain
   tag: '' # default: the chart's version; with engine.cometbft, VERSION-cometbft
@@ -148,7 +151,7 @@ monitoring:
 # Create the objects that all releases of this namespace share, if they do not exist: the Service and address of each webhook, and one PodDisruptionBudget. Tools that render
 # the chart without access to the cluster (Argo CD) would create new ones each time: for these, apply `helm template --show-only templates/shared.yaml` once and set this to false.
 shared: true
-# Number of nodes in this namespace; the PodDisruptionBudget keeps all but one available. 0: the installed ones, or those of the genesis with an address here if these are more.
+# Number of nodes in this namespace, where each replica counts; the PodDisruptionBudget keeps all but one available. 0: the installed ones, or those of the genesis with an address here if these are more.
 # If you set it, use the same number in all releases.
 nodesInNamespace: 0
 
@@ -156,8 +159,9 @@ podAnnotations: {}
 podLabels: {}
 nodeSelector: {}
 tolerations: []
+# Without a podAntiAffinity of yours, replicas prefer different machines, and then different zones.
 affinity: {}
-# Protects the pod from preemption, by a PriorityClass of its own, and from autoscalers that consolidate machines. Drains still evict it. auto: true for the only node of the genesis.
+# Protects the pod from preemption, by a PriorityClass of its own, and from autoscalers that consolidate machines. Drains still evict it. auto: true for the only node of the genesis; its replicas get only the PriorityClass.
 doNotDisrupt: auto
 # An existing PriorityClass, instead of that one.
 priorityClassName: ''

@@ -1,8 +1,11 @@
 import { existsSync } from 'node:fs';
 import { readFile, rename, rm } from 'node:fs/promises';
+import { hostname } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { openNodeDescriptor, signNodeDescriptor } from '../client/descriptor.ts';
+import { REPLICA_VARIABLE } from '../config/config.ts';
 import { descriptorLine, readText } from '../config/files.ts';
 import { decodePrivateKeyPem } from '../crypto/index.ts';
 import { ChainError } from '../errors/chain-error.ts';
@@ -10,6 +13,21 @@ import { replaceDurableFile } from '../files/durable-file.ts';
 import { keysOf, type NodeDescriptor } from '../ledger/descriptor.ts';
 import { nameServer } from './certificates-command.ts';
 import { keygen, readMembers, serverNames, type KeygenOptions } from './keygen.ts';
+
+const COPY_POLL_MS = 250;
+
+/** Waits until the plugin has copied a running replica to this volume. It writes the descriptor last. */
+export async function untilCopied(dir: string, who: 'all' | 'further'): Promise<void> {
+  const isCopied = (): boolean => existsSync(join(dir, 'descriptor.json'));
+  if (isCopied() || (who === 'further' && process.env[REPLICA_VARIABLE] === '0')) return;
+  // The first process of a container ignores a signal for which it has no handler.
+  process.once('SIGTERM', () => process.exit(143));
+  console.error(
+    'This replica has an empty volume, and waits for a copy of a running one. ' +
+      `If it is new, run \`kubectl chain node scale N\`. If it has lost its volume, run \`kubectl chain node rebuild ${hostname()}\`.`,
+  );
+  while (!isCopied()) await sleep(COPY_POLL_MS);
+}
 
 /**
  * Returns the descriptor of the directory, and creates the keys if there are none. If the process is killed, the directory has all keys or none. Existing keys

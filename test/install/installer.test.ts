@@ -115,6 +115,15 @@ const RICH = {
   priorityClassName: 'system-cluster-critical',
 };
 
+const FOUR = {
+  org: 'acme',
+  replicas: 4,
+  genesis: '{"validators": [{}]}',
+  cluster: { hook: 'a' },
+  env: RICH.env,
+  affinity: { nodeAffinity: {} },
+};
+
 const CASES = {
   defaults: { org: 'acme' },
   'an earlier genesis': { org: 'acme', genesis: genesis(7), cluster: { hook: 'a' }, engine: { cometbft: true } },
@@ -157,6 +166,8 @@ const CASES = {
     cluster: { hook: 'a' },
     networkPolicy: { webhookFrom: [{ ipBlock: { cidr: '192.0.2.0/28' } }] },
   },
+  'replicas without a genesis': { org: 'acme', replicas: 7, affinity: RICH.affinity, doNotDisrupt: true },
+  'four replicas': FOUR,
   'every option': { ...RICH, monitoring: { enabled: true, labels: { release: 'x' }, alerts: true, dashboard: true } },
 };
 
@@ -181,7 +192,7 @@ test.each(Object.entries(CASES))('the plugin and the chart give the same objects
   const node = { name: 'acme', namespace: 'chain', values };
   const { hook } = values.cluster;
   const shared = values.shared
-    ? [disruptionBudget(node, 1), ...(hook === '' ? [] : hookObjects('chain', hook, ''))]
+    ? [disruptionBudget(node, 0), ...(hook === '' ? [] : hookObjects('chain', hook, ''))]
     : [];
   expect(comparable([...nodeObjects(node), ...shared])).toEqual(comparable(rendered));
 });

@@ -24,6 +24,12 @@ app.kubernetes.io/instance: {{ include "kubectl-chain.name" . | quote }}
 
 {{- define "kubectl-chain.host" -}}{{ include "kubectl-chain.name" . }}.{{ .Release.Namespace }}.svc{{- end -}}
 
+{{/* The value is absent after `helm upgrade --reuse-values` from a chart without it. */}}
+{{- define "kubectl-chain.replicas" -}}{{ hasKey .Values "replicas" | ternary .Values.replicas 1 | int }}{{- end -}}
+
+{{/* Empty for a single node. */}}
+{{- define "kubectl-chain.isReplicated" -}}{{ if gt (include "kubectl-chain.replicas" . | int) 1 }}true{{ end }}{{- end -}}
+
 {{/* One Service answers a hook, whichever node of the group is ready. */}}
 {{- define "kubectl-chain.hook" -}}kubectl-chain-hook-{{ .Values.cluster.hook }}{{- end -}}
 
@@ -56,15 +62,17 @@ metadata:
 
 {{/* Number of nodes in this namespace: those that are installed, or those of the genesis with an address here, because they may be installed at once. */}}
 {{- define "kubectl-chain.nodesInNamespace" -}}
-{{- $installed := list (include "kubectl-chain.name" .) }}
+{{- $installed := include "kubectl-chain.replicas" . | int }}
 {{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items }}
-{{- if eq (dig "spec" "selector" "matchLabels" "app.kubernetes.io/name" "" .) "kubectl-chain" }}{{ $installed = append $installed .metadata.name }}{{ end }}
+{{- if and (eq (dig "spec" "selector" "matchLabels" "app.kubernetes.io/name" "" .) "kubectl-chain") (ne .metadata.name (include "kubectl-chain.name" $)) }}
+{{- $installed = add $installed (dig "metadata" "annotations" "kubectl-chain.dev/replicas" "1" . | int) }}
+{{- end }}
 {{- end }}
 {{- $founders := 0 }}
 {{- range (.Values.genesis | default "{}" | fromJson).validators }}
 {{- if regexMatch (printf "^[^.]+[.]%s[.]svc[.:]" $.Release.Namespace) (toString .peerAddress) }}{{ $founders = add1 $founders }}{{ end }}
 {{- end }}
-{{- max (len (uniq $installed)) $founders }}
+{{- max $installed $founders }}
 {{- end -}}
 
 {{/* An upgrade must not move the port, because firewalls are open for it. Without access to the cluster, only the genesis shows that a node may be older than 0.3.0. */}}
@@ -111,6 +119,18 @@ tolerations: {{- toYaml . | nindent 2 }}
 {{- with .Values.affinity }}
 affinity: {{- toYaml . | nindent 2 }}
 {{- end }}
+{{- end -}}
+
+{{/* Not a second spread constraint: the scheduler would then ignore both constraints on machines without a zone. */}}
+{{- define "kubectl-chain.replicasApart" -}}
+preferredDuringSchedulingIgnoredDuringExecution:
+  {{- range $key, $weight := dict "kubernetes.io/hostname" 100 "topology.kubernetes.io/zone" 20 }}
+  - weight: {{ $weight }}
+    podAffinityTerm:
+      topologyKey: {{ $key }}
+      labelSelector:
+        matchLabels: {{- include "kubectl-chain.selector" $ | nindent 10 }}
+  {{- end }}
 {{- end -}}
 
 {{/* Empty for false. */}}

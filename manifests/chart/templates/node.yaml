@@ -1,14 +1,55 @@
+{{- define "kubectl-chain.nodeMounts" -}}
+- { name: data, mountPath: /data }
+- { name: config, mountPath: /config, readOnly: true }
+- { name: tmp, mountPath: /tmp }
+{{- if (.Values.engine).cometbft }}
+- { name: engine, mountPath: /run/engine }
+{{- end }}
+{{- if .Values.keysSecret }}
+- { name: keys, mountPath: /secret, readOnly: true }
+{{- end }}
+{{- if .Values.cluster.hook }}
+- { name: hook, mountPath: /hook, readOnly: true }
+{{- end }}
+{{- if .Values.notify.secret }}
+- { name: notify, mountPath: /notify, readOnly: true }
+{{- end }}
+{{- if .Values.observe.secret }}
+- { name: observe, mountPath: /observe, readOnly: true }
+{{- end }}
+{{- if include "kubectl-chain.backupClaim" . }}
+- { name: backup, mountPath: /backup }
+- { name: pod, mountPath: /pod }
+{{- end }}
+{{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 0 }}{{ end }}
+{{- end }}
 {{- $port := .Values.port | default 7000 | int }}
 {{- $image := include "kubectl-chain.image" . }}
 {{- $restricted := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
+{{- $isReplicated := include "kubectl-chain.isReplicated" . }}
+{{- $replicaEnv := list }}
+{{- $pod := . }}
+{{- if $isReplicated }}
+{{- $replicaEnv = list (dict "name" "CHAIN_NODE_REPLICA" "valueFrom" (dict "fieldRef" (dict "apiVersion" "v1" "fieldPath" "metadata.labels['apps.kubernetes.io/pod-index']"))) }}
+{{- $affinity := deepCopy (.Values.affinity | default dict) }}
+{{- if not (hasKey $affinity "podAntiAffinity") }}{{ $_ := set $affinity "podAntiAffinity" (include "kubectl-chain.replicasApart" . | fromYaml) }}{{ end }}
+{{- $pod = dict "Capabilities" .Capabilities "Values" (set (omit .Values "affinity") "affinity" $affinity) }}
+{{- end }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: {{ include "kubectl-chain.name" . | quote }}
   labels: {{- include "kubectl-chain.labels" . | nindent 4 }}
+  {{- if $isReplicated }}
+  annotations: { kubectl-chain.dev/replicas: {{ include "kubectl-chain.replicas" . | quote }} }
+  {{- end }}
 spec:
-  # Each node has its own key, so there is only one replica.
-  replicas: 1
+  replicas: {{ include "kubectl-chain.replicas" . }}
+  {{- if $isReplicated }}
+  # Time for the API servers to learn of a new pod, before the next one stops.
+  minReadySeconds: 5
+  updateStrategy: { type: RollingUpdate, rollingUpdate: { partition: 0 } }
+  {{- end }}
   # Otherwise a node that waits for its genesis would never be replaced by one that has it.
   podManagementPolicy: Parallel
   serviceName: {{ include "kubectl-chain.name" . | quote }}
@@ -25,7 +66,7 @@ spec:
       annotations:
         kubectl-chain.dev/configuration: {{ list (include "kubectl-chain.nodeConfig" . | fromYaml) .Values.genesis .Values.members | toJson | sha256sum | quote }}
         {{- $annotations := deepCopy (.Values.podAnnotations | default dict) }}
-        {{- if include "kubectl-chain.doNotDisrupt" . }}
+        {{- if and (include "kubectl-chain.doNotDisrupt" .) (or (not $isReplicated) (kindIs "bool" .Values.doNotDisrupt)) }}
         {{- $annotations = merge $annotations (dict "cluster-autoscaler.kubernetes.io/safe-to-evict" "false" "karpenter.sh/do-not-disrupt" "true") }}
         {{- end }}
         {{- with $annotations }}{{ toYaml . | nindent 8 }}{{ end }}
@@ -34,7 +75,7 @@ spec:
       automountServiceAccountToken: {{ and (ne .Values.cluster.name "") .Values.cluster.observe }}
       enableServiceLinks: false
       terminationGracePeriodSeconds: 40
-      {{- include "kubectl-chain.podSettings" . | nindent 6 }}
+      {{- include "kubectl-chain.podSettings" $pod | nindent 6 }}
       {{- with include "kubectl-chain.ownPriorityClass" . }}
       priorityClassName: {{ . }}
       {{- end }}
@@ -58,6 +99,10 @@ spec:
             - --peer-address={{ .Values.peerAddress | default (printf "%s:%d" (include "kubectl-chain.host" .) $port) }}
             - --api-url={{ .Values.apiUrl | default (printf "https://%s:%d" (include "kubectl-chain.host" .) (add1 $port)) }}
             - --votes-required={{ .Values.votesRequired }}
+            {{- if $isReplicated }}
+            # With new keys or an empty log, a replica would take itself for the only validator.
+            - --wait-for-copy={{ .Values.genesis | empty | ternary "further" "all" }}
+            {{- end }}
             - --host
             - {{ include "kubectl-chain.host" . }}
             - localhost
@@ -70,21 +115,29 @@ spec:
             - /config/member-{{ $name }}.json
             {{- end }}
             {{- end }}
+          {{- with $replicaEnv }}
+          env: {{- toYaml . | nindent 12 }}
+          {{- end }}
           # So `kubectl describe` shows why it ended.
           terminationMessagePolicy: FallbackToLogsOnError
           securityContext: {{- toYaml $restricted | nindent 12 }}
           resources: {{- toYaml .Values.resources | nindent 12 }}
+          {{- if $isReplicated }}
+          # The copy is restored in this container, which must see the files that node.yaml names.
+          volumeMounts: {{- include "kubectl-chain.nodeMounts" . | nindent 12 }}
+          {{- else }}
           volumeMounts:
             - { name: data, mountPath: /data }
             - { name: config, mountPath: /config, readOnly: true }
             - { name: tmp, mountPath: /tmp }
+          {{- end }}
       {{- end }}
       containers:
         - name: node
           image: {{ $image }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           args: [start, --config=/config/node.yaml, --wait-for-genesis]
-          {{- with .Values.env }}
+          {{- with concat $replicaEnv (.Values.env | default list) }}
           env: {{- toYaml . | nindent 12 }}
           {{- end }}
           ports:
@@ -110,30 +163,7 @@ spec:
           terminationMessagePolicy: FallbackToLogsOnError
           securityContext: {{- toYaml $restricted | nindent 12 }}
           resources: {{- toYaml .Values.resources | nindent 12 }}
-          volumeMounts:
-            - { name: data, mountPath: /data }
-            - { name: config, mountPath: /config, readOnly: true }
-            - { name: tmp, mountPath: /tmp }
-            {{- if (.Values.engine).cometbft }}
-            - { name: engine, mountPath: /run/engine }
-            {{- end }}
-            {{- if .Values.keysSecret }}
-            - { name: keys, mountPath: /secret, readOnly: true }
-            {{- end }}
-            {{- if .Values.cluster.hook }}
-            - { name: hook, mountPath: /hook, readOnly: true }
-            {{- end }}
-            {{- if .Values.notify.secret }}
-            - { name: notify, mountPath: /notify, readOnly: true }
-            {{- end }}
-            {{- if .Values.observe.secret }}
-            - { name: observe, mountPath: /observe, readOnly: true }
-            {{- end }}
-            {{- if include "kubectl-chain.backupClaim" . }}
-            - { name: backup, mountPath: /backup }
-            - { name: pod, mountPath: /pod }
-            {{- end }}
-            {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
+          volumeMounts: {{- include "kubectl-chain.nodeMounts" . | nindent 12 }}
       volumes:
         - { name: config, configMap: { name: {{ include "kubectl-chain.name" . | quote }} } }
         - { name: tmp, emptyDir: {} }

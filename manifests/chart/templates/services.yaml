@@ -9,12 +9,17 @@ metadata:
   {{- end }}
 spec:
   type: {{ .Values.service.type }}
+  {{- if include "kubectl-chain.isReplicated" . }}
+  # Any replica that is ready.
+  selector: {{- include "kubectl-chain.selector" . | nindent 4 }}
+  {{- else }}
   # The nodes need each other to become ready, so they must be reachable before that.
   publishNotReadyAddresses: true
   # If somebody scales the StatefulSet, the additional pods have other keys.
   selector:
     {{- include "kubectl-chain.selector" . | nindent 4 }}
     statefulset.kubernetes.io/pod-name: {{ include "kubectl-chain.name" . }}-0
+  {{- end }}
   ports:
     - { name: peer, port: {{ $port }}, targetPort: peer }
     - { name: api, port: {{ add $port 1 }}, targetPort: api }

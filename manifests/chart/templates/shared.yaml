@@ -2,7 +2,7 @@
 `maxUnavailable` is counted from the StatefulSets of the pods that exist: while one pod is missing, it would allow the eviction of a second one. So it is only for a
 node that knows of no others. A budget that this chart did not make is left alone.
 */}}
-{{- $nodes := .Values.nodesInNamespace | default (include "kubectl-chain.nodesInNamespace" .) | int }}
+{{- $nodes := .Values.nodesInNamespace | default (include "kubectl-chain.nodesInNamespace" .) | int | max (include "kubectl-chain.replicas" . | int) }}
 {{- $minAvailable := sub $nodes 1 }}
 {{- $budget := lookup "policy/v1" "PodDisruptionBudget" .Release.Namespace "kubectl-chain" }}
 {{- $isOutdated := and (dig "metadata" "annotations" "helm.sh/hook" "" $budget) (ne (dig "spec" "minAvailable" 0 $budget | int64) $minAvailable) }}

@@ -2,6 +2,7 @@
  * Reads a node's settings from its objects. What runs counts more than `values.json`: so a manual edit becomes a setting, and a pod from before
  * 0.3.0, which has no such file, needs no migration.
  */
+import { isDeepStrictEqual } from 'node:util';
 import { parse } from 'yaml';
 import type { NodeConfig } from '../../../../src/config/config.ts';
 import type { ConfigMap, Container, Service, StatefulSet } from '../../../../src/kube/objects.ts';
@@ -9,6 +10,7 @@ import { isMap, mergePatch, omit, patchBetween, type Fields } from './merge.ts';
 import { ownPriorityClassName } from './objects/disruption.ts';
 import { nodeConfig } from './objects/node-config.ts';
 import { CHECKSUM_ANNOTATION, HOOK_LABEL, MANAGER_LABEL } from './objects/parts.ts';
+import { REPLICA_ENV, replicasApart, replicasOf } from './objects/replicas.ts';
 import { statefulSet } from './objects/stateful-set.ts';
 import { refuse } from './refuse.ts';
 import { imageValues, withDefaults, type NodeValues } from './values.ts';
@@ -94,6 +96,7 @@ function fromPod(set: StatefulSet, hasCometbft: boolean): Fields {
   const secretAt = (name: string, path: string): string =>
     named(volumeMounts, name)?.mountPath === path ? (named(pod?.volumes, name)?.secret?.secretName ?? '') : '';
   return {
+    replicas: replicasOf(set),
     image: { ...imageValues(image, hasCometbft), pullPolicy: imagePullPolicy },
     ...(keygen && { votesRequired: Number(flag('votes-required') ?? 1) }),
     peerAddress: flag('peer-address'),
@@ -114,13 +117,14 @@ function verbatim(set: StatefulSet): Fields {
   const { resources = {}, env } = nodeContainerOf(set) ?? {};
   const { imagePullSecrets, nodeSelector, tolerations, affinity, priorityClassName, securityContext } =
     set.spec?.template.spec ?? {};
+  const isApart = isDeepStrictEqual(affinity?.podAntiAffinity, replicasApart({ name }));
   return {
     resources,
-    env,
+    env: env?.filter((variable) => variable.name !== REPLICA_ENV.name),
     imagePullSecrets,
     nodeSelector,
     tolerations,
-    affinity,
+    affinity: isApart ? omit(affinity ?? {}, ['podAntiAffinity']) : affinity,
     priorityClassName: priorityClassName === ownPriorityClassName(namespace, name) ? '' : priorityClassName,
     podSecurityContext: securityContext,
   };

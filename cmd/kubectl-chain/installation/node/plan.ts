@@ -10,6 +10,7 @@ import { nodeObjects } from './objects/all.ts';
 import { priorityClasses } from './objects/disruption.ts';
 import { PROMETHEUS_API } from './objects/monitoring.ts';
 import { NODE_LABEL, VERSION_LABEL, when, type KubeObject } from './objects/parts.ts';
+import { replicasOf } from './objects/replicas.ts';
 import { disruptionBudget, hookObjects, newHookPath } from './objects/shared.ts';
 import { recipientsOf } from './objects/upload.ts';
 import { refuse } from './refuse.ts';
@@ -171,7 +172,8 @@ function withLiveClaim(wanted: KubeObject, live: KubeObject): unknown {
 async function sharedWrites(kube: KubeApi, node: NodeSpec): Promise<readonly Write[]> {
   const { name, namespace, values } = node;
   const sets = await getObjects(kube, ['statefulsets', `--namespace=${namespace}`, NODE_SELECTOR]);
-  const budget = disruptionBudget(node, new Set([name, ...sets.map(({ metadata }) => metadata.name)]).size);
+  const others = sets.filter(({ metadata }) => metadata.name !== name).reduce((sum, set) => sum + replicasOf(set), 0);
+  const budget = disruptionBudget(node, others);
   const { hook } = values.cluster;
   const ofHook = when(hook, ...hookObjects(namespace, hook, newHookPath()));
   // For a user who may not read Secrets, the chain creator has created those of the webhooks.

@@ -29,6 +29,7 @@ const FIXED = {
   keysSecret: IDENTITY,
   'storage.folder': IDENTITY,
   port: 'The chain has this port in the address of the validator.',
+  replicas: 'The number of replicas changes by a vote: `kubectl chain node scale N`.',
   members: MEMBERS,
   votesRequired: MEMBERS,
 };

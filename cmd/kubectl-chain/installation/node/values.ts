@@ -1,5 +1,6 @@
 /** The settings of a node in a pod are the values of the chart. manifests/chart/values.yaml describes each. */
 import * as z from 'zod';
+import { replicaCountProblem } from '../../../../src/governance/replicas.ts';
 import { version } from '../../../../src/version.ts';
 import { didYouMean } from '../../core/terminal/nearest.ts';
 import { CHART } from './chart-files.ts';
@@ -10,6 +11,7 @@ export type Labels = Readonly<Record<string, string>>;
 
 export type NodeValues = Readonly<{
   org: string;
+  replicas: number;
   image: { repository: string; tag: string; digest: string; pullPolicy: string };
   imagePullSecrets: readonly { name: string }[];
   members: Labels;
@@ -105,12 +107,23 @@ export const valueAt = (values: unknown, path: readonly PropertyKey[]): unknown 
 export function patched(values: NodeValues, ...patches: readonly unknown[]): NodeValues {
   const result = withDefaults(patches.reduce(mergePatch, values));
   const [issue] = z.fromJSONSchema(CHART.schema as z.core.JSONSchema.JSONSchema).safeParse(result).error?.issues ?? [];
-  if (issue === undefined) return result;
+  if (issue === undefined) return checkedReplicas(result);
   const remedy = 'See all settings with `kubectl chain node settings --all`.';
   if (issue.code !== 'unrecognized_keys') refuse(`setting ${issue.path.join('.')}: ${issue.message}`, remedy);
   const [key = ''] = issue.keys;
   const hint = didYouMean(key, Object.keys(valueAt(DEFAULT_VALUES, issue.path) ?? {}));
   return refuse(`there is no setting ${[...issue.path, key].join('.')}${hint}`, remedy);
+}
+
+function checkedReplicas(values: NodeValues): NodeValues {
+  const { org, replicas, keysSecret, joining, engine } = values;
+  const remedy = 'See docs/install/replicas.md.';
+  const problem = replicaCountProblem(org, replicas);
+  if (problem !== undefined) refuse(problem, remedy);
+  const excluded = { keysSecret: keysSecret !== '', joining, 'engine.cometbft': engine.cometbft };
+  for (const [key, isSet] of Object.entries(excluded))
+    if (isSet && replicas > 1) refuse(`the setting ${key} is only for a single node, not for replicas`, remedy);
+  return values;
 }
 
 export const valuesWith = (...patches: readonly unknown[]): NodeValues => patched(DEFAULT_VALUES, ...patches);

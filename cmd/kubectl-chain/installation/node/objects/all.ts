@@ -19,6 +19,7 @@ import {
   when,
   type KubeObject,
 } from './parts.ts';
+import { meshServices, podName } from './replicas.ts';
 import { statefulSet } from './stateful-set.ts';
 import { uploadObjects } from './upload.ts';
 
@@ -31,6 +32,7 @@ export function nodeObjects(node: NodeSpec): readonly KubeObject[] {
     ...when(isObserver(values), ...observerBindings(node)),
     ...priorityClasses(node),
     nodeService(node),
+    ...meshServices(node),
     ...when(
       values.networkPolicy.enabled,
       networkPolicy(metadataOf(node), selectorOf(node), open, values.networkPolicy.webhookFrom),
@@ -44,7 +46,7 @@ export function nodeObjects(node: NodeSpec): readonly KubeObject[] {
 }
 
 export function nodeService(node: NodeSpec): Service {
-  const { service, engine, port } = node.values;
+  const { service, engine, port, replicas } = node.values;
   const { peer, api, webhook } = portsFrom(port);
   const ports = {
     peer,
@@ -58,9 +60,12 @@ export function nodeService(node: NodeSpec): Service {
     metadata: { ...metadataOf(node), ...nonEmpty({ annotations: service.annotations }) },
     spec: {
       type: service.type,
-      // The nodes need each other to become ready.
-      publishNotReadyAddresses: true,
-      selector: { ...selectorOf(node), 'statefulset.kubernetes.io/pod-name': `${node.name}-0` },
+      // Nodes need each other to become ready. Replicas have other Services for that, so this one leads to any that is ready.
+      ...(replicas === 1 && { publishNotReadyAddresses: true }),
+      selector: {
+        ...selectorOf(node),
+        ...(replicas === 1 && { 'statefulset.kubernetes.io/pod-name': podName(node, 0) }),
+      },
       ports: Object.entries(ports).map(([name, number]) => ({ name, port: number, targetPort: name })),
     },
   };

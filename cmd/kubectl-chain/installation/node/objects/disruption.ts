@@ -12,8 +12,12 @@ export const DO_NOT_DISRUPT: Labels = {
   'karpenter.sh/do-not-disrupt': 'true',
 };
 
-export const isProtected = (values: NodeValues): boolean =>
+const isProtected = (values: NodeValues): boolean =>
   values.doNotDisrupt === 'auto' ? !values.joining && genesisOf(values).validators?.length === 1 : values.doNotDisrupt;
+
+/** Replicas need none, because autoscalers respect their disruption budget. */
+export const autoscalerAnnotations = (values: NodeValues): Labels =>
+  isProtected(values) && (values.replicas === 1 || values.doNotDisrupt === true) ? DO_NOT_DISRUPT : {};
 
 export const ownPriorityClassName = (namespace: string, name: string): string => `kubectl-chain-${namespace}-${name}`;
 

@@ -59,7 +59,10 @@ export const imageOf = ({ image: { repository, tag, digest }, engine }: NodeValu
 
 export const isObserver = ({ cluster }: NodeValues): boolean => cluster.name !== '' && cluster.observe;
 
-export const selectorOf = ({ name }: NodeSpec): Labels => ({ ...NODE_LABEL, 'app.kubernetes.io/instance': name });
+export const selectorOf = ({ name }: Pick<NodeSpec, 'name'>): Labels => ({
+  ...NODE_LABEL,
+  'app.kubernetes.io/instance': name,
+});
 
 export const podLabelsOf = (node: NodeSpec): Labels => ({
   ...selectorOf(node),

@@ -21,11 +21,12 @@ export function hookObjects(
   ];
 }
 
-/** Lets drains evict one node of the namespace at a time. `installed` includes this node. */
-export function disruptionBudget({ namespace, values }: NodeSpec, installed: number): KubeObject {
+/** Lets drains evict one node of the namespace at a time. `others` counts the pods of the other nodes. */
+export function disruptionBudget({ namespace, values }: NodeSpec, others: number): KubeObject {
   const here = new RegExp(`^[^.]+[.]${namespace}[.]svc[.:]`);
   const founders = genesisOf(values).validators?.filter(({ peerAddress }) => here.test(peerAddress)) ?? [];
-  const minAvailable = (values.nodesInNamespace || Math.max(installed, founders.length)) - 1;
+  const { nodesInNamespace, replicas } = values;
+  const minAvailable = Math.max(replicas, nodesInNamespace || Math.max(others + replicas, founders.length)) - 1;
   // After an adoption, the chart only updates a budget that has this annotation.
   const annotations = { 'helm.sh/hook': 'pre-install,pre-upgrade' };
   return {

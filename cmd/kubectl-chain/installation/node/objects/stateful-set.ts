@@ -1,6 +1,6 @@
 import type { Container, StatefulSet } from '../../../../../src/kube/objects.ts';
 import type { NodeSpec, NodeValues } from '../values.ts';
-import { DO_NOT_DISRUPT, isProtected, priorityClasses } from './disruption.ts';
+import { autoscalerAnnotations, priorityClasses } from './disruption.ts';
 import { configChecksum } from './node-config.ts';
 import {
   CHECKSUM_ANNOTATION,
@@ -23,6 +23,7 @@ import {
   webhookPortOf,
   when,
 } from './parts.ts';
+import { REPLICA_ENV, replicasApart, replicated } from './replicas.ts';
 import { backupClaimOf, hasSchedule } from './upload.ts';
 
 const MOUNTS = [
@@ -55,12 +56,13 @@ function backupVolumes(node: NodeSpec) {
 export function statefulSet(node: NodeSpec): StatefulSet {
   const { values } = node;
   const [ownClass] = priorityClasses(node);
-  return singleton(metadataOf(node), selectorOf(node), values.storage, {
+  const isReplicated = values.replicas > 1;
+  const set = singleton(metadataOf(node), selectorOf(node), values.storage, {
     metadata: {
       labels: { ...podLabelsOf(node), ...nonEmpty({ [HOOK_LABEL]: values.cluster.hook }), ...values.podLabels },
       annotations: {
         [CHECKSUM_ANNOTATION]: configChecksum(values),
-        ...(isProtected(values) && DO_NOT_DISRUPT),
+        ...autoscalerAnnotations(values),
         ...values.podAnnotations,
       },
     },
@@ -70,6 +72,7 @@ export function statefulSet(node: NodeSpec): StatefulSet {
       terminationGracePeriodSeconds: 40,
       ...podSettings(values),
       ...(ownClass && { priorityClassName: ownClass.metadata.name }),
+      ...(isReplicated && { affinity: { podAntiAffinity: replicasApart(node), ...values.affinity } }),
       topologySpreadConstraints: spreadOverMachines(NODE_LABEL),
       ...(values.keysSecret === '' && { initContainers: [keysContainer(node)] }),
       containers: [nodeContainer(node)],
@@ -84,10 +87,12 @@ export function statefulSet(node: NodeSpec): StatefulSet {
       ],
     },
   });
+  return isReplicated ? replicated(set, values.replicas) : set;
 }
 
 /** Creates the keys on the volume: in a Secret, every observer could read them. Its log is the node's descriptor. */
-function keysContainer({ name, namespace, values }: NodeSpec): Container {
+function keysContainer(node: NodeSpec): Container {
+  const { name, namespace, values } = node;
   const host = `${name}.${namespace}.svc`;
   const { peer, api } = portsFrom(values.port);
   const { hook } = values.cluster;
@@ -100,16 +105,21 @@ function keysContainer({ name, namespace, values }: NodeSpec): Container {
       `--peer-address=${values.peerAddress || `${host}:${peer}`}`,
       `--api-url=${values.apiUrl || `https://${host}:${api}`}`,
       `--votes-required=${values.votesRequired}`,
+      // With new keys or an empty log, a replica would take itself for the only validator.
+      ...when(values.replicas > 1, `--wait-for-copy=${values.genesis === '' ? 'further' : 'all'}`),
       ...['--host', host, 'localhost', ...when(hook, hookHost(hook, namespace))],
       ...when(members.length > 0, '--member', ...members.map((member) => `/config/member-${member}.json`)),
     ],
     volumeMounts: MOUNTS,
+    // The copy is restored in this container, which must see the files that node.yaml names.
+    ...(values.replicas > 1 && { env: [REPLICA_ENV], volumeMounts: nodeMounts(node) }),
   };
 }
 
 function nodeContainer(node: NodeSpec): Container {
   const { values } = node;
-  const { cluster, engine, env } = values;
+  const { cluster, engine } = values;
+  const env = [...when(values.replicas > 1, REPLICA_ENV), ...values.env];
   const { peer, api, metrics } = portsFrom(values.port);
   const ports = {
     peer,
@@ -132,12 +142,17 @@ function nodeContainer(node: NodeSpec): Container {
     readinessProbe: { httpGet: ready, periodSeconds: 2, timeoutSeconds: 3 },
     // Time for the API server to learn that this pod is ending, before it stops.
     lifecycle: { preStop: { exec: { command: ['node', '-e', 'setTimeout(() => {}, 4000)'] } } },
-    volumeMounts: [
-      ...MOUNTS,
-      ...when(engine.cometbft, { name: 'engine', mountPath: '/run/engine' }),
-      ...mountedSecrets(values).map(({ name, mountPath }) => ({ name, mountPath, readOnly: true })),
-      ...backupVolumes(node).map(({ name }) => ({ name, mountPath: `/${name}` })),
-      ...values.extraVolumeMounts,
-    ],
+    volumeMounts: nodeMounts(node),
   };
+}
+
+function nodeMounts(node: NodeSpec) {
+  const { values } = node;
+  return [
+    ...MOUNTS,
+    ...when(values.engine.cometbft, { name: 'engine', mountPath: '/run/engine' }),
+    ...mountedSecrets(values).map(({ name, mountPath }) => ({ name, mountPath, readOnly: true })),
+    ...backupVolumes(node).map(({ name }) => ({ name, mountPath: `/${name}` })),
+    ...values.extraVolumeMounts,
+  ];
 }
