@@ -282,6 +282,10 @@ export class NodeDatabase implements TreeSource {
     return this.#bodies.hashes();
   }
 
+  bodyHashesAfter(after: string, limit: number): Hash[] {
+    return this.#bodies.hashesAfter(after, limit);
+  }
+
   bodyInfo(hash: Hash): BodyInfo | undefined {
     return this.#bodies.info(hash);
   }

@@ -49,8 +49,6 @@ import type { Submitter } from '../replica/pool/submitter.ts';
 const submitWaitMs = 10_000;
 /** How long a reader waits for this node to catch up. */
 const readWaitMs = 3_000;
-/** A draft that is never proposed is deleted after this time. */
-const draftLifeMs = 3_600_000;
 
 interface Deps {
   readonly genesis: LoadedGenesis;
@@ -259,6 +257,7 @@ export class NodeApiBackend implements ApiBackend {
     const { store, reader, bodies } = this.#deps;
     const { hash } = content;
     if (reader.isErased(hash)) throw new ChainError('BODY_ERASED', { hash });
+    await bodies.copyFromReplicas(hash);
     const mayRead = bodies.mayRead(org, hash);
     if (!mayRead && store.hasBody(hash)) throw new ChainError('BODY_FORBIDDEN', { hash, org });
     const bytes = mayRead ? await bodies.find(hash) : undefined;
@@ -291,7 +290,7 @@ export class NodeApiBackend implements ApiBackend {
       throw new ChainError('API_UNAUTHORIZED', { reason: `this is the node of ${this.#deps.org}` });
     const bytes = encodeDetails(content.details);
     const hash = hashOfDetails(bytes, sha256);
-    await this.#deps.bodies.keep(hash, bytes, [ANYBODY], draftLifeMs);
+    await this.#deps.bodies.keepDraft(hash, bytes, [ANYBODY]);
     return hash;
   }
 
@@ -327,7 +326,7 @@ export class NodeApiBackend implements ApiBackend {
     });
     const { admissionUid: _admissionUid, ...change } = attestation;
     // A draft. It expires unless somebody proposes it.
-    await bodies.keep(attestation.bodyHash, body, [...entitled(record)], draftLifeMs);
+    await bodies.keepDraft(attestation.bodyHash, body, [...entitled(record)]);
     return { change, body };
   }
 

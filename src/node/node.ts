@@ -161,7 +161,7 @@ export class ChainNode {
     this.#core = core;
     this.clock = clockGuardOf(core, options.onClockJump ?? options.fatal);
     this.#offChain = offChainParts(core);
-    this.#validator = validatorDuties(core, () => this.#services.hook.holdsRecords);
+    this.#validator = validatorDuties(core, () => this.#services.hook.holdsRecords || this.#offChain.copies.isAhead);
 
     const parts: NodeParts = {
       metrics,
@@ -203,6 +203,7 @@ export class ChainNode {
     await this.#followSchema();
     // The only validator records its loss before any other block, so no reader gets the new history without it.
     await this.#validator.losses.check();
+    this.#offChain.copies.start();
     await this.#services.api.start();
     if (config.metrics !== undefined)
       this.#stopMetrics = await serveMetrics(this.#metrics.registry, config.metrics.listen);
@@ -232,6 +233,7 @@ export class ChainNode {
     await this.#store?.stop();
     await this.#services.api.stop();
     this.#offChain.bodies.stop();
+    await this.#offChain.copies.stop();
     await handedOver;
     await this.#host.stop();
     await this.#stopMetrics?.();

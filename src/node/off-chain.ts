@@ -4,8 +4,10 @@ import { KEY } from '../execution/state-keys.ts';
 import { attestationAt } from '../views/stored-leaf.ts';
 import { Bodies } from '../replica/bodies.ts';
 import { BodyRetention } from '../replica/body-retention.ts';
+import { BodyCopies } from '../replica/copies/body-copies.ts';
 import { stateDocument } from '../replica/state-document.ts';
 import type { ClusterId, OrgId, ValidatorId } from '../types/brand.ts';
+import type { Validator } from '../types/chain.ts';
 import { ClusterKeys, entitled } from '../../webhook/ledger/cluster-keys.ts';
 import { CommandLines } from '../../webhook/ledger/command-lines.ts';
 import type { NodeCore } from './core.ts';
@@ -18,16 +20,25 @@ export interface OffChain {
   readonly orgOf: (peer: ValidatorId) => OrgId;
   readonly clusterKeys: ClusterKeys;
   readonly bodies: Bodies;
+  readonly copies: BodyCopies;
   readonly commandLines: CommandLines;
   readonly retention: BodyRetention;
 }
 
-export function offChainParts({ config, self, host, own, log, info, warn, now }: NodeCore): OffChain {
+export function offChainParts({ config, self, host, own, duty, log, info, warn, now }: NodeCore): OffChain {
   const { app, mesh, store } = host;
   const clusters = (): readonly ClusterId[] => stateDocument(app, KEY.clusters) ?? [];
-  const orgOf = (peer: ValidatorId): OrgId =>
-    [...app.validators(), ...app.joiners().map(({ validator }) => validator)].find(({ id }) => id === peer)?.org ??
-    (peer as string as OrgId);
+  const nodes = (): readonly Validator[] => [...app.validators(), ...app.joiners().map(({ validator }) => validator)];
+  const orgOf = (peer: ValidatorId): OrgId => nodes().find(({ id }) => id === peer)?.org ?? (peer as string as OrgId);
+  const isOtherReplica = ({ id, org }: Validator): boolean => org === self.org && id !== self.id;
+  const copies = new BodyCopies({
+    store,
+    network: mesh,
+    replicas: () => nodes().flatMap((node) => (isOtherReplica(node) ? [node.id] : [])),
+    isErased: (hash) => app.isErased(hash),
+    nowMs: now,
+    warn,
+  });
   const clusterKeys = new ClusterKeys({
     dir: join(config.dataDir, 'cluster-keys'),
     self: self.id,
@@ -38,6 +49,7 @@ export function offChainParts({ config, self, host, own, log, info, warn, now }:
     cluster: (name) => app.cluster(name),
     registered: (name) => app.clusterKeyId(name),
     clusters,
+    makesKeys: () => duty.isMine,
     publish: async (cluster, keyId) => void (await own.submit({ kind: 'cluster-key', cluster, keyId })),
     info,
     warn,
@@ -60,9 +72,12 @@ export function offChainParts({ config, self, host, own, log, info, warn, now }:
     publish: async (proposal, details) => {
       void commandLines.hold(details).catch((error: Error) => warn('no command line', { reason: error.message }));
       const gathered = app.gatheredDetails(proposal) === undefined ? {} : { gathered: true as const };
+      // The report counts for the company, and ends the fetching on its other replicas.
+      await copies.share();
       await own.submit({ kind: 'body-held', proposal, details, ...gathered });
     },
     warn,
+    copies,
   });
   const commandLines = new CommandLines({
     bodies,
@@ -74,6 +89,7 @@ export function offChainParts({ config, self, host, own, log, info, warn, now }:
     orgOf,
     clusterKeys,
     bodies,
+    copies,
     commandLines,
     retention: new BodyRetention({ app, bodies, store, sha256, log }),
   };

@@ -6,6 +6,7 @@ import { serveSpooled } from '../../webhook/ledger/earlier-writes.ts';
 import type { HookService } from './hook-service.ts';
 import type { OffChain } from './off-chain.ts';
 import type { ValidatorDuties } from './validator-duties.ts';
+import { COPIES_METHOD } from '../replica/copies/messages.ts';
 import { decodeSetsRequest, encodeSets } from '../replica/blocks/validator-sets.ts';
 
 /** Maximum number of validator sets in one answer to a peer. */
@@ -29,6 +30,8 @@ export async function servePeer(
   switch (method) {
     case 'body':
       return offChain.bodies.serve(offChain.orgOf(from), request);
+    case COPIES_METHOD:
+      return offChain.copies.serve(from, request);
     case 'command-line':
       return offChain.commandLines.serve(offChain.orgOf(from), request);
     case 'cluster-key':

@@ -13,6 +13,7 @@ import type { PeerNetwork } from '../ports/network.ts';
 import type { Hash, LeafIndex, OrgId, ValidatorId } from '../types/brand.ts';
 import type { ChangeAttestation } from '../types/change.ts';
 import type { Proposal, ProposalDetails } from '../modules/proposals/types.ts';
+import type { BodyCopies } from './copies/body-copies.ts';
 
 /** Enough for a proposal's body of up to 15 MiB; a peer without the body answers immediately. */
 const requestTimeoutMs = 10_000;
@@ -20,6 +21,8 @@ const requestTimeoutMs = 10_000;
 const retryMs = 1_000;
 /** Bodies of one proposal that are fetched at the same time. Each costs a request to a peer and a synced write, and many share one sync. */
 const fetchedAtOnceMax = 16;
+/** A draft that is never proposed is deleted after this time. */
+const draftLifeMs = 3_600_000;
 /** Used instead of an organisation: everybody may read the body. Bodies of proposals contain only metadata, like the chain itself. */
 export const ANYBODY = '*';
 /** Used beside the organisations: a node that serves this cluster later may fetch the body too. */
@@ -64,6 +67,8 @@ interface Deps {
   /** Signs and submits that this node has the bodies. Resolves when this is in the log, or its outcome is unknown. */
   readonly publish: (proposal: number, details: Hash) => Promise<void>;
   readonly warn: (message: string, details: object) => void;
+  /** The other replicas of this company, if it can have any. */
+  readonly copies?: Pick<BodyCopies, 'stored' | 'share' | 'fetch'>;
 }
 
 /**
@@ -125,11 +130,21 @@ export class Bodies {
     const expiresMs = Math.max(nowMs(), chainTimeMs()) + lifeMs;
     const isLonger = before !== undefined && (before.expiresMs === null || before.expiresMs >= expiresMs);
     const hidden = before?.sealed ?? sealed;
-    await store.putBody(hash, bytes, {
+    await this.#put(hash, bytes, {
       orgs: [...new Set([...known, ...orgs])],
       expiresMs: isLonger ? before.expiresMs : expiresMs,
       ...(hidden === undefined ? {} : { sealed: hidden }),
     });
+  }
+
+  /** Keeps what a client is about to propose. Its next request may reach another replica, and this one may be gone by then. */
+  async keepDraft(hash: Hash, bytes: Uint8Array, orgs: readonly string[]): Promise<void> {
+    await Promise.all([this.keep(hash, bytes, orgs, draftLifeMs), this.#deps.copies?.share()]);
+  }
+
+  /** Call this before you ask who may read a body: that is stored with the body, which may not have come from another replica yet. */
+  async copyFromReplicas(hash: Hash): Promise<void> {
+    await this.#deps.copies?.fetch(hash);
   }
 
   /** The encrypted hidden values of a body, as given to `keep` or `seal`. */
@@ -141,7 +156,12 @@ export class Bodies {
   async seal(hash: Hash, sealed: string): Promise<void> {
     const { store } = this.#deps;
     const [bytes, info] = [store.getBody(hash), store.bodyInfo(hash)];
-    if (bytes !== undefined && info !== undefined) await store.putBody(hash, bytes, { ...info, sealed });
+    if (bytes !== undefined && info !== undefined) await this.#put(hash, bytes, { ...info, sealed });
+  }
+
+  #put(hash: Hash, bytes: Uint8Array, info: BodyInfo): Promise<void> {
+    this.#deps.copies?.stored(hash);
+    return this.#deps.store.putBody(hash, bytes, info);
   }
 
   /** Deletes at most `max` expired bodies, with one sync, and returns their number. A body that an open proposal names gets a new retention time instead. */
@@ -207,6 +227,7 @@ export class Bodies {
     const named = this.#deps.live().find((proposal) => proposal.details === hash);
     // Somebody may look at what was asked for a moment ago, before any node has stored it.
     if (named !== undefined) return (await this.find(hash)) ?? this.#detailsOf(named);
+    await this.copyFromReplicas(hash);
     return this.#deps.store.bodyInfo(hash)?.orgs.includes(ANYBODY) === true ? this.find(hash) : undefined;
   }
 

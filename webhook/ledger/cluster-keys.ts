@@ -30,6 +30,8 @@ interface Deps {
   /** Id that the chain registers for a cluster, if any. */
   readonly registered: (name: ClusterId) => Hash | undefined;
   readonly clusters: () => readonly ClusterId[];
+  /** False while another replica of this organisation is the one to make a key. If two make one, the chain names the first. */
+  readonly makesKeys: () => boolean;
   /** Publishes the id of a key that this node made. */
   readonly publish: (cluster: ClusterId, keyId: Hash) => Promise<void>;
   readonly info: (message: string, details: object) => void;
@@ -86,7 +88,7 @@ export class ClusterKeys {
       await this.#inFlight(cluster);
       if (this.get(cluster) !== undefined) continue;
       if (this.#deps.registered(cluster) !== undefined) await this.#fetch(cluster, record);
-      else if (keyMakerOf(record) === this.#deps.org) await this.#make(cluster);
+      else if (keyMakerOf(record) === this.#deps.org && this.#deps.makesKeys()) await this.#make(cluster);
     }
   }
 

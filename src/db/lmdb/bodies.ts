@@ -94,6 +94,13 @@ export class Bodies {
     for (const [key] of this.#table.entries({ from, to })) yield key.subarray(1).toString('hex') as Hash;
   }
 
+  /** In ascending order, including bodies that are not synced yet. The empty text is before all hashes. */
+  hashesAfter(after: string, limit: number): Hash[] {
+    const { number } = buckets.bodyInfo;
+    const from = after === '' ? Buffer.of(number) : Buffer.concat([hashKey('bodyInfo', after as Hash), Buffer.of(0)]);
+    return this.#table.keys({ from, to: Buffer.of(number + 1), limit }).map((key) => key.toString('hex', 1) as Hash);
+  }
+
   /** Resolves to true if the body existed. */
   async delete(hash: Hash): Promise<boolean> {
     const there = this.has(hash);

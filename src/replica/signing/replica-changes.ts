@@ -26,7 +26,7 @@ interface Deps {
   readonly app: Pick<LedgerReader, 'replicas' | 'validatorSet' | 'joiners'>;
   readonly connected: () => readonly ValidatorId[];
   readonly isCatchingUp: () => boolean;
-  /** Whether it has records that are not in the log yet, or may still get some. Only a validator can hand them in. */
+  /** Whether it has records that are not in the log yet, or may still get some. Only a validator can hand them in. The same holds for their bodies. */
   readonly holdsRecords: () => boolean;
   readonly publish: (change: ReplicaChange) => Promise<unknown>;
   readonly now: () => number;

@@ -26,7 +26,7 @@ function nodeOf(appVersion = APP_VERSION_NEWEST) {
     org,
     reader: chain.app,
     store: { hasBody: () => true },
-    bodies: { mayRead: () => true, find: async () => content },
+    bodies: { copyFromReplicas: async () => undefined, mayRead: () => true, find: async () => content },
     apiCertificates: () => [certificate],
     readBarrier: async () => true,
     now: () => chain.nowMs,

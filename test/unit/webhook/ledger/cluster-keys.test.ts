@@ -74,6 +74,7 @@ function node(org: string, more: Partial<Deps> = {}): ClusterKeys {
     cluster: () => record,
     registered: () => keyId,
     clusters: () => [cluster],
+    makesKeys: () => true,
     publish: () => Promise.resolve(),
     info: () => undefined,
     warn: () => undefined,
@@ -126,6 +127,14 @@ test('the first organisation of the first hook creates it, and has it on disk be
   disk.restore();
   expect(published).toHaveLength(1);
   expect(readdirSync(other)).toEqual([]);
+});
+
+test('a replica makes no key while another one is to make it', async () => {
+  const dir = folder();
+  const makesKeys = vi.fn<Deps['makesKeys']>(() => false);
+  node('alpha', { dir, registered: () => undefined, makesKeys });
+  await vi.waitFor(() => expect(makesKeys.mock.calls.length).toBeGreaterThan(1), LONG_WAIT);
+  expect(readdirSync(dir)).toEqual([]);
 });
 
 test('P5: a node whose organisation neither serves nor observes the cluster does not ask for its key', async () => {
