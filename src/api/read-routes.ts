@@ -17,6 +17,7 @@ export async function readRoutes(app: FastifyInstance, { backend }: { backend: A
     reply.type('application/json').send(Buffer.from(backend.genesis())),
   );
   app.get('/v1/status', async () => backend.status());
+  app.get('/v1/replicas', async () => ({ items: await backend.replicas() }));
   app.get('/v1/head', async () => encodeHeadJson(headOf(backend)));
 
   app.get<{ Params: { height: string } }>('/v1/blocks/:height', async (request) => {

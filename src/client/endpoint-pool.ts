@@ -1,6 +1,7 @@
 import { ChainError, isChainError } from '../errors/chain-error.ts';
 import type { Hash } from '../types/brand.ts';
 import { accepted, isLie } from './answer.ts';
+import { Failover } from './failover.ts';
 import type { Answer, Transport } from './transport.ts';
 
 /** A node whose answer did not verify. */
@@ -30,6 +31,7 @@ const stragglerMs = 8_000;
 
 /** Chooses the nodes to ask and their order, and handles nodes that refuse, are silent, or are dishonest. */
 export class EndpointPool {
+  readonly failover = new Failover(() => this.#transport.reconnect?.(this.#all) ?? true);
   #all: readonly string[];
   readonly #transport: Transport;
   readonly #liars: Liar[] = [];
@@ -76,7 +78,7 @@ export class EndpointPool {
     const answers = new Map<string, Promise<Answer>>();
     const read = async (endpoint: string): Promise<T> =>
       check(await (answers.get(endpoint) as Promise<Answer>), endpoint);
-    return this.firstValid(read, this.#hedge(path, answers));
+    return this.failover.run(() => this.#firstValid(read, this.#hedge(path, answers)));
   }
 
   /** Puts its requests into `answers`, and yields each endpoint when its request has ended. */
@@ -106,9 +108,13 @@ export class EndpointPool {
   }
 
   /** Tries one node after the other until `read` succeeds. */
-  async firstValid<T>(
+  firstValid<T>(read: (endpoint: string) => Promise<T>): Promise<T> {
+    return this.failover.run(() => this.#firstValid(read, this.#endpoints));
+  }
+
+  async #firstValid<T>(
     read: (endpoint: string) => Promise<T>,
-    endpoints: Iterable<string> | AsyncIterable<string> = this.#endpoints,
+    endpoints: Iterable<string> | AsyncIterable<string>,
   ): Promise<T> {
     const failures: ChainError[] = [];
     for await (const endpoint of endpoints) {
@@ -168,11 +174,27 @@ export class EndpointPool {
    * its natural key has one result. If no node answers, one that got the envelope may still have recorded it.
    */
   async post(path: string, body: Uint8Array, tx: Hash): Promise<Answer> {
+    let unknown: ChainError | undefined;
+    try {
+      return await this.failover.run(() =>
+        this.#post(path, body, tx).catch((error: unknown) => {
+          if (isChainError(error, 'CLIENT_OUTCOME_UNKNOWN')) unknown = error;
+          throw error;
+        }),
+      );
+    } catch (error) {
+      // Whatever a later replica says, the one that fell silent may have recorded it.
+      throw unknown ?? error;
+    }
+  }
+
+  async #post(path: string, body: Uint8Array, tx: Hash): Promise<Answer> {
     const failures: ChainError[] = [];
     for (const endpoint of this.#endpoints) {
       try {
         const answer = accepted(await this.#transport.post(endpoint, path, body));
         this.#prefer(endpoint);
+        if (answer.status === 202) throw new ChainError('CLIENT_OUTCOME_UNKNOWN', { tx });
         return answer;
       } catch (error) {
         if (!isChainError(error)) throw error;
@@ -194,11 +216,27 @@ export class EndpointPool {
    * Asks these endpoints (default: all) with a request signed for each, one after the other, until an answer passes `check`. If `sign` fails, this
    * throws its error immediately: that is not the fault of a node, and an agent would ask its user again for each one.
    */
-  async signed<T>(
+  signed<T>(
     path: SignedPath,
     sign: (audience: Hash) => Promise<Uint8Array>,
     check: (body: Uint8Array) => T,
     endpoints: readonly string[] = this.#endpoints,
+  ): Promise<T> {
+    // Replicas have the same certificate, so the user is not asked to sign again for the next one.
+    const envelopes = new Map<Hash, Promise<Uint8Array>>();
+    const signOnce = (audience: Hash): Promise<Uint8Array> => {
+      const envelope = envelopes.get(audience) ?? sign(audience);
+      envelopes.set(audience, envelope);
+      return envelope;
+    };
+    return this.failover.run(() => this.#signed(path, signOnce, check, endpoints));
+  }
+
+  async #signed<T>(
+    path: SignedPath,
+    sign: (audience: Hash) => Promise<Uint8Array>,
+    check: (body: Uint8Array) => T,
+    endpoints: readonly string[],
   ): Promise<T> {
     const errors: ChainError[] = [];
     const note = (endpoint: string, error: unknown): undefined => {

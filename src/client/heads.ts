@@ -1,6 +1,7 @@
 import { fromHex } from '../codec/index.ts';
 import { nativeBackend } from '../crypto/index.ts';
 import { ChainError } from '../errors/chain-error.ts';
+import { hasReplicas } from '../governance/replicas.ts';
 import {
   blockIdOf,
   decodeHeadJson,
@@ -25,6 +26,8 @@ import { ValidatorHistory, type ProvenValidatorSet } from './validator-history.t
 const { sha256 } = nativeBackend;
 /** Clocks that are right differ by less. */
 const AHEAD_MAX_MS = 60_000;
+/** A replica has applied the block of another one by then. */
+const REPLICA_LAG_MS = 1_000;
 
 export interface HeadsOptions {
   readonly genesisHash: Hash;
@@ -78,6 +81,11 @@ export class Heads {
   async verify(head: CertifiedHead, endpoint: string): Promise<void> {
     const history = await this.history();
     if (!history.knows(head)) await this.#follow(history, head, endpoint);
+    // The handovers may have come from another replica than the head.
+    if (!history.knows(head) && this.#pool.failover.hasReplicas) {
+      await new Promise((resolve) => setTimeout(resolve, REPLICA_LAG_MS));
+      await this.#follow(history, head, endpoint);
+    }
     history.verify(head);
   }
 
@@ -131,6 +139,7 @@ export class Heads {
       const mayBeLost = seen !== null && timeMs > decidedByMs(seen) && appVersion >= SINCE_VERSION.dataLosses;
       throw (mayBeLost ? await this.#recordedLoss(seen, endpoint) : undefined) ?? error;
     }
+    this.#pool.failover.hasReplicas = hasReplicas(this.provenSets.at(-1)?.validators ?? []);
     const { logSize, logRoot } = head.state;
     const nowMs = this.#options.nowMs();
     const early = timeMs > nowMs + AHEAD_MAX_MS && { seenMs: nowMs };

@@ -65,6 +65,8 @@ export interface ReaderOptions extends HeadsOptions {
   readonly endpoints: readonly string[];
   readonly transport: Transport;
   readonly maxAgeMs: number;
+  /** Whether the chain had replicas when it was last read. The first verified head corrects this. */
+  readonly hasReplicas?: boolean;
 }
 
 /**
@@ -77,6 +79,7 @@ export class ChainReader extends LogReader {
 
   constructor(options: ReaderOptions) {
     const pool = new EndpointPool(options.endpoints, options.transport);
+    pool.failover.hasReplicas = options.hasReplicas ?? false;
     super(pool, new Heads(options, pool));
     this.#options = options;
   }
@@ -175,7 +178,7 @@ export class ChainReader extends LogReader {
     const failures: unknown[] = [];
     for (const endpoint of this.endpoints) {
       try {
-        await this.heads.requireContinued(endpoint, tree, head);
+        await this.pool.failover.run(() => this.heads.requireContinued(endpoint, tree, head));
         return true;
       } catch (error) {
         failures.push(error);
@@ -190,16 +193,19 @@ export class ChainReader extends LogReader {
     return Promise.all(
       endpoints.map(async (endpoint) => {
         try {
-          return {
-            endpoint,
-            status: objectOf(await this.pool.get(endpoint, '/v1/status'), '/v1/status'),
-            error: '',
-          };
+          const answer = await this.pool.failover.run(() => this.pool.get(endpoint, '/v1/status'));
+          return { endpoint, status: objectOf(answer, '/v1/status'), error: '' };
         } catch (error) {
           return { endpoint, status: null, error: (error as Error).message };
         }
       }),
     );
+  }
+
+  /** What the replica behind this endpoint reports about all replicas, without proof. */
+  async replicaStatuses(endpoint: string): Promise<readonly JsonObject[]> {
+    const path = '/v1/replicas';
+    return listOf(objectOf(await this.pool.failover.run(() => this.pool.get(endpoint, path)), path), 'items', path);
   }
 
   /**
@@ -209,7 +215,6 @@ export class ChainReader extends LogReader {
   async submit(envelope: Uint8Array): Promise<{ index: number; height: number; result: TxResult }> {
     const tx = transactionHash(envelope, sha256);
     const answer = await this.pool.post('/v1/transactions', envelope, tx);
-    if (answer.status === 202) throw new ChainError('CLIENT_OUTCOME_UNKNOWN', { tx });
     const { leaf: index } = objectOf(answer, '/v1/transactions');
     if (typeof index !== 'number') throw malformed('/v1/transactions', 'the record index is missing');
     const [leaf] = await this.leaves([index]);
@@ -224,7 +229,8 @@ export class ChainReader extends LogReader {
     const path = `/v1/details?hash=${hash}`;
     // Not every node has every body, so the next one is asked.
     for (const endpoint of this.pool.endpoints) {
-      const answer = await this.pool.get(endpoint, path).catch((error: unknown) => {
+      const ask = () => this.pool.get(endpoint, path);
+      const answer = await this.pool.failover.run(ask).catch((error: unknown) => {
         if (!isChainError(error)) throw error;
         return undefined;
       });
@@ -242,7 +248,8 @@ export class ChainReader extends LogReader {
       const asked = ids.filter((id) => !found.has(id));
       if (asked.length === 0) break;
       try {
-        for (const state of await this.#archivedAt(endpoint, asked)) found.set(state.proposal, state);
+        for (const state of await this.pool.failover.run(() => this.#archivedAt(endpoint, asked)))
+          found.set(state.proposal, state);
       } catch (error) {
         if (!isChainError(error)) throw error;
         if (isLie(error)) this.pool.blame(endpoint, error);

@@ -30,6 +30,8 @@ export interface Route {
   readonly portTo: (host: string, port: number) => Promise<number | undefined>;
   /** Makes the next connection use a new forward. False if this host has none. */
   readonly forget?: (host: string, port: number) => boolean;
+  /** Ends the forwards to this host; the next one leads to another of its replicas. False if the user may not reach any. */
+  readonly leave?: (host: string, port: number) => boolean;
   readonly close: () => void;
 }
 
@@ -94,11 +96,18 @@ function endIfSilent(sent: ClientRequest, timeoutMs: number): void {
   sent.once('close', () => clearTimeout(timer));
 }
 
+function addressOf(endpoint: string): [host: string, port: number] {
+  const { hostname, port } = new URL(endpoint);
+  return [hostname, Number(port || 443)];
+}
+
 export interface Transport {
   get(endpoint: string, path: string): Promise<Answer>;
   post(endpoint: string, path: string, body: Uint8Array): Promise<Answer>;
   /** SHA-256 of the certificate that the node uses now. */
   certificate(endpoint: string): Promise<Hash>;
+  /** Closes all connections, so that the next request can reach another replica behind these endpoints. False if the user may not reach any. */
+  reconnect?(endpoints: readonly string[]): boolean;
   close(): void;
 }
 
@@ -122,6 +131,7 @@ export function httpsTransport(options: TransportOptions): Transport {
     return [...(options.caBundle === '' ? getCACertificates() : [options.caBundle]), published].join('\n');
   };
   const agents = new Map<string, https.Agent>();
+  let reconnections = 0;
   const agentOf = (endpoint: string): https.Agent => {
     const caBundle = options.caBundles?.get(endpoint) ?? bundleOf(endpoint);
     const agent = agents.get(caBundle) ?? agentFor(caBundle);
@@ -185,6 +195,7 @@ export function httpsTransport(options: TransportOptions): Transport {
    */
   const onLiveConnection: typeof request = async (...asked) => {
     let [wasSent, mayForget] = [false, true];
+    const began = reconnections;
     for (let attempt = 0; ; attempt += 1) {
       try {
         return await request(...asked);
@@ -194,10 +205,9 @@ export function httpsTransport(options: TransportOptions): Transport {
         wasSent ||= error.payload.wasSent === true;
         const { code = '', wasReused = false } = error.cause as { code?: string; wasReused?: boolean };
         const failure = new ChainError('CLIENT_UNREACHABLE', { ...error.payload, wasSent }, { cause: error.cause });
-        if (!CLOSED_BY_PEER.includes(code) || attempt > socketsMax) throw failure;
+        if (!CLOSED_BY_PEER.includes(code) || attempt > socketsMax || began !== reconnections) throw failure;
         if (wasReused) continue;
-        const { hostname, port } = new URL(asked[1]);
-        if (!mayForget || route?.forget?.(hostname, Number(port || 443)) !== true) throw failure;
+        if (!mayForget || route?.forget?.(...addressOf(asked[1])) !== true) throw failure;
         mayForget = false;
       }
     }
@@ -227,6 +237,13 @@ export function httpsTransport(options: TransportOptions): Transport {
     },
     get: (endpoint, path) => withRetryAfter('GET', endpoint, path),
     post: (endpoint, path, body) => withRetryAfter('POST', endpoint, path, body),
+    reconnect: (endpoints) => {
+      reconnections += 1;
+      for (const agent of agents.values()) agent.destroy();
+      agents.clear();
+      const urls = endpoints.filter((endpoint) => URL.canParse(endpoint));
+      return urls.map((url) => route?.leave?.(...addressOf(url)) ?? true).includes(true);
+    },
     close: () => {
       for (const agent of agents.values()) agent.destroy();
       route?.close();

@@ -29,6 +29,7 @@ import type {
   NodeStatus,
   RecordPage,
   RecordQuery,
+  ReplicaStatus,
 } from '../ports/api-backend.ts';
 import { lackedHeights, type HistoryGap, type NodeDatabase } from '../db/index.ts';
 import type { ClusterId, Hash, OrgId } from '../types/brand.ts';
@@ -43,6 +44,7 @@ import type { CommandLines } from '../../webhook/ledger/command-lines.ts';
 import { checkLongRequest } from './long-request.ts';
 import { checkProposal } from './proposal-check.ts';
 import { recordPage } from './record-page.ts';
+import type { ReplicaPeers } from './replica-peers.ts';
 import type { Submitter } from '../replica/pool/submitter.ts';
 
 /** How long a client that submits a transaction waits for its decision. */
@@ -62,6 +64,7 @@ interface Deps {
   readonly clusterKeys: ClusterKeys;
   readonly checkpoints: Checkpoints;
   readonly status: () => NodeStatus;
+  readonly replicas: Pick<ReplicaPeers, 'statuses'>;
   /** Why no transaction can be decided now, or null. */
   readonly notReadyReason: () => ChainError | null;
   /** Resolves to true when every block that was decided before the call is applied here, and to false if nobody knows after this time. */
@@ -89,6 +92,10 @@ export class NodeApiBackend implements ApiBackend {
 
   status(): NodeStatus {
     return this.#deps.status();
+  }
+
+  replicas(): Promise<readonly ReplicaStatus[]> {
+    return this.#deps.replicas.statuses();
   }
 
   head(): CertifiedHeader | undefined {

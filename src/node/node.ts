@@ -99,6 +99,7 @@ export class ChainNode {
           backend: node.#services.backend,
           hook: node.#services.hook,
           duty: node.#core.duty,
+          replicas: node.#services.replicas,
         };
         return servePeer(responders, from, method, request);
       },

@@ -5,6 +5,7 @@ import type { Duty } from './duty.ts';
 import { serveSpooled } from '../../webhook/ledger/earlier-writes.ts';
 import type { HookService } from './hook-service.ts';
 import type { OffChain } from './off-chain.ts';
+import type { ReplicaPeers } from './replica-peers.ts';
 import type { ValidatorDuties } from './validator-duties.ts';
 import { COPIES_METHOD } from '../replica/copies/messages.ts';
 import { decodeSetsRequest, encodeSets } from '../replica/blocks/validator-sets.ts';
@@ -17,12 +18,13 @@ interface Responders {
   readonly validator: ValidatorDuties;
   readonly hook: HookService;
   readonly backend: NodeApiBackend;
+  readonly replicas: ReplicaPeers;
   readonly duty: Duty;
 }
 
 /** Answers requests of peers that are not about blocks. Throws API_NOT_FOUND, and errors of each part. */
 export async function servePeer(
-  { offChain, validator, backend, duty, hook }: Responders,
+  { offChain, validator, backend, duty, hook, replicas }: Responders,
   from: ValidatorId,
   method: string,
   request: Uint8Array,
@@ -47,6 +49,8 @@ export async function servePeer(
       return validator.checkpoints.serve(request);
     case 'duty':
       return duty.serve();
+    case 'status':
+      return replicas.serveStatus(from);
     default:
       throw new ChainError('API_NOT_FOUND', { what: `method ${method}` });
   }

@@ -15,6 +15,7 @@ import { ObserverService } from './observer-service.ts';
 import type { OffChain } from './off-chain.ts';
 import type { NodePorts } from './ports.ts';
 import type { Readiness } from './readiness.ts';
+import { ReplicaPeers } from './replica-peers.ts';
 import { nodeStatus } from './status.ts';
 import { CertificateExpiry } from './tls/certificate-expiry.ts';
 import { TlsReload } from './tls/reload.ts';
@@ -26,6 +27,7 @@ export interface Services {
   readonly observers: readonly [ObserverService, ...ObserverService[]];
   readonly hook: HookService;
   readonly backend: NodeApiBackend;
+  readonly replicas: ReplicaPeers;
   readonly api: ApiService;
   readonly tls: TlsReload;
   readonly expiry: CertificateExpiry;
@@ -80,6 +82,7 @@ export function nodeServices(core: NodeCore, parts: NodeParts): Services {
     evictionObstacle: (eviction, facts) => observers[0].evictionObstacle(eviction, facts),
     isForged: (precondition, of) => observers[0].isForged(precondition, of),
   });
+  const replicas = new ReplicaPeers({ self, app, network: host.mesh, status: () => backend.status() });
   const backend: NodeApiBackend = new NodeApiBackend({
     genesis,
     org: self.org,
@@ -91,6 +94,7 @@ export function nodeServices(core: NodeCore, parts: NodeParts): Services {
     commandLines,
     clusterKeys,
     checkpoints: validator.checkpoints,
+    replicas,
     status: () =>
       nodeStatus({
         config,
@@ -137,5 +141,5 @@ export function nodeServices(core: NodeCore, parts: NodeParts): Services {
     now,
     warn,
   });
-  return { observers, hook, backend, api, tls, expiry, volume, reserve };
+  return { observers, hook, backend, replicas, api, tls, expiry, volume, reserve };
 }

@@ -1,4 +1,5 @@
 import { OPERATORS_NOT_INSTALLED } from '../change/index.ts';
+import { replicaNumber } from '../governance/replicas.ts';
 import { APP_VERSION_NEWEST, type LoadedGenesis } from '../ledger/index.ts';
 import type { NodeStatus } from '../ports/api-backend.ts';
 import { lackedHeights, type HistoryGap } from '../db/index.ts';
@@ -47,6 +48,7 @@ export function nodeStatus(sources: StatusSources): NodeStatus {
   ];
   return {
     ...hostStatus(sources),
+    ...(isReplica(sources) && { replica: { number: replicaNumber(sources.self), fence: host.fenceReason } }),
     ready,
     notReady: [...reasons, ...warnings.filter((reason) => reason !== '')],
     cluster: clusterStatus(sources),
@@ -57,6 +59,12 @@ export function nodeStatus(sources: StatusSources): NodeStatus {
       observing: sources.observers[i + 1]?.status() ?? null,
     })),
   };
+}
+
+/** From the vote for replicas until the last one has left. */
+function isReplica({ host: { app }, self }: StatusSources): boolean {
+  const isWanted = (app.replicas()?.addresses.length ?? 0) > 0;
+  return isWanted || [self, ...app.validators()].some((one) => replicaNumber(one) > 0);
 }
 
 function clusterStatus({ config, hook, observers, clusterKeys }: StatusSources): NodeStatus['cluster'] {

@@ -57,6 +57,8 @@ export interface SpoolStatus {
 
 export interface NodeStatus {
   readonly org: string;
+  /** Only if the company runs replicas. `fence` says why this one does not sign, and is empty if it does. */
+  readonly replica?: { readonly number: number; readonly fence: string };
   readonly version: string;
   /** Rules of the next block, and the newest that this binary knows. */
   readonly appVersion: number;
@@ -104,6 +106,12 @@ export interface NodeStatus {
   readonly store: StoreStatus | null;
   /** Null if the file system does not answer. */
   readonly volume: VolumeStatus | null;
+}
+
+export interface ReplicaStatus {
+  readonly id: string;
+  /** Null if it does not answer the replica that was asked. */
+  readonly status: NodeStatus | null;
 }
 
 /** The file system of the data directory. Growth and writers are those of the last week, or of the time since the node first started. */
@@ -176,6 +184,7 @@ export type SubmitAnswer =
 export interface ApiBackend {
   genesis(): Uint8Array;
   status(): NodeStatus;
+  replicas(): Promise<readonly ReplicaStatus[]>;
   /** Undefined before the first block. */
   head(): CertifiedHeader | undefined;
   block(height: number): (CertifiedHeader & { readonly txCount: number }) | undefined;

@@ -125,13 +125,14 @@ export const NO_TICKETS =
 export function ticketLines({
   tickets,
   validators,
-}: Pick<EmergenciesJson, 'tickets'> & { readonly validators: number }): readonly string[] {
+  replicas,
+}: Pick<EmergenciesJson, 'tickets'> & { readonly validators: number; readonly replicas?: object }): readonly string[] {
   const lines = tickets.flatMap(({ org, member, cluster, scope, until, ended, proposal, count, used }) => {
     const left = count - new Set(used.map(({ ticket }) => ticket)).size;
     if (ended || left === 0) return [];
     return `${org}/${member} has ${left} of ${count} tickets of proposal/${proposal} until ${until}, for ${scope} on ${cluster} while the chain has no quorum`;
   });
-  return validators === 1 && lines.length > 0 ? [NO_TICKETS] : lines;
+  return (validators === 1 || replicas !== undefined) && lines.length > 0 ? [NO_TICKETS] : lines;
 }
 
 /** Nodes that admitted two changes with one ticket. */

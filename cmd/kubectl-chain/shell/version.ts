@@ -41,10 +41,10 @@ async function nodeVersions(
   const { nodeStatuses } = await import('../core/chain/committee-nodes.ts');
   return withUnconfirmedSession(terminal, options, async (session) => {
     const text = (value: unknown): string => (typeof value === 'string' ? value : '');
-    return (await nodeStatuses(session)).map(({ endpoint, status }) => ({
-      endpoint,
-      org: text(status?.['org']),
-      version: text(status?.['version']),
-    }));
+    return (await nodeStatuses(session)).flatMap(({ endpoint, status, replicas }) => {
+      // Replicas count as one node, unless an upgrade has reached only some of them.
+      const versions = new Set([...(replicas?.values() ?? [status])].map((one) => text(one?.['version'])));
+      return [...versions].map((theirs) => ({ endpoint, org: text(status?.['org']), version: theirs }));
+    });
   });
 }

@@ -67,6 +67,10 @@ export class FakeNode implements ApiBackend {
     return genesisBytes(this.chain.genesis);
   }
 
+  async replicas(): ReturnType<ApiBackend['replicas']> {
+    return [{ id: this.org, status: this.status() }];
+  }
+
   status(): NodeStatus {
     const { length } = this.chain.blocks;
     return {

@@ -1,7 +1,10 @@
+import { at } from '../../../../src/change/json.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
+import { replicaId } from '../../../../src/governance/replicas.ts';
 import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
 import { rulesOf } from '../../core/chain/app-version.ts';
 import { validatorsNow } from '../../core/chain/committee-nodes.ts';
+import { companyStatuses, everyStatus } from '../../core/chain/replica-statuses.ts';
 import type { Session } from '../../core/chain/session.ts';
 import { proposeConfig } from '../../core/config/propose-config.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
@@ -47,7 +50,7 @@ function targetOf({ to }: UpgradeOptions): number {
   );
 }
 
-/** Validators that do not confirm that they know these rules, and why. */
+/** Validators that do not confirm that they know these rules, and why. A further replica is named by its id. */
 async function nodesBehind(
   session: Session,
   version: number,
@@ -56,13 +59,14 @@ async function nodesBehind(
   const validators = await validatorsNow(session);
   const published = options.endpoint === undefined ? validators.map(({ apiUrl }) => apiUrl).filter(isEndpoint) : [];
   const known = new Map<string, number>();
-  for (const { status } of await reader.statuses([...new Set([...reader.endpoints, ...published])])) {
-    const org = status?.['org'];
+  for (const status of everyStatus(await companyStatuses(reader, [...new Set([...reader.endpoints, ...published])]))) {
+    const { org } = status;
     if (typeof org !== 'string') continue;
+    const id = replicaId(org, Number(at(status, 'replica', 'number') ?? 0));
     // Nodes from before the first upgrade do not report these. A node may claim to be that of another organisation, so the lowest version counts.
-    known.set(org, Math.min(known.get(org) ?? Infinity, Number(status?.['appVersionNewest'] ?? 1)));
+    known.set(id, Math.min(known.get(id) ?? Infinity, Number(status['appVersionNewest'] ?? 1)));
   }
-  return validators.flatMap(({ org }) => {
+  return validators.flatMap(({ id: org }) => {
     const newest = known.get(org);
     if (newest === undefined) return [{ org, reason: 'is unreachable' }];
     return newest < version ? [{ org, reason: `supports only version ${newest}` }] : [];

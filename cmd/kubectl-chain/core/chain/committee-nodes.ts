@@ -1,6 +1,6 @@
-import type { NodeAnswer } from '../../../../src/client/reader.ts';
 import type { Validator } from '../../../../src/types/chain.ts';
 import { orUndefined } from '../terminal/or-undefined.ts';
+import { companyStatuses, type CompanyAnswer } from './replica-statuses.ts';
 import { followCommittee, type Session } from './session.ts';
 
 /** The validators of the next block, from the newest head. From now on the session knows their addresses. */
@@ -18,13 +18,19 @@ export async function namespaceOfPods({ reader }: Session): Promise<string | und
 }
 
 /** What the nodes of today's committee report about themselves, without proof. It also answers if none of them can be reached. */
-export async function nodeStatuses(session: Session, { passesBarrier = false } = {}): Promise<readonly NodeAnswer[]> {
+export async function nodeStatuses(
+  session: Session,
+  { passesBarrier = false } = {},
+): Promise<readonly CompanyAnswer[]> {
   const { reader } = session;
-  const first = await reader.statuses();
+  const first = await companyStatuses(reader);
   if (first.every(({ status }) => status === null)) return first;
   if (passesBarrier) await session.freshness();
   await validatorsNow(session).catch(orUndefined);
   const { endpoints } = reader;
-  const more = await reader.statuses(endpoints.filter((url) => !first.some(({ endpoint }) => endpoint === url)));
+  const more = await companyStatuses(
+    reader,
+    endpoints.filter((url) => !first.some(({ endpoint }) => endpoint === url)),
+  );
   return [...first.filter(({ endpoint }) => endpoints.includes(endpoint)), ...more];
 }

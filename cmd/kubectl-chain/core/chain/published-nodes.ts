@@ -3,6 +3,7 @@ import { descriptorIn } from '../../../../src/client/config-title.ts';
 import type { ChainReader } from '../../../../src/client/reader.ts';
 import type { ProvenValidatorSet } from '../../../../src/client/validator-history.ts';
 import { isChainError } from '../../../../src/errors/chain-error.ts';
+import { hasReplicas } from '../../../../src/governance/replicas.ts';
 import type { NodeDescriptor } from '../../../../src/ledger/descriptor.ts';
 import type { Validator } from '../../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
@@ -23,6 +24,7 @@ const schema = z.object({
   added: z.array(z.object({ url: z.string(), ca: z.string() })),
   /** Addresses that no validator has any more. */
   removed: z.array(z.string()),
+  hasReplicas: z.literal(true).optional(),
 });
 
 /**
@@ -46,6 +48,11 @@ export class PublishedNodes {
     return kept.length + fresh.length === 0 ? configured : [...kept, ...fresh];
   }
 
+  /** So that the first request of a command already goes on to another replica. */
+  get hasReplicas(): boolean {
+    return this.#known?.hasReplicas === true;
+  }
+
   authorityOf(endpoint: string): string {
     return this.#known?.added.find(({ url }) => isSameAddress(url, endpoint))?.ca ?? '';
   }
@@ -64,7 +71,7 @@ export class PublishedNodes {
       added.unshift({ url: validator.apiUrl, ca: (await descriptorOf(reader, validator, sets, seen))?.apiCa ?? '' });
     }
     const removed = [...new Set(sets.flatMap(addressesOf))].filter((url) => !addressesOf(newest).includes(url));
-    this.#known = { set: newest.hash, added, removed };
+    this.#known = { set: newest.hash, added, removed, ...(hasReplicas(newest.validators) && { hasReplicas: true }) };
     try {
       writePrivately(this.#file, JSON.stringify(this.#known));
     } catch (error) {

@@ -92,6 +92,7 @@ export async function openSession(
       // A completion must not ask anything.
       hasCredentialPlugin && terminal.completionWords === undefined,
     ),
+    hasReplicas: published.hasReplicas,
     lastSeen: lastSeen ?? fileLastSeen(lastSeenFile(home, chain.genesisHash), warn),
     nowMs: terminal.nowMs,
     maxAgeMs: durationOption('--max-age', options.maxAge, maxAgeDefaultMs),

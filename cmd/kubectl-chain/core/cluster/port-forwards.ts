@@ -9,6 +9,7 @@ import { withoutUserDefaults } from '../terminal/kuberc.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { CLIENT_ROLE } from './client-access.ts';
 import { withoutTimeout } from './kube-api.ts';
+import { ReplicaPods, type PodPort } from './replica-pods.ts';
 
 /** SERVICE.NAMESPACE.svc, the names of Services inside the cluster. */
 const serviceHost = /^([a-z0-9-]+)\.([a-z0-9-]+)\.svc$/;
@@ -23,6 +24,8 @@ interface Target {
   readonly service: string;
   readonly namespace: string;
   readonly port: number;
+  /** Without one, kubectl chooses among the pods of the Service. */
+  readonly chosen?: PodPort | undefined;
   /** Called when a port-forward that was open has ended. */
   readonly onEnd: () => void;
 }
@@ -36,11 +39,16 @@ export class PortForwards implements Route {
   readonly #flags: readonly string[];
   readonly #timeoutMs: number;
   readonly #ports = new Map<string, Promise<number>>();
-  readonly #started: ChildProcess[] = [];
+  readonly #started = new Map<ChildProcess, string>();
+  /** Services at which a replica has failed. */
+  readonly #left = new Set<string>();
+  readonly #pods = new ReplicaPods((path) => this.#read(path));
   readonly #showLogin: ((text: string) => void) | undefined;
   #login: Promise<unknown> = Promise.resolve();
   #hasPrompted = false;
   #isClosed = false;
+  /** The API server refused the user at the last attempt. */
+  #isDenied = false;
 
   /** `showLogin`: only if a credential plugin may ask the user; it gets the plugin's output. */
   constructor(env: Terminal['env'], flags: readonly string[], timeoutMs: number, showLogin?: (text: string) => void) {
@@ -63,7 +71,7 @@ export class PortForwards implements Route {
     const onEnd = (): void => {
       if (this.#ports.get(key) === known) this.#ports.delete(key);
     };
-    const known = this.#ports.get(key) ?? this.#open({ service, namespace, port, onEnd });
+    const known = this.#ports.get(key) ?? this.#open({ service, namespace, port, onEnd }, this.#left.has(key));
     this.#ports.set(key, known);
     known.catch(onEnd);
     return known;
@@ -73,13 +81,38 @@ export class PortForwards implements Route {
     return this.#ports.delete(`${host}:${port}`);
   }
 
+  leave(host: string, port: number): boolean {
+    const key = `${host}:${port}`;
+    this.#left.add(key);
+    this.#ports.delete(key);
+    for (const [child, to] of this.#started) if (to === key) this.#end(child);
+    return !this.#isDenied;
+  }
+
   close(): void {
     this.#isClosed = true;
-    for (const child of this.#started) end(child);
+    for (const child of this.#started.keys()) this.#end(child);
+  }
+
+  #end(child: ChildProcess): void {
+    this.#started.delete(child);
+    if (process.platform === 'win32') child.kill();
+    for (const stream of child.stdio) stream?.destroy();
+    child.unref();
+  }
+
+  async #read(path: string): Promise<unknown> {
+    const args = [`--request-timeout=${this.#timeoutMs}ms`, ...this.#flags, 'get', '--raw', path];
+    const { stdout } = await runKubectl(this.#env, [args, undefined, false], () => undefined);
+    return JSON.parse(Buffer.from(stdout).toString());
   }
 
   /** One at a time while a credential plugin may ask the user: nobody can answer two prompts at once. */
-  #open(target: Target): Promise<number> {
+  async #open(asked: Target, choosesPod: boolean): Promise<number> {
+    const { namespace, service, port } = asked;
+    // If the pods cannot be listed, the port-forward says why.
+    const chosen = choosesPod ? await this.#pods.next(namespace, service, port).catch(() => undefined) : undefined;
+    const target = { ...asked, chosen };
     if (this.#showLogin === undefined) return this.#forward(target);
     const opened = this.#login.then(() => this.#forwardAfterLogin(target));
     this.#login = opened.catch(() => undefined);
@@ -108,13 +141,14 @@ export class PortForwards implements Route {
     }
   }
 
-  #forward({ service, namespace, port, onEnd }: Target): Promise<number> {
+  #forward({ service, namespace, port, chosen, onEnd }: Target): Promise<number> {
     if (this.#isClosed) return Promise.reject(new Error('the command has ended'));
     const show = this.#showLogin;
-    const target = [`service/${service}`, `:${port}`, `--namespace=${namespace}`, '--address=127.0.0.1'];
+    const name = chosen === undefined ? `service/${service}` : `pod/${chosen.pod}`;
+    const target = [name, `:${chosen?.port ?? port}`, `--namespace=${namespace}`, '--address=127.0.0.1'];
     const args = ['port-forward', ...this.#flags, ...target, '--pod-running-timeout=1s'];
     const child = spawnKubectl(this.#env, args, show !== undefined && isatty(0));
-    this.#started.push(child);
+    this.#started.set(child, `${service}.${namespace}.svc:${port}`);
     return new Promise((resolve, reject) => {
       let isOpen = false;
       const onPrompt = (text: string): void => {
@@ -126,8 +160,9 @@ export class PortForwards implements Route {
       const fail = (reason: string): void => {
         clearTimeout(timer);
         if (isOpen) onEnd();
-        end(child);
-        const command = `kubectl port-forward service/${service} -n ${namespace}`;
+        this.#end(child);
+        this.#isDenied = statusIn(reason).causes.some((cause) => cause === 'rbac-denied' || cause === 'login-failed');
+        const command = `kubectl port-forward ${name} -n ${namespace}`;
         reject(new Error(refusalIn(reason) ?? `${command}: ${reason}${rbacRemedy(reason, namespace)}`));
       };
       const timer = setTimeout(() => fail(`timed out after ${this.#timeoutMs} ms`), this.#timeoutMs);
@@ -178,9 +213,3 @@ const rbacRemedy = (reason: string, namespace: string): string =>
   statusIn(reason).causes.includes('rbac-denied')
     ? `. Where \`init\` has created this role, an administrator gives you access: kubectl create rolebinding NAME -n ${namespace} --role ${CLIENT_ROLE} --user USER`
     : '';
-
-function end(child: ChildProcess): void {
-  if (process.platform === 'win32') child.kill();
-  for (const stream of child.stdio) stream?.destroy();
-  child.unref();
-}

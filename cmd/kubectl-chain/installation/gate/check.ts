@@ -1,9 +1,11 @@
 import { clusterOperators } from '../../../../src/change/index.ts';
 import { observersNeeded } from '../../../../src/execution/active-config.ts';
+import { organisationsOf } from '../../../../src/governance/replicas.ts';
 import { formerOperatorsKey } from '../../../../src/modules/committee/state-keys.ts';
 import { expectedHooksKey } from '../../../../src/modules/findings/state-keys.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import { policiesInForce } from '../../core/chain/policies-in-force.ts';
+import { companyStatuses } from '../../core/chain/replica-statuses.ts';
 import { clusterOf, withReadSession, type Session } from '../../core/chain/session.ts';
 import { documentOf, registeredClusters } from '../../core/chain/state-documents.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
@@ -111,7 +113,7 @@ async function layersOf(session: Session, options: ListOptions): Promise<readonl
   const { values } = await session.reader.state([guardName, formerName]);
   const guard = documentOf(values, guardName);
   const operators = clusterOperators(record.operators, documentOf(values, formerName)?.operators);
-  const validators = (await session.reader.validatorSets()).at(-1)?.validators.length ?? 0;
+  const validators = organisationsOf((await session.reader.validatorSets()).at(-1)?.validators ?? []).length;
   const reports = await observersOf(session, record);
   const kube = new KubeApi(session.terminal, options);
   kube.readOnce();
@@ -142,7 +144,7 @@ async function layersOf(session: Session, options: ListOptions): Promise<readonl
 }
 
 async function observersOf(session: Session, { name, observers }: ClusterRecord): Promise<readonly ClusterReport[]> {
-  const reports = (await session.reader.statuses()).flatMap(({ status }) => clusterReports(status));
+  const reports = (await companyStatuses(session.reader)).flatMap(({ status }) => clusterReports(status));
   return reports.filter(({ cluster, org }) => cluster === name && (observers as readonly string[]).includes(org));
 }
 

@@ -1,9 +1,11 @@
+import { replicaNumber } from '../../../../src/governance/replicas.ts';
 import { quorumOf } from '../../../../src/math/quorum.ts';
 import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import { appVersionInForce } from '../../core/chain/app-version.ts';
 import { nodeStatuses, validatorsNow } from '../../core/chain/committee-nodes.ts';
 import { conditionWarnings } from '../../core/chain/condition-warnings.ts';
 import { policiesInForce } from '../../core/chain/policies-in-force.ts';
+import { everyStatus } from '../../core/chain/replica-statuses.ts';
 import type { Session } from '../../core/chain/session.ts';
 import { engineJson, engineWarnings, readEngine } from '../../optional/engine/engine-state.ts';
 import { clusterReports, notAppliedLines } from '../gate/observer-reports.ts';
@@ -11,6 +13,8 @@ import { committeeHealth } from './committee-health.ts';
 import { memoryHealth } from './memory-health.ts';
 import { nodeWarnings, upgradeWarnings } from './node-json.ts';
 import { provenPart } from './proven-status.ts';
+import { readReplicaFacts } from './replica-facts.ts';
+import { replicaHealth, replicasJson } from './replica-health.ts';
 import type { StatusJson } from './status-json.ts';
 import { storeHealth } from './store-health.ts';
 import { refusedControllerWarnings } from './refused-controllers.ts';
@@ -27,34 +31,42 @@ export async function checkHealth(
   const { genesis } = await reader.genesis();
   const quorum = quorumOf(validators.length);
   const base = { chain: chain.name, genesisHash: chain.genesisHash, validators: validators.length, quorum };
+  const facts = await readReplicaFacts(session, validators, answers);
+  const replicas = facts && replicasJson(facts);
   const { nodes, unasked, missing, ...committee } = committeeHealth(
-    validators,
+    validators.filter((one) => replicaNumber(one) === 0),
     answers,
     session.options.endpoint ?? chain.endpoints,
   );
+  // If replicas have answered, each one speaks for itself.
+  const own =
+    facts && replicas && facts.statuses.size > 0
+      ? replicaHealth(replicas, facts)
+      : { reasons: committee.reasons, warnings: nodeWarnings(nodes) };
+  const statuses = everyStatus(answers);
   const reports = answers.flatMap(({ status: reported }) => clusterReports(reported));
   const { isSettling, provenStore, ...proven } = await provenPart(session, validators, { reports, missing }, nowMs);
-  const { store, ...replicas } = storeHealth(provenStore, answers);
+  const { store, ...ofStore } = storeHealth(provenStore, answers);
   const memory = memoryHealth(reports);
-  const reasons = [...committee.reasons, ...memory.reasons, ...replicas.reasons, ...proven.reasons];
+  const reasons = [...own.reasons, ...memory.reasons, ...ofStore.reasons, ...proven.reasons];
   const appVersion = proven.height === null ? genesis.appVersion : await appVersionInForce(reader);
   const mayMove = proven.height !== null && appVersion >= SINCE_VERSION.engines;
   const engine = mayMove ? await readEngine(reader) : engineJson({ get: () => undefined });
   const warnings = [
     ...reasons,
-    ...refusedControllerWarnings(answers),
+    ...refusedControllerWarnings(statuses.map((status) => ({ status }))),
     ...committee.warnings,
     ...memory.warnings,
     ...proven.warnings,
-    ...replicas.warnings,
+    ...ofStore.warnings,
     ...engineWarnings(engine),
     ...upgradeWarnings(appVersion, nodes),
     ...conditionWarnings(proven.height === null ? [] : await policiesInForce(session), appVersion),
-    ...nodeWarnings(nodes),
-    ...notAppliedLines(reports),
+    ...own.warnings,
+    ...new Set(notAppliedLines(statuses.flatMap(clusterReports))),
   ];
   const isDeciding =
-    !replicas.isDown && nodes.some((node) => node.quorumReachable) && (proven.height === null || proven.fresh);
+    !ofStore.isDown && nodes.some((node) => node.quorumReachable) && (proven.height === null || proven.fresh);
   const isSound = reasons.length === 0 && reader.liars.length === 0;
   const { alarms } = proven;
   const health = !isDeciding ? 'unavailable' : alarms.length > 0 ? 'unprotected' : isSound ? 'healthy' : 'degraded';
@@ -65,6 +77,7 @@ export async function checkHealth(
     appVersion,
     engine,
     ...(store && { store }),
+    ...(replicas && { replicas }),
     health,
     healthy: health === 'healthy',
     reasons,

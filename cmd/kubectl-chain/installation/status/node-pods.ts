@@ -2,6 +2,7 @@
 import type { PersistentVolumeClaim, Pod, StatefulSet } from '../../../../src/kube/objects.ts';
 import type { Genesis } from '../../../../src/types/chain.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
+import { REPLICAS_ANNOTATION } from '../../core/cluster/replica-pods.ts';
 import { ifReadable } from '../../core/terminal/api-status.ts';
 import { outageCause, type NodeFacts, type OutageCause } from './outage-cause.ts';
 
@@ -25,7 +26,7 @@ export function namespaceOfNodes({ validators, clusters }: Genesis): string {
 }
 
 /**
- * One entry for each node of the namespace, undefined for one that is ready. `orgs`: those whose Service shows that they should have a pod, even if
+ * One entry for each node or replica of the namespace, undefined for one that is ready. `orgs`: those whose Service shows that they should have a pod, even if
  * nothing else is left of it. Throws CLI_KUBECTL if the pods cannot be listed.
  */
 export async function nodeCauses(
@@ -34,23 +35,68 @@ export async function nodeCauses(
   orgs: readonly string[],
   nowMs: number,
 ): Promise<readonly (OutageCause | undefined)[]> {
-  const inNamespace = (path: string, group = 'api'): string => `/${group}/v1/namespaces/${namespace}/${path}`;
-
-  const pods = await kube.items<Pod>(inNamespace(`pods?${NODES}`));
-  const [sets, claims, configMaps, warnings, services] = await Promise.all([
-    ifReadable(kube.items<StatefulSet>(inNamespace(`statefulsets?${NODES}`, 'apis/apps'))),
-    ifReadable(kube.items<PersistentVolumeClaim>(inNamespace('persistentvolumeclaims'))),
-    ifReadable(kube.items<Named>(inNamespace('configmaps'))),
-    ifReadable(kube.items<Warning>(inNamespace('events?fieldSelector=type%3DWarning'))),
-    Promise.all(orgs.map((org) => ifReadable(kube.get(inNamespace(`services/${org}`))))),
+  const pods = await kube.items<Pod>(pathIn(namespace, `pods?${NODES}`));
+  const [{ sets, factsOf }, services] = await Promise.all([
+    readSurroundings(kube, namespace, pods),
+    Promise.all(orgs.map((org) => ifReadable(kube.get(pathIn(namespace, `services/${org}`))))),
   ]);
   const names = new Set([
     ...pods.flatMap(({ metadata }) => /^(.+)-0$/.exec(metadata?.name ?? '')?.[1] ?? []),
     ...(sets ?? []).map(({ metadata }) => metadata.name),
     ...orgs.filter((_, i) => services[i] !== undefined),
   ]);
-  const factsOf = (name: string): NodeFacts => {
-    const [pod, set] = [named(pods, `${name}-0`) ?? undefined, named(sets, name)];
+  return [...names].sort().flatMap((name) => {
+    const replicas = Number(named(sets, name)?.metadata.annotations?.[REPLICAS_ANNOTATION] ?? 1);
+    const causes = Array.from({ length: replicas }, (_, replica) =>
+      outageCause(factsOf(name, replica, replicas), nowMs),
+    );
+    // A StatefulSet that is scaled to zero is the cause for all of its pods.
+    return causes.filter(
+      (one, i) => one === undefined || causes.findIndex((other) => other?.cause === one.cause) === i,
+    );
+  });
+}
+
+export interface ReplicaPod {
+  readonly pod: string | undefined;
+  readonly machine: string | undefined;
+  /** Undefined if the pod is ready. */
+  readonly outage: OutageCause | undefined;
+}
+
+/** By the number of the replica; undefined if the namespace has none of its pods, as in another cluster. Throws CLI_KUBECTL. */
+export async function replicaPods(
+  kube: KubeApi,
+  namespace: string,
+  name: string,
+  replicas: number,
+  nowMs: number,
+): Promise<readonly ReplicaPod[] | undefined> {
+  const pods = await kube.items<Pod>(pathIn(namespace, `pods?${NODES}`));
+  const own = Array.from({ length: replicas }, (_, replica) => named(pods, `${name}-${replica}`) ?? undefined);
+  if (own.every((pod) => pod === undefined)) return undefined;
+  const isSound = own.every((pod) => pod && outageCause({ name, namespace, pod }, nowMs) === undefined);
+  const surroundings = isSound ? undefined : await readSurroundings(kube, namespace, pods);
+  return own.map((pod, replica) => ({
+    pod: pod?.metadata?.name,
+    machine: pod?.spec?.nodeName,
+    outage: surroundings && outageCause(surroundings.factsOf(name, replica, replicas), nowMs),
+  }));
+}
+
+const pathIn = (namespace: string, path: string, group = 'api'): string =>
+  `/${group}/v1/namespaces/${namespace}/${path}`;
+
+/** What else may explain why one of these pods does not serve. */
+async function readSurroundings(kube: KubeApi, namespace: string, pods: readonly Pod[]) {
+  const [sets, claims, configMaps, warnings] = await Promise.all([
+    ifReadable(kube.items<StatefulSet>(pathIn(namespace, `statefulsets?${NODES}`, 'apis/apps'))),
+    ifReadable(kube.items<PersistentVolumeClaim>(pathIn(namespace, 'persistentvolumeclaims'))),
+    ifReadable(kube.items<Named>(pathIn(namespace, 'configmaps'))),
+    ifReadable(kube.items<Warning>(pathIn(namespace, 'events?fieldSelector=type%3DWarning'))),
+  ]);
+  const factsOf = (name: string, replica: number, replicas: number): NodeFacts => {
+    const [pod, set] = [named(pods, `${name}-${replica}`) ?? undefined, named(sets, name)];
     const uid = (pod ?? set)?.metadata?.uid;
     const warning = warnings
       ?.filter(({ involvedObject }) => involvedObject?.uid === uid)
@@ -58,9 +104,10 @@ export async function nodeCauses(
       .at(-1);
     const volume = pod?.spec?.volumes?.find((one) => one.name === 'data')?.persistentVolumeClaim;
     const isMoving = Boolean(named(configMaps, `${name}-move`));
-    return { name, namespace, pod, set, claim: volume && named(claims, volume.claimName), warning, isMoving };
+    const claim = volume && named(claims, volume.claimName);
+    return { name, namespace, replica, replicas, pod, set, claim, warning, isMoving };
   };
-  return [...names].sort().map((name) => outageCause(factsOf(name), nowMs));
+  return { sets, factsOf };
 }
 
 /** Null if the list lacks it, undefined if there is no list. */

@@ -5,6 +5,9 @@ export interface NodeFacts {
   /** Of the StatefulSet. */
   readonly name: string;
   readonly namespace: string;
+  /** The number of the pod, and how many the node should have. By default it has one. */
+  readonly replica?: number;
+  readonly replicas?: number;
   readonly pod?: Pod | undefined;
   /** Null: it does not exist. Undefined: it cannot be read. */
   readonly set?: StatefulSet | null | undefined;
@@ -28,6 +31,8 @@ const STUCK_MS = 30_000;
 const NO_SPACE = /STORE_FULL|ENOSPC|no space left/i;
 const DAMAGED = /corrupt|damaged|STORE_IO|STORE_NOT_FOUND/i;
 const RESTORE = 'kubectl chain node restore BACKUP --accept-data-loss REASON';
+/** With its data in place, the init container ends sooner. */
+const KEYS_MS = 15_000;
 
 /** Undefined if the pod is ready. */
 export function outageCause(facts: NodeFacts, nowMs: number): OutageCause | undefined {
@@ -36,14 +41,20 @@ export function outageCause(facts: NodeFacts, nowMs: number): OutageCause | unde
   const found =
     machineCause(facts, pod, nowMs) ??
     claimCause(facts) ??
-    schedulingCause(pod) ??
+    schedulingCause(facts, pod) ??
     containerCause(facts, pod) ??
+    emptyVolumeCause(facts, pod, nowMs) ??
     startCause(facts, pod);
-  return found && { ...found, cause: `pod ${facts.namespace}/${facts.name}-0 ${found.cause}` };
+  return found && { ...found, cause: `pod ${facts.namespace}/${podNameOf(facts)} ${found.cause}` };
 }
 
 export const conditionOf = (pod: Pod, type: string) => pod.status?.conditions?.find((one) => one.type === type);
-const podOf = ({ name, namespace }: NodeFacts): string => `${name}-0 -n ${namespace}`;
+const podNameOf = ({ name, replica = 0 }: NodeFacts): string => `${name}-${replica}`;
+const podOf = (facts: NodeFacts): string => `${podNameOf(facts)} -n ${facts.namespace}`;
+
+/** The command for a volume that is lost. A replica gets its data from the others, so nothing is given up. */
+const recoveryOf = (facts: NodeFacts): string =>
+  (facts.replicas ?? 1) > 1 ? `kubectl chain node rebuild ${podNameOf(facts)}` : RESTORE;
 
 /** The end of a message, on one line: a container's last words say why it ended. */
 function quoted(message = ''): string {
@@ -51,14 +62,15 @@ function quoted(message = ''): string {
   return line === '' ? '' : `: ${line.length > MESSAGE_CHARS_MAX ? `...${line.slice(-MESSAGE_CHARS_MAX)}` : line}`;
 }
 
-function withoutPod({ name, namespace, set, warning, isMoving }: NodeFacts): OutageCause {
+function withoutPod(facts: NodeFacts): OutageCause {
+  const { name, namespace, replica = 0, replicas = 1, set, warning, isMoving } = facts;
   if (isMoving === true)
     return {
       cause: `the node ${name} is being moved to another volume`,
       repair: 'do not start it yourself. If that command was interrupted, run the same `kubectl chain node move` again',
     };
   const title = `statefulset ${namespace}/${name}`;
-  const scale = `a cluster-admin runs: kubectl scale statefulset/${name} -n ${namespace} --replicas=1`;
+  const scale = `a cluster-admin runs: kubectl scale statefulset/${name} -n ${namespace} --replicas=${replicas}`;
   const describe = `kubectl describe statefulset/${name} -n ${namespace}`;
   if (set === null)
     return {
@@ -66,13 +78,15 @@ function withoutPod({ name, namespace, set, warning, isMoving }: NodeFacts): Out
       repair: `install it again: whoever ran init (or prepare) runs \`kubectl chain join INVITATION\` on the same machine. If Helm installed it, use Helm. Only if its volume claim is gone too: ${RESTORE}`,
     };
   if (set?.spec?.replicas === 0) return { cause: `${title} is scaled to zero`, repair: scale };
+  const scaledTo = set?.spec?.replicas ?? replicas;
+  if (scaledTo <= replica) return { cause: `${title} is scaled to ${scaledTo}`, repair: scale };
   if (set === undefined)
     return {
       cause: `${title} has no pod: it is scaled to zero, deleted, or cannot create one`,
       repair: `${scale}; if no pod appears, see ${describe}`,
     };
   return {
-    cause: `${title} has not created its pod${quoted(warning?.message)}`,
+    cause: `${title} has not created its pod${replicas > 1 ? ` ${podNameOf(facts)}` : ''}${quoted(warning?.message)}`,
     repair: `remove what refuses the pod, such as a quota or an admission policy: ${describe}`,
   };
 }
@@ -90,7 +104,7 @@ function machineCause(facts: NodeFacts, pod: Pod, nowMs: number): OutageCause | 
   if (isLost || isAbandoned || nowMs - deletedMs > STUCK_MS)
     return {
       cause: `is on the machine ${machine}, which does not answer`,
-      repair: `start that machine. Only if it is surely switched off, free the pod and its volume: kubectl taint node ${machine} node.kubernetes.io/out-of-service=nodeshutdown:NoExecute. If the volume was on its disk: ${RESTORE}`,
+      repair: `start that machine. Only if it is surely switched off, free the pod and its volume: kubectl taint node ${machine} node.kubernetes.io/out-of-service=nodeshutdown:NoExecute. If the volume was on its disk: ${recoveryOf(facts)}`,
     };
   if (!Number.isNaN(deletedMs)) return { cause: 'is shutting down', repair: 'wait a minute for its successor' };
   if (phase !== 'Failed' || reason === undefined) return undefined;
@@ -100,32 +114,35 @@ function machineCause(facts: NodeFacts, pod: Pod, nowMs: number): OutageCause | 
   };
 }
 
-function claimCause({ name, claim }: NodeFacts): OutageCause | undefined {
+function claimCause(facts: NodeFacts): OutageCause | undefined {
+  const { claim } = facts;
   if (claim !== null && claim?.status?.phase !== 'Lost') return undefined;
   return {
-    cause: `has lost its volume: the claim data-${name}-0 is ${claim === null ? 'gone' : 'Lost'}`,
-    repair: RESTORE,
+    cause: `has lost its volume: the claim data-${podNameOf(facts)} is ${claim === null ? 'gone' : 'Lost'}`,
+    repair: recoveryOf(facts),
   };
 }
 
-const SCHEDULING_REPAIRS: readonly (readonly [RegExp, string])[] = [
+const schedulingRepairs = (recovery: string): readonly (readonly [RegExp, string])[] => [
   [
     /unbound .*PersistentVolumeClaims|persistent volumes to bind/,
     'give its claim a volume: check the StorageClass and its driver',
   ],
-  [/persistentvolume(claim)? .*(not found|being deleted)|non-existent/i, `its volume is lost: ${RESTORE}`],
+  [/persistentvolume(claim)? .*(not found|being deleted)|non-existent/i, `its volume is lost: ${recovery}`],
   [/were unschedulable/, 'after a drain: kubectl uncordon NODE, or add a machine'],
   [
     /volume node affinity|PersistentVolume's node affinity|not-ready|unreachable/,
-    `start the machine that can reach its volume. If that is gone for good: ${RESTORE}`,
+    `start the machine that can reach its volume. If that is gone for good: ${recovery}`,
   ],
   [/Insufficient|Too many pods/, 'add a machine, or make room on one'],
 ];
 
-function schedulingCause(pod: Pod): OutageCause | undefined {
+function schedulingCause(facts: NodeFacts, pod: Pod): OutageCause | undefined {
   const { status, message = '' } = conditionOf(pod, 'PodScheduled') ?? {};
   if (status !== 'False') return undefined;
-  const repairs = SCHEDULING_REPAIRS.filter(([pattern]) => pattern.test(message)).map(([, repair]) => repair);
+  const repairs = schedulingRepairs(recoveryOf(facts))
+    .filter(([pattern]) => pattern.test(message))
+    .map(([, repair]) => repair);
   return {
     cause: `is Pending, because no machine can take it${quoted(message.split(/ ?preemption:/)[0])}`,
     repair: repairs.join('; or ') || 'add a machine that fits the pod, or remove the taint that keeps it away',
@@ -150,12 +167,12 @@ function containerCause(facts: NodeFacts, pod: Pod): OutageCause | undefined {
     const exit = state?.terminated ?? lastState?.terminated;
     const logs = `kubectl logs ${podOf(facts)} -c ${name} --previous`;
     if (ready || (reason !== 'CrashLoopBackOff' && (exit?.exitCode ?? 0) === 0)) continue;
-    return crashCause(exit?.reason ?? '', exit?.message ?? message ?? '', logs);
+    return crashCause(exit?.reason ?? '', exit?.message ?? message ?? '', logs, recoveryOf(facts));
   }
   return undefined;
 }
 
-function crashCause(reason: string, message: string, logs: string): OutageCause {
+function crashCause(reason: string, message: string, logs: string, recovery: string): OutageCause {
   if (reason === 'OOMKilled')
     return {
       cause: 'ran out of memory (OOMKilled)',
@@ -174,9 +191,16 @@ function crashCause(reason: string, message: string, logs: string): OutageCause 
   return {
     cause: `is in a crash loop${quoted(message)}`,
     repair: DAMAGED.test(message)
-      ? `read ${logs}. If its data is damaged: ${RESTORE}`
+      ? `read ${logs}. If its data is damaged: ${recovery}`
       : `read ${logs}, and undo the last change: kubectl chain node set, or kubectl chain node upgrade --image IMAGE`,
   };
+}
+
+function emptyVolumeCause(facts: NodeFacts, pod: Pod, nowMs: number): OutageCause | undefined {
+  const { startedAt } = pod.status?.initContainerStatuses?.find(({ name }) => name === 'keys')?.state?.running ?? {};
+  const isWaiting = (facts.replicas ?? 1) > 1 && nowMs - Date.parse(String(startedAt)) > KEYS_MS;
+  if (!isWaiting) return undefined;
+  return { cause: 'has an empty volume, and waits for a copy from another replica', repair: recoveryOf(facts) };
 }
 
 function startCause(facts: NodeFacts, pod: Pod): OutageCause | undefined {
@@ -191,7 +215,7 @@ function startCause(facts: NodeFacts, pod: Pod): OutageCause | undefined {
   if (/Mount|AttachVolume/.test(reason))
     return {
       cause: `cannot mount a volume${quoted(message)}`,
-      repair: `check the storage driver, and free the volume from its former machine: ${describe}. If the volume is lost: ${RESTORE}`,
+      repair: `check the storage driver, and free the volume from its former machine: ${describe}. If the volume is lost: ${recoveryOf(facts)}`,
     };
   return { cause: `is Pending, and has not started yet${quoted(message)}`, repair: `if this lasts, see ${describe}` };
 }

@@ -1,10 +1,12 @@
 import { timeOf } from '../../../../src/client/time-text.ts';
 import { KEY } from '../../../../src/execution/state-keys.ts';
+import { organisationsOf } from '../../../../src/governance/replicas.ts';
 import { spoolsKey } from '../../../../src/modules/admission/state-keys.ts';
 import type { SpoolTotals } from '../../../../src/modules/admission/types.ts';
 import {
   EQUIVOCATIONS_KEY,
   JOINERS_KEY,
+  REPLICAS_KEY,
   type EquivocationSummary,
 } from '../../../../src/modules/committee/state-keys.ts';
 import { BRAKES_KEY } from '../../../../src/modules/emergency/state-keys.ts';
@@ -109,13 +111,17 @@ export async function provenPart(
     RELEASES_KEY,
     TASKS_KEY,
     JOINERS_KEY,
+    REPLICAS_KEY,
     STORE_KEY,
     STORE_ANCHOR_KEY,
   ]);
   const names = documentOf(values, KEY.clusters) ?? [];
   const findings = (await openFindings(reader, names)).map(describeFinding);
   const provenMs = Math.max(head.header.timeMs, freshness.isFresh ? (freshness.timeMs ?? 0) : 0);
-  const known = { validators: validators.length, nowMs, provenMs, reports, missing };
+  const companies = organisationsOf(validators).length;
+  // Replicas join too, but `replica-health.ts` speaks of them.
+  const joiners = documentOf(values, REPLICAS_KEY)?.addresses.length ? [] : (documentOf(values, JOINERS_KEY) ?? []);
+  const known = { validators: companies, nowMs, provenMs, reports, missing };
   const clusters = await assessClusters(reader, names, findings, known);
   const gaps = (await Promise.all(clusters.map(({ record }) => clusterGaps(reader, record, known)))).flat();
   const records = await recordsIn(reader, validators);
@@ -151,14 +157,14 @@ export async function provenPart(
     notes: [...pastGapLines(gaps, nowMs), ...records.filter((one) => one.openSinceMs === null).flatMap(spoolWarning)],
     warnings: [
       ...(freshness.isFresh ? [] : [`not proven fresh: ${freshness.reason}`]),
-      ...(documentOf(values, JOINERS_KEY) ?? []).map(joinerLine),
+      ...joiners.map(joinerLine),
       ...ratificationLines(exceptions),
       ...brokenTicketLines(exceptions),
       ...findings.map((finding) => findingLine(finding, names.length > 1)),
       ...pastGapLines(gaps, nowMs),
       ...records.flatMap(spoolWarning),
       ...doubleSigners.map(doubleSignerLine),
-      ...clusters.flatMap(({ record }) => clusterWarnings(record, validators.length)),
+      ...clusters.flatMap(({ record }) => clusterWarnings(record, companies)),
       ...clusters.flatMap(({ notes }) => notes),
       ...taskWarnings(tasks),
       ...votingWarnings(voting),

@@ -7,6 +7,7 @@ import type { ReleaseJson } from '../../optional/releases/releases.ts';
 import type { UnaskedJson } from './committee-health.ts';
 import type { GapJson } from './gaps.ts';
 import type { NodeJson } from './node-json.ts';
+import type { ReplicasJson } from './replica-health.ts';
 import type { StoreJson } from './store-health.ts';
 import type { VotingJson } from './voting-times.ts';
 import type { TaskJson } from '../../optional/tasks/tasks.ts';
@@ -28,6 +29,8 @@ export interface StatusJson extends EmergenciesJson {
   readonly engine: EngineJson;
   /** Only if the chain keeps a cluster in place of etcd. */
   readonly store?: StoreJson;
+  /** Only if the company runs replicas. Each is a validator, but `nodes` has one entry for all of them. */
+  readonly replicas?: ReplicasJson;
   readonly validators: number;
   readonly quorum: number;
   /** Organisations whose node neither answers nor is connected to one that does. */
@@ -72,7 +75,7 @@ export interface StatusJson extends EmergenciesJson {
     readonly looking: readonly string[];
   }[];
   /**
-   * `healthy`: all nodes are ready, and the webhooks of each cluster work; `degraded`: a quorum still decides; `unprotected`: a quorum decides, but
+   * `healthy`: all nodes and replicas are ready, and the webhooks of each cluster work; `degraded`: a quorum still decides; `unprotected`: a quorum decides, but
    * changes of a cluster may bypass it; `unavailable`: no quorum decides, in the main chain or in the store.
    */
   readonly health: 'healthy' | 'degraded' | 'unprotected' | 'unavailable';

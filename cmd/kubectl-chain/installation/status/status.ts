@@ -15,10 +15,11 @@ import { unreachableGapLines } from './gaps.ts';
 import { readGovernance, type Governance } from './governance.ts';
 import { leadingWarnings, liarLine, summary } from './summary.ts';
 import { nodeView } from './node-json.ts';
+import { nodeReplicaView } from './replica-health.ts';
 import { replicaView } from './store-health.ts';
 import { volumeView } from './volume-json.ts';
 import { votingView } from './voting-times.ts';
-import { installedGate, soleNodeDown, STORE_WAY_OUT, storedGenesis, wayOut } from './way-out.ts';
+import { installedGate, soleNodeDown, STORE_WAY_OUT, storedGenesis, wayOut, whileNoQuorum } from './way-out.ts';
 import { exitCode } from '../../core/terminal/exit-code.ts';
 import { poll } from '../../core/terminal/poll.ts';
 import { printable } from '../../core/terminal/printable.ts';
@@ -51,7 +52,10 @@ const view: View<StatusJson> = {
       cell: ({ time }, nowMs) => (time === null ? '' : humanDuration(Math.max(0, nowMs - Date.parse(time)))),
     },
     { header: 'FRESH', cell: ({ fresh }) => String(fresh) },
-    { header: 'UP', cell: ({ missing, validators }) => `${validators - missing.length}/${validators}` },
+    {
+      header: 'UP',
+      cell: ({ missing, validators, replicas }) => `${replicas?.signing ?? validators - missing.length}/${validators}`,
+    },
     { header: 'QUORUM', cell: ({ quorum }) => String(quorum) },
     { header: 'OPEN', cell: ({ openProposals }) => String(openProposals) },
     { header: 'FINDINGS', cell: ({ findings }) => String(findings.length) },
@@ -98,8 +102,7 @@ export async function status(terminal: Terminal, options: StatusOptions): Promis
     await (governance
       ? printSummary(terminal, found, governance, isSettling)
       : printForPrograms(terminal, options, found));
-    if (isTable(options) && found.health === 'unavailable')
-      terminal.stderr(found.store === undefined ? await wayOut(session, await installedGate(session)) : STORE_WAY_OUT);
+    if (isTable(options) && found.health === 'unavailable') terminal.stderr(await outageAdvice(session, found));
     if (options.waitFor !== undefined && !found.healthy)
       throw new ChainError('CLI_WAIT_TIMEOUT', {
         what: 'chain',
@@ -109,6 +112,11 @@ export async function status(terminal: Terminal, options: StatusOptions): Promis
     if (options.watch !== true) return found.health === 'unavailable' ? exitCode.noQuorum : exitCode.ok;
     return undefined;
   });
+}
+
+async function outageAdvice(session: Session, { store, replicas }: StatusJson): Promise<string> {
+  if (store !== undefined) return STORE_WAY_OUT;
+  return (replicas === undefined ? wayOut : whileNoQuorum)(session, await installedGate(session));
 }
 
 /** If no node answers, only the stored genesis says whose they are. */
@@ -148,7 +156,9 @@ async function printForPrograms(terminal: Terminal, options: StatusOptions, foun
   const columns = [...view.columns, ...(found.engine.name === 'embedded' ? [] : [engineColumn])];
   await printOne(terminal, options, { ...view, columns }, found);
   await printSection(terminal, options, nodeView, [...found.nodes, ...found.unasked.map(unaskedRow)]);
-  const volumes = found.nodes.flatMap(({ org, volume }) => (volume === null ? [] : [{ org, ...volume }]));
+  await printSection(terminal, options, nodeReplicaView, found.replicas?.items ?? []);
+  const owners = found.replicas?.items.map(({ id, pod, volume }) => ({ org: pod ?? id, volume })) ?? found.nodes;
+  const volumes = owners.flatMap(({ org, volume }) => (volume === null ? [] : [{ org, ...volume }]));
   await printSection(terminal, options, volumeView, volumes);
   if (found.store !== undefined) await printSection(terminal, options, replicaView(found.store), found.store.replicas);
   if (found.voting.some(({ asked }) => asked > 0)) await printSection(terminal, options, votingView, found.voting);

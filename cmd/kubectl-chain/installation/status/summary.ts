@@ -10,6 +10,7 @@ import { emergencyLines, ticketLines } from '../../emergency/emergencies.ts';
 import { tooFewObserversLine } from '../gate/observer-assessment.ts';
 import { currentGapLines } from './gaps.ts';
 import type { Governance } from './governance.ts';
+import { replicasText } from './replica-health.ts';
 import type { StatusJson } from './status-json.ts';
 import type { VolumeJson } from './volume-json.ts';
 
@@ -38,16 +39,19 @@ export function summary(found: StatusJson, governance: Governance, isSettling: b
     labelled([
       ['Rules', ...rules, ...when(rules.length === 0, 'none yet: kubectl chain propose govern NAMESPACE')],
       ['Votes', votesText(found.openProposals, governance.awaitingMe)],
-      [found.validators === 1 ? 'Node' : 'Nodes', nodesText(found, nowMs)],
+      [isOneNode(found) ? 'Node' : 'Nodes', nodesText(found, nowMs)],
       ['Setup', ...when(problems.length === 0, 'not examined here: kubectl chain check')],
       ['Notes', ...[...ticketLines(found), ...found.notes].map(withLocalTimes)],
     ]),
   ].join('');
 }
 
+const isOneNode = ({ validators, replicas }: StatusJson): boolean => validators === 1 || replicas !== undefined;
+
 /** An observer that takes too long reports itself as late, so this state cannot hide a lasting fault. */
-function isSoleObserverStarting({ validators, clusters, health, nodes }: StatusJson, isSettling: boolean): boolean {
-  if (validators > 1 || clusters.length > 1 || health === 'unavailable' || health === 'unprotected') return false;
+function isSoleObserverStarting(found: StatusJson, isSettling: boolean): boolean {
+  const { clusters, health, nodes } = found;
+  if (!isOneNode(found) || clusters.length > 1 || health === 'unavailable' || health === 'unprotected') return false;
   return isSettling || nodes.some(({ observerState }) => observerState === 'starting');
 }
 
@@ -62,12 +66,16 @@ const withoutRepetition = (warning: string): string =>
   warning.replace(/(?<= cannot be reached: )cannot reach any node \(\S+\): /, '');
 
 /** What comes before all other warnings. */
-export function leadingWarnings({ alarms, missing, validators, quorum, liars }: StatusJson): readonly string[] {
+export function leadingWarnings(found: StatusJson): readonly string[] {
+  const { alarms, missing, validators, quorum, liars, replicas } = found;
   const up = validators - missing.length;
   const effect = up < quorum ? `no quorum: start at least ${quorum - up} of them` : `a quorum is ${quorum}`;
   return [
     ...alarms,
-    ...when(missing.length > 0, `missing: ${missing.join(', ')} (${up} of ${validators} nodes are up; ${effect})`),
+    ...when(
+      missing.length > 0 && replicas === undefined,
+      `missing: ${missing.join(', ')} (${up} of ${validators} nodes are up; ${effect})`,
+    ),
     ...liars.map(liarLine),
   ];
 }
@@ -91,7 +99,16 @@ function votesText(open: number, awaitingMe: number | undefined): string {
   return `${all}${awaitingMe === 0 ? ', none waits for you' : ''}: kubectl chain proposals`;
 }
 
-function nodesText({ nodes, validators, missing, quorum, engine }: StatusJson, nowMs: number): string {
+function nodesText({ nodes, validators, missing, quorum, engine, replicas }: StatusJson, nowMs: number): string {
+  if (replicas !== undefined) {
+    const versions = new Set(replicas.items.flatMap(({ version }) => version || []));
+    const volume = scarcestOf(replicas.items.flatMap((one) => one.volume ?? []));
+    return [
+      replicasText(replicas),
+      ...when(versions.size > 0, `running ${[...versions].join(', ')}`),
+      ...(volume ? volumeTexts(volume, nowMs) : []),
+    ].join('; ');
+  }
   const answering = nodes.filter(({ reachable }) => reachable);
   const versions = [...new Set(answering.map(({ version }) => version))].join(', ');
   const running = `running ${versions}${engine.name === 'embedded' ? '' : ` on ${engine.name}`}`;
@@ -99,6 +116,14 @@ function nodesText({ nodes, validators, missing, quorum, engine }: StatusJson, n
     return `${validators - missing.length} of ${validators} ${running}, ${quorum} needed: kubectl chain status -o wide`;
   const [node] = answering;
   return [node?.ready ? running : 'not ready', ...(node?.volume ? volumeTexts(node.volume, nowMs) : [])].join('; ');
+}
+
+/** The volume that fills first, with the newest backup of any. */
+function scarcestOf(volumes: readonly VolumeJson[]): VolumeJson | undefined {
+  const lasts = ({ fullInMs }: VolumeJson): number => fullInMs ?? Number.MAX_VALUE;
+  const [first] = volumes.toSorted((a, b) => lasts(a) - lasts(b) || a.freeBytes - b.freeBytes);
+  const backups = volumes.flatMap(({ lastBackup }) => lastBackup ?? []).toSorted();
+  return first && { ...first, lastBackup: backups.at(-1) ?? null };
 }
 
 function volumeTexts({ fullInMs, freeBytes, lastBackup }: VolumeJson, nowMs: number): readonly string[] {

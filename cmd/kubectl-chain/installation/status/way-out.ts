@@ -76,6 +76,12 @@ export async function soleNodeDown(session: Session, gate: InstalledGate, genesi
   return `${verdict}The server that approves changes for ${printable(session.chain.name)} (its node) does not answer.\n${causes.length === 0 ? USUAL_REPAIRS : ''}${rows}\n`;
 }
 
+/** The same if too few replicas are up. The status has already said why each one is down. */
+export async function whileNoQuorum(session: Session, gate: InstalledGate): Promise<string> {
+  const { genesis } = await session.reader.genesis();
+  return labelled([['While down', ...whileDownLines(gate, genesis, [])]]);
+}
+
 function whileDownLines(gate: InstalledGate, genesis: Genesis, causes: readonly OutageCause[]): readonly string[] {
   if (gate.mode === 'none') return [];
   const isGoverned = (gate.mode === 'unknown' ? genesis.clusters[0]?.failClosed : gate.mode) === 'governed';

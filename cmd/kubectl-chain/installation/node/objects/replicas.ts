@@ -1,13 +1,11 @@
 /** What a node has only when it runs as replicas. Pod N of its StatefulSet is replica N. */
 import { REPLICA_VARIABLE } from '../../../../../src/config/config.ts';
 import type { Service, StatefulSet } from '../../../../../src/kube/objects.ts';
+import { REPLICAS_ANNOTATION } from '../../../core/cluster/replica-pods.ts';
 import type { NodeSpec } from '../values.ts';
 import { metadataOf, selectorOf, when } from './parts.ts';
 
 type Named = Pick<NodeSpec, 'name'>;
-
-/** On the StatefulSet. Its field `replicas` cannot serve as the setting, because that is 0 while the node is stopped. */
-export const REPLICAS_ANNOTATION = 'kubectl-chain.dev/replicas';
 
 export const podName = ({ name }: Named, replica: number): string => `${name}-${replica}`;
 

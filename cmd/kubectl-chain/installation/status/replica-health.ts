@@ -1,0 +1,180 @@
+/** The replicas of a company as one node: how many are there, and what to do about the others. */
+import { textAt } from '../../../../src/change/json.ts';
+import { replicaId, replicaNumber } from '../../../../src/governance/replicas.ts';
+import { quorumOf } from '../../../../src/math/quorum.ts';
+import type { Validator } from '../../../../src/types/chain.ts';
+import type { JsonObject } from '../../../../src/types/json.ts';
+import { counted, when } from '../../core/config/change-review.ts';
+import type { View } from '../../core/output/print.ts';
+import { stateText } from '../gate/observer-reports.ts';
+import { nodeJson, type NodeJson } from './node-json.ts';
+import type { ReplicaPod } from './node-pods.ts';
+
+/** `fenced`: it serves, but does not sign yet, so it does not count for the quorum. */
+type ReplicaState = 'ready' | 'not ready' | 'fenced' | 'joining' | 'leaving' | 'down';
+
+export interface ReplicaJson extends Pick<
+  NodeJson,
+  'version' | 'rules' | 'height' | 'notReady' | 'observerState' | 'spool' | 'volume'
+> {
+  readonly number: number;
+  /** Its name among the validators. */
+  readonly id: string;
+  readonly state: ReplicaState;
+  /** Null if it has no pod, or the user may not list pods. */
+  readonly pod: string | null;
+  readonly machine: string | null;
+}
+
+export interface ReplicasJson {
+  /** As voted. */
+  readonly wanted: number;
+  readonly ready: number;
+  /** The validators that answer and sign, and how many of them a decision needs. */
+  readonly signing: number;
+  readonly needed: number;
+  /** On how many machines the ready ones run; null if that is unknown. */
+  readonly machines: number | null;
+  readonly items: readonly ReplicaJson[];
+}
+
+export interface ReplicaFacts {
+  readonly wanted: number;
+  readonly validators: readonly Validator[];
+  readonly statuses: ReadonlyMap<number, JsonObject>;
+  /** By the number of the replica. Undefined if the pods are not known. */
+  readonly pods: readonly ReplicaPod[] | undefined;
+}
+
+export function replicasJson({ wanted, validators, statuses, pods }: ReplicaFacts): ReplicasJson {
+  const members = validators.map(replicaNumber);
+  const numbers = [...new Set([...Array.from({ length: wanted }, (_, i) => i), ...members])].toSorted((a, b) => a - b);
+  const isFenced = (number: number): boolean => textAt(statuses.get(number), 'replica', 'fence') !== '';
+  const items = numbers.map((number): ReplicaJson => {
+    const node = nodeJson({ endpoint: '', status: statuses.get(number) ?? null, error: '' });
+    const stateOf = (): ReplicaState => {
+      if (!node.reachable) return 'down';
+      if (!members.includes(number)) return 'joining';
+      if (number >= wanted) return 'leaving';
+      if (!node.ready) return 'not ready';
+      return isFenced(number) ? 'fenced' : 'ready';
+    };
+    const { version, rules, height, notReady, observerState, spool, volume } = node;
+    const { pod = null, machine = null } = pods?.[number] ?? {};
+    const id = replicaId(validators[0]?.org ?? '', number);
+    return {
+      number,
+      id,
+      state: stateOf(),
+      pod,
+      machine,
+      version,
+      rules,
+      height,
+      notReady,
+      observerState,
+      spool,
+      volume,
+    };
+  });
+  const ready = items.filter(({ state }) => state === 'ready');
+  const machines = new Set(ready.flatMap(({ machine }) => machine ?? []));
+  return {
+    wanted,
+    ready: ready.length,
+    signing: members.filter((number) => statuses.has(number) && !isFenced(number)).length,
+    needed: quorumOf(members.length),
+    machines: machines.size === 0 ? null : machines.size,
+    items,
+  };
+}
+
+export function replicasText({ ready, wanted, machines }: ReplicasJson): string {
+  return `${ready} of ${counted(wanted, 'replica')} ready${machines === null ? '' : `, on ${counted(machines, 'machine')}`}`;
+}
+
+/** `reasons`: why the node is not healthy. */
+export function replicaHealth(
+  found: ReplicasJson,
+  { validators, pods }: ReplicaFacts,
+): Record<'reasons' | 'warnings', readonly string[]> {
+  const { wanted, signing, needed, items } = found;
+  const isMember = ({ id }: ReplicaJson): boolean => validators.some((one) => one.id === id);
+  const staying = items.filter((one) => isMember(one) && one.number < wanted);
+  const problems = staying.flatMap((one) => problemOf(one, pods?.[one.number]));
+  const margin = when(
+    signing === needed && problems.length > 0,
+    'changes are still approved, but they stop if one more replica fails',
+  );
+  return {
+    reasons: [
+      ...when(
+        signing < needed,
+        `no quorum: only ${signing} of ${validators.length} replicas take part, and ${needed} are needed. Protected changes and votes are refused until ${needed - signing} more ${needed - signing === 1 ? 'is' : 'are'} back. If their volumes are lost for good, restore a backup: see docs/operate/troubleshooting.md`,
+      ),
+      ...problems,
+      ...when(
+        validators.length !== wanted,
+        `the change to ${counted(wanted, 'replica')} is not finished: the node has ${validators.length} now. If the command is no longer running, run it again: kubectl chain node scale ${wanted}`,
+      ),
+    ],
+    warnings: [...margin, ...versionWarnings(items), ...reportedWarnings(items)],
+  };
+}
+
+function problemOf({ number, state, notReady }: ReplicaJson, pod: ReplicaPod | undefined): readonly string[] {
+  const said = notReady.join('; ') || 'no reason given';
+  if (state === 'ready') return [];
+  if (state === 'not ready') return [`replica ${number} is not ready: ${said}`];
+  if (state === 'fenced') return [`replica ${number} does not count for the quorum yet: ${said}`];
+  if (pod?.outage !== undefined)
+    return [`replica ${number} is down: ${pod.outage.cause}. Remedy: ${pod.outage.repair}`];
+  return [
+    pod?.pod === undefined
+      ? `replica ${number} is down: start it again. If its pod has lost its volume: kubectl chain node rebuild POD`
+      : `replica ${number} does not answer the others, although Kubernetes calls pod ${pod.pod} ready. If this lasts, check its machine and the network between the pods`,
+  ];
+}
+
+function versionWarnings(items: readonly ReplicaJson[]): readonly string[] {
+  const versions = [...new Set(items.flatMap(({ version }) => version || []))];
+  return when(
+    versions.length > 1,
+    `the replicas run different versions (${versions.join(', ')}). Unless an upgrade is going on, finish it: kubectl chain node upgrade`,
+  );
+}
+
+/** What holds for all replicas is said once, as it is for a single node. */
+function reportedWarnings(items: readonly ReplicaJson[]): readonly string[] {
+  const answering = items.filter(({ state }) => state !== 'down');
+  const said = answering.flatMap(({ number, state, notReady, spool, volume }) =>
+    [
+      ...(state === 'ready' ? notReady : []),
+      ...when(
+        typeof spool?.gapSince === 'string',
+        `the spool has accepted nothing since ${spool?.gapSince}: ${spool?.lost} writes are not recorded`,
+      ),
+      ...(volume?.warnings ?? []),
+    ].map((text) => ({ number, text })),
+  );
+  return [...Map.groupBy(said, ({ text }) => text)].map(([text, by]) =>
+    by.length === answering.length
+      ? text
+      : `${by.length === 1 ? 'replica' : 'replicas'} ${by.map(({ number }) => number).join(', ')}: ${text}`,
+  );
+}
+
+export const nodeReplicaView: View<ReplicaJson> = {
+  kind: 'Replica',
+  name: ({ id }) => `replica/${id}`,
+  columns: [
+    { header: 'REPLICA', cell: ({ number }) => String(number) },
+    { header: 'STATE', cell: ({ state }) => state },
+    { header: 'POD', cell: ({ pod }) => pod ?? '' },
+    { header: 'MACHINE', cell: ({ machine }) => machine ?? '' },
+    { header: 'HEIGHT', cell: ({ height }) => String(height ?? '') },
+    { header: 'SPOOL', cell: ({ spool }) => String(spool?.pending ?? '') },
+    { header: 'OBSERVER', cell: ({ observerState }) => (observerState === null ? '' : stateText(observerState)) },
+    { header: 'VERSION', cell: ({ version }) => version },
+  ],
+};
