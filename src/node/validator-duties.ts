@@ -10,7 +10,7 @@ import { Joining } from '../replica/signing/joining.ts';
 import { KeyRotations } from '../replica/signing/key-rotation.ts';
 import { LossReport } from '../replica/signing/loss-report.ts';
 import { Poller } from '../replica/signing/poller.ts';
-import { ReplicaChanges } from '../replica/signing/replica-changes.ts';
+import { ReplicaChanges, vouchingWith } from '../replica/signing/replica-changes.ts';
 import type { Hash } from '../types/brand.ts';
 import type { BackgroundTask, NodeCore } from './core.ts';
 import { Ticker } from './ticker.ts';
@@ -51,6 +51,7 @@ export function validatorDuties(core: NodeCore, holdsRecords: () => boolean): Va
   });
   const handovers: Handovers = new Handovers({
     self: self.id,
+    replica: config.replica,
     origin,
     backend: nativeBackend,
     network: mesh,
@@ -81,9 +82,8 @@ export function validatorDuties(core: NodeCore, holdsRecords: () => boolean): Va
     publish: (join) => own.submit({ kind: 'validator-join', ...join }),
   });
   const replicas = new ReplicaChanges({
-    chain,
     self: self.id,
-    firstVoteSeed: identity.firstVoteSeed,
+    vouchedKeys: identity.firstVoteSeed === null ? undefined : vouchingWith(chain, identity.firstVoteSeed),
     app,
     connected: () => mesh.connected(),
     isCatchingUp: () => host.catchingUpTo !== null,

@@ -4,7 +4,7 @@ import { batchesOf, type Environment, type Job, type Soak } from './jobs.ts';
 
 const FILE_SHARDS = {
   consensus: testFiles(
-    'sim/{large,recovered}.slow',
+    'sim/{large,recovered,replicas}.slow',
     'fault/{bad-start,lying-node,notify,recovery,set-change,snapshot}',
     'cluster/upgrade',
   ),

@@ -15,7 +15,7 @@ import { replicasProblem } from '../../ledger/genesis-rules.ts';
 import type { Organisation, Validator } from '../../types/chain.ts';
 import type { ConfigChanges } from '../../types/config-change.ts';
 import { nextEngine } from '../engine/periods.ts';
-import { beginClosing } from '../receipts/epoch.ts';
+import { closeWithout, epochOf } from '../receipts/epoch.ts';
 import { STORE_KEY } from '../store/state-keys.ts';
 import { forgetJoiner, joinersOf } from './joiners.ts';
 import { keysInUse } from './keys-in-use.ts';
@@ -115,11 +115,12 @@ export function executeReplicaLeave(x: Execution, { node, replica, set }: Replic
   const leaver = validators.find((one) => one.id === id && replicaNumber(one) > 0);
   if (leaver === undefined) throw refuse('there is no such replica');
   if (isWanted(x.docs, leaver)) throw refuse('no vote lets it leave');
+  if (epochOf(x.docs)?.closing) throw refuse('the receipt epoch has not ended yet');
   changeSet(
     x,
     validators.filter((one) => one !== leaver),
     [id],
   );
-  beginClosing(x);
+  closeWithout(x, id);
   return done();
 }

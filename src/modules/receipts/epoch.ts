@@ -1,5 +1,6 @@
 import type { Epoch, EpochPayload } from './types.ts';
 import type { Proposal } from '../proposals/types.ts';
+import type { ValidatorId } from '../../types/brand.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { ChainError } from '../../errors/chain-error.ts';
 import { isQuorum } from '../../math/quorum.ts';
@@ -50,6 +51,16 @@ export function beginClosing(x: Execution): void {
   const epoch = epochOf(x.docs);
   if (epoch === undefined || epoch.closing !== null) return;
   x.docs.put(EPOCH_KEY, { ...epoch, closing: { height: x.height, atMs: x.timeMs } });
+}
+
+/**
+ * A replica that has left can sign nothing more, so it counts as having closed. That is safe for one validator of an epoch: a quorum that has given a
+ * receipt shares another validator with the quorum that closes.
+ */
+export function closeWithout(x: Execution, leaver: ValidatorId): void {
+  beginClosing(x);
+  const epoch = epochOf(x.docs);
+  if (epoch !== undefined) x.docs.put(EPOCH_KEY, { ...epoch, closed: [...epoch.closed, leaver] });
 }
 
 /** An approved change of the configuration comes into force at the end of the epoch. Until then the rules are frozen, so what was allowed stays allowed. */

@@ -28,7 +28,8 @@ import * as z from 'zod';
 const retryMs = 300;
 const requestTimeoutMs = 1_500;
 const answerBytesMax = 4_096;
-const localKey = (set: number): string => `handover/${set}`;
+/** A replica begins with a copy of another's database, and must not take those signatures for its own. */
+const localKey = (set: number, replica = 0): string => `handover/${set}${replica === 0 ? '' : `/${replica}`}`;
 
 /** The two signatures of one validator for a handover: with its key in the old set, and with its key in the new set; null if it is not in that set. */
 interface Signed {
@@ -50,6 +51,8 @@ const answerSchema = z.strictObject({ before: cosignature, after: cosignature })
 
 interface Deps {
   readonly self: ValidatorId;
+  /** Its number among the replicas of its organisation; 0 by default. */
+  readonly replica?: number;
   readonly origin: string;
   readonly backend: Pick<CryptoBackend, 'sha256' | 'verifyEd25519'>;
   readonly network: PeerNetwork;
@@ -116,7 +119,7 @@ export class Handovers {
   }
 
   #signed(n: number): Signed {
-    const kept = this.#deps.local.get(localKey(n));
+    const kept = this.#deps.local.get(localKey(n, this.#deps.replica));
     return kept === undefined ? { before: null, after: null } : decode(kept);
   }
 
@@ -151,7 +154,7 @@ export class Handovers {
     const sign = async (key: PublicKeyHex | undefined): Promise<Cosignature | null> =>
       key === undefined ? null : checkpoints.signWith(checkpoint, key);
     const next = { before: (await sign(before)) ?? signed.before, after: (await sign(after)) ?? signed.after };
-    await local.put(localKey(set), encode(next));
+    await local.put(localKey(set, this.#deps.replica), encode(next));
   }
 
   async #work(): Promise<void> {

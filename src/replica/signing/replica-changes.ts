@@ -19,10 +19,9 @@ export type ReplicaChange =
   | Pick<ReplicaLeavePayload, 'kind' | 'replica' | 'set'>;
 
 interface Deps {
-  readonly chain: Hash;
   readonly self: ValidatorId;
-  /** The private vote key of replica 0; null if only a remote signer has it. */
-  readonly firstVoteSeed: Uint8Array | null;
+  /** Undefined if this node lacks the private vote key of replica 0. */
+  readonly vouchedKeys: ((replica: number) => Pick<ReplicaAdmitPayload, 'keys' | 'proof'>) | undefined;
   readonly app: Pick<LedgerReader, 'replicas' | 'validatorSet' | 'joiners'>;
   readonly connected: () => readonly ValidatorId[];
   readonly isCatchingUp: () => boolean;
@@ -31,6 +30,14 @@ interface Deps {
   readonly publish: (change: ReplicaChange) => Promise<unknown>;
   readonly now: () => number;
 }
+
+/** The derived keys of a replica, with the signature of the vote key of replica 0. */
+export const vouchingWith =
+  (chain: Hash, firstVoteSeed: Uint8Array): Deps['vouchedKeys'] =>
+  (replica) => {
+    const keys = replicaPublicKeys(firstVoteSeed, replica);
+    return { keys, proof: toBase64(signerFromSeed(firstVoteSeed).sign(replicaBytes(chain, replica, keys))) };
+  };
 
 /** Brings the validator set to the number of replicas that the last vote asks for. */
 export class ReplicaChanges implements PolledDuty {
@@ -55,15 +62,11 @@ export class ReplicaChanges implements PolledDuty {
   }
 
   #admissions(validators: readonly Validator[], count: number, vote: number): readonly ReplicaChange[] {
-    const { chain, firstVoteSeed, app } = this.#deps;
-    if (firstVoteSeed === null) return [];
+    const { vouchedKeys, app } = this.#deps;
+    if (vouchedKeys === undefined) return [];
     const known = [...validators, ...app.joiners().map(({ validator }) => validator)].map(replicaNumber);
     const missing = Array.from({ length: count }, (_, replica) => replica).filter((one) => !known.includes(one));
-    return missing.map((replica) => {
-      const keys = replicaPublicKeys(firstVoteSeed, replica);
-      const proof = toBase64(signerFromSeed(firstVoteSeed).sign(replicaBytes(chain, replica, keys)));
-      return { kind: 'replica-admit', replica, keys, proof, vote };
-    });
+    return missing.map((replica) => ({ kind: 'replica-admit', replica, vote, ...vouchedKeys(replica) }));
   }
 
   /** Below four validators, each one is needed. So nobody leaves while a replica that stays is down, and those that are down leave first. */

@@ -1,5 +1,6 @@
 import { APP_VERSION_NEWEST } from '../../../src/ledger/index.ts';
 import { EMBEDDED_VALIDATORS_MAX, VALIDATORS_MAX } from '../../../src/schema/limits.ts';
+import { SINCE_VERSION } from '../../../src/types/rules.ts';
 
 /** `--name value` pairs; any other argument is an error with the list of options. */
 export interface CommandOptions {
@@ -22,6 +23,8 @@ export interface CommandOptions {
   readonly rules?: number;
   /** For rules that leave the choice. Default: on with `rules`, else random. */
   readonly receipts?: 'on' | 'off';
+  /** The nodes are the replicas of one company. Default: random, where four or seven nodes are all correct. */
+  readonly replicas?: 'on' | 'off';
   /** Kinds of faults that are left out. */
   readonly without: readonly string[];
   /** How long the faults last. */
@@ -74,7 +77,7 @@ const defaults: Record<string, number> = {
 const kindNames = [...new Set<ByzantineKind>(byzantineKinds), recovered, outdated, censor] as const;
 
 export const usage = `npm run sim -- --seed N [--runs K] [--nodes 4] [--byzantine 1] [--heights H]
-    [--kind ${kindNames.join('|')}] [--storm MS] [--director ${directorPlans.join('|')}] [--founding slow] [--phases short] [--rules N] [--receipts on|off] [--without FAULT,FAULT]
+    [--kind ${kindNames.join('|')}] [--storm MS] [--director ${directorPlans.join('|')}] [--founding slow] [--phases short] [--rules N] [--receipts on|off] [--replicas on|off] [--without FAULT,FAULT]
 npm run sim -- --core SEED [--runs K]`;
 
 /** Throws an Error with the usage. */
@@ -85,7 +88,7 @@ export function parseOptions(words: readonly string[]): CommandOptions {
   let director: DirectorPlan | undefined;
   let founding: 'slow' | undefined;
   let phases: 'short' | undefined;
-  let receipts: 'on' | 'off' | undefined;
+  const switches: { receipts?: 'on' | 'off'; replicas?: 'on' | 'off' } = {};
   for (let i = 0; i < words.length; i += 2) {
     const name = words[i]?.replace(/^--/, '') ?? '';
     const text = words[i + 1];
@@ -111,8 +114,8 @@ export function parseOptions(words: readonly string[]): CommandOptions {
       phases = text;
       continue;
     }
-    if (name === 'receipts' && (text === 'on' || text === 'off')) {
-      receipts = text;
+    if ((name === 'receipts' || name === 'replicas') && (text === 'on' || text === 'off')) {
+      switches[name] = text;
       continue;
     }
     const value = Number(text);
@@ -133,6 +136,11 @@ export function parseOptions(words: readonly string[]): CommandOptions {
   const rulesMax = kind === outdated ? APP_VERSION_NEWEST - 1 : APP_VERSION_NEWEST;
   if (rules !== undefined && (rules < 1 || rules > rulesMax))
     throw new Error(`--rules must be 1 to ${rulesMax}. Usage: ${usage}`);
+  const fitsReplicas = byzantine === 0 && (nodes === 4 || nodes === 7) && (rules ?? Infinity) >= SINCE_VERSION.replicas;
+  if (switches.replicas === 'on' && !fitsReplicas)
+    throw new Error(
+      `--replicas on needs --byzantine 0, 4 or 7 nodes, and rules ${SINCE_VERSION.replicas} or later. Usage: ${usage}`,
+    );
   const drawn = {
     ...(numbers['core'] === undefined ? {} : { core: numbers['core'] }),
     ...(kind === undefined ? {} : { kind }),
@@ -140,7 +148,7 @@ export function parseOptions(words: readonly string[]): CommandOptions {
     ...(founding === undefined ? {} : { founding }),
     ...(phases === undefined ? {} : { phases }),
     ...(rules === undefined ? {} : { rules }),
-    ...(receipts === undefined ? {} : { receipts }),
+    ...switches,
   };
   return { seed, runs, nodes, byzantine, heights, without, stormMs: storm, ...drawn };
 }

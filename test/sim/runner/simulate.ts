@@ -11,7 +11,7 @@ export async function simulate(options: SimOptions): Promise<SimResult> {
 
 export function replayCommand(options: SimOptions): string {
   const { seed, nodes, byzantine, heights, kind, stormMs, director, founding, phases } = options;
-  const { rules, receipts, without = [] } = options;
+  const { rules, receipts, replicas, without = [] } = options;
   return [
     `npm run sim -- --seed ${seed} --nodes ${nodes} --byzantine ${byzantine} --heights ${heights}`,
     ...(kind === undefined ? [] : [`--kind ${kind}`]),
@@ -21,6 +21,7 @@ export function replayCommand(options: SimOptions): string {
     ...(phases === undefined ? [] : [`--phases ${phases}`]),
     ...(rules === undefined ? [] : [`--rules ${rules}`]),
     ...(receipts === undefined ? [] : [`--receipts ${receipts}`]),
+    ...(replicas === undefined ? [] : [`--replicas ${replicas}`]),
     ...(without.length === 0 ? [] : [`--without ${without.join(',')}`]),
   ].join(' ');
 }

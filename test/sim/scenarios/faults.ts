@@ -60,8 +60,10 @@ export function scheduleFaults(world: World, stormMs: number, split: boolean): v
   // In some runs, votes of one type are often lost: this gives heights with many rounds, and locks that only some nodes have.
   const theme = world.prng.pick([null, 'prevote', 'prevote', 'precommit'] as const);
   if (world.allows('weather')) timeline.after(0, () => changeWeather(world, theme));
+  // Below four replicas any fault halts the chain, so with the usual number it would hardly ever change its size in the storm.
+  const pauseMsMax = world.scaling === null ? 1_200 : 3_500;
   const next = (): void => {
-    timeline.after(world.prng.between(50, 1_200), () => {
+    timeline.after(world.prng.between(50, pauseMsMax), () => {
       if (!world.stormy || timeline.nowMs >= stormMs) return;
       const kind = world.prng.pick(tickets);
       if (world.allows(kind) && world.director?.isActive !== true) {

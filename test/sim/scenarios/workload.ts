@@ -122,7 +122,10 @@ export class Workload {
     const first = this.#running().find(({ validator }) => validator === 0);
     const others = this.#running().filter(({ validator }) => validator !== 0);
     const second = others.length === 0 ? undefined : this.#prng.pick(others);
-    for (const node of [first, second]) {
+    const { scaling } = this.#world;
+    // Replicas share one webhook, so only one of them sees a change.
+    const witnesses = scaling === null ? [first, second] : [this.#prng.chance(0.3) ? first : (second ?? first)];
+    for (const node of witnesses) {
       if (node === undefined) continue;
       const app = node.host?.app;
       const isHeightBound = app !== undefined && app.epoch() !== null;
@@ -245,7 +248,8 @@ export class Workload {
       });
       if (!host.mempool.has(hash)) return;
       // With a wrong clock, a transaction may have expired before it is signed.
-      const counts = mustCommit && node.correct && !node.isDamaged && node.clockSkewMs === 0;
+      const mayLeave = this.#world.scaling?.shrinks === true && node.validator > 0;
+      const counts = mustCommit && !mayLeave && node.correct && !node.isDamaged && node.clockSkewMs === 0;
       this.taken.push({ hash, kind, node, life, atMs: timeline.nowMs, clockSets: node.clockSets, mustCommit: counts });
     });
   }

@@ -25,10 +25,10 @@ export function memberOf(keys: SimKeys, org: OrgId): Member {
 }
 
 /** A validator whose vote key has this name; its other keys are always the same. */
-export function validatorOf(keys: SimKeys, org: OrgId, voteKeyName = `${org} vote`): Validator {
+export function validatorOf(keys: SimKeys, org: string, voteKeyName = `${org} vote`): Validator {
   return {
-    id: org as string as ValidatorId,
-    org,
+    id: org as ValidatorId,
+    org: org as OrgId,
     voteKey: keys.signer(voteKeyName).publicKey,
     txKey: keys.signer(`${org} tx`).publicKey,
     tlsKey: keys.signer(`${org} tls`).publicKey,

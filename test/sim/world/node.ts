@@ -204,7 +204,7 @@ export class SimNode implements Endpoint {
     this.#world = world;
     this.validator = validator;
     this.fault = fault;
-    this.id = orgOf(validator) as string as ValidatorId;
+    this.id = world.idOf(validator);
     this.voteKeyName = `${this.id} vote`;
     this.endpoint = world.network.join(this);
   }
@@ -384,7 +384,8 @@ export class SimNode implements Endpoint {
     const publish = async (content: object): Promise<unknown> =>
       life.isOver ? undefined : this.#publish(host, content);
     const isRead = (): boolean => this.#world.isHurried && this.validator > 0;
-    this.#duties = new SetDuties({ id: this.id, keys, genesis, host, nowMs, isRead, publish });
+    const replica = this.#world.scaling === null ? 0 : this.validator;
+    this.#duties = new SetDuties({ id: this.id, replica, keys, genesis, host, nowMs, isRead, publish });
     await host.start();
     if (life.isOver) return;
     this.#world.checker.resumed(this);
@@ -401,7 +402,7 @@ export class SimNode implements Endpoint {
         catchUp: { snapshotFromBlocks },
       } as HostOptions['config'],
       genesis,
-      self: validatorOf(keys, orgOf(this.validator), this.voteKeyName),
+      self: { ...validatorOf(keys, this.id, this.voteKeyName), org: orgOf(this.#world.scaling ? 0 : this.validator) },
       identity: {
         vote: this.#voteSigner(life),
         voteSeed: new Uint8Array(32),
@@ -505,7 +506,7 @@ export class SimNode implements Endpoint {
           network: world.network,
           endpoint: this.endpoint,
           handlers,
-          idOf: (validator) => orgOf(validator) as string as ValidatorId,
+          idOf: (validator) => world.idOf(validator),
           indexOf: (id) => world.indexOf(id),
           tap: (to, channel, bytes) => this.#tap(to, channel, bytes),
           tapAnswer: (method, request, answer) => this.lie?.(method, request, answer) ?? answer,

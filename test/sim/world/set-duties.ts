@@ -1,4 +1,7 @@
-import { toHex } from '../../../src/codec/index.ts';
+import { replicaId } from '../../../src/governance/replicas.ts';
+import { replicaBytes } from '../../../src/modules/committee/replicas.ts';
+import { ReplicaChanges } from '../../../src/replica/signing/replica-changes.ts';
+import { toBase64, toHex } from '../../../src/codec/index.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import { originOf, rootOf, type LoadedGenesis } from '../../../src/ledger/index.ts';
 import { NodeApiBackend } from '../../../src/node/api-backend.ts';
@@ -9,6 +12,7 @@ import { Joining } from '../../../src/replica/signing/joining.ts';
 import { Poller } from '../../../src/replica/signing/poller.ts';
 import { decodeSetsRequest, encodeSets } from '../../../src/replica/blocks/validator-sets.ts';
 import type { Hash, ValidatorId } from '../../../src/types/brand.ts';
+import { orgOf, validatorOf } from './genesis.ts';
 import type { SimKeys } from './keys.ts';
 import { quietLogger } from './quiet.ts';
 
@@ -17,6 +21,7 @@ const setsMax = 100;
 
 interface Deps {
   readonly id: ValidatorId;
+  readonly replica: number;
   readonly keys: SimKeys;
   readonly genesis: LoadedGenesis;
   readonly host: ConsensusHost;
@@ -35,7 +40,7 @@ export class SetDuties {
   readonly #isRead: () => boolean;
   readonly #served: Pick<NodeApiBackend, 'handovers'>;
 
-  constructor({ id, keys, genesis, host, nowMs, isRead, publish }: Deps) {
+  constructor({ id, replica, keys, genesis, host, nowMs, isRead, publish }: Deps) {
     this.#isRead = isRead;
     const { app, mesh, store } = host;
     const { backend } = keys;
@@ -61,6 +66,7 @@ export class SetDuties {
     });
     this.#handovers = new Handovers({
       self: id,
+      replica,
       origin,
       backend,
       network: mesh,
@@ -79,7 +85,22 @@ export class SetDuties {
       catchingUpTo: () => host.catchingUpTo,
       publish: (join) => publish({ kind: 'validator-join', ...join }),
     });
-    this.#joining = new Poller([joining]);
+    const replicas = new ReplicaChanges({
+      self: id,
+      vouchedKeys: (other) => {
+        const { voteKey, txKey, tlsKey, checkpointKey } = validatorOf(keys, replicaId(orgOf(0), other));
+        const vouched = { voteKey, txKey, tlsKey, checkpointKey };
+        const proof = keys.signer(`${orgOf(0)} vote`).sign(replicaBytes(genesis.hash, other, vouched));
+        return { keys: vouched, proof: toBase64(proof) };
+      },
+      app,
+      connected: () => mesh.connected(),
+      isCatchingUp: () => host.catchingUpTo !== null,
+      holdsRecords: () => false,
+      publish,
+      now: nowMs,
+    });
+    this.#joining = new Poller([joining, replicas]);
   }
 
   start(): void {

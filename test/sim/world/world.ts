@@ -1,4 +1,5 @@
 import { createHash, type Hash as Hasher } from 'node:crypto';
+import { replicaId } from '../../../src/governance/replicas.ts';
 import { faultyMax } from '../../../src/math/quorum.ts';
 import type { LoadedGenesis } from '../../../src/ledger/index.ts';
 import type { ValidatorId } from '../../../src/types/brand.ts';
@@ -24,7 +25,8 @@ import {
 } from '../runner/options.ts';
 import { Phases } from '../scenarios/phases.ts';
 import { Prng } from './prng.ts';
-import { rulesOf, type SimRules } from './rules.ts';
+import { drawsReplicas, rulesOf, type SimRules } from './rules.ts';
+import { Scaling } from '../scenarios/replicas.ts';
 import { SetChanges, sparesMax } from '../scenarios/set-changes.ts';
 import { Timeline } from './timeline.ts';
 import { Upgrade } from '../scenarios/upgrade.ts';
@@ -54,6 +56,8 @@ export interface SimOptions {
   readonly rules?: number;
   /** For rules that leave the choice; random by default. */
   readonly receipts?: 'on' | 'off';
+  /** The nodes are the replicas of one company; random by default, where four or seven nodes are all correct. */
+  readonly replicas?: 'on' | 'off';
 }
 
 export interface SimResult {
@@ -81,6 +85,8 @@ const honestKinds: ReadonlySet<ByzantineKind | undefined> = new Set([
 const eventsPerMsMax = 20_000;
 const busyChance = 0.15;
 const busyStormMs = 3_000;
+/** A replica waits ten seconds before it leaves, and the faults must outlast that. */
+const REPLICAS_STORM_FACTOR = 4;
 
 /** One run: everything that the nodes share. Nodes can learn about each other only through messages. */
 export class World {
@@ -101,7 +107,9 @@ export class World {
   readonly seats: number;
   /** The faults of some validators at genesis. */
   readonly kinds: ReadonlyMap<number, ByzantineKind>;
-  readonly setChanges: SetChanges | null;
+  readonly setChanges: SetChanges | Scaling | null;
+  /** Null unless the nodes are the replicas of one company. */
+  readonly scaling: Scaling | null;
   readonly director: Director | null;
   readonly closingRace: ClosingRace | null;
   readonly upgrade: Upgrade | null;
@@ -122,22 +130,24 @@ export class World {
   readonly isSplit: boolean;
   readonly #phases: Phases;
   readonly #forgets: boolean;
+  readonly #hasReplicas: boolean;
   readonly #indexes = new Map<string, number>();
 
   constructor(options: SimOptions) {
     installVirtualGlobals();
     this.#options = options;
-    this.validators = options.nodes;
     this.prng = new Prng(options.seed);
     this.rules = rulesOf(options);
-    this.genesis = simGenesis(this.keys, options.nodes, this.rules.first, this.rules.hasReceipts);
+    this.#hasReplicas = drawsReplicas(options, this.rules);
+    this.validators = this.#hasReplicas ? 1 : options.nodes;
+    this.genesis = simGenesis(this.keys, this.validators, this.rules.first, this.rules.hasReceipts);
     const split = options.byzantine > faultyMax(options.nodes);
     this.isSplit = split;
     const crashChance = this.prng.pick([0, 0.0005, 0.002, 0.008]);
     // A restarted node may observe, and then only one half can be a quorum.
     this.#crashChance = split || options.kind === censor ? 0 : crashChance;
     const isRace = options.kind === censor;
-    const mayChange = !split && !isRace && options.nodes >= setChangesFrom && this.allows('set-change');
+    const mayChange = !split && !isRace && this.validators >= setChangesFrom && this.allows('set-change');
     const isUsual = options.founding === undefined && options.director === undefined && options.kind !== recovered;
     this.isBusy = mayChange && isUsual && this.allows('busy') && new Prng(options.seed ^ 0xb05e).chance(busyChance);
     const hasSetChanges = mayChange && (this.prng.chance(0.6) || this.isBusy);
@@ -154,15 +164,16 @@ export class World {
     this.kinds = kinds;
     this.checker = new Checker(this, this.history, (id) => !honestKinds.has(kinds.get(this.indexOf(id))));
     for (let validator = 0; validator < this.seats; validator++) {
-      this.#indexes.set(orgOf(validator), validator);
+      this.#indexes.set(this.idOf(validator), validator);
       this.#create(validator, kinds.get(validator));
     }
     this.workload = new Workload(this, this.prng.fork());
-    this.setChanges = hasSetChanges ? new SetChanges(this, this.prng.fork()) : null;
+    this.scaling = this.#hasReplicas ? new Scaling(this, this.prng.fork()) : null;
+    this.setChanges = hasSetChanges ? new SetChanges(this, this.prng.fork()) : this.scaling;
     this.director =
       !split &&
       !isRace &&
-      options.nodes >= setChangesFrom &&
+      this.validators >= setChangesFrom &&
       this.allows('directed') &&
       (this.prng.chance(0.5) || options.director !== undefined)
         ? new Director(this, this.prng.fork(), options.director)
@@ -195,6 +206,7 @@ export class World {
 
   get stormMs(): number {
     const stormMs = this.#options.stormMs ?? stormMsDefault(this.validators);
+    if (this.#hasReplicas) return stormMs * REPLICAS_STORM_FACTOR;
     return this.isBusy ? Math.min(stormMs, busyStormMs) : stormMs;
   }
 
@@ -249,6 +261,10 @@ export class World {
 
   isDamaged(id: ValidatorId): boolean {
     return this.nodes.some((node) => node.id === id && node.isDamaged);
+  }
+
+  idOf(validator: number): ValidatorId {
+    return this.#hasReplicas ? replicaId(orgOf(0), validator) : replicaId(orgOf(validator), 0);
   }
 
   indexOf(id: ValidatorId): number {
