@@ -79,7 +79,7 @@ export const leave = (chain: TestChain, replica: number, set = chain.app.validat
 export function closeEpoch(chain: TestChain): void {
   for (const { id } of chain.app.validators()) {
     const epoch = chain.app.epoch();
-    if (epoch?.closing) chain.run({ kind: 'epoch', node: id, epoch: epoch.from, act: 'close' });
+    if (epoch?.closing) chain.run({ kind: 'epoch', node: id, epoch: epoch.from, act: 'closed' });
   }
 }
 
