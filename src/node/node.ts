@@ -97,6 +97,7 @@ export class ChainNode {
           offChain: node.#offChain,
           validator: node.#validator,
           backend: node.#services.backend,
+          observers: node.#services.observers,
           hook: node.#services.hook,
           duty: node.#core.duty,
           replicas: node.#services.replicas,

@@ -27,6 +27,8 @@ import type { ObserverDeps, RunningObserver } from '../observer/observer.ts';
 import type { OwnTransactions } from '../replica/signing/own-transactions.ts';
 import type { SubmitOutcome } from '../replica/pool/submitter.ts';
 import { RELEASES_KEY } from '../modules/proposals/state-keys.ts';
+import type { Duty } from './duty.ts';
+import { ObserverPeers, type ObserverView } from './observer-peers.ts';
 import type { NodePorts } from './ports.ts';
 
 const { sha256, hmacSha256 } = nativeBackend;
@@ -43,6 +45,7 @@ interface Deps {
   readonly self: Validator;
   readonly host: ConsensusHost;
   readonly own: OwnTransactions;
+  readonly duty: Duty;
   readonly bodies: Bodies;
   readonly clusterKeys: ClusterKeys;
   /** Ledger access of the webhook that this node answers in this cluster. */
@@ -70,6 +73,7 @@ export class ObserverService {
   readonly #health: DetectorHealth;
   readonly #policies: ReturnType<typeof policiesOf>;
   readonly #local: NodeDatabase['local'];
+  readonly #peers: ObserverPeers;
   #observer: RunningObserver | undefined;
   #timer: NodeJS.Timeout | undefined;
   #isStopped = false;
@@ -90,6 +94,7 @@ export class ObserverService {
     this.#policies = policiesOf(deps.host.app);
     const warn = (message: string, details: object): void => deps.log.warn(details, message);
     this.#health = new DetectorHealth(['observer'], { now: () => performance.now(), warn });
+    this.#peers = new ObserverPeers(deps.self, deps.host, deps.duty);
     this.#local = localOf(deps.host.store, deps.cluster);
   }
 
@@ -128,23 +133,33 @@ export class ObserverService {
    */
   async #reportSight(cluster: ClusterId): Promise<void> {
     const { host, self } = this.#deps;
-    const status = this.status();
     const parts = stateDocument(host.app, RELEASES_KEY) ?? [];
     const hasRelease = parts.some((part) => part.cluster === cluster);
-    if (status === null) return;
-    const looks = status.looks.filter(({ name }) => NEEDED_CHECKS.includes(name));
-    const isBlind = looks.some(
-      ({ late, reason, secondsAgo }) => late || (reason !== '' && (secondsAgo ?? 0) >= blindAfterSeconds),
-    );
-    // It has just started.
-    if (!isBlind && looks.some(({ secondsAgo }) => secondsAgo === null)) return;
-    const reported = stateDocument(host.app, observerKey(cluster, self.id))?.sight;
+    const sees = this.#sees();
+    if (sees === undefined || !this.#peers.turns.isFirst) return;
+    const isBlind = !sees && !(await this.#peers.views(cluster)).some((view) => view?.sees === true);
+    const reported = stateDocument(host.app, observerKey(cluster, self.org))?.sight;
     const isNews = isBlind ? this.#mustTellBlindness(cluster) : reported?.sees === false;
     if (!hasRelease && !isNews) return;
     const isCurrent = reported?.sees === !isBlind && Date.now() - reported.atMs < OBSERVER_HEARTBEAT_MS;
     if (this.#isReportingSight || isCurrent) return;
     this.#isReportingSight = true;
     await this.#publish(cluster, [], { sees: !isBlind }).finally(() => (this.#isReportingSight = false));
+  }
+
+  /** Undefined if this node does not observe, or has just started. */
+  #sees(): boolean | undefined {
+    const looks = this.status()?.looks.filter(({ name }) => NEEDED_CHECKS.includes(name));
+    const isBlind = looks?.some(
+      ({ late, reason, secondsAgo }) => late || (reason !== '' && (secondsAgo ?? 0) >= blindAfterSeconds),
+    );
+    if (isBlind === true) return false;
+    return looks?.every(({ secondsAgo }) => secondsAgo !== null) === true ? true : undefined;
+  }
+
+  /** For the other replicas; null until the observer runs. */
+  view(): ObserverView | null {
+    return this.#observer === undefined ? null : { sees: this.#sees() === true, timeline: this.#observer.timeline() };
   }
 
   /** A gate could be removed unnoticed now. Reports show that time anyway if it is before the first gate, or a gap of an open zone. */
@@ -177,10 +192,10 @@ export class ObserverService {
     return facts.mustShowDrain && hasZones ? ONLY_DRAINS : undefined;
   };
 
-  /** Null if this node does not observe: without a kubeconfig, or because the chain does not name it as an observer. */
+  /** Null if this node does not observe: without a kubeconfig, or because the chain does not name it as an observer or as a replica. */
   status(): ObserverStatus | null {
     const { cluster, host, self } = this.#deps;
-    if (cluster === undefined || !isObserving(cluster)) return null;
+    if (cluster === undefined || !isObserving(cluster) || this.#peers.isOutside) return null;
     if (host.app.cluster(cluster.name)?.observers.includes(self.org) !== true) return null;
     const status = this.#observer?.status() ?? {
       looks: [],
@@ -218,11 +233,17 @@ export class ObserverService {
     const { config, cluster: settings, self, host, own, bodies, admission, metrics, log } = this.#deps;
     const warn = (message: string, details: object): void => log.warn(details, message);
     const isCurrent = (): boolean => host.notReadyReason() === null && host.catchingUpTo === null;
+    const { turns } = this.#peers;
     return {
       config: { ...config, cluster: settings },
       cluster,
       access,
       org: self.org,
+      turns,
+      otherReplicas: {
+        haveQuorum: () => host.quorum.connected >= host.quorum.needed,
+        timelines: async () => (await this.#peers.views(cluster)).map((view) => view?.timeline),
+      },
       reader: host.app,
       store: host.store,
       local: this.#local,
@@ -231,6 +252,7 @@ export class ObserverService {
       approvals: new ObservedApprovals({
         cluster,
         org: self.org,
+        turns,
         app: host.app,
         mempool: host.mempool,
         findBody: (hash) => bodies.find(hash),
@@ -294,7 +316,7 @@ export class ObserverService {
   async #catchUp(cluster: ClusterId): Promise<boolean> {
     const { host } = this.#deps;
     const epoch = host.app.epoch()?.from;
-    if (!(await host.allowedAreRecorded())) return false;
+    if (this.#peers.isOutside || !(await host.allowedAreRecorded())) return false;
     return (await this.#publish(cluster, [])).kind === 'committed' && host.app.epoch()?.from === epoch;
   }
 

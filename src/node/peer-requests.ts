@@ -1,9 +1,11 @@
+import { utf8Decode, utf8Encode } from '../codec/index.ts';
 import { ChainError } from '../errors/chain-error.ts';
 import type { ValidatorId } from '../types/brand.ts';
 import { NodeApiBackend } from './api-backend.ts';
 import type { Duty } from './duty.ts';
 import { serveSpooled } from '../../webhook/ledger/earlier-writes.ts';
 import type { HookService } from './hook-service.ts';
+import type { ObserverService } from './observer-service.ts';
 import type { OffChain } from './off-chain.ts';
 import type { ReplicaPeers } from './replica-peers.ts';
 import type { ValidatorDuties } from './validator-duties.ts';
@@ -20,11 +22,12 @@ interface Responders {
   readonly backend: NodeApiBackend;
   readonly replicas: ReplicaPeers;
   readonly duty: Duty;
+  readonly observers: readonly ObserverService[];
 }
 
 /** Answers requests of peers that are not about blocks. Throws API_NOT_FOUND, and errors of each part. */
 export async function servePeer(
-  { offChain, validator, backend, duty, hook, replicas }: Responders,
+  { offChain, validator, backend, duty, observers, hook, replicas }: Responders,
   from: ValidatorId,
   method: string,
   request: Uint8Array,
@@ -51,6 +54,11 @@ export async function servePeer(
       return duty.serve();
     case 'status':
       return replicas.serveStatus(from);
+    case 'observer-view': {
+      // Only replicas ask, and a chain that has them has no other organisation.
+      const observer = observers.find(({ clusterName }) => duty.isShared && clusterName === utf8Decode(request));
+      return utf8Encode(JSON.stringify(observer?.view() ?? null));
+    }
     default:
       throw new ChainError('API_NOT_FOUND', { what: `method ${method}` });
   }

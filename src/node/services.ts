@@ -51,7 +51,7 @@ export function nodeServices(core: NodeCore, parts: NodeParts): Services {
   const { metrics, ports, readiness, clock, offChain, validator, storeStatus } = parts;
   const { app, store, submitter } = host;
   const { bodies, clusterKeys, commandLines } = offChain;
-  const cluster = { config, self, host, own, bodies, clusterKeys, metrics, log, ports };
+  const cluster = { config, self, host, own, duty: core.duty, bodies, clusterKeys, metrics, log, ports };
   const observers: Services['observers'] = [
     new ObserverService({ ...cluster, cluster: config.cluster, admission: () => hook.admission }),
     ...config.observe.map((also) => new ObserverService({ ...cluster, cluster: also, admission: () => undefined })),

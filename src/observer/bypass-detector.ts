@@ -1,11 +1,12 @@
 import type { Finding, SeenHook } from '../modules/findings/types.ts';
+import type { CanaryTimeline } from '../modules/gaps/types.ts';
 import type { ObserverStatus } from '../types/observing.ts';
 import { AuditLogDetectors } from './audit/audit-log-detectors.ts';
 import type { DetectorContext } from './context.ts';
 import { GateDetectors } from './detectors/gate-detectors.ts';
 import type { Attribution } from './drift/attribution.ts';
 import { DriftDetector, type DriftDeps, type FindingDelay } from './drift/drift-detector.ts';
-import { GapReporter } from './gaps/gap-reporter.ts';
+import { GapReporter, type OtherReplicas } from './gaps/gap-reporter.ts';
 import type { CanaryReportDraft } from './gaps/local-timeline.ts';
 import type { DetectorHealth } from './health.ts';
 import type { FindingReportDraft } from './report/finding-reporter.ts';
@@ -22,6 +23,7 @@ export interface BypassOutputs {
   readonly eventWritten: () => void;
   /** Rejects unless it is on the log. */
   readonly publishCanaries: (report: CanaryReportDraft) => Promise<void>;
+  readonly otherReplicas: OtherReplicas;
   /** The API server admitted a write of the control plane although the record webhook did not answer. */
   readonly recordPassed: () => void;
   readonly measured: (open: readonly Finding[], compared: number) => void;
@@ -56,6 +58,7 @@ export class BypassDetector {
       health,
       publish: outputs.publishCanaries,
       connected: deps.log.connected,
+      otherReplicas: outputs.otherReplicas,
       sendCanaries: () => gate.sendCanaries(),
     });
     const isPartOfGate = gate.isPartOfGate.bind(gate);
@@ -94,6 +97,10 @@ export class BypassDetector {
   }
 
   readonly failsClosed = (request: ZoneRequest): boolean => this.#gate.failsClosed(request);
+
+  timeline(): CanaryTimeline {
+    return this.#gaps.timeline();
+  }
 
   status(): Omit<ObserverStatus, 'looks' | 'coverage'> {
     return {

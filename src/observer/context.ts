@@ -5,6 +5,7 @@ import type { KubeHttp } from '../kube/kube-http.ts';
 import type { NodeDatabase } from '../db/index.ts';
 import type { OrgId } from '../types/brand.ts';
 import type { ClusterFindings } from './log/cluster-findings.ts';
+import type { Turns } from './turns.ts';
 import type { GovernedWatches } from './watch/governed-watches.ts';
 
 /** What all detectors of one cluster share. */
@@ -17,6 +18,7 @@ export interface DetectorContext {
   /** What this node stores about the cluster. */
   readonly local: NodeDatabase['local'];
   readonly findings: ClusterFindings;
+  readonly turns: Turns;
   /** Policies in force. */
   readonly policies: () => readonly Policy[];
   readonly exclusions: {

@@ -37,6 +37,8 @@ import { RecordReader, type RecordSources } from './log/record-reader.ts';
 import { OnDemandMeter } from './metering/on-demand.ts';
 import type { OwnReading } from './metering/tally.ts';
 import { MirrorWriter } from './mirrors/mirror-writer.ts';
+import type { Turns } from './turns.ts';
+import type { CanaryTimeline } from '../modules/gaps/types.ts';
 import { operatorsOf } from '../views/voted-operators.ts';
 
 /** How often changes that were never stored are reported, in one transaction each time. */
@@ -76,6 +78,7 @@ export interface ObserverDeps extends RecordSources, BypassOutputs {
   /** How to reach the cluster; read again and again. */
   readonly access: () => ClusterConfig;
   readonly org: OrgId;
+  readonly turns: Turns;
   readonly reader: LedgerReader & Pick<Application, 'info'>;
   /** What this node stores about the cluster. */
   readonly local: NodeDatabase['local'];
@@ -113,6 +116,8 @@ export interface RunningObserver {
   /** Why this eviction would cost more than a restart; undefined if it would not. May reject. */
   readonly evictionObstacle: (eviction: ChangeAttributes, facts: EvictionFacts) => Promise<string | undefined>;
   status(): ObserverStatus;
+  /** What the canaries of this node have proven until now. */
+  timeline(): CanaryTimeline;
   /** Pods and claims that count now; undefined without a tariff. */
   meteredObjects(): number | undefined;
   stop(): void;
@@ -123,7 +128,7 @@ export interface RunningObserver {
  * observer of the cluster.
  */
 export function startObserver(deps: ObserverDeps): RunningObserver {
-  const { config, cluster, org, reader, warn, publish, attestContext } = deps;
+  const { config, cluster, org, turns, reader, warn, publish, attestContext } = deps;
   const http = new KubeHttp(deps.access);
   const pending = new PendingDecisions(deps);
   const policies = policiesOf(reader);
@@ -152,6 +157,7 @@ export function startObserver(deps: ObserverDeps): RunningObserver {
     watches: () => persistence.watches,
     local: deps.local,
     findings,
+    turns,
     policies,
     exclusions: { settings, list: exclusionsFor(settings), operators: operatorsOf(reader, cluster) },
     now: () => performance.now(),
@@ -183,6 +189,7 @@ export function startObserver(deps: ObserverDeps): RunningObserver {
     namespaces,
     pending: () => (isObserver() ? pending.list() : []),
     publish,
+    turns,
     health,
     now: () => Date.now(),
     warn,
@@ -191,6 +198,7 @@ export function startObserver(deps: ObserverDeps): RunningObserver {
     logSize: () => reader.info().state.logSize,
     records: (from, to) => recordedWrites(deps.store, cluster, from, to, Date.now()),
     isObserver,
+    isStandby: () => !turns.isFirst,
     watchOf: (attributes) => persistence.watches.closest(attributes),
     revision: (watch, attributes) => readRevision(http, watch.resource, attributes),
     publish,
@@ -232,7 +240,7 @@ export function startObserver(deps: ObserverDeps): RunningObserver {
     setInterval(() => void health.run('tasks', () => reportTaskResults(taskDeps)), tasksEveryMs),
     ...(applier === undefined
       ? []
-      : [setInterval(() => void health.run('releases', () => applier.check()), applyEveryMs)]),
+      : [setInterval(() => void health.run('releases', async () => turns.isFirst && applier.check()), applyEveryMs)]),
     setInterval(() => void health.run('never-stored', () => neverStored.check()), neverStoredEveryMs),
     setInterval(
       () =>
@@ -251,6 +259,7 @@ export function startObserver(deps: ObserverDeps): RunningObserver {
       meter.follow();
       void persistence.evaluate();
     },
+    timeline: () => bypass.timeline(),
     meteredObjects: () => meter.objects,
     isForged: async (precondition, { group, resource }) =>
       policies().some(({ spec }) => governsDeletion(spec, cluster, group, resource)) &&
@@ -260,7 +269,7 @@ export function startObserver(deps: ObserverDeps): RunningObserver {
       const { watched, synced, sinceMs } = persistence.watches.coverage;
       const { compared, uncompared } = bypass.attribution.counts;
       const coverage = { resources: watched, synced, sinceMs, compared, comparedByRecord: uncompared };
-      const applying = applier === undefined ? {} : { notApplied: applier.refused };
+      const applying = applier === undefined ? {} : { notApplied: turns.isFirst ? applier.refused : [] };
       const used = { ...memory.status(), uncompared: persistence.watches.overBudget };
       return { looks: health.status(), coverage, memory: used, ...bypass.status(), ...applying };
     },

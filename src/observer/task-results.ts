@@ -12,6 +12,7 @@ import { stateDocument } from '../replica/state-document.ts';
 import type { NodeDatabase } from '../db/index.ts';
 import type { ClusterId, Hash, LeafIndex, OrgId } from '../types/brand.ts';
 import type { ChangeAttestation, ChangeAttributes } from '../types/change.ts';
+import type { Turns } from './turns.ts';
 import type { JsonObject } from '../types/json.ts';
 
 const { sha256 } = nativeBackend;
@@ -20,6 +21,7 @@ interface Deps {
   readonly http: Pick<KubeHttp, 'get'>;
   readonly cluster: ClusterId;
   readonly org: OrgId;
+  readonly turns?: Turns;
   readonly reader: Pick<LedgerReader, 'stateGet' | 'cluster' | 'use'>;
   readonly local: Pick<NodeDatabase['local'], 'json' | 'put' | 'delete'>;
   /** Milliseconds since 1970. */
@@ -58,6 +60,7 @@ async function reportPart(deps: Deps, { proposal, sealed, report }: TaskPart, is
   const kept = local.json<SealedResult>(name);
   if (report !== undefined) return kept && local.delete(name);
   if (isRevealTime !== (sealed !== undefined)) return;
+  if (deps.turns?.isDue(`${name} ${isRevealTime}`) === false) return;
   if (sealed === undefined) {
     const { text, secret } = kept ?? {
       text: await textOf(deps, proposal),
@@ -68,6 +71,9 @@ async function reportPart(deps: Deps, { proposal, sealed, report }: TaskPart, is
     return publishResult(proposal, resultCommitmentOf(sha256, { org, proposal, result: hashOf(text), secret }), null);
   }
   if (kept === undefined) return;
+  const seal = resultCommitmentOf(sha256, { org, proposal, result: hashOf(kept.text), secret: kept.secret });
+  // Another replica was faster, and only that one knows its secret.
+  if (deps.turns?.isShared === true && seal !== sealed.seal) return;
   // All members may read what their Job computed.
   await keepBody(hashOf(kept.text), utf8Encode(kept.text), stateDocument(reader, KEY.orgs) ?? []);
   await publishResult(proposal, hashOf(kept.text), kept.secret);

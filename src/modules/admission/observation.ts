@@ -29,8 +29,11 @@ export function executeObservation(
   const before = x.docs.get(key);
   const last = before?.sequence ?? -1;
   if (sequence <= last) throw new ChainError('LEDGER_SEQUENCE', { sequence, last });
-  const sight = sees === undefined ? before?.sight : { sees, atMs: x.timeMs };
-  x.docs.put(key, { sequence, ...(sight && { sight }) });
+  x.docs.put(key, { ...before, sequence });
+  // A company has one sight, whichever replica reports it. It is kept with the first replica, which has the name of the company like any single node.
+  const shared = observerKey(name, org);
+  if (sees !== undefined)
+    x.docs.put(shared, { sequence: x.docs.get(shared)?.sequence ?? 0, sight: { sees, atMs: x.timeMs } });
   const needed = observersNeeded(x.validators.length, cluster);
   for (const result of results) observe(x, cluster, org, result, needed);
   return done();

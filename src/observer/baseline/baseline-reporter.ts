@@ -5,7 +5,12 @@ import { isEnforcedIn } from '../../governance/match.ts';
 import { policyDigest } from '../../ledger/version-hash.ts';
 import { enforcedAdoptions, proposedAdoptions, type AdoptingPolicy } from '../../modules/baselines/adoption.ts';
 import { baselineProgress, hasFinished, isClosed } from '../../modules/baselines/baseline-report.ts';
-import { BASELINE_OBJECTS_MAX, REPORT_OBJECTS_MAX, type BaselineReportPayload } from '../../modules/baselines/types.ts';
+import {
+  BASELINE_OBJECTS_MAX,
+  REPORT_OBJECTS_MAX,
+  type BaselineReportPayload,
+  type ObserverProgress,
+} from '../../modules/baselines/types.ts';
 import { committedDocuments } from '../../replica/state-document.ts';
 import type { NodePayload } from '../../types/payload-base.ts';
 import type { DetectorContext } from '../context.ts';
@@ -74,7 +79,7 @@ export class BaselineReporter {
     await this.#forgetAllBut(unfinished.map(({ adoption }) => nameOf(adoption)));
     for (const { adoption, own } of unfinished)
       if (own === undefined) await this.#announce(adoption, attest);
-      else if (adoption.isEnforced) await this.#attest(adoption, own.handled);
+      else if (adoption.isEnforced) await this.#attest(adoption, own);
   }
 
   async #forgetAllBut(kept: readonly string[]): Promise<void> {
@@ -83,7 +88,8 @@ export class BaselineReporter {
   }
 
   async #announce(adoption: AdoptingPolicy, attest: AttestContext): Promise<void> {
-    if (this.#context.now() < this.#listAfterMs) return;
+    const { now, turns } = this.#context;
+    if (!turns.isDue(`baseline ${nameOf(adoption)}`) || now() < this.#listAfterMs) return;
     const snapshot = this.#snapshots.json<Snapshot>(nameOf(adoption)) ?? (await this.#list(adoption, attest));
     await this.#publish(adoption, snapshot, 0, []);
   }
@@ -115,10 +121,14 @@ export class BaselineReporter {
     return snapshot;
   }
 
-  async #attest(adoption: AdoptingPolicy, from: number): Promise<void> {
+  async #attest(adoption: AdoptingPolicy, { revision, listed, handled: from }: ObserverProgress): Promise<void> {
     const snapshot = this.#snapshots.json<Snapshot>(nameOf(adoption));
     // The database was lost or restored. A new list would not be of the revision that voters saw.
     if (snapshot === undefined) return;
+    const { turns } = this.#context;
+    // Only the replica that announced its list continues, or a copy of it.
+    if (turns.isShared && (snapshot.revision !== revision || snapshot.objects.length !== listed)) return;
+    if (!turns.isDue(`baseline ${nameOf(adoption)}`)) return;
     const page = pageOf(snapshot.objects, from);
     const judged = page.filter((one) => this.#isJudged(one));
     // While the API server is away, nothing is judged, and nothing may be given up.

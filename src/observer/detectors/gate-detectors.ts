@@ -39,7 +39,7 @@ export class GateDetectors {
   readonly #newHooks: NewHookReporter;
 
   constructor(deps: Deps) {
-    const { http, org, findings, exclusions, publishHooks, onChange, warn } = deps;
+    const { http, org, findings, turns, exclusions, publishHooks, onChange, warn } = deps;
     const watch = (path: string, changed = onChange): Informer => new Informer(path, { http, onChange: changed, warn });
     const configurations = watch(WEBHOOK_CONFIGURATIONS, () => {
       this.#canary.soon();
@@ -62,7 +62,9 @@ export class GateDetectors {
       org,
       unknown: () => (configurations.isSynced ? this.#webhooks.unknown() : []),
       expectedGate: () => findings.expectedGate(),
-      publish: publishHooks,
+      publish: async (hooks, version) => {
+        if (turns.isDue(`hooks ${JSON.stringify(hooks)}`)) await publishHooks(hooks, version);
+      },
     });
     this.detectors = [this.#webhooks, reinstalls, this.#canary, policyDetector(deps, policies, bindings), certificates];
   }
@@ -79,7 +81,7 @@ export class GateDetectors {
 
   /** Reports webhooks that the chain does not expect yet, and a scope that it does not know yet. */
   async reportNewHooks(): Promise<void> {
-    const { org, http, findings, publishScope } = this.#deps;
+    const { org, http, findings, turns, publishScope } = this.#deps;
     await this.#webhooks.verifyNarrowing();
     await this.#newHooks.check();
     if (!this.#webhooks.isReady()) return;
@@ -88,7 +90,9 @@ export class GateDetectors {
       scopes: findings.scopes,
       isInstalled: (scope) => this.#webhooks.isInstalled(scope),
       clusterVersion: () => clusterVersion(http),
-      publish: publishScope,
+      publish: async (report) => {
+        if (turns.isDue(`scope ${report.period}`)) await publishScope(report);
+      },
     });
   }
 
@@ -161,7 +165,7 @@ function reinstallDetector({ findings, local, now, isCurrent }: Deps, webhooks: 
 }
 
 function canaryDetector(
-  { settings, http, local, findings, onChange, onRound, now }: Deps,
+  { settings, http, local, findings, turns, onChange, onRound, now }: Deps,
   watch: Informer,
 ): CanaryDetector {
   return new CanaryDetector({
@@ -170,6 +174,7 @@ function canaryDetector(
     hooks: () => findings.gates(),
     zonedHooks: () => (watch.isSynced ? zonedHooks(findings.gates(), watch.objects) : undefined),
     namespace: () => canaryNamespace(findings.record()),
+    hasReplicas: () => turns.isShared,
     ...settings.canary,
     onRound,
     onChange,

@@ -91,11 +91,12 @@ export class Bypasses {
   #save(tracked: TrackedObject, version: ObjectVersion, before?: Uint8Array, after?: Uint8Array): void {
     if (isObservedOnly(tracked.name.group) || isBootstrapVersion(tracked, version)) return;
     const known = this.#unratified(tracked.uid);
-    if (known !== undefined && version.resourceVersion <= BigInt(known.revision)) return;
+    const revision = version.listedAt ?? version.resourceVersion;
+    if (known !== undefined && revision <= BigInt(known.revision)) return;
     const [old, found] = [before, after].map((body) => body && objectPairOf(body).new);
     const changed = old && found ? pathsOfChanges(difference(old, found)).paths : [WHOLE_OBJECT];
     const paths = [...new Set([...(known?.paths ?? []), ...changed])];
-    this.#deps.local.save(keyOf(tracked.uid), JSON.stringify({ revision: String(version.resourceVersion), paths }));
+    this.#deps.local.save(keyOf(tracked.uid), JSON.stringify({ revision: String(revision), paths }));
   }
 
   #unratified(uid: string): Bypass | undefined {

@@ -3,6 +3,10 @@ import { holdsForAnybody } from '../../governance/match.ts';
 import { apiServerProcess } from '../../kube/api-server-process.ts';
 import { readObject } from '../../kube/consistent-read.ts';
 import type { FoundObject } from '../../modules/findings/types.ts';
+import { nativeBackend } from '../../crypto/index.ts';
+import { storedResult } from '../../modules/admission/results/accepted-state.ts';
+import { historyOf, validResultsOf } from '../../modules/admission/results/history.ts';
+import { committedDocuments } from '../../replica/state-document.ts';
 import { batchDelayMs } from '../../replica/pool/mempool.ts';
 import type { JsonObject } from '../../types/json.ts';
 import type { DetectorContext } from '../context.ts';
@@ -19,6 +23,7 @@ import type { ControllerWriteCheck } from '../../kube/controller-write-check.ts'
 import { isScaled, wasScaled } from './autoscalers.ts';
 import { Bypasses } from './bypasses.ts';
 import { LateTickets } from './late-tickets.ts';
+import { ListedVersions } from './listed-versions.ts';
 import type { ObservedApprovals } from './observed-approvals.ts';
 import { OlderObjects } from './older-objects.ts';
 import { ungovernedOpenWrites } from './open-writes.ts';
@@ -133,6 +138,26 @@ function startsOf({ http, local, findings, org, now }: DetectorContext): ApiServ
   return new ApiServerStarts({ server: apiServerProcess(http), local, isReported, now });
 }
 
+function listedVersionsOf(
+  { findings, turns }: DetectorContext,
+  log: RecordSources,
+  older: OlderObjects,
+): ListedVersions {
+  const { cluster, reader, findBody } = log;
+  return new ListedVersions({
+    findings: () => [
+      ...(turns.isShared ? findings.open().filter(({ kind }) => kind === 'unattributed') : []).toReversed(),
+      ...[...findings.closed('unattributed', 'objects')].filter(({ state }) => state === 'RATIFIED'),
+    ],
+    isAgreed: (by) => by.length >= findings.needed(),
+    acceptedBy: (name) =>
+      storedResult(validResultsOf(historyOf(committedDocuments(reader), nativeBackend.sha256, { ...name, cluster })))
+        ?.proposal,
+    findBody,
+    older,
+  });
+}
+
 function attributionOf(
   context: DetectorContext,
   deps: Deps,
@@ -157,6 +182,7 @@ function attributionOf(
     acceptedThrough: (uid?: string) => findings.acceptedThrough(uid),
     contents: new AcceptedContents(local, { context: attestContext }),
   };
+  const older = new OlderObjects(local, { gateSinceMs: () => findings.expectedGate()?.sinceMs, isFound });
   return new Attribution({
     ...shared,
     bypasses: new Bypasses({ ...shared, local, keepBody: (hash, bytes) => log.keepBody(hash, bytes, log.bodyOrgs()) }),
@@ -176,7 +202,9 @@ function attributionOf(
     exclusions: explainingExclusions(exclusions.list),
     operators: () => exclusions.operators().known,
     namespaces: () => findings.namespaces(),
-    older: new OlderObjects(local, { gateSinceMs: () => findings.expectedGate()?.sinceMs, isFound }),
+    older,
+    listed: listedVersionsOf(context, log, older),
+    hasReplicas: () => context.turns.isShared,
     scopes: findings.scopes,
     resourceOf: (apiVersion, kind) => watches().resourceOf(apiVersion, kind),
     writeCheck,

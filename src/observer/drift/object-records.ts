@@ -183,7 +183,11 @@ export function isSameContent(
   return results.length > 0 && results.every(Boolean);
 }
 
-function comparedSides(deps: RecordDeps, later: JsonObject, earlier: JsonObject): readonly [JsonObject, JsonObject] {
+export function comparedSides(
+  deps: RecordDeps,
+  later: JsonObject,
+  earlier: JsonObject,
+): readonly [JsonObject, JsonObject] {
   const [after, before] = comparableSides(later, earlier, deps.custom);
   return deps.ignoresReports === true ? [withoutReports(after), withoutReports(before)] : [after, before];
 }

@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { isObservedOnly, observedUid, verifyBody } from '../../change/index.ts';
 import type { Approval } from './observed-only.ts';
+import type { Turns } from '../turns.ts';
 import type { ObjectName } from './tracked-object.ts';
 import { nativeBackend } from '../../crypto/index.ts';
 import { ChainError } from '../../errors/chain-error.ts';
@@ -32,6 +33,7 @@ const waitMaxMs = 120_000;
 interface Deps {
   readonly cluster: ClusterId;
   readonly org: OrgId;
+  readonly turns?: Turns;
   readonly app: LedgerReader & Pick<Application, 'info'>;
   readonly mempool: Pick<Mempool, 'witnessesOf'>;
   readonly findBody: (hash: Hash) => Promise<Uint8Array | undefined>;
@@ -95,6 +97,7 @@ export class ObservedApprovals {
     if (admission === undefined || hook === undefined) return;
     const attestation: ChangeAttestation = { ...change, admissionUid: observedUid(randomUUID()) };
     const pair = app.pairHash(attestation);
+    if (this.#deps.turns?.isDue(`approval ${pair}`) === false) return;
     const known = this.#attempts.get(pair);
     const { count, nextMs } = known ?? { count: 0, nextMs: now() + hook.orgs.indexOf(org) * turnMs };
     if (known === undefined) this.#remember(pair, { count, nextMs });

@@ -21,6 +21,7 @@ export class OlderObjects {
   readonly #local: NodeDatabase['local'];
   readonly #deps: Deps;
   readonly #older = new WeakSet<JsonObject>();
+  readonly #firstListed = new WeakSet<JsonObject>();
 
   constructor(local: NodeDatabase['local'], deps: Deps) {
     this.#local = local;
@@ -37,9 +38,16 @@ export class OlderObjects {
     if (added.length === 0) return;
     this.#local.save(key, JSON.stringify([...before, ...added]));
     const sinceMs = this.#deps.gateSinceMs() ?? -Infinity;
-    for (const object of objects)
-      if (!matchesAnyGlob(before, objectNameOf(resource, object).namespace) && isWrittenBefore(object, sinceMs))
-        this.#older.add(object);
+    for (const object of objects) {
+      if (matchesAnyGlob(before, objectNameOf(resource, object).namespace)) continue;
+      this.#firstListed.add(object);
+      if (isWrittenBefore(object, sinceMs)) this.#older.add(object);
+    }
+  }
+
+  /** The same test for another time. */
+  isUnchangedSince({ objects }: ObjectVersion, timeMs: number): boolean {
+    return [...objects.values()].some(({ object }) => this.#firstListed.has(object) && isWrittenBefore(object, timeMs));
   }
 
   has({ objects }: ObjectVersion): boolean {

@@ -35,6 +35,8 @@ export interface ObjectVersion {
   readonly isOld: boolean;
   /** Since when this version waits only for the log. */
   behindMs?: number;
+  /** Another replica has reported the same bypass at this version. */
+  listedAt?: bigint;
   /** By served version, because each has its own watch. */
   readonly objects: Map<string, WatchedObject>;
 }
@@ -139,8 +141,9 @@ export class TrackedObject {
     foundMs: number,
     isBootstrap: boolean,
   ): FoundAt {
-    const { resourceVersion: at, isDeleted, seenMs, behindMs = foundMs } = version;
-    const resourceVersion = String(isDeleted ? this.last : at);
+    const { listedAt, isDeleted, seenMs, behindMs = foundMs } = version;
+    const at = listedAt ?? version.resourceVersion;
+    const resourceVersion = String(isDeleted ? (listedAt ?? this.last) : at);
     const object = { ...this.name, uid: this.uid, resourceVersion, ...facts };
     return { at, object, seenMs, behindMs, foundMs, isBootstrap };
   }

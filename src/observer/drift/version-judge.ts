@@ -4,6 +4,7 @@ import type { OperatorWrites } from '../../types/chain.ts';
 import type { ClusterScopes } from '../../views/cluster-scopes.ts';
 import type { AcceptedContents } from './accepted-contents.ts';
 import { findingAfter, isSound, judge, type JudgeDeps, type Judgement } from './judge.ts';
+import type { ListedVersions } from './listed-versions.ts';
 import { judgeObserved, type ObservedDeps } from './observed-only.ts';
 import type { OlderObjects } from './older-objects.ts';
 import { possibleWrites } from './open-writes.ts';
@@ -26,6 +27,9 @@ export interface VersionDeps extends Omit<JudgeDeps, 'operators' | 'progress'> {
   readonly recheck?: RecheckDeps;
   readonly contents?: AcceptedContents;
   readonly older?: OlderObjects;
+  readonly listed?: ListedVersions;
+  /** Whether this node is one of several replicas. */
+  readonly hasReplicas?: () => boolean;
   readonly scopes?: Pick<ClusterScopes, 'predatesScope' | 'isReported'>;
   /**
    * True once this node has executed everything that was decided before the call; false if the log is unavailable now.
@@ -102,14 +106,27 @@ export class VersionJudge {
     if (writes.some((write) => scopes?.predatesScope(write, version.resourceVersion)) && !observed.isFound(tracked.uid))
       return scopes?.isReported() === true ? this.accept(tracked, version) : 'wait';
     if (this.#deps.isLate?.(tracked.name, version.seenMs) === true) return 'wait';
+    const listed = await this.#deps.listed?.find(deps, tracked, version).catch(unlessUnanswered);
+    if (listed === 'wait') return 'wait';
+    if (listed?.isRatified === true) return this.accept(tracked, version);
+    if (listed !== undefined) {
+      version.listedAt = listed.resourceVersion;
+      return listed.reason;
+    }
     const isDifferent = judging === judge && ['no-record', 'other-content', 'unjustified'].includes(judgement);
-    if (!isDifferent || deps.recheck === undefined) return findingAfter(waitedMs, judgement) ?? 'wait';
+    if (!isDifferent || deps.recheck === undefined) return this.#findingAfter(waitedMs, judgement);
     const again = await recheck({ ...deps, ...deps.recheck }, tracked, version).catch(unlessUnanswered);
     if (again === 'wait' || again === 'waiting') return 'wait';
-    if (!isSound(again)) return findingAfter(waitedMs, again) ?? 'wait';
+    if (!isSound(again)) return this.#findingAfter(waitedMs, again);
     // What explains it now may be gone after a restart.
     this.accept(tracked, version);
     return again;
+  }
+
+  /** Replicas withhold nothing from each other. A body that none of them has was lost with a volume, like one that has expired. */
+  #findingAfter(...judged: Parameters<typeof findingAfter>): 'wait' | Settled {
+    const reason = findingAfter(...judged) ?? 'wait';
+    return reason === 'content-withheld' && this.#deps.hasReplicas?.() === true ? 'uncompared' : reason;
   }
 
   /** Another served version may still show a difference. But a vanished object has the version of its list, which no event may ever reach. */

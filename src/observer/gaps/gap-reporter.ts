@@ -8,6 +8,16 @@ import { LocalTimeline, type CanaryReportDraft } from './local-timeline.ts';
 
 const EVERY_MS = 500;
 const SAVED_NAME = 'canary/timeline';
+/** A replica whose own canaries keep failing always has a reason to ask the others. */
+const ASK_EVERY_MS = 2_000;
+/** A replica that is connected but does not answer may hold the only proof of some time. A gap waits this long for it. */
+const ANSWER_WAIT_MS = 30_000;
+
+export interface OtherReplicas {
+  readonly haveQuorum: () => boolean;
+  /** Of each one that is connected; undefined if it does not answer. */
+  readonly timelines: () => Promise<readonly (CanaryTimeline | undefined)[]>;
+}
 
 interface Deps {
   readonly health: Pick<DetectorHealth, 'run' | 'remove'>;
@@ -15,6 +25,7 @@ interface Deps {
   readonly publish: (report: CanaryReportDraft) => Promise<void>;
   /** The peers of this node. */
   readonly connected: () => readonly string[];
+  readonly otherReplicas: OtherReplicas;
   readonly sendCanaries: () => void;
 }
 
@@ -25,6 +36,8 @@ export class GapReporter {
   readonly #timeline: LocalTimeline;
   #timer: NodeJS.Timeout | undefined;
   #peers = '';
+  #askedMs = -Infinity;
+  #unansweredSinceMs: number | undefined;
 
   constructor(context: DetectorContext, deps: Deps) {
     const { org, local, findings, settings } = context;
@@ -47,7 +60,13 @@ export class GapReporter {
   }
 
   add(round: CanaryRound): void {
-    this.#timeline.add(round, Date.now());
+    // Replicas without a quorum still refuse a canary, but they admit the open zone without a decision, as the API server does without its only node.
+    const isOutage = this.#context.turns.isShared && !this.#deps.otherReplicas.haveQuorum();
+    this.#timeline.add({ ...round, hasFailed: round.hasFailed || isOutage }, Date.now());
+  }
+
+  timeline(): CanaryTimeline {
+    return this.#timeline.at(Date.now());
   }
 
   status(): Pick<ObserverStatus, 'openZoneProven'> {
@@ -65,8 +84,23 @@ export class GapReporter {
     if (peers !== this.#peers) sendCanaries();
     this.#peers = peers;
     void health.run('gaps', async () => {
-      const report = this.#timeline.dueReport(Date.now());
+      const own = this.#timeline.dueReport(Date.now());
+      const report = own !== undefined && this.#context.turns.isShared ? await this.#jointReport(own) : own;
       if (report !== undefined) await publish(report);
     });
+  }
+
+  /** The log has one timeline for a company, so a replica reports what all of them have proven together. */
+  async #jointReport({ previous }: CanaryReportDraft): Promise<CanaryReportDraft | undefined> {
+    const { turns, now } = this.#context;
+    if (!turns.isDue(`canaries ${previous?.throughMs}`) || now() - this.#askedMs < ASK_EVERY_MS) return undefined;
+    this.#askedMs = now();
+    const answers = await this.#deps.otherReplicas.timelines();
+    const timelines = answers.filter((answer) => answer !== undefined);
+    const report = this.#timeline.jointReport(timelines, Date.now());
+    const isGap = report?.transitions.some(({ state }) => state === 'unproven') === true;
+    this.#unansweredSinceMs =
+      isGap && timelines.length < answers.length ? (this.#unansweredSinceMs ?? now()) : undefined;
+    return now() - (this.#unansweredSinceMs ?? -Infinity) < ANSWER_WAIT_MS ? undefined : report;
   }
 }

@@ -8,6 +8,7 @@ import {
   type Transition,
 } from '../../modules/gaps/types.ts';
 import type { CanaryRound } from '../detectors/canary-detector.ts';
+import { jointTimeline } from './joint-timeline.ts';
 
 /** An observer may see a new open entry before the API server calls it. */
 const WARM_UP_MS = 5_000;
@@ -42,7 +43,7 @@ export class LocalTimeline {
   /** As the log will show it. */
   get state(): CanaryState {
     const logged = this.#deps.logged();
-    return this.#unreported(logged).at(-1)?.state ?? lastState(logged);
+    return unreported(this.#transitions, logged).at(-1)?.state ?? lastState(logged);
   }
 
   add({ hasOpenZone, hasFailed, proofAgeMs }: CanaryRound, nowMs: number): void {
@@ -63,14 +64,25 @@ export class LocalTimeline {
 
   /** The transitions that the log lacks, or a heartbeat; undefined if neither is due. */
   dueReport(nowMs: number): CanaryReportDraft | undefined {
-    this.#expire(nowMs);
+    const own = this.at(nowMs);
+    return this.#isWarmingUp ? undefined : reportOf(own, this.#deps.logged(), HEARTBEAT_MS);
+  }
+
+  /** The same, with what the other replicas have proven. Once they have covered the time in which this one was down, a heartbeat puts that on the log. */
+  jointReport(others: readonly CanaryTimeline[], nowMs: number): CanaryReportDraft | undefined {
+    const own = this.at(nowMs);
     const logged = this.#deps.logged();
-    const transitions = this.#unreported(logged);
-    const throughMs = this.#transitions.at(-1)?.state === 'unproven' ? nowMs : this.#throughMs;
-    const addedMs = throughMs - (logged?.throughMs ?? 0);
-    const isDue = transitions.length > 0 ? addedMs > 0 : lastState(logged) === 'proven' && addedMs >= HEARTBEAT_MS;
-    if (!isDue || this.#isWarmingUp) return undefined;
-    return { previous: logged ? { leaf: logged.leaf, throughMs: logged.throughMs } : null, transitions, throughMs };
+    const last = own.transitions.at(-1);
+    const untilBackMs = last?.state === 'proven' ? last.atMs - (logged?.throughMs ?? 0) : 0;
+    const heartbeatMs = untilBackMs > 0 ? Math.min(untilBackMs, HEARTBEAT_MS) : HEARTBEAT_MS;
+    return reportOf(jointTimeline([own, ...others]), logged, heartbeatMs);
+  }
+
+  /** All that is known at this time. */
+  at(nowMs: number): CanaryTimeline {
+    this.#expire(nowMs);
+    const transitions = this.#transitions;
+    return { transitions, throughMs: transitions.at(-1)?.state === 'unproven' ? nowMs : this.#throughMs };
   }
 
   #expire(nowMs: number): void {
@@ -89,13 +101,28 @@ export class LocalTimeline {
     this.#transitions = [...this.#transitions, { atMs, state }].slice(1 - TRANSITIONS_MAX);
     this.#throughMs = atMs;
   }
+}
 
-  #unreported(logged: LoggedTimeline | undefined): readonly Transition[] {
-    const fromMs = logged?.throughMs ?? 0;
-    const state = this.#transitions.findLast(({ atMs }) => atMs <= fromMs)?.state ?? 'unproven';
-    const unreported: Transition[] = [];
-    for (const next of [{ atMs: fromMs, state }, ...this.#transitions.filter(({ atMs }) => atMs > fromMs)])
-      if (isTransition(unreported.at(-1)?.state ?? lastState(logged), next.state)) unreported.push(next);
-    return unreported;
-  }
+function unreported(transitions: readonly Transition[], logged: LoggedTimeline | undefined): readonly Transition[] {
+  const fromMs = logged?.throughMs ?? 0;
+  const state = transitions.findLast(({ atMs }) => atMs <= fromMs)?.state ?? 'unproven';
+  const lacking: Transition[] = [];
+  for (const next of [{ atMs: fromMs, state }, ...transitions.filter(({ atMs }) => atMs > fromMs)])
+    if (isTransition(lacking.at(-1)?.state ?? lastState(logged), next.state)) lacking.push(next);
+  return lacking;
+}
+
+function reportOf(
+  timeline: CanaryTimeline,
+  logged: LoggedTimeline | undefined,
+  heartbeatMs: number,
+): CanaryReportDraft | undefined {
+  const lacking = unreported(timeline.transitions, logged);
+  // The timelines of several replicas can have more transitions than one report.
+  const transitions = lacking.slice(0, TRANSITIONS_MAX);
+  const throughMs = lacking[TRANSITIONS_MAX]?.atMs ?? timeline.throughMs;
+  const addedMs = throughMs - (logged?.throughMs ?? 0);
+  const isDue = transitions.length > 0 ? addedMs > 0 : lastState(logged) === 'proven' && addedMs >= heartbeatMs;
+  if (!isDue) return undefined;
+  return { previous: logged ? { leaf: logged.leaf, throughMs: logged.throughMs } : null, transitions, throughMs };
 }

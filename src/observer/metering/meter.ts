@@ -7,6 +7,7 @@ import { scheduleOf, tariffAt, tariffFrom } from '../../modules/metering/tariff.
 import type { NodeDatabase } from '../../db/index.ts';
 import type { OrgId } from '../../types/brand.ts';
 import type { DetectorHealth } from '../health.ts';
+import type { Turns } from '../turns.ts';
 import { consumerOfClaim, consumerOfPod, factsOfNode, type Consumer } from './consumers.ts';
 import { MeteredWatch } from './metered-watch.ts';
 import { amountsOf, sumOf } from './pod-requests.ts';
@@ -31,6 +32,7 @@ type Saved = Counted & Pick<Checkpoint, 'versions'>;
 export interface MeterDeps {
   readonly cluster: string;
   readonly org: OrgId;
+  readonly turns?: Pick<Turns, 'waitMs'>;
   /** The only ones that the gate covers; undefined: all. */
   readonly namespaces: readonly string[] | undefined;
   readonly docs: ReadDocuments;
@@ -154,8 +156,12 @@ export class ClusterMeter {
 
   /** The chain says what is still needed, so a reading survives a restart and a lost quorum. */
   async #report(): Promise<void> {
-    const { docs, cluster, org, publishReading } = this.#deps;
-    for (const reading of this.#tally.counted.readings) {
+    const { docs, cluster, org, turns, publishReading } = this.#deps;
+    const readings = [...this.#tally.counted.readings];
+    const waitMs = readings.length === 0 ? 0 : (turns?.waitMs ?? 0);
+    if (waitMs === Infinity) return;
+    if (waitMs > 0) await sleep(waitMs, undefined, { ref: false });
+    for (const reading of readings) {
       const { windowFromMs, tariff } = reading;
       const isWanted =
         windowFromMs >= (docs.get(meterKey(cluster))?.open?.closedUntilMs ?? Infinity) &&

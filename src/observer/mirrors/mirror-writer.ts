@@ -13,6 +13,7 @@ import type { Application } from '../../ports/application.ts';
 import type { LedgerReader } from '../../ports/ledger-reader.ts';
 import type { ClusterId, OrgId } from '../../types/brand.ts';
 import type { JsonObject } from '../../types/json.ts';
+import type { Turns } from '../turns.ts';
 import { mirrorsOf, type Mirror, type MirrorReader } from './mirror-objects.ts';
 
 const PASS_EVERY_MS = 1_000;
@@ -26,6 +27,7 @@ const WRITE_TIMEOUT_MS = 10_000;
 interface Deps {
   readonly cluster: ClusterId;
   readonly org: OrgId;
+  readonly turns: Pick<Turns, 'waitMs'>;
   readonly reader: MirrorReader & Pick<LedgerReader, 'cluster'> & Pick<Application, 'info'>;
   readonly http: Pick<KubeHttp, 'get' | 'watch' | 'sendRaw'>;
   /** False if other nodes may have a newer state, which this one would overwrite. */
@@ -76,17 +78,18 @@ export class MirrorWriter {
   }
 
   async #pass(): Promise<void> {
-    const { reader, cluster, org, isCurrent } = this.#deps;
+    const { reader, cluster, org, turns, isCurrent } = this.#deps;
     const turn = reader.cluster(cluster)?.observers.indexOf(org) ?? -1;
-    if (turn < 0) return this.#follow([]);
+    const waitMs = turn * TURN_MS + turns.waitMs;
+    if (turn < 0 || waitMs === Infinity) return this.#follow([]);
     if (!MIRROR_RESOURCES.every((resource) => this.#informers.get(resource)?.isSynced)) await this.#discover();
     const differences = new Map(isCurrent() ? this.#differences().map((each) => [keyOf(each), each]) : []);
     const nowMs = performance.now();
-    this.#dueMs = new Map([...differences.keys()].map((key) => [key, this.#dueMs.get(key) ?? nowMs + turn * TURN_MS]));
+    this.#dueMs = new Map([...differences.keys()].map((key) => [key, this.#dueMs.get(key) ?? nowMs + waitMs]));
     const due = [...differences].filter(([key]) => (this.#dueMs.get(key) ?? 0) <= nowMs);
     for (const [key, difference] of due.slice(0, WRITES_PER_PASS_MAX)) {
       if (this.#isStopped) return;
-      this.#dueMs.set(key, nowMs + RETRY_MS + turn * TURN_MS);
+      this.#dueMs.set(key, nowMs + RETRY_MS + waitMs);
       await this.#write(difference).catch(ignoreConflict);
     }
   }

@@ -14,6 +14,8 @@ const leavesPerBatch = 500;
 const waitMaxMs = 120_000;
 /** How often the size of the log is noted. It shows later which decisions are too old for the API server to store. */
 const markEveryMs = 1_000;
+/** A replica that takes over checks this much of the log again, because the one before it may not have finished. */
+const takeoverMs = 30_000;
 /** Records whose result was seen, remembered until their turn comes. For older ones the object's history must tell. */
 const rememberedMax = 100_000;
 
@@ -39,6 +41,8 @@ interface Deps {
   /** Recorded writes of the cluster among these leaves, oldest first. */
   readonly records: (from: number, to: number) => AsyncIterable<RecordedWrite>;
   readonly isObserver: () => boolean;
+  /** Another replica reports. The state does not show what it has reported, so this one cannot wait for its turn. */
+  readonly isStandby?: () => boolean;
   /** The watch that follows the resource; undefined if there is none. */
   readonly watchOf: (attributes: ChangeAttributes) => TrackedWatch | undefined;
   /** A version of the resource that holds everything which was stored before the call. Throws if there is no answer. */
@@ -89,9 +93,10 @@ export class NeverStoredReporter {
     this.#working = true;
     try {
       this.#from ??= this.#begin();
-      const settled = this.#settled();
+      const isStandby = this.#deps.isStandby?.() === true;
+      const settled = this.#settled(isStandby ? takeoverMs : 0);
       // A new observer does not report on earlier changes.
-      if (!this.#deps.isObserver()) this.#passed(Math.max(this.#from, settled));
+      if (isStandby || !this.#deps.isObserver()) this.#passed(Math.max(this.#from, settled));
       while (this.#from < settled) {
         const to = Math.min(this.#from + leavesPerBatch, settled);
         if (!(await this.#report(this.#from, to))) return;
@@ -117,8 +122,8 @@ export class NeverStoredReporter {
   }
 
   /** Leaves that were executed so long ago that no API server can still store their changes. */
-  #settled(): number {
-    const before = this.#deps.now() - settledAfterMs;
+  #settled(extraMs: number): number {
+    const before = this.#deps.now() - settledAfterMs - extraMs;
     while ((this.#marks[1]?.atMs ?? Infinity) <= before) this.#marks.shift();
     const [oldest] = this.#marks;
     return oldest !== undefined && oldest.atMs <= before ? oldest.logSize : 0;

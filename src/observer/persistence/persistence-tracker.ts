@@ -11,14 +11,15 @@ import type { Json, JsonObject } from '../../types/json.ts';
 import type { ObservedResult } from '../../modules/admission/types.ts';
 import type { LeafIndex } from '../../types/brand.ts';
 import { TokenBucket } from '../../math/token-bucket.ts';
-import { readObject } from '../../kube/consistent-read.ts';
+import { readObject, readRevision } from '../../kube/consistent-read.ts';
 import { unlessForbidden } from '../drift/deletion.ts';
 import { GovernedWatches, type WatchesDeps } from '../watch/governed-watches.ts';
 import type { DetectorHealth } from '../health.ts';
 import { holderName } from '../watch/name-holders.ts';
 import { contentHash, objectPairOf } from '../watch/normalised-object.ts';
 import type { Seen } from '../watch/object-history.ts';
-import type { ResourceWatch } from '../watch/resource-watch.ts';
+import { hasRead, type ResourceWatch } from '../watch/resource-watch.ts';
+import type { Turns } from '../turns.ts';
 
 /**
  * After a decision, an API server may still store the object until its request times out (60 s). Only a read that
@@ -50,6 +51,7 @@ interface Deps extends WatchesDeps {
   readonly pending: () => readonly PendingDecision[];
   /** Signs and submits; resolves when it is on the log or its outcome is unknown. */
   readonly publish: (results: readonly ObservedResult[]) => Promise<unknown>;
+  readonly turns?: Turns;
   readonly health: Pick<DetectorHealth, 'update' | 'failed'>;
 }
 
@@ -68,6 +70,8 @@ export class PersistenceTracker {
   readonly #reported = new Set<number>();
   /** When each pending decision was first seen, by a clock that never jumps. */
   readonly #firstSeenMs = new Map<number, number>();
+  /** For a created object that is not there: how far the watch must have read to show that it never was. */
+  readonly #absentAt = new Map<number, bigint>();
   readonly #reports = new TokenBucket(REPORT_RATE, performance.now());
   #timer: NodeJS.Timeout | undefined;
   #soon: NodeJS.Timeout | undefined;
@@ -105,7 +109,8 @@ export class PersistenceTracker {
         if (this.#reported.has(decision.decision)) continue;
         const result = await this.#judge(decision);
         if (result?.persisted === false && decision.isEmergency) this.#reported.add(decision.decision);
-        else if (result !== null) results.push({ decision: decision.decision, ...result });
+        else if (result !== null && this.#deps.turns?.isDue(`decision ${decision.decision}`) !== false)
+          results.push({ decision: decision.decision, ...result });
       }
       for (const known of this.#reported)
         if (!pending.some(({ decision }) => decision === known)) this.#reported.delete(known);
@@ -125,7 +130,8 @@ export class PersistenceTracker {
 
   #noteFirstSeen(pending: readonly PendingDecision[]): void {
     const decisions = new Set<number>(pending.map(({ decision }) => decision));
-    for (const known of this.#firstSeenMs.keys()) if (!decisions.has(known)) this.#firstSeenMs.delete(known);
+    for (const map of [this.#firstSeenMs, this.#absentAt])
+      for (const known of map.keys()) if (!decisions.has(known)) map.delete(known);
     for (const decision of decisions)
       if (!this.#firstSeenMs.has(decision)) this.#firstSeenMs.set(decision, performance.now());
   }
@@ -233,13 +239,22 @@ export class PersistenceTracker {
     const metadata = (object?.['metadata'] ?? {}) as JsonObject;
     const isThere = object !== undefined && metadata['uid'] === attributes.uid;
     if (attributes.operation === 'CREATE') {
-      return isThere
-        ? { persisted: true, uid: attributes.uid, resourceVersion: textAt(metadata, 'resourceVersion') }
-        : { persisted: false, uid: attributes.uid, resourceVersion: '' };
+      if (isThere)
+        return { persisted: true, uid: attributes.uid, resourceVersion: textAt(metadata, 'resourceVersion') };
+      if (this.#deps.turns?.isShared === true && !(await this.#wasNeverThere(decision, watch))) return null;
+      return { persisted: false, uid: attributes.uid, resourceVersion: '' };
     }
     // Deleted, or at another version: the watch will show which version came first.
     if (!isThere || textAt(metadata, 'resourceVersion') !== attributes.resourceVersion) return null;
     return { persisted: false, uid: attributes.uid, resourceVersion: '' };
+  }
+
+  /** The word of one replica frees the approval, and a watch that lags may still show that the object came and went. */
+  async #wasNeverThere({ decision, attributes }: PendingDecision, watch: ResourceWatch): Promise<boolean> {
+    const revision = this.#absentAt.get(decision) ?? (await readRevision(this.#deps.http, watch.resource, attributes));
+    if (revision === undefined) return false;
+    this.#absentAt.set(decision, revision);
+    return hasRead(watch, revision) && watch.history.first(attributes.uid).kind !== 'version';
   }
 }
 

@@ -5,7 +5,9 @@ import type { Finding, FindingKind, FoundObject, FindingPayload } from '../../mo
 import { keyOfFound } from '../drift/found-objects.ts';
 import { problemDefaults, type Detector, type Problem } from '../detectors/detector.ts';
 import type { DetectorHealth, WatchProgress } from '../health.ts';
+import type { Turns } from '../turns.ts';
 import { episodesOf, type Episode } from './episodes.ts';
+import type { WitnessedFindings } from './witnessed-findings.ts';
 
 /** A report that is not on the log after this time is sent again. */
 const retryMs = 5_000;
@@ -28,6 +30,8 @@ interface Deps {
   readonly closed: (kind: FindingKind, subject: string) => Iterable<Finding>;
   /** Among this many organisations, at least one is honest. */
   readonly needed: () => number;
+  /** What keeps the replicas of one company from repeating or contradicting each other. */
+  readonly replicas?: { readonly turns: Turns; readonly witnessed: WitnessedFindings };
   /**
    * Signs and submits; true if it is on the log. May take long, because a report whose finding was closed meanwhile is
    * dropped without an answer.
@@ -57,6 +61,8 @@ export class FindingReporter {
   readonly #unseenMs = new Map<number, number>();
   /** Problems that are not on the log yet, and since when. */
   readonly #unreportedMs = new Map<string, number>();
+  /** When this replica last saw each finding open. */
+  readonly #openMs = new Map<string, number>();
 
   constructor(deps: Deps) {
     this.#deps = deps;
@@ -66,6 +72,8 @@ export class FindingReporter {
   async report(): Promise<void> {
     const open = this.#deps.open();
     for (const id of this.#unseenMs.keys()) if (!open.some((finding) => finding.id === id)) this.#unseenMs.delete(id);
+    if (this.#deps.replicas?.turns.isShared === true)
+      for (const finding of open) if (finding.objects.length === 0) this.#openMs.set(keyOf(finding), this.#deps.now());
     const sent: Promise<void>[] = [];
     const seen: string[] = [];
     for (const detector of this.#deps.detectors) {
@@ -114,6 +122,8 @@ export class FindingReporter {
         this.#unseenMs.delete(id);
         return [];
       }
+      const { replicas } = this.#deps;
+      if (replicas?.turns.isShared === true && !replicas.witnessed.has(keyOf(finding))) return [];
       const sinceMs = this.#unseenMs.get(id) ?? this.#deps.now();
       this.#unseenMs.set(id, sinceMs);
       return detector.isSettled?.(finding, sinceMs) === false ? [] : [this.#repaired(detector, finding)];
@@ -124,13 +134,19 @@ export class FindingReporter {
     const { number: episode, finding, problem } = found;
     const { kind, subject, value, detail, coverage } = problem;
     const mine = finding?.reports.find(({ org }) => org === this.#deps.org);
-    const key = `${kind} ${subject} ${episode}`;
+    const key = keyOf({ kind, subject, episode });
     const over = this.#alreadyClosed(problem, finding);
     if (over.length > 0) detector.reported(kind, subject, over);
     const objects = problem.objects.filter((object) => !over.includes(object));
     const title = titleOf(found);
     if (over.length > 0 && objects.length === 0) return void this.#unreportedMs.delete(title);
-    const named = this.#named.get(key) ?? new Set(finding && namedBy(finding, this.#deps.org));
+    if (finding === undefined && objects.length === 0 && this.#mayBeOutdated(detector, problem)) return;
+    const { replicas } = this.#deps;
+    // Also without replicas, which may be added while the finding is open.
+    replicas?.witnessed.add(key);
+    const named = this.#named.get(key) ?? new Set<string>();
+    // Another replica may have named more since the last look.
+    for (const object of finding ? namedBy(finding, this.#deps.org) : []) named.add(object);
     this.#named.set(key, named);
     const unnamed = objects.filter((object) => !named.has(keyOfFound(object)));
     const fresh = bounded(unnamed);
@@ -146,6 +162,9 @@ export class FindingReporter {
     }
     if (!this.#unreportedMs.has(title)) this.#unreportedMs.set(title, this.#deps.now());
     const sequence = (mine?.sequence ?? 0) + 1;
+    // A webhook may be back before the turn of this replica comes, and would leave no trace. The chain takes only the first of these reports.
+    const isUrgent = finding === undefined && objects.length === 0 && replicas?.turns.waitMs !== Infinity;
+    if (!isUrgent && replicas?.turns.isDue(`finding ${key} ${sequence}`) === false) return;
     // The log holds every object of an event, but a process counts from its own start.
     const objectCount = isRepairable(kind)
       ? problem.objectCount
@@ -171,6 +190,14 @@ export class FindingReporter {
     detector.reported(kind, subject, fresh);
   }
 
+  /** Whether another replica has reported the repair of a problem that this one only sees because it has not heard from the cluster since. */
+  #mayBeOutdated(detector: Detector, { kind, subject }: Problem): boolean {
+    const last = this.#deps.latest(kind, subject);
+    if (last?.state !== 'REPAIRED') return false;
+    const openMs = this.#openMs.get(keyOf(last));
+    return openMs !== undefined && (detector.progress().throughMs ?? -Infinity) <= openMs;
+  }
+
   /**
    * Objects that belong to closed findings. A slow observer must neither reopen these nor add them to the next finding.
    * A finding that was closed by vote covers the objects that enough organisations named; one that was repaired also
@@ -192,7 +219,8 @@ export class FindingReporter {
   async #repaired(detector: Detector, { kind, subject, episode, reports }: Finding): Promise<void> {
     const mine = reports.find(({ org }) => org === this.#deps.org);
     if (mine?.holds === false) return;
-    const key = `${kind} ${subject} ${episode}`;
+    const key = keyOf({ kind, subject, episode });
+    if (this.#deps.replicas?.turns.isDue(`repair ${key} ${mine?.sequence}`) === false) return;
     const repaired = { finding: kind, subject, episode, sequence: (mine?.sequence ?? 0) + 1, holds: false, detail: '' };
     const coverage = detector.coverage?.() ?? mine?.coverage ?? null;
     if (await this.#send(key, { ...problemDefaults, ...repaired, coverage })) this.#named.delete(key);
@@ -220,6 +248,10 @@ function comparedThrough({ isComplete, throughVersion, oldestWaiting }: Problem)
   if (isComplete === false) return '';
   if (oldestWaiting === undefined || oldestWaiting > BigInt(throughVersion)) return throughVersion;
   return oldestWaiting > 0n ? String(oldestWaiting - 1n) : '';
+}
+
+function keyOf({ kind, subject, episode }: Pick<Finding, 'kind' | 'subject' | 'episode'>): string {
+  return `${kind} ${subject} ${episode}`;
 }
 
 function titleOf({ finding, problem: { kind, subject } }: Episode): string {

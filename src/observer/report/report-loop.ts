@@ -4,6 +4,7 @@ import type { Detector } from '../detectors/detector.ts';
 import type { DetectorHealth } from '../health.ts';
 import { FindingEvents } from './finding-events.ts';
 import { FindingReporter, type FindingReportDraft } from './finding-reporter.ts';
+import { WitnessedFindings } from './witnessed-findings.ts';
 
 const everyMs = 500;
 /** Several objects often change together, so wait this long before reporting. */
@@ -31,7 +32,7 @@ export class ReportLoop {
   #debounce: NodeJS.Timeout | undefined;
 
   constructor(context: DetectorContext, deps: Deps) {
-    const { org, http, watches, findings, now, warn } = context;
+    const { org, http, watches, local, findings, turns, now, warn } = context;
     this.#context = context;
     this.#deps = deps;
     this.#reporter = new FindingReporter({
@@ -41,6 +42,7 @@ export class ReportLoop {
       open: () => findings.open(),
       closed: (kind, subject) => findings.closed(kind, subject),
       needed: () => findings.needed(),
+      replicas: { turns, witnessed: new WitnessedFindings(local) },
       publish: deps.publish,
       reported: deps.onReported,
       health: deps.health,

@@ -28,6 +28,7 @@ import type { Finding, FoundReason } from '../../../src/modules/findings/types.t
 import type { Json, JsonObject } from '../../../src/types/json.ts';
 import type { DetectorContext } from '../../../src/observer/context.ts';
 import type { DriftDeps } from '../../../src/observer/drift/drift-detector.ts';
+import { Turns } from '../../../src/observer/turns.ts';
 import { ClusterFindings } from '../../../src/observer/log/cluster-findings.ts';
 
 const { sha256, hmacSha256 } = nativeBackend;
@@ -132,6 +133,7 @@ function startObserver(): void {
       save: () => undefined,
     } as unknown as NodeDatabase['local'],
     findings: new ClusterFindings(log.reader, cluster),
+    turns: new Turns({ isShared: () => false, place: () => 0, now: () => performance.now() }),
     policies: () => [],
     exclusions: { settings: {}, list: EXCLUSIONS, operators: () => clusterOperators() },
     now: () => performance.now(),
@@ -162,6 +164,7 @@ function startObserver(): void {
     publishHooks: async () => undefined,
     eventWritten: () => undefined,
     publishCanaries: async () => undefined,
+    otherReplicas: { haveQuorum: () => true, timelines: async () => [] },
     recordPassed: () => undefined,
     measured: () => undefined,
     delayed: (name, delay) => delays.push([name, delay.judgeMs + delay.reportMs, delay.logMs, delay.commitMs]),
