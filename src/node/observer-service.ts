@@ -38,6 +38,9 @@ const NEEDED_CHECKS: readonly CheckName[] = ['observer', 'api-server', 'approval
 /** With an error as the reason, no look is awaited for as long as without one. */
 const blindAfterSeconds = 20;
 
+/** An API server that does not answer the observer must not keep the webhook out of service for longer. */
+const startingMsMax = 15_000;
+
 interface Deps {
   readonly config: NodeConfig;
   /** The cluster to observe. */
@@ -76,6 +79,7 @@ export class ObserverService {
   readonly #peers: ObserverPeers;
   #observer: RunningObserver | undefined;
   #timer: NodeJS.Timeout | undefined;
+  #startedMs: number | undefined;
   #isStopped = false;
   /** The last report, whatever its outcome. */
   #published: Promise<unknown> = Promise.resolve();
@@ -107,6 +111,7 @@ export class ObserverService {
       this.#reportSight(cluster.name as ClusterId).catch((error: Error) =>
         this.#deps.log.warn({ reason: error.message }, 'could not report whether the cluster is visible'),
       );
+    this.#startedMs ??= performance.now();
     this.#timer ??= setInterval(() => void follow().then(reportSight), checkIntervalMs);
     await follow();
   }
@@ -170,6 +175,13 @@ export class ObserverService {
       app.cluster(cluster)?.failClosed !== 'governed' &&
       app.stateGet(expectedHooksKey(cluster)) !== undefined
     );
+  }
+
+  /** A rolling restart stops the next replica as soon as this one is ready, so this one must have taken up the watch by then. */
+  get notReadyReason(): string | undefined {
+    if (!this.#peers.turns.isShared || performance.now() - (this.#startedMs ?? -Infinity) > startingMsMax)
+      return undefined;
+    return this.#observer?.isStarting() === false ? undefined : 'its observer is starting';
   }
 
   /** A block was committed: there may be something new to look for. */

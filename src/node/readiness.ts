@@ -16,6 +16,7 @@ export class Readiness {
   /** True until all ports are open, so that no request is sent to a closed one. */
   #starting = true;
   #draining = false;
+  readonly #awaited: (() => string | undefined)[] = [];
 
   constructor(
     host: Pick<ConsensusHost, 'halted' | 'catchingUpTo' | 'snapshot'>,
@@ -29,6 +30,11 @@ export class Readiness {
 
   get isLeaving(): boolean {
     return this.#replica.isLeaving;
+  }
+
+  /** The node is not ready while this gives a reason. */
+  waitFor(reason: () => string | undefined): void {
+    this.#awaited.push(reason);
   }
 
   markStarted(): void {
@@ -54,7 +60,7 @@ export class Readiness {
     else if (!this.#starting && this.#startupSync.reason !== '') reasons.push(this.#startupSync.reason);
     const { reason } = this.#replica;
     if (reason !== undefined) reasons.push(reason);
-    reasons.push(...more);
+    reasons.push(...this.#awaited.flatMap((awaited) => awaited() ?? []), ...more);
     return { ready: reasons.length === 0, reasons };
   }
 }

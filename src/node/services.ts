@@ -56,6 +56,7 @@ export function nodeServices(core: NodeCore, parts: NodeParts): Services {
     new ObserverService({ ...cluster, cluster: config.cluster, admission: () => hook.admission }),
     ...config.observe.map((also) => new ObserverService({ ...cluster, cluster: also, admission: () => undefined })),
   ];
+  readiness.waitFor(() => observers[0].notReadyReason);
   registerObserverGauges(metrics, observers);
   registerMetering(metrics, app);
   registerFreeSpace(metrics, config.dataDir);

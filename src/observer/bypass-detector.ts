@@ -98,6 +98,10 @@ export class BypassDetector {
 
   readonly failsClosed = (request: ZoneRequest): boolean => this.#gate.failsClosed(request);
 
+  get isStarting(): boolean {
+    return this.#gaps.isStarting;
+  }
+
   timeline(): CanaryTimeline {
     return this.#gaps.timeline();
   }

@@ -116,6 +116,8 @@ export interface RunningObserver {
   /** Why this eviction would cost more than a restart; undefined if it would not. May reject. */
   readonly evictionObstacle: (eviction: ChangeAttributes, facts: EvictionFacts) => Promise<string | undefined>;
   status(): ObserverStatus;
+  /** True until it knows the installed gate, and has sent its first canaries. */
+  isStarting(): boolean;
   /** What the canaries of this node have proven until now. */
   timeline(): CanaryTimeline;
   /** Pods and claims that count now; undefined without a tariff. */
@@ -259,6 +261,7 @@ export function startObserver(deps: ObserverDeps): RunningObserver {
       meter.follow();
       void persistence.evaluate();
     },
+    isStarting: () => bypass.isStarting,
     timeline: () => bypass.timeline(),
     meteredObjects: () => meter.objects,
     isForged: async (precondition, { group, resource }) =>

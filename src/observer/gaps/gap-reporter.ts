@@ -36,6 +36,7 @@ export class GapReporter {
   readonly #timeline: LocalTimeline;
   #timer: NodeJS.Timeout | undefined;
   #peers = '';
+  #hasRound = false;
   #askedMs = -Infinity;
   #unansweredSinceMs: number | undefined;
 
@@ -63,6 +64,16 @@ export class GapReporter {
     // Replicas without a quorum still refuse a canary, but they admit the open zone without a decision, as the API server does without its only node.
     const isOutage = this.#context.turns.isShared && !this.#deps.otherReplicas.haveQuorum();
     this.#timeline.add({ ...round, hasFailed: round.hasFailed || isOutage }, Date.now());
+    this.#hasRound = true;
+    // One round proves only a moment. If this replica stopped before the next, the others would lack the time until their own first round.
+    const { transitions, throughMs } = this.timeline();
+    const last = transitions.at(-1);
+    if (this.#context.turns.isShared && last?.state === 'proven' && last.atMs === throughMs) this.#deps.sendCanaries();
+  }
+
+  /** True until this process has the result of its first canaries. */
+  get isStarting(): boolean {
+    return !this.#hasRound && this.#context.findings.gates().length > 0;
   }
 
   timeline(): CanaryTimeline {

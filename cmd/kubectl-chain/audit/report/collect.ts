@@ -8,6 +8,7 @@ import { when } from '../../core/config/change-review.ts';
 import { absentGates } from './gate/absent-gates.ts';
 import type { Change } from './admissions.ts';
 import { Changes } from './changes.ts';
+import { replicaId } from '../../../../src/governance/replicas.ts';
 import type { VotedPolicy } from './configuration.ts';
 import { countsOf, type Counts } from './counts.ts';
 import { dataLosses } from './data-losses.ts';
@@ -209,7 +210,14 @@ export class Report {
     const { payload } = record.transaction;
     this.#others.push(...eventsIn(record, timeMs, this.scope));
     this.#ends.add(record, timeMs);
-    if (payload.kind === 'observation') this.#observers.get(payload.cluster)?.add(payload, record.index, timeMs);
+    if (payload.kind === 'observation') {
+      // Replicas are one observer, and any of them may report for it.
+      const node = replicaId(
+        this.decisions.configuration.validatorsAt(timeMs).find(({ id }) => id === payload.node)?.org ?? payload.node,
+        0,
+      );
+      this.#observers.get(payload.cluster)?.add({ ...payload, node }, record.index, timeMs);
+    }
     if (payload.kind === 'finding') this.#findings.add(payload);
     const opposed = opposedBy(record);
     if (opposed !== undefined) this.#addIfCovered(oppositionOf(record, timeMs, await this.decisions.proposal(opposed)));
