@@ -141,7 +141,7 @@ export class ChainNode {
       self,
       app,
       connected: () => app.validators().filter(({ id }) => id === self.id || mesh.connected().includes(id)).length,
-      fenceReason: () => host.fenceReason,
+      fenceReason: () => host.fenceReason || host.receiptsReason,
       readyOthers: () => readyOtherReplicas(this.#core),
       now: () => performance.now(),
     });

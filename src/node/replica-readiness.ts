@@ -14,7 +14,7 @@ interface Deps {
   readonly app: Pick<LedgerReader, 'replicas' | 'validatorSet'>;
   /** Validators that it reaches, with itself. */
   readonly connected: () => number;
-  /** Why it signs nothing; empty if it does. */
+  /** Why the others cannot count on its signatures; empty if they can. */
   readonly fenceReason: () => string;
   /** How many other replicas Kubernetes considers ready; undefined if it does not say. */
   readonly readyOthers: () => Promise<number | undefined>;
