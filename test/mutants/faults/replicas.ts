@@ -6,10 +6,10 @@ const RULES_TEST = 'test/unit/modules/committee/replicas.test.ts';
 /** Replicas add no vote, and nobody but the company's own node adds a validator. */
 export const replicaFaults: readonly Fault[] = [
   {
-    fault: 'A transaction key vouches for the keys of a replica.',
+    fault: 'A transaction key alone chooses the keys of a replica.',
     file: RULES,
-    find: 'const { voteKey } = validatorById(validators,',
-    replace: 'const { txKey: voteKey } = validatorById(validators,',
+    find: 'if (!x.chain.verifyEd25519(voteKey,',
+    replace: 'if (false && !x.chain.verifyEd25519(voteKey,',
     test: RULES_TEST,
   },
   {

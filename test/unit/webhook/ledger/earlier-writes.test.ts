@@ -1,5 +1,7 @@
 import { setImmediate } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
+import type { ValidatorId } from '../../../../src/types/brand.ts';
+import { awaitingEarlierWrites, serveSpooled } from '../../../../webhook/ledger/earlier-writes.ts';
 import { objectKey, SpooledObjects } from '../../../../webhook/ledger/spooled-objects.ts';
 import { dryRun } from '../../../../webhook/steps/dry-run.ts';
 import type { ReviewState, StepContext } from '../../../../webhook/steps/step.ts';
@@ -78,6 +80,24 @@ describe('a request waits for the spool', () => {
       true,
     ]);
     spooled.recordedBefore(3);
+    expect(await hasEnded(wait)).toBe(true);
+  });
+
+  test('of another replica too, and then for the block with that record', async () => {
+    const [elsewhere, block] = [new SpooledObjects(), Promise.withResolvers<boolean>()];
+    elsewhere.added(web, 0);
+    const awaitEarlierWrites = awaitingEarlierWrites({
+      allowedAreRecorded: async () => true,
+      spooled: new SpooledObjects(),
+      replicas: () => ['alpha-replica-1' as ValidatorId],
+      network: { request: (_to, method, bytes) => serveSpooled(elsewhere, method as 'has-spooled', bytes) },
+      readBarrier: () => block.promise,
+    });
+    const wait = awaitEarlierWrites(web, 60_000);
+    expect([await hasEnded(wait), await hasEnded(awaitEarlierWrites(other, 60_000))]).toEqual([false, true]);
+    elsewhere.recordedBefore(1);
+    expect(await hasEnded(wait)).toBe(false);
+    block.resolve(true);
     expect(await hasEnded(wait)).toBe(true);
   });
 
