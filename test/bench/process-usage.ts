@@ -25,6 +25,9 @@ function ticksOf(pid: number, field = 11): number {
 /** Anonymous memory in bytes: pages of mapped files, which the kernel takes back, do not count. */
 export const anonymousBytes = (pid: number): number => procField(pid, 'status', 'RssAnon') * 1_024;
 
+/** With mapped files, such as the database and the program, which several processes may share. */
+export const residentBytes = (pid: number): number => procField(pid, 'status', 'VmRSS') * 1_024;
+
 /** The most resident memory that the process has had, with mapped files. */
 export const peakBytes = (pid: number): number => procField(pid, 'status', 'VmHWM') * 1_024;
 

@@ -3,9 +3,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { print, quantile } from '../figure.ts';
+import { footprintOf } from './footprint.ts';
 import { enableCounters } from './node-usage.ts';
 import { createConfigMaps, scenarios, type Scenario, type Values } from './scenarios.ts';
-import { startGate, startPeer, startWithoutWebhook, type Gate, type Subject } from './subjects.ts';
+import { startGate, startPeer, startReplicas, startWithoutWebhook, type Gate, type Subject } from './subjects.ts';
 import { addedTimes, webhookTimes } from './webhook-metrics.ts';
 
 const WARM_UP_CLIENTS = 16;
@@ -17,13 +18,16 @@ const GATES: readonly Omit<Gate, 'commit'>[] = [
   { profile: 'single', receipts: false },
 ];
 
-/** What changes cost through a real API server: without a webhook, with one that does nothing (the peer), and through the gate. */
+/**
+ * What changes cost through a real API server: without a webhook, with one that does nothing (the peer), and through the gate. The peer of four replicas
+ * is one node.
+ */
 export async function benchAdmission(args: readonly string[]): Promise<void> {
   const { values } = parseArgs({
     args: [...args],
     options: {
       scenario: { type: 'string', multiple: true, default: Object.keys(scenarios) },
-      profile: { type: 'string', multiple: true, default: ['default', 'witnessed', 'single', 'none'] },
+      profile: { type: 'string', multiple: true, default: ['default', 'replicas', 'witnessed', 'single', 'none'] },
       commit: { type: 'string', multiple: true, default: [] },
       rounds: { type: 'string' },
       'warm-up': { type: 'string', default: '2000' },
@@ -32,33 +36,51 @@ export async function benchAdmission(args: readonly string[]): Promise<void> {
   });
   const root = mkdtempSync(join(tmpdir(), 'kubectl-chain-bench-'));
   if (values.counts) enableCounters(root);
+  const profiles = new Set(values.profile);
+  if (profiles.has('replicas')) profiles.add('default');
   // The commits of one gate run side by side.
-  const groups = GATES.filter(({ profile }) => values.profile.includes(profile)).map((gate) =>
+  const groups = GATES.filter(({ profile }) => profiles.has(profile)).map((gate) =>
     [...values.commit, undefined].map(
       (commit): typeof startPeer =>
         (dir, controlPlane) =>
           startGate(dir, controlPlane, { ...gate, commit }),
     ),
   );
-  if (values.profile.includes('none')) groups.push([startWithoutWebhook]);
+  if (profiles.has('none')) groups.push([startWithoutWebhook]);
 
   for (const controlPlane of ['api', 'full'] as const) {
     const wanted = Object.entries(scenarios).filter(
       ([name, scenario]) => values.scenario.includes(name) && scenario.controlPlane === controlPlane,
     );
     if (wanted.length === 0) continue;
+    const footprints = new Map<Subject, Values>();
     const startWarm = async (start: typeof startPeer): Promise<Subject> => {
       const subject = await start(mkdtempSync(join(root, 'subject-')), controlPlane);
       process.stderr.write(`${subject.name}: warming up\n`);
-      await createConfigMaps(subject.cluster, 'warm-up', WARM_UP_CLIENTS, Number(values['warm-up']));
+      const creates = Number(values['warm-up']);
+      const warmUp = () => createConfigMaps(subject.cluster, 'warm-up', WARM_UP_CLIENTS, creates);
+      if (subject.playground === undefined) await warmUp();
+      else footprints.set(subject, await footprintOf(subject.playground, creates, warmUp));
       return subject;
+    };
+    const compareAll = async (subjects: readonly Subject[], peer: Subject): Promise<void> => {
+      for (const [name, scenario] of wanted)
+        await compare(subjects, peer, name, { ...scenario, rounds: Number(values.rounds ?? scenario.rounds) });
     };
     const peer = await startWarm(startPeer);
     for (const starts of groups) {
       const subjects: Subject[] = [];
       for (const start of starts) subjects.push(await startWarm(start));
-      for (const [name, scenario] of wanted)
-        await compare(subjects, peer, name, { ...scenario, rounds: Number(values.rounds ?? scenario.rounds) });
+      await compareAll(subjects, peer);
+      // The replicas start only now, so that their idle work is in no other figure.
+      const oneNode = subjects.find(({ name }) => name === 'default');
+      if (oneNode !== undefined && profiles.has('replicas')) {
+        const replicas = await startWarm(startReplicas);
+        const footprint = (subject: Subject): Values[] => [footprints.get(subject) ?? {}];
+        printBeside(replicas, footprint(replicas), oneNode, footprint(oneNode), 'after the warm-up');
+        await compareAll([replicas], oneNode);
+        await replicas.stop();
+      }
       for (const subject of subjects) await subject.stop();
     }
     await peer.stop();
@@ -76,18 +98,26 @@ async function compare(subjects: readonly Subject[], peer: Subject, name: string
     ofPeer.push(await measure(peer, scenario));
     for (const [subject, runs] of ofSubjects) runs.push(await measure(subject, scenario));
   }
+  for (const [subject, runs] of ofSubjects) printBeside(subject, runs, peer, ofPeer, name);
+}
+
+function printBeside(
+  subject: Subject,
+  ofSubject: readonly Values[],
+  peer: Subject,
+  ofPeer: readonly Values[],
+  name: string,
+): void {
   const printMedians = (of: string, runs: readonly Values[], peerRuns: readonly Values[]): void => {
     for (const [metric, { unit }] of Object.entries(runs[0] ?? {})) {
       const value = median(runs, metric);
-      const ratio = value / median(peerRuns, peerMetric(metric));
+      const ratio = value / median(peerRuns, peer.playground === undefined ? idleMetric(metric) : metric);
       const ratioTo = Number.isFinite(ratio) ? { ratioTo: { subject: peer.name, ratio } } : {};
       print({ bench: 'admission', subject: of, metric: `${metric}, ${name}`, value, unit, ...ratioTo });
     }
   };
-  for (const [subject, runs] of ofSubjects) {
-    printMedians(`${peer.name} beside ${subject.name}`, ofPeer, []);
-    printMedians(subject.name, runs, ofPeer);
-  }
+  printMedians(`${peer.name} beside ${subject.name}`, ofPeer, []);
+  printMedians(subject.name, ofSubject, ofPeer);
 }
 
 let runCount = 0;
@@ -109,6 +139,6 @@ function median(rounds: readonly Values[], metric: string): number {
 }
 
 /** The API server's time for one of our webhooks is compared with its time for the one that does nothing. */
-function peerMetric(metric: string): string {
+function idleMetric(metric: string): string {
   return metric.replace(/^API server's mean for .*$/, "API server's mean for idle.bench.kubectl-chain.dev");
 }

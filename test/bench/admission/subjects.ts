@@ -57,6 +57,12 @@ export async function startGate(dir: string, controlPlane: ControlPlane, gate: G
   return { name, cluster: playground.cluster, playground, stop: playground.stop };
 }
 
+/** The README's installation with `--replicas 4`. */
+export async function startReplicas(dir: string, controlPlane: ControlPlane): Promise<Subject> {
+  const playground = await startPlayground({ dir, controlPlane, company: {}, replicas: 4 });
+  return { name: 'four replicas', cluster: playground.cluster, playground, stop: playground.stop };
+}
+
 /** The commit's own playground, with its nodes, rules and webhook configuration. */
 async function startCommit(dir: string, commit: string, flags: readonly string[]): Promise<Omit<Subject, 'name'>> {
   const cwd = join(dir, 'sources');
