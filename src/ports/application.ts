@@ -121,6 +121,8 @@ export interface Application {
   /** This process has just signed the transaction with this key, so the signature need not be verified here. */
   signedHere(tx: Uint8Array, key: PublicKeyHex): void;
   prepareProposal(input: ProposeInput): ExecutedBlock;
+  /** The same, for a caller that pauses between the steps. It must not continue after a commit. */
+  readonly prepareInSteps?: ((input: ProposeInput) => Generator<void, ExecutedBlock, void>) | undefined;
   /** Executes a received block. It does not check whether the block is in time, because that only matters for prevotes. */
   processProposal(
     block: Block,

@@ -9,6 +9,7 @@ import { APP_VERSION_NEWEST } from '../ledger/app-version.ts';
 import { checkBlockParts } from '../ledger/block.ts';
 import { verifyCertificateAt, type PrecommitBytes } from '../ledger/certificate.ts';
 import { originOf } from '../ledger/log/checkpoint.ts';
+import { finish, type Steps } from '../math/steps.ts';
 import { signerOf } from './admit-tx.ts';
 import { checkTransaction, mempoolEntryOf } from './check-tx.ts';
 import { pairHintOf } from '../modules/admission/pairing.ts';
@@ -73,7 +74,8 @@ export function createApplication(options: ApplicationOptions): Application & Le
       checkTx: (tx: Uint8Array, nowMs: number) => engine.checkTx(tx, nowMs),
       signatureOf: (tx: Uint8Array) => engine.signatureOf(tx),
       signedHere: (tx: Uint8Array, key: PublicKeyHex) => engine.signedHere(tx, key),
-      prepareProposal: (input: ProposeInput) => engine.prepareProposal(input),
+      prepareProposal: (input: ProposeInput) => finish(engine.prepareInSteps(input)),
+      prepareInSteps: (input: ProposeInput) => engine.prepareInSteps(input),
       processProposal: (block: Block) => engine.processProposal(block),
       commit: (executed: ExecutedBlock) => engine.commit(executed),
       headerOf: (height: Height) => engine.headerOf(height),
@@ -228,7 +230,7 @@ class StateMachine {
   }
 
   /** Takes the transactions that are valid in this block, in the given order, up to the governed limits. */
-  prepareProposal(input: ProposeInput): ExecutedBlock {
+  prepareInSteps(input: ProposeInput): Steps<ExecutedBlock> {
     const { blockBytesMax, blockTxsMax } = this.#last.params;
     const room = { bytes: blockBytesMax, txs: blockTxsMax };
     const decoded = (bytes: Uint8Array): DecodedTransaction | undefined => this.#decodedOrNone(bytes);
@@ -307,22 +309,23 @@ class StateMachine {
       const reason = { height: header.height, index: txs.indexOf(tx), reason: refusal.message };
       throw new ChainError('LEDGER_BLOCK_TX', reason, { cause: refusal });
     };
-    const executed = this.#execute({ ...header, lastCertificate: block.lastCertificate }, txs, refuse);
+    const executed = finish(this.#execute({ ...header, lastCertificate: block.lastCertificate }, txs, refuse));
     checkResults(header, executed.block.header);
     return executed;
   }
 
-  #execute(
+  *#execute(
     terms: BlockTerms,
     offered: Iterable<DecodedTransaction>,
     onDropped: (tx: DecodedTransaction, error: unknown) => void,
-  ): ExecutedBlock {
+  ): Steps<ExecutedBlock> {
     const outdated = this.outdated();
     if (outdated !== null) throw new ChainError('LEDGER_APP_VERSION', outdated);
     const overlay = this.#overlay();
     const facts = this.#facts(terms.timeMs, this.#seen(terms));
     const x = beginExecution(this.chain, overlay, this.#last.validators, facts, this.#docs);
-    const executed = executeTxs(x, facts, offered, onDropped);
+    const executed = yield* executeTxs(x, facts, offered, onDropped);
+    yield* overlay.hashChanges();
     const base = { last: this.#last, tree: this.#tree, source: this.#options.source };
     const block = sealBlock(this.chain, base, terms, executed, overlay);
     this.#overlays.set(block, overlay);

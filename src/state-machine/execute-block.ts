@@ -5,6 +5,7 @@ import type { DecodedTransaction } from '../ledger/transaction.ts';
 import { auditEntries, type AuditEntry } from '../ledger/audit-index.ts';
 import { leafBytes } from '../ledger/leaf.ts';
 import type { StateOverlay } from '../ledger/state/state-overlay.ts';
+import type { Steps } from '../math/steps.ts';
 import { metaOf } from '../execution/active-config.ts';
 import { Documents, type DocumentReader } from '../execution/documents.ts';
 import { runDueTransitions } from './kinds.ts';
@@ -67,12 +68,12 @@ export function beginExecution(
  * Runs a block: first the transitions that only depend on time, then each transaction from `offered`. A transaction
  * that is not allowed in the block goes to `onDropped`, which throws if this makes the whole block invalid.
  */
-export function executeTxs(
+export function* executeTxs(
   x: Execution,
   facts: BlockFacts,
   offered: Iterable<DecodedTransaction>,
   onDropped: (tx: DecodedTransaction, error: unknown) => void,
-): ExecutedTxs {
+): Steps<ExecutedTxs> {
   recordLastBlock(x, facts.last);
   beginEpochs(x);
   dropExpired(x);
@@ -86,6 +87,7 @@ export function executeTxs(
   const txs: ExecutedTx[] = [];
   const indexes: AuditEntry[] = [];
   for (const tx of offered) {
+    yield;
     const leaf = (facts.firstLeaf + taken.length) as LeafIndex;
     let bytes: Uint8Array;
     let result: ExecutedTx['result'];

@@ -66,6 +66,7 @@ export const divergesOn =
       createApp: (options) => {
         const app = createApp(options);
         return overriding(app, {
+          prepareInSteps: undefined,
           prepareProposal: (input) => {
             const executed = app.prepareProposal(input);
             if (!differs(executed)) return executed;

@@ -47,8 +47,7 @@ export class Runs {
 
   /** The writes of runs that make these changes, which are sorted. Throws STORE_DAMAGED. */
   *writes(changes: readonly Change[]): Generator<readonly [key: Buffer, run: Buffer | null]> {
-    const groups = Map.groupBy(changes, ([key]) => this.#firstKeyBefore(key) ?? key.charAt(0));
-    for (const [first, group] of groups) {
+    for (const [first, group] of this.#byRun(changes)) {
       const stored = this.#holding(first);
       const { rows, isWhole } = decodeRun(stored?.value ?? Buffer.alloc(0));
       if (!isWhole)
@@ -59,6 +58,20 @@ export class Runs {
       if (stored !== undefined) yield [stored.key, null];
       yield* encodeAll(changed(rows, group), (group.at(-1) as Change)[0]);
     }
+  }
+
+  /** The changes under the first key of their run. From the last one backwards, so that each run is looked up once. */
+  #byRun(changes: readonly Change[]): (readonly [first: string, group: readonly Change[]])[] {
+    const groups: (readonly [string, readonly Change[]])[] = [];
+    for (let end = changes.length; end > 0;) {
+      const [last] = changes[end - 1] as Change;
+      const first = this.#firstKeyBefore(last) ?? last.charAt(0);
+      let start = end - 1;
+      while (start > 0 && (changes[start - 1] as Change)[0] >= first) start -= 1;
+      groups.push([first, changes.slice(start, end)]);
+      end = start;
+    }
+    return groups.reverse();
   }
 
   #holding(key: string): { readonly key: Buffer; readonly value: Buffer } | undefined {

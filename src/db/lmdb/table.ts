@@ -1,4 +1,6 @@
 import { ChainError } from '../../errors/chain-error.ts';
+import type { Steps } from '../../math/steps.ts';
+import { inBackground } from '../../time-slicer.ts';
 import { openLmdb, type Database } from './database.ts';
 import { DenseDatabase } from './dense-database.ts';
 import { causeOfCommit, storeFailure } from './failure.ts';
@@ -6,9 +8,12 @@ import { RewritableLmdb } from './rewrite.ts';
 
 /**
  * One write: a value, or null to delete. `pack` makes a smaller form of the value for the disk, which its readers must accept too. It runs only when
- * the transaction begins, so a value that is read or replaced before that is neither unpacked nor packed.
+ * the write has ceased to linger, so a value that is read or replaced before that is neither unpacked nor packed.
  */
 export type Write = readonly [key: Buffer, value: Uint8Array | null, pack?: () => Uint8Array];
+
+/** A lingering layer with this many writes, which is a block of some ten records, is packed in the background. */
+const backgroundWritesMin = 128;
 
 export interface KeyRange {
   /** Inclusive lower bound. */
@@ -134,7 +139,7 @@ export class Table {
     const layer = this.#waitingLayer() ?? this.#newLayer(this.#layers.length, 'lingering');
     const done = this.#keep(writes, layer);
     if (lingerMs === 0) this.#endLingering();
-    else this.#lingering ??= setTimeout(() => this.#endLingering(), lingerMs);
+    else this.#lingering ??= setTimeout(() => void this.#packAndWrite(), lingerMs);
     return done;
   }
 
@@ -164,6 +169,16 @@ export class Table {
     return new Promise((resolve, reject) => layer.callers.push({ resolve, reject }));
   }
 
+  /** Packing is most of this thread's work for a block. The layer lingers until it is done, so that `writeAhead` still overtakes it. */
+  async #packAndWrite(): Promise<void> {
+    this.#lingering = undefined;
+    const layer = this.#waitingLayer();
+    if (layer?.state !== 'lingering') return;
+    // The transaction meets the same error, and reports it.
+    if (isLarge(layer)) await inBackground(packWhileLingering(layer)).catch(() => undefined);
+    if (layer.state === 'lingering') this.#endLingering();
+  }
+
   #endLingering(): void {
     clearTimeout(this.#lingering);
     this.#lingering = undefined;
@@ -180,7 +195,7 @@ export class Table {
     // Calls of the same event-loop turn share one transaction.
     await Promise.resolve();
     for (let layer = this.#layers[0], wasAhead = false; layer !== undefined; layer = this.#layers[0]) {
-      if (wasAhead && layer.state === 'lingering') break;
+      if (layer.state === 'lingering' && (wasAhead || isLarge(layer))) break;
       wasAhead = layer.state === 'ahead';
       layer.state = 'writing';
       try {
@@ -263,6 +278,20 @@ export class Table {
     } catch (error) {
       throw storeFailure(this.#path, 'read', error);
     }
+  }
+}
+
+const isLarge = ({ writes }: Layer): boolean => writes.size >= backgroundWritesMin;
+
+function* packWhileLingering(layer: Layer): Steps<void> {
+  for (const [name, write] of [...layer.writes]) {
+    if (layer.state !== 'lingering') return;
+    const [key, value, pack] = write;
+    // A later block may have replaced it during a pause.
+    if (pack === undefined || layer.writes.get(name) !== write) continue;
+    const packed = pack();
+    layer.writes.set(name, [key, value, () => packed]);
+    yield;
   }
 }
 

@@ -3,6 +3,7 @@ import type { Sha256 } from '../../ports/crypto.ts';
 import type { StateWriter } from '../../ports/state.ts';
 import { ChainError } from '../../errors/chain-error.ts';
 import { bytesEqual, compareBytes, toHex, utf8Encode } from '../../codec/index.ts';
+import { finish, type Steps } from '../../math/steps.ts';
 import { STATE_VALUE_BYTES_MAX } from '../../schema/limits.ts';
 import {
   BUCKET_COUNT,
@@ -140,9 +141,14 @@ export class StateOverlay implements StateWriter {
 
   #refresh(): void {
     this.#checkBase();
-    if (this.#stale.size === 0) return;
+    if (this.#stale.size > 0) finish(this.hashChanges());
+  }
+
+  /** The work of `root`, in steps. Nothing else may use the overlay before the last one. */
+  *hashChanges(): Steps<void> {
     let level = new Set<number>();
     for (const bucket of this.#stale) {
+      yield;
       const committed = this.base.bucketBytes(bucket);
       const bytes = this.#encode(bucket, committed);
       if (!bytesEqual(bytes, committed)) this.#buckets.set(bucket, bytes);
@@ -154,6 +160,7 @@ export class StateOverlay implements StateWriter {
     this.#stale.clear();
     // Level by level, so that a node above several changed buckets is hashed once.
     while (level.size > 0) {
+      yield;
       const above = new Set<number>();
       for (const node of level) {
         this.#setNode(node, stateNodeHash(this.#sha256, this.#nodeAt(2 * node), this.#nodeAt(2 * node + 1)));

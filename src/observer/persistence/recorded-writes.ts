@@ -2,13 +2,12 @@ import { basisOfResult } from '../../governance/basis.ts';
 import type { RecordedWrite } from './never-stored.ts';
 import { mutationLifeMs } from '../../replica/pool/mempool.ts';
 import type { NodeDatabase } from '../../db/index.ts';
+import { backgroundSlicer } from '../../time-slicer.ts';
 import type { ClusterId, LeafIndex } from '../../types/brand.ts';
 import { blockTimeMs, payloadOf, recordAt } from '../../views/stored-leaf.ts';
 
 /** A new watch does not show older writes, because etcd is compacted every five minutes. */
 const rememberedMs = 600_000;
-/** Then the search pauses for other work. */
-const leavesPerBatch = 100;
 
 /**
  * Admitted changes of a cluster among the leaves `from` to `to`, without those that were decided too long ago, and those
@@ -25,8 +24,9 @@ export async function* recordedWrites(
   let decidedMs = 0;
   // With two webhooks, every second leaf is a witness without a decision.
   const admitted = store.index('decision', 'ADMITTED', { from, before: to, limit: to - from }).toReversed();
-  for (const [i, leaf] of admitted.entries()) {
-    if (i % leavesPerBatch === 0) await new Promise(setImmediate);
+  const yieldIfDue = backgroundSlicer();
+  for (const leaf of admitted) {
+    await yieldIfDue();
     if (leaf >= blockEnd) {
       blockEnd = store.state(store.heightOfLeaf(leaf) ?? -1)?.logSize ?? 0;
       decidedMs = blockTimeMs(store, blockEnd) ?? 0;

@@ -1,6 +1,7 @@
 import { certificateHashOf } from '../../ledger/certificate.ts';
 import { transactionHash } from '../../ledger/transaction.ts';
-import type { Application, ExecutedBlock } from '../../ports/application.ts';
+import { finish, type Steps } from '../../math/steps.ts';
+import type { Application, ExecutedBlock, ProposeInput } from '../../ports/application.ts';
 import type { Height } from '../../types/brand.ts';
 import type { Block, Certificate } from '../../types/chain.ts';
 import { BlockSizeLimit } from '../pool/block-size-limit.ts';
@@ -25,12 +26,17 @@ export class BlockBuilder {
 
   /** A block from the mempool; it may be empty. */
   build(lastCertificate: Certificate | null): ExecutedBlock {
+    return finish(this.buildInSteps(lastCertificate));
+  }
+
+  /** The same in steps. The caller must not continue after another block was applied. */
+  *buildInSteps(lastCertificate: Certificate | null): Steps<ExecutedBlock> {
     const { app, mempool, self, sha256, now } = this.#deps;
     const info = app.info();
     const startedMs = now();
     const timeMs = Math.max(startedMs, info.timeMs + 1);
     const txs = mempool.batch(info.params.blockBytesMax, this.txsMax, timeMs);
-    const executed = app.prepareProposal({
+    const input = {
       height: (info.height + 1) as Height,
       proposer: self,
       timeMs,
@@ -38,10 +44,25 @@ export class BlockBuilder {
       lastCertificate,
       lastCertificateHash: certificateHashOf(lastCertificate, sha256),
       txs,
-    });
-    this.#sizeLimit.note(txs.length, now() - startedMs);
+    };
+    const { executed, pausedMs } = yield* this.#prepare(input);
+    this.#sizeLimit.note(txs.length, now() - startedMs - pausedMs);
     this.#dropRefused(txs, executed);
     return executed;
+  }
+
+  /** The pauses say nothing about how long the other nodes need for the block. */
+  *#prepare(input: ProposeInput): Steps<{ readonly executed: ExecutedBlock; readonly pausedMs: number }> {
+    const { app, now } = this.#deps;
+    const steps = app.prepareInSteps?.(input);
+    if (steps === undefined) return { executed: app.prepareProposal(input), pausedMs: 0 };
+    for (let pausedMs = 0; ;) {
+      const next = steps.next();
+      if (next.done === true) return { executed: next.value, pausedMs };
+      const fromMs = now();
+      yield;
+      pausedMs += now() - fromMs;
+    }
   }
 
   /** Executes the proposal of a peer. */

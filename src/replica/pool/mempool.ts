@@ -104,6 +104,11 @@ export class Mempool {
     return Math.min(...waiting.map((each) => each.endsInMs(this.#clock())));
   }
 
+  /** Whether somebody waits for the block of a transaction here. Nobody waits for a pinned one, until it is expedited. */
+  get isAwaited(): boolean {
+    return this.#byHash.size > this.#pinnedDelay.size;
+  }
+
   /** Organisations whose attestation of this change waits here. */
   witnessesOf(pair: Hash): readonly string[] {
     return this.#pairs.get(pair)?.txs.map(({ org }) => org) ?? [];

@@ -1,6 +1,7 @@
 import { encodeWalRecord } from '../../codec/consensus-wal.ts';
 import type { BlockVerdict, ConsensusEvent } from '../../consensus/index.ts';
 import { encodeBlock } from '../../ledger/block.ts';
+import type { Steps } from '../../math/steps.ts';
 import { BLOCK_BYTES_CAP } from '../../schema/limits.ts';
 import type { ExecutedBlock } from '../../ports/application.ts';
 import type { Hash, Height } from '../../types/brand.ts';
@@ -41,15 +42,29 @@ export class CandidateBlocks {
     this.#executed.clear();
   }
 
-  /** Builds a block from the mempool, and offers it to peers. Null if it would be empty and must not be, or if the height is over. */
-  build(height: Height, lastCertificate: Certificate | null, allowEmpty: boolean): Built {
-    const { app, exchange } = this.#deps;
-    if (app.info().height + 1 !== height) return null;
-    const executed = this.#builder.build(lastCertificate);
-    if (executed.txs.length === 0 && !allowEmpty) return null;
+  /**
+   * Builds a block from the mempool, and offers it to peers. Null if it would be empty and must not be, or if the height is over or `isWanted` returns
+   * false before one of the steps.
+   */
+  *build(
+    height: Height,
+    lastCertificate: Certificate | null,
+    allowEmpty: boolean,
+    isWanted: () => boolean,
+  ): Steps<Built> {
+    const steps = this.#builder.buildInSteps(lastCertificate);
+    while (isWanted() && this.#deps.app.info().height + 1 === height) {
+      const next = steps.next();
+      if (next.done === true) return next.value.txs.length > 0 || allowEmpty ? this.#offer(next.value) : null;
+      yield;
+    }
+    return null;
+  }
+
+  #offer(executed: ExecutedBlock): Built {
     const { blockId, block } = executed;
     this.#executed.set(blockId, executed);
-    exchange.put(blockId, block);
+    this.#deps.exchange.put(blockId, block);
     return { blockId, timeMs: block.header.timeMs, appHash: block.header.appHash };
   }
 

@@ -11,7 +11,9 @@ import {
   type HaltReason,
 } from '../../consensus/index.ts';
 import { faultyMax } from '../../math/quorum.ts';
+import { finish } from '../../math/steps.ts';
 import type { ExecutedBlock } from '../../ports/application.ts';
+import { inBackground } from '../../time-slicer.ts';
 import type { Hash, Height, ValidatorId } from '../../types/brand.ts';
 import type { Block, Certificate, Validator } from '../../types/chain.ts';
 import type { ConsensusMessage } from '../../types/consensus.ts';
@@ -32,6 +34,10 @@ const tickMs = 1_000;
  * transaction with its syncs for each block would cost more than the block itself.
  */
 const storeLingerMs = 100;
+/** A smaller block is built in less time than an admission takes. */
+const backgroundTxsMin = 8;
+/** After this share of the proposal timeout, the rest of a block is built at once. */
+const backgroundShare = 0.2;
 
 export interface EngineDeps extends InboxDeps {
   readonly consensusLog: ConsensusLog;
@@ -56,6 +62,8 @@ export class Engine implements Ordering {
   #set: readonly Validator[];
   #ticker: NodeJS.Timeout | undefined;
   readonly #delayedBuild: DelayedBuild;
+  /** Calls of `transactionsAvailable`. */
+  #announcements = 0;
 
   constructor(deps: EngineDeps) {
     this.#deps = deps;
@@ -136,6 +144,7 @@ export class Engine implements Ordering {
   }
 
   transactionsAvailable(): void {
+    this.#announcements += 1;
     if (this.#hasWork()) this.#feed({ type: 'txs-available' });
     this.#delayedBuild.transactionsAvailable();
   }
@@ -246,11 +255,7 @@ export class Engine implements Ordering {
       case 'cancel-timer':
         return this.#timers.cancel(`${effect.height}/${effect.round}/${effect.kind}`);
       case 'build-block':
-        return this.#delayedBuild.hold(() => {
-          const { height, round, allowEmpty } = effect;
-          const built = this.#candidates.build(height, this.#deps.applier.lastCertificate, allowEmpty);
-          this.#feed({ type: 'block-built', height, round, built });
-        });
+        return this.#delayedBuild.hold(() => this.#build(effect));
       case 'validate-block': {
         const proposer = this.#set[effect.proposer]?.id;
         return this.#validate(effect.height, effect.blockId, proposer === undefined ? [] : [proposer]);
@@ -271,6 +276,23 @@ export class Engine implements Ordering {
       case 'halt':
         return this.#halt(effect.reason);
     }
+  }
+
+  /** While nobody waits for the block, the webhook answers between its transactions. The core ignores a block whose round is over. */
+  #build({ height, round, allowEmpty }: Extract<Effect, { type: 'build-block' }>): void {
+    const { app, applier, mempool, now, fatal } = this.#deps;
+    const steps = this.#candidates.build(height, applier.lastCertificate, allowEmpty, () => !this.#stopped);
+    if (mempool.isAwaited || mempool.size < backgroundTxsMin)
+      return this.#feed({ type: 'block-built', height, round, built: finish(steps) });
+    const untilMs = now() + app.info().params.timeoutProposeMs * backgroundShare;
+    const announcements = this.#announcements;
+    inBackground(steps, () => !mempool.isAwaited && now() < untilMs)
+      .then((built) => {
+        this.#feed({ type: 'block-built', height, round, built });
+        // Without a block, the core takes the mempool to be empty, and so forgets what came during the pauses.
+        if (built === null && !this.#stopped && this.#announcements > announcements) this.transactionsAvailable();
+      })
+      .catch(fatal);
   }
 
   /** After a fork, sends both certificates to all peers, so that each learns of the other one. */

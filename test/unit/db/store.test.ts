@@ -324,6 +324,51 @@ test('a transaction runs while the event loop is busy, as it is with a sync of t
   await written;
 });
 
+describe('a large write that lingers', () => {
+  const keyOf = (i: number): Buffer => Buffer.from(`row ${i}`);
+  const ROWS = 200;
+
+  /** Resolves when the first row is packed. Packing one takes a whole slice. */
+  async function packing(failsAt = -1) {
+    const table = Table.open(temporaryFolder(), { readOnly: false });
+    onTestFinished(() => table.close());
+    const packed: number[] = [];
+    const begun = Promise.withResolvers<void>();
+    const pack = (i: number) => (): Uint8Array => {
+      if (i === failsAt) throw new Error('cannot pack');
+      for (const untilMs = performance.now() + 1; performance.now() < untilMs;);
+      packed.push(i);
+      begun.resolve();
+      return Buffer.from('packed');
+    };
+    const rows = Array.from({ length: ROWS }, (_, i) => [keyOf(i), Buffer.from('plain'), pack(i)] as const);
+    const written = table.write(rows, 1);
+    await begun.promise;
+    return { table, packed, written, text: (i: number) => Buffer.from(table.get(keyOf(i)) ?? []).toString() };
+  }
+
+  test('lets a body go ahead while it is packed, and packs each row once', async () => {
+    const { table, packed, written, text } = await packing();
+    expect(packed.length).toBeLessThan(ROWS);
+    const order: string[] = [];
+    const body = table.writeAhead([[Buffer.from('body'), Buffer.of(1)]]);
+    await Promise.all([written.then(() => order.push('block')), body.then(() => order.push('body'))]);
+    expect([order, packed.length, text(0), text(ROWS - 1)]).toEqual([['body', 'block'], ROWS, 'packed', 'packed']);
+  });
+
+  test('keeps the rows that a later one replaces meanwhile', async () => {
+    const { table, written, text } = await packing();
+    const later = [0, ROWS - 1].map((i) => [keyOf(i), Buffer.from('later')] as const);
+    await Promise.all([written, table.write(later, 600_000)]);
+    expect([text(0), text(1), text(ROWS - 1)]).toEqual(['later', 'packed', 'later']);
+  });
+
+  test('fails if a row cannot be packed', async () => {
+    const { written } = await packing(ROWS - 1);
+    await expect(written).rejects.toMatchObject({ code: 'STORE_IO' });
+  });
+});
+
 test('P8: a write that fails ahead of lingering ones fails them too', async () => {
   const table = Table.open(temporaryFolder(), { readOnly: false });
   onTestFinished(() => table.close());

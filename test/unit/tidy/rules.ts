@@ -27,7 +27,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   'state-machine': [...pure, 'governance', 'change', ...chain],
   crypto: pure,
   files: ['types', 'errors', 'codec', 'governance'],
-  db: [...pure, 'files'],
+  db: [...pure, 'files', 'time-slicer.ts'],
   net: [...pure, 'crypto'],
   api: [...pure, ...chain, 'time-slicer.ts'],
   'vote-formats.ts': ['types', 'consensus', 'crypto', 'ledger'],
@@ -42,7 +42,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   'replica/receipts': [...plain, 'db', 'replica/pool', 'replica/signing'],
   'replica/snapshot': [...plain, 'state-machine', 'vote-formats.ts', 'db', 'client', 'replica/blocks'],
   'replica/tendermint': [
-    ...[...plain, 'consensus', 'db'],
+    ...[...plain, 'consensus', 'db', 'time-slicer.ts'],
     ...['replica/pool', 'replica/blocks', 'replica/ordering', 'replica/signing'],
   ],
   'replica/cometbft': [
