@@ -274,6 +274,12 @@ program
   .option('--recipient <key...>', 'encrypt the archive to these public age keys (default: backup.recipients)')
   .addOption(new Option('--no-encrypt', 'do not encrypt the archive to backup.recipients').conflicts('recipient'))
   .addOption(
+    new Option(
+      '--for-replica',
+      'write a copy for another replica, which is not encrypted and does not count as a backup',
+    ).conflicts(['recipient', 'out']),
+  )
+  .addOption(
     new Option('--out <directory>', 'instead of an archive: new directory for the database, without keys').conflicts([
       'archive',
       'include',
@@ -299,6 +305,7 @@ program
     lossReason,
   )
   .option('--through <height>', 'highest height at which the node may have signed (default: ask the peers)', height)
+  .option('--as-replica', 'another replica runs, or was restored first: this one records no data loss')
   .option('--store-through <height>', 'like --through, for the store (the etcd replacement)', height)
   .action(async (options: RestoreOptions) => {
     const { runRestore } = await import('../src/operate/backup/restore.ts');

@@ -63,9 +63,9 @@ export async function fillReplicas(
   const run = (command: string, node: NodeState, ...args: string[]): Promise<unknown> =>
     mustRun(NODE, [layout.chainNode, command, `--config=${filesOf(layout, node).config}`, ...args], { env });
   try {
-    await run('backup', source, `--archive=${archive}`, '--no-encrypt');
+    await run('backup', source, `--archive=${archive}`, '--for-replica');
     for (const node of targets) rmSync(filesOf(layout, node).dataDir, { recursive: true, force: true });
-    await Promise.all(targets.map((node) => run('restore', node, `--from=${archive}`)));
+    await Promise.all(targets.map((node) => run('restore', node, `--from=${archive}`, '--as-replica')));
   } finally {
     rmSync(archive, { force: true });
   }

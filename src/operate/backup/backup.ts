@@ -28,10 +28,12 @@ export interface ArchiveOptions {
   readonly recipient?: readonly string[];
   /** False: ignore `backup.recipients`. */
   readonly encrypt?: boolean;
+  /** A copy for another replica, which is not encrypted, and does not count as a backup. */
+  readonly forReplica?: boolean;
 }
 
-const recipientsOf = ({ backup }: NodeConfig, { recipient, encrypt }: ArchiveOptions): readonly string[] =>
-  encrypt === false ? [] : (recipient ?? backup?.recipients ?? []);
+const recipientsOf = ({ backup }: NodeConfig, { recipient, encrypt, forReplica }: ArchiveOptions): readonly string[] =>
+  encrypt === false || forReplica === true ? [] : (recipient ?? backup?.recipients ?? []);
 
 /** Copies the databases of a node, running or not, to a new directory: compacted, without log and keys. Throws NODE_FILE_EXISTS, STORE_NOT_FOUND. */
 export async function backUpDatabase(configFile: string, out: string): Promise<void> {
@@ -51,9 +53,10 @@ export async function backUpDatabase(configFile: string, out: string): Promise<v
 export async function backUpNode(file: string, options: ArchiveOptions): Promise<void> {
   const config = readNodeConfig(options.config);
   const notice = keysNotice(recipientsOf(config, options).length > 0);
+  const note = (): void => (options.forReplica === true ? undefined : noteBackup(config.dataDir, Date.now()));
   if (file === '-') {
     await archive(config, options, process.stdout);
-    noteBackup(config.dataDir, Date.now());
+    note();
     return console.error(notice);
   }
   if (existsSync(file)) throw new ChainError('NODE_FILE_EXISTS', { file });
@@ -62,7 +65,7 @@ export async function backUpNode(file: string, options: ArchiveOptions): Promise
   try {
     const summary = await archive(config, options, out);
     renameDurably(partial, file);
-    noteBackup(config.dataDir, Date.now());
+    note();
     console.log(`backed up ${describeBackup(summary)} to ${file}\n${notice}`);
   } finally {
     rmSync(partial, { force: true });
@@ -71,7 +74,7 @@ export async function backUpNode(file: string, options: ArchiveOptions): Promise
 
 async function archive(config: NodeConfig, options: ArchiveOptions, out: Writable): Promise<BackupSummary> {
   const { dataDir, org, backup } = config;
-  const { include = backup?.include ?? [] } = options;
+  const { include = options.forReplica === true ? [] : (backup?.include ?? []) } = options;
   const genesis = await readGenesis(config.genesisFile);
   const copy = scratchForBackup(
     dataDir,

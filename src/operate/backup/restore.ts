@@ -8,7 +8,7 @@ import { removeAbandonedScratch } from '../../files/scratch-dir.ts';
 import { syncDirectory } from '../../files/sync-directory.ts';
 import type { LoadedGenesis } from '../../ledger/index.ts';
 import { abandonReceipts } from '../../replica/receipts/completeness.ts';
-import { notePendingLoss, type PendingLoss } from '../../replica/signing/loss-report.ts';
+import { forgetPendingLosses, notePendingLoss, type PendingLoss } from '../../replica/signing/loss-report.ts';
 import {
   boundedFence,
   cometFolderKey,
@@ -24,7 +24,7 @@ import { fenceStoreFolder } from '../store-folder.ts';
 import { Overflow } from './overflow.ts';
 import { printedProgress } from './progress.ts';
 import { adopt, setAside, stage, type ArchiveKeys } from './staging.ts';
-import { storedHead, type StoredHead } from './stored-head.ts';
+import { presentHead, storedHead, type PresentHead, type StoredHead } from './stored-head.ts';
 
 export interface RestoreOptions extends ArchiveKeys {
   readonly config: string;
@@ -36,6 +36,8 @@ export interface RestoreOptions extends ArchiveKeys {
   readonly storeThrough?: number;
   /** The reason for which the operator gives up the blocks that no node has any more. */
   readonly acceptDataLoss?: string;
+  /** Another replica runs, or was restored first. So this one never records a loss, and a copy does not count as a backup. */
+  readonly asReplica?: boolean;
 }
 
 interface Plan {
@@ -43,6 +45,10 @@ interface Plan {
   readonly through: number | undefined;
   readonly storeThrough: number | undefined;
   readonly loss: PendingLoss | undefined;
+}
+
+interface Restored extends Plan {
+  readonly release?: () => void;
 }
 
 /** These refer to blocks that were given up. */
@@ -56,7 +62,7 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
   const config = readNodeConfig(options.config);
   const genesis = await readGenesis(config.genesisFile);
   const kept = join(config.dataDir, `replaced-${Date.now()}`);
-  const { height, through, loss } =
+  const { height, through, loss, release } =
     options.from === undefined
       ? await restoreInPlace(config, genesis, options, kept)
       : await restoreFrom(options.from, config, genesis, options, kept);
@@ -67,7 +73,8 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
         ? 'After the start, the node only observes until it has passed the height that its peers are working on.'
         : `The node only observes up to height ${through}, and signs from height ${through + 1} on.`),
   );
-  if (loss === undefined) return;
+  release?.();
+  if (loss === undefined || options.asReplica === true) return;
   console.log(
     `All blocks after height ${loss.height} are given up. The node records this loss, with version 8 of the rules or later. Members who saw such a block run: kubectl chain trust accept-loss`,
   );
@@ -84,9 +91,9 @@ async function restoreInPlace(
   genesis: LoadedGenesis,
   options: RestoreOptions,
   kept: string,
-): Promise<Plan> {
+): Promise<Restored> {
   const plan = planOf(await storedHead(dataDir, genesis), undefined, options, replica);
-  await fence(dataDir, genesis, plan);
+  await fence(dataDir, genesis, plan, options);
   if (plan.loss !== undefined) setAside(dataDir, AHEAD_OF_BACKUP, kept);
   return plan;
 }
@@ -97,7 +104,7 @@ async function restoreFrom(
   genesis: LoadedGenesis,
   options: RestoreOptions,
   kept: string,
-): Promise<Plan> {
+): Promise<Restored> {
   const { dataDir, org } = config;
   const staged = join(dataDir, 'restoring');
   const [overflow, progress] = [new Overflow(dataDir, join(staged, 'data')), printedProgress()];
@@ -108,7 +115,7 @@ async function restoreFrom(
     for (const parent of [dataDir, tmpdir()]) removeAbandonedScratch(parent);
     await stage(from, { staged, overflow, progress }, org, genesis, { ...options, meshKeyFile: config.peer.key });
     // The present database may be damaged in any way.
-    const present = await storedHead(dataDir, genesis).catch(() => undefined);
+    const present = await presentHead(dataDir, genesis).catch(() => undefined);
     const head = await storedHead(join(staged, 'data'), genesis);
     const plan = planOf(head, present, options, config.replica);
     const isLossAccepted = plan.loss !== undefined || options.acceptDataLoss !== undefined;
@@ -118,13 +125,13 @@ async function restoreFrom(
           `the present database has height ${present.height}, the backup only ${head.height}, and the volume has no room for both. ` +
           'Grow the volume, or, if peers have the later blocks, add --accept-data-loss REASON to delete the present database',
       });
-    await fence(join(staged, 'data'), genesis, plan);
+    await fence(join(staged, 'data'), genesis, plan, options);
     await overflow.moveToVolume(progress);
     if (plan.loss !== undefined) setAside(dataDir, AHEAD_OF_BACKUP, kept);
-    adopt(staged, kept, config);
+    const release = adopt(staged, kept, config);
     overflow.finish();
-    noteBackup(dataDir, head.timeMs);
-    return plan;
+    if (options.asReplica !== true || plan.loss !== undefined) noteBackup(dataDir, head.timeMs);
+    return { ...plan, release };
   } finally {
     rmSync(staged, { recursive: true, force: true });
     overflow.removeScratch();
@@ -133,18 +140,19 @@ async function restoreFrom(
 }
 
 /** Blocks are lost only if no peer has them: the node is the only validator, or all restore and name the height of their newest backup. */
-function planOf(backup: StoredHead, present: StoredHead | undefined, options: RestoreOptions, replica: number): Plan {
+function planOf(backup: StoredHead, present: PresentHead | undefined, options: RestoreOptions, replica: number): Plan {
   const { height, timeMs, validators } = backup;
   const { through, storeThrough, acceptDataLoss: reason } = options;
   const unsafe = (why: string): ChainError => new ChainError('BACKUP_UNSAFE', { reason: why });
   const withoutLoss = { height, through, storeThrough, loss: undefined };
   // A new replica begins with a copy of the only validator, which goes on running.
-  if (validators > 1 || replica > 0) {
+  if (validators > 1 || replica > 0 || options.asReplica === true) {
     if (reason === undefined || through === undefined) return withoutLoss;
     if (through < height) throw unsafe(`--through is ${through}, but the backup has height ${height}`);
     return { ...withoutLoss, loss: { height: through, untilMs: Date.now(), reason } };
   }
-  if (present !== undefined && present.validators > 1)
+  // With --through, the operator says that all of the company's own replicas are given up.
+  if (present !== undefined && present.validators > 1 && !(present.hasReplicas && through !== undefined))
     throw unsafe('other validators have joined since the backup, and the node would decide without them');
   // Before 0.3, --through was the way to let the only node sign again. No peer can decide the heights up to it.
   const accepted = reason ?? (through === undefined ? undefined : `restore --through ${through}`);
@@ -154,11 +162,17 @@ function planOf(backup: StoredHead, present: StoredHead | undefined, options: Re
   throw new ChainError('BACKUP_DATA_LOSS', { height, time: new Date(timeMs).toISOString(), seen });
 }
 
-async function fence(dataDir: string, genesis: LoadedGenesis, { through, storeThrough, loss }: Plan): Promise<void> {
+async function fence(
+  dataDir: string,
+  genesis: LoadedGenesis,
+  { through, storeThrough, loss }: Plan,
+  { asReplica = false }: RestoreOptions,
+): Promise<void> {
   const store = await openDatabase(dataDir, { chain: genesis.hash });
   try {
     // In this order, so that the node is fenced after an interruption, and this command can run again.
-    if (loss !== undefined) await notePendingLoss(store.local, loss);
+    if (asReplica) await forgetPendingLosses(store.local);
+    else if (loss !== undefined) await notePendingLoss(store.local, loss);
     await store.local.put(
       fenceKey,
       through === undefined ? unboundedFence('restored') : boundedFence('restored', through),

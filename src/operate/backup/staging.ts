@@ -89,8 +89,10 @@ function presentKey(file: string | undefined): PublicKeyHex | undefined {
 /**
  * Keeps what it replaces in `kept`. The order makes an interruption safe: the old database without its log is fenced, so is the new one, and the node
  * never has keys without a database, with which the only validator would begin the chain anew.
+ *
+ * Returns the step that writes a missing descriptor. A new replica starts as soon as that file exists, so it must come last of all.
  */
-export function adopt(staged: string, kept: string, config: NodeConfig): void {
+export function adopt(staged: string, kept: string, config: NodeConfig): () => void {
   const { dataDir } = config;
   setAside(dataDir, ['wal', 'store'], kept);
   for (const name of [...dataKeysIn(join(staged, 'data')), ...DATABASES]) {
@@ -101,15 +103,19 @@ export function adopt(staged: string, kept: string, config: NodeConfig): void {
   }
   syncDirectory(dataDir);
   const missing = [...accessFiles(config)].filter(([, target]) => !existsSync(target));
+  let release = (): void => undefined;
   for (const [name, target] of [...identityFiles(config, join(staged, 'tls')), ...missing]) {
     if (!existsSync(join(staged, name))) continue;
     const content = readFileSync(join(staged, name));
     const before = existsSync(target) ? readFileSync(target) : undefined;
     if (before?.equals(content) === true) continue;
     if (before !== undefined) createDurableFile(withParent(join(kept, name)), before, 0o600);
-    replaceDurableFile(withParent(target), content, 0o600);
+    const write = (): void => replaceDurableFile(withParent(target), content, 0o600);
+    if (name === 'descriptor.json' && before === undefined) release = write;
+    else write();
     if (before !== undefined) console.log(`replaced ${target}`);
   }
+  return release;
 }
 
 export function setAside(dataDir: string, names: readonly string[], kept: string): void {

@@ -22,6 +22,8 @@ export function notePendingLoss(local: NodeDatabase['local'], loss: PendingLoss)
   return local.put(PENDING_KEY, canonicalJson([...earlier, loss]));
 }
 
+export const forgetPendingLosses = (local: NodeDatabase['local']): Promise<void> => local.delete(PENDING_KEY);
+
 interface Deps {
   readonly self: ValidatorId;
   readonly app: Pick<Application, 'info'> & Pick<LedgerReader, 'stateGet'>;
