@@ -89,6 +89,10 @@ export const foundingCommands: readonly CommandDefinition[] = [
           '--fail-closed <mode>',
           'what is refused while the chain is down: governed (what a policy can reach) or all (default: all for four or more nodes on hosts, otherwise governed)',
         )
+        .option(
+          '--replicas <n>',
+          'for one company: run the node as 4 or 7 replicas, so that one can be down (default: 1)',
+        )
         .option('--heartbeat-file <file>', "for one company: file with the URL of a dead man's switch, for heartbeats")
         .option('--full', 'for one company: also show what holds for every installation, and all weakenings')
         .option('--name <name>', 'name of the chain (default: production)')

@@ -1,4 +1,5 @@
 /** The two steps in which `prepare` and `join` install a node as a pod. After the first, its settings are those in the cluster. */
+import { replicaCount } from '../../../../src/governance/replicas.ts';
 import type { Pod } from '../../../../src/kube/objects.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
@@ -6,10 +7,13 @@ import { nameOf } from '../../core/cluster/objects.ts';
 import type { GlobalOptions } from '../../core/output/options.ts';
 import { applyNode } from '../node/apply.ts';
 import { changeNode } from '../node/change.ts';
-import { installedNodes, isReady, type InstalledNode } from '../node/installed.ts';
-import { imageOf, portsFrom } from '../node/objects/parts.ts';
+import { findNode, installedNodes, isReady, type InstalledNode } from '../node/installed.ts';
+import { genesisOf, imageOf, portsFrom } from '../node/objects/parts.ts';
+import { replicaAddresses } from '../node/objects/replicas.ts';
 import { testImage } from '../node/preflight.ts';
-import { failureOf, lastWarning, rolloutOf, START_TIMEOUT_MS } from '../node/rollout.ts';
+import { copyToEmpty } from '../node/replicas/copy.ts';
+import { describeMachines, removeClaims } from '../node/replicas/pods.ts';
+import { failureOf, lastWarning, rolloutOf, START_TIMEOUT_MS, untilReady } from '../node/rollout.ts';
 import { isDefaultClass, refuseNetworkStorage, STORAGE_CLASSES } from '../node/storage-class.ts';
 import { DEFAULT_VALUES, imageValues, patched, valuesWith, type NodeValues } from '../node/values.ts';
 import { pollUntil } from '../../core/terminal/poll.ts';
@@ -46,8 +50,8 @@ export const kubelet: PodRuntime = {
   prepare: preparePod,
   configure: configurePod,
   replicaAddresses: ({ org, namespace, port }, count) =>
-    Array.from({ length: count }, (_, replica) => `${org}-replica-${replica}.${namespace}.svc:${port}`),
-  startReplicas: async () => undefined,
+    replicaAddresses({ name: org, namespace, values: valuesWith({ port }) }, count),
+  startReplicas,
 };
 
 export const namespaceManifest = (name: string): object => ({
@@ -150,9 +154,25 @@ async function configurePod(
   if (installed !== undefined && installed.values.genesis !== '')
     refuse(`the node ${namespace}/${org} belongs to another chain`, 'Check the kube context (--context).');
   const before = installed?.values ?? valuesWith(preparedValues(settings), ...(settings.patches ?? []));
-  const node = { name: org, namespace, values: withFlags(patched(before, dutyValues(duties)), flags) };
+  const given = patched(before, dutyValues(duties));
+  const values = patched(given, { replicas: replicaCount(genesisOf(given).replicas) });
+  const node = { name: org, namespace, values: withFlags(values, flags) };
+  if (values.replicas > 1) await removeClaims(terminal, kube, node, (replica) => replica > 0);
   if (imageOf(node.values) !== imageOf(before)) await testImage(terminal, kube, node, START_TIMEOUT_MS);
   await applyNode(terminal, kube, { ...node, values: await withHeartbeat(kube, node, flags.heartbeatUrl) });
+}
+
+/** A repeated `init` finds the number that is installed, which a vote may have changed since the genesis. */
+async function startReplicas(
+  terminal: Terminal,
+  kube: KubeApi,
+  settings: PodSettings,
+  chain: GlobalOptions,
+): Promise<void> {
+  const node = await findNode(kube, { node: settings.org, chainNamespace: settings.namespace });
+  await copyToEmpty(terminal, chain, node, node.values.replicas);
+  await untilReady(terminal, kube, node);
+  if (node.values.replicas > 1) terminal.stderr(await describeMachines(kube, node));
 }
 
 /** `join --image` or `--cometbft` on a machine that has not prepared the pod. */

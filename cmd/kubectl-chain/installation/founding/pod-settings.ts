@@ -15,6 +15,7 @@ const RESERVED = {
   'use --image': ['image.repository', 'image.tag', 'image.digest'],
   'use --storage-class': ['storage.storageClassName'],
   'use --address': ['peerAddress', 'apiUrl', 'port'],
+  'use --replicas': ['replicas'],
   'use --member': ['members'],
   'the installation chooses it': [
     'org',

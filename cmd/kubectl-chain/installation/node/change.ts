@@ -79,7 +79,7 @@ export async function changeNode(
   return writes.length > 0;
 }
 
-function checkOwner(node: InstalledNode, values: NodeValues): void {
+export function checkOwner(node: InstalledNode, values: NodeValues): void {
   if (node.isHelmManaged)
     refuse(
       `Helm manages the node ${node.name}, and its next upgrade would undo this change`,

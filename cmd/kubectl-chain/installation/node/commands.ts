@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import type { CommandDefinition } from '../../core/terminal/command-definition.ts';
-import { collect, outputFlags } from '../../core/terminal/flags.ts';
+import { collect, outputFlags, proposalFlags } from '../../core/terminal/flags.ts';
 
 const nodeFlag = (command: Command): Command =>
   command.option('--node <name>', 'name of the node, if the cluster has several');
@@ -84,6 +84,32 @@ export const nodeCommands: readonly CommandDefinition[] = [
         command.option('--image <reference>', "new image (default: this plugin's version, from the node's repository)"),
       ),
     run: async (terminal, _words, options) => (await import('./set.ts')).upgrade(terminal, options),
+  },
+  {
+    usage: 'node scale <replicas>',
+    description: "run one company's node as 4 or 7 replicas, or as 1 again; proposes that, and finishes after the vote",
+    examples: [
+      ['Grow to four replicas, as soon as the vote is in force', 'node scale 4 --wait 24h'],
+      ['Go back to one node; repeat this after the vote', 'node scale 1'],
+    ],
+    flags: (command) =>
+      proposalFlags(nodeFlag(command)).option(
+        '--wait <duration>',
+        'wait this long for the vote, and then finish at once',
+      ),
+    run: async (terminal, [count = ''], options) =>
+      (await import('./replicas/scale.ts')).scaleNode(terminal, count, options),
+  },
+  {
+    usage: 'node rebuild <pod>',
+    description: 'give a replica a new volume, with a copy of another replica',
+    examples: [['Bring back a replica whose volume is lost or damaged', 'node rebuild acme-2']],
+    flags: (command) =>
+      command
+        .option('--dry-run', 'check that the other replicas are enough, and change nothing')
+        .option('-y, --yes', 'do not ask for confirmation'),
+    run: async (terminal, [pod = ''], options) =>
+      (await import('./replicas/rebuild.ts')).rebuild(terminal, pod, options),
   },
   {
     usage: 'node move',

@@ -11,8 +11,10 @@ import { throughGateIfAsked } from '../gate-bypass.ts';
 import { findNode, getObjects, type InstalledNode } from '../installed.ts';
 import { backedUpSecrets, nodeConfig } from '../objects/node-config.ts';
 import { when } from '../objects/parts.ts';
+import { podName, replicaNumbers } from '../objects/replicas.ts';
 import { recipientsOf } from '../objects/upload.ts';
 import { refuse } from '../refuse.ts';
+import { isServing } from '../replicas/pods.ts';
 import { DEFAULT_VALUES, valueAt, withImage, type NodeSpec, type NodeValues } from '../values.ts';
 import { besideUserOf, withHelperPod } from '../volume/helper-pod.ts';
 import { clusterUid, type ClusterState } from './pod-backup.ts';
@@ -29,7 +31,7 @@ export async function fromNode(
   save: (source: Source) => Promise<void>,
 ): Promise<void> {
   const node = await findNode(kube, options);
-  const { name, namespace, values } = node;
+  const { namespace, values } = node;
   const state = JSON.stringify(await clusterStateOf(kube, node));
   const configured = valueAt(nodeConfig(values), ['backup', 'recipients']);
   const saveFrom = (exec: readonly string[], config: string): Promise<void> => {
@@ -41,8 +43,9 @@ export async function fromNode(
     return save({ send, recipients: recipientsOf(values) });
   };
   await throughGateIfAsked(terminal, kube, node, options.bypassGate, async () => {
-    if ((options.fromVolume ?? options.image) === undefined && (await keepsRunning(kube, node))) {
-      const exec = ['exec', `${name}-0`, `--namespace=${namespace}`, '--container=node'];
+    const running = (options.fromVolume ?? options.image) === undefined ? await runningReplica(kube, node) : undefined;
+    if (running !== undefined) {
+      const exec = ['exec', podName(node, running), `--namespace=${namespace}`, '--container=node'];
       // Standard output cannot be written twice, so the gate must refuse before that.
       if (options.bypassGate === true) await kube.run([...exec, '--', 'node', '--version']);
       return saveFrom(exec, CONFIG);
@@ -61,9 +64,20 @@ function explainOldImage(error: unknown): never {
   );
 }
 
+/** A ready one if there is any, because it has the newest state. */
+async function runningReplica(kube: KubeApi, node: NodeSpec): Promise<number | undefined> {
+  const pods = await Promise.all(
+    replicaNumbers(node.values.replicas).map(async (replica) => {
+      const [pod] = await getObjects<Pod>(kube, [`pod/${podName(node, replica)}`, `--namespace=${node.namespace}`]);
+      return { replica, pod };
+    }),
+  );
+  const running = pods.filter(({ pod }) => keepsRunning(pod));
+  return (running.find(({ pod }) => isServing(pod)) ?? running[0])?.replica;
+}
+
 /** A crashing container runs for a moment, too. One that has passed its startup probe may only lack a quorum. */
-async function keepsRunning(kube: KubeApi, { name, namespace }: NodeSpec): Promise<boolean> {
-  const [pod] = await getObjects<Pod>(kube, [`pod/${name}-0`, `--namespace=${namespace}`]);
+function keepsRunning(pod: Pod | undefined): boolean {
   const status = pod?.status?.containerStatuses?.find((container) => container.name === 'node');
   if (status === undefined || pod?.metadata?.deletionTimestamp !== undefined) return false;
   return status.ready || (status.started === true && status.restartCount === 0);

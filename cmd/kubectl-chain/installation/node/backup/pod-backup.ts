@@ -64,7 +64,8 @@ export function needsUsersOfChain(backup: PodBackup): boolean {
   if (!backup.files.has('include/stdin')) return true;
   const { values, rbac } = clusterStateIn(backup) as ClusterState;
   // Users are mapped for a cluster, and a node that joined later may have none.
-  return backup.manifest.validators > 1 && values.cluster.name !== '' && rbac.some(isClientBinding);
+  const hasPeers = backup.manifest.validators > 1 && withDefaults(values).replicas === 1;
+  return hasPeers && values.cluster.name !== '' && rbac.some(isClientBinding);
 }
 
 /** Undefined for the backup of a host. */
@@ -81,7 +82,7 @@ export function clusterStateIn(backup: Pick<PodBackup, 'files'>): ClusterState |
     // Only the restored chain knows whom to bind to it.
     clientRole(namespace),
   ] as KubeObject[];
-  return { name: name.replace(/-0$/, ''), namespace, values, rbac };
+  return { name: name.replace(/-\d$/, ''), namespace, values, rbac };
 }
 
 /** What the node needs in its namespace, and its values do not generate. */

@@ -88,12 +88,13 @@ export const trustedSession = (terminal: Terminal, options: GlobalOptions): Prom
     throw error;
   });
 
-/** Asks the nodes that still run, if this machine trusts a chain. */
+/** Asks the nodes that still run, if this machine trusts a chain. `isWhole`: the restore stops all replicas itself. */
 export async function checkRunningNodes(
   terminal: Terminal,
   manifest: BackupManifest,
   target: NodeSpec,
   options: RestoreOptions,
+  isWhole: boolean,
 ): Promise<void> {
   const session = await trustedSession(terminal, options);
   if (session === undefined) return;
@@ -106,7 +107,7 @@ export async function checkRunningNodes(
     for (const { endpoint, status } of answering) {
       const isOwn = status?.['org'] === manifest.org;
       if (isOwn && !isInstalled(target)) throw unsafe(`the node ${manifest.org} still runs at ${endpoint}`);
-      if (!isOwn && manifest.validators === 1)
+      if (!isOwn && (manifest.validators === 1 || isWhole))
         throw unsafe(`the node at ${endpoint} has joined since the backup, and this one would decide without it`);
     }
     if (options.through !== undefined && answering.length > 0 && (await reader.freshness()).isFresh)

@@ -2,6 +2,7 @@ import { createReadStream } from 'node:fs';
 import { descriptorIn } from '../../../../../src/client/config-title.ts';
 import { describeBackup } from '../../../../../src/files/backup-archive.ts';
 import { decrypted, decrypterFor } from '../../../../../src/files/backup-encryption.ts';
+import { REPLICAS_MAX } from '../../../../../src/governance/replicas.ts';
 import { isLossReason, LOSS_REASON_RULE } from '../../../../../src/modules/gaps/types.ts';
 import type { Hash } from '../../../../../src/types/brand.ts';
 import { KubeApi } from '../../../core/cluster/kube-api.ts';
@@ -15,13 +16,15 @@ import { applyNode, createIfAbsent } from '../apply.ts';
 import { restoreClientBinding } from '../client-binding.ts';
 import { isGateDown, throughGate, untilGateAnswers } from '../gate-bypass.ts';
 import { findNode } from '../installed.ts';
+import { when } from '../objects/parts.ts';
 import { titleOf } from '../plan.ts';
 import { isMissing, uploadSecretCommand } from '../preflight.ts';
 import { refuse } from '../refuse.ts';
+import { removeClaims } from '../replicas/pods.ts';
 import { untilReady } from '../rollout.ts';
 import { patchOf } from '../set.ts';
 import { refuseNetworkStorage } from '../storage-class.ts';
-import { patched } from '../values.ts';
+import { patched, valueAt } from '../values.ts';
 import { scale, untilStopped } from '../volume/stop.ts';
 import { refuseDuringSwap } from '../volume/swap.ts';
 import { fillVolume } from './fill-volume.ts';
@@ -35,12 +38,13 @@ import {
   targetOf,
   type RestoreOptions,
 } from './restore-checks.ts';
+import { fillFurtherReplicas, replicasAfterRestore } from './restore-replicas.ts';
 import { prepareClaim, sizeFor } from './restored-claim.ts';
 import { verifyAuthor } from './verify-author.ts';
 
 /** Each step can run again, so the same command completes an interrupted restore. */
 export async function restore(terminal: Terminal, file: string, options: RestoreOptions): Promise<void> {
-  const flags = nodeFlags(options);
+  checkFlags(options);
   const kube = new KubeApi(terminal, options);
   if (file === '-') throw usageError('a restore reads the backup twice, so it needs a file, not standard input');
   const { identity } = options;
@@ -56,24 +60,36 @@ export async function restore(terminal: Terminal, file: string, options: Restore
   const patches = (options.set ?? []).map(patchOf);
   if (isInstalled(target) && target.isHelmManaged && patches.length > 0)
     refuse(`Helm manages the settings of the node ${name}`, 'Change them with Helm, and restore without --set.');
-  const values = patched(target.values, ...patches);
+  if (patches.some((patch) => valueAt(patch, ['replicas']) !== undefined))
+    throw usageError('--set replicas: the backup decides that; afterwards, run `kubectl chain node scale N`');
+  const replicas = await replicasAfterRestore(kube, backup, target, options);
+  const isWhole = replicas !== undefined;
+  const accepted = isWhole ? { ...options, through: String(manifest.height) } : options;
+  const flags = nodeFlags(accepted);
+  const values = patched(target.values, ...patches, { replicas: replicas ?? 1 });
   const size = sizeFor(backup, target, values.storage.size);
   // The size in an installed StatefulSet is immutable.
   const storage = { size: isInstalled(target) ? target.values.storage.size : size };
   const node = { name, namespace, values: patched(values, { storage }) };
   const objects = namespaceObjects(backup, node);
   if (!isInstalled(target) && options.newCluster !== true) await checkCluster(kube, file, backup);
-  await checkRunningNodes(terminal, manifest, target, options);
+  await checkRunningNodes(terminal, manifest, target, options, isWhole);
   await checkVolumes(kube, node, objects);
   if (!isInstalled(target))
     await refuseNetworkStorage(kube, values.storage.storageClassName, '--set storage.storageClassName=NAME');
-  const loss = acceptedLoss(terminal, manifest, options);
+  if (isInstalled(target) && target.values.replicas > 1)
+    terminal.stderr('note: if only one replica is lost, `kubectl chain node rebuild POD` loses no record\n');
+  const loss = acceptedLoss(terminal, manifest, accepted);
   const title = printable(`${namespace}/${name}`);
   const plan = [
     `${file} has ${describeBackup(manifest)}.`,
     isInstalled(target)
       ? `The node ${title} stops. Its data and keys are replaced. The old database is kept on its volume if both fit with room to spare (up to 10 % of the volume). Otherwise it is deleted once the backup is verified.`
       : `The node ${title} is created, with a volume of ${size}. No other process may run with its keys.`,
+    ...when(
+      isWhole,
+      `The volumes of all replicas but the first are deleted. Then ${replicas === 1 ? 'a single node starts' : `${replicas} replicas start`} from this backup.`,
+    ),
     loss ?? 'The node fetches later blocks from its peers, and signs nothing that it may have signed before.',
     'If the gate is down and refuses these writes, you bypass it for them.',
   ];
@@ -89,22 +105,33 @@ export async function restore(terminal: Terminal, file: string, options: Restore
           `warning: you may not create ${printable(titleOf(object))}; an administrator must check that it exists\n`,
         );
       });
-    if (isInstalled(target) && patches.length === 0) await scale(kube, node, 0);
+    if (isInstalled(target) && patches.length === 0 && values.replicas === target.values.replicas)
+      await scale(kube, node, 0);
     else await applyNode(terminal, kube, node, { replicas: 0 });
     try {
       const stopped = await findNode(kube, { node: name, chainNamespace: namespace });
-      await untilStopped(terminal, kube, stopped);
+      await untilStopped(terminal, kube, stopped, isWhole ? REPLICAS_MAX : 1);
       await prepareClaim(terminal, kube, stopped, size);
       await fillVolume(terminal, kube, stopped, open, flags, signer);
+      if (isWhole) await removeClaims(terminal, kube, node, (replica) => replica > 0);
     } catch (error) {
-      // A new node stays stopped: on an empty volume it would create other keys.
-      if (isInstalled(target) && target.statefulSet.spec?.replicas !== 0) await scale(kube, node, 1);
+      // A new node stays stopped: on an empty volume it would create other keys. So do replicas, whose volumes may disagree now.
+      if (isWhole) terminal.stderr('note: the replicas stay stopped until a restore has succeeded\n');
+      else if (isInstalled(target) && target.statefulSet.spec?.replicas !== 0) await scale(kube, node, 1);
       throw error;
     }
-    await scale(kube, node, 1);
+    await scale(kube, node, values.replicas);
   });
-  await untilReady(terminal, kube, node);
-  if (manifest.validators === 1) await untilGateAnswers(terminal, kube, namespace);
+  // Apart from the steps above, which must not run again because the gate refuses one of these.
+  const signed = [...flags, ...when(signer !== undefined, `--signer=${signer}`)];
+  await throughGate(terminal, kube, node, true, () => fillFurtherReplicas(terminal, kube, node, open, signed));
+  const wasScaling = isWhole && manifest.validators !== replicas;
+  if (wasScaling)
+    terminal.stderr(
+      'note: the backup was taken while the number of replicas changed. Finish that: kubectl chain node scale N\n',
+    );
+  else await untilReady(terminal, kube, node);
+  if (manifest.validators === 1 || isWhole) await untilGateAnswers(terminal, kube, namespace);
   if (needsUsersOfChain(backup)) {
     const own = descriptorIn(backup.files.get('descriptor.json')?.toString().trim() ?? '');
     const chain = { genesisHash: manifest.chain as Hash, nodes: own === undefined ? [] : [own] };
@@ -117,11 +144,14 @@ export async function restore(terminal: Terminal, file: string, options: Restore
   terminal.stderr('Next, run `kubectl chain status` and `kubectl chain check`.\n');
 }
 
-/** For `chain-node restore`. */
-function nodeFlags({ acceptDataLoss: reason, through }: RestoreOptions): readonly string[] {
+function checkFlags({ acceptDataLoss: reason, through }: RestoreOptions): void {
   if (reason !== undefined && !isLossReason(reason)) throw usageError(`--accept-data-loss ${LOSS_REASON_RULE}`);
   if (through !== undefined && !/^[1-9]\d{0,14}$/.test(through))
     throw usageError(`--through ${through}: must be a block height`);
+}
+
+/** For `chain-node restore`. */
+function nodeFlags({ acceptDataLoss: reason, through }: RestoreOptions): readonly string[] {
   return Object.entries({ 'accept-data-loss': reason, through }).flatMap(([flag, value]) =>
     value === undefined ? [] : [`--${flag}=${value}`],
   );

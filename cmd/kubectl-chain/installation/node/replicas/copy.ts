@@ -96,7 +96,9 @@ async function readySource(terminal: Terminal, kube: KubeApi, node: NodeSpec): P
     source = [...(await podsOf(kube, node))].find(([, pod]) => isServing(pod))?.[0];
     return source !== undefined;
   });
-  return source ?? refuse(`no replica of ${node.name} is ready, so there is nothing to copy`, 'See `kubectl chain status`.');
+  return (
+    source ?? refuse(`no replica of ${node.name} is ready, so there is nothing to copy`, 'See `kubectl chain status`.')
+  );
 }
 
 /** Gives one replica a copy of a ready one, if its volume is empty. Returns whether it was. */
@@ -111,7 +113,15 @@ export function copyIfEmpty(
     const source = await readySource(terminal, kube, node);
     terminal.stderr(`copying ${podName(node, source)} to ${podName(node, replica)}\n`);
     const archive = new PassThrough().on('error', () => undefined);
-    const backup = [...execIn(node, source, 'node'), '--', 'chain-node', 'backup', CONFIG, '--archive=-', '--for-replica'];
+    const backup = [
+      ...execIn(node, source, 'node'),
+      '--',
+      'chain-node',
+      'backup',
+      CONFIG,
+      '--archive=-',
+      '--for-replica',
+    ];
     // Both must run at once, which one KubeApi does not allow while a credential plugin may prompt.
     const sending = new KubeApi(terminal, options).run(backup, undefined, { stdout: archive });
     const receiving = restoreInto(terminal, kube, node, replica, archive).finally(() => archive.destroy());
@@ -121,7 +131,12 @@ export function copyIfEmpty(
 }
 
 /** One after the other, because each copy costs the source some disk and time. Returns whether any volume was empty. */
-export async function copyToEmpty(terminal: Terminal, options: GlobalOptions, node: NodeSpec, count: number): Promise<boolean> {
+export async function copyToEmpty(
+  terminal: Terminal,
+  options: GlobalOptions,
+  node: NodeSpec,
+  count: number,
+): Promise<boolean> {
   const filled = [];
   for (const replica of replicaNumbers(count)) filled.push(await copyIfEmpty(terminal, options, node, replica));
   return filled.includes(true);

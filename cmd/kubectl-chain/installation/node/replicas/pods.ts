@@ -1,4 +1,5 @@
 /** The pods and the claims of a node's replicas. */
+import { REPLICAS_MAX } from '../../../../../src/governance/replicas.ts';
 import type { PersistentVolumeClaim, Pod } from '../../../../../src/kube/objects.ts';
 import type { KubeApi } from '../../../core/cluster/kube-api.ts';
 import { pollUntil } from '../../../core/terminal/poll.ts';
@@ -8,7 +9,6 @@ import { getObjects } from '../installed.ts';
 import { podName, replicaNumbers } from '../objects/replicas.ts';
 import { refuse } from '../refuse.ts';
 import { isPodReady, START_TIMEOUT_MS } from '../rollout.ts';
-import { REPLICAS_MAX } from '../../../../../src/governance/replicas.ts';
 import type { NodeSpec } from '../values.ts';
 
 const ALL = replicaNumbers(REPLICAS_MAX);
@@ -29,7 +29,8 @@ async function objectsOf<T extends Pod | PersistentVolumeClaim>(
 export const podsOf = (kube: KubeApi, node: NodeSpec): Promise<ReadonlyMap<number, Pod>> =>
   objectsOf(kube, node, 'pods', podName);
 
-export const claimsOf = (kube: KubeApi, node: NodeSpec): Promise<ReadonlyMap<number, PersistentVolumeClaim>> =>
+/** Also those of replicas that have left. */
+export const allClaimsOf = (kube: KubeApi, node: NodeSpec): Promise<ReadonlyMap<number, PersistentVolumeClaim>> =>
   objectsOf(kube, node, 'persistentvolumeclaims', claimNameOf);
 
 export const isServing = (pod: Pod | undefined): boolean =>
@@ -42,7 +43,7 @@ export async function deleteClaims(
   node: NodeSpec,
   isDoomed: (replica: number) => boolean,
 ): Promise<boolean> {
-  const names = [...(await claimsOf(kube, node)).keys()].filter(isDoomed).map((n) => claimNameOf(node, n));
+  const names = [...(await allClaimsOf(kube, node)).keys()].filter(isDoomed).map((n) => claimNameOf(node, n));
   if (names.length === 0) return false;
   terminal.stderr(`deleting ${names.length === 1 ? 'the volume' : 'the volumes'} ${names.join(', ')}\n`);
   const flags = [`--namespace=${node.namespace}`, '--wait=false', '--ignore-not-found'];
@@ -60,7 +61,7 @@ export async function removeClaims(
   if (!(await deleteClaims(terminal, kube, node, isDoomed))) return;
   let left: number | undefined;
   const isGone = async (): Promise<boolean> => {
-    left = [...(await claimsOf(kube, node)).keys()].find(isDoomed);
+    left = [...(await allClaimsOf(kube, node)).keys()].find(isDoomed);
     return left === undefined;
   };
   if (!(await pollUntil(terminal, START_TIMEOUT_MS, isGone)))

@@ -3,6 +3,7 @@ import { quorumOf } from '../../../../../src/math/quorum.ts';
 import { KubeApi } from '../../../core/cluster/kube-api.ts';
 import type { GlobalOptions } from '../../../core/output/options.ts';
 import { confirm } from '../../../core/terminal/confirm.ts';
+import { orUndefined } from '../../../core/terminal/or-undefined.ts';
 import { pollUntil } from '../../../core/terminal/poll.ts';
 import type { Terminal } from '../../../core/terminal/terminal.ts';
 import { usageError } from '../../../core/terminal/usage-error.ts';
@@ -12,9 +13,9 @@ import { podName, replicaNumbers } from '../objects/replicas.ts';
 import { refuse } from '../refuse.ts';
 import { failureOf, lastWarning, START_TIMEOUT_MS } from '../rollout.ts';
 import { untilPodIsGone } from '../volume/stop.ts';
-import { copyIfEmpty, hasEmptyVolume } from './copy.ts';
+import { checkImageCopies, copyIfEmpty, hasEmptyVolume } from './copy.ts';
 import { freshMembership } from './membership.ts';
-import { claimsOf, deleteClaims, describeMachines, isServing, podsOf } from './pods.ts';
+import { allClaimsOf, deleteClaims, describeMachines, isServing, podsOf } from './pods.ts';
 
 interface RebuildOptions extends GlobalOptions {
   readonly dryRun?: boolean;
@@ -29,9 +30,16 @@ export async function rebuild(terminal: Terminal, word: string, options: Rebuild
   const replica = Number(number);
   const pod = podName(node, replica);
   const isValidator = await checkRebuild(terminal, options, node, replica);
+  const source = [...(await podsOf(kube, node))].find(([n, other]) => n !== replica && isServing(other))?.[0];
+  // Nothing is deleted unless a copy can follow.
+  await checkImageCopies(kube, node, source ?? 0);
   if (options.dryRun === true) return terminal.stdout(`pod/${pod} rebuilt (dry run)\n`);
-  if (!(await hasEmptyVolume(kube, node, replica))) {
-    await confirm(terminal, options, `delete the volume ${claimNameOf(node, replica)}, and copy another replica to a new one`);
+  if (!(await hasEmptyVolume(kube, node, replica).catch(orUndefined))) {
+    await confirm(
+      terminal,
+      options,
+      `delete the volume ${claimNameOf(node, replica)}, and copy another replica to a new one`,
+    );
     // The question takes time.
     if (options.yes !== true) await checkRebuild(terminal, options, node, replica);
     await replaceVolume(terminal, kube, node, replica);
@@ -43,11 +51,19 @@ export async function rebuild(terminal: Terminal, word: string, options: Rebuild
 }
 
 /** Returns false for a replica that has not joined yet, which the chain does not need. Throws CLI_NODE. */
-async function checkRebuild(terminal: Terminal, options: GlobalOptions, node: InstalledNode, replica: number): Promise<boolean> {
+async function checkRebuild(
+  terminal: Terminal,
+  options: GlobalOptions,
+  node: InstalledNode,
+  replica: number,
+): Promise<boolean> {
   const { replicas } = node.values;
   const pod = podName(node, replica);
   if (replicas === 1)
-    refuse(`the node ${node.name} has no replicas from which to copy`, 'Restore its backup: kubectl chain node restore FILE');
+    refuse(
+      `the node ${node.name} has no replicas from which to copy`,
+      'Restore its backup: kubectl chain node restore FILE',
+    );
   if (replica >= replicas) refuse(`there is no replica ${pod}`, `The last one is ${podName(node, replicas - 1)}.`);
   const pods = await podsOf(new KubeApi(terminal, options), node);
   const others = replicaNumbers(replicas).filter((n) => n !== replica);
@@ -55,7 +71,10 @@ async function checkRebuild(terminal: Terminal, options: GlobalOptions, node: In
   if (down.length === 0) return true;
   const which = `${down.join(', ')} ${down.length === 1 ? 'is' : 'are'} not ready`;
   if (isServing(pods.get(replica)))
-    refuse(`${pod} is ready, but ${which}`, `Nothing was changed. Repair ${down[0]} first; \`kubectl chain status\` says how.`);
+    refuse(
+      `${pod} is ready, but ${which}`,
+      `Nothing was changed. Repair ${down[0]} first; \`kubectl chain status\` says how.`,
+    );
   if (others.length - down.length >= quorumOf(replicas)) return true;
   if ((await freshMembership(terminal, options))?.validators.includes(replica) === false) return false;
   return refuse(
@@ -72,12 +91,12 @@ async function replaceVolume(terminal: Terminal, kube: KubeApi, node: InstalledN
     await kube.run(['delete', 'pod', name, `--namespace=${node.namespace}`, '--wait=false', '--ignore-not-found']);
     if (uid !== undefined) await untilPodIsGone(terminal, kube, { name, namespace: node.namespace, uid });
   };
-  const old = (await claimsOf(kube, node)).get(replica)?.metadata.uid;
+  const old = (await allClaimsOf(kube, node)).get(replica)?.metadata.uid;
   await deleteClaims(terminal, kube, node, (n) => n === replica);
   await deletePod();
   const isReplaced = await pollUntil(terminal, START_TIMEOUT_MS, async () => {
     const pod = (await podsOf(kube, node)).get(replica);
-    const claim = (await claimsOf(kube, node)).get(replica);
+    const claim = (await allClaimsOf(kube, node)).get(replica);
     // A successor that came while the old claim still existed would wait for a new one for ever.
     if (pod !== undefined && claim === undefined) await deletePod();
     return claim !== undefined && claim.metadata.uid !== old;

@@ -50,7 +50,13 @@ export async function checkScaling(
     await requireRules(reader, SINCE_VERSION.replicas, 'cannot have replicas yet');
     await checkStorage(kube, node);
   }
-  const mayDelete = await kube.attempt(['auth', 'can-i', 'delete', 'persistentvolumeclaims', `--namespace=${node.namespace}`]);
+  const mayDelete = await kube.attempt([
+    'auth',
+    'can-i',
+    'delete',
+    'persistentvolumeclaims',
+    `--namespace=${node.namespace}`,
+  ]);
   if (mayDelete.code !== 0)
     refuse(
       `you may not delete volumes in the namespace ${node.namespace}`,
@@ -67,7 +73,8 @@ async function checkStorage(kube: KubeApi, { values }: InstalledNode): Promise<v
   const move = '`kubectl chain node move --storage-class NAME`';
   await refuseNetworkStorage(kube, name, move);
   const classes = await ifPermitted(kube.items(STORAGE_CLASSES));
-  if (classes === undefined || classes.some((one) => (name === '' ? isDefaultClass(one) : nameOf(one) === name))) return;
+  if (classes === undefined || classes.some((one) => (name === '' ? isDefaultClass(one) : nameOf(one) === name)))
+    return;
   const volumes = await ifPermitted(kube.items('/api/v1/persistentvolumes'));
   if (volumes?.every((one) => textAt(one, 'status', 'phase') !== 'Available') === true)
     refuse(

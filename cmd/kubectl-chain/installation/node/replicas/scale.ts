@@ -58,18 +58,30 @@ export async function scaleNode(terminal: Terminal, word: string, options: Scale
   const { before, proposal } = await withSession(terminal, options, (session) => propose(scaling, session));
   const isUnchanged = before.wanted === count && before.isSettled && hasPods(node, count);
   if (options.dryRun === true)
-    return printOutcome(terminal, options, subject, `${isUnchanged ? 'unchanged' : `would be scaled to ${count}`} (dry run)`);
+    return printOutcome(
+      terminal,
+      options,
+      subject,
+      `${isUnchanged ? 'unchanged' : `would be scaled to ${count}`} (dry run)`,
+    );
   if (proposal !== undefined) {
     terminal.stderr(`\nNext, the members vote:\n  kubectl chain approve ${proposal}\n`);
     if (waitMs === 0)
-      return terminal.stderr(`Then run this again, or leave it running:\n  kubectl chain node scale ${count} --wait 24h\n`);
+      return terminal.stderr(
+        `Then run this again, or leave it running:\n  kubectl chain node scale ${count} --wait 24h\n`,
+      );
     const quiet = { ...terminal, stdout: () => undefined };
     await wait(quiet, [String(proposal)], { ...options, for: 'executed', timeout: options.wait ?? '' });
   }
   // The vote may have taken a day, in which the settings can change.
   const outcome = await carryOut({ ...scaling, node: await current(scaling) }, before);
   if (outcome === 'waits-for-helm') return;
-  await printOutcome(terminal, options, subject, isUnchanged && outcome === 'kept' ? 'unchanged' : `scaled to ${count}`);
+  await printOutcome(
+    terminal,
+    options,
+    subject,
+    isUnchanged && outcome === 'kept' ? 'unchanged' : `scaled to ${count}`,
+  );
 }
 
 const hasPods = ({ values, statefulSet }: InstalledNode, count: number): boolean =>
@@ -85,7 +97,10 @@ async function propose(
 ): Promise<{ readonly before: Membership; readonly proposal?: number | undefined }> {
   const { reader, chain } = session;
   if (chainOf(node) !== chain.genesisHash)
-    refuse(`the node ${node.namespace}/${node.name} does not belong to the chain ${chain.name}`, 'Check --context and --chain.');
+    refuse(
+      `the node ${node.namespace}/${node.name} does not belong to the chain ${chain.name}`,
+      'Check --context and --chain.',
+    );
   if (!(await session.freshness()).isFresh)
     refuse('the chain has no quorum, so its replicas cannot change', '`kubectl chain status` says how to repair it.');
   // Before the state, so that a proposal which is executed in between is not made again.
@@ -95,7 +110,8 @@ async function propose(
   if (count === 1 && node.values.replicas > 1) terminal.stderr(restartNote);
   const also = count < node.values.replicas ? 'delete the volumes of the replicas that leave' : `start ${count} pods`;
   if (before.wanted === count) {
-    if (!hasPods(node, count) && options.dryRun !== true) await confirm(terminal, options, `the vote has passed: ${also}`);
+    if (!hasPods(node, count) && options.dryRun !== true)
+      await confirm(terminal, options, `the vote has passed: ${also}`);
     return { before };
   }
   await checkScaling(session, kube, node, before, count);
@@ -104,7 +120,10 @@ async function propose(
   const open = live.find(({ config }) => isDeepStrictEqual(config, [change]));
   if (open === undefined) {
     const identity = await identityOf(session, options);
-    return { before, proposal: await submitConfig(session, identity, [change], options, `, and after the vote ${also}`) };
+    return {
+      before,
+      proposal: await submitConfig(session, identity, [change], options, `, and after the vote ${also}`),
+    };
   }
   if (options.wait !== undefined && options.dryRun !== true)
     await confirm(terminal, options, `wait for proposal/${open.id}, and then ${also}`);
@@ -125,7 +144,8 @@ async function carryOut(scaling: Scaling, { validators }: Membership): Promise<'
     if (!(await resize(scaling, wanted))) return 'waits-for-helm';
   }
   const hasCopied = count > 1 && (await copyToEmpty(terminal, options, node, count));
-  if (running !== count || hasCopied) terminal.stderr(`waiting until the chain has ${count === 1 ? 'one validator' : `${count} validators`}\n`);
+  if (running !== count || hasCopied)
+    terminal.stderr(`waiting until the chain has ${count === 1 ? 'one validator' : `${count} validators`}\n`);
   if ((await untilSettled(terminal, options)).wanted !== count)
     refuse('another vote has changed the number of replicas meanwhile', 'See `kubectl chain status`.');
   if (running >= count && !hasPods(node, count)) {
@@ -151,14 +171,22 @@ async function resize(scaling: Scaling, wanted: NodeSpec): Promise<boolean> {
   }
   // Helm must not wait for pods that wait for this command.
   const command = helmCommand(node, wanted.values).replace(' --atomic', '');
-  terminal.stderr(`\nHelm manages the node. Now set replicas=${count}, in git if Flux or Argo CD applies the values, or with:\n  ${command}\n`);
-  if (waitMs > 0 && (await pollUntil(terminal, waitMs, async () => hasPods(await current(scaling), count)))) return true;
+  terminal.stderr(
+    `\nHelm manages the node. Now set replicas=${count}, in git if Flux or Argo CD applies the values, or with:\n  ${command}\n`,
+  );
+  if (waitMs > 0 && (await pollUntil(terminal, waitMs, async () => hasPods(await current(scaling), count))))
+    return true;
   if (waitMs > 0) refuse(`Helm has not set replicas=${count}`, 'Run this command again when it has.');
   terminal.stderr(`Then finish with:\n  kubectl chain node scale ${count}\n`);
   return false;
 }
 
-async function markLeavers(kube: KubeApi, node: NodeSpec, which: (replica: number) => boolean, hasLeft: boolean): Promise<void> {
+async function markLeavers(
+  kube: KubeApi,
+  node: NodeSpec,
+  which: (replica: number) => boolean,
+  hasLeft: boolean,
+): Promise<void> {
   const names = meshServices(node).flatMap(({ metadata }, n) => (which(n) ? [metadata.name] : []));
   const mark = hasLeft ? `${LEFT_ANNOTATION}=true` : `${LEFT_ANNOTATION}-`;
   if (names.length > 0)
