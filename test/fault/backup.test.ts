@@ -2,10 +2,13 @@ import { appendFileSync, globSync, readFileSync, rmSync, statSync, writeFileSync
 import { join } from 'node:path';
 import { generateIdentity, identityToRecipient } from 'age-encryption';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { parse, stringify } from 'yaml';
+import { lastBackupMs } from '../../src/files/last-backup.ts';
 import { INCLUSION_WINDOW_BLOCKS } from '../../src/modules/receipts/epoch.ts';
+import { runRestore } from '../../src/operate/backup/restore.ts';
 import { storedHead } from '../../src/operate/backup/stored-head.ts';
 import { readGenesis } from '../../src/operate/genesis-command.ts';
-import { walCreatedKey } from '../../src/replica/signing/signing-fence.ts';
+import { decodeFence, fenceKey, walCreatedKey } from '../../src/replica/signing/signing-fence.ts';
 import { openDatabase, openDatabaseForReading } from '../../src/db/index.ts';
 import { numberKey } from '../../src/db/lmdb/key.ts';
 import type { Hash } from '../../src/types/brand.ts';
@@ -61,6 +64,19 @@ describe('P3: the only node', () => {
     for (const name of ['lost-1', 'lost-2', 'lost-3']) await committee.mustChange(name);
     lostTime = ['--since', since, '--until', new Date().toISOString()];
     expect((await plugin('audit', '-A')).stdout).toContain('lost-3');
+  });
+
+  it('does not count a copy for a replica as a backup, and such a copy waits for its peers instead of giving blocks up', async () => {
+    const noted = lastBackupMs(node.files.dataDir);
+    expect(await node.command('backup', '--archive', file('copy.tgz'), '--for-replica')).toMatchObject({ code: 0 });
+    expect(lastBackupMs(node.files.dataDir)).toBe(noted);
+    const [config, dataDir] = [`${node.files.config}.copy`, file('copy')];
+    writeFileSync(config, stringify({ ...parse(readFileSync(node.files.config, 'utf8')), dataDir }));
+    await runRestore({ config, from: file('copy.tgz'), asReplica: true });
+    const copy = await openDatabaseForReading(dataDir);
+    onTestFinished(() => copy.close());
+    expect(decodeFence(copy.local.get(fenceKey))).toEqual({ reason: 'restored', through: null });
+    expect(lastBackupMs(dataDir)).toBeNull();
   });
 
   it('keeps its data while it runs, if the backup is damaged, and until the loss is accepted', async () => {
