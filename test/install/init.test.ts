@@ -110,6 +110,12 @@ test('P1: nobody can act alone by default, and init says what that costs', async
   );
 });
 
+test('init says how many replicas may be down, and that they are no witnesses', async () => {
+  expect((await world.run(...company, '--replicas=4')).err).toMatch(
+    /as 4 pods[^]*Replicas +4, of which 1 may be down; they add no vote[^]*More down +protected changes are refused/,
+  );
+});
+
 test('on a terminal, init asks for users and roles, and shows the answers before its last question', async () => {
   world.replies = ['', 'oidc:bob', 'oidc:carol', 'alice, carol', 'bob', 'bob', 'n'];
   const { err } = await world.run(...company);
@@ -123,6 +129,10 @@ test('on a terminal, init asks for users and roles, and shows the answers before
 test.each([
   ['--on-call=bob', 'add --kube-user bob=USER'],
   ['--may-freeze=bbo', 'must be one of the members alice, bob, carol'],
+  ['--replicas=3', 'worse than a single node'],
+  ['--replicas=four', 'choose 1, 4 or 7'],
+  ['--replicas=4 --request=beta.request.json', '--replicas is for one company'],
+  ['--set=replicas=4', 'use --replicas'],
   ['--kube-user=bob', 'must be MEMBER=USER'],
   ['--kube-user=eve=eve', 'must name one of acme/alice'],
   ['--kube-user=bob=system:anonymous', 'anybody without credentials'],
