@@ -5,19 +5,24 @@ import type { KubeApi } from '../../core/cluster/kube-api.ts';
 import { failedWith } from '../../core/terminal/api-status.ts';
 import { usageError } from '../../core/terminal/usage-error.ts';
 import { getObjects } from './installed.ts';
+import { podName, replicaNumbers } from './objects/replicas.ts';
 import type { NodeSpec } from './values.ts';
 
-export const claimNameOf = ({ name }: NodeSpec): string => `data-${name}-0`;
+export const claimNameOf = (node: NodeSpec, replica = 0): string => `data-${podName(node, replica)}`;
 
 /** Arguments of kubectl. */
-export const claimTarget = (node: NodeSpec): readonly string[] => [
-  `persistentvolumeclaim/${claimNameOf(node)}`,
+export const claimTarget = (node: NodeSpec, replica = 0): readonly string[] => [
+  `persistentvolumeclaim/${claimNameOf(node, replica)}`,
   `--namespace=${node.namespace}`,
 ];
 
-export async function claimOf(kube: KubeApi, node: NodeSpec): Promise<PersistentVolumeClaim | undefined> {
-  return (await getObjects<PersistentVolumeClaim>(kube, claimTarget(node)))[0];
+export async function claimOf(kube: KubeApi, node: NodeSpec, replica = 0): Promise<PersistentVolumeClaim | undefined> {
+  return (await getObjects<PersistentVolumeClaim>(kube, claimTarget(node, replica)))[0];
 }
+
+/** By the number of the replica. */
+export const claimsOf = (kube: KubeApi, node: NodeSpec): Promise<readonly (PersistentVolumeClaim | undefined)[]> =>
+  Promise.all(replicaNumbers(node.values.replicas).map((replica) => claimOf(kube, node, replica)));
 
 export const requestedSize = (claim: PersistentVolumeClaim | undefined): string =>
   claim?.spec?.resources?.requests?.['storage'] ?? '0';
@@ -38,10 +43,11 @@ export async function requestSize(
   node: NodeSpec,
   storage: string,
   flags: readonly string[] = [],
+  replica = 0,
 ): Promise<boolean> {
   const patch = JSON.stringify({ spec: { resources: { requests: { storage } } } });
   try {
-    await kube.run(['patch', ...claimTarget(node), '--type=merge', `--patch=${patch}`, ...flags]);
+    await kube.run(['patch', ...claimTarget(node, replica), '--type=merge', `--patch=${patch}`, ...flags]);
     return true;
   } catch (error) {
     if (failedWith(error, 'not-expandable')) return false;
