@@ -11,6 +11,7 @@ import { findNode } from '../../cmd/kubectl-chain/installation/node/installed.ts
 import { isMap } from '../../cmd/kubectl-chain/installation/node/merge.ts';
 import { nodeObjects } from '../../cmd/kubectl-chain/installation/node/objects/all.ts';
 import type { KubeObject } from '../../cmd/kubectl-chain/installation/node/objects/parts.ts';
+import { replicaNumbers } from '../../cmd/kubectl-chain/installation/node/objects/replicas.ts';
 import { disruptionBudget, hookObjects } from '../../cmd/kubectl-chain/installation/node/objects/shared.ts';
 import { DEFAULT_VALUES, valueAt, valuesWith } from '../../cmd/kubectl-chain/installation/node/values.ts';
 import { version } from '../../src/version.ts';
@@ -287,6 +288,7 @@ test('a wrong setting is refused with its reason, and changes nothing', async ()
   for (const [args, reason] of [
     ['monitoring.alert=true', /no setting monitoring.alert .*alerts/],
     ['logLevel=loud', /setting logLevel: /],
+    ['replicas=4', /node scale N/],
     ['env[0].name=A', /give a list as a whole/],
     ['votesRequired=3', /propose member/],
     ['config.catchup=1', /invalid node.yaml.*catchup/],
@@ -321,13 +323,12 @@ test('a wrong setting is refused with its reason, and changes nothing', async ()
 });
 
 /** A node whose claim is bound to a volume of a class with the namespace's name. */
-async function nodeWithVolume(namespace: string, allowVolumeExpansion: boolean): Promise<void> {
+async function nodeWithVolume(namespace: string, allowVolumeExpansion: boolean, replicas = 1): Promise<void> {
   const metadata = { name: namespace };
   const spec = {
     storageClassName: namespace,
     capacity: { storage: '10Gi' },
     accessModes: ['ReadWriteOnce'],
-    csi: { driver: 'disk.example', volumeHandle: namespace },
   };
   const items = [
     {
@@ -337,13 +338,19 @@ async function nodeWithVolume(namespace: string, allowVolumeExpansion: boolean):
       provisioner: 'disk.example',
       allowVolumeExpansion,
     },
-    { apiVersion: 'v1', kind: 'PersistentVolume', metadata, spec },
+    ...replicaNumbers(replicas).map((n) => ({
+      apiVersion: 'v1',
+      kind: 'PersistentVolume',
+      metadata: { name: `${namespace}-${n}` },
+      spec: { ...spec, csi: { driver: 'disk.example', volumeHandle: `${namespace}-${n}` } },
+    })),
   ];
   await kube.run(['create', '--filename=-'], JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
-  const values = valuesWith(CASES.defaults, { storage: { storageClassName: namespace } });
+  const values = valuesWith(CASES.defaults, { replicas, storage: { storageClassName: namespace } });
   await applyNode(terminalOf(world), kube, { name: 'acme', namespace, values });
-  await kubectl(`wait pvc/data-acme-0 pod/acme-0 -n ${namespace} --for=create`);
-  await kubectl(`wait pvc/data-acme-0 -n ${namespace} --for=jsonpath={.status.phase}=Bound`);
+  await kubectl(`wait pod/acme-${replicas - 1} -n ${namespace} --for=create`);
+  await kubectl(`wait pod/acme-0 -n ${namespace} --for=create`);
+  await kubectl(`wait pvc --all -n ${namespace} --for=jsonpath={.status.phase}=Bound`);
 }
 
 const claimSize = (namespace: string) =>
@@ -385,4 +392,62 @@ test('a class without expansion is refused; a restore gives a claim the size tha
     await prepareClaim(terminalOf(world), kube, node, sizeFor({ files, dataBytes }, node, '10Gi'));
     expect(await claimSize('fixed')).toBe(expected);
   }
+});
+
+test.each([
+  [{ replicas: 3 }, 'with 3 replicas, every one of them must run, which is worse than a single node: choose 1, 4 or 7'],
+  [{ replicas: 0 }, '0 replicas are not possible: choose 1, 4 or 7'],
+  [{ org: 'a'.repeat(54) }, 'replicas need a company name of at most 53 characters'],
+  [{ keysSecret: 'keys' }, 'the setting keysSecret is only for a single node'],
+  [{ joining: true }, 'the setting joining is only for a single node'],
+  [{ engine: { cometbft: true } }, 'the setting engine.cometbft is only for a single node'],
+])('the plugin and the chart refuse replicas with %j in the same words', (wrong, reason) => {
+  const given = { ...FOUR, ...wrong };
+  expect(() => valuesWith(given)).toThrow(reason);
+  expect(() => helm('template acme --kube-version=1.36', JSON.stringify(given))).toThrow(reason);
+});
+
+const budgetIn = (namespace: string) =>
+  kubectl(`get pdb/kubectl-chain -n ${namespace} -o jsonpath={.spec.minAvailable}/{.spec.maxUnavailable}`);
+
+test('the objects grow to four replicas, and return to exactly those of one node', async () => {
+  const scale = async (replicas: number): Promise<string> => {
+    const values = valuesWith(FOUR, { replicas, affinity: null });
+    await applyNode(terminalOf(world), kube, { name: 'acme', namespace: 'scaled', values });
+    expect((await findNode(kube, { chainNamespace: 'scaled' })).values).toMatchObject({
+      replicas,
+      env: FOUR.env,
+      affinity: expect.toSatisfy((affinity: object) => Object.keys(affinity).length === 0),
+    });
+    return kubectl('get statefulsets,services -n scaled -o jsonpath={.items[*].spec}{.items[*].metadata.annotations}');
+  };
+  const single = await scale(1);
+  expect(await scale(4)).toContain('"statefulset.kubernetes.io/pod-name":"acme-3"');
+  expect(await budgetIn('scaled')).toBe('3/');
+  expect(await change('scaled', 'set', 'logLevel=info')).toMatchObject({ out: 'node/acme unchanged\n', err: '' });
+  expect((await world.run('node', 'list', '--chain-namespace=scaled')).out).toMatch(/acme +0\/4/);
+  expect(await scale(1)).toBe(single);
+  expect(await budgetIn('scaled')).toBe('/1');
+});
+
+test('Helm removes replicas only after they have left the chain', async () => {
+  const release = (replicas: number) =>
+    helm('upgrade --install acme --namespace=released --create-namespace', JSON.stringify({ org: 'acme', replicas }));
+  release(4);
+  expect(await budgetIn('released')).toBe('3/');
+  await kubectl('annotate service acme-replica-1 acme-replica-2 -n released kubectl-chain.dev/left=true');
+  expect(() => release(1)).toThrow(/may still need replica 3.*node scale 1/);
+  await kubectl('annotate service acme-replica-3 -n released kubectl-chain.dev/left=true');
+  release(1);
+  expect(await budgetIn('released')).toBe('/1');
+});
+
+test('the volumes of all replicas grow, and a move changes only what new claims ask for', async () => {
+  await nodeWithVolume('four', true, 4);
+  const sizes = () => kubectl('get pvc,statefulset -n four -o jsonpath={..resources.requests.storage}');
+  expect(await change('four', 'set', '--volume-size=30Gi')).toMatchObject({ code: 0 });
+  expect(await sizes()).toBe('30Gi 30Gi 30Gi 30Gi 30Gi');
+  const { code, err } = await world.run('node', 'move', '--volume-size=50Gi', '--chain-namespace=four', '--yes');
+  expect([code, err.match(/(?<=node rebuild ).*/g)]).toEqual([0, ['acme-0', 'acme-1', 'acme-2', 'acme-3']]);
+  expect(await sizes()).toBe('30Gi 30Gi 30Gi 30Gi 50Gi');
 });

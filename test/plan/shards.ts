@@ -22,7 +22,7 @@ const FILE_SHARDS = {
   observer: testFiles('cluster/{lying-observed,mirrors,histories/*,year/*}'),
   clients: testFiles('cluster/{kubeconfig,oidc,peers,playground}', 'tools/{build,cluster}'),
   packages: testFiles('install/{alerts,chart-objects,init,installer,package,release}'),
-  kubelet: testFiles('install/{chart,founding,helm-hook,store,trial}'),
+  kubelet: testFiles('install/{chart,founding,helm-hook,replicas,store,trial}'),
   volumes: testFiles('install/backup'),
   store: testFiles('cluster/store*', 'fault/etcd/*', 'released/store', 'sim/store/*'),
   optional: testFiles(

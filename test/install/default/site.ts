@@ -31,8 +31,8 @@ export async function startMachine(dir: string): Promise<Machine> {
 }
 
 /** A cluster that is in use: Alice is its only cluster-admin, Bob and Carol may edit `shop`, and a controller writes there. */
-export async function prepareCompany(machine: Machine, dir: string): Promise<Site> {
-  await prepareSite(machine, dir, VOLUMES);
+export async function prepareCompany(machine: Machine, dir: string, volumes = VOLUMES): Promise<Site> {
+  await prepareSite(machine, dir, volumes);
   const people = new People(machine, dir, 'people');
   for (const object of [
     'namespace shop',

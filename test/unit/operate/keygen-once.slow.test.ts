@@ -1,7 +1,10 @@
+import { spawn } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { once } from 'node:events';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { openNodeDescriptor, signMemberDescriptor } from '../../../src/client/descriptor.ts';
 import { signerFromSeed } from '../../../src/crypto/index.ts';
@@ -63,4 +66,24 @@ test('after a rotation of its keys, the descriptor stays', async () => {
   const first = await keygenOnce(options);
   writeFileSync(join(options.dir, 'keys', 'tx.pem'), file('keys/vote.pem'));
   expect(await keygenOnce({ ...options, votesRequired: 2 })).toBe(first);
+});
+
+function initContainer(replica: number, who: 'all' | 'further') {
+  const args = ['keygen', `--wait-for-copy=${who}`, `--org=${org}`, `--dir=${options.dir}`];
+  const addresses = [`--peer-address=${options.peerAddress}`, `--api-url=${options.apiUrl}`];
+  const program = join(import.meta.dirname, '..', '..', '..', 'cmd', 'chain-node.ts');
+  return spawn(process.execPath, [program, ...args, ...addresses], { env: { CHAIN_NODE_REPLICA: String(replica) } });
+}
+
+test('a replica with an empty volume waits for a copy; only the first one generates keys, before there is a genesis', async () => {
+  const [emptied, further] = [initContainer(0, 'all'), initContainer(1, 'further')];
+  for (const said of await Promise.all([emptied, further].map(({ stderr }) => once(stderr, 'data'))))
+    expect(String(said)).toMatch(/waits for a copy.*node rebuild/);
+  emptied.kill();
+  expect(await once(emptied, 'exit')).toEqual([143, null]);
+  expect(existsSync(options.dir)).toBe(false);
+
+  const [made, copied] = await Promise.all([initContainer(0, 'further'), further].map(({ stdout }) => text(stdout)));
+  expect(made).toContain(org);
+  expect(copied).toBe(made);
 });

@@ -17,6 +17,7 @@ import { imageOf, VERSION_LABEL } from './objects/parts.ts';
 import { planNode, titleOf, type Write } from './plan.ts';
 import { checkSettings, testImage } from './preflight.ts';
 import { refuse } from './refuse.ts';
+import { checkReplicas, isPaused, paused, restartReplicas } from './replica-rollout.ts';
 import { replaceStuckPod, START_TIMEOUT_MS, untilReady } from './rollout.ts';
 import { valueAt, type NodeSpec, type NodeValues } from './values.ts';
 
@@ -41,6 +42,7 @@ export async function changeNode(
   if (node.isHelmManaged && isDeepStrictEqual(values, node.values)) return false;
   checkOwner(node, values);
   const wanted = { ...node, values };
+  const waits = options.wait !== false;
   await checkSettings(kube, wanted, node.values);
   const plan = await planNode(kube, wanted);
   let { writes } = plan;
@@ -52,8 +54,7 @@ export async function changeNode(
   }
   if (writes.length > 0) {
     const restarts = writes.some((one) => restartsPod(one, node));
-    if (restarts) await warnOfOutage(terminal, kube, node);
-    if (restarts && isReady(node) && options.wait !== false) terminal.stderr(ROLLBACK_NOTE);
+    if (restarts) await announceRestart(terminal, kube, node, waits);
     await confirm(terminal, options, `change ${restarts ? 'and restart ' : ''}the node ${node.namespace}/${node.name}`);
     if (imageOf(values) !== imageOf(node.values)) await testImage(terminal, kube, wanted, timeoutMs);
     const [now] = await installedNodes(kube, node.namespace, node.name);
@@ -65,6 +66,7 @@ export async function changeNode(
     // The question and the test take time, in which fields without a setting may have been edited too.
     ({ writes } = await planNode(kube, wanted));
   }
+  if (waits) writes = pausing(writes, node);
   const done: Write[] = [];
   try {
     await throughGate(terminal, kube, node, options.bypassGate === true, async () => {
@@ -72,7 +74,7 @@ export async function changeNode(
       // An earlier command may have ended before it replaced the pod.
       if (writes.length === 0) await replaceStuckPod(terminal, kube, node);
     });
-    if (options.wait !== false) await untilAllReady(terminal, kube, wanted, timeoutMs);
+    if (waits) await untilAllReady(terminal, kube, wanted, timeoutMs);
   } catch (error) {
     await recover(terminal, kube, node, { error: error as Error, done, isApplied: done.length === writes.length });
   }
@@ -96,13 +98,25 @@ export function checkOwner(node: InstalledNode, values: NodeValues): void {
 const restartsPod = ({ before, after }: Write, { name }: NodeSpec): boolean =>
   after !== undefined &&
   titleOf(after) === `statefulset/${name}` &&
-  !isDeepStrictEqual(valueAt(before, ['spec', 'template']), valueAt(after, ['spec', 'template']));
+  (isPaused(before) || !isDeepStrictEqual(valueAt(before, ['spec', 'template']), valueAt(after, ['spec', 'template'])));
 
-async function warnOfOutage(terminal: Terminal, kube: KubeApi, node: InstalledNode): Promise<void> {
+/** Leaves the restart of replicas to `restartReplicas`. */
+const pausing = (writes: readonly Write[], node: NodeSpec): readonly Write[] =>
+  writes.map((one) =>
+    node.values.replicas > 1 && node.values.genesis !== '' && restartsPod(one, node) ? paused(one) : one,
+  );
+
+async function announceRestart(terminal: Terminal, kube: KubeApi, node: InstalledNode, waits: boolean): Promise<void> {
   if (!isReady(node)) return;
+  if (node.values.replicas > 1) {
+    await checkReplicas(terminal, kube, node, waits);
+    const rollback = waits ? '. If one does not become ready, the change is rolled back' : '';
+    return terminal.stderr(`note: the replicas restart one at a time, while the others serve${rollback}\n`);
+  }
   const down = (await installedNodes(kube, node.namespace)).filter((one) => one.values.genesis !== '' && !isReady(one));
   for (const { name } of down)
     terminal.stderr(`warning: the node ${name} is not ready, so the chain may halt during this restart\n`);
+  if (waits) terminal.stderr(ROLLBACK_NOTE);
 }
 
 /** Appends to `done`, so that a second call goes on where the first one failed. */
@@ -123,10 +137,13 @@ async function writeRemaining(
 /** A node without a genesis is never ready. */
 async function untilAllReady(terminal: Terminal, kube: KubeApi, node: NodeSpec, timeoutMs: number): Promise<void> {
   if (node.values.genesis === '') return;
+  const isReplicated = node.values.replicas > 1;
+  if (isReplicated) await restartReplicas(terminal, kube, node, timeoutMs);
   for (const { metadata } of nodeObjects(node)
     .filter(({ kind }) => kind === 'StatefulSet')
     .toReversed()) {
-    terminal.stderr(`waiting for pod ${node.namespace}/${metadata.name}-0\n`);
+    const isAll = isReplicated && metadata.name === node.name;
+    terminal.stderr(`waiting for ${isAll ? 'all replicas' : `pod ${node.namespace}/${metadata.name}-0`}\n`);
     await untilReady(terminal, kube, metadata, timeoutMs);
   }
   await untilGateAnswers(terminal, kube, node.namespace);
@@ -167,14 +184,21 @@ async function recover(
     .filter(({ isShared }) => isShared !== true)
     .map(({ before, after }) => ({ before: after, after: before }));
   const undone: Write[] = [];
+  // A replica that was down before the change is not expected back.
+  const wasWhole = (node.statefulSet.status?.readyReplicas ?? 0) >= node.values.replicas;
   try {
-    await throughGate(terminal, kube, node, isApplied, () => writeRemaining(terminal, kube, inverse, undone));
-    if (isApplied) await untilAllReady(terminal, kube, node, START_TIMEOUT_MS);
+    await throughGate(terminal, kube, node, isApplied, () =>
+      writeRemaining(terminal, kube, pausing(inverse, node), undone),
+    );
+    if (isApplied) await (wasWhole ? untilAllReady : restartReplicas)(terminal, kube, node, START_TIMEOUT_MS);
   } catch (second) {
     refuse(
       `${error.message}\nThe rollback failed too: ${(second as Error).message}`,
       'Give the earlier values, which are listed above, to `kubectl chain node set`. See docs/operate/emergencies.md.',
     );
   }
-  return refuse(error.message, `The change was rolled back${isApplied ? ', and the node is ready again' : ''}.`);
+  return refuse(
+    error.message,
+    `The change was rolled back${isApplied && wasWhole ? ', and the node is ready again' : ''}.`,
+  );
 }

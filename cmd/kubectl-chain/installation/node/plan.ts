@@ -30,7 +30,8 @@ export interface Plan {
 }
 
 /** These follow from other fields, whose edits are kept. */
-const DERIVED = /^\.data\.(node\.yaml|values\.json)$|\/(configuration|version)$|\.(targetPort|replicas|image)$/;
+const DERIVED =
+  /^\.data\.(node\.yaml|values\.json)$|\/(configuration|version)$|\.(targetPort|replicas|image)$|\.updateStrategy\./;
 
 export const titleOf = ({ kind, metadata }: KubeObject): string => `${kind.toLowerCase()}/${metadata.name}`;
 

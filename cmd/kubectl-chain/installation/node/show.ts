@@ -13,6 +13,10 @@ const summaryOf = (node: InstalledNode) => ({
   namespace: node.namespace,
   org: node.values.org,
   ready: isReady(node),
+  ...(node.values.replicas > 1 && {
+    replicas: node.values.replicas,
+    readyReplicas: node.statefulSet.status?.readyReplicas ?? 0,
+  }),
   image: imageOf(node.values),
   hook: node.values.cluster.hook,
   observer: isObserver(node.values),
@@ -24,7 +28,8 @@ const VIEW: View<ReturnType<typeof summaryOf>> = {
   name: ({ name }) => `node/${name}`,
   columns: (['namespace', 'name', 'ready', 'image', 'hook', 'observer', 'managedBy'] as const).map((field) => ({
     header: field.replace(/[A-Z]/, '-$&').toUpperCase(),
-    cell: (node) => String(node[field]),
+    cell: (node) =>
+      field === 'ready' && node.replicas !== undefined ? `${node.readyReplicas}/${node.replicas}` : String(node[field]),
   })),
 };
 

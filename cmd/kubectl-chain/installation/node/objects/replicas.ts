@@ -53,6 +53,8 @@ export function replicasApart(node: Named): object {
   };
 }
 
+export const ROLLING_UPDATE = { type: 'RollingUpdate', rollingUpdate: { partition: 0 } };
+
 /** Turns the StatefulSet of a single node into that of its replicas. */
 export const replicated = (set: StatefulSet, replicas: number): StatefulSet => ({
   ...set,
@@ -62,6 +64,6 @@ export const replicated = (set: StatefulSet, replicas: number): StatefulSet => (
     replicas,
     // Time for the API servers to learn of a new pod, before the next one stops.
     minReadySeconds: 5,
-    updateStrategy: { type: 'RollingUpdate', rollingUpdate: { partition: 0 } },
+    updateStrategy: ROLLING_UPDATE,
   },
 });

@@ -16,6 +16,7 @@ import { refuseNetworkStorage } from '../storage-class.ts';
 import { withImage, type NodeSpec } from '../values.ts';
 import { replaceTemplate } from './claim-template.ts';
 import { copyAndSwap } from './copy.ts';
+import { moveReplicas } from './move-replicas.ts';
 import { newClaimNameOf, settleSwap, unfinishedSwap, type Storage } from './swap.ts';
 
 interface MoveOptions extends GlobalOptions, NodeChoice {
@@ -36,6 +37,8 @@ export async function move(terminal: Terminal, options: MoveOptions): Promise<vo
     throw usageError('give --volume-size SIZE, --storage-class NAME, or both');
   const kube = new KubeApi(terminal, options);
   let node = await findNode(kube, options);
+  if (node.values.replicas > 1)
+    return moveReplicas(terminal, kube, node, (await planMove(kube, node, options)).wanted, options);
   const { name, namespace } = node;
   let keptAs: string | undefined;
   const settle = async (): Promise<void> => void (keptAs = (await cleanUp(terminal, kube, node)) ?? keptAs);
@@ -48,6 +51,7 @@ export async function move(terminal: Terminal, options: MoveOptions): Promise<vo
     node = await findNode(kube, options);
   }
   const { present, wanted } = await planMove(kube, node, options);
+  await checkSwap(kube, node);
   const isNeeded = !isDeepStrictEqual(present, wanted);
   if (isNeeded)
     terminal.stderr(`  volume ${namespace}/${claimNameOf(node)}: ${describe(present)} -> ${describe(wanted)}
@@ -88,7 +92,7 @@ async function planMove(
   node: NodeSpec,
   options: MoveOptions,
 ): Promise<Record<'present' | 'wanted', Storage>> {
-  const { name, namespace } = node;
+  const { namespace } = node;
   const claimName = claimNameOf(node);
   const claim = await claimOf(kube, node);
   // Stopping the node would complete the deletion.
@@ -111,6 +115,13 @@ async function planMove(
       `Nothing was changed. It has: ${classes.join(', ') || 'none'}.`,
     );
   if (storageClassName !== '') await refuseNetworkStorage(kube, storageClassName);
+  return { present, wanted: { size: bytesIn(size) === bytesIn(present.size) ? present.size : size, storageClassName } };
+}
+
+/** Throws CLI_NODE. */
+async function checkSwap(kube: KubeApi, node: NodeSpec): Promise<void> {
+  const { name, namespace } = node;
+  const claimName = claimNameOf(node);
   if ((await kube.attempt(['auth', 'can-i', 'patch', 'persistentvolumes'])).code !== 0)
     refuse(
       'you may not patch PersistentVolumes, which a move needs',
@@ -126,7 +137,6 @@ async function planMove(
         `the pod ${metadata?.name} also uses the node's volume`,
         `Nothing was changed. Remove it: kubectl delete pod ${metadata?.name} -n ${namespace}`,
       );
-  return { present, wanted: { size: bytesIn(size) === bytesIn(present.size) ? present.size : size, storageClassName } };
 }
 
 /** Ends a move, however far it got. Returns the claim of the old volume if the node now has the new one. */
