@@ -91,7 +91,7 @@ async function replaceVolume(terminal: Terminal, kube: KubeApi, node: InstalledN
     await kube.run(['delete', 'pod', name, `--namespace=${node.namespace}`, '--wait=false', '--ignore-not-found']);
     if (uid !== undefined) await untilPodIsGone(terminal, kube, { name, namespace: node.namespace, uid });
   };
-  const old = (await allClaimsOf(kube, node)).get(replica)?.metadata.uid;
+  const old = (await allClaimsOf(kube, node)).get(replica)?.metadata?.uid;
   await deleteClaims(terminal, kube, node, (n) => n === replica);
   await deletePod();
   const isReplaced = await pollUntil(terminal, START_TIMEOUT_MS, async () => {
@@ -99,7 +99,7 @@ async function replaceVolume(terminal: Terminal, kube: KubeApi, node: InstalledN
     const claim = (await allClaimsOf(kube, node)).get(replica);
     // A successor that came while the old claim still existed would wait for a new one for ever.
     if (pod !== undefined && claim === undefined) await deletePod();
-    return claim !== undefined && claim.metadata.uid !== old;
+    return claim !== undefined && claim.metadata?.uid !== old;
   });
   if (!isReplaced)
     refuse(
