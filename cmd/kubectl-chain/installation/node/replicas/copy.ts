@@ -126,7 +126,9 @@ export function copyIfEmpty(
     const sending = new KubeApi(terminal, options).run(backup, undefined, { stdout: archive });
     const receiving = restoreInto(terminal, kube, node, replica, archive).finally(() => archive.destroy());
     // The failure of one side ends the other, so the first error is the cause.
-    await Promise.all([sending, receiving]).finally(() => Promise.allSettled([sending, receiving]));
+    const both = Promise.all([sending, receiving]);
+    await Promise.allSettled([both, sending, receiving]);
+    await both;
   });
 }
 
