@@ -50,6 +50,7 @@ export class ObserverPeers {
   }
 
   #others(): readonly Validator[] {
+    if (!this.#duty.isShared) return [];
     const connected = this.#host.mesh.connected();
     return this.#host.app.info().validators.filter(({ id, org }) => org === this.#self.org && connected.includes(id));
   }

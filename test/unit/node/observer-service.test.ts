@@ -25,16 +25,25 @@ let service: ObserverService;
 /** Documents of the state, by key. */
 let state: Record<string, object> = {};
 let said: unknown[] = [];
+let duty = { isShared: false, isMine: true };
+let validators: readonly string[] = [];
+/** What the other replica answers. */
+let isSeenByOther = false;
 
 beforeEach(() => {
   [state, said] = [{}, []];
   folder = mkdtempSync(join(tmpdir(), 'kubectl-chain-observer-'));
   observers = ['alpha'];
   [failClosed, appVersion] = ['all', APP_VERSION_NEWEST];
+  [duty, validators, isSeenByOther] = [{ isShared: false, isMine: true }, ['alpha', 'alpha-replica-1'], false];
   metrics = createMetrics();
+  const mesh = {
+    connected: () => ['alpha-replica-1'],
+    request: async () => Buffer.from(JSON.stringify({ sees: isSeenByOther })),
+  };
   const app = {
     cluster: () => ({ name: 'main', hooks: [], observers, failClosed }),
-    info: () => ({ appVersion, state: { logSize: 0 } }),
+    info: () => ({ appVersion, state: { logSize: 0 }, validators: validators.map((id) => ({ id, org: 'alpha' })) }),
     liveProposals: () => [],
     stateGet: (key: string) => (state[key] === undefined ? undefined : Buffer.from(JSON.stringify(state[key]))),
     observationSequence: () => 4,
@@ -50,7 +59,8 @@ beforeEach(() => {
     config: { cluster },
     cluster,
     self: { id: 'alpha', org: 'alpha' },
-    host: { app, store, mesh: { connected: () => [] } },
+    host: { app, store, mesh },
+    duty,
     own: { submit: async (payload: unknown) => said.push(payload) },
     clusterKeys: { get: () => undefined },
     metrics,
@@ -147,6 +157,32 @@ test.each([
     expect(said.slice(0, 1)).toMatchObject(says);
   },
 );
+
+test('P4 a company with replicas is blind only if none of them sees the cluster', async () => {
+  [duty.isShared, isSeenByOther] = [true, true];
+  state[expectedHooksKey('main' as ClusterId)] = { hooks: [] };
+  await startWithFakeClock();
+  await vi.advanceTimersByTimeAsync(60_000);
+  expect(said).toEqual([]);
+  isSeenByOther = false;
+  await vi.advanceTimersByTimeAsync(10_000);
+  expect(said).toMatchObject([{ sees: false }]);
+});
+
+test('a replica that has not joined is no observer', async () => {
+  [duty.isShared, validators] = [true, ['alpha-replica-1']];
+  await service.start();
+  expect(service.status()).toBeNull();
+});
+
+test('only a replica waits for its observer before it is ready, and not for ever', async () => {
+  await startWithFakeClock();
+  expect(service.notReadyReason).toBeUndefined();
+  duty.isShared = true;
+  expect(service.notReadyReason).toBe('its observer is starting');
+  await vi.advanceTimersByTimeAsync(16_000);
+  expect(service.notReadyReason).toBeUndefined();
+});
 
 test('without a release, an observer says once that it sees the cluster again', async () => {
   vi.spyOn(service, 'status').mockReturnValue({ ...service.status()!, looks: [] });

@@ -24,7 +24,7 @@ import type { NodeDatabase } from '../../../src/db/index.ts';
 import { APP_VERSION_NEWEST } from '../../../src/ledger/app-version.ts';
 import type { ClusterId, LeafIndex, OrgId } from '../../../src/types/brand.ts';
 import type { ClusterRecord } from '../../../src/types/chain.ts';
-import type { Finding, FoundReason } from '../../../src/modules/findings/types.ts';
+import type { Finding, FoundObject, FoundReason } from '../../../src/modules/findings/types.ts';
 import type { Json, JsonObject } from '../../../src/types/json.ts';
 import type { DetectorContext } from '../../../src/observer/context.ts';
 import type { DriftDeps } from '../../../src/observer/drift/drift-detector.ts';
@@ -67,12 +67,13 @@ let configurations: JsonObject[];
 let tellConfigurations: (event: Json) => void;
 /** What the node has stored, by name. */
 let saved: Record<string, Json>;
+let bodies: Map<string, Uint8Array>;
 let bypass: BypassDetector;
 let health: DetectorHealth;
 
 beforeEach(() => {
   vi.useFakeTimers({ now: 1_800_000_000_000 });
-  [delays, saved] = [[], {}];
+  [delays, saved, bodies] = [[], {}, new Map()];
   [said, isLost, isComplete, configurations] = [[], false, true, [configuration]];
   state = new Map([[expectedHooksKey(cluster), { v: 1, cluster, hooks: [{ name: 'a', hash: hookEntryHash(entry, sha256), announced: [] }], throughVersion: '10', sinceMs: 0, seen: [] }]]); // prettier-ignore
   startObserver();
@@ -110,10 +111,10 @@ function startObserver(): void {
     cluster,
     reader: reader as unknown as LedgerReader,
     store: { getBody: () => undefined, readLeaf: () => undefined, index: () => [] } as unknown as NodeDatabase,
-    findBody: async () => undefined,
+    findBody: async (hash: string) => bodies.get(hash),
     connected: () => [],
     bodyOrgs: () => [],
-    keepBody: async () => undefined,
+    keepBody: async (hash: string, bytes: Uint8Array) => void bodies.set(hash, bytes),
   };
   const shared: DetectorContext = {
     org: alpha,
@@ -286,6 +287,59 @@ test('P4 the ratification of what a partly blind observer found accepts that, an
     { report: { objects: [{ name: 'unseen' }], objectCount: 1, throughVersion: '15' } },
   ]);
 });
+
+describe('P4 a new observer takes a ratified repair from the log', () => {
+  const deployments: ApiResource = { group: 'apps', version: 'v1', resource: 'deployments', kind: 'Deployment', namespaced: true };
+  const deployment = (resourceVersion: number, image: string, metadata: JsonObject = {}): JsonObject => ({
+    apiVersion: 'apps/v1',
+    kind: 'Deployment',
+    metadata: { ...(configMap('x', resourceVersion)['metadata'] as JsonObject), creationTimestamp: '2020-01-01T00:00:00Z', ...metadata },
+    spec: { replicas: 1, template: { spec: { containers: [{ name: 'x', image }] } } },
+    status: { observedGeneration: resourceVersion },
+  });
+  const writtenAt = (atMs: number): JsonObject => ({ managedFields: [{ manager: 'kubectl', time: new Date(atMs).toISOString() }] });
+
+  /** Others have found version 20. Returns what a new observer reports, which first sees this object. */
+  async function reportsOn(object: JsonObject, { by = [beta, gamma], hasContent = true, hasBody = true } = {}): Promise<readonly string[]> {
+    bypass.attribution.changed(deployments, deployment(20, 'repaired'), false, null);
+    await vi.advanceTimersByTimeAsync(20_000);
+    bypass.stop();
+    const { content, snapshots, ...found } = about('unattributed')[0]?.report.objects[0] as FoundObject;
+    const attested = { contents: [{ object: 0, content, by }], snapshots: [{ object: 0, side: 'after', body: snapshots?.after, by }] };
+    const objects = [{ ...found, by: [beta, gamma], reportedMs: Date.now() }];
+    onLog({ state: 'RATIFIED', closedMs: 1, objects, ...(hasContent && attested) } as Partial<Finding>);
+    if (!hasBody) bodies.clear();
+    said = [];
+    startObserver();
+    bypass.attribution.listed(deployments, [object], 30n);
+    await vi.advanceTimersByTimeAsync(20_000);
+    return about('unattributed').flatMap(({ report }) => report.objects.map(({ name }) => name));
+  }
+
+  test('although its status has changed since', async () => {
+    expect(await reportsOn(deployment(25, 'repaired'), { hasBody: false })).toEqual([]);
+  });
+
+  test('and although its controller has written to it', async () => {
+    expect(await reportsOn(deployment(25, 'repaired', { annotations: { 'deployment.kubernetes.io/revision': '2' } }))).toEqual([]);
+  });
+
+  test('but reports a later bypass', async () => {
+    expect(await reportsOn(deployment(25, 'other'))).toEqual(['x']);
+  });
+
+  test('and another object with the same name and content', async () => {
+    expect(await reportsOn(deployment(25, 'repaired', { uid: 'another' }))).toEqual(['x']);
+  });
+
+  test('and does not believe a content that only one organisation has attested', async () => {
+    expect(await reportsOn(deployment(25, 'repaired', writtenAt(Date.now() + 60_000)), { by: [beta] })).toEqual(['x']);
+  });
+
+  test.each([[-1_000, []], [60_000, ['x']]])('before rules 10, by the time of its last write: %i ms', async (laterMs, reported) => {
+    expect(await reportsOn(deployment(25, 'repaired', writtenAt(Date.now() + laterMs)), { hasContent: false })).toEqual(reported);
+  });
+}); // prettier-ignore
 
 describe('only an observer that has checked everything reports a repair (P4)', () => {
   const repaired = (): number => about('unattributed').filter(({ report }) => !report.holds).length;

@@ -21,11 +21,12 @@ let rounds: CanaryRound[];
 /** Every answer waits for this promise. */
 let underway: Promise<void> | undefined;
 let sent = 0;
+let hasReplicas = false;
 let canary: CanaryDetector;
 
 beforeEach(() => {
   vi.useFakeTimers();
-  [answer, underway, sent] = [refused, undefined, 0];
+  [answer, underway, sent, hasReplicas] = [refused, undefined, 0, false];
   [special, zoned, namespace, rounds] = [new Map(), [], 'kube-system', []];
   let saved: string | undefined;
   canary = new CanaryDetector({
@@ -38,6 +39,7 @@ beforeEach(() => {
       },
     },
     hooks: () => ['a'],
+    hasReplicas: () => hasReplicas,
     zonedHooks: () => zoned,
     namespace: () => namespace,
     local: { text: () => saved, save: (_name, value) => (saved = value as string) },
@@ -164,6 +166,18 @@ describe('with an open zone', () => {
   beforeEach(() => {
     zoned = ['a'];
     openAnswers(refusedByOpen);
+  });
+
+  test.each([
+    [false, true],
+    [true, false],
+  ])('with replicas (%s), one call that reaches nobody is a failure: %s', async (replicas, hasFailed) => {
+    hasReplicas = replicas;
+    openAnswers(passed);
+    canary.start();
+    openAnswers(refusedByOpen);
+    await vi.advanceTimersByTimeAsync(0);
+    expect(rounds).toMatchObject([{ hasFailed }]);
   });
 
   test.each([

@@ -83,13 +83,14 @@ function world(
 ) {
   const log: RecordedWrite[] = [];
   const said: (readonly ObservedResult[])[] = [];
-  const state = { isObserver: true, isOnLog: true, missed: 0, asked: 0, hasRevision: true };
+  const state = { isObserver: true, isStandby: false, isOnLog: true, missed: 0, asked: 0, hasRevision: true };
   const never = new NeverStoredReporter({
     logSize: () => log.length,
     records: async function* (from, to) {
       yield* log.slice(from, to);
     },
     isObserver: () => state.isObserver,
+    isStandby: () => state.isStandby,
     watchOf: ({ resource }) => watches.find((watch) => watch.resource.resource === resource),
     revision: async (watch) => {
       state.asked += 1;
@@ -139,6 +140,20 @@ describe('P4 a recorded change is reported as never stored', () => {
     expect(said).toEqual([[{ decision: 0, persisted: false, uid: '', resourceVersion: '' }]]);
     await pass(300_000);
     expect(leaves()).toEqual([0]);
+  });
+
+  test('only by the replica on duty, which after a takeover reports what the one before may have missed', async () => {
+    const { admit, pass, leaves, state } = world();
+    state.isStandby = true;
+    await pass(everyMs);
+    admit({ uid: 'reported long ago' });
+    await pass(60_000);
+    admit({ uid: 'due at the takeover' });
+    await pass(80_000);
+    expect(leaves()).toEqual([]);
+    state.isStandby = false;
+    await pass(everyMs);
+    expect(leaves()).toEqual([1]);
   });
 
   test('but not for an object that was deleted immediately, or created when its request was about to time out', async () => {

@@ -4,6 +4,7 @@ import type { KubeHttp } from '../../../../src/kube/kube-http.ts';
 import { MemoryBudget } from '../../../../src/observer/watch/memory-budget.ts';
 import { DetectorHealth } from '../../../../src/observer/health.ts';
 import { PersistenceTracker, type PendingDecision } from '../../../../src/observer/persistence/persistence-tracker.ts';
+import { Turns } from '../../../../src/observer/turns.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import type { ClusterId, LeafIndex } from '../../../../src/types/brand.ts';
@@ -24,6 +25,7 @@ const startMs = 1_800_000_000_000;
 /** An API server with one resource; the test controls its lists, objects and events. */
 class FakeApi {
   items: JsonObject[] = [];
+  revision = '10';
   announce: (event: Json) => void = () => undefined;
   end: (error: Error | null) => void = () => undefined;
   readonly #resource: string;
@@ -40,7 +42,8 @@ class FakeApi {
       return {
         resources: [{ name: this.#resource, kind: this.#kind, namespaced: true, verbs: ['list', 'watch'] }],
       };
-    if (/[?]limit=|fieldSelector=/.test(path)) return { metadata: { resourceVersion: '10' }, items: this.items };
+    if (/[?]limit=|fieldSelector=/.test(path))
+      return { metadata: { resourceVersion: this.revision }, items: this.items };
     return undefined;
   }
 
@@ -54,6 +57,7 @@ class FakeApi {
 function observe(
   api: FakeApi,
   pending: () => readonly PendingDecision[],
+  isReplica = false,
 ): { said: ObservedResult[]; reports: () => number; stop: () => void; isComplete: () => boolean } {
   const batches: (readonly ObservedResult[])[] = [];
   const said: ObservedResult[] = [];
@@ -63,6 +67,7 @@ function observe(
     memory: new MemoryBudget(2 ** 30),
     governing: () => () => ['*'],
     pending,
+    turns: new Turns({ isShared: () => isReplica, place: () => 0, now: () => performance.now() }),
     publish: async (results) => {
       batches.push(results);
       said.push(...results);
@@ -128,6 +133,25 @@ describe('P1: an observer never frees an approval that was used', () => {
     expect(said).toEqual([]);
     await vi.advanceTimersByTimeAsync(6_000);
     expect(said).toMatchObject([{ decision: 5, persisted: false }]);
+    stop();
+  });
+
+  it.each([
+    ['was created and deleted', 'u-1', true],
+    ['was never created, which frees it once the watch has caught up', 'another', false],
+  ])('because the watch of a replica lags, and the object %s', async (_title, uid, persisted) => {
+    const api = new FakeApi('configmaps', 'ConfigMap');
+    const pending: PendingDecision[] = [];
+    const { said, stop } = observe(api, () => pending, true);
+    await vi.advanceTimersByTimeAsync(5_000);
+    pending.push(decided(review('CREATE', 'configmaps', 'ConfigMap', configMap(), null), Date.now()));
+    api.revision = '12';
+    await vi.advanceTimersByTimeAsync(80_000);
+    expect(said).toEqual([]);
+    api.announce({ type: 'ADDED', object: configMap({ uid, resourceVersion: '11' }) });
+    api.announce({ type: 'DELETED', object: configMap({ uid, resourceVersion: '12' }) });
+    await vi.advanceTimersByTimeAsync(1_000);
+    expect(said).toMatchObject([{ decision: 5, persisted }]);
     stop();
   });
 
