@@ -349,8 +349,12 @@ export class Attribution implements ObjectSink {
   async #verdict(tracked: TrackedObject, version: ObjectVersion): Promise<'wait' | Settled> {
     const judgement = await this.#judge.verdict(tracked, version);
     if (judgement === 'wait' || !isSound(judgement)) return judgement;
-    if (!(await this.#deps.bypasses?.remainsIn(tracked, version))) return judgement;
-    return tracked.problem === undefined ? 'other-content' : 'derived';
+    const { bypasses, listed } = this.#deps;
+    if (bypasses === undefined || !(await bypasses.remainsIn(tracked, version))) return judgement;
+    if (tracked.problem !== undefined) return 'derived';
+    const foundAt = bypasses.revisionOf(tracked.uid);
+    if (foundAt !== undefined && listed?.has(tracked.uid, foundAt) === true) version.listedAt = foundAt;
+    return 'other-content';
   }
 
   #settle(

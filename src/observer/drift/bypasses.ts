@@ -88,6 +88,11 @@ export class Bypasses {
     return isRewritten && left.length > 0;
   }
 
+  /** The version of the last write around the gate that no vote has accepted. */
+  revisionOf(uid: string): bigint | undefined {
+    return revisionOf(this.#unratified(uid)?.revision ?? '');
+  }
+
   #save(tracked: TrackedObject, version: ObjectVersion, before?: Uint8Array, after?: Uint8Array): void {
     if (isObservedOnly(tracked.name.group) || isBootstrapVersion(tracked, version)) return;
     const known = this.#unratified(tracked.uid);

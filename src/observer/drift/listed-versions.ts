@@ -59,6 +59,12 @@ export class ListedVersions {
     return undefined;
   }
 
+  has(uid: string, version: bigint): boolean {
+    const { findings, isAgreed } = this.#deps;
+    const isIt = (one: ListedObject): boolean => one.uid === uid && one.resourceVersion === String(version);
+    return findings().some(({ objects }) => objects.some((one) => isIt(one) && isAgreed(one.by)));
+  }
+
   async #follows(
     judging: JudgeDeps,
     tracked: TrackedObject,

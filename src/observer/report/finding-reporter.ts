@@ -148,7 +148,9 @@ export class FindingReporter {
     // Another replica may have named more since the last look.
     for (const object of finding ? namedBy(finding, this.#deps.org) : []) named.add(object);
     this.#named.set(key, named);
-    const unnamed = objects.filter((object) => !named.has(keyOfFound(object)));
+    // A replica that looks later, when the log has more records, may give another reason for the same version.
+    const listed = new Set(replicas?.turns.isShared === true ? finding?.objects.map(versionOf) : []);
+    const unnamed = objects.filter((object) => !named.has(keyOfFound(object)) && !listed.has(versionOf(object)));
     const fresh = bounded(unnamed);
     // Until the next report, the list would look complete to voters. A full list gets a warning in their review.
     const isPartial = fresh.length < unnamed.length && named.size + fresh.length < FINDING_OBJECTS_MAX;

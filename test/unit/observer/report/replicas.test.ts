@@ -59,6 +59,14 @@ describe('P4: the replicas of a company report as one observer', () => {
     expect(said).toEqual(['0 found a', '0 found b']);
   });
 
+  test('and not again by a replica that gives another reason', async () => {
+    const [first, late] = [replica(0), replica(1)];
+    first.problems = [bypass('a')];
+    late.problems = [{ ...bypass('a'), objects: [{ ...object('a'), reason: 'other-content' }] }];
+    await run(60_000, first, late);
+    expect(said).toEqual(['0 found a']);
+  });
+
   test('the next replica reports what the one on duty does not see, which cannot call it repaired', async () => {
     const [blind, next, last] = [replica(0), replica(1), replica(2)];
     next.problems = last.problems = [bypass('a')];
