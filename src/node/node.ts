@@ -23,7 +23,7 @@ import { addressOf } from '../config/receiver.ts';
 import { createMetrics, type NodeMetrics } from '../replica/metrics.ts';
 import { serveMetrics } from './metrics/server.ts';
 import { OwnTransactions } from '../replica/signing/own-transactions.ts';
-import { notificationTasks } from './notifications.ts';
+import { notificationsOf, type Notifications } from './notifications.ts';
 import { offChainParts, type OffChain } from './off-chain.ts';
 import { checkOpened, initialIdentity } from './own-validator.ts';
 import { servePeer } from './peer-requests.ts';
@@ -62,6 +62,7 @@ export class ChainNode {
   readonly #offChain: OffChain;
   readonly #validator: ValidatorDuties;
   readonly #services: Services;
+  readonly #notifications: Notifications;
   readonly #tasks: readonly BackgroundTask[];
   readonly #core: NodeCore;
   #store: StoreService | undefined;
@@ -101,6 +102,7 @@ export class ChainNode {
           hook: node.#services.hook,
           duty: node.#core.duty,
           replicas: node.#services.replicas,
+          notified: node.#notifications.progress,
         };
         return servePeer(responders, from, method, request);
       },
@@ -175,7 +177,7 @@ export class ChainNode {
       storeStatus: () => this.#store?.status() ?? null,
     };
     this.#services = nodeServices(core, parts);
-    const notifications = notificationTasks(core, parts, this.#services);
+    this.#notifications = notificationsOf(core, parts, this.#services);
     const { tls, expiry, volume } = this.#services;
     const { retention, clusterKeys } = this.#offChain;
     const backups = config.backup === undefined ? [] : [new ScheduledBackups(core, config.backup, metrics)];
@@ -188,7 +190,7 @@ export class ChainNode {
       clusterKeys,
       volume,
       this.clock,
-      ...notifications,
+      ...this.#notifications.tasks,
       ...backups,
     ];
   }

@@ -1,18 +1,25 @@
 import type { BackgroundTask, NodeCore } from './core.ts';
-import type { ConsensusHost } from '../replica/host.ts';
-import { Conditions, type ConditionCheck } from '../notify/conditions.ts';
+import { replicaNumber } from '../governance/replicas.ts';
+import { Conditions, type Condition, type ConditionCheck } from '../notify/conditions.ts';
 import { expiringTickets } from '../notify/expiry.ts';
 import { Heartbeat } from '../notify/heartbeat.ts';
 import { Notifier } from '../notify/notifier.ts';
 import { outdatedGate } from '../notify/outdated-gate.ts';
 import type { NodeParts, Services } from './services.ts';
 import { refusedCondition } from '../notify/refused-controllers.ts';
+import { conditionsOfReplica, LostReplicas, mergedConditions } from '../notify/replica-conditions.ts';
+import { SharedProgress } from '../notify/shared-progress.ts';
 
-/** The task that checks the node's conditions, and one for each receiver. */
-export function notificationTasks(core: NodeCore, parts: NodeParts, services: Services): readonly BackgroundTask[] {
-  const { config, genesis, self, host, info, warn, now } = core;
+export interface Notifications {
+  /** Those that check the node's conditions, and one for each receiver. */
+  readonly tasks: readonly BackgroundTask[];
+  readonly progress: SharedProgress;
+}
+
+export function notificationsOf(core: NodeCore, parts: NodeParts, services: Services): Notifications {
+  const { config, genesis, self, host, duty, info, warn, now } = core;
   const { metrics, readiness, clock, offChain, validator } = parts;
-  const { app, store } = host;
+  const { app, mesh, store } = host;
   const checks: readonly ConditionCheck[] = [
     () => services.expiry.conditions(self.org),
     () => clock.conditions(),
@@ -22,13 +29,39 @@ export function notificationTasks(core: NodeCore, parts: NodeParts, services: Se
     () => services.volume.conditions(),
   ];
   const conditions = new Conditions(checks, warn);
+  const ofReplica = (): readonly Condition[] => conditionsOfReplica(self, conditions.current, host.halted);
+  const lost = new LostReplicas({
+    self,
+    validators: () => app.info().validators,
+    connected: () => mesh.connected(),
+    nowMs: () => performance.now(),
+  });
+  const progress = new SharedProgress({
+    self,
+    local: store.local,
+    network: mesh,
+    duty,
+    chain: () => app.info(),
+    conditions: ofReplica,
+    nowMs: now,
+  });
   const notifiers = config.notify.map((receiver) => {
     const posted = (outcome: 'accepted' | 'failed'): void => metrics.notifications.inc({ outcome });
-    const common = { receiver, chain: genesis.hash, org: self.org, nowMs: now, posted, info, warn };
+    const common = {
+      receiver,
+      chain: genesis.hash,
+      org: self.org,
+      local: progress,
+      turn: () => progress.turn(),
+      nowMs: now,
+      posted,
+      info,
+      warn,
+    };
     return receiver.format === 'heartbeat'
       ? new Heartbeat({
           ...common,
-          problems: () => problemsOf(host, services),
+          problems: () => problemsOf(core, services),
           progress: () => ({ height: app.info().height, isPending: host.mempool.size > 0 }),
           checkpoint: () => validator.checkpoints.note(true),
         })
@@ -36,17 +69,19 @@ export function notificationTasks(core: NodeCore, parts: NodeParts, services: Se
           ...common,
           reader: app,
           detailsOf: (proposal) => offChain.bodies.localDetails(proposal),
-          local: store.local,
           isCurrent: () => readiness.of().ready,
-          quorum: () => host.quorum,
-          conditions: () => conditions.current,
+          quorum: () => ({ ...host.quorum, ...(duty.isShared && { replica: replicaNumber(self) }) }),
+          conditions: ({ isShared, ofPeers }) =>
+            isShared ? mergedConditions([[...ofReplica(), ...lost.conditions()], ...ofPeers]) : conditions.current,
         });
   });
-  return [conditions, ...notifiers];
+  return { tasks: [conditions, lost, ...notifiers], progress };
 }
 
 /** Why this node cannot do its job now. */
-function problemsOf(host: ConsensusHost, { hook, observers, reserve }: Services): readonly string[] {
-  const ofHost = [host.notReadyReason()?.message ?? '', host.fenceReason, reserve.warning()].filter(Boolean);
+function problemsOf({ host, duty }: NodeCore, { hook, observers, reserve }: Services): readonly string[] {
+  // The other replicas sign for one that is fenced. If too few can, there is no checkpoint.
+  const fence = duty.isShared ? '' : host.fenceReason;
+  const ofHost = [host.notReadyReason()?.message ?? '', fence, reserve.warning()].filter(Boolean);
   return [...hook.ready().reasons, ...ofHost, ...observers.flatMap((observer) => observer.problems())];
 }

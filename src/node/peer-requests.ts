@@ -1,5 +1,6 @@
 import { utf8Decode, utf8Encode } from '../codec/index.ts';
 import { ChainError } from '../errors/chain-error.ts';
+import type { SharedProgress } from '../notify/shared-progress.ts';
 import type { ValidatorId } from '../types/brand.ts';
 import { NodeApiBackend } from './api-backend.ts';
 import type { Duty } from './duty.ts';
@@ -23,11 +24,12 @@ interface Responders {
   readonly replicas: ReplicaPeers;
   readonly duty: Duty;
   readonly observers: readonly ObserverService[];
+  readonly notified: SharedProgress;
 }
 
 /** Answers requests of peers that are not about blocks. Throws API_NOT_FOUND, and errors of each part. */
 export async function servePeer(
-  { offChain, validator, backend, duty, observers, hook, replicas }: Responders,
+  { offChain, validator, backend, duty, notified, observers, hook, replicas }: Responders,
   from: ValidatorId,
   method: string,
   request: Uint8Array,
@@ -59,6 +61,8 @@ export async function servePeer(
       const observer = observers.find(({ clusterName }) => duty.isShared && clusterName === utf8Decode(request));
       return utf8Encode(JSON.stringify(observer?.view() ?? null));
     }
+    case 'notified':
+      return notified.serve(from, request);
     default:
       throw new ChainError('API_NOT_FOUND', { what: `method ${method}` });
   }

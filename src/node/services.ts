@@ -11,6 +11,7 @@ import { HookService } from './hook-service.ts';
 import type { NodeMetrics } from '../replica/metrics.ts';
 import { registerMetering } from './metrics/metering.ts';
 import { registerObserverGauges } from './metrics/observer-gauges.ts';
+import { registerReplicaGauges } from './metrics/replica-gauges.ts';
 import { ObserverService } from './observer-service.ts';
 import type { OffChain } from './off-chain.ts';
 import type { NodePorts } from './ports.ts';
@@ -58,6 +59,7 @@ export function nodeServices(core: NodeCore, parts: NodeParts): Services {
   ];
   readiness.waitFor(() => observers[0].notReadyReason);
   registerObserverGauges(metrics, observers);
+  registerReplicaGauges(metrics, core);
   registerMetering(metrics, app);
   registerFreeSpace(metrics, config.dataDir);
   const volume = new VolumeWatch({

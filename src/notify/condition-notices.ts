@@ -1,6 +1,6 @@
-import type { NodeDatabase } from '../db/index.ts';
 import { DAY_MS, type Condition } from './conditions.ts';
 import type { LocalEvent } from './payload.ts';
+import type { Progress } from './turn.ts';
 
 /** A condition has ended when no check has found it for this long. One that comes and goes, or is not known just after a start, is not told again. */
 const GONE_MS = 15 * 60_000;
@@ -17,18 +17,23 @@ interface Told {
 
 /** What one receiver has not heard about the conditions of this node, or should be reminded of. */
 export class ConditionNotices {
-  readonly #local: Pick<NodeDatabase['local'], 'json' | 'save'>;
+  readonly #local: Progress;
   readonly #name: string;
-  readonly #told: Map<string, Told>;
+  #told = new Map<string, Told>();
   readonly #missingSinceMs = new Map<string, number>();
 
-  constructor(local: Pick<NodeDatabase['local'], 'json' | 'save'>, name: string) {
+  constructor(local: Progress, name: string) {
     this.#local = local;
     this.#name = name;
-    this.#told = new Map(local.json<[string, Told][]>(name));
+  }
+
+  /** While another replica checks, this one cannot know for how long a condition has been gone. */
+  pause(): void {
+    this.#missingSinceMs.clear();
   }
 
   check(conditions: readonly Condition[], nowMs: number): readonly LocalEvent[] {
+    this.#told = new Map(this.#local.json<[string, Told][]>(this.#name));
     for (const { subject } of conditions) this.#missingSinceMs.delete(subject);
     const missing = [...this.#told].filter(([key]) => !conditions.some(({ subject }) => subject === key));
     return [

@@ -1,7 +1,4 @@
 import { addressOf, type Receiver } from '../config/receiver.ts';
-import { nativeBackend } from '../crypto/index.ts';
-import { toHex, utf8Encode } from '../codec/index.ts';
-import type { NodeDatabase } from '../db/index.ts';
 import type { Hash, OrgId } from '../types/brand.ts';
 import { ConditionNotices } from './condition-notices.ts';
 import type { Condition } from './conditions.ts';
@@ -10,6 +7,7 @@ import { listsOf, noticeOf, type LocalDetails, type NoticeReader } from './notic
 import { payloadOf, type Event } from './payload.ts';
 import { post, reasonOf } from './post.ts';
 import { QuorumNotices, type Quorum } from './quorum.ts';
+import { abortOf, progressName, type Progress, type Turn } from './turn.ts';
 
 const checkIntervalMs = 2_000;
 const retryAfterMs = 1_000;
@@ -21,11 +19,13 @@ interface Deps {
   readonly org: OrgId;
   readonly reader: NoticeReader;
   readonly detailsOf: LocalDetails;
-  readonly local: Pick<NodeDatabase['local'], 'json' | 'save'>;
+  readonly local: Progress;
+  /** Undefined while another replica posts. */
+  readonly turn: () => Promise<Turn | undefined>;
   /** False while the state is old. */
   readonly isCurrent: () => boolean;
   readonly quorum: () => Quorum;
-  readonly conditions: () => readonly Condition[];
+  readonly conditions: (turn: Turn) => readonly Condition[];
   readonly nowMs: () => number;
   readonly posted: (outcome: 'accepted' | 'failed') => void;
   readonly info: (message: string, details: object) => void;
@@ -49,16 +49,15 @@ export class Notifier {
   readonly #delivered = new Map<string, readonly string[]>();
   readonly #quorum: QuorumNotices;
   readonly #conditions: ConditionNotices;
+  /** The stored value from which the two maps were made, or that was made from them. */
+  #stored: string | undefined;
   #timer: NodeJS.Timeout | undefined;
   #retryMs = retryAfterMs;
   #problem: string | undefined;
 
   constructor(deps: Deps) {
     this.#deps = deps;
-    const { url, urlFile, format } = deps.receiver;
-    // The address may be a secret, and the one in a file may change.
-    const id = toHex(nativeBackend.sha256(utf8Encode(`${format} ${urlFile ?? url}`)));
-    this.#name = `notified/${id.slice(0, 16)}`;
+    this.#name = progressName(deps.receiver);
     this.#quorum = new QuorumNotices(deps.org, deps.local, `${this.#name}/quorum`);
     this.#conditions = new ConditionNotices(deps.local, `${this.#name}/conditions`);
   }
@@ -73,9 +72,7 @@ export class Notifier {
   }
 
   async #run(): Promise<void> {
-    const ofLocal = await this.#deliverLocal().catch(reasonOf);
-    if (this.#stopped.signal.aborted) return;
-    const problem = (await this.#deliver().catch(reasonOf)) ?? ofLocal;
+    const problem = await this.#round().catch(reasonOf);
     if (this.#stopped.signal.aborted) return;
     const { format } = this.#deps.receiver;
     if (problem !== undefined && problem !== this.#problem)
@@ -87,44 +84,62 @@ export class Notifier {
     this.#retryMs = problem === undefined ? retryAfterMs : Math.min(2 * this.#retryMs, retryAfterMaxMs);
   }
 
+  async #round(): Promise<string | undefined> {
+    const { quorum, nowMs } = this.#deps;
+    this.#quorum.see(quorum(), nowMs());
+    const turn = await this.#deps.turn();
+    if (turn?.hasQuorum !== true) this.#conditions.pause();
+    if (turn === undefined || this.#isOver(turn)) return undefined;
+    const ofLocal = await this.#deliverLocal(turn).catch(reasonOf);
+    if (this.#isOver(turn)) return ofLocal;
+    return (await this.#deliver(turn).catch(reasonOf)) ?? ofLocal;
+  }
+
+  #isOver(turn: Turn): boolean {
+    return this.#stopped.signal.aborted || turn.isOver();
+  }
+
   /** Also while the state is old: without a quorum, a node may be unable to catch up. Returns the reason of the first failure. */
-  async #deliverLocal(): Promise<string | undefined> {
-    const { quorum, conditions, nowMs } = this.#deps;
-    const events = [this.#quorum.check(quorum(), nowMs()) ?? [], this.#conditions.check(conditions(), nowMs())].flat();
+  async #deliverLocal(turn: Turn): Promise<string | undefined> {
+    const { conditions, nowMs } = this.#deps;
+    const ofConditions = turn.hasQuorum ? this.#conditions.check(conditions(turn), nowMs()) : [];
     let firstProblem: string | undefined;
-    for (const event of events) {
-      const problem = await this.#post(() => event).catch(reasonOf);
-      if (this.#stopped.signal.aborted) return undefined;
-      this.#deps.posted(problem === undefined ? 'accepted' : 'failed');
-      if (problem === undefined) event.accepted();
+    for (const event of [this.#quorum.check(nowMs()) ?? [], ofConditions].flat()) {
+      const problem = await turn.share(this.#post(turn, () => event, event.accepted));
       firstProblem ??= problem;
+      if (this.#isOver(turn)) break;
     }
     return firstProblem;
   }
 
   /** Posts everything that is new, up to the first failure, and returns its reason. */
-  async #deliver(): Promise<string | undefined> {
+  async #deliver(turn: Turn): Promise<string | undefined> {
     const { reader, org, nowMs, isCurrent, detailsOf } = this.#deps;
-    if (!isCurrent()) return this.#problem;
+    if (!isCurrent() || !turn.isCurrent) return this.#problem;
     const emergencies = emergenciesOf(reader, org, nowMs());
+    const before = this.#stored;
     this.#check([...emergencies.keys()]);
+    // The next replica must know where a new receiver began, and which emergencies it may have heard of.
+    if (turn.isShared && this.#stored !== before) await turn.share(Promise.resolve());
+    if (this.#isOver(turn)) return undefined;
     for (const [key, delivered] of this.#delivered) {
       const notice = emergencies.get(key) ?? endOfEmergency(key) ?? noticeOf(reader, key, org, nowMs(), detailsOf);
       if (notice?.eventType !== undefined && !delivered.includes(notice.eventType)) {
         const { eventType, message } = notice;
-        const problem = await this.#post(() => ({ key, eventType, ...message() })).catch(reasonOf);
-        if (this.#stopped.signal.aborted) return undefined;
-        this.#deps.posted(problem === undefined ? 'accepted' : 'failed');
+        const accepted = (): void => {
+          this.#delivered.set(key, [...delivered, eventType]);
+          if (notice.isLast) this.#delivered.delete(key);
+          this.#save();
+          this.#retryMs = retryAfterMs;
+        };
+        const problem = await turn.share(this.#post(turn, () => ({ key, eventType, ...message() }), accepted));
+        if (this.#isOver(turn)) return problem;
         if (problem !== undefined) {
           // The others come first next time: the receiver may refuse only this one.
           this.#delivered.delete(key);
           this.#delivered.set(key, delivered);
           return problem;
         }
-        this.#delivered.set(key, [...delivered, eventType]);
-        if (notice.isLast) this.#delivered.delete(key);
-        this.#save();
-        this.#retryMs = retryAfterMs;
       } else if (notice === undefined || notice.isLast) this.#delivered.delete(key);
     }
     return undefined;
@@ -133,8 +148,12 @@ export class Notifier {
   /** Adds what is new in the state. A new receiver is notified of what is open, not of the past. */
   #check(emergencies: readonly string[]): void {
     const lists = listsOf(this.#deps.reader);
-    if (this.#upTo.size === 0) {
-      const stored = this.#deps.local.json<Delivered>(this.#name);
+    const stored = this.#deps.local.json<Delivered>(this.#name);
+    // After the start, or if another replica has posted in the meantime.
+    if (this.#upTo.size === 0 || JSON.stringify(stored) !== this.#stored) {
+      this.#stored = JSON.stringify(stored);
+      this.#upTo.clear();
+      this.#delivered.clear();
       const { upTo, words } = stored ?? {
         upTo: Object.fromEntries(lists.map(({ name, last }) => [name, last])),
         words: Object.fromEntries(lists.flatMap(({ name, open }) => open.map((id) => [`${name}/${id}`, []]))),
@@ -156,13 +175,20 @@ export class Notifier {
 
   #save(): void {
     const delivered: Delivered = { upTo: Object.fromEntries(this.#upTo), words: Object.fromEntries(this.#delivered) };
-    this.#deps.local.save(this.#name, JSON.stringify(delivered));
+    this.#stored = JSON.stringify(delivered);
+    this.#deps.local.save(this.#name, this.#stored);
   }
 
-  /** Rejects if the message or the address of the receiver cannot be made. */
-  async #post(event: () => Event): Promise<string | undefined> {
-    const { receiver, chain, org } = this.#deps;
-    const payload = payloadOf(receiver.format, { chain, org, ...event() });
-    return post({ ...addressOf(receiver), ...payload }, this.#stopped.signal);
+  /** Returns why the receiver did not accept it, also if the message or the address of the receiver cannot be made. */
+  async #post(turn: Turn, event: () => Event, accepted: () => void): Promise<string | undefined> {
+    const { receiver, chain, org, posted } = this.#deps;
+    const aborted = abortOf(turn, this.#stopped.signal);
+    const send = async (): Promise<string | undefined> =>
+      post({ ...addressOf(receiver), ...payloadOf(receiver.format, { chain, org, ...event() }) }, aborted);
+    const problem = await send().catch(reasonOf);
+    if (aborted.aborted) return undefined;
+    posted(problem === undefined ? 'accepted' : 'failed');
+    if (problem === undefined) accepted();
+    return problem;
   }
 }

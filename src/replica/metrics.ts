@@ -59,6 +59,16 @@ export function createMetrics() {
     stateMissing: gauge('snapshot_buckets_missing', 'State buckets that snapshot sync has yet to fetch'),
     historyMissing: gauge('history_blocks_missing', "Blocks below this node's snapshot that are not backfilled yet"),
     peersConnected: gauge('peers_connected', 'Validators connected to this node'),
+    replicas: computed('replicas', 'Replicas of this node that are validators; 1 without replicas'),
+    replicaConnected: computed(
+      'replica_connected',
+      '1 for this replica and for each that it is connected to, 0 for the others. A node without replicas is replica 0',
+      ['replica'] as const,
+    ),
+    hasQuorum: computed(
+      'has_quorum',
+      '1 if this node is a validator, has not halted, and is connected to enough validators to decide',
+    ),
     consensusRefused: counter('consensus_messages_refused_total', 'Malformed or forged consensus messages'),
     gossip: counter('transactions_received_total', 'Transactions pushed by peers', ['outcome'] as const),
     evidence: counter('evidence_total', 'Double signing (equivocation) of validators that this node has seen'),

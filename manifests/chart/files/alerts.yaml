@@ -1,4 +1,5 @@
 # Every alert keeps the label `namespace`: an AlertmanagerConfig only gets the alerts of its own namespace.
+# What replicas share fires once: `label_replace` gives all pods of a StatefulSet the name of the first, which is also the name of a single node.
 - alert: KubectlChainNodeHalted
   expr: kubectl_chain_halted > 0
   labels: { severity: critical }
@@ -7,14 +8,34 @@
     description: 'For the reason, see `kubectl chain status` and the pod log.'
 - alert: KubectlChainNodeDown
   # A pod without an address is no target, so a target of the last day that is gone counts as down. A pod is known by its name, because its address changes.
+  # Replicas have the next two alerts instead, until the pods that were scaled away have been forgotten.
   expr: >-
-    (max by (job, namespace, pod) (up{job="kubectl-chain", pod!=""} or 0 * max_over_time(up{job="kubectl-chain", pod!=""}[1d]))
-    or up{job="kubectl-chain", pod=""} or 0 * max_over_time(up{job="kubectl-chain", pod=""}[1d])) == 0
+    ((max by (job, namespace, pod) (up{job="kubectl-chain", pod!=""} or 0 * max_over_time(up{job="kubectl-chain", pod!=""}[1d]))
+    or up{job="kubectl-chain", pod=""} or 0 * max_over_time(up{job="kubectl-chain", pod=""}[1d]))
+    unless on (namespace) max_over_time(kubectl_chain_replicas[25h]) > 1) == 0
   for: 5m
   labels: { severity: warning }
   annotations:
     summary: '{{ or $labels.pod $labels.instance }} is down'
     description: 'The chain stays available while fewer than a third of all nodes are down. For a node that was removed, this alert resolves after a day.'
+- alert: KubectlChainReplicaLost
+  # Only replicas with a quorum are asked: one that is cut off misses all others.
+  expr: max by (namespace, replica) (kubectl_chain_replica_connected and ignoring (replica) kubectl_chain_has_quorum == 1) == 0
+  for: 5m
+  labels: { severity: warning }
+  annotations:
+    summary: 'Replica {{ $labels.replica }} is down, or cut off from the others'
+    description: 'The other replicas still decide, but with four, the next loss stops governed changes. `kubectl chain status` says what to do.'
+- alert: KubectlChainQuorumLost
+  # The first term is 1 if there are replicas, also when none of them answers any more.
+  expr: >-
+    (max by (namespace) (max_over_time(kubectl_chain_replicas[25h])) > bool 1)
+    - (max by (namespace) (kubectl_chain_has_quorum) or 0 * max by (namespace) (max_over_time(kubectl_chain_replicas[25h]))) > 0
+  for: 1m
+  labels: { severity: critical }
+  annotations:
+    summary: The replicas have lost their quorum, and governed changes are refused
+    description: 'Too few replicas reach each other, or Prometheus reaches none of them. `kubectl chain status` says what to do. After an uninstall, this alert resolves in 25 hours.'
 - alert: KubectlChainCometBFTDown
   expr: max by (namespace, pod) (kubectl_chain_cometbft_down) > 0
   for: 5m
@@ -36,14 +57,14 @@
     summary: 'A change bypassed the log ({{ $labels.kind }}, {{ $labels.state }}{{ with $labels.cluster }}, cluster {{ . }}{{ end }})'
     description: 'See `kubectl chain audit --findings`. Repair the object, or ask the committee to accept it: `kubectl chain propose ratify`.'
 - alert: KubectlChainObserverBlind
-  expr: max by (namespace, pod, cluster, detector) (kubectl_chain_observer_look_age_seconds) > 60
+  expr: min by (namespace, pod, cluster, detector) (label_replace(kubectl_chain_observer_look_age_seconds, "pod", "$1-0", "pod", "(.+)-[0-6]")) > 60
   for: 1m
   labels: { severity: warning }
   annotations:
     summary: 'The observer of {{ $labels.pod }} cannot see all of the cluster ({{ $labels.detector }}{{ with $labels.cluster }}, cluster {{ . }}{{ end }})'
     description: 'For the reason, see `kubectl chain status`.'
 - alert: KubectlChainGap
-  expr: max by (namespace, pod, cluster) (kubectl_chain_open_zone_gap) > 0
+  expr: max by (namespace, pod, cluster) (label_replace(kubectl_chain_open_zone_gap, "pod", "$1-0", "pod", "(.+)-[0-6]")) > 0
   for: 1m
   labels: { severity: warning }
   annotations:
@@ -82,13 +103,13 @@
     summary: '{{ $labels.pod }} allowed a change that is not in the log'
     description: 'The pod log names the transactions. Tell the other organisations.'
 - alert: KubectlChainCertificateEnds
-  expr: min by (namespace, pod, certificate) (kubectl_chain_certificate_end_timestamp_seconds) - time() < 2419200
+  expr: min by (namespace, pod, certificate) (label_replace(kubectl_chain_certificate_end_timestamp_seconds, "pod", "$1-0", "pod", "(.+)-[0-6]")) - time() < 2419200
   labels: { severity: warning }
   annotations:
     summary: '{{ $labels.pod }}: a certificate expires soon ({{ $labels.certificate }})'
     description: 'The certificate expires in {{ $value | humanizeDuration }}. When webhook certificates expire, every change that needs the gate is refused. Renew the certificate: docs/operate/certificates.md.'
 - alert: KubectlChainBackupOverdue
-  expr: max by (namespace, pod) (kubectl_chain_backup_overdue_seconds) > 3600
+  expr: min by (namespace, pod) (label_replace(kubectl_chain_backup_overdue_seconds, "pod", "$1-0", "pod", "(.+)-[0-6]")) > 3600
   labels: { severity: warning }
   annotations:
     summary: '{{ $labels.pod }} has missed a scheduled backup'

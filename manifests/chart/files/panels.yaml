@@ -1,5 +1,22 @@
 # Panels of the dashboard: title, query, legend, unit, and description (shown by the "i" in Grafana).
-- { title: Signing nodes, expr: 'count(kubectl_chain_halted == 0)', type: stat }
+- {
+    title: Signing nodes,
+    expr: 'count(kubectl_chain_halted == 0)',
+    type: stat,
+    help: Each replica counts here. Replicas are copies of one node; they add no vote and no witness,
+  }
+- {
+    title: Quorum,
+    expr: 'max(kubectl_chain_has_quorum) or vector(0)',
+    type: stat,
+    help: '1 while a node is connected to enough validators to decide; at 0, governed changes are refused',
+  }
+- {
+    title: Lost replicas,
+    expr: 'max(kubectl_chain_replicas) - max(sum without (replica) (kubectl_chain_replica_connected))',
+    type: stat,
+    help: 'Replicas that are down, or cut off from the others; always 0 without replicas',
+  }
 - {
     title: Findings,
     expr: 'sum(max by (cluster, kind, state) (kubectl_chain_findings_open)) or vector(0)',

@@ -1,5 +1,6 @@
 import { afterEach, expect, test, vi } from 'vitest';
 import { Heartbeat } from '../../../src/notify/heartbeat.ts';
+import { ALONE } from '../../../src/notify/turn.ts';
 import type { Hash, OrgId } from '../../../src/types/brand.ts';
 import { ReceiverServer } from './receiver.ts';
 
@@ -15,6 +16,8 @@ async function beating() {
     receiver: { url: server.url(`/${SECRET}`), format: 'heartbeat', everyMs: 5 },
     chain: 'ab'.repeat(32) as Hash,
     org: 'acme' as OrgId,
+    local: { json: () => undefined, save: () => undefined },
+    turn: async () => ALONE,
     problems: () => node.problems,
     progress: () => node,
     checkpoint: () => (node.canSign ? Promise.resolve('note\n') : Promise.reject(new Error('no'))),

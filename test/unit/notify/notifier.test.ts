@@ -5,6 +5,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import type { Receiver } from '../../../src/config/receiver.ts';
 import type { Condition } from '../../../src/notify/conditions.ts';
 import { Notifier } from '../../../src/notify/notifier.ts';
+import { ALONE } from '../../../src/notify/turn.ts';
 import type { OrgId } from '../../../src/types/brand.ts';
 import { SINCE_VERSION } from '../../../src/types/rules.ts';
 import { findingBy } from '../modules/findings/findings.ts';
@@ -60,6 +61,7 @@ function start(receiver: Partial<Receiver> = {}): Notifier {
       json: (name) => (local.has(name) ? JSON.parse(String(local.get(name))) : undefined),
       save: (name, value) => void local.set(name, value),
     },
+    turn: async () => ALONE,
     isCurrent: () => isCurrent,
     quorum: () => ({ needed: 3, connected }),
     conditions: () => conditions,
