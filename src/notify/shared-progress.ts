@@ -91,7 +91,7 @@ export class SharedProgress {
       isCurrent: hasQuorum && duty.isMine && [...this.#versions.values()].every((one) => one.height <= height),
       ofPeers: answers.map(({ conditions }) => conditions),
       isOver: () => !duty.speaks || adopted !== this.#adopted,
-      share: (work) => duty.holdFor(work.finally(() => this.#exchange())),
+      share: (work) => duty.holdFor(this.#exchangeAfter(work)),
     };
   }
 
@@ -104,6 +104,12 @@ export class SharedProgress {
     this.#adopt(offer);
     const answer: Answer = { ...this.#offerTo(offer.versions), conditions: this.#deps.conditions() };
     return utf8Encode(JSON.stringify(answer));
+  }
+
+  async #exchangeAfter<T>(work: Promise<T>): Promise<T> {
+    const result = await work;
+    await this.#exchange();
+    return result;
   }
 
   async #exchange(): Promise<readonly Answer[]> {

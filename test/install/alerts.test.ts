@@ -55,6 +55,9 @@ function mismatches(
 
 const metrics: Readonly<Record<string, readonly [labels: string, good: string, bad: string]>> = {
   cometbft_down: ['', '0x30', '1x30'],
+  replicas: ['', '1x30', '1x30'],
+  has_quorum: ['', '1x30', '0x30'],
+  replica_connected: ['replica="0"', '1x30', '1x30'],
   halted: ['', '0x30', '1x30'],
   admission_reviews_total: ['outcome="unavailable"', '7x30', '0+1x30'],
   findings_open: ['kind="unrecorded", state="OPEN"', '0x30', '1x30'],
@@ -87,7 +90,8 @@ test('no alert fires for a healthy node', () => {
 
 test('every alert fires with the label namespace, by which an AlertmanagerConfig routes', () => {
   const all = names.map((name) => `alertname="${name}", namespace="chain"`);
-  const { true: ofNoNode = [], false: ofNode = [] } = Object.groupBy(all, (alert) =>
+  const ofAnyNode = all.filter((alert) => !/ReplicaLost|QuorumLost/.test(alert));
+  const { true: ofNoNode = [], false: ofNode = [] } = Object.groupBy(ofAnyNode, (alert) =>
     String(alert.includes('NotScraped')),
   );
   expect([ofNoNode.length, ofNode.length]).toEqual([1, 14]);
@@ -122,4 +126,73 @@ test('nodes on hosts are told apart by their addresses', () => {
   };
   const down = ['b', 'c'].map((instance) => `alertname="KubectlChainNodeDown", instance="${instance}"`);
   expect(mismatches(series, 'instance', { '10m': down })).toBe('');
+});
+
+const REPLICAS = [0, 1, 2, 3];
+const target = (replica: number): string =>
+  `job="kubectl-chain", namespace="chain", pod="alpha-${replica}", instance="${replica}"`;
+
+/** 30 minutes of four replicas. Replicas with the same number in `groupAt` reach each other; without one, the pod is gone. */
+function replicas(groupAt: (replica: number, minute: number) => number | undefined): Record<string, string> {
+  const series = REPLICAS.flatMap((own) => {
+    const of = (value: (reached: readonly number[]) => number | boolean): string =>
+      Array.from({ length: 31 }, (_, minute) => {
+        const group = groupAt(own, minute);
+        const reached = REPLICAS.filter((other) => groupAt(other, minute) === group);
+        return group === undefined ? 'stale' : Number(value(reached));
+      }).join(' ');
+    return [
+      [`up{${target(own)}}`, of(() => 1)],
+      [`kubectl_chain_replicas{${target(own)}}`, of(() => 4)],
+      [`kubectl_chain_has_quorum{${target(own)}}`, of((reached) => reached.length >= 3)],
+      ...REPLICAS.map((other) => [
+        `kubectl_chain_replica_connected{${target(own)}, replica="${other}"}`,
+        of((reached) => reached.includes(other)),
+      ]),
+    ];
+  });
+  return Object.fromEntries(series) as Record<string, string>;
+}
+
+test('a rolling upgrade of replicas fires nothing, even if each pod is away for three minutes', () => {
+  const series = replicas((replica, minute) => (Math.floor(minute / 3) === 4 - replica ? undefined : 0));
+  const never = Object.fromEntries(Array.from({ length: 25 }, (_, minute) => [`${minute}m`, []]));
+  expect(mismatches(series, 'pod', never)).toBe('');
+});
+
+test.each([
+  ['is down', undefined],
+  ['is cut off', 1],
+])('a replica that %s is one warning', (_, group) => {
+  const series = replicas((replica, minute) => (replica === 2 && minute >= 5 ? group : 0));
+  const lost = ['alertname="KubectlChainReplicaLost", namespace="chain", replica="2", severity="warning"'];
+  expect(mismatches(series, 'namespace, replica, severity', { '9m': [], '11m': lost, '30m': lost })).toBe('');
+});
+
+test.each([2, 4])('with %i replicas down, the lost quorum is one critical alert', (down) => {
+  const series = replicas((replica, minute) => (replica < down && minute >= 5 ? undefined : 0));
+  const lost = ['alertname="KubectlChainQuorumLost", namespace="chain", severity="critical"'];
+  expect(mismatches(series, 'namespace, severity', { '5m': [], '7m': lost, '15m': lost })).toBe('');
+});
+
+test('replicas that were scaled away fire nothing', () => {
+  const series = {
+    ...replicas((_, minute) => (minute < 5 ? 0 : undefined)),
+    [`up{${target(0)}}`]: '1x1600',
+    [`kubectl_chain_replicas{${target(0)}}`]: '4x3 1x1600',
+    [`kubectl_chain_has_quorum{${target(0)}}`]: '1x1600',
+  };
+  expect(mismatches(series, 'pod', { '20m': [], '24h': [], '25h20m': [] })).toBe('');
+});
+
+test('what all replicas report fires once', () => {
+  const common = /findings|emergencies|observer|gap|backup|certificate/;
+  const bad = Object.entries(node(false)).filter(([name]) => common.test(name));
+  const series = REPLICAS.flatMap((replica) =>
+    bad.map(([name, values]) => [name.replace(ALPHA, target(replica)), values]),
+  );
+  const alerts = 'BypassFound Emergency RatificationOverdue ObserverBlind Gap BackupOverdue CertificateEnds'.split(' ');
+  const once = alerts.map((name) => `alertname="KubectlChain${name}", namespace="chain"`);
+  const all = { ...replicas(() => 0), ...(Object.fromEntries(series) as Record<string, string>) };
+  expect(mismatches(all, 'namespace', { '20m': once })).toBe('');
 });
