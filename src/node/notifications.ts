@@ -72,7 +72,9 @@ export function notificationsOf(core: NodeCore, parts: NodeParts, services: Serv
           isCurrent: () => readiness.of().ready,
           quorum: () => ({ ...host.quorum, ...(duty.isShared && { replica: replicaNumber(self) }) }),
           conditions: ({ isShared, ofPeers }) =>
-            isShared ? mergedConditions([[...ofReplica(), ...lost.conditions()], ...ofPeers]) : conditions.current,
+            isShared
+              ? mergedConditions([ofReplica(), ...ofPeers], lost.conditions(), app.info().validators.length)
+              : conditions.current,
         });
   });
   return { tasks: [conditions, lost, ...notifiers], progress };

@@ -33,14 +33,24 @@ export function conditionsOfReplica(
   ];
 }
 
-/** Each subject once, from the reports of all replicas. A backup of any replica restores them all, so one is overdue only if all say so. */
-export function mergedConditions(reports: readonly (readonly Condition[])[]): readonly Condition[] {
+/**
+ * Each subject once, from the reports of the replicas that have answered. A backup of any replica restores them all, so one is overdue only if all say
+ * so that are not lost: the one that is restarting may be the one that knows of a recent backup.
+ */
+export function mergedConditions(
+  reports: readonly (readonly Condition[])[],
+  lost: readonly Condition[],
+  replicas: number,
+): readonly Condition[] {
   const isIn = (report: readonly Condition[], { subject }: Condition): boolean =>
     report.some((one) => one.subject === subject);
-  return reports
-    .flat()
+  const isComplete = reports.length + lost.length >= replicas;
+  return [...reports.flat(), ...lost]
     .filter((condition, index, all) => !isIn(all.slice(0, index), condition))
-    .filter((condition) => kindOf(condition) !== 'backup' || reports.every((report) => isIn(report, condition)));
+    .filter(
+      (condition) =>
+        kindOf(condition) !== 'backup' || (isComplete && reports.every((report) => isIn(report, condition))),
+    );
 }
 
 interface Deps {

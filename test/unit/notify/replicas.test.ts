@@ -82,7 +82,7 @@ function start(number: number): void {
     turn: () => progress.turn(),
     isCurrent: () => true,
     quorum: () => ({ needed: 3, connected: network.connected().length + 1, replica: number }),
-    conditions: ({ ofPeers }) => mergedConditions([[...own(), ...lost.conditions()], ...ofPeers]),
+    conditions: ({ ofPeers }) => mergedConditions([own(), ...ofPeers], lost.conditions(), ALL.length),
     nowMs: () => chain.nowMs + Date.now() - startedMs,
     posted: () => undefined,
     info: () => undefined,
@@ -170,9 +170,15 @@ test("a replica's own condition names it, a common one comes once, and one recen
     'replica 2: it is bad. Mend it',
     'replica 3 of alpha has halted, and no longer signs: its state differs. To see what to do, run: kubectl chain status',
   ]);
-  replicas[2]!.conditions = [condition('backup/alpha')];
-  await wait(8_000);
-  expect(heard().slice(3)).toEqual(['backup/alpha bad']);
+});
+
+test('a backup is not overdue while the only replica that knows of one restarts, but when it is lost', async () => {
+  for (const replica of replicas.slice(1)) replica.conditions = [condition('backup/alpha')];
+  kill(0);
+  await wait(MINUTE_MS);
+  expect(heard()).toEqual([]);
+  await wait(5 * MINUTE_MS);
+  expect(heard()).toEqual(['backup/alpha bad', 'replica/0 lost']);
 });
 
 test('a lost replica is told once after five minutes, and so is its return', async () => {
