@@ -3,14 +3,15 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, test, vi } from 'vitest';
 import { parse, stringify } from 'yaml';
+import type { ClusterId, OrgId } from '../../src/types/brand.ts';
 import { filesOf } from '../../tools/playground/layout.ts';
+import { CLUSTER_NAME } from '../../tools/playground/paths.ts';
 import { ReceiverServer } from '../unit/notify/receiver.ts';
-import { createConfigMap, proposalOf } from './harness/objects.ts';
 import { withCompany } from './harness/with-playground.ts';
 
 const ALL = [0, 1, 2, 3];
 const EVERY_MS = 2_000;
-const LONG = { timeout: 600_000 };
+const LONG = { timeout: 300_000 };
 const [chat, deadMan] = [await new ReceiverServer().start(), await new ReceiverServer().start()];
 const { answer } = chat;
 const expected: string[] = [];
@@ -29,11 +30,11 @@ afterAll(() => Promise.all([chat.close(), deadMan.close()]));
 const until = (isSo: () => boolean | Promise<boolean>): Promise<boolean> => vi.waitUntil(isSo, 90_000);
 const heardOf = (kind: string): readonly string[] => chat.heard.filter((id) => id.startsWith(`${kind}/`));
 
-/** Refuses a change, so that a vote begins. */
 async function propose(): Promise<void> {
-  await world.playground.waitUntilHooked();
-  const name = `change-${expected.length}`;
-  expected.push(`proposal/${proposalOf(await createConfigMap(world.playground, 'alice', 'shop', name))}/waiting`);
+  const user = `user-${expected.length}`;
+  const binding = { cluster: CLUSTER_NAME as ClusterId, user, org: 'acme' as OrgId, member: null };
+  const id = await world.committee.proposeConfig('alice', [{ type: 'binding-put', binding, replaces: null }]);
+  expected.push(`proposal/${id}/waiting`);
 }
 
 const untilHeard = (): Promise<boolean> => until(() => expected.every((id) => chat.heard.includes(id)));
@@ -77,6 +78,7 @@ test('a replica that is stopped while the receiver has not answered yet repeats 
       };
     });
     await propose();
+    await untilHeard();
     const replica = await stopped;
     await propose();
     await untilHeard();
@@ -135,12 +137,4 @@ test('the heartbeats of all replicas keep one period, and prove the log together
   writeFileSync(saved, deadMan.received.map(({ body }) => JSON.stringify(body)).join('\n'));
   const { code, shown } = await world.playground.chain('bob', ['verify', '--heartbeats', saved]);
   expect(`${code} ${shown}`).toMatch(/^0 .*VALID +(<none> +)?the log continues/s);
-  console.log(
-    'FIGURES',
-    early.length,
-    times.length,
-    times.map((t, i) => t - (times[i - 1] ?? t)).join(' '),
-    chat.heard,
-    shown,
-  );
 });

@@ -64,7 +64,7 @@
     summary: 'The observer of {{ $labels.pod }} cannot see all of the cluster ({{ $labels.detector }}{{ with $labels.cluster }}, cluster {{ . }}{{ end }})'
     description: 'For the reason, see `kubectl chain status`.'
 - alert: KubectlChainGap
-  expr: max by (namespace, pod, cluster) (label_replace(kubectl_chain_open_zone_gap, "pod", "$1-0", "pod", "(.+)-[0-6]")) > 0
+  expr: min by (namespace, pod, cluster) (label_replace(kubectl_chain_open_zone_gap, "pod", "$1-0", "pod", "(.+)-[0-6]")) > 0
   for: 1m
   labels: { severity: warning }
   annotations:
