@@ -84,6 +84,6 @@ test('a replica with an empty volume waits for a copy; only the first one genera
   expect(existsSync(options.dir)).toBe(false);
 
   const [made, copied] = await Promise.all([initContainer(0, 'further'), further].map(({ stdout }) => text(stdout)));
-  expect(made).toContain(org);
+  expect(made).toBe(readFileSync(join(options.dir, 'descriptor.json'), 'utf8'));
   expect(copied).toBe(made);
 });
