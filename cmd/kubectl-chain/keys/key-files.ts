@@ -1,14 +1,13 @@
 import { existsSync, mkdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { openMemberDescriptor, signMemberDescriptor } from '../../../src/client/descriptor.ts';
-import { descriptorLine } from '../../../src/config/files.ts';
+import { signMemberDescriptor } from '../../../src/client/descriptor.ts';
 import { encodePrivateKeyPem, generateSeed, keyIdOf, signerFromSeed } from '../../../src/crypto/index.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import { createDurableFile } from '../../../src/files/durable-file.ts';
 import { LABEL_PATTERN } from '../../../src/schema/scalars.ts';
 import type { OrgId, PublicKeyHex } from '../../../src/types/brand.ts';
 import type { MemberRole } from '../../../src/types/chain.ts';
-import { firstLine, keyNames, keyOfPublicFile, signedWith } from '../core/chain/signing-key.ts';
+import { descriptorOf, firstLine, keyNames, keyOfPublicFile, signedWith } from '../core/chain/signing-key.ts';
 import { agentKeys, publicKeyLine, readPublicKey } from '../core/chain/ssh-agent.ts';
 import type { KeyOptions, ListOptions } from '../core/output/options.ts';
 import { printOutcome } from '../core/output/outcome.ts';
@@ -183,10 +182,4 @@ export async function listKeys(terminal: Terminal, options: ListOptions): Promis
 function ignored(terminal: Terminal, error: Error): [] {
   terminal.stderr(`note: without the keys of the SSH agent: ${printable(error.message)}\n`);
   return [];
-}
-
-export function descriptorOf(file: string): Readonly<Record<'org' | 'member' | 'keyId', string>> {
-  if (!existsSync(file)) return { org: '', member: '', keyId: '' };
-  const { org, member } = openMemberDescriptor(file, descriptorLine('member descriptor', file));
-  return { org, member: member.name, keyId: keyIdOf(member.key) };
 }

@@ -108,3 +108,22 @@ test('a forward whose tunnel was closed is replaced', async () => {
   onTestFinished(() => transport.close());
   expect(await transport.get('https://dev.shop.svc:7001', '/v1/head')).toMatchObject({ status: 200 });
 });
+
+test('after a reconnection, no request uses an earlier connection', async () => {
+  const own = await makeServerCertificates({ ipAddresses: ['127.0.0.1'], dnsNames: [], days: 1, commonName: 'test' });
+  const used = new Set<Socket>();
+  const server = https.createServer({ key: own.privateKeyPem, cert: own.certificatePem }, ({ socket }, response) => {
+    response.end(String(used.add(socket).size));
+  });
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  const endpoint = `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const transport = httpsTransport({ caBundle: own.caBundlePem, timeoutMs: 30_000 });
+  onTestFinished(() => {
+    transport.close();
+    server.close();
+  });
+  const connections = async (): Promise<string> => Buffer.from((await transport.get(endpoint, '/')).body).toString();
+  expect([await connections(), await connections()]).toEqual(['1', '1']);
+  transport.reconnect?.([endpoint]);
+  expect(await connections()).toBe('2');
+});

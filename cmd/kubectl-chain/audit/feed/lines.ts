@@ -2,6 +2,8 @@ import { configTitle } from '../../../../src/client/config-title.ts';
 import type { LoggedBlock, LoggedRecord } from '../../../../src/client/log-range.ts';
 import { timeOf } from '../../../../src/client/time-text.ts';
 import { actorOf } from '../../../../src/ledger/audit-index.ts';
+import type { Validator } from '../../../../src/types/chain.ts';
+import { orgOfNode } from '../../core/chain/replicas.ts';
 import { jsonText } from '../../core/output/json.ts';
 import { isHousekeeping, NO_SUBJECT, subjectOf } from '../../core/records/transaction-views.ts';
 import type { Row } from '../report/row.ts';
@@ -60,6 +62,7 @@ export function linesOf(
   { index, leaf, transaction }: LoggedRecord,
   timeMs: number,
   accounts: readonly Account[],
+  validators: readonly Validator[],
 ): readonly Line[] {
   const { payload } = transaction;
   const { result } = leaf;
@@ -75,6 +78,7 @@ export function linesOf(
       : [actorOf(payload)];
   return actors.map((actor, entry) => {
     const grant = accounts[entry]?.grant ?? result.grant;
+    const subject = subjectOf(payload, { result, entry, state: new Map() });
     const line = {
       cursor: `${chain}:${index}:${entry}`,
       time: timeOf(timeMs),
@@ -83,7 +87,8 @@ export function linesOf(
       height: leaf.height,
       type: payload.kind,
       actor,
-      ...subjectOf(payload, { result, entry, state: new Map() }),
+      ...subject,
+      org: orgOfNode(validators, subject.org),
       decision: result.decision,
       code: result.code,
       proposal: result.proposal ?? ('proposal' in payload ? payload.proposal : null),

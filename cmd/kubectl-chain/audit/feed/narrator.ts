@@ -52,9 +52,10 @@ export class Narrator {
 
   async linesOf(logged: LoggedBlock): Promise<readonly Line[]> {
     const { timeMs } = logged.block;
+    const validators = this.#decisions.configuration.validatorsAt(timeMs);
     const lines: Line[] = [];
     for (const record of logged.records)
-      lines.push(...linesOf(this.#chain, record, timeMs, await this.#accountsOf(record, timeMs)));
+      lines.push(...linesOf(this.#chain, record, timeMs, await this.#accountsOf(record, timeMs), validators));
     const due = this.#due.splice(this.#due.findLastIndex(([dueMs]) => dueMs > timeMs) + 1).toReversed();
     const outcomes = [...due.map(([, row]) => row), ...(await this.#openTimesIn(logged))];
     this.#lastMs = timeMs;

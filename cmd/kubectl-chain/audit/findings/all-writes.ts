@@ -2,6 +2,7 @@ import { KEY } from '../../../../src/execution/state-keys.ts';
 import { withObject } from '../../../../src/modules/findings/finding.ts';
 import type { Finding, FindingPayload } from '../../../../src/modules/findings/types.ts';
 import { FINDING_OBJECTS_MAX } from '../../../../src/schema/limits.ts';
+import { orgOfNode } from '../../core/chain/replicas.ts';
 import type { Session } from '../../core/chain/session.ts';
 import { readDocument } from '../../core/chain/state-documents.ts';
 import { recordPages } from '../../core/records/history.ts';
@@ -20,7 +21,9 @@ export async function withAllWrites(session: Session, finding: Finding): Promise
   const validators = (await readDocument(session.reader, KEY.validators)) ?? [];
   let whole = finding;
   for (const { org, sequence } of finding.reports) {
-    const own = reports.filter(({ node }) => validators.some((one) => one.id === node && one.org === org));
+    const own = reports.filter(
+      ({ node }) => validators.some((one) => one.org === org) && orgOfNode(validators, node) === org,
+    );
     if (new Set(own.map((report) => report.sequence)).size !== sequence) return undefined;
     for (const object of own.flatMap(({ objects }) => objects)) whole = withObject(whole, object, org, WRITES_MAX + 1);
   }

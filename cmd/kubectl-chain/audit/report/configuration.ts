@@ -8,6 +8,7 @@ import type { Policy } from '../../../../src/governance/policy.ts';
 import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
 import { policyDigest } from '../../../../src/ledger/version-hash.ts';
 import { observersNeeded } from '../../../../src/execution/active-config.ts';
+import { organisationsOf } from '../../../../src/governance/replicas.ts';
 import type { Amendment } from '../../../../src/modules/amendments/types.ts';
 import { adopts } from '../../../../src/modules/baselines/adoption.ts';
 import { votedCluster } from '../../../../src/modules/committee/clusters.ts';
@@ -30,6 +31,7 @@ import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { ERASURE_WEAKENINGS } from '../history/review-erasure.ts';
 import { userBindingWeakenings, clusterWeakenings } from '../../configuration/cluster-records/review-cluster.ts';
 import { memberEffects } from '../../configuration/committee/review-member.ts';
+import { replicaNotes } from '../../configuration/committee/review-replicas.ts';
 import {
   joinWeakenings,
   removalWeakenings,
@@ -182,7 +184,7 @@ export class Configuration {
         const origin =
           last !== undefined && (last.spec.mode === 'warn') === (spec?.mode === 'warn') ? last.origin : vote;
         const policy = spec && { name, spec, digest: policyDigest(nativeBackend.sha256, name, spec), ...vote, origin };
-        const isSole = this.validatorsAt(timeMs).length === 1;
+        const isSole = organisationsOf(this.validatorsAt(timeMs)).length === 1;
         const before = this.policies.put(name, timeMs, policy)?.spec;
         return {
           title: `${spec === undefined ? 'remove' : before === undefined ? 'add' : 'change'} policy ${name}`,
@@ -266,7 +268,7 @@ export class Configuration {
         return { weakenings: removalWeakenings(change.org, shrinks ? before.length : undefined) };
       }
       case 'replicas-put':
-        return {};
+        return { notes: replicaNotes(change.addresses) };
       case 'guard-put':
         return { weakenings: hookWeakenings(change.announced), diff: yamlDiff(undefined, change.announced) };
       case 'finding-ratify': {

@@ -1,4 +1,5 @@
 import { nativeBackend } from '../../../../src/crypto/index.ts';
+import { organisationsOf } from '../../../../src/governance/replicas.ts';
 import { RBAC_GROUP } from '../../../../src/governance/rights.ts';
 import { ungovernedRequests } from '../../../../src/modules/proposals/details.ts';
 import { CHANGES_MAX } from '../../../../src/schema/limits.ts';
@@ -29,7 +30,7 @@ export async function withUngoverned(
 
 /** Voters may read all that a proposal lists. Loose files can include objects that are no other company's business. */
 const isPrivate = async ({ session, helm }: ClusterRequests): Promise<boolean> =>
-  helm === undefined && (await validatorsNow(session)).length > 1;
+  helm === undefined && organisationsOf(await validatorsNow(session)).length > 1;
 
 /** An earlier proposal serves a release with the same governed changes, even if the others now differ from its statement. */
 export async function warnOfUnstated(

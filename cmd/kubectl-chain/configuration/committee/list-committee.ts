@@ -1,12 +1,13 @@
 import { keyIdOf } from '../../../../src/crypto/index.ts';
 import { KEY } from '../../../../src/execution/state-keys.ts';
+import { hasReplicas, replicaNumber } from '../../../../src/governance/replicas.ts';
 import { joinerKey, JOINERS_KEY } from '../../../../src/modules/committee/state-keys.ts';
 import type { Validator } from '../../../../src/types/chain.ts';
 import { organisations } from '../../core/chain/identity.ts';
 import { withReadSession } from '../../core/chain/session.ts';
 import { documentOf, documentsBy } from '../../core/chain/state-documents.ts';
 import type { ListOptions } from '../../core/output/options.ts';
-import { printList, type View } from '../../core/output/print.ts';
+import { isTable, printList, type View } from '../../core/output/print.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { listTeams } from '../teams/list-teams.ts';
 
@@ -106,6 +107,15 @@ export async function validators(
       ...found.map((validator) => ({ ...validator, state: 'validator' })),
       ...joiners.values().map(({ validator }) => ({ ...validator, state: 'joining' })),
     ];
-    await printList(terminal, options, validatorView, items);
+    await printList(
+      terminal,
+      options,
+      validatorView,
+      items.toSorted((a, b) => replicaNumber(a) - replicaNumber(b)),
+    );
+    if (isTable(options) && hasReplicas(items))
+      terminal.stderr(
+        `note: these are replicas of the node of ${items[0]?.org}: they add no vote and no independent witness\n`,
+      );
   });
 }

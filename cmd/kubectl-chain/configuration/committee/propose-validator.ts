@@ -9,6 +9,7 @@ import type { Validator } from '../../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import type { Json } from '../../../../src/types/json.ts';
 import { checkKeyTypes } from '../../core/chain/app-version.ts';
+import { refuseWithReplicas } from '../../core/chain/replicas.ts';
 import { documentOf } from '../../core/chain/state-documents.ts';
 import { versionOf } from '../../core/config/comparison.ts';
 import { proposeConfig, requireVersion, type FileOptions } from '../../core/config/propose-config.ts';
@@ -27,6 +28,7 @@ export function proposeValidator(terminal: Terminal, options: ValidatorOptions):
     const { filename = [], remove = [] } = options;
     if (filename.length + remove.length !== 1)
       throw usageError('use one -f DESCRIPTOR or one --remove ORG: only one validator can change at a time');
+    await refuseWithReplicas(reader, 'add or remove an organisation, or replace the keys of its node');
     const documents = await documentsOf(terminal, filename, 'descriptor');
     const { values } = await reader.state([KEY.validators, ...remove.map(joinerKey)]);
     const validators = documentOf(values, KEY.validators) ?? [];

@@ -5,6 +5,11 @@ import type { ReviewContext } from '../../core/config/review-context.ts';
 
 const described = (count: number): string => (count === 1 ? 'a single node' : `${count} replicas`);
 
+export const replicaNotes = (addresses: readonly string[]): readonly string[] =>
+  replicaCount(addresses) === 1
+    ? ['governed changes will be refused whenever that node restarts']
+    : ['replicas keep the gate running while one of them is down; they add no vote, and no independent witness'];
+
 export async function reviewReplicas(
   context: ReviewContext,
   { addresses }: ChangeOf<'replicas-put'>,
@@ -15,10 +20,7 @@ export async function reviewReplicas(
   const instead = before === undefined ? '' : ` instead of ${described(replicaCount(before))}`;
   return {
     title: `run ${described(count)}${instead}`,
-    notes:
-      count === 1
-        ? ['governed changes will be refused whenever that node restarts']
-        : ['replicas keep the gate running while one of them is down; they add no vote, and no independent witness'],
+    notes: replicaNotes(addresses),
     diff: yamlDiff(before && { addresses: before }, { addresses }),
   };
 }

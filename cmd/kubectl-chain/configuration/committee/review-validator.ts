@@ -4,6 +4,8 @@ import { KEY, orgKey } from '../../../../src/execution/state-keys.ts';
 import { faultyMax, quorumOf } from '../../../../src/math/quorum.ts';
 import { joinerKey } from '../../../../src/modules/committee/state-keys.ts';
 import type { Organisation, Validator } from '../../../../src/types/chain.ts';
+import type { ConfigChange } from '../../../../src/types/config-change.ts';
+import { organisations } from '../../core/chain/identity.ts';
 import { liveProposals } from '../../core/config/live-proposals.ts';
 import { memberDocument } from './review-member.ts';
 import { authoritiesIn } from '../../core/config/ca-certificates.ts';
@@ -17,6 +19,7 @@ import {
 } from '../../core/config/change-review.ts';
 import { compare, staleWarning, versionOf } from '../../core/config/comparison.ts';
 import type { ReviewContext } from '../../core/config/review-context.ts';
+import { sharedVoterWarnings } from '../../core/who-can/shared-voters.ts';
 
 const SUPERSEDES = 'when the committee changes, open proposals end and must be proposed again';
 
@@ -30,6 +33,21 @@ async function supersededWarnings(context: ReviewContext): Promise<readonly stri
   const open = live.filter(({ id, state }) => state === 'OPEN' && id !== context.proposal?.id);
   const names = open.map(({ id }) => `proposal/${id}`).join(', ');
   return when(open.length > 0, `these open proposals lose their votes and end as SUPERSEDED: ${names}`);
+}
+
+/** For the committee with all organisations that the proposal adds, so only the first of them has these warnings. */
+async function sharedVoters(
+  { isPending, session }: ReviewContext,
+  change: ConfigChange,
+  all: readonly ConfigChange[],
+): Promise<readonly string[]> {
+  const joins = all.filter((one) => one.type === 'validator-join');
+  if (!isPending || change !== joins[0]) return [];
+  const added = joins
+    .flatMap(({ descriptor }) => descriptorIn(descriptor) ?? [])
+    .map((one) => ({ ...one, name: one.org }));
+  const present = (await organisations(session)).filter(({ name }) => !added.some(({ org }) => org === name));
+  return sharedVoterWarnings(session.terminal, [...present, ...added]);
 }
 
 const peopleDocument = ({ members, votesRequired }: Pick<Organisation, 'members' | 'votesRequired'>): object => ({
@@ -51,6 +69,7 @@ const sizeChange = (from: number, to: number): string =>
 export async function reviewJoin(
   context: ReviewContext,
   change: ChangeOf<'validator-join'>,
+  all: readonly ConfigChange[],
 ): Promise<PartialReview | undefined> {
   const descriptor = descriptorIn(change.descriptor);
   if (descriptor === undefined) return undefined;
@@ -62,7 +81,7 @@ export async function reviewJoin(
     title: `add organisation ${org}`,
     warnings: isKnown
       ? when(context.isPending, staleWarning(`organisation ${org}`))
-      : await supersededWarnings(context),
+      : [...(await sharedVoters(context, change, all)), ...(await supersededWarnings(context))],
     weakenings: joinWeakenings(descriptor),
     notes: [
       ...when(context.isPending && !isKnown, sizeChange(validators.length, validators.length + 1)),

@@ -4,6 +4,7 @@ import type { Policy, PolicySpec } from '../../../../src/governance/policy.ts';
 import { observersNeeded } from '../../../../src/execution/active-config.ts';
 import { listOf } from '../../../../src/execution/lists.ts';
 import { KEY } from '../../../../src/execution/state-keys.ts';
+import { organisationsOf } from '../../../../src/governance/replicas.ts';
 import { faultyMax } from '../../../../src/math/quorum.ts';
 import { enforcedAdoptions } from '../../../../src/modules/baselines/adoption.ts';
 import { baselineProgress, hasFinished } from '../../../../src/modules/baselines/baseline-report.ts';
@@ -38,7 +39,7 @@ export async function baselineNotes(
   const summary = `baseline: adopts what ${moment}, unless it changes before the vote ends or has a finding; ${effect}`;
   // The review of an ended proposal is part of reports, which must not change afterwards.
   if (!context.isPending) return [summary];
-  const validators = (await context.document(KEY.validators))?.length ?? 0;
+  const companies = organisationsOf((await context.document(KEY.validators)) ?? []).length;
   const clusters = await clusterRecords(reader);
   const details = await evaluateOnState(reader, (docs) =>
     clusters
@@ -46,7 +47,7 @@ export async function baselineNotes(
       .flatMap((cluster) =>
         [
           ...when(
-            cluster.observers.length <= faultyMax(validators),
+            cluster.observers.length <= faultyMax(companies),
             `it has ${counted(cluster.observers.length, 'observer')}, too few to rule out a false baseline`,
           ),
           ...(proposal === undefined
@@ -54,7 +55,7 @@ export async function baselineNotes(
             : [
                 revisionsText(
                   baselineProgress(docs, cluster.name, { policy, proposal: proposal.id }),
-                  observersNeeded(validators, cluster),
+                  observersNeeded(companies, cluster),
                 ),
               ]),
         ].map((text) => `baseline of cluster ${cluster.name}: ${text}`),

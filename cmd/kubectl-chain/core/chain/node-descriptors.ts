@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { openNodeDescriptor } from '../../../../src/client/descriptor.ts';
 import { invitationIn } from '../../../../src/client/invitation.ts';
 import { utf8Encode } from '../../../../src/codec/index.ts';
+import { replicaNumber } from '../../../../src/governance/replicas.ts';
 import { readIfExists } from '../terminal/home.ts';
 import { descriptorOf, type SignedDescriptor } from './published-nodes.ts';
 import type { Session } from './session.ts';
@@ -21,6 +22,8 @@ export async function nodeDescriptors({
   const sets = await reader.validatorSets();
   const found = new Map<string, SignedDescriptor>();
   for (const validator of sets.at(-1)?.validators ?? []) {
+    // A further replica has no descriptor of its own.
+    if (replicaNumber(validator) > 0) continue;
     const descriptor = await descriptorOf(reader, validator, sets, seen);
     if (descriptor !== undefined) found.set(validator.org, descriptor);
   }

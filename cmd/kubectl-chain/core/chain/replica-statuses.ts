@@ -26,10 +26,17 @@ async function withReplicas(reader: ChainReader, answer: NodeAnswer): Promise<Co
       if (typeof number === 'number') replicas.set(number, item['status'] as JsonObject);
     }
     const [fittest = status] = [...replicas.values()].toSorted((a, b) => fitnessOf(b) - fitnessOf(a));
-    return { ...answer, status: fittest, replicas };
+    return { ...answer, status: withFirstCall(fittest, [...replicas.values()]), replicas };
   } catch (error) {
     return { endpoint, status: null, error: (error as Error).message };
   }
+}
+
+/** The API server may so far have called the webhook of another replica only. */
+function withFirstCall(status: JsonObject, all: readonly JsonObject[]): JsonObject {
+  const times = all.map((one) => at(one, 'cluster', 'askedSinceMs')).filter((ms) => typeof ms === 'number');
+  if (times.length === 0) return status;
+  return { ...status, cluster: { ...(status['cluster'] as JsonObject), askedSinceMs: Math.min(...times) } };
 }
 
 /** Each property counts more than all that follow it. */
@@ -38,6 +45,7 @@ function fitnessOf(status: JsonObject): number {
   return [
     status['quorumReachable'] === true,
     status['ready'] === true,
+    looks?.length && at(status, 'cluster', 'observing', 'openZoneProven') !== false,
     looks?.length && looks.every((look) => at(look, 'late') === false),
     looks?.every((look) => at(look, 'secondsAgo') !== null),
     hooks?.length && hooks.every((hook) => at(hook, 'proven') === true),

@@ -1,7 +1,9 @@
-import { readdirSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { openMemberDescriptor } from '../../../../src/client/descriptor.ts';
 import { needsSshsig } from '../../../../src/codec/ssh-key.ts';
 import { encodeSshsig, lacksUserPresence, SIGNATURE_BYTES } from '../../../../src/codec/sshsig.ts';
+import { descriptorLine } from '../../../../src/config/files.ts';
 import { decodePrivateKeyPem, keyIdOf, nativeBackend, sshsigDataOf } from '../../../../src/crypto/index.ts';
 import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts';
 import { firstLineOf } from '../../../../src/files/text.ts';
@@ -218,4 +220,11 @@ export function keyNames(home: string): readonly string[] {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return [];
     throw error;
   }
+}
+
+/** Whose key a descriptor file names; all empty if there is no such file. */
+export function descriptorOf(file: string): Readonly<Record<'org' | 'member' | 'keyId', string>> {
+  if (!existsSync(file)) return { org: '', member: '', keyId: '' };
+  const { org, member } = openMemberDescriptor(file, descriptorLine('member descriptor', file));
+  return { org, member: member.name, keyId: keyIdOf(member.key) };
 }

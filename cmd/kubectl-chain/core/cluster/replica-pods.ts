@@ -29,7 +29,9 @@ export class ReplicaPods {
       .map((label) => label.join('='))
       .join();
     if (labelSelector === '') return undefined;
-    const { items } = (await this.#read(`${base}/pods?${new URLSearchParams({ labelSelector })}`)) as { items: Pod[] };
+    const { items } = (await this.#read(`${base}/pods?labelSelector=${encodeURIComponent(labelSelector)}`)) as {
+      items: Pod[];
+    };
     const triesOf = (pod: string): number => this.#tries.get(`${namespace}/${pod}`) ?? 0;
     const [best] = items
       .filter(({ metadata, status }) => status?.phase === 'Running' && metadata?.deletionTimestamp === undefined)

@@ -3,6 +3,7 @@ import { malformed } from '../../../../src/client/answer.ts';
 import { canonicalText, parseJson } from '../../../../src/codec/index.ts';
 import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts';
 import { clusterKey } from '../../../../src/execution/state-keys.ts';
+import { replicaNumber } from '../../../../src/governance/replicas.ts';
 import { faultyMax } from '../../../../src/math/quorum.ts';
 import type { Hash } from '../../../../src/types/brand.ts';
 import type { Json } from '../../../../src/types/json.ts';
@@ -64,7 +65,7 @@ async function nodesWithClusterKey(
   own: string,
   cluster: string,
 ): Promise<{ readonly endpoints: readonly string[]; readonly needed: number }> {
-  const validators = await validatorsNow(session);
+  const validators = (await validatorsNow(session)).filter((one) => replicaNumber(one) === 0);
   const record = await readDocument(session.reader, clusterKey(cluster));
   const orgs = new Set([...(record?.hooks.flatMap((hook) => hook.orgs) ?? []), ...(record?.observers ?? [])]);
   const knowing = validators.filter(({ org }) => orgs.has(org));

@@ -9,6 +9,7 @@ import { AMENDED_KEY, amendmentKey } from '../../../../src/modules/amendments/st
 import type { Amendment } from '../../../../src/modules/amendments/types.ts';
 import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import type { Payload, TxResult } from '../../../../src/types/transaction.ts';
+import { orgOfNode } from '../chain/replicas.ts';
 import { documentOf } from '../chain/state-documents.ts';
 import { qualifiedResource } from '../cluster/objects.ts';
 import { ageOf } from '../output/age.ts';
@@ -84,7 +85,7 @@ export async function describeRecords(
     AMENDED_KEY,
     ...changes.map(userBindingKeyOf),
     ...observing,
-    ...(changes.length === 0 ? [] : [KEY.validators]),
+    ...(records.some(({ transaction }) => 'node' in transaction.payload) ? [KEY.validators] : []),
   ]);
   // One after the other: parallel requests would each open a connection, which costs more time than it saves.
   const times = await reader.times(records);
@@ -127,7 +128,7 @@ function describe(
     code: result.code,
     proposal: result.proposal ?? ('proposal' in payload ? payload.proposal : null),
     binding: result.binding ?? '',
-    witnesses: witnessesOf(record, present),
+    witnesses: witnessesOf(record, present).map((one) => ({ ...one, org: orgIn(state, one.org) })),
     transaction: transaction.hash,
     proof: { height: tree.height, logSize: tree.size, logRoot: tree.root, path: proof },
   }));
@@ -143,6 +144,9 @@ function entriesOf(payload: Payload): readonly Pick<RecordJson, 'entry' | 'recei
     actor: 'gap' in one ? payload.node : one.attributes.user,
   }));
 }
+
+/** Replicas are no independent witnesses, so each is shown as its company. */
+const orgIn = (state: State, node: string): string => orgOfNode(documentOf(state, KEY.validators) ?? [], node);
 
 /** The node that signed the record of the decision, and those of the other records that it names. */
 function witnessesOf(
@@ -168,8 +172,9 @@ export function persistedOf(
     const { payload } = transaction;
     // The chain has refused the reports of nodes that were no observers then. Those of observers stay valid after they have left.
     if (payload.kind !== 'observation' || leaf.result.decision !== 'DONE') continue;
+    const org = orgIn(state, payload.node);
     for (const { decision, persisted } of payload.results) {
-      if (decision === index) reported.set(payload.node, persisted || reported.get(payload.node) === true);
+      if (decision === index) reported.set(org, persisted || reported.get(org) === true);
     }
   }
   const by = (persisted: boolean): string[] =>

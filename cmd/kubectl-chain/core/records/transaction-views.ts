@@ -1,9 +1,10 @@
 import { boundDigest, changeDigests } from '../../../../src/codec/change-digest.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
-import { userBindingKey } from '../../../../src/execution/state-keys.ts';
+import { KEY, userBindingKey } from '../../../../src/execution/state-keys.ts';
 import type { Owner, SpoolEntry } from '../../../../src/modules/admission/types.ts';
 import type { ChangeAttributes, PerBinding } from '../../../../src/types/change.ts';
 import type { Payload, TxResult } from '../../../../src/types/transaction.ts';
+import { orgOfNode } from '../chain/replicas.ts';
 import { documentOf } from '../chain/state-documents.ts';
 import { undecidedText } from './undecided-writes.ts';
 import type { StateKey } from '../../../../src/types/brand.ts';
@@ -209,7 +210,8 @@ export function subjectOf(payload: Payload, context: Context): Subject {
     resources: [resource = ''],
     fields,
   } = TRANSACTION_VIEWS[payload.kind] as TransactionView<Payload>;
-  const org = 'node' in payload ? payload.node : payload.org;
+  const org =
+    'node' in payload ? orgOfNode(documentOf(context.state, KEY.validators) ?? [], payload.node) : payload.org;
   return { ...NO_SUBJECT, org, operation, resource, ...fields(payload, context) };
 }
 

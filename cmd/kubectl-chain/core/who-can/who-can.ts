@@ -1,5 +1,7 @@
+import { organisations } from '../chain/identity.ts';
 import { policiesInForce } from '../chain/policies-in-force.ts';
-import { clusterOf, withClusterContext, withReadSession } from '../chain/session.ts';
+import { clusterOf, withClusterContext, withReadSession, type Session } from '../chain/session.ts';
+import { registeredClusters, userBindings } from '../chain/state-documents.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
 import { checkNamespace } from '../cluster/resource-types.ts';
 import { when } from '../config/change-review.ts';
@@ -14,6 +16,7 @@ import { presentFacts } from './facts.ts';
 import { readApprovalRights } from './read-approvals.ts';
 import { grantedWays, rightRows, rightsTable } from './right-rows.ts';
 import { whoCanChange, type Answer } from './search.ts';
+import { SHARED_KEYS_UNSEEN, sharedVoterWarnings } from './shared-voters.ts';
 import { NEVER_SEEN, unreadLines } from './summary.ts';
 
 const view: View<Answer> = {
@@ -44,15 +47,27 @@ export async function whoCan(terminal: Terminal, [word]: readonly string[], opti
     // Scripts that read the rows take each for somebody who can act alone.
     if (isTable(options) && options.headers !== false && rows.length > 0) terminal.stdout(`\n${rightsTable(rows)}`);
     const covered = coveredNamespaces(rules);
+    const { orgs, shared } = await votersOf(session);
     const remarks = [
+      ...shared.map((line) => `warning: ${line}`),
       ...when(
         overlaps(namespace, covered).length === 0,
         `warning: no enforced policy covers the workloads of ${namespace}${didYouMean(namespace, covered)}`,
       ),
       ...unreadLines({ unread }).map((line) => `warning: ${line}`),
       `note: this cannot show ${NEVER_SEEN}`,
+      ...when(orgs > 1, `note: nor can it show ${SHARED_KEYS_UNSEEN}`),
       'note: not listed are the control plane, and what governed namespaces leave free: evictions, Leases and Events',
     ];
     terminal.stderr(remarks.map((line) => `${printable(line)}\n`).join(''));
   });
+}
+
+/** A user belongs to one member in each cluster, so only the clusters together can show that it stands for several organisations. */
+async function votersOf(session: Session): Promise<{ readonly orgs: number; readonly shared: readonly string[] }> {
+  const { terminal, reader } = session;
+  const orgs = await organisations(session);
+  const clusters = orgs.length > 1 ? await registeredClusters(reader) : [];
+  const bindings = await Promise.all(clusters.map((cluster) => userBindings(reader, cluster)));
+  return { orgs: orgs.length, shared: await sharedVoterWarnings(terminal, orgs, bindings.flat()) };
 }

@@ -188,5 +188,5 @@ async function initCompany(terminal: Terminal, org: string, given: Named, runtim
 ${options.mode === 'warn' ? 'The gate is installed, and only warns' : 'The cluster is guarded'}. Next, send ${file} to your colleagues, who run:
   kubectl chain join ${file}
 
-${await readProductionGaps(kube, namespaceOf(options), org)}`);
+${await readProductionGaps(kube, namespaceOf(options), org, replicaCount(replicas))}`);
 }

@@ -3,6 +3,7 @@ import { joinerKey } from '../../../../src/modules/committee/state-keys.ts';
 import { LIVE_PROPOSALS_KEY } from '../../../../src/modules/proposals/state-keys.ts';
 import { validatorsNow } from '../../core/chain/committee-nodes.ts';
 import { acceptedFile } from '../../core/chain/node-descriptors.ts';
+import { refuseWithReplicas } from '../../core/chain/replicas.ts';
 import { withSession, type Session } from '../../core/chain/session.ts';
 import { documentOf } from '../../core/chain/state-documents.ts';
 import { proposeConfig } from '../../core/config/propose-config.ts';
@@ -41,6 +42,7 @@ export async function invite(terminal: Terminal, files: readonly string[], optio
   const { content, nodes } = await withSession(terminal, options, async (session) => {
     const invitation = acceptedInvitation(session);
     const validators = await validatorsNow(session);
+    await refuseWithReplicas(session.reader, 'admit another company, because yours would hold most of the validators');
     for (const request of requests) {
       const { org, validator } = request.node;
       const known = validators.find((other) => other.org === org);

@@ -9,6 +9,7 @@ import { confirm } from '../../core/terminal/confirm.ts';
 import { homeFolder, readHomeConfig, writePrivately } from '../../core/terminal/home.ts';
 import { printable } from '../../core/terminal/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
+import { SHARED_KEYS_UNSEEN, sharedVoterWarnings } from '../../core/who-can/shared-voters.ts';
 import {
   invitationText,
   isInsideCluster,
@@ -25,6 +26,7 @@ import { kubelet, updateOnlyPod } from './pod-node.ts';
 import { withoutOutput } from './prepare.ts';
 import { presentTerms } from './present-terms.ts';
 import { describeBriefly, describeInvitation } from './terms.ts';
+import { descriptorIn } from '../../../../src/client/config-title.ts';
 
 export interface JoinOptions extends GlobalOptions {
   readonly image?: string;
@@ -45,6 +47,7 @@ export async function join(terminal: Terminal, file: string, options: JoinOption
   const present = isBrief ? await presentTerms(terminal, invitation, options) : undefined;
   terminal.stderr(isBrief ? describeBriefly(invitation, present) : describeInvitation(invitation));
   if (me === undefined) await checkOwnMembership(terminal, invitation, present, options);
+  await warnOfSharedVoters(terminal, invitation);
   for (const { secrets } of nodesToConfigure(homeFolder(terminal.env), invitation))
     if (secrets !== undefined)
       terminal.stderr(
@@ -56,6 +59,16 @@ export async function join(terminal: Terminal, file: string, options: JoinOption
   const steps = [...(await accept(terminal, invitation, options)), ...ofKey];
   terminal.stdout(`chain/${name} joined\n`);
   terminal.stderr(`\n${steps.length > 0 ? steps.join('') : 'Next: kubectl chain status\n'}`);
+}
+
+/** An invitation need not name those who were invited separately, but this machine remembers the nodes with which it has joined. */
+async function warnOfSharedVoters(terminal: Terminal, { nodes, hash, genesis }: Invitation): Promise<void> {
+  const earlier = preparedNodes(homeFolder(terminal.env)).filter(({ joined }) => joined === hash);
+  const all = [...earlier.flatMap(({ descriptor }) => descriptorIn(descriptor) ?? []), ...nodes];
+  const orgs = new Map(all.map((node) => [node.org, { ...node, name: node.org }]));
+  const warnings = await sharedVoterWarnings(terminal, [...orgs.values()], genesis.bindings);
+  for (const warning of warnings) terminal.stderr(`warning: ${printable(warning)}\n`);
+  if (warnings.length > 0) terminal.stderr(`note: this cannot show ${SHARED_KEYS_UNSEEN}\n`);
 }
 
 /** Trusts the chain, and configures the nodes that were prepared on this machine. Returns the next step for each. */

@@ -2,8 +2,9 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
+import { descriptorOf } from '../../core/chain/signing-key.ts';
 import { currentUser } from '../../core/cluster/current-user.ts';
-import { checkedRoles, descriptorOf, generateKey } from '../../keys/key-files.ts';
+import { checkedRoles, generateKey } from '../../keys/key-files.ts';
 import type { GlobalOptions, KeyOptions } from '../../core/output/options.ts';
 import { homeFolder, keysFolder } from '../../core/terminal/home.ts';
 import { printable } from '../../core/terminal/printable.ts';

@@ -1,9 +1,8 @@
 /** What `join` can check of the chain creator's statements about the person who runs it. The fingerprint cannot: it is the same for all, whatever they are. */
 import { join } from 'node:path';
 import { keyIdOf } from '../../../../src/crypto/index.ts';
-import { keyNames } from '../../core/chain/signing-key.ts';
+import { descriptorOf, keyNames } from '../../core/chain/signing-key.ts';
 import { currentUser } from '../../core/cluster/current-user.ts';
-import { descriptorOf } from '../../keys/key-files.ts';
 import type { GlobalOptions } from '../../core/output/options.ts';
 import { homeFolder, keysFolder } from '../../core/terminal/home.ts';
 import { printable } from '../../core/terminal/printable.ts';

@@ -33,6 +33,7 @@ import { printable } from '../../core/terminal/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { usageError } from '../../core/terminal/usage-error.ts';
 import { organisations } from '../../core/chain/identity.ts';
+import { votedReplicas } from '../../core/chain/replicas.ts';
 import { when } from '../../core/config/change-review.ts';
 import { allOf, hanging } from '../../core/output/prose.ts';
 import { readProductionGaps } from '../production/gaps.ts';
@@ -93,7 +94,9 @@ async function beginning(session: Session, broken: readonly LayerJson[]): Promis
       broken.length > 0,
       hanging('', `The protection fails in: ${allOf(broken.map(({ layer }) => layer))}. See the warnings below.`),
     ),
-    sole === undefined || others.length > 0 ? '' : await readProductionGaps(kube, chainNamespace, sole.name),
+    sole === undefined || others.length > 0
+      ? ''
+      : await readProductionGaps(kube, chainNamespace, sole.name, await votedReplicas(session.reader)),
   ].join('');
   return text && `${text}\n`;
 }

@@ -12,7 +12,7 @@ import { clusterReports, notAppliedLines } from '../gate/observer-reports.ts';
 import { committeeHealth } from './committee-health.ts';
 import { memoryHealth } from './memory-health.ts';
 import { nodeWarnings, upgradeWarnings } from './node-json.ts';
-import { provenPart } from './proven-status.ts';
+import { NOT_FRESH, provenPart } from './proven-status.ts';
 import { readReplicaFacts } from './replica-facts.ts';
 import { replicaHealth, replicasJson } from './replica-health.ts';
 import type { StatusJson } from './status-json.ts';
@@ -52,12 +52,14 @@ export async function checkHealth(
   const appVersion = proven.height === null ? genesis.appVersion : await appVersionInForce(reader);
   const mayMove = proven.height !== null && appVersion >= SINCE_VERSION.engines;
   const engine = mayMove ? await readEngine(reader) : engineJson({ get: () => undefined });
+  const lacksQuorum = facts?.statuses.size && replicas && replicas.signing < replicas.needed;
   const warnings = [
     ...reasons,
     ...refusedControllerWarnings(statuses.map((status) => ({ status }))),
     ...committee.warnings,
     ...memory.warnings,
-    ...proven.warnings,
+    // The line about the quorum of the replicas has said so.
+    ...proven.warnings.filter((line) => !(lacksQuorum && line.startsWith(NOT_FRESH))),
     ...ofStore.warnings,
     ...engineWarnings(engine),
     ...upgradeWarnings(appVersion, nodes),

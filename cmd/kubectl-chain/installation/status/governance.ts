@@ -8,9 +8,10 @@ import type { Organisation } from '../../../../src/types/chain.ts';
 import { organisations } from '../../core/chain/identity.ts';
 import { policiesInForce } from '../../core/chain/policies-in-force.ts';
 import type { Session } from '../../core/chain/session.ts';
+import { descriptorOf } from '../../core/chain/signing-key.ts';
 import { awaitsVoteOf, loadProposals, proposalIds } from '../../core/proposals/proposal.ts';
 import { keysFolder } from '../../core/terminal/home.ts';
-import { descriptorOf, descriptorOfKey } from '../../keys/key-files.ts';
+import { descriptorOfKey } from '../../keys/key-files.ts';
 
 /** What only the summary shows. */
 export interface Governance {

@@ -35,6 +35,7 @@ import type { StatusJson } from './status-json.ts';
 import type { ProvenStore } from './store-health.ts';
 
 const weekMs = 7 * 86_400_000;
+export const NOT_FRESH = 'not proven fresh';
 
 type Proven = { readonly isSettling: boolean; readonly provenStore: ProvenStore } & Pick<
   StatusJson,
@@ -156,7 +157,7 @@ export async function provenPart(
     reasons: [...clusters.flatMap(({ reasons }) => reasons), ...currentGapLines(gaps)],
     notes: [...pastGapLines(gaps, nowMs), ...records.filter((one) => one.openSinceMs === null).flatMap(spoolWarning)],
     warnings: [
-      ...(freshness.isFresh ? [] : [`not proven fresh: ${freshness.reason}`]),
+      ...(freshness.isFresh ? [] : [`${NOT_FRESH}: ${freshness.reason}`]),
       ...joiners.map(joinerLine),
       ...ratificationLines(exceptions),
       ...brokenTicketLines(exceptions),

@@ -79,14 +79,20 @@ export async function soleNodeDown(session: Session, gate: InstalledGate, genesi
 /** The same if too few replicas are up. The status has already said why each one is down. */
 export async function whileNoQuorum(session: Session, gate: InstalledGate): Promise<string> {
   const { genesis } = await session.reader.genesis();
-  return labelled([['While down', ...whileDownLines(gate, genesis, [])]]);
+  // Unlike a node that is down, the remaining replicas keep what they admit until it can reach the log.
+  return `\n${labelled([['While down', ...whileDownLines(gate, genesis, [], 'reach the log later')]])}`;
 }
 
-function whileDownLines(gate: InstalledGate, genesis: Genesis, causes: readonly OutageCause[]): readonly string[] {
+function whileDownLines(
+  gate: InstalledGate,
+  genesis: Genesis,
+  causes: readonly OutageCause[],
+  ofUnprotected = 'are not recorded',
+): readonly string[] {
   if (gate.mode === 'none') return [];
   const isGoverned = (gate.mode === 'unknown' ? genesis.clusters[0]?.failClosed : gate.mode) === 'governed';
   const known = isGoverned
-    ? 'Protected changes are refused, and unprotected ones are not recorded.'
+    ? `Protected changes are refused, and unprotected ones ${ofUnprotected}.`
     : 'All changes are refused.';
   const effect =
     gate.mode === 'unknown' && causes.every(({ mayBeUninstalled }) => mayBeUninstalled)

@@ -37,8 +37,12 @@ export const readEngine = (reader: Pick<ChainReader, 'state'>): Promise<EngineJs
 export function engineJson(docs: ReadDocuments): EngineJson {
   const periods = enginePeriods(docs).map(({ engine, fromHeight }) => ({ engine, fromHeight }));
   const { engine: name = 'embedded', fromHeight = 1 } = periods.at(-1) ?? {};
-  const embedded = readinessFor(docs, 'embedded', nextHeight(docs));
-  const cometbft = readinessFor(docs, 'cometbft', nextHeight(docs));
+  // The replicas of a company are shown as one node.
+  const readinessOf = (engine: EngineName) =>
+    readinessFor(docs, engine, nextHeight(docs)).filter(
+      ({ org }, i, all) => all.findIndex((one) => one.org === org) === i,
+    );
+  const [embedded, cometbft] = [readinessOf('embedded'), readinessOf('cometbft')];
   return {
     name,
     fromHeight,

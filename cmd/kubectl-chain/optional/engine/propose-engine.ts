@@ -1,6 +1,7 @@
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import { appVersionInForce } from '../../core/chain/app-version.ts';
+import { refuseWithReplicas } from '../../core/chain/replicas.ts';
 import { proposeConfig } from '../../core/config/propose-config.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
@@ -17,6 +18,7 @@ export function proposeEngine(terminal: Terminal, engine: string, options: Signi
       throw new ChainError('LEDGER_RULES', { needed: SINCE_VERSION.engines, appVersion });
     const { name, periods } = await readEngine(reader);
     if (name === engine) throw new ChainError('CLI_NOTHING', { what: `the engine is ${engine} already` });
+    await refuseWithReplicas(reader, 'run on CometBFT');
     // The chain would refuse it too, but a dry run does not ask the chain.
     const refusal = await refusalOfMove(reader, engine);
     if (refusal !== undefined) throw refusal;

@@ -4,6 +4,7 @@ import { changeTitle } from '../../../../src/codec/change-title.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { observersNeeded } from '../../../../src/execution/active-config.ts';
 import { clusterKey, KEY } from '../../../../src/execution/state-keys.ts';
+import { organisationsOf } from '../../../../src/governance/replicas.ts';
 import { OBSERVER_HEARTBEAT_MS } from '../../../../src/modules/admission/observation.ts';
 import { storedResult } from '../../../../src/modules/admission/results/accepted-state.ts';
 import {
@@ -119,7 +120,7 @@ async function observationsOf(
         return observers.includes(org) && observation?.sees === true && nowMs - observation.atMs < heartbeatValidMs;
       });
       const observation = {
-        seenBy: seenBy.map(({ org }) => org),
+        seenBy: organisationsOf(seenBy),
         needed: observersNeeded(validators.length, { observers }),
         findings: findings.filter(({ cluster, kind }) => cluster === name && kind === 'unattributed'),
       };

@@ -1,5 +1,6 @@
 import { HASH_PATTERN } from '../../../../src/schema/scalars.ts';
 import type { Hash } from '../../../../src/types/brand.ts';
+import { refuseWithReplicas } from '../../core/chain/replicas.ts';
 import { clusterNameOf } from '../../core/chain/session.ts';
 import { proposeConfig } from '../../core/config/propose-config.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
@@ -16,7 +17,8 @@ export function proposeStore(
       '--import-sha256: give the 64 lowercase hexadecimal digits that `chain-node store import` printed',
     );
   const imported = importSha256 === undefined ? {} : { importSha256: importSha256 as Hash };
-  return proposeConfig(terminal, options, async (session) => [
-    { type: 'store-put', cluster: await clusterNameOf(session), ...imported },
-  ]);
+  return proposeConfig(terminal, options, async (session) => {
+    await refuseWithReplicas(session.reader, 'keep a cluster in the store');
+    return [{ type: 'store-put', cluster: await clusterNameOf(session), ...imported }];
+  });
 }

@@ -80,3 +80,42 @@ test("a login's prompt is shown once for all nodes, and may outlast the timeout"
   await Promise.all([ways.portTo('dev.shop.svc', 7001), ways.portTo('ops.shop.svc', 7001)]);
   expect(shown).toEqual(['enter QX7\n']);
 });
+
+test('after a replica has failed, each forward leads to another pod that runs, and the earlier forward ends', async () => {
+  const pod = (name: string, readySince: string, more = {}) => ({
+    metadata: { name, ...more },
+    status: {
+      phase: 'Running',
+      conditions: [{ type: 'Ready', status: readySince === '' ? 'False' : 'True', lastTransitionTime: readySince }],
+    },
+  });
+  const service = { spec: { selector: { app: 'dev' }, ports: [{ port: 7001, targetPort: 'api' }] } };
+  const items = [
+    pod('dev-0', '2030-01-01T00:00:00Z'),
+    pod('dev-1', ''),
+    pod('dev-2', '2030-01-02T00:00:00Z'),
+    pod('dev-3', '2030-01-03T00:00:00Z', { deletionTimestamp: '2030-01-04T00:00:00Z' }),
+  ];
+  const { env, pids } = fakeKubectl(`case "$*" in
+    */services/dev) echo '${JSON.stringify(service)}'; exit;;
+    *labelSelector=app%3Ddev) echo '${JSON.stringify({ items })}'; exit;;
+  esac; ${stays}`);
+  const ways = new PortForwards(env, [], 5_000);
+  onTestFinished(() => ways.close());
+  for (let turn = 0; turn < 5; turn += 1) {
+    await ways.portTo('dev.shop.svc', 7001);
+    expect(ways.leave('dev.shop.svc', 7001)).toBe(true);
+  }
+  expect(readFileSync(join(env['HOME']!, 'started'), 'utf8').match(/(?<=port-forward )\S+ \S+/g)).toEqual([
+    'service/dev :7001',
+    ...['dev-2', 'dev-0', 'dev-1', 'dev-2'].map((name) => `pod/${name} :api`),
+  ]);
+  await expect.poll(() => pids().filter(isRunning), { timeout: ENDED_MS }).toEqual([]);
+});
+
+test('no other replica is tried for a user whom RBAC refuses', async () => {
+  const { env } = fakeKubectl(`echo 'error: services "dev" is forbidden: User "eve" cannot get it' >&2; exit 1`);
+  const ways = new PortForwards(env, [], 5_000);
+  await expect(ways.portTo('dev.shop.svc', 7001)).rejects.toThrow(/forbidden/);
+  expect(ways.leave('dev.shop.svc', 7001)).toBe(false);
+});

@@ -51,3 +51,18 @@ test.each<[string, object, RegExp]>([
 ])('P6: status names the cause and the repair of %s', (_what, facts, expected) => {
   expect(diagnosis(facts)).toMatch(expected);
 });
+
+const waiting = (startedAt: string) =>
+  container({ name: 'keys', state: { running: { startedAt } } }, 'initContainerStatuses');
+
+// prettier-ignore
+test.each<[string, object, RegExp]>([
+  ['an empty volume', waiting('2030-01-01T02:50:00Z'), /^pod chain\/acme-2 has an empty volume.* -> kubectl chain node rebuild acme-2$/],
+  ['an init container that has only just started', waiting('2030-01-01T02:59:58Z'), /^(?!.*rebuild)/],
+  ['a lost claim', { ...unscheduled(''), claim: null }, /data-acme-2 is gone -> kubectl chain node rebuild acme-2$/],
+  ['a dead machine', container({ ready: true, state: { running: {} } }), /on its disk: kubectl chain node rebuild acme-2$/],
+  ['damaged data', crashed({ message: 'corrupt' }), /logs acme-2 .* kubectl chain node rebuild acme-2$/],
+  ['a StatefulSet that was scaled down by hand', { set: { spec: { replicas: 2 } } }, /is scaled to 2 -> .* --replicas=4$/],
+])('a replica is repaired from the others, and no data is given up: %s', (_what, facts, expected) => {
+  expect(diagnosis({ ...facts, replica: 2, replicas: 4 })).toMatch(expected);
+});

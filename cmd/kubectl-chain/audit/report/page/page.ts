@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { visibleLines } from '../../../../../src/codec/visible-text.ts';
+import { hasReplicas, organisationsOf } from '../../../../../src/governance/replicas.ts';
 import type { Report } from '../collect.ts';
 import { hasContent } from '../diffs.ts';
 import { numberText } from '../progress.ts';
@@ -75,7 +76,14 @@ ${verifySection(report)}
 }
 
 function verifySection({ summary, scope, decisions }: Report): string {
-  const isOneCompany = decisions.configuration.validatorsAt(scope.untilMs).length === 1;
+  const { configuration } = decisions;
+  const isOneCompany = organisationsOf(configuration.validatorsAt(scope.untilMs)).length === 1;
+  const hadReplicas = configuration.sets.some(
+    ({ fromMs, validators }) => fromMs <= scope.untilMs && hasReplicas(validators),
+  );
+  const ofReplicas = hadReplicas
+    ? '<li>That independent parties agree on the log. The replicas of a node belong to one company, and whoever controls one of them controls all.</li>\n'
+    : '';
   const { since, until, genesis, log, asOf, version } = summary;
   const period = `--since ${since} --until ${until}`;
   return `<section id="verify"><h2>How to verify this page</h2>
@@ -89,7 +97,7 @@ kubectl chain verify --bundle evidence --offline --genesis ${genesis} ${period}<
 <p class="quiet">State of the log on ${shortTime(asOf)}: block ${log.height}, ${amount(log.size, 'record')} with the root hash ${log.root}. The period has ${numberText(log.to - log.from)} of them.</p>
 <h3>What this report does not prove</h3>
 <ul><li>That the cluster had no other changes. A change that bypassed the log appears only if an observer found it. The log does not show every time in which observers were down.</li>
-<li>That a change was tested, safe or wise, or that its reason or ticket is true.</li>
+${ofReplicas}<li>That a change was tested, safe or wise, or that its reason or ticket is true.</li>
 <li>That the policies ask for approval of the right things, or who the person behind a key is. The cluster states the names of its users.</li></ul></section>`;
 }
 

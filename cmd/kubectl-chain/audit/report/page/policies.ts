@@ -1,6 +1,7 @@
 import { approversText } from '../../../../../src/governance/approvers.ts';
 import type { Team } from '../../../../../src/types/chain.ts';
 import type { PolicySpec, ResourcePattern, Selector } from '../../../../../src/governance/policy.ts';
+import { organisationsOf } from '../../../../../src/governance/replicas.ts';
 import type { Trait } from '../../../../../src/types/change.ts';
 import { when } from '../../../core/config/change-review.ts';
 import { shortTime } from '../row.ts';
@@ -26,9 +27,9 @@ const AUTHOR_RULES = {
 } as const;
 
 export function policySection({ summary, scope, decisions: { configuration } }: Report): string {
-  const voters = configuration
-    .validatorsAt(scope.untilMs)
-    .map(({ org }) => `${amount(configuration.votesRequired.at(org, scope.untilMs) ?? 1, 'member')} of ${org}`);
+  const voters = organisationsOf(configuration.validatorsAt(scope.untilMs)).map(
+    (org) => `${amount(configuration.votesRequired.at(org, scope.untilMs) ?? 1, 'member')} of ${org}`,
+  );
   const teams = configuration.teams.allAt(scope.untilMs);
   const rows = summary.policies.map(({ name, spec, origin, ...last }) => [
     `<b>${html(name)}</b><small>since ${voteText(origin)}</small>${last.proposal === origin.proposal ? '' : `<small>last changed ${voteText(last)}</small>`}`,

@@ -1,0 +1,82 @@
+/** A vote counts organisations, and trusts that different people stand behind them. This finds signs that they do not. */
+import { join } from 'node:path';
+import { keyIdOf } from '../../../../src/crypto/index.ts';
+import { isChainError } from '../../../../src/errors/chain-error.ts';
+import { quorumOf } from '../../../../src/math/quorum.ts';
+import type { Organisation, UserBinding } from '../../../../src/types/chain.ts';
+import { descriptorOf, keyNames } from '../chain/signing-key.ts';
+import { agentKeys } from '../chain/ssh-agent.ts';
+import { when } from '../config/change-review.ts';
+import { homeFolder, keysFolder } from '../terminal/home.ts';
+import type { Terminal } from '../terminal/terminal.ts';
+
+type Voting = Pick<Organisation, 'members' | 'votesRequired'> & { readonly name: string };
+
+export const SHARED_KEYS_UNSEEN =
+  'whether one person holds keys of several organisations on another machine, or under other names';
+
+/** Empty for one company. */
+export async function sharedVoterWarnings(
+  terminal: Pick<Terminal, 'env'>,
+  orgs: readonly Voting[],
+  bindings: readonly Pick<UserBinding, 'user' | 'org' | 'member'>[] = [],
+): Promise<readonly string[]> {
+  const voting = orgs
+    .map((org) => ({ ...org, members: org.members.filter(({ roles, frozen }) => roles.includes('member') && !frozen) }))
+    .filter(({ members }) => members.length > 0);
+  if (voting.length < 2) return [];
+  const ownKeys = await ownKeyIds(terminal);
+  const held = voting
+    .map((org) => ({ ...org, members: org.members.filter(({ key }) => ownKeys.has(keyIdOf(key))) }))
+    .filter(({ members }) => members.length > 0);
+  const votes = held.filter(({ members, votesRequired }) => members.length >= votesRequired).length;
+  const needed = quorumOf(voting.length);
+  const effect =
+    votes >= needed
+      ? `With them one person casts ${votes} of ${voting.length} votes, and can change or remove every policy alone`
+      : 'Their votes are not independent';
+  const isVoter = ({ org, member }: (typeof bindings)[number]): boolean =>
+    voting.some(({ name, members }) => name === org && members.some((one) => one.name === member));
+  const names = voting.flatMap(({ name: org, members }) => members.map(({ name }) => ({ who: name, org })));
+  const users = bindings.filter(isVoter).map(({ user, org }) => ({ who: user, org: org as string }));
+  const isToldAlready = ([, of]: Shared): boolean =>
+    held.length > 1 && of.every((org) => held.some(({ name }) => name === org));
+  const namesakes = inSeveral(names).filter((one) => !isToldAlready(one));
+  return [
+    ...when(
+      held.length > 1,
+      `your key folder or ssh-agent has keys that vote for ${held.length} organisations: ${held.map(({ name }) => name).join(', ')}. ${effect}. If you only want more nodes, stay one company, and run kubectl chain node scale 4`,
+    ),
+    ...inSeveral(users).map(
+      ([user, of]) =>
+        `the Kubernetes user ${user} belongs to voters of ${of.join(', ')}, so their votes are not independent`,
+    ),
+    ...namesakes.map(
+      ([name, of]) =>
+        `a member named ${name} votes in each of ${of.join(', ')}. If that is one person, their votes are not independent`,
+    ),
+  ];
+}
+
+type Shared = readonly [who: string, orgs: readonly string[]];
+
+function inSeveral(all: readonly { readonly who: string; readonly org: string }[]): readonly Shared[] {
+  return [...Map.groupBy(all, ({ who }) => who)]
+    .map(([who, found]): Shared => [who, [...new Set(found.map(({ org }) => org))]])
+    .filter(([, orgs]) => orgs.length > 1);
+}
+
+/** Needs no passphrase. A damaged descriptor or an agent that has ended is no reason for the command to fail. */
+async function ownKeyIds({ env }: Pick<Terminal, 'env'>): Promise<ReadonlySet<string>> {
+  const home = homeFolder(env);
+  const inFolder = keyNames(home).flatMap((name) => {
+    try {
+      return descriptorOf(join(keysFolder(home), `${name}.descriptor.json`)).keyId;
+    } catch (error) {
+      if (!isChainError(error)) throw error;
+      return [];
+    }
+  });
+  const inAgent = await agentKeys(env['SSH_AUTH_SOCK']).catch(() => []);
+  return new Set([...inFolder, ...inAgent.map(({ publicKey }) => keyIdOf(publicKey))]);
+}

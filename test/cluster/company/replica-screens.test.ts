@@ -1,0 +1,70 @@
+/** What people read of a company with four replicas. Each test continues where the one before ended. */
+import { execFileSync } from 'node:child_process';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { main } from '../../../cmd/kubectl-chain/main.ts';
+import { pipedTerminal } from '../../../tools/playground/run-plugin.ts';
+import { verifier } from '../../vectors/go/verifier.ts';
+import { createConfigMap, proposalOf } from '../harness/objects.ts';
+import { withCompany } from '../harness/with-playground.ts';
+
+const WAIT = { timeout: 90_000, interval: 500 };
+const LONG = { timeout: 360_000 };
+const world = withCompany({ replicas: 4 });
+
+/** As Alice, with a terminal as standard output. Lines that were wrapped are joined. */
+async function run(command: string, isStdoutTerminal = true): Promise<{ code: number; shown: string }> {
+  const { env, dir } = world.playground;
+  let shown = '';
+  const show = (text: string): void => void (shown += text);
+  const terminal = { ...pipedTerminal({ ...env, HOME: dir }, show, show), isStdoutTerminal };
+  const code = await main(terminal, [...command.split(' '), '--context=alice']);
+  return { code, shown: shown.replaceAll(/\s+/g, ' ') };
+}
+
+const shownBy = async (command: string): Promise<string> => (await run(command)).shown;
+
+test('the replicas appear as one node, and as no further witness', LONG, async () => {
+  const { playground, committee } = world;
+  expect(await run('status --wait-for=healthy --timeout=3m')).toMatchObject({
+    code: 0,
+    shown: expect.stringMatching(/^production protects shop.* Node 4 of 4 replicas ready; running/),
+  });
+  await committee.approve(proposalOf(await createConfigMap(playground, 'alice', 'shop', 'one')), ['alice', 'bob']);
+  expect(await createConfigMap(playground, 'alice', 'shop', 'one')).toMatchObject({ status: 201 });
+  for (const command of ['status', 'check', 'who-can shop', 'version', 'audit -n shop -o wide', 'report -A'])
+    expect.soft(await shownBy(command), command).not.toMatch(/replica-\d|dishonest|committee|organisations/);
+  expect(await shownBy('validators')).toMatch(/acme-replica-3 acme .* no vote and no independent witness/);
+  expect(await shownBy('report -A -o html')).toMatch(
+    /at least two members .* whoever controls one of them controls all/,
+  );
+  for (const command of ['engine cometbft', 'store', 'validator --remove acme-replica-1'])
+    expect.soft(await shownBy(`propose ${command} --yes --key=alice`)).toContain('kubectl chain node scale 1');
+});
+
+test('their evidence verifies offline, and with the independent verifier', LONG, async () => {
+  const out = (name: string): string => join(world.playground.dir, name);
+  const { genesisHash } = JSON.parse((await run('status -o json')).shown) as { genesisHash: string };
+  const { shown: index } = await run('audit configmap/one -n shop -o jsonpath={.items[0].index}');
+  expect(await run(`export ${index.trim()} --approvals --key=alice --out ${out('one')}`)).toMatchObject({ code: 0 });
+  expect(await run(`export --since 1h --out ${out('period')}`)).toMatchObject({ code: 0 });
+  for (const bundle of [out('one'), out('period')]) {
+    expect(await shownBy(`verify --bundle ${bundle} --offline`)).toContain('MATCH');
+    expect(JSON.parse(execFileSync(verifier(), [genesisHash, bundle]).toString())).toMatchObject({ outcome: 'MATCH' });
+  }
+});
+
+test('with one replica down, status names it, and the other commands work', LONG, async () => {
+  await world.playground.kill(0);
+  for (const command of ['check', 'audit -A', 'verify configmap/one -n shop --key=alice'])
+    expect.soft(await shownBy(command), command).not.toMatch(/cannot confirm|cannot reach|invalid answer/);
+  await expect.poll(() => shownBy('status'), WAIT).toMatch(/protects shop.*replica 0 is down.*3 of 4 replicas ready/);
+  expect((await run('status', false)).shown).toMatch(/degraded .* 3\/4/);
+});
+
+test('with two down, status says that there is no quorum, and what is refused', LONG, async () => {
+  await world.playground.kill(2);
+  await expect
+    .poll(() => shownBy('status'), WAIT)
+    .toMatch(/is DOWN.*no quorum: only 2 of 4.*replica 0 is down.*replica 2 is down.*Protected changes are refused/);
+});
