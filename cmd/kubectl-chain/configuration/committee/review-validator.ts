@@ -47,7 +47,12 @@ async function sharedVoters(
     .flatMap(({ descriptor }) => descriptorIn(descriptor) ?? [])
     .map((one) => ({ ...one, name: one.org }));
   const present = (await organisations(session)).filter(({ name }) => !added.some(({ org }) => org === name));
-  return sharedVoterWarnings(session.terminal, [...present, ...added]);
+  return sharedVoterWarnings(
+    session.terminal,
+    [...present, ...added],
+    [],
+    added.map(({ org }) => org),
+  );
 }
 
 const peopleDocument = ({ members, votesRequired }: Pick<Organisation, 'members' | 'votesRequired'>): object => ({

@@ -15,11 +15,12 @@ type Voting = Pick<Organisation, 'members' | 'votesRequired'> & { readonly name:
 export const SHARED_KEYS_UNSEEN =
   'whether one person holds keys of several organisations on another machine, or under other names';
 
-/** Empty for one company. */
+/** Empty for one company. `about`: only signs that concern one of these organisations. */
 export async function sharedVoterWarnings(
   terminal: Pick<Terminal, 'env'>,
   orgs: readonly Voting[],
   bindings: readonly Pick<UserBinding, 'user' | 'org' | 'member'>[] = [],
+  about: readonly string[] = orgs.map(({ name }) => name),
 ): Promise<readonly string[]> {
   const voting = orgs
     .map((org) => ({ ...org, members: org.members.filter(({ roles, frozen }) => roles.includes('member') && !frozen) }))
@@ -41,10 +42,11 @@ export async function sharedVoterWarnings(
   const users = bindings.filter(isVoter).map(({ user, org }) => ({ who: user, org: org as string }));
   const isToldAlready = ([, of]: Shared): boolean =>
     held.length > 1 && of.every((org) => held.some(({ name }) => name === org));
-  const namesakes = inSeveral(names).filter((one) => !isToldAlready(one));
+  const concerns = (of: readonly string[]): boolean => of.length > 1 && of.some((org) => about.includes(org));
+  const namesakes = inSeveral(names).filter((one) => concerns(one[1]) && !isToldAlready(one));
   return [
     ...when(
-      held.length > 1,
+      concerns(held.map(({ name }) => name)),
       `your key folder or ssh-agent has keys that vote for ${held.length} organisations: ${held.map(({ name }) => name).join(', ')}. ${effect}. If you only want more nodes, stay one company, and run kubectl chain node scale 4`,
     ),
     ...inSeveral(users).map(

@@ -1,4 +1,4 @@
-import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { copyFileSync, existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import {
@@ -245,4 +245,17 @@ test.each([
   const world = newWorld();
   expect(await world.run(...line.split(' '))).toMatchObject({ code: 1, err: expect.stringContaining(problem) });
   expect(existsSync(join(world.home, 'chain'))).toBe(false);
+});
+
+test('join warns a person whose machine has the keys of several organisations', async () => {
+  const twin = await host('beta');
+  const own = join(twin.world.home, 'chain', 'keys');
+  const both = await invitationOf(alpha, twin);
+  const accept = async (): Promise<string> => (await twin.accept(both)).err;
+  expect(await accept()).toMatch(/warning: a member named ann votes in each of alpha, beta/);
+  for (const ending of ['pem', 'descriptor.json'])
+    copyFileSync(join(alpha.world.home, 'chain', 'keys', `ann.${ending}`), join(own, `other.${ending}`));
+  expect(await accept()).toMatch(
+    /warning: .* keys that vote for 2 organisations: .* every policy alone.*\nnote: this cannot show/,
+  );
 });
