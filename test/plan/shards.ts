@@ -6,6 +6,7 @@ const FILE_SHARDS = {
   consensus: testFiles(
     'sim/{large,recovered,replicas}.slow',
     'fault/{bad-start,lying-node,notify,recovery,set-change,snapshot}',
+    'cluster/replicas',
     'cluster/{replica-notifications,upgrade}',
   ),
   'four-nodes': testFiles('cli/{four-companies,story}'),
@@ -14,7 +15,7 @@ const FILE_SHARDS = {
   ),
   governance: testFiles('cluster/{govern/holes,taken-names,workflow}'),
   controllers: testFiles('cluster/controllers/*'),
-  company: without(testFiles('cluster/company/*'), testFiles('cluster/company/{morning,night,people}')),
+  company: without(testFiles('cluster/company/*'), testFiles('cluster/company/{morning,night,people,replicas}')),
   helm: testFiles('cluster/helm/public-charts'),
   platform: testFiles('cluster/platform/*'),
   life: testFiles('cluster/life/{deadlines,long}'),
