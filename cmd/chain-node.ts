@@ -4,6 +4,7 @@ import { isIP } from 'node:net';
 import { Argument, Command, CommanderError, InvalidArgumentError, Option } from 'commander';
 import { isChainError } from '../src/errors/chain-error.ts';
 import { isLossReason, LOSS_REASON_RULE } from '../src/modules/gaps/types.ts';
+import type { JobOptions } from '../src/operate/backup-job.ts';
 import type { ArchiveOptions } from '../src/operate/backup/backup.ts';
 import type { RestoreOptions } from '../src/operate/backup/restore.ts';
 import type { OrgId } from '../src/types/brand.ts';
@@ -41,6 +42,12 @@ function hostName(text: string, before: readonly string[] = []): string[] {
   if (isIP(text) === 0 && !/^[a-z\d]([a-z\d.-]*[a-z\d])?$/i.test(text))
     throw new InvalidArgumentError('must be a host name or an IP address, without a port');
   return [...before, text];
+}
+
+function httpsUrl(text: string): URL {
+  const url = URL.parse(text);
+  if (url?.protocol !== 'https:') throw new InvalidArgumentError('must be an address like https://HOST:PORT');
+  return url;
 }
 
 const program = new Command('chain-node')
@@ -290,6 +297,18 @@ program
     const { backUpDatabase, backUpNode } = await import('../src/operate/backup/backup.ts');
     if (options.out !== undefined) await backUpDatabase(options.config, options.out);
     else await backUpNode(options.archive ?? command.error('error: missing --archive or --out'), options);
+  });
+
+program
+  .command('backup-job')
+  .description('a step of the Job that backs up replicas: fetch an archive that is due, or report its upload')
+  .addArgument(new Argument('<step>', 'what to do').choices(['fetch', 'report']))
+  .requiredOption('--config <file>', 'NodeConfig file with backup.job; the archive goes to backup.dir')
+  .requiredOption('--url <url>', 'API address that leads to any ready replica', httpsUrl)
+  .requiredOption('--token-file <file>', 'token of the ServiceAccount, for the audience kubectl-chain.dev/backup')
+  .action(async (step: 'fetch' | 'report', options: JobOptions) => {
+    const { runBackupJob } = await import('../src/operate/backup-job.ts');
+    console.log(await runBackupJob(step, options));
   });
 
 program

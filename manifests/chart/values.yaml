@@ -86,11 +86,12 @@ backup:
     to: '' # REMOTE:BUCKET/PATH
     # Secret with the file rclone.conf, which describes the remote.
     secret: ''
+    # With replicas, the CronJob also fetches each backup, even if there is only a claim.
     schedule: '17 * * * *' # at least as often as `every`
     image: docker.io/rclone/rclone:1.73.3
     # For a workload identity of your cloud. It needs no RBAC.
     serviceAccount: default
-    # Without `claim`: size of the claim NAME-backups, which keeps the newest two archives and needs room for three.
+    # Without `claim` and without replicas: size of the claim NAME-backups, which keeps the newest two archives and needs room for three.
     storageSize: 20Gi
   # An existing PersistentVolumeClaim for the newest `keep` archives. Without an upload, its volume must outlive the namespace (reclaim policy Retain).
   claim: ''

@@ -26,6 +26,8 @@ export interface ApiOptions {
   readonly onRequest?: (route: string, status: number, durationMs: number) => void;
   /** A request that was refused because of load, by reason; a connection above the limit. */
   readonly onRefused?: (reason: Refusal | 'connections') => void;
+  /** Further routes, with the same limits and the same form of errors. */
+  readonly routes?: ((app: FastifyInstance) => Promise<void>) | undefined;
   readonly limits?: Partial<RateLimits>;
   readonly onError?: (error: unknown, id: string) => void;
 }
@@ -96,6 +98,7 @@ export async function createApi(options: ApiOptions): Promise<ChainApi> {
   await app.register(readRoutes, { backend });
   await app.register(tileRoutes, { backend });
   await app.register(writeRoutes, { backend });
+  if (options.routes !== undefined) await app.register(options.routes);
   const setTls = (next: ApiOptions['tls']): void => app.server.setSecureContext(secureContextOf(next));
   return Object.assign(app as unknown as FastifyInstance, { setTls });
 }

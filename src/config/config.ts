@@ -179,6 +179,8 @@ export const nodeConfigSchema = z.strictObject({
       recipients: z.array(z.string().regex(/^age1[a-z0-9]{58,}$/, 'must be a public age key (age1...)')).optional(),
       /** Whatever carries the archives away touches the file `uploaded` in `dir` afterwards. The node warns if that stops. */
       expectUpload: z.boolean().optional(),
+      /** The node writes nothing into `dir`. A Job fetches each archive from any replica, with a token of this ServiceAccount (`NAME` or `NAMESPACE/NAME`). */
+      job: z.strictObject({ serviceAccount: z.string().min(1), destination: z.string() }).optional(),
     })
     .optional(),
   /** A node that is this many blocks behind fetches the state first, and the missing blocks in the background. */

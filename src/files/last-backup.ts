@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { replaceDurableFile } from './durable-file.ts';
 
 const FILE_NAME = 'last-backup';
+const UPLOAD_FILE_NAME = 'last-upload';
 
 export function noteBackup(dataDir: string, timeMs: number): void {
   try {
@@ -26,6 +27,29 @@ export function lastBackupMs(dataDir: string): number | null {
 export function lastUploadMs(backupDir: string): number | null {
   try {
     return statSync(join(backupDir, 'uploaded')).mtimeMs;
+  } catch {
+    return null;
+  }
+}
+
+/** The newest archive that the Job of the replicas has brought to its destination. */
+export interface JobUpload {
+  readonly timeMs: number;
+  /** Stands for the destination and the recipients. */
+  readonly settings: string;
+}
+
+export function noteJobUpload(dataDir: string, upload: JobUpload): void {
+  try {
+    replaceDurableFile(join(dataDir, UPLOAD_FILE_NAME), JSON.stringify(upload), 0o600);
+  } catch {
+    // The other replicas note it too, and tell this one again.
+  }
+}
+
+export function lastJobUpload(dataDir: string): JobUpload | null {
+  try {
+    return JSON.parse(readFileSync(join(dataDir, UPLOAD_FILE_NAME), 'utf8')) as JobUpload;
   } catch {
     return null;
   }

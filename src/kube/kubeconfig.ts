@@ -8,7 +8,7 @@ import { decodeText } from '../files/text.ts';
 import type { ExecPlugin } from './exec-plugin.ts';
 
 /** Directory of the identity that Kubernetes gives a pod. */
-const serviceAccountFolder = '/var/run/secrets/kubernetes.io/serviceaccount';
+export const serviceAccountFolder = '/var/run/secrets/kubernetes.io/serviceaccount';
 const execConfigExtension = 'client.authentication.k8s.io/exec';
 
 export type Headers = Readonly<Record<string, string | readonly string[]>>;

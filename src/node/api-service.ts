@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import type { Logger } from 'pino';
-import { createApi, type ChainApi } from '../api/server.ts';
+import { createApi, type ApiOptions, type ChainApi } from '../api/server.ts';
 import type { ApiBackend } from '../ports/api-backend.ts';
 import type { Hash } from '../types/brand.ts';
 import type { NodeConfig } from '../config/config.ts';
@@ -13,6 +13,7 @@ interface Deps {
   readonly config: NodeConfig;
   readonly tls: CertificateFiles;
   readonly backend: ApiBackend;
+  readonly routes?: ApiOptions['routes'];
   readonly readiness: () => Ready;
   readonly metrics: NodeMetrics;
   readonly log: Logger;
@@ -43,6 +44,7 @@ export class ApiService {
       backend,
       tls,
       readiness,
+      routes: this.#deps.routes,
       onRequest: (route, status) => metrics.apiRequests.inc({ route, status }),
       onRefused: (reason) => metrics.apiRejected.inc({ reason }),
       onError: (error, id) => log.error({ err: error, id }, 'API request failed'),

@@ -180,7 +180,9 @@ export class ChainNode {
     this.#notifications = notificationsOf(core, parts, this.#services);
     const { tls, expiry, volume } = this.#services;
     const { retention, clusterKeys } = this.#offChain;
-    const backups = config.backup === undefined ? [] : [new ScheduledBackups(core, config.backup, metrics)];
+    const { backup } = config;
+    const backups =
+      backup === undefined || backup.job !== undefined ? [] : [new ScheduledBackups(core, backup, metrics)];
     this.#tasks = [
       ...this.#validator.all,
       replica,
@@ -191,6 +193,7 @@ export class ChainNode {
       volume,
       this.clock,
       ...this.#notifications.tasks,
+      this.#offChain.lastBackups,
       ...backups,
     ];
   }

@@ -10,6 +10,7 @@ import type { ClusterId, OrgId, ValidatorId } from '../types/brand.ts';
 import type { Validator } from '../types/chain.ts';
 import { ClusterKeys, entitled } from '../../webhook/ledger/cluster-keys.ts';
 import { CommandLines } from '../../webhook/ledger/command-lines.ts';
+import { LastBackups } from './backup-job/last-backups.ts';
 import type { NodeCore } from './core.ts';
 
 const { sha256 } = nativeBackend;
@@ -22,6 +23,7 @@ export interface OffChain {
   readonly bodies: Bodies;
   readonly copies: BodyCopies;
   readonly commandLines: CommandLines;
+  readonly lastBackups: LastBackups;
   readonly retention: BodyRetention;
 }
 
@@ -31,10 +33,12 @@ export function offChainParts({ config, self, host, own, duty, log, info, warn, 
   const nodes = (): readonly Validator[] => [...app.validators(), ...app.joiners().map(({ validator }) => validator)];
   const orgOf = (peer: ValidatorId): OrgId => nodes().find(({ id }) => id === peer)?.org ?? (peer as string as OrgId);
   const isOtherReplica = ({ id, org }: Validator): boolean => org === self.org && id !== self.id;
+  const otherReplicas = (): readonly ValidatorId[] =>
+    nodes().flatMap((node) => (isOtherReplica(node) ? [node.id] : []));
   const copies = new BodyCopies({
     store,
     network: mesh,
-    replicas: () => nodes().flatMap((node) => (isOtherReplica(node) ? [node.id] : [])),
+    replicas: otherReplicas,
     isErased: (hash) => app.isErased(hash),
     nowMs: now,
     warn,
@@ -91,6 +95,7 @@ export function offChainParts({ config, self, host, own, duty, log, info, warn, 
     bodies,
     copies,
     commandLines,
+    lastBackups: new LastBackups({ dataDir: config.dataDir, network: mesh, replicas: otherReplicas, now }),
     retention: new BodyRetention({ app, bodies, store, sha256, log }),
   };
 }

@@ -46,6 +46,8 @@ export async function servePeer(
     case 'has-spooled':
     case 'until-recorded':
       return serveSpooled(hook.spooledFor(offChain.orgOf(from)), method, request);
+    case 'last-backups':
+      return offChain.lastBackups.serve(from, request);
     case 'handover':
       return validator.handovers.serve(request);
     case 'validator-sets':

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import type { NodeConfig } from '../config/config.ts';
+import { archiveName, archivePrefix, archiveSuffix, archiveTimeMs } from '../files/archive-names.ts';
 import type { NodeMetrics } from '../replica/metrics.ts';
 import type { BackgroundTask, NodeCore } from './core.ts';
 
@@ -17,14 +18,13 @@ export class ScheduledBackups implements BackgroundTask {
   readonly #core: NodeCore;
   readonly #schedule: Schedule;
   readonly #stopped = new AbortController();
-  /** Several nodes and chains may share the directory. */
   readonly #prefix: string;
   #dueMs: number;
 
   constructor(core: NodeCore, schedule: Schedule, metrics: Pick<NodeMetrics, 'backupOverdue'>) {
     this.#core = core;
     this.#schedule = schedule;
-    this.#prefix = `${core.config.org}.${core.genesis.hash.slice(0, 8)}.`;
+    this.#prefix = archivePrefix(core.config.org, core.genesis.hash);
     this.#dueMs = core.now();
     metrics.backupOverdue.onScrape((gauge) => gauge.set(Math.max(0, core.now() - this.#dueMs) / 1_000));
   }
@@ -47,20 +47,18 @@ export class ScheduledBackups implements BackgroundTask {
   }
 
   async #backUpIfDue(signal: AbortSignal): Promise<void> {
-    const [{ dir, everyMs, keep, recipients = [] }, { config, host, info, now }] = [this.#schedule, this.#core];
+    const [{ dir, everyMs, keep, recipients }, { config, host, info, now }] = [this.#schedule, this.#core];
     await mkdir(dir, { recursive: true, mode: 0o700 });
     const names = (await readdir(dir)).filter((name) => name.startsWith(this.#prefix)).toSorted();
     const startedMs = now();
-    const archives = names.filter((name) => timeIn(name) <= startedMs);
-    const suffix = recipients.length > 0 ? '.tar.gz.age' : '.tar.gz';
+    const archives = names.filter((name) => archiveTimeMs(name) <= startedMs);
+    const suffix = archiveSuffix(recipients);
     // The first encrypted backup is due at once, because only those are uploaded from then on.
     const newest = archives.findLast((name) => name.endsWith(suffix));
-    if (newest !== undefined) this.#dueMs = timeIn(newest) + everyMs;
-    // A node that has lost its data must not displace the backups that still have it.
-    const isSound = host.app.info().height > 0 && host.catchingUpTo === null && host.halted === null;
-    if (startedMs < this.#dueMs || !isSound) return;
+    if (newest !== undefined) this.#dueMs = archiveTimeMs(newest) + everyMs;
+    if (startedMs < this.#dueMs || !isWorthBackingUp(host)) return;
     for (const name of names) if (name.endsWith('.partial')) await rm(join(dir, name));
-    const file = join(dir, `${this.#prefix}${new Date(startedMs).toISOString().replace(/:|\.\d+/g, '')}${suffix}`);
+    const file = join(dir, archiveName(this.#prefix, startedMs, suffix));
     // LMDB forbids opening a database twice in one process.
     const command = [process.argv[1] ?? '', 'backup', `--config=${config.file}`, `--archive=${file}`];
     await promisify(execFile)(process.execPath, command, { signal });
@@ -70,8 +68,6 @@ export class ScheduledBackups implements BackgroundTask {
   }
 }
 
-/** NaN unless the name is that of an archive. */
-function timeIn(name: string): number {
-  const parts = /\.([\d-]{10}T\d\d)(\d\d)(\d\dZ)\.tar\.gz(?:\.age)?$/.exec(name);
-  return parts === null ? Number.NaN : Date.parse(parts.slice(1).join(':'));
-}
+/** A node that has lost its data must not displace the backups that still have it. */
+export const isWorthBackingUp = (host: NodeCore['host']): boolean =>
+  host.app.info().height > 0 && host.catchingUpTo === null && host.halted === null;

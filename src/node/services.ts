@@ -3,6 +3,7 @@ import { organisationsOf } from '../governance/replicas.ts';
 import type { StoreService } from '../etcd/service.ts';
 import { NodeApiBackend } from './api-backend.ts';
 import { ApiService } from './api-service.ts';
+import { BackupJobRoutes } from './backup-job/routes.ts';
 import type { ClockGuard } from './clock-guard.ts';
 import type { NodeCore } from './core.ts';
 import { DiskReserve } from './disk/reserve.ts';
@@ -123,6 +124,7 @@ export function nodeServices(core: NodeCore, parts: NodeParts): Services {
     config,
     tls: identity.api,
     backend,
+    routes: config.backup?.job && new BackupJobRoutes(core, config.backup, offChain.lastBackups, metrics).register,
     readiness: () => readiness.of(),
     metrics,
     log,

@@ -4,7 +4,7 @@ import { quantityThousandths } from '../codec/quantity.ts';
 import { storeDirOf, type NodeConfig } from '../config/config.ts';
 import { databaseFolder, type NodeDatabase } from '../db/index.ts';
 import { diskSpaceAt, fileBytes, quantityText } from '../files/disk-space.ts';
-import { lastBackupMs, lastUploadMs } from '../files/last-backup.ts';
+import { lastBackupMs, lastJobUpload, lastUploadMs } from '../files/last-backup.ts';
 import { removeAbandonedScratch } from '../files/scratch-dir.ts';
 import { DAY_MS, type Condition } from '../notify/conditions.ts';
 import { escapeForChat } from '../notify/escape.ts';
@@ -21,6 +21,7 @@ const WEEK_MS = 7 * DAY_MS;
 const RECOUNT_GROWTH = 0.1;
 /** The default schedule of uploads is hourly, so one run may fail. */
 const UPLOAD_GRACE_MS = 2 * HOUR_MS;
+const SEE_UPLOAD_PODS = 'See why: kubectl describe pods -A -l app.kubernetes.io/name=kubectl-chain-upload';
 
 interface Deps {
   readonly config: Pick<NodeConfig, 'file' | 'org' | 'dataDir' | 'backup'>;
@@ -152,13 +153,13 @@ export class VolumeWatch implements BackgroundTask {
   }
 
   #withoutUpload(): readonly Condition[] {
-    const { org, backup } = this.#deps.config;
+    const { org, backup, dataDir } = this.#deps.config;
     if (backup?.expectUpload !== true) return [];
-    const lastMs = lastUploadMs(backup.dir);
+    const lastMs = backup.job === undefined ? lastUploadMs(backup.dir) : (lastJobUpload(dataDir)?.timeMs ?? null);
     if (this.#deps.now() - (lastMs ?? this.#startedMs) <= backup.everyMs + UPLOAD_GRACE_MS) return [];
     const lastUpload = lastMs === null ? null : new Date(lastMs).toISOString();
     const text = `the backups of ${org} have ${lastUpload === null ? 'never been uploaded' : `not been uploaded since ${lastUpload}`}`;
-    const remedy = 'See why: kubectl describe pods -A -l app.kubernetes.io/name=kubectl-chain-upload';
+    const remedy = SEE_UPLOAD_PODS;
     return [
       { subject: `backup/${org}/upload`, state: 'overdue', text, remedy, remindMs: DAY_MS, data: { lastUpload } },
     ];
@@ -173,10 +174,14 @@ export class VolumeWatch implements BackgroundTask {
     const isRecent = lastMs !== null && Math.abs(now() - lastMs) <= ageMsMax;
     if (isRecent || (backup === undefined && chain().validators > 1)) return [];
     const age = lastMs === null ? 'no backup' : `no recent backup: the last is from ${new Date(lastMs).toISOString()}`;
+    const ofSchedule =
+      backup?.job === undefined
+        ? 'If the scheduled backups fail, its log says why'
+        : `A CronJob fetches them on its schedule. ${SEE_UPLOAD_PODS}`;
     const remedy =
       backup === undefined
         ? 'Its volume has the only copy of the log. Run kubectl chain node backup FILE, or see docs/operate/backup.md'
-        : 'If the scheduled backups fail, its log says why';
+        : ofSchedule;
     const remindMs = backup === undefined ? WEEK_MS : DAY_MS;
     const data = { lastBackup: lastMs === null ? null : new Date(lastMs).toISOString() };
     return [

@@ -169,6 +169,13 @@ const CASES = {
   },
   'replicas without a genesis': { org: 'acme', replicas: 7, affinity: RICH.affinity, doNotDisrupt: true },
   'four replicas': FOUR,
+  'an upload from replicas': {
+    ...FOUR,
+    nodeSelector: { pool: 'gate' },
+    affinity: { nodeAffinity: { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 1, preference: {} }] } },
+    backup: { upload: { to: 'offsite:bucket', secret: 'rclone', serviceAccount: 'carrier' }, recipients: [RECIPIENT] },
+  },
+  'a claim for the backups of replicas': { org: 'acme', replicas: 4, backup: { claim: 'backups', keep: 8 } },
   'every option': { ...RICH, monitoring: { enabled: true, labels: { release: 'x' }, alerts: true, dashboard: true } },
 };
 
@@ -428,6 +435,21 @@ test('the objects grow to four replicas, and return to exactly those of one node
   expect((await world.run('node', 'list', '--chain-namespace=scaled')).out).toMatch(/acme +0\/4/);
   expect(await scale(1)).toBe(single);
   expect(await budgetIn('scaled')).toBe('/1');
+});
+
+test('an upload follows the node to four replicas and back, and its claim waits for no old pod', async () => {
+  const scale = async (replicas: number): Promise<string> => {
+    const values = valuesWith({ org: 'acme', replicas, backup: { upload: { to: ':s3:bucket' } } });
+    await applyNode(terminalOf(world), kube, { name: 'acme', namespace: 'uploads', values });
+    return kubectl('get cronjobs -n uploads -o jsonpath={.items[*].metadata.name}');
+  };
+  const claims = () => kubectl('get pvc,jobs -n uploads -o name');
+  expect(await scale(1)).toBe('acme-upload');
+  await kubectl('create job earlier -n uploads --from cronjob/acme-upload');
+  expect(await scale(4)).toBe('acme-backup');
+  await expect.poll(claims, { timeout: 90_000 }).not.toMatch(/acme-backups|earlier/);
+  expect(await scale(1)).toBe('acme-upload');
+  expect(await claims()).toContain('acme-backups');
 });
 
 test('Helm removes replicas only after they have left the chain', async () => {

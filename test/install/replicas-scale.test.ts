@@ -83,6 +83,8 @@ test('a node of the last release is told what it needs first', async () => {
 });
 
 test('it grows with one vote, though the command is killed twice, and no write is refused', async () => {
+  const lastBackups = () => alice('cat /var/lib/volumes/*/store/last-backup | sort -u');
+  const lastBackup = await lastBackups();
   stopWriter = await startWriter(site);
   const scale = 'kubectl chain node scale 4 --yes';
   const proposed = await alice(scale);
@@ -94,7 +96,8 @@ test('it grows with one vote, though the command is killed twice, and no write i
   expect(await alice(scale)).toMatch(/4 replicas run on 1 machine[^]*node\/acme scaled to 4/);
   expect(await alice(scale)).toContain('node/acme unchanged');
   await untilHealthy();
-  expect(await alice('ls /var/lib/volumes/*/store/last-backup | wc -l')).toBe('1\n');
+  // A copy for a replica does not count as a backup.
+  expect(await lastBackups()).toBe(lastBackup);
 });
 
 test('the first replica loses its volume, and one command brings it back', async () => {

@@ -7,7 +7,7 @@ const FILE_SHARDS = {
     'sim/{large,recovered,replicas}.slow',
     'fault/{bad-start,lying-node,notify,recovery,set-change,snapshot}',
     'cluster/replicas',
-    'cluster/{replica-notifications,upgrade}',
+    'cluster/{replica-backups,replica-notifications,upgrade}',
   ),
   'four-nodes': testFiles('cli/{four-companies,story}'),
   admission: testFiles(

@@ -150,6 +150,11 @@ preferredDuringSchedulingIgnoredDuringExecution:
 {{- if (.Values.backup).claim }}{{ .Values.backup.claim }}{{ else if ((.Values.backup).upload).to }}{{ include "kubectl-chain.name" . }}-backups{{ end }}
 {{- end -}}
 
+{{/* Replicas cannot share a volume, so a Job fetches their archives. Empty for false. */}}
+{{- define "kubectl-chain.hasBackupJob" -}}
+{{- if and (include "kubectl-chain.backupClaim" .) (include "kubectl-chain.isReplicated" .) }}true{{ end }}
+{{- end -}}
+
 {{/* What the containers of an upload have in common. Takes backup.upload. */}}
 {{- define "kubectl-chain.rclone" -}}
 image: {{ .image | quote }}

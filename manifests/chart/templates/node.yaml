@@ -18,7 +18,9 @@
 - { name: observe, mountPath: /observe, readOnly: true }
 {{- end }}
 {{- if include "kubectl-chain.backupClaim" . }}
+{{- if not (include "kubectl-chain.hasBackupJob" .) }}
 - { name: backup, mountPath: /backup }
+{{- end }}
 - { name: pod, mountPath: /pod }
 {{- end }}
 {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 0 }}{{ end }}
@@ -72,7 +74,8 @@ spec:
         {{- with $annotations }}{{ toYaml . | nindent 8 }}{{ end }}
     spec:
       serviceAccountName: {{ include "kubectl-chain.name" . | quote }}
-      automountServiceAccountToken: {{ and (ne .Values.cluster.name "") .Values.cluster.observe }}
+      {{- /* To check the token of the Job for backups, the node reads the cluster's public keys. */}}
+      automountServiceAccountToken: {{ or (and (ne .Values.cluster.name "") .Values.cluster.observe) (ne (include "kubectl-chain.hasBackupJob" .) "") }}
       enableServiceLinks: false
       terminationGracePeriodSeconds: 40
       {{- include "kubectl-chain.podSettings" $pod | nindent 6 }}
@@ -184,7 +187,9 @@ spec:
         - { name: observe, secret: { secretName: {{ .Values.observe.secret | quote }}, defaultMode: 0440 } }
         {{- end }}
         {{- with include "kubectl-chain.backupClaim" . }}
+        {{- if not $isReplicated }}
         - { name: backup, persistentVolumeClaim: { claimName: {{ . | quote }} } }
+        {{- end }}
         - name: pod
           downwardAPI:
             items:

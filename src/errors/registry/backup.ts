@@ -37,6 +37,16 @@ export const backupErrors = {
     (p) => `a copy of the database needs ${p.needed}, but there is room for only ${p.room}`,
     'Nothing was replaced. Grow the volume; for a pod: kubectl chain node set --volume-size SIZE. Or see "Space" in docs/operate/backup.md.',
   ),
+  BACKUP_JOB_TOKEN: entry<{ reason: string }>(
+    403,
+    (p) => `the node gives no backup for this token, because ${p.reason}`,
+    'Only the Job for backups can fetch one this way. An administrator runs `kubectl chain node backup FILE`.',
+  ),
+  BACKUP_JOB_FAILED: entry<{ url: string; reason: string }>(
+    502,
+    (p) => `the Job for backups failed at ${p.url}: ${p.reason}`,
+    'Run `kubectl chain status`, and see "With replicas" in docs/operate/backup.md.',
+  ),
   BACKUP_UNSAFE: entry<{ reason: string }>(
     409,
     (p) => `this restore could fork or halt the chain: ${p.reason}`,

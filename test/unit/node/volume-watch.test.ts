@@ -2,7 +2,7 @@ import { createHash, hash } from 'node:crypto';
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { noteBackup } from '../../../src/files/last-backup.ts';
+import { noteBackup, noteJobUpload } from '../../../src/files/last-backup.ts';
 import { newScratchIn } from '../../../src/files/scratch-dir.ts';
 import { forecast, withSample, type Sample } from '../../../src/node/volume-forecast.ts';
 import { VolumeWatch } from '../../../src/node/volume-watch.ts';
@@ -106,6 +106,19 @@ test('the warning proposes a size above that of the claim, even if the file syst
   await node.store.local.put('volume-samples', Buffer.from(JSON.stringify([at(0, 0), at(HOUR_MS, 2 ** 50)])));
   const watch = new VolumeWatch({ ...depsOf(node), now: () => HOUR_MS });
   expect(watch.status()?.warnings.join()).toContain(`--volume-size ${2 * 2 ** 20}Gi`);
+});
+
+test('with replicas, an upload counts when the Job has reported it', async () => {
+  const node = await nodeWithWrites([]);
+  let nowMs = 0;
+  const deps = depsOf(node);
+  const job = { serviceAccount: 'default', destination: 'offsite:bucket' };
+  const backup = { dir: '/backup', everyMs: HOUR_MS, keep: 2, include: [], expectUpload: true, job };
+  const watch = new VolumeWatch({ ...deps, config: { ...deps.config, backup }, now: () => nowMs });
+  nowMs += 4 * HOUR_MS;
+  expect(watch.status()?.warnings.join()).toContain('never been uploaded');
+  noteJobUpload(deps.config.dataDir, { timeMs: nowMs, settings: '' });
+  expect(watch.status()?.warnings.join()).not.toContain('uploaded');
 });
 
 test('backups that stay in the cluster are reported, until an upload succeeds', async () => {

@@ -1,9 +1,10 @@
+import { hash as digest } from 'node:crypto';
 import { expect, onTestFinished, test } from 'vitest';
 import type { BodyInfo, NodeDatabase } from '../../../src/db/index.ts';
 import { BodyCopies } from '../../../src/replica/copies/body-copies.ts';
 import { COPIES_METHOD, decodeMessage, encodeMessage, type Question } from '../../../src/replica/copies/messages.ts';
 import type { Hash, ValidatorId } from '../../../src/types/brand.ts';
-import { hashOf, opened, temporaryFolder } from '../db/fixture.ts';
+import { opened, temporaryFolder } from '../db/fixture.ts';
 import { introduce, isFullMesh, startNode, until } from '../net/nodes.ts';
 
 const NOW_MS = 1_000_000;
@@ -37,7 +38,7 @@ async function replica(name: string, names: readonly string[], journalMax = 1_00
   };
   const write = async (content: string | Buffer, info = INFO): Promise<Hash> => {
     const bytes = Buffer.from(content);
-    const hash = hashOf(bytes);
+    const hash = digest('sha256', bytes) as Hash;
     self.copies.stored(hash);
     await store.putBody(hash, bytes, info);
     return hash;

@@ -5,7 +5,7 @@ import { stringify } from '../../../core/output/yaml.ts';
 import { mergePatch, omit } from '../merge.ts';
 import type { Labels, NodeSpec, NodeValues } from '../values.ts';
 import { checksum, cometbftPortFrom, metadataOf, nonEmpty, portsFrom, webhookPortOf } from './parts.ts';
-import { hasSchedule } from './upload.ts';
+import { hasBackupJob, hasSchedule } from './upload.ts';
 
 /** Where archives only wait for their upload: the newest, and the one that may be on its way. */
 const KEPT_FOR_UPLOAD = 2;
@@ -46,6 +46,7 @@ function backupConfig(values: NodeValues): object {
     keep: claim === '' ? KEPT_FOR_UPLOAD : keep,
     ...nonEmpty({ recipients }),
     ...(upload.to !== '' && { expectUpload: true }),
+    ...(hasBackupJob(values) && { job: { serviceAccount: upload.serviceAccount, destination: upload.to || claim } }),
     include: ['/config', '/pod', ...backedUpSecrets(values)],
   };
 }

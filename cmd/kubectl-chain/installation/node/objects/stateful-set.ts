@@ -24,7 +24,7 @@ import {
   when,
 } from './parts.ts';
 import { REPLICA_ENV, replicasApart, replicated } from './replicas.ts';
-import { backupClaimOf, hasSchedule } from './upload.ts';
+import { backupClaimOf, hasBackupJob, hasSchedule } from './upload.ts';
 
 const MOUNTS = [
   { name: 'data', mountPath: '/data' },
@@ -46,10 +46,8 @@ function backupVolumes(node: NodeSpec) {
     path,
     fieldRef: { apiVersion: 'v1', fieldPath: `metadata.${path}` },
   }));
-  const volumes = [
-    { name: 'backup', persistentVolumeClaim: { claimName: backupClaimOf(node) } },
-    { name: 'pod', downwardAPI: { items } },
-  ];
+  const claim = { name: 'backup', persistentVolumeClaim: { claimName: backupClaimOf(node) } };
+  const volumes = [...when(!hasBackupJob(node.values), claim), { name: 'pod', downwardAPI: { items } }];
   return when(hasSchedule(node.values), ...volumes);
 }
 
@@ -68,7 +66,8 @@ export function statefulSet(node: NodeSpec): StatefulSet {
     },
     spec: {
       serviceAccountName: node.name,
-      automountServiceAccountToken: isObserver(values),
+      // To check the token of the Job for backups, the node reads the cluster's public keys.
+      automountServiceAccountToken: isObserver(values) || hasBackupJob(values),
       terminationGracePeriodSeconds: 40,
       ...podSettings(values),
       ...(ownClass && { priorityClassName: ownClass.metadata.name }),
