@@ -431,7 +431,10 @@ test('the objects grow to four replicas, and return to exactly those of one node
   const single = await scale(1);
   expect(await scale(4)).toContain('"statefulset.kubernetes.io/pod-name":"acme-3"');
   expect(await budgetIn('scaled')).toBe('3/');
-  expect(await change('scaled', 'set', 'logLevel=info')).toMatchObject({ out: 'node/acme unchanged\n', err: '' });
+  const generation = () => kubectl('get statefulset/acme -n scaled -o jsonpath={.metadata.generation}');
+  const grown = await generation();
+  expect(await change('scaled', 'set', 'logLevel=info')).toMatchObject({ code: 0, err: '' });
+  expect(await generation()).toBe(grown);
   expect((await world.run('node', 'list', '--chain-namespace=scaled')).out).toMatch(/acme +0\/4/);
   expect(await scale(1)).toBe(single);
   expect(await budgetIn('scaled')).toBe('/1');
