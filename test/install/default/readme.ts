@@ -21,5 +21,5 @@ function commandsOf<Name extends string>(
 export const readme = {
   ...commandsOf('Protect a cluster', ['release', 'loadImage', 'installPlugin', 'generateKey', 'init', 'join']),
   ...commandsOf('Use it', ['proposeChange', 'approve']),
-  ...commandsOf('6. Keep controllers working', ['governWarning', 'governEnforcing'], 'docs/install/production.md'),
+  ...commandsOf('7. Keep controllers working', ['governWarning', 'governEnforcing'], 'docs/install/production.md'),
 };
