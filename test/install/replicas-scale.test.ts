@@ -76,7 +76,7 @@ test('a node of the last release is told what it needs first', async () => {
   await bob('old-plugin join production.invitation.json --yes');
   expect(await alice('! kubectl chain node scale 3 --yes')).toContain('worse than a single node');
   expect(await alice('! kubectl chain node scale 4 --yes')).toContain('kubectl chain node upgrade');
-  await alice('kubectl chain node upgrade --yes && kubectl chain install');
+  await alice('kubectl chain node upgrade --yes && kubectl chain install --yes');
   expect(await alice('! kubectl chain node scale 4 --yes')).toContain('run `kubectl chain propose upgrade` first');
   await approve(await alice('kubectl chain propose upgrade --yes'));
   await alice('kubectl chain node backup one.tar.gz');
