@@ -24,7 +24,8 @@ export async function startWriter({ machine, dir, people }: Site): Promise<() =>
   const [file, stop] = [join(dir, 'approved.json'), join(dir, 'stop')];
   writeFileSync(file, JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
   const proposed = await people.must('alice', `kubectl chain propose change -f ${file} --yes`);
-  await people.type('bob', `kubectl chain approve ${/proposal\/(\d+)/.exec(proposed)?.[1]}`);
+  for (const who of ['alice', 'bob'])
+    await people.must(who, `kubectl chain approve ${/proposal\/(\d+)/.exec(proposed)?.[1]} --yes`);
   rmSync(stop, { force: true });
   const running = machine.run(process.execPath, [join(import.meta.dirname, 'write-steadily.ts'), dir, file]);
   return async () => {
