@@ -442,7 +442,8 @@ test('the objects grow to four replicas, and return to exactly those of one node
 
 test('an upload follows the node to four replicas and back, and its claim waits for no old pod', async () => {
   const scale = async (replicas: number): Promise<string> => {
-    const values = valuesWith({ org: 'acme', replicas, backup: { upload: { to: ':s3:bucket' } } });
+    const addresses = { peerAddress: 'acme.example:7000', apiUrl: 'https://acme.example:7001' };
+    const values = valuesWith({ org: 'acme', ...addresses, replicas, backup: { upload: { to: ':s3:bucket' } } });
     await applyNode(terminalOf(world), kube, { name: 'acme', namespace: 'uploads', values });
     return kubectl('get cronjobs -n uploads -o jsonpath={.items[*].metadata.name}');
   };
@@ -451,6 +452,7 @@ test('an upload follows the node to four replicas and back, and its claim waits 
   await kubectl('create job earlier -n uploads --from cronjob/acme-upload');
   expect(await scale(4)).toBe('acme-backup');
   await expect.poll(claims, { timeout: 90_000 }).not.toMatch(/acme-backups|earlier/);
+  expect(await change('uploads', 'set', 'logLevel=info')).toMatchObject({ out: 'node/acme unchanged\n' });
   expect(await scale(1)).toBe('acme-upload');
   expect(await claims()).toContain('acme-backups');
 });
