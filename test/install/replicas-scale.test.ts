@@ -12,7 +12,7 @@ import { compiledPrograms } from './programs.ts';
 
 const RELEASE = { commit: 'a943ee48', version: '0.5.0' };
 /** A deleted claim does not give its volume back. */
-const VOLUMES = 14;
+const VOLUMES = 15;
 
 const dir = mkdtempSync(join(tmpdir(), 'kubectl-chain-scale-'));
 let machine: Machine | undefined;
@@ -136,6 +136,22 @@ test('after two volumes are lost, the backup of a survivor restores all replicas
   expect(await bob('kubectl chain audit configmap/kept -n default')).toContain('ADMITTED');
   expect((await recordsOf('DATA-LOSS')).match(/DATA-LOSS/g)).toHaveLength(1);
   expect(await alice('! kubectl create configmap menu -n shop')).toContain('GOVERNANCE_VOTES_REQUIRED');
+});
+
+test('a Job fetches a scheduled backup from any replica', async () => {
+  const spec = {
+    accessModes: ['ReadWriteOnce'],
+    storageClassName: 'local',
+    resources: { requests: { storage: '1Gi' } },
+  };
+  const claim = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name: 'backups' }, spec };
+  await alice(`echo '${JSON.stringify(claim)}' | kubectl create -n chain -f -`);
+  await alice('kubectl chain node set backup.claim=backups backup.upload.schedule=@yearly --yes');
+  await alice('kubectl create job first -n chain --from cronjob/acme-backup');
+  await alice('kubectl wait job/first -n chain --for condition=complete --timeout 240s');
+  expect(await alice('kubectl logs job/first -n chain -c report')).toContain('the backup has arrived');
+  await alice('kubectl chain node backup scheduled.tar.gz --from-claim backups');
+  await alice('kubectl chain node restore scheduled.tar.gz --accept-data-loss drill --dry-run');
 });
 
 test('it shrinks to one node, and no volume with its keys is left', async () => {
