@@ -44,7 +44,7 @@ import type { CommandLines } from '../../webhook/ledger/command-lines.ts';
 import { checkLongRequest } from './long-request.ts';
 import { checkProposal } from './proposal-check.ts';
 import { recordPage } from './record-page.ts';
-import type { ReplicaPeers } from './replica-peers.ts';
+import type { ReplicaPeers } from './replicas/peers.ts';
 import type { Submitter } from '../replica/pool/submitter.ts';
 
 /** How long a client that submits a transaction waits for its decision. */

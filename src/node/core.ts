@@ -5,7 +5,7 @@ import type { LoadedGenesis } from '../ledger/index.ts';
 import type { ConsensusHost } from '../replica/host.ts';
 import type { OwnTransactions } from '../replica/signing/own-transactions.ts';
 import type { Validator } from '../types/chain.ts';
-import type { Duty } from './duty.ts';
+import type { Duty } from './replicas/duty.ts';
 
 /** What most parts of a node need. */
 export interface NodeCore {

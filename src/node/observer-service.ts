@@ -27,8 +27,8 @@ import type { ObserverDeps, RunningObserver } from '../observer/observer.ts';
 import type { OwnTransactions } from '../replica/signing/own-transactions.ts';
 import type { SubmitOutcome } from '../replica/pool/submitter.ts';
 import { RELEASES_KEY } from '../modules/proposals/state-keys.ts';
-import type { Duty } from './duty.ts';
-import { ObserverPeers, type ObserverView } from './observer-peers.ts';
+import type { Duty } from './replicas/duty.ts';
+import { ObserverPeers, type ObserverView } from './replicas/observer-peers.ts';
 import type { NodePorts } from './ports.ts';
 
 const { sha256, hmacSha256 } = nativeBackend;

@@ -1,6 +1,6 @@
 import type { StartupSyncCheck } from '../replica/signing/startup-sync-check.ts';
 import type { ConsensusHost } from '../replica/host.ts';
-import type { ReplicaReadiness } from './replica-readiness.ts';
+import type { ReplicaReadiness } from './replicas/readiness.ts';
 
 export interface Ready {
   readonly ready: boolean;

@@ -17,7 +17,7 @@ import { ObserverService } from './observer-service.ts';
 import type { OffChain } from './off-chain.ts';
 import type { NodePorts } from './ports.ts';
 import type { Readiness } from './readiness.ts';
-import { ReplicaPeers } from './replica-peers.ts';
+import { ReplicaPeers } from './replicas/peers.ts';
 import { nodeStatus } from './status.ts';
 import { CertificateExpiry } from './tls/certificate-expiry.ts';
 import { TlsReload } from './tls/reload.ts';

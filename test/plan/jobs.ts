@@ -30,8 +30,9 @@ export type Job = Batch | Soak | { readonly kind: 'static checks' } | { readonly
 const EXCLUSIVE_FILES = testFiles(
   // They use both cores.
   'cluster/{attribution,quickstart,store-signers}',
+  'cluster/{company/replicas,replicas/*}',
   'cli/four-companies',
-  'install/{chart,release}',
+  'install/{chart,release,replicas,replicas-scale}',
   'fault/etcd/storage',
   // They have limits of the product to keep: a finding within five or ten seconds, an answer of the record hook or a decision in the open zone within
   // two, a decision on a review of 12 MiB within eight, the store's signatures within four, the renewal of a leader's Lease within ten although the API

@@ -6,8 +6,7 @@ const FILE_SHARDS = {
   consensus: testFiles(
     'sim/{large,recovered,replicas}.slow',
     'fault/{bad-start,lying-node,notify,recovery,set-change,snapshot}',
-    'cluster/replicas',
-    'cluster/{replica-backups,replica-notifications,upgrade}',
+    'cluster/{replicas/*,upgrade}',
   ),
   'four-nodes': testFiles('cli/{four-companies,story}'),
   admission: testFiles(

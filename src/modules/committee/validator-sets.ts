@@ -1,7 +1,7 @@
 import type { Hash, LeafIndex, ValidatorId } from '../../types/brand.ts';
 import type { AppState, Validator, ValidatorSet } from '../../types/chain.ts';
 import { ChainError } from '../../errors/chain-error.ts';
-import { setChangeProblem } from '../../governance/set-change.ts';
+import { setChangeProblem } from '../../math/set-change.ts';
 import { appHashOf } from '../../ledger/header.ts';
 import { VALIDATORS_MAX } from '../../schema/limits.ts';
 import type { Documents, ReadDocuments } from '../../execution/documents.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { checkFeasible } from '../../../src/governance/feasibility.ts';
 import { singlesOutPaths } from '../../../src/governance/free-paths.ts';
-import { setChangeProblem } from '../../../src/governance/set-change.ts';
+import { setChangeProblem } from '../../../src/math/set-change.ts';
 import { countRequirement, type TallyInput } from '../../../src/governance/tally.ts';
 import { isLive } from '../../../src/governance/transitions.ts';
 import type { Hash, LeafIndex, OrgId } from '../../../src/types/brand.ts';

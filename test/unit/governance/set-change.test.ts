@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { setChangeProblem } from '../../../src/governance/set-change.ts';
+import { setChangeProblem } from '../../../src/math/set-change.ts';
 
 const problem = (before: number, after: number, changed: number, live: number, max = 23): string =>
   setChangeProblem({ before, after, changed, live, max })?.replace(/\d+/g, 'n') ?? '';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { ReplicaReadiness } from '../../../src/node/replica-readiness.ts';
+import { ReplicaReadiness } from '../../../src/node/replicas/readiness.ts';
 import type { OrgId } from '../../../src/types/brand.ts';
 import { addressesOf, admit, agree, company, grown, idOf, join, replicasPut } from '../modules/committee/replicas.ts';
 import { settled } from '../modules/committee/set-changes.ts';

@@ -1,7 +1,7 @@
 import { vi } from 'vitest';
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import { replicaId } from '../../../src/governance/replicas.ts';
-import { Duty } from '../../../src/node/duty.ts';
+import { Duty } from '../../../src/node/replicas/duty.ts';
 import type { PeerNetwork } from '../../../src/ports/network.ts';
 import type { OrgId, ValidatorId } from '../../../src/types/brand.ts';
 

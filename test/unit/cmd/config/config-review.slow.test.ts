@@ -32,7 +32,8 @@ beforeEach(() => {
 const asBob = (...words: string[]) => world.run(...words, '--key', keyFile(world, 'bob of gamma'));
 const voted = async (id: number): Promise<string> => (await asBob('vote', `${id}`, '--approve', '--dry-run')).err;
 const shown = async (id: number): Promise<string> => (await asBob('show', `proposal/${id}`)).out;
-const propose = (...changes: ConfigChange[]): void => expect(made.chain.configure('alpha', changes)).toBe('DONE OK');
+const propose = (...changes: ConfigChange[]): void =>
+  expect(made.chain.configure(made.chain.genesis.orgs[0]!.name, changes)).toBe('DONE OK');
 
 /** The confirmation of `propose`, also for changes that the chain would refuse. */
 async function reviewed(change: unknown): Promise<string> {
@@ -146,6 +147,7 @@ const fieldsIn = (json: unknown): string[] =>
 
 describe.each(KINDS)('P1: a voter can read %s', (kind) => {
   test('in vote and show, before and after it is executed', async () => {
+    if (kind === 'replicas-put') made = samples.company((world = newWorld()));
     const change = sampleOf(kind, made);
     // The chain opens a ratification itself.
     if (change.type === 'access-grant') requestAccess(made.chain, change);
@@ -155,7 +157,8 @@ describe.each(KINDS)('P1: a voter can read %s', (kind) => {
       for (const words of SAID[kind]) expect(text).toContain(words);
       expect(withoutHoles(text)).not.toMatch(/warning|type:|replaces:|untilMs|[A-Za-z0-9+/]{100}/);
     }
-    for (const org of ['beta', 'gamma', 'alpha']) if (made.chain.state(id) === 'OPEN') made.chain.vote(org, id);
+    for (const org of kind === 'replicas-put' ? ['gamma'] : ['beta', 'gamma', 'alpha'])
+      if (made.chain.state(id) === 'OPEN') made.chain.vote(org, id);
     expect(made.chain.state(id)).toBe('EXECUTED');
     const after = await shown(id);
     expect(after).toContain('This was executed.');

@@ -7,7 +7,14 @@ import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { expectedHooksKey } from '../../../../src/modules/findings/state-keys.ts';
 import { versionHash } from '../../../../src/ledger/version-hash.ts';
 import type { Hash, OrgId, ValidatorId } from '../../../../src/types/brand.ts';
-import type { UserBinding, ChainParams, ClusterRecord, ConfigPolicy, Validator } from '../../../../src/types/chain.ts';
+import type {
+  Genesis,
+  UserBinding,
+  ChainParams,
+  ClusterRecord,
+  ConfigPolicy,
+  Validator,
+} from '../../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import type { Brake } from '../../../../src/modules/emergency/types.ts';
 import type { ExpectedHooks } from '../../../../src/modules/findings/types.ts';
@@ -47,7 +54,7 @@ export interface Committee {
 export function committee(world: World, appVersion = APP_VERSION_NEWEST): Committee {
   const genesis = genesisOf({ appVersion, hooks: 2 });
   const hooks = [alpha, beta].map((org, i) => ({ name: `hook-${i}`, orgs: [org] }));
-  const made = newChain({
+  return trusted(world, {
     ...genesis,
     clusters: [{ name: CLUSTER, uid: 'uid-of-prod', hooks, observers: [alpha, beta, gamma] }],
     bindings: genesis.bindings.filter(({ org }) => org !== delta),
@@ -58,6 +65,19 @@ export function committee(world: World, appVersion = APP_VERSION_NEWEST): Commit
       ),
     })),
   });
+}
+
+/** Gamma alone, because only a chain of one organisation can have replicas. */
+export const company = (world: World): Committee => {
+  const genesis = genesisOf({ orgs: ['gamma'], policies: [] });
+  return trusted(world, {
+    ...genesis,
+    validators: genesis.validators.map((one) => ({ ...one, apiUrl: 'https://a.example' })),
+  });
+};
+
+function trusted(world: World, genesis: Genesis): Committee {
+  const made = newChain(genesis);
   world.transport = new FakeTransport().add('https://a.example', made.node);
   world.nowMs = () => made.chain.nowMs;
   pin(world, made.chain, ['https://a.example']);

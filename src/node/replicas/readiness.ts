@@ -1,9 +1,9 @@
 /** When a replica must leave the requests to the others. All of them are behind one Service, and Kubernetes restarts the next one as soon as this one is ready. */
-import { hasReplicas, replicaCount, replicaNumber } from '../governance/replicas.ts';
-import { quorumOf } from '../math/quorum.ts';
-import type { LedgerReader } from '../ports/ledger-reader.ts';
-import type { Validator } from '../types/chain.ts';
-import type { BackgroundTask } from './core.ts';
+import { hasReplicas, replicaCount, replicaNumber } from '../../governance/replicas.ts';
+import { quorumOf } from '../../math/quorum.ts';
+import type { LedgerReader } from '../../ports/ledger-reader.ts';
+import type { Validator } from '../../types/chain.ts';
+import type { BackgroundTask } from '../core.ts';
 
 const CHECK_INTERVAL_MS = 1_000;
 /** If Kubernetes does not say whether the others are ready, a replica that reaches none of them assumes after this time that they are down. */

@@ -1,12 +1,12 @@
 /** The replicas of a company have one address, so each one can tell a client the status of all. */
-import { utf8Encode } from '../codec/index.ts';
-import { ChainError } from '../errors/chain-error.ts';
-import { replicaNumber } from '../governance/replicas.ts';
-import type { NodeStatus, ReplicaStatus } from '../ports/api-backend.ts';
-import type { LedgerReader } from '../ports/ledger-reader.ts';
-import type { PeerNetwork } from '../ports/network.ts';
-import type { ValidatorId } from '../types/brand.ts';
-import type { Validator } from '../types/chain.ts';
+import { utf8Encode } from '../../codec/index.ts';
+import { ChainError } from '../../errors/chain-error.ts';
+import { replicaNumber } from '../../governance/replicas.ts';
+import type { NodeStatus, ReplicaStatus } from '../../ports/api-backend.ts';
+import type { LedgerReader } from '../../ports/ledger-reader.ts';
+import type { PeerNetwork } from '../../ports/network.ts';
+import type { ValidatorId } from '../../types/brand.ts';
+import type { Validator } from '../../types/chain.ts';
 
 const STATUS_TIMEOUT_MS = 3_000;
 

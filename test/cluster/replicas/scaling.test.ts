@@ -1,7 +1,7 @@
 /** A company changes its number of replicas, and loses each of them, while a client writes. Each test continues where the one before ended. */
 import { expect, test } from 'vitest';
-import { Committee } from './harness/committee.ts';
-import { createConfigMap, proposalOf } from './harness/objects.ts';
+import { Committee } from '../harness/committee.ts';
+import { createConfigMap, proposalOf } from '../harness/objects.ts';
 import {
   describeWrites,
   expectInOrder,
@@ -10,8 +10,8 @@ import {
   startWriter,
   unrecorded,
   untilHealthy,
-} from './harness/replicas.ts';
-import { withCompany } from './harness/with-playground.ts';
+} from '../harness/replicas.ts';
+import { withCompany } from '../harness/with-playground.ts';
 
 const WAIT = { timeout: 90_000, interval: 500 };
 const LONG = { timeout: 600_000 };

@@ -1,11 +1,11 @@
 /** What the observers of a company's replicas need to know of each other. */
-import { utf8Decode, utf8Encode } from '../codec/index.ts';
-import type { CanaryTimeline } from '../modules/gaps/types.ts';
-import { Turns } from '../observer/turns.ts';
-import type { ConsensusHost } from '../replica/host.ts';
-import type { ValidatorId } from '../types/brand.ts';
-import type { Validator } from '../types/chain.ts';
-import { replicaNumber } from '../governance/replicas.ts';
+import { utf8Decode, utf8Encode } from '../../codec/index.ts';
+import type { CanaryTimeline } from '../../modules/gaps/types.ts';
+import { Turns } from '../../observer/turns.ts';
+import type { ConsensusHost } from '../../replica/host.ts';
+import type { ValidatorId } from '../../types/brand.ts';
+import type { Validator } from '../../types/chain.ts';
+import { replicaNumber } from '../../governance/replicas.ts';
 import type { Duty } from './duty.ts';
 
 const ASK_TIMEOUT_MS = 2_000;

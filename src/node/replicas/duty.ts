@@ -1,10 +1,10 @@
-import { utf8Decode, utf8Encode } from '../codec/index.ts';
-import { isChainError } from '../errors/chain-error.ts';
-import { hasReplicas, replicaNumber } from '../governance/replicas.ts';
-import { quorumOf } from '../math/quorum.ts';
-import type { PeerNetwork } from '../ports/network.ts';
-import type { ValidatorId } from '../types/brand.ts';
-import type { Validator } from '../types/chain.ts';
+import { utf8Decode, utf8Encode } from '../../codec/index.ts';
+import { isChainError } from '../../errors/chain-error.ts';
+import { hasReplicas, replicaNumber } from '../../governance/replicas.ts';
+import { quorumOf } from '../../math/quorum.ts';
+import type { PeerNetwork } from '../../ports/network.ts';
+import type { ValidatorId } from '../../types/brand.ts';
+import type { Validator } from '../../types/chain.ts';
 
 const ASK_EVERY_MS = 500;
 const ASK_TIMEOUT_MS = 2_000;

@@ -1,7 +1,7 @@
-import { replicaNumber } from '../governance/replicas.ts';
-import { KubeHttp } from '../kube/kube-http.ts';
-import type { NodeCore } from './core.ts';
-import { accessTo, isObserving } from './observer-service.ts';
+import { replicaNumber } from '../../governance/replicas.ts';
+import { KubeHttp } from '../../kube/kube-http.ts';
+import type { NodeCore } from '../core.ts';
+import { accessTo, isObserving } from '../observer-service.ts';
 
 /** The address of a replica in a pod: NAME-replica-N.NAMESPACE.svc. The Service NAME leads to all that are ready. */
 const IN_CLUSTER = /^([a-z0-9-]+)-replica-\d\.([a-z0-9-]+)\.svc[.:]/;

@@ -3,11 +3,11 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, test, vi } from 'vitest';
 import { parse, stringify } from 'yaml';
-import type { ClusterId, OrgId } from '../../src/types/brand.ts';
-import { filesOf } from '../../tools/playground/layout.ts';
-import { CLUSTER_NAME } from '../../tools/playground/paths.ts';
-import { ReceiverServer } from '../unit/notify/receiver.ts';
-import { withCompany } from './harness/with-playground.ts';
+import type { ClusterId, OrgId } from '../../../src/types/brand.ts';
+import { filesOf } from '../../../tools/playground/layout.ts';
+import { CLUSTER_NAME } from '../../../tools/playground/paths.ts';
+import { ReceiverServer } from '../../unit/notify/receiver.ts';
+import { withCompany } from '../harness/with-playground.ts';
 
 const ALL = [0, 1, 2, 3];
 const EVERY_MS = 2_000;
