@@ -79,17 +79,19 @@ async function decide(deps: Deps, change: RequestedChange): Promise<AdmissionOut
       { ...rules, isMatched: kind !== 'unmatched' },
       () => (isSent = true),
     );
-    if (kind !== 'unmatched' || !hasMissedPolicy(deps, change, outcome)) return outcome;
+    const isExpired = outcome.kind === 'unavailable' && outcome.code === 'OUTCOME_TOO_LATE';
+    if (!isExpired || deps.now() >= change.deadlineMs) return outcome;
+    // The chain lets a matched change expire if it was evaluated by earlier rules. An unmatched one skips the read barrier, so this node may have
+    // lacked the block of a new policy. Any other may have waited for its block while an epoch ended, as one does whenever a replica joins or leaves.
+    const isOutdated =
+      kind === 'unmatched'
+        ? reader.evaluate(attestation).kind !== 'unmatched'
+        : mutations.currentRules().epoch !== rules.epoch;
+    if (!isOutdated) return outcome;
     // The chain takes one attestation of a node for each uid.
     return await decide(deps, { ...change, attestation: { ...attestation, admissionUid: randomUUID() } });
   } finally {
     // If no validator can have the transaction, there is no record, and the refusal does not count for the user.
     if (!isSent) refund();
   }
-}
-
-/** A change that no policy matches skips the read barrier. If this node lacked the block of a new policy, the chain lets its attestation expire. */
-function hasMissedPolicy({ reader, now }: Deps, change: RequestedChange, outcome: AdmissionOutcome): boolean {
-  const isExpired = outcome.kind === 'unavailable' && outcome.code === 'OUTCOME_TOO_LATE';
-  return isExpired && now() < change.deadlineMs && reader.evaluate(change.attestation).kind !== 'unmatched';
 }

@@ -200,7 +200,7 @@ describe('a change that no policy matched on this node', () => {
     ['is not sent again once the caller has given up', EXPIRED, 'unmatched', 'approved', 9_000, 1],
     ['is not sent again if still no policy matches', EXPIRED, 'unmatched', 'unmatched', 2_000, 1],
     ['is not sent again after another failure', REJECTED, 'unmatched', 'approved', 2_000, 1],
-    ['differs from a matched one, which is never sent again', EXPIRED, 'approved', 'approved', 2_000, 1],
+    ['differs from a matched one, which is not sent again within an epoch', EXPIRED, 'approved', 'approved', 2_000, 1],
   ])('%s', async (_what, first, before, after, answeredMs, sent) => {
     const node = { kind: before, nowMs: 1_000, sent: 0 };
     const submit = (): Promise<SubmitOutcome> => {
@@ -218,6 +218,28 @@ describe('a change that no policy matched on this node', () => {
     const { kind } = await ledger(first, more).decide();
     expect([node.sent, kind]).toEqual([sent, sent === 2 ? 'admitted' : 'unavailable']);
   });
+});
+
+it.each([
+  ['is sent again', 8_999, 2, 'admitted'],
+  ['is not sent again once the caller has given up', 9_000, 1, 'unavailable'],
+])('an approved change that expired because its epoch ended %s', async (_what, answeredMs, sent, answer) => {
+  const node = { from: 3, nowMs: 1_000, sent: 0 };
+  const expired = committed('EXPIRED', 'LEDGER_EXPIRED');
+  const submit = (): Promise<SubmitOutcome> => {
+    Object.assign(node, { from: 8, nowMs: answeredMs, sent: node.sent + 1 });
+    return Promise.resolve(node.sent === 1 ? expired : committed('ADMITTED', 'OK'));
+  };
+  const reader = {
+    refusedOpenProposal: () => null,
+    brakeOn: () => null,
+    epoch: () => ({ from: node.from }),
+    info: () => ({ timeMs: 1_000, height: node.from }),
+    evaluate: () => ({ kind: 'approved' }),
+  };
+  const more = { reader, submitter: { submit }, now: () => node.nowMs } as unknown as Partial<Deps>;
+  const { kind } = await ledger(expired, more).decide();
+  expect([node.sent, kind]).toEqual([sent, answer]);
 });
 
 describe('a refused change whose proposal is open', () => {
