@@ -118,8 +118,12 @@ export async function emergencies(reader: ChainReader, values: State, nowMs: num
   };
 }
 
-export const NO_TICKETS =
-  'tickets do not work with one node, because a running node must accept them. To let a member on call repair while it is down: kubectl chain propose cluster --may-repair MEMBER';
+const MAY_REPAIR = 'To let a member on call repair while it is down: kubectl chain propose cluster --may-repair MEMBER';
+
+export const noTickets = (hasReplicas: boolean): string =>
+  hasReplicas
+    ? `tickets are for chains of several companies, and do not work with a node that runs as replicas. ${MAY_REPAIR}`
+    : `tickets do not work with one node, because a running node must accept them. ${MAY_REPAIR}`;
 
 /** Tickets that can still be used. */
 export function ticketLines({
@@ -132,7 +136,7 @@ export function ticketLines({
     if (ended || left === 0) return [];
     return `${org}/${member} has ${left} of ${count} tickets of proposal/${proposal} until ${until}, for ${scope} on ${cluster} while the chain has no quorum`;
   });
-  return (validators === 1 || replicas !== undefined) && lines.length > 0 ? [NO_TICKETS] : lines;
+  return (validators === 1 || replicas !== undefined) && lines.length > 0 ? [noTickets(replicas !== undefined)] : lines;
 }
 
 /** Nodes that admitted two changes with one ticket. */

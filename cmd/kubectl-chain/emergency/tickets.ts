@@ -10,7 +10,7 @@ import {
 } from '../../../src/codec/ticket-request.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import { scopeProblem } from '../../../src/governance/emergency.ts';
-import { organisationsOf } from '../../../src/governance/replicas.ts';
+import { hasReplicas, organisationsOf } from '../../../src/governance/replicas.ts';
 import { ticketBytes } from '../../../src/modules/emergency/tickets.ts';
 import type { OrgId } from '../../../src/types/brand.ts';
 import type { ClusterRecord } from '../../../src/types/chain.ts';
@@ -27,7 +27,7 @@ import { countOption } from '../core/terminal/count-option.ts';
 import { printable } from '../core/terminal/printable.ts';
 import type { Terminal } from '../core/terminal/terminal.ts';
 import { usageError } from '../core/terminal/usage-error.ts';
-import { NO_TICKETS } from './emergencies.ts';
+import { noTickets } from './emergencies.ts';
 
 const dayMs = 86_400_000;
 const countMax = 20;
@@ -54,8 +54,8 @@ export function issueTickets(terminal: Terminal, words: readonly string[], optio
   if (options.member !== undefined && org === undefined)
     throw usageError(`--member ${options.member}: must be ORG/NAME`);
   return proposeConfig(terminal, options, async (session, identity) => {
-    if (organisationsOf((await session.reader.validatorSets()).at(-1)?.validators ?? []).length === 1)
-      throw usageError(NO_TICKETS);
+    const validators = (await session.reader.validatorSets()).at(-1)?.validators ?? [];
+    if (organisationsOf(validators).length === 1) throw usageError(noTickets(hasReplicas(validators)));
     const owner = { org: (org ?? identity.org) as OrgId, member: member ?? identity.member.name };
     const { name: cluster, hooks } = await clusterOf(session);
     const nodes = hooks[0]?.orgs.length ?? 1;

@@ -1,7 +1,9 @@
 /** What people read of a company with four replicas. Each test continues where the one before ended. */
 import { execFileSync } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { prepareNode, requestOf } from '../../../cmd/kubectl-chain/installation/founding/prepare.ts';
 import { main } from '../../../cmd/kubectl-chain/main.ts';
 import { pipedTerminal } from '../../../tools/playground/run-plugin.ts';
 import { verifier } from '../../vectors/go/verifier.ts';
@@ -38,8 +40,25 @@ test('the replicas appear as one node, and as no further witness', LONG, async (
   expect(await shownBy('report -A -o html')).toMatch(
     /at least two members .* whoever controls one of them controls all/,
   );
-  for (const command of ['engine cometbft', 'store', 'validator --remove acme-replica-1'])
-    expect.soft(await shownBy(`propose ${command} --yes --key=alice`)).toContain('kubectl chain node scale 1');
+});
+
+test('what replicas exclude is refused before anybody signs, with the way to it', LONG, async () => {
+  const home = join(world.playground.dir, 'beta');
+  const [request, passphraseFile] = [`${home}.request.json`, `${home}.passphrase`];
+  writeFileSync(passphraseFile, 'correct horse');
+  const ignore = (): void => undefined;
+  const options = { me: 'eve', address: '127.0.0.1:7100', dir: join(home, 'node'), votesRequired: '1', passphraseFile };
+  writeFileSync(request, requestOf(await prepareNode(pipedTerminal({ HOME: home }, ignore, ignore), 'beta', options)));
+  for (const command of [
+    `invite ${request}`,
+    'propose engine cometbft',
+    'propose store',
+    'propose validator --remove acme-replica-1',
+  ])
+    expect.soft(await shownBy(`${command} --yes --key=alice`)).toMatch(/^error: .* kubectl chain node scale 1/);
+  expect(await shownBy('breakglass tickets configmap -n shop --yes --key=alice')).toMatch(
+    /^error: .*replicas.*--may-repair/,
+  );
 });
 
 test('their evidence verifies offline, and with the independent verifier', LONG, async () => {
