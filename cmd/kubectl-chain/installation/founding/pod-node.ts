@@ -50,7 +50,7 @@ export const kubelet: PodRuntime = {
   prepare: preparePod,
   configure: configurePod,
   replicaAddresses: ({ org, namespace, port }, count) =>
-    replicaAddresses({ name: org, namespace, values: valuesWith({ port }) }, count),
+    replicaAddresses({ name: org, namespace, values: valuesWith({ org, port }) }, count),
   startReplicas,
 };
 
