@@ -37,8 +37,10 @@ beforeEach(async () => {
   postsInProgress = 0;
   startedMs = Date.now();
   replicas = ALL.map(() => ({ stored: new Map(), conditions: [], halted: null, lag: 0 }));
-  for (const number of ALL) start(number);
+  // The last to start is the first to see a quorum, and so gets the duty.
+  for (const number of ALL.toReversed()) start(number);
   await wait(15_000);
+  if (set.where('isMine')[0] !== 0) throw new Error('the tests expect that replica 0 begins with the duty');
 });
 
 afterEach(async () => {
@@ -133,6 +135,26 @@ test('each event comes once while the replicas die in turn, and come back from o
   expect(heard()).toEqual(expected);
 });
 
+test('a replica that dies right after a message has already told the others', async () => {
+  const expected = [propose()];
+  while (heard().length === 0) await wait(250);
+  kill(0);
+  await wait(20_000);
+  expect(heard()).toEqual(expected);
+});
+
+test('a replica that gets the duty back without a restart repeats nothing', async () => {
+  const expected: string[] = [];
+  for (const onDuty of [1, 0]) {
+    for (const [number, process] of set.running) process.isReady = number === onDuty;
+    await wait(8_000);
+    expected.push(propose());
+    await wait(8_000);
+    expect(set.where('isMine')).toEqual([onDuty]);
+  }
+  expect(heard()).toEqual(expected);
+});
+
 test('a replica that takes over asks for what was posted while it was away', async () => {
   kill(1);
   const expected = [propose()];
@@ -165,8 +187,8 @@ test("a replica's own condition names it, a common one comes once, and one recen
   await wait(8_000);
   kill(0);
   await wait(20_000);
-  expect(heard()).toEqual(['certificate/api bad', 'volume/alpha/2 bad', 'replica/3 halted']);
-  expect(texts().slice(1)).toEqual([
+  expect(heard().toSorted()).toEqual(['certificate/api bad', 'replica/3 halted', 'volume/alpha/2 bad']);
+  expect(texts().slice(1).toSorted()).toEqual([
     'replica 2: it is bad. Mend it',
     'replica 3 of alpha has halted, and no longer signs: its state differs. To see what to do, run: kubectl chain status',
   ]);
