@@ -52,3 +52,9 @@ export function deleteConfigMapFromEtcd(cluster: Cluster, namespace: string, nam
 export function compactEtcd(cluster: Cluster, revision: string): Promise<void> {
   return post(cluster, '/v3/kv/compaction', { revision });
 }
+
+/** An API server answers from its cache until this key tells it of the compaction, which it checks every 15 s. */
+export async function compactEtcdAndCaches(cluster: Cluster, revision: string): Promise<void> {
+  await post(cluster, '/v3/kv/put', { key: base64('compact_rev_key'), value: base64(revision) });
+  await compactEtcd(cluster, revision);
+}
