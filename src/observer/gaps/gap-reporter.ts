@@ -96,15 +96,16 @@ export class GapReporter {
     this.#peers = peers;
     void health.run('gaps', async () => {
       const own = this.#timeline.dueReport(Date.now());
-      const report = own !== undefined && this.#context.turns.isShared ? await this.#jointReport(own) : own;
+      const report = own !== undefined && this.#context.turns.isShared ? await this.#jointReport() : own;
       if (report !== undefined) await publish(report);
     });
   }
 
   /** The log has one timeline for a company, so a replica reports what all of them have proven together. */
-  async #jointReport({ previous }: CanaryReportDraft): Promise<CanaryReportDraft | undefined> {
+  async #jointReport(): Promise<CanaryReportDraft | undefined> {
     const { turns, now } = this.#context;
-    if (!turns.isDue(`canaries ${previous?.throughMs}`) || now() - this.#askedMs < ASK_EVERY_MS) return undefined;
+    if (!this.#deps.otherReplicas.haveQuorum()) throw new Error('the results of its canaries wait for a quorum');
+    if (now() - this.#askedMs < ASK_EVERY_MS) return undefined;
     this.#askedMs = now();
     const answers = await this.#deps.otherReplicas.timelines();
     const timelines = answers.filter((answer) => answer !== undefined);
@@ -112,6 +113,7 @@ export class GapReporter {
     const isGap = report?.transitions.some(({ state }) => state === 'unproven') === true;
     this.#unansweredSinceMs =
       isGap && timelines.length < answers.length ? (this.#unansweredSinceMs ?? now()) : undefined;
-    return now() - (this.#unansweredSinceMs ?? -Infinity) < ANSWER_WAIT_MS ? undefined : report;
+    if (report === undefined || now() - (this.#unansweredSinceMs ?? -Infinity) < ANSWER_WAIT_MS) return undefined;
+    return turns.isDue(`canaries ${report.previous?.throughMs}`) ? report : undefined;
   }
 }
