@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { TURN_MS } from '../../src/observer/turns.ts';
 import { compactEtcdAndCaches, putIntoEtcd } from './harness/etcd.ts';
 import { allFindings } from './harness/findings.ts';
-import { gapsSince, untilHealthy } from './harness/replicas.ts';
+import { gapsSince, scale, untilHealthy } from './harness/replicas.ts';
 import { withCompany } from './harness/with-playground.ts';
 
 const WAIT = { timeout: 90_000, interval: 250 };
@@ -76,21 +76,27 @@ test('P4: a replica that missed a bypass and its ratification does not report it
   ]);
 });
 
-test('P4: a rolling restart and a rebuilt volume reopen nothing, and nothing so far has left a gap', LONG, async () => {
-  const { playground } = world;
-  for (const replica of [3, 2, 1, 0]) {
-    await playground.stopNode(replica);
-    if (replica === 1) await playground.fill(1, 2);
-    await playground.startNode(replica);
-  }
-  await allTurns();
-  await untilHealthy(playground);
-  expect(await findings()).toEqual([
-    ['RATIFIED', 'web'],
-    ['RATIFIED', 'api'],
-  ]);
-  expect(await gapsSince(playground, 0)).toEqual([]);
-});
+test(
+  'P4: a rolling restart, a rebuilt volume and scaling reopen nothing, and nothing so far has left a gap',
+  LONG,
+  async () => {
+    const { playground } = world;
+    for (const replica of [3, 2, 1, 0]) {
+      await playground.stopNode(replica);
+      if (replica === 1) await playground.fill(1, 2);
+      await playground.startNode(replica);
+    }
+    await untilHealthy(playground);
+    for (const count of [1, 4]) await scale(world, count);
+    await allTurns();
+    await untilHealthy(playground);
+    expect(await findings()).toEqual([
+      ['RATIFIED', 'web'],
+      ['RATIFIED', 'api'],
+    ]);
+    expect(await gapsSince(playground, 0)).toEqual([]);
+  },
+);
 
 test('P4: the time in which two replicas were down is a gap', LONG, async () => {
   const { playground } = world;

@@ -304,7 +304,7 @@ describe('P4 a new observer takes a ratified repair from the log', () => {
     bypass.attribution.changed(deployments, deployment(20, 'repaired'), false, null);
     await vi.advanceTimersByTimeAsync(20_000);
     bypass.stop();
-    const { content, snapshots, ...found } = about('unattributed')[0]?.report.objects[0] as FoundObject;
+    const { content, snapshots, ...found } = about('unattributed').flatMap(({ report }) => report.objects)[0] as FoundObject;
     const attested = { contents: [{ object: 0, content, by }], snapshots: [{ object: 0, side: 'after', body: snapshots?.after, by }] };
     const objects = [{ ...found, by: [beta, gamma], reportedMs: Date.now() }];
     onLog({ state: 'RATIFIED', closedMs: 1, objects, ...(hasContent && attested) } as Partial<Finding>);
