@@ -21,7 +21,8 @@ const allTurns = () => sleep(5 * TURN_MS);
 function put(name: string, status = {}): Promise<void> {
   const labels = { app: name };
   const template = { metadata: { labels }, spec: { containers: [{ name, image: 'nginx' }] } };
-  const metadata = { name, namespace: 'shop', uid: `uid-of-${name}`, creationTimestamp: '2020-01-01T00:00:00Z' };
+  // In its first list, an observer accepts an object whose timestamp is older than the gate.
+  const metadata = { name, namespace: 'shop', uid: `uid-of-${name}`, creationTimestamp: '2100-01-01T00:00:00Z' };
   const spec = { selector: { matchLabels: labels }, template };
   const deployment = { apiVersion: 'apps/v1', kind: 'Deployment', metadata, spec, status };
   return putIntoEtcd(world.playground.cluster, 'deployments', deployment);
