@@ -6,7 +6,7 @@ const FILE_SHARDS = {
   consensus: testFiles(
     'sim/{large,recovered,replicas}.slow',
     'fault/{bad-start,lying-node,notify,recovery,set-change,snapshot}',
-    'cluster/{replicas/*,upgrade}',
+    'cluster/{replicas/{backups,notifications,scaling},upgrade}',
   ),
   'four-nodes': testFiles('cli/{four-companies,story}'),
   admission: testFiles(
@@ -19,7 +19,7 @@ const FILE_SHARDS = {
   platform: testFiles('cluster/platform/*'),
   life: testFiles('cluster/life/{deadlines,long}'),
   'pull-request': testFiles('cluster/pull-request/*'),
-  observer: testFiles('cluster/{lying-observed,mirrors,replica-observers,histories/*,year/*}'),
+  observer: testFiles('cluster/{lying-observed,mirrors,replicas/observers,histories/*,year/*}'),
   clients: testFiles('cluster/{kubeconfig,oidc,peers,playground}', 'tools/{build,cluster}'),
   packages: testFiles('install/{alerts,chart-objects,init,installer,package,release}'),
   kubelet: testFiles('install/{chart,founding,helm-hook,replicas,store,trial}'),

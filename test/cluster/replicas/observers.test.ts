@@ -1,11 +1,11 @@
 /** The observers of a company's four replicas act as one. Each test continues where the one before ended. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { TURN_MS } from '../../src/observer/turns.ts';
-import { compactEtcdAndCaches, putIntoEtcd } from './harness/etcd.ts';
-import { allFindings } from './harness/findings.ts';
-import { gapsSince, scale, untilHealthy } from './harness/replicas.ts';
-import { withCompany } from './harness/with-playground.ts';
+import { TURN_MS } from '../../../src/observer/turns.ts';
+import { compactEtcdAndCaches, putIntoEtcd } from '../harness/etcd.ts';
+import { allFindings } from '../harness/findings.ts';
+import { gapsSince, scale, untilHealthy } from '../harness/replicas.ts';
+import { withCompany } from '../harness/with-playground.ts';
 
 const WAIT = { timeout: 90_000, interval: 250 };
 const LONG = { timeout: 300_000 };
