@@ -25,7 +25,7 @@ import { serveMetrics } from './metrics/server.ts';
 import { OwnTransactions } from '../replica/signing/own-transactions.ts';
 import { notificationsOf, type Notifications } from './notifications.ts';
 import { offChainParts, type OffChain } from './off-chain.ts';
-import { checkOpened, initialIdentity } from './own-validator.ts';
+import { checkOpened, initialIdentity, markReplicated } from './own-validator.ts';
 import { servePeer } from './peer-requests.ts';
 import type { NodePorts } from './ports.ts';
 import { Readiness } from './readiness.ts';
@@ -142,7 +142,7 @@ export class ChainNode {
     const replica = new ReplicaReadiness({
       self,
       app,
-      connected: () => app.validators().filter(({ id }) => id === self.id || mesh.connected().includes(id)).length,
+      peers: () => mesh.connected(),
       fenceReason: () => host.fenceReason || host.receiptsReason,
       readyOthers: () => readyOtherReplicas(this.#core),
       now: () => performance.now(),
@@ -287,6 +287,8 @@ export class ChainNode {
   onCommitted(executed: ExecutedBlock): void {
     if (executed.proposals.length > 0) this.#offChain.bodies.consider(executed.proposals);
     this.#offChain.retention.onCommitted(executed);
+    const { validatorsHash, nextValidatorsHash } = executed.block.header;
+    if (validatorsHash !== nextValidatorsHash) void markReplicated(this.#options.config, this.#host.app.validators());
     this.#followSchema().catch(this.#options.fatal);
     for (const observer of this.#services.observers) observer.poke();
     this.#services.hook.onCommitted().catch(this.#options.fatal);

@@ -1,9 +1,10 @@
 /** Which validator this node is. */
 import { existsSync } from 'node:fs';
-import { join } from 'node:path';
+import { rm, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
 import { utf8Decode, utf8Encode } from '../codec/index.ts';
 import { ChainError } from '../errors/chain-error.ts';
-import { replicaId } from '../governance/replicas.ts';
+import { hasReplicas, replicaId } from '../governance/replicas.ts';
 import type { LoadedGenesis } from '../ledger/index.ts';
 import type { Validator } from '../types/chain.ts';
 import type { NodeConfig } from '../config/config.ts';
@@ -11,6 +12,9 @@ import type { ConsensusHost } from '../replica/host.ts';
 import { checkIdentity, loadReplicaIdentity, type NodeIdentity } from '../config/identity.ts';
 import { unregisteredValidator } from '../replica/signing/joining.ts';
 import { replicaKey } from '../replica/signing/signing-fence.ts';
+
+/** Beside the keys, so that it outlasts the data. It exists while the chain has replicas. */
+const replicatedMark = ({ keys }: NodeConfig): string => join(dirname(keys.vote), 'replicated');
 
 const wrongData = ({ replica, dataDir }: NodeConfig, reason: string): ChainError =>
   new ChainError('NODE_REPLICA_DATA', { replica, dataDir, reason });
@@ -26,7 +30,7 @@ export async function initialIdentity(
   const first = genesis.validators.find(({ id }) => id === replicaId(config.org, config.replica));
   const isNew = !existsSync(join(config.dataDir, 'db'));
   // By the genesis, the chain has one validator. The fence would ask nobody, and could not know what this replica has signed.
-  if (isNew && config.replica > 0) throw wrongData(config, 'it is empty');
+  if (isNew && (config.replica > 0 || existsSync(replicatedMark(config)))) throw wrongData(config, 'it is empty');
   if (first === undefined && isNew && !config.joining)
     throw new ChainError('NODE_NOT_A_VALIDATOR', { org: config.org });
   const identity = await loadReplicaIdentity(config);
@@ -48,4 +52,11 @@ export async function checkOpened(config: NodeConfig, identity: NodeIdentity, ho
     throw wrongData(config, `it belongs to replica ${utf8Decode(stored)}`);
   if (stored === undefined && (replica > 0 || host.app.replicas() !== undefined))
     await host.store.local.put(replicaKey, utf8Encode(String(replica)));
+  await markReplicated(config, host.app.validators());
+}
+
+/** Call this at the start, and when the validators have changed. A key folder that is read-only gets no mark. */
+export async function markReplicated(config: NodeConfig, validators: readonly Validator[]): Promise<void> {
+  const mark = replicatedMark(config);
+  await (hasReplicas(validators) ? writeFile(mark, '') : rm(mark, { force: true })).catch(() => undefined);
 }

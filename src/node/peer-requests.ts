@@ -64,6 +64,8 @@ export async function servePeer(
       return utf8Encode(JSON.stringify(observer?.view() ?? null));
     }
     case 'notified':
+      // On a chain of several companies, another one may have the name of a replica.
+      if (!duty.isShared) throw new ChainError('API_NOT_FOUND', { what: `method ${method}` });
       return notified.serve(from, request);
     default:
       throw new ChainError('API_NOT_FOUND', { what: `method ${method}` });

@@ -3,6 +3,7 @@ import { VerifiedAhead } from '../crypto/ahead.ts';
 import { RememberedSignatures } from '../crypto/remembered.ts';
 import { createApplication } from '../state-machine/application.ts';
 import { decodeBlock, decodeCertificate, transactionHash } from '../ledger/index.ts';
+import { replicaNumber } from '../governance/replicas.ts';
 import type { Mesh } from '../net/index.ts';
 import type { Application } from '../ports/application.ts';
 import type { BatchVerifier, CryptoBackend } from '../ports/crypto.ts';
@@ -265,7 +266,8 @@ export class ReplicaComponents {
     return new SigningFence({
       stored,
       network: mesh,
-      validators: () => app.info().validators.length,
+      // A further replica may begin with a copy from the time of a single node. It must still ask a peer, whose certificate leads to the present set.
+      validators: () => Math.max(app.info().validators.length, replicaNumber(this.#options.self) > 0 ? 2 : 1),
       height: () => app.info().height,
       isBehind: () => catchingUp.isBehind,
       verify: (certificate) => {

@@ -71,8 +71,12 @@ describe('P3: the only node', () => {
     expect(await node.command('backup', '--archive', file('copy.tgz'), '--for-replica')).toMatchObject({ code: 0 });
     expect(lastBackupMs(node.files.dataDir)).toBe(noted);
     const [config, dataDir] = [`${node.files.config}.copy`, file('copy')];
-    writeFileSync(config, stringify({ ...parse(readFileSync(node.files.config, 'utf8')), dataDir }));
-    await runRestore({ config, from: file('copy.tgz'), asReplica: true });
+    const restoreAs = (replica: number): Promise<void> => {
+      writeFileSync(config, stringify({ ...parse(readFileSync(node.files.config, 'utf8')), dataDir, replica }));
+      return runRestore({ config, from: file('copy.tgz'), asReplica: true });
+    };
+    await expect(restoreAs(0)).rejects.toThrow('replica 0 would decide without the others');
+    await restoreAs(1);
     const copy = await openDatabaseForReading(dataDir);
     onTestFinished(() => copy.close());
     expect(decodeFence(copy.local.get(fenceKey))).toEqual({ reason: 'restored', through: null });

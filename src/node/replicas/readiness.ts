@@ -2,6 +2,7 @@
 import { hasReplicas, replicaCount, replicaNumber } from '../../governance/replicas.ts';
 import { quorumOf } from '../../math/quorum.ts';
 import type { LedgerReader } from '../../ports/ledger-reader.ts';
+import type { ValidatorId } from '../../types/brand.ts';
 import type { Validator } from '../../types/chain.ts';
 import type { BackgroundTask } from '../core.ts';
 
@@ -12,8 +13,7 @@ const ALONE_AFTER_MS = 10_000;
 interface Deps {
   readonly self: Pick<Validator, 'id' | 'org'>;
   readonly app: Pick<LedgerReader, 'replicas' | 'validatorSet'>;
-  /** Validators that it reaches, with itself. */
-  readonly connected: () => number;
+  readonly peers: () => readonly ValidatorId[];
   /** Why the others cannot count on its signatures; empty if they can. */
   readonly fenceReason: () => string;
   /** How many other replicas Kubernetes considers ready; undefined if it does not say. */
@@ -40,10 +40,13 @@ export class ReplicaReadiness implements BackgroundTask {
     clearInterval(this.#timer);
   }
 
-  /** Whether a vote has asked for fewer replicas, and this is one of those that go. */
+  /** Whether a vote has asked for fewer replicas, and this is one of those that go. It serves on while none of those that stay runs. */
   get isLeaving(): boolean {
     const { self, app } = this.#deps;
-    return replicaNumber(self) >= replicaCount(app.replicas()?.addresses);
+    const count = replicaCount(app.replicas()?.addresses);
+    if (replicaNumber(self) < count) return false;
+    const reached = this.#reached();
+    return !reached.some(({ id }) => id === self.id) || reached.some((one) => replicaNumber(one) < count);
   }
 
   /** Why it is not ready; undefined if nothing about replicas speaks against it. */
@@ -55,7 +58,7 @@ export class ReplicaReadiness implements BackgroundTask {
     const wanted = replicaCount(app.replicas()?.addresses);
     if (!validators.some(({ id }) => id === self.id)) return 'it has not joined the other replicas yet';
     // In a set of two or three, the restart of any replica would halt the chain.
-    if (replicaNumber(self) > 0 && validators.length < 4)
+    if (replicaNumber(self) > 0 && validators.length < Math.min(wanted, 4))
       return `only ${validators.length} of ${wanted} replicas have joined`;
     if (this.#isCutOff()) return this.#areOthersDown ? undefined : 'it does not reach the other replicas';
     return (this.#hasQuorum() && fenceReason()) || undefined;
@@ -77,13 +80,19 @@ export class ReplicaReadiness implements BackgroundTask {
     this.#areOthersDown = others === undefined ? now() - sinceMs >= ALONE_AFTER_MS : others < quorum;
   }
 
+  /** The validators that it reaches, with itself if it is one. */
+  #reached(): readonly Validator[] {
+    const { self, app, peers } = this.#deps;
+    return app.validatorSet().validators.filter(({ id }) => id === self.id || peers().includes(id));
+  }
+
   #hasQuorum(): boolean {
-    return this.#deps.connected() >= quorumOf(this.#deps.app.validatorSet().validators.length);
+    return this.#reached().length >= quorumOf(this.#deps.app.validatorSet().validators.length);
   }
 
   /** Those that it does not reach are enough for a quorum. */
   #isCutOff(): boolean {
     const { validators } = this.#deps.app.validatorSet();
-    return hasReplicas(validators) && validators.length - this.#deps.connected() >= quorumOf(validators.length);
+    return hasReplicas(validators) && validators.length - this.#reached().length >= quorumOf(validators.length);
   }
 }

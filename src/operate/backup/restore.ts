@@ -146,11 +146,15 @@ function planOf(backup: StoredHead, present: PresentHead | undefined, options: R
   const unsafe = (why: string): ChainError => new ChainError('BACKUP_UNSAFE', { reason: why });
   const withoutLoss = { height, through, storeThrough, loss: undefined };
   // A new replica begins with a copy of the only validator, which goes on running.
-  if (validators > 1 || replica > 0 || options.asReplica === true) {
+  if (validators > 1 || replica > 0) {
     if (reason === undefined || through === undefined) return withoutLoss;
     if (through < height) throw unsafe(`--through is ${through}, but the backup has height ${height}`);
     return { ...withoutLoss, loss: { height: through, untilMs: Date.now(), reason } };
   }
+  if (options.asReplica === true)
+    throw unsafe(
+      'the backup is from the time of a single node, so replica 0 would decide without the others. Copy a running replica',
+    );
   // With --through, the operator says that all of the company's own replicas are given up.
   if (present !== undefined && present.validators > 1 && !(present.hasReplicas && through !== undefined))
     throw unsafe('other validators have joined since the backup, and the node would decide without them');

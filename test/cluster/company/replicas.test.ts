@@ -1,5 +1,8 @@
 /** One company with four replicas. Each test continues where the one before ended. */
 import { expect, test } from 'vitest';
+import { readNodeConfig } from '../../../src/config/config.ts';
+import { initialIdentity } from '../../../src/node/own-validator.ts';
+import { readGenesis } from '../../../src/operate/genesis-command.ts';
 import { main } from '../../../cmd/kubectl-chain/main.ts';
 import { pipedTerminal } from '../../../tools/playground/run-plugin.ts';
 import { createConfigMap, getConfigMap, proposalOf } from '../harness/objects.ts';
@@ -96,6 +99,12 @@ test('P1: after kill -9 of a replica, writes go on, and two members decide but o
 
 test('P7: a replica that has lost its volume takes part again from a copy, and signs nothing twice', LONG, async () => {
   const { playground } = world;
+  const config = readNodeConfig(playground.env.nodes[0]!.configFile);
+  const emptied = initialIdentity(
+    { ...config, dataDir: `${config.dataDir}.empty` },
+    await readGenesis(config.genesisFile),
+  );
+  await expect(emptied).rejects.toMatchObject({ code: 'NODE_REPLICA_DATA' });
   const writer = startWriter(world, 'volume');
   await playground.fill(0, 1);
   await playground.startNode(0);

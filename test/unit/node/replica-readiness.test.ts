@@ -6,11 +6,11 @@ import { settled } from '../modules/committee/set-changes.ts';
 import type { TestChain } from '../state-machine/test-chain.ts';
 
 function replicaOf(chain: TestChain, replica: number) {
-  const seen = { connected: 4, fence: '', readyOthers: undefined as number | undefined, nowMs: 0 };
+  const seen = { running: [0, 1, 2, 3], fence: '', readyOthers: undefined as number | undefined, nowMs: 0 };
   const readiness = new ReplicaReadiness({
     self: { id: idOf(replica), org: 'alpha' as OrgId },
     app: chain.app,
-    connected: () => Math.min(seen.connected, chain.app.validators().length),
+    peers: () => seen.running.filter((other) => other !== replica).map(idOf),
     fenceReason: () => seen.fence,
     readyOthers: async () => seen.readyOthers,
     now: () => seen.nowMs,
@@ -47,17 +47,25 @@ describe('P8 a replica takes requests', () => {
     ]);
   });
 
+  test('although it must leave, while the replica that stays is down', () => {
+    const chain = grown(company());
+    agree(chain, replicasPut(chain, []));
+    const { seen, readiness } = replicaOf(chain, 1);
+    seen.running = [1, 2, 3];
+    expect([readiness.reason, readiness.isLeaving]).toEqual([undefined, false]);
+  });
+
   test('not while it is fenced, unless no replica can have a quorum', () => {
     const { seen, readiness } = replicaOf(grown(company()), 0);
     seen.fence = 'it signs nothing';
     expect(readiness.reason).toBe('it signs nothing');
-    seen.connected = 2;
+    seen.running = [0, 1];
     expect(readiness.reason).toBeUndefined();
   });
 
   test('not while it is cut off from three that Kubernetes calls ready, but when they are down', async () => {
     const { seen, readiness } = replicaOf(grown(company()), 2);
-    Object.assign(seen, { connected: 1, readyOthers: 3 });
+    Object.assign(seen, { running: [2], readyOthers: 3 });
     await readiness.check();
     seen.nowMs += 60_000;
     await readiness.check();
@@ -69,7 +77,7 @@ describe('P8 a replica takes requests', () => {
 
   test('after ten seconds alone, if Kubernetes says nothing', async () => {
     const { seen, readiness } = replicaOf(grown(company()), 2);
-    seen.connected = 1;
+    seen.running = [2];
     await readiness.check();
     expect(readiness.reason).toBeDefined();
     seen.nowMs += 10_000;
