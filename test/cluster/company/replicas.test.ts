@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { readNodeConfig } from '../../../src/config/config.ts';
 import { initialIdentity } from '../../../src/node/own-validator.ts';
 import { readGenesis } from '../../../src/operate/genesis-command.ts';
+import { filesOf } from '../../../tools/playground/layout.ts';
 import { main } from '../../../cmd/kubectl-chain/main.ts';
 import { pipedTerminal } from '../../../tools/playground/run-plugin.ts';
 import { createConfigMap, getConfigMap, proposalOf } from '../harness/objects.ts';
@@ -99,7 +100,7 @@ test('P1: after kill -9 of a replica, writes go on, and two members decide but o
 
 test('P7: a replica that has lost its volume takes part again from a copy, and signs nothing twice', LONG, async () => {
   const { playground } = world;
-  const config = readNodeConfig(playground.env.nodes[0]!.configFile);
+  const config = readNodeConfig(filesOf(playground.layout, playground.state.nodes[0]!).config);
   const emptied = initialIdentity(
     { ...config, dataDir: `${config.dataDir}.empty` },
     await readGenesis(config.genesisFile),
