@@ -54,6 +54,7 @@ export class ListedVersions {
       // After a later vote on the object, a return to the ratified content is a bypass again.
       const accepted = found.isRatified && finding.proposal !== null ? acceptedBy(tracked.name) : undefined;
       if (accepted !== undefined && accepted !== finding.proposal && this.#contentOf(finding, listed)) return undefined;
+      if (found.isRatified && (await isWrittenBetween(judging, tracked, resourceVersion, version))) return undefined;
       return (await this.#follows(judging, tracked, version, finding, listed)) ? found : undefined;
     }
     return undefined;
@@ -87,6 +88,25 @@ export class ListedVersions {
   #contentOf({ objects, contents }: Finding, listed: ListedObject) {
     return contents?.find(({ object, by }) => objects[object] === listed && this.#deps.isAgreed(by))?.content;
   }
+}
+
+/**
+ * Whether the log has a write of the whole object after the listed version. That covers what leaves no accepted state: an approval of a diff, or
+ * break-glass. The version does not follow from that write, or it would not be asked about here.
+ */
+async function isWrittenBetween(
+  { records }: JudgeDeps,
+  { name, uid }: TrackedObject,
+  listed: bigint,
+  version: ObjectVersion,
+): Promise<boolean> {
+  for await (const record of records(name)) {
+    const attributes = record?.attestation.attributes;
+    if (attributes?.uid !== uid || attributes.operation !== 'UPDATE' || attributes.subresource !== '') continue;
+    const base = revisionOf(attributes.resourceVersion) ?? -1n;
+    if (base >= listed && base < version.resourceVersion) return true;
+  }
+  return false;
 }
 
 /** As from an admitted version: by recorded scales, and by what the control plane and autoscalers may write. */

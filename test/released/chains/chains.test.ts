@@ -40,7 +40,8 @@ describe('P9: recorded blocks execute to their app hashes', () => {
   });
 
   test('under the newest version, with every kind of transaction and of configuration change', () => {
-    const used = replayOf(APP_VERSION_NEWEST).used.get(APP_VERSION_NEWEST) ?? [];
+    const both = [replayOf(APP_VERSION_NEWEST), replay(readRecording(`replicas-${APP_VERSION_NEWEST}`))];
+    const used = new Set(both.flatMap((one) => [...(one.used.get(APP_VERSION_NEWEST) ?? [])]));
     expect([...used].sort(), 'add a scene, then `npm run record-chain`').toEqual(knownKinds().toSorted());
   });
 

@@ -1,4 +1,4 @@
-/** `npm run record-chain`: records the chain of the newest rules anew. */
+/** `npm run record-chain`: records the chains of the newest rules anew. */
 import { APP_VERSION_NEWEST, upgradeMark } from '../../../src/ledger/app-version.ts';
 import { hashOf, sha256 } from '../../unit/state-machine/test-chain.ts';
 import { FROZEN } from './frozen.ts';
@@ -12,6 +12,7 @@ import { GRANTS } from './scenes/grants.ts';
 import { PULL_REQUESTS } from './scenes/pull-requests.ts';
 import { METERING } from './scenes/metering.ts';
 import { OVERSIGHT } from './scenes/oversight.ts';
+import { companyWithReplicas } from './scenes/replicas.ts';
 import { SAMPLES } from './scenes/samples.ts';
 import { STORE } from './scenes/store.ts';
 
@@ -79,6 +80,8 @@ if (FROZEN.some(({ version }) => version === APP_VERSION_NEWEST)) {
   console.error(`version ${APP_VERSION_NEWEST} of the rules is frozen: raise APP_VERSION_NEWEST for a new rule`);
   process.exit(1);
 }
-const { genesis, recorded } = newest();
-writeRecording(`version-${APP_VERSION_NEWEST}`, { genesis, blocks: recorded });
-console.log(`version ${APP_VERSION_NEWEST}: ${recorded.length} blocks`);
+const chains = { version: newest(), replicas: companyWithReplicas(APP_VERSION_NEWEST) };
+for (const [name, { genesis, recorded }] of Object.entries(chains)) {
+  writeRecording(`${name}-${APP_VERSION_NEWEST}`, { genesis, blocks: recorded });
+  console.log(`${name}-${APP_VERSION_NEWEST}: ${recorded.length} blocks`);
+}

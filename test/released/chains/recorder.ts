@@ -73,8 +73,8 @@ export class Recorder extends TestChain {
   scene = '';
   #names = 0;
 
-  constructor(appVersion: number) {
-    super(genesisAt(appVersion));
+  constructor(appVersion: number, genesis = genesisAt(appVersion)) {
+    super(genesis);
   }
 
   get version(): number {
