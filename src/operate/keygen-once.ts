@@ -24,7 +24,7 @@ export async function untilCopied(dir: string, who: 'all' | 'further'): Promise<
   process.once('SIGTERM', () => process.exit(143));
   console.error(
     'This replica has an empty volume, and waits for a copy of a running one. ' +
-      `If it is new, run \`kubectl chain node scale N\`. If it has lost its volume, run \`kubectl chain node rebuild ${hostname()}\`.`,
+      `If it is new, run your \`kubectl chain node scale\` command again. If it has lost its volume, run \`kubectl chain node rebuild ${hostname()}\`.`,
   );
   while (!isCopied()) await sleep(COPY_POLL_MS);
 }

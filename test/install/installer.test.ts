@@ -167,7 +167,7 @@ const CASES = {
     cluster: { hook: 'a' },
     networkPolicy: { webhookFrom: [{ ipBlock: { cidr: '192.0.2.0/28' } }] },
   },
-  'replicas without a genesis': { org: 'acme', replicas: 7, affinity: RICH.affinity, doNotDisrupt: true },
+  'seven replicas': { org: 'acme', genesis: FOUR.genesis, replicas: 7, affinity: RICH.affinity, doNotDisrupt: true },
   'four replicas': FOUR,
   'an upload from replicas': {
     ...FOUR,
@@ -175,7 +175,12 @@ const CASES = {
     affinity: { nodeAffinity: { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 1, preference: {} }] } },
     backup: { upload: { to: 'offsite:bucket', secret: 'rclone', serviceAccount: 'carrier' }, recipients: [RECIPIENT] },
   },
-  'a claim for the backups of replicas': { org: 'acme', replicas: 4, backup: { claim: 'backups', keep: 8 } },
+  'a claim for the backups of replicas': {
+    org: 'acme',
+    genesis: FOUR.genesis,
+    replicas: 4,
+    backup: { claim: 'backups', keep: 8 },
+  },
   'every option': { ...RICH, monitoring: { enabled: true, labels: { release: 'x' }, alerts: true, dashboard: true } },
 };
 
@@ -414,6 +419,11 @@ test.each([
   expect(() => helm('template acme --kube-version=1.36', JSON.stringify(given))).toThrow(reason);
 });
 
+test('the chart refuses replicas without a genesis, and gives the right order', () => {
+  const given = JSON.stringify({ org: 'acme', replicas: 4 });
+  expect(() => helm('template acme --kube-version=1.36', given)).toThrow(/first install a single node.*node scale 4/);
+});
+
 const budgetIn = (namespace: string) =>
   kubectl(`get pdb/kubectl-chain -n ${namespace} -o jsonpath={.spec.minAvailable}/{.spec.maxUnavailable}`);
 
@@ -459,7 +469,10 @@ test('an upload follows the node to four replicas and back, and its claim waits 
 
 test('Helm removes replicas only after they have left the chain', async () => {
   const release = (replicas: number) =>
-    helm('upgrade --install acme --namespace=released --create-namespace', JSON.stringify({ org: 'acme', replicas }));
+    helm(
+      'upgrade --install acme --namespace=released --create-namespace',
+      JSON.stringify({ org: 'acme', genesis: FOUR.genesis, replicas }),
+    );
   release(4);
   expect(await budgetIn('released')).toBe('3/');
   await kubectl('annotate service acme-replica-1 acme-replica-2 -n released kubectl-chain.dev/left=true');

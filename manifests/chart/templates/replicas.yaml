@@ -18,6 +18,9 @@
 {{- range $key, $value := dict "keysSecret" .Values.keysSecret "joining" .Values.joining "engine.cometbft" (.Values.engine).cometbft }}
 {{- if $value }}{{ fail (printf "the setting %s is only for a single node, not for replicas" $key) }}{{ end }}
 {{- end }}
+{{- if not .Values.genesis }}
+{{- fail (printf "replicas start from a copy of a running node, so first install a single node, and give it its genesis. Then run: kubectl chain node scale %d" $count) }}
+{{- end }}
 {{- range $replica := until $count }}
 ---
 apiVersion: v1

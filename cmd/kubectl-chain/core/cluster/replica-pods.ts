@@ -1,7 +1,13 @@
-import type { Pod, Service } from '../../../../src/kube/objects.ts';
+import type { Pod, Service, StatefulSet } from '../../../../src/kube/objects.ts';
 
 /** On the StatefulSet. Its field `replicas` cannot serve as the setting, because that is 0 while the node is stopped. */
 export const REPLICAS_ANNOTATION = 'kubectl-chain.dev/replicas';
+
+/** On the StatefulSet, while a restore leaves the volumes of its replicas at different heights. */
+export const RESTORING_ANNOTATION = 'kubectl-chain.dev/restoring';
+
+export const isBeingRestored = (set: StatefulSet | null | undefined): boolean =>
+  set?.metadata?.annotations?.[RESTORING_ANNOTATION] !== undefined;
 
 /** The arguments of `kubectl port-forward` for one pod. */
 export interface PodPort {

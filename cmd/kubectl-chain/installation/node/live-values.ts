@@ -44,7 +44,13 @@ export function liveValues(
   });
   // What is missing in the file is generated again.
   const added = mergePatch({}, patchBetween(nodeConfig({ ...values, config: {} }), config ?? {})) as Fields;
-  return withDefaults({ ...values, ...additions(set, values), config: omit(added, ['log', 'notify', 'observe']) });
+  // `job` follows from the number of replicas, which an interrupted `node scale` has changed in the file alone.
+  const backup = omit(isMap(added['backup']) ? added['backup'] : {}, ['job']);
+  const edits = {
+    ...omit(added, ['log', 'notify', 'observe', 'backup']),
+    ...(Object.keys(backup).length > 0 && { backup }),
+  };
+  return withDefaults({ ...values, ...additions(set, values), config: edits });
 }
 
 export function documentIn({ metadata: { name, namespace }, data }: ConfigMap, file: string): Fields | undefined {

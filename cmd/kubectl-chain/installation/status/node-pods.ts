@@ -1,10 +1,11 @@
 /** Asks the API server about the pods of a chain whose nodes do not answer, as far as this user may read. */
 import type { PersistentVolumeClaim, Pod, StatefulSet } from '../../../../src/kube/objects.ts';
+import { quorumOf } from '../../../../src/math/quorum.ts';
 import type { Genesis } from '../../../../src/types/chain.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
 import { REPLICAS_ANNOTATION } from '../../core/cluster/replica-pods.ts';
 import { ifReadable } from '../../core/terminal/api-status.ts';
-import { outageCause, type NodeFacts, type OutageCause } from './outage-cause.ts';
+import { outageCause, RESTORE_FROM_SURVIVOR, withoutQuorum, type NodeFacts, type OutageCause } from './outage-cause.ts';
 
 interface Named {
   readonly metadata?: { readonly name?: string };
@@ -50,10 +51,15 @@ export async function nodeCauses(
     const causes = Array.from({ length: replicas }, (_, replica) =>
       outageCause(factsOf(name, replica, replicas), nowMs),
     );
+    const hasQuorum = causes.filter((one) => one === undefined).length >= quorumOf(replicas);
     // A StatefulSet that is scaled to zero is the cause for all of its pods.
-    return causes.filter(
-      (one, i) => one === undefined || causes.findIndex((other) => other?.cause === one.cause) === i,
-    );
+    return causes
+      .filter((one, i) => one === undefined || causes.findIndex((other) => other?.cause === one.cause) === i)
+      .map((one) => {
+        if (one === undefined || hasQuorum || withoutQuorum(one.repair) === one.repair) return one;
+        const otherwise = `If too many volumes are lost for that, ${RESTORE_FROM_SURVIVOR}. If none is left, restore your newest backup`;
+        return { ...one, repair: `${withoutQuorum(one.repair)}. ${otherwise}` };
+      });
   });
 }
 
@@ -64,24 +70,29 @@ export interface ReplicaPod {
   readonly outage: OutageCause | undefined;
 }
 
-/** By the number of the replica; undefined if the namespace has none of its pods, as in another cluster. Throws CLI_KUBECTL. */
+/** `pods` is by the number of the replica, and `leftPods` names those beyond. Undefined if the namespace has none, as in another cluster. Throws CLI_KUBECTL. */
 export async function replicaPods(
   kube: KubeApi,
   namespace: string,
   name: string,
   replicas: number,
   nowMs: number,
-): Promise<readonly ReplicaPod[] | undefined> {
+): Promise<{ readonly pods: readonly ReplicaPod[]; readonly leftPods: readonly string[] } | undefined> {
   const pods = await kube.items<Pod>(pathIn(namespace, `pods?${NODES}`));
   const own = Array.from({ length: replicas }, (_, replica) => named(pods, `${name}-${replica}`) ?? undefined);
   if (own.every((pod) => pod === undefined)) return undefined;
   const isSound = own.every((pod) => pod && outageCause({ name, namespace, pod }, nowMs) === undefined);
   const surroundings = isSound ? undefined : await readSurroundings(kube, namespace, pods);
-  return own.map((pod, replica) => ({
+  const leftPods = pods.flatMap(({ metadata: { name: podName = '', deletionTimestamp } = {} }) => {
+    const [, owner, replica] = /^(.+)-(\d)$/.exec(podName) ?? [];
+    return owner === name && Number(replica) >= replicas && deletionTimestamp === undefined ? [podName] : [];
+  });
+  const found = own.map((pod, replica) => ({
     pod: pod?.metadata?.name,
     machine: pod?.spec?.nodeName,
     outage: surroundings && outageCause(surroundings.factsOf(name, replica, replicas), nowMs),
   }));
+  return { pods: found, leftPods };
 }
 
 const pathIn = (namespace: string, path: string, group = 'api'): string =>

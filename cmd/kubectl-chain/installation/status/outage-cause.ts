@@ -1,5 +1,6 @@
 /** Why a node's pod does not serve, and what repairs it. Only the Pod is required, because a member may not be allowed to read the rest. */
 import type { PersistentVolumeClaim, Pod, StatefulSet } from '../../../../src/kube/objects.ts';
+import { isBeingRestored } from '../../core/cluster/replica-pods.ts';
 
 export interface NodeFacts {
   /** Of the StatefulSet. */
@@ -37,6 +38,11 @@ const KEYS_MS = 15_000;
 /** Undefined if the pod is ready. */
 export function outageCause(facts: NodeFacts, nowMs: number): OutageCause | undefined {
   const { pod } = facts;
+  if (isBeingRestored(facts.set))
+    return {
+      cause: `a restore of the node ${facts.name} has not finished, so the volumes of its replicas may disagree`,
+      repair: 'do not start them yourself. If that command was interrupted, run `kubectl chain node restore` again',
+    };
   if (pod === undefined) return withoutPod(facts);
   const found =
     machineCause(facts, pod, nowMs) ??
@@ -55,6 +61,13 @@ const podOf = (facts: NodeFacts): string => `${podNameOf(facts)} -n ${facts.name
 /** The command for a volume that is lost. A replica gets its data from the others, so nothing is given up. */
 const recoveryOf = (facts: NodeFacts): string =>
   (facts.replicas ?? 1) > 1 ? `kubectl chain node rebuild ${podNameOf(facts)}` : RESTORE;
+
+export const RESTORE_FROM_SURVIVOR =
+  'back up a replica that is left (kubectl chain node backup FILE), and then restore all from it (kubectl chain node restore FILE --accept-data-loss REASON)';
+
+/** A repair for one replica, as it applies while the others have no quorum: `node rebuild` refuses then. */
+export const withoutQuorum = (repair: string): string =>
+  repair.replaceAll(/kubectl chain node rebuild [\w-]+/g, 'once the others have a quorum again, $&');
 
 /** The end of a message, on one line: a container's last words say why it ended. */
 function quoted(message = ''): string {

@@ -6,10 +6,10 @@ import type { CompanyAnswer } from '../../core/chain/replica-statuses.ts';
 import type { Session } from '../../core/chain/session.ts';
 import { readDocument } from '../../core/chain/state-documents.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
-import { replicaPods, type ReplicaPod } from './node-pods.ts';
+import { replicaPods } from './node-pods.ts';
 import type { ReplicaFacts } from './replica-health.ts';
 
-/** What the chain, the replicas and the API server say about the replicas. Undefined for a chain without any, which costs no request. */
+/** What the chain, the replicas and the API server say about the replicas. Undefined for a chain without any. */
 export async function readReplicaFacts(
   session: Session,
   validators: readonly Validator[],
@@ -17,23 +17,43 @@ export async function readReplicaFacts(
 ): Promise<ReplicaFacts | undefined> {
   const { reader } = session;
   const statuses = new Map(answers.flatMap(({ replicas = [] }) => [...replicas]));
-  if (statuses.size === 0 && !hasReplicas(validators)) return undefined;
+  if (statuses.size === 0 && !hasReplicas(validators)) return readLeftPods(session, validators, answers);
   const addresses =
     reader.provenSets.length === 0
       ? (await reader.genesis()).genesis.replicas
       : (await readDocument(reader, REPLICAS_KEY))?.addresses;
   const wanted = replicaCount(addresses);
-  if (wanted === 1 && !hasReplicas(validators)) return undefined;
-  return { wanted, validators, statuses, pods: await podsOf(session, validators, wanted) };
+  const { pods, leftPods = [] } = (await podsOf(session, validators, wanted)) ?? {};
+  if (wanted === 1 && !hasReplicas(validators) && leftPods.length === 0) return undefined;
+  return { wanted, validators, statuses, pods, leftPods };
 }
+
+/** After the vote for a single node, the first replica no longer reports as one, but the other pods stay until `node scale` removes them. */
+async function readLeftPods(
+  session: Session,
+  validators: readonly Validator[],
+  answers: readonly CompanyAnswer[],
+): Promise<ReplicaFacts | undefined> {
+  const { reader } = session;
+  const status = answers.find((answer) => answer.status !== null)?.status;
+  const isSolePod = validators.length === 1 && namespaceOf(validators[0]) !== undefined;
+  if (!isSolePod || !status || reader.provenSets.length === 0) return undefined;
+  if ((await readDocument(reader, REPLICAS_KEY)) === undefined) return undefined;
+  const found = await podsOf(session, validators, 1);
+  if (found === undefined || found.leftPods.length === 0) return undefined;
+  return { wanted: 1, validators, statuses: new Map([[0, status]]), ...found };
+}
+
+const namespaceOf = (validator: Validator | undefined): string | undefined =>
+  /\.([a-z0-9-]+)\.svc[.:]/.exec(validator?.apiUrl ?? '')?.[1];
 
 async function podsOf(
   { terminal, options, context }: Session,
   validators: readonly Validator[],
   wanted: number,
-): Promise<readonly ReplicaPod[] | undefined> {
+): ReturnType<typeof replicaPods> {
   const [first] = validators;
-  const namespace = /\.([a-z0-9-]+)\.svc[.:]/.exec(first?.apiUrl ?? '')?.[1];
+  const namespace = namespaceOf(first);
   if (first === undefined || namespace === undefined || context.server === '') return undefined;
   const kube = new KubeApi(terminal, { requestTimeout: '5s', ...options });
   try {

@@ -9,6 +9,7 @@ import type { View } from '../../core/output/print.ts';
 import { stateText } from '../gate/observer-reports.ts';
 import { nodeJson, type NodeJson } from './node-json.ts';
 import type { ReplicaPod } from './node-pods.ts';
+import { RESTORE_FROM_SURVIVOR, withoutQuorum } from './outage-cause.ts';
 
 /** `fenced`: it serves, but does not sign yet, so it does not count for the quorum. */
 type ReplicaState = 'ready' | 'not ready' | 'fenced' | 'joining' | 'leaving' | 'down';
@@ -44,6 +45,8 @@ export interface ReplicaFacts {
   readonly statuses: ReadonlyMap<number, JsonObject>;
   /** By the number of the replica. Undefined if the pods are not known. */
   readonly pods: readonly ReplicaPod[] | undefined;
+  /** The names of the pods beyond the number that was voted. */
+  readonly leftPods?: readonly string[];
 }
 
 export function replicasJson({ wanted, validators, statuses, pods }: ReplicaFacts): ReplicasJson {
@@ -96,7 +99,7 @@ export function replicasText({ ready, wanted, machines }: ReplicasJson): string 
 /** `reasons`: why the node is not healthy. */
 export function replicaHealth(
   found: ReplicasJson,
-  { validators, pods }: ReplicaFacts,
+  { validators, pods, leftPods = [] }: ReplicaFacts,
 ): Record<'reasons' | 'warnings', readonly string[]> {
   const { wanted, signing, needed, items } = found;
   const isMember = ({ id }: ReplicaJson): boolean => validators.some((one) => one.id === id);
@@ -110,12 +113,16 @@ export function replicaHealth(
     reasons: [
       ...when(
         signing < needed,
-        `no quorum: only ${signing} of ${validators.length} replicas take part, and ${needed} are needed. Protected changes and votes are refused until ${needed - signing} more ${needed - signing === 1 ? 'is' : 'are'} back. If their volumes are lost for good, restore a backup: see docs/operate/troubleshooting.md`,
+        `no quorum: only ${signing} of ${validators.length} replicas take part, and ${needed} are needed. Protected changes and votes are refused until ${needed - signing} more ${needed - signing === 1 ? 'is' : 'are'} back. If their volumes are lost for good, ${RESTORE_FROM_SURVIVOR}`,
       ),
-      ...problems,
+      ...(signing < needed ? problems.map(withoutQuorum) : problems),
       ...when(
         validators.length !== wanted,
         `the change to ${counted(wanted, 'replica')} is not finished: the node has ${validators.length} now. If the command is no longer running, run it again: kubectl chain node scale ${wanted}`,
+      ),
+      ...when(
+        validators.length === wanted && leftPods.length > 0,
+        `replicas have left the chain, but their pods remain (${leftPods.join(', ')}), and block drains and upgrades. Finish with: kubectl chain node scale ${wanted}`,
       ),
     ],
     warnings: [...margin, ...versionWarnings(items), ...reportedWarnings(items)],

@@ -27,6 +27,7 @@ const diagnosis = (facts: object): string => {
 test.each<[string, object, RegExp]>([
   ['a ready pod', pod({ phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] }), /^none$/],
   ['scaled to zero', { set: { spec: { replicas: 0 } } }, /is scaled to zero -> a cluster-admin runs: kubectl scale statefulset\/acme -n chain --replicas=1$/],
+  ['an interrupted restore of replicas', { replicas: 4, set: { metadata: { annotations: { 'kubectl-chain.dev/restoring': 'true' } }, spec: { replicas: 0 } } }, /restore .* has not finished.* -> do not start them.*node restore` again$/],
   ['no pod, for a member who reads only Pods', {}, /scaled to zero, deleted, or cannot create one -> a cluster-admin runs: kubectl scale/],
   ['a deleted StatefulSet', { set: null }, /does not exist -> install it again/],
   ['a refused pod', { set: { spec: { replicas: 1 } }, warning: { message: 'exceeded quota' } }, /not created its pod: exceeded quota/],

@@ -59,6 +59,19 @@ test.each([
   );
 });
 
+test('with two volumes lost, the backup of a survivor comes first, and a rebuild needs the quorum', () => {
+  const waits = /^! replica . is down.*once the others have a quorum again, kubectl chain node rebuild/;
+  expect(screen([null, null, {}, {}]).slice(1)).toEqual(
+    lines(/^! no quorum.*node backup FILE.*node restore FILE/, waits, waits),
+  );
+});
+
+test('pods that remain after the vote for a single node are named, with the command that removes them', () => {
+  expect(screen([{}], { wanted: 1, validators: validatorsOf(1), leftPods: ['acme-1', 'acme-2'] }).slice(1)).toEqual(
+    lines(/^! .*acme-1, acme-2.*Finish with: kubectl chain node scale 1$/),
+  );
+});
+
 test('a warning of all replicas is said once, and any other names its replicas', () => {
   const [all, some] = [{ notReady: ['a certificate ends'] }, { notReady: ['a certificate ends', 'the disk fills'] }];
   expect(screen([all, some, { ...all, version: '2.0' }, some]).slice(1)).toEqual(

@@ -110,6 +110,11 @@ export async function checkRunningNodes(
       if (!isOwn && (manifest.validators === 1 || isWhole))
         throw unsafe(`the node at ${endpoint} has joined since the backup, and this one would decide without it`);
     }
+    const newest = Math.max(...answering.map(({ status }) => Number(status?.['height'] ?? 0)));
+    if (isWhole && newest > manifest.height)
+      terminal.stderr(
+        `warning: a replica still runs, and has height ${newest}, but this backup ends at ${manifest.height}. To keep the later records, run \`kubectl chain node backup FILE\` now, and restore that file\n`,
+      );
     if (options.through !== undefined && answering.length > 0 && (await reader.freshness()).isFresh)
       throw unsafe('a quorum is running, so the node must ask it for the height: leave out --through');
   } finally {

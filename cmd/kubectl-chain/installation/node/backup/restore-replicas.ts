@@ -10,14 +10,13 @@ import type { Terminal } from '../../../core/terminal/terminal.ts';
 import { usageError } from '../../../core/terminal/usage-error.ts';
 import { helmCommand } from '../describe.ts';
 import { podName, replicaNumbers } from '../objects/replicas.ts';
-import { refuse } from '../refuse.ts';
 import { fillIfEmpty, restoreInto } from '../replicas/copy.ts';
 import { allClaimsOf } from '../replicas/pods.ts';
 import { patched, withDefaults, type NodeSpec } from '../values.ts';
 import { clusterStateIn, type PodBackup } from './pod-backup.ts';
 import { isInstalled, type RestoreOptions } from './restore-checks.ts';
 
-/** The number of replicas after the restore; undefined if replicas play no part in it. Throws CLI_USAGE, CLI_NODE. */
+/** The number of replicas after the restore; undefined if replicas play no part in it. Throws CLI_USAGE. */
 export async function replicasAfterRestore(
   kube: KubeApi,
   backup: PodBackup,
@@ -25,28 +24,26 @@ export async function replicasAfterRestore(
   options: RestoreOptions,
 ): Promise<number | undefined> {
   const saved = clusterStateIn(backup);
-  // The backup of a host has no settings.
-  const ofHost = target.values.replicas > 1 ? REPLICA_COUNTS.find((one) => one >= backup.manifest.validators) : 1;
-  const count = saved === undefined ? (ofHost ?? REPLICAS_MAX) : withDefaults(saved.values).replicas;
+  // The backup of a host has no settings, and those of a pod can lag behind its chain.
+  const configured = saved === undefined ? 1 : withDefaults(saved.values).replicas;
+  const needed = REPLICA_COUNTS.find((one) => one >= backup.manifest.validators) ?? REPLICAS_MAX;
+  // Without any sign of replicas, the further validators are other companies.
+  const count = configured > 1 || target.values.replicas > 1 ? Math.max(configured, needed) : 1;
   const claims = [...((await ifPermitted(allClaimsOf(kube, target)))?.keys() ?? [])];
   const hasLeftVolumes = backup.manifest.validators === 1 && claims.some((replica) => replica > 0);
   if (count === 1 && target.values.replicas === 1 && !hasLeftVolumes) return undefined;
   if (options.through !== undefined)
     throw usageError('all replicas return to the height of the backup, so leave out --through');
-  if (isInstalled(target) && target.isHelmManaged && count !== target.values.replicas)
-    refuse(
-      `the backup needs replicas=${count}, and Helm manages the settings of the node ${target.name}`,
-      [
-        'Nothing was changed. First change that, and then run this command again:',
-        ...(count < target.values.replicas
-          ? [
-              `kubectl annotate service -n ${target.namespace} -l app.kubernetes.io/instance=${target.name} kubectl-chain.dev/left=true`,
-            ]
-          : []),
-        helmCommand(target, patched(target.values, { replicas: count })).replace(' --atomic', ''),
-      ].join('\n  '),
-    );
   return count;
+}
+
+/** Helm cannot change the number first, because the gate may refuse its writes while the node is down. So the restore writes the objects itself. */
+export function helmNote(target: NodeSpec, replicas: number): readonly string[] {
+  if (!isInstalled(target) || !target.isHelmManaged || replicas === target.values.replicas) return [];
+  const command = helmCommand(target, patched(target.values, { replicas })).replace('--atomic', '--take-ownership');
+  return [
+    `The backup needs replicas=${replicas}, which the restore sets without Helm. If Flux or Argo CD applies the values, suspend it until git has that value. Otherwise run this after the restore (with Helm 4, add --server-side=false):\n  ${command}`,
+  ];
 }
 
 /** Their pods wait with empty volumes, which the scheduler has spread over the machines. */

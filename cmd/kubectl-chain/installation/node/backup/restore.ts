@@ -6,6 +6,7 @@ import { REPLICAS_MAX } from '../../../../../src/governance/replicas.ts';
 import { isLossReason, LOSS_REASON_RULE } from '../../../../../src/modules/gaps/types.ts';
 import type { Hash } from '../../../../../src/types/brand.ts';
 import { KubeApi } from '../../../core/cluster/kube-api.ts';
+import { isBeingRestored } from '../../../core/cluster/replica-pods.ts';
 import { failedWith } from '../../../core/terminal/api-status.ts';
 import { confirm } from '../../../core/terminal/confirm.ts';
 import { readInput } from '../../../core/terminal/files.ts';
@@ -38,7 +39,8 @@ import {
   targetOf,
   type RestoreOptions,
 } from './restore-checks.ts';
-import { fillFurtherReplicas, replicasAfterRestore } from './restore-replicas.ts';
+import { markRestore } from './restore-mark.ts';
+import { fillFurtherReplicas, helmNote, replicasAfterRestore } from './restore-replicas.ts';
 import { prepareClaim, sizeFor } from './restored-claim.ts';
 import { verifyAuthor } from './verify-author.ts';
 
@@ -61,7 +63,7 @@ export async function restore(terminal: Terminal, file: string, options: Restore
   if (isInstalled(target) && target.isHelmManaged && patches.length > 0)
     refuse(`Helm manages the settings of the node ${name}`, 'Change them with Helm, and restore without --set.');
   if (patches.some((patch) => valueAt(patch, ['replicas']) !== undefined))
-    throw usageError('--set replicas: the backup decides that; afterwards, run `kubectl chain node scale N`');
+    throw usageError('--set replicas: the backup decides that; afterwards, run `kubectl chain node scale`');
   const replicas = await replicasAfterRestore(kube, backup, target, options);
   const isWhole = replicas !== undefined;
   const accepted = isWhole ? { ...options, through: String(manifest.height) } : options;
@@ -81,6 +83,7 @@ export async function restore(terminal: Terminal, file: string, options: Restore
     terminal.stderr('note: if only one replica is lost, `kubectl chain node rebuild POD` loses no record\n');
   const loss = acceptedLoss(terminal, manifest, accepted);
   const title = printable(`${namespace}/${name}`);
+  const forHelm = helmNote(target, values.replicas);
   const plan = [
     `${file} has ${describeBackup(manifest)}.`,
     isInstalled(target)
@@ -90,6 +93,7 @@ export async function restore(terminal: Terminal, file: string, options: Restore
       isWhole,
       `The volumes of all replicas but the first are deleted. Then ${replicas === 1 ? 'a single node starts' : `${replicas} replicas start`} from this backup.`,
     ),
+    ...forHelm,
     loss ?? 'The node fetches later blocks from its peers, and signs nothing that it may have signed before.',
     'If the gate is down and refuses these writes, you bypass it for them.',
   ];
@@ -112,12 +116,16 @@ export async function restore(terminal: Terminal, file: string, options: Restore
       const stopped = await findNode(kube, { node: name, chainNamespace: namespace });
       await untilStopped(terminal, kube, stopped, isWhole ? REPLICAS_MAX : 1);
       await prepareClaim(terminal, kube, stopped, size);
+      if (isWhole) await markRestore(kube, node, true);
       await fillVolume(terminal, kube, stopped, open, flags, signer);
       if (isWhole) await removeClaims(terminal, kube, node, (replica) => replica > 0);
+      if (isWhole || isBeingRestored(stopped.statefulSet)) await markRestore(kube, node, false);
     } catch (error) {
       // A new node stays stopped: on an empty volume it would create other keys. So do replicas, whose volumes may disagree now.
-      if (isWhole) terminal.stderr('note: the replicas stay stopped until a restore has succeeded\n');
-      else if (isInstalled(target) && target.statefulSet.spec?.replicas !== 0) await scale(kube, node, 1);
+      if (!isWhole && isInstalled(target) && target.statefulSet.spec?.replicas !== 0) await scale(kube, node, 1);
+      // If the gate is down, the same steps follow at once through the bypass.
+      if (isWhole && !isGateDown(error))
+        terminal.stderr('note: the replicas stay stopped until a restore has succeeded\n');
       throw error;
     }
     await scale(kube, node, values.replicas);
@@ -128,7 +136,7 @@ export async function restore(terminal: Terminal, file: string, options: Restore
   const wasScaling = isWhole && manifest.validators !== replicas;
   if (wasScaling)
     terminal.stderr(
-      'note: the backup was taken while the number of replicas changed. Finish that: kubectl chain node scale N\n',
+      `note: the backup was taken while the number of replicas changed. Finish that with \`kubectl chain node scale ${replicas}\`, unless \`kubectl chain status\` names a smaller number\n`,
     );
   else await untilReady(terminal, kube, node);
   if (manifest.validators === 1 || isWhole) await untilGateAnswers(terminal, kube, namespace);
@@ -141,6 +149,7 @@ export async function restore(terminal: Terminal, file: string, options: Restore
   const { to, secret } = values.backup.upload;
   if (to !== '' && secret !== '' && (await isMissing(kube, namespace, 'secrets', secret)))
     terminal.stderr(`warning: backups are not uploaded until you run: ${printable(uploadSecretCommand(node))}\n`);
+  for (const note of forHelm) terminal.stderr(`${note}\n`);
   terminal.stderr('Next, run `kubectl chain status` and `kubectl chain check`.\n');
 }
 

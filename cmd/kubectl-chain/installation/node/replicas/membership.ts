@@ -10,6 +10,7 @@ import { orUndefined } from '../../../core/terminal/or-undefined.ts';
 import { pollUntil } from '../../../core/terminal/poll.ts';
 import type { Terminal } from '../../../core/terminal/terminal.ts';
 import { usageError } from '../../../core/terminal/usage-error.ts';
+import { isReady, type InstalledNode } from '../installed.ts';
 import { refuse } from '../refuse.ts';
 import { START_TIMEOUT_MS } from '../rollout.ts';
 
@@ -48,6 +49,22 @@ export const freshMembership = (terminal: Terminal, options: GlobalOptions): Pro
   withUnconfirmedSession(terminal, options, async ({ reader, freshness }) =>
     (await freshness()).isFresh ? membershipOf(reader) : undefined,
   ).catch(orUndefined);
+
+/** The pods of replicas that have left never become ready again, so a command would wait for them in vain. Throws CLI_NODE. */
+export async function refuseWithLeftPods(
+  terminal: Terminal,
+  options: GlobalOptions,
+  node: InstalledNode,
+): Promise<void> {
+  const { replicas } = node.values;
+  if (!isReady(node) || (node.statefulSet.status?.readyReplicas ?? 0) >= replicas) return;
+  const found = await freshMembership(terminal, options);
+  if (found?.voted !== undefined && found.isSettled && found.wanted < replicas)
+    refuse(
+      `replicas have left the chain by a vote, but the node ${node.name} still has ${replicas} pods`,
+      `Nothing was changed. First finish with \`kubectl chain node scale ${found.wanted}\`.`,
+    );
+}
 
 /** The nodes join and leave by themselves. Throws CLI_NODE. */
 export async function untilSettled(terminal: Terminal, options: GlobalOptions): Promise<Membership> {

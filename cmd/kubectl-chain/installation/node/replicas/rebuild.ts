@@ -7,6 +7,7 @@ import { orUndefined } from '../../../core/terminal/or-undefined.ts';
 import { pollUntil } from '../../../core/terminal/poll.ts';
 import type { Terminal } from '../../../core/terminal/terminal.ts';
 import { usageError } from '../../../core/terminal/usage-error.ts';
+import { refuseDuringRestore } from '../backup/restore-mark.ts';
 import { claimNameOf } from '../claim.ts';
 import { findNode, type InstalledNode } from '../installed.ts';
 import { podName, replicaNumbers } from '../objects/replicas.ts';
@@ -14,8 +15,11 @@ import { refuse } from '../refuse.ts';
 import { failureOf, lastWarning, START_TIMEOUT_MS } from '../rollout.ts';
 import { untilPodIsGone } from '../volume/stop.ts';
 import { checkImageCopies, copyIfEmpty, hasEmptyVolume } from './copy.ts';
-import { freshMembership } from './membership.ts';
+import { freshMembership, refuseWithLeftPods } from './membership.ts';
 import { allClaimsOf, deleteClaims, describeMachines, isServing, podsOf } from './pods.ts';
+
+/** Long enough for a port-forward to find another pod. */
+const QUORUM_TIMEOUT_MS = 30_000;
 
 interface RebuildOptions extends GlobalOptions {
   readonly dryRun?: boolean;
@@ -29,6 +33,8 @@ export async function rebuild(terminal: Terminal, word: string, options: Rebuild
   const node = await findNode(kube, { ...options, node: name });
   const replica = Number(number);
   const pod = podName(node, replica);
+  refuseDuringRestore(node);
+  await refuseWithLeftPods(terminal, options, node);
   const isValidator = await checkRebuild(terminal, options, node, replica);
   const source = [...(await podsOf(kube, node))].find(([n, other]) => n !== replica && isServing(other))?.[0];
   // Nothing is deleted unless a copy can follow.
@@ -42,6 +48,7 @@ export async function rebuild(terminal: Terminal, word: string, options: Rebuild
     );
     // The question takes time.
     if (options.yes !== true) await checkRebuild(terminal, options, node, replica);
+    await requireQuorum(terminal, options, pod);
     await replaceVolume(terminal, kube, node, replica);
   }
   await copyIfEmpty(terminal, options, node, replica);
@@ -81,6 +88,16 @@ async function checkRebuild(
     `${pod} needs ${quorumOf(replicas)} other replicas to learn what it may sign, but ${which}`,
     'Nothing was changed. Start those first. If their volumes are lost too, back up a replica that is left, and restore all from it:\n  kubectl chain node backup FILE && kubectl chain node restore FILE --accept-data-loss REASON',
   );
+}
+
+/** Pods stay ready without a quorum, and then this volume may have the only copy of the last block. Throws CLI_NODE. */
+async function requireQuorum(terminal: Terminal, options: GlobalOptions, pod: string): Promise<void> {
+  const isConfirmed = async (): Promise<boolean> => (await freshMembership(terminal, options)) !== undefined;
+  if (!(await pollUntil(terminal, QUORUM_TIMEOUT_MS, isConfirmed)))
+    refuse(
+      `no quorum of the replicas has answered, and ${pod} needs one to learn what it may sign`,
+      'Nothing was changed. `kubectl chain status` says why.',
+    );
 }
 
 /** The claim goes first, so that the pod's successor cannot start on it. */

@@ -5,7 +5,7 @@ import { STORE_KEY } from '../../../../../src/modules/store/state-keys.ts';
 import { SINCE_VERSION } from '../../../../../src/types/rules.ts';
 import { requireRules } from '../../../core/chain/app-version.ts';
 import type { Session } from '../../../core/chain/session.ts';
-import { documentOf } from '../../../core/chain/state-documents.ts';
+import { readDocument } from '../../../core/chain/state-documents.ts';
 import type { KubeApi } from '../../../core/cluster/kube-api.ts';
 import { nameOf } from '../../../core/cluster/objects.ts';
 import { ifPermitted } from '../../../core/terminal/api-status.ts';
@@ -21,6 +21,15 @@ import { checkImageCopies } from './copy.ts';
 import type { Membership } from './membership.ts';
 import { isServing, podsOf } from './pods.ts';
 
+/** Throws CLI_NODE. */
+export async function checkOneCompany({ reader }: Session): Promise<void> {
+  if (((await readDocument(reader, KEY.orgs)) ?? []).length > 1)
+    refuse(
+      'only a chain of one company can have replicas',
+      'Nothing was changed. Each company runs one node, and with four companies the chain goes on without any one of them.',
+    );
+}
+
 /** Throws CLI_NODE, CLI_USAGE and CLI_KUBECTL. */
 export async function checkScaling(
   { reader }: Session,
@@ -29,13 +38,7 @@ export async function checkScaling(
   { validators }: Membership,
   count: number,
 ): Promise<void> {
-  const { values } = await reader.state([KEY.orgs, STORE_KEY]);
-  if ((documentOf(values, KEY.orgs) ?? []).length > 1)
-    refuse(
-      'only a chain of one company can have replicas',
-      'Nothing was changed. Each company runs one node, and with four companies the chain goes on without any one of them.',
-    );
-  if (documentOf(values, STORE_KEY) !== undefined)
+  if ((await readDocument(reader, STORE_KEY)) !== undefined)
     refuse('a chain cannot have both replicas and the store', 'Nothing was changed.');
   const wanted = { ...node, values: patched(node.values, { replicas: count }) };
   const pods = await podsOf(kube, node);

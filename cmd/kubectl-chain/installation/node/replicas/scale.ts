@@ -14,6 +14,7 @@ import { pollUntil } from '../../../core/terminal/poll.ts';
 import type { Terminal } from '../../../core/terminal/terminal.ts';
 import { applyNode } from '../apply.ts';
 import { chainOf } from '../backup/restore-checks.ts';
+import { refuseDuringRestore } from '../backup/restore-mark.ts';
 import { checkOwner } from '../change.ts';
 import { helmCommand } from '../describe.ts';
 import { untilGateAnswers } from '../gate-bypass.ts';
@@ -26,7 +27,7 @@ import { refuseDuringSwap } from '../volume/swap.ts';
 import { copyToEmpty } from './copy.ts';
 import { checkedCount, membershipOf, untilSettled, type Membership } from './membership.ts';
 import { deleteClaims, describeMachines, removeClaims } from './pods.ts';
-import { checkScaling } from './scale-checks.ts';
+import { checkOneCompany, checkScaling } from './scale-checks.ts';
 
 /** On the Service of a replica. Without it, the chart refuses to remove that replica. */
 const LEFT_ANNOTATION = 'kubectl-chain.dev/left';
@@ -51,6 +52,7 @@ export async function scaleNode(terminal: Terminal, word: string, options: Scale
   const node = await findNode(kube, options);
   const count = checkedCount(node.values.org, word);
   await refuseDuringSwap(kube, node);
+  refuseDuringRestore(node);
   if (node.statefulSet.spec?.replicas === 0)
     refuse(`the node ${node.name} is stopped`, 'If a restore has stopped it, run that command again.');
   const scaling = { terminal, options, kube, node, count, waitMs };
@@ -103,15 +105,21 @@ async function propose(
     );
   if (!(await session.freshness()).isFresh)
     refuse('the chain has no quorum, so its replicas cannot change', '`kubectl chain status` says how to repair it.');
+  await checkOneCompany(session);
   // Before the state, so that a proposal which is executed in between is not made again.
   const live = await liveProposals(reader);
   const before = await membershipOf(reader);
   const restartNote = 'note: the remaining node restarts once at the end, and governed changes are refused meanwhile\n';
   if (count === 1 && node.values.replicas > 1) terminal.stderr(restartNote);
-  const also = count < node.values.replicas ? 'delete the volumes of the replicas that leave' : `start ${count} pods`;
+  const running = count === 1 ? 'run a single pod' : `start ${count} pods`;
+  const also = count < node.values.replicas ? 'delete the volumes of the replicas that leave' : running;
   if (before.wanted === count) {
     if (!hasPods(node, count) && options.dryRun !== true)
-      await confirm(terminal, options, `the vote has passed: ${also}`);
+      await confirm(
+        terminal,
+        options,
+        `${before.voted === undefined ? 'no vote is needed' : 'the vote has passed'}: ${also}`,
+      );
     return { before };
   }
   await checkScaling(session, kube, node, before, count);

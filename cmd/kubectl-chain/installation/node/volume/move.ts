@@ -7,6 +7,7 @@ import { ifPermitted } from '../../../core/terminal/api-status.ts';
 import { confirm } from '../../../core/terminal/confirm.ts';
 import type { Terminal } from '../../../core/terminal/terminal.ts';
 import { usageError } from '../../../core/terminal/usage-error.ts';
+import { refuseDuringRestore } from '../backup/restore-mark.ts';
 import { bytesIn, checkSizeFlag, claimNameOf, claimOf, requestedSize } from '../claim.ts';
 import { isGateDown, throughGate, untilGateAnswers } from '../gate-bypass.ts';
 import { findNode, getObjects, type InstalledNode, type NodeChoice } from '../installed.ts';
@@ -37,6 +38,7 @@ export async function move(terminal: Terminal, options: MoveOptions): Promise<vo
     throw usageError('give --volume-size SIZE, --storage-class NAME, or both');
   const kube = new KubeApi(terminal, options);
   let node = await findNode(kube, options);
+  refuseDuringRestore(node);
   if (node.values.replicas > 1)
     return moveReplicas(terminal, kube, node, (await planMove(kube, node, options)).wanted, options);
   const { name, namespace } = node;
