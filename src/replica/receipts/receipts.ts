@@ -19,9 +19,14 @@ import { ReceiptIssuer } from './receipt-issuer.ts';
 
 const kindReceipt = 1;
 const kindExpedite = 2;
-/** How long a validator may take until all its receipts are committed. */
+/** After this time without a quorum of answers, the validators are asked again. */
 const settleMs = 2_000;
+/** How long a validator may take until all its receipts are committed. The next question covers newer receipts, so on a slow chain it would be late too. */
+const answerMaxMs = 8_000;
 const renewAgainMs = 60_000;
+
+/** Whether a quorum has answered one question by now. */
+type IsAnswered = () => boolean;
 
 interface Deps {
   readonly chain: Hash;
@@ -65,8 +70,8 @@ export class Receipts {
   #renewedMs = -Infinity;
   #isStopped = false;
   /** Whether everything allowed was in the log, as the last question and the next one find out. */
-  #answer: Promise<boolean> = Promise.resolve(true);
-  #nextAnswer: Promise<boolean> | undefined;
+  #answer: Promise<IsAnswered> = Promise.resolve(() => true);
+  #nextAnswer: Promise<IsAnswered> | undefined;
 
   constructor(deps: Deps) {
     this.#deps = deps;
@@ -194,7 +199,7 @@ export class Receipts {
       throw new ChainError('NODE_NOT_READY', { reason: 'its list of uncommitted receipts may be incomplete' });
     const uncommitted = list.changes;
     if (uncommitted.length > 0) this.#requestBlock();
-    const isSettled = await this.#until(() => !uncommitted.some((change) => list.contains(change)), settleMs);
+    const isSettled = await this.#until(() => !uncommitted.some((change) => list.contains(change)), answerMaxMs);
     if (!isSettled) throw new ChainError('NODE_NOT_READY', { reason: 'its receipts are not committed yet' });
     return new ByteWriter().u64(app.info().height).finish();
   }
@@ -205,40 +210,44 @@ export class Receipts {
    */
   async settled(limitMs = settleMs): Promise<boolean> {
     if (this.#deps.app.epoch() === null) return true;
-    const call = { isSettled: false, isOver: false };
+    const questions: IsAnswered[] = [];
+    const isSettled = (): boolean => questions.some((isAnswered) => isAnswered());
+    const call = { isOver: false };
     // A block can take longer than one question lasts, as when its proposer is down.
     const ask = async (): Promise<void> => {
-      while (!call.isSettled && !call.isOver && !this.#isStopped) call.isSettled = await this.#nextQuestion();
+      while (!isSettled() && !call.isOver && !this.#isStopped) questions.push(await this.#nextQuestion());
       for (const check of [...this.#waiters]) check();
     };
     void ask();
-    await this.#until(() => call.isSettled, limitMs);
+    await this.#until(isSettled, limitMs);
     call.isOver = true;
-    return call.isSettled;
+    return isSettled();
   }
 
-  /** One question at a time. Those who call meanwhile share the next one, which begins after their call. */
-  #nextQuestion(): Promise<boolean> {
+  /** One new question at a time. Those who call meanwhile share the next one, which begins after their call. */
+  #nextQuestion(): Promise<IsAnswered> {
     return (this.#nextAnswer ??= this.#answer.then(() => {
       this.#nextAnswer = undefined;
       return (this.#answer = this.#askAll());
     }));
   }
 
-  #askAll(): Promise<boolean> {
+  async #askAll(): Promise<IsAnswered> {
     const { app, network, self } = this.#deps;
     const epoch = app.epoch();
-    if (epoch === null) return Promise.resolve(true);
+    if (epoch === null) return () => true;
     /** By height, so that a false one delays nobody longer than no answer. */
     const settled: number[] = [];
     const answers = epoch.validators.map(async (id) => {
-      const answer = await (id === self ? this.serve() : network.request(id, 'settled', new Uint8Array(), settleMs));
+      const answer = await (id === self ? this.serve() : network.request(id, 'settled', new Uint8Array(), answerMaxMs));
       settled.push(new ByteReader(answer).u64());
       for (const check of [...this.#waiters]) check();
     });
     for (const answer of answers) answer.catch(() => undefined);
     const here = (): number => settled.filter((height) => height <= app.info().height).length;
-    return this.#until(() => isQuorum(here(), epoch.validators.length), settleMs);
+    const isAnswered = (): boolean => isQuorum(here(), epoch.validators.length);
+    await this.#until(isAnswered, settleMs);
+    return isAnswered;
   }
 
   /**

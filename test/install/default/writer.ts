@@ -3,8 +3,8 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Site } from '../outages.ts';
 
-/** Enough for five minutes. */
-const APPROVED = 300;
+/** The most that a proposal can have. They last for eight minutes. */
+const APPROVED = 500;
 
 export interface SeenWrite {
   readonly name: string;

@@ -496,6 +496,20 @@ describe('P2: a validator', () => {
     expect(await patient).toBe(true);
   });
 
+  test('counts an answer that comes after it has asked again, because on a slow chain every answer does', async () => {
+    const { receipts, list, commit } = await running({ heights: { delta: 1e9 } });
+    await list.add([change('one')]);
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+    onTestFinished(() => void vi.useRealTimers());
+    const isSettled = receipts.settled(3_500);
+    await vi.advanceTimersByTimeAsync(1_000);
+    await list.add([change('later')]);
+    await vi.advanceTimersByTimeAsync(2_000);
+    commit(txOf('one a').hash, txOf('one b').hash);
+    await vi.advanceTimersByTimeAsync(1_000);
+    expect(await isSettled).toBe(true);
+  });
+
   test('asks once for all who want to know at the same time', async () => {
     const { receipts, asked } = await running();
     const all = Array.from({ length: 100 }, () => receipts.settled(5_000));
