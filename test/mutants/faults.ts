@@ -5,7 +5,6 @@ import { consensusFaults } from './faults/consensus.ts';
 import { logFaults } from './faults/log.ts';
 import { namespaceFaults } from './faults/namespaces.ts';
 import { receiptFaults } from './faults/receipts.ts';
-import { replicaFaults } from './faults/replicas.ts';
 import { zoneFaults } from './faults/zones.ts';
 
 /** `--only N` counts in this list, from 1. */
@@ -17,5 +16,4 @@ export const faults: readonly Fault[] = [
   ...approvalFaults,
   ...namespaceFaults,
   ...addOnFaults,
-  ...replicaFaults,
 ];

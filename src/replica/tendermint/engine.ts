@@ -284,7 +284,9 @@ export class Engine implements Ordering {
     const steps = this.#candidates.build(height, applier.lastCertificate, allowEmpty, () => !this.#stopped);
     if (mempool.isAwaited || mempool.size < backgroundTxsMin)
       return this.#feed({ type: 'block-built', height, round, built: finish(steps) });
-    const untilMs = now() + app.info().params.timeoutProposeMs * backgroundShare;
+    // The block has its time already, and must still be timely when it arrives.
+    const { timeoutProposeMs, messageDelayMs } = app.info().params;
+    const untilMs = now() + Math.min(timeoutProposeMs, messageDelayMs) * backgroundShare;
     const announcements = this.#announcements;
     inBackground(steps, () => !mempool.isAwaited && now() < untilMs)
       .then((built) => {

@@ -220,6 +220,9 @@ test('no other command has --dry-run', () => {
     'node upgrade',
     // In test/install/backup.test.ts.
     'node move',
+    // In test/install/replicas-scale.test.ts.
+    'node scale',
+    'node rebuild',
     // In the soak `backup`.
     'node restore',
   ];
