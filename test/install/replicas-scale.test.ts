@@ -87,7 +87,10 @@ test('it grows with one vote, though the command is killed twice, and no write i
   const lastBackup = await lastBackups();
   stopWriter = await startWriter(site);
   const scale = 'kubectl chain node scale 4 --yes';
+  await alice(`${scale} --dry-run`);
+  expect(await bob('kubectl chain proposals')).not.toContain('replicas');
   const proposed = await alice(scale);
+  expect(await bob('kubectl chain proposals')).toContain('replicas');
   expect(await alice(scale)).toContain(`kubectl chain approve ${proposalIn(proposed)}\n`);
   expect(await names('pods')).toEqual(['acme-0']);
   await approve(proposed);
@@ -110,6 +113,8 @@ test('the first replica loses its volume, and one command brings it back', async
 test('a replica that is ready gets a new volume', async () => {
   const volume = () => alice('kubectl get pvc/data-acme-2 -n chain -o jsonpath={.spec.volumeName}');
   const before = await volume();
+  await alice('kubectl chain node rebuild acme-2 --yes --dry-run');
+  expect(await volume()).toBe(before);
   await alice('kubectl chain node rebuild acme-2 --yes');
   expect(await volume()).not.toBe(before);
   await untilHealthy();
