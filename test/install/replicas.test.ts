@@ -135,3 +135,10 @@ test('the client saw no refusal, and the log has every write, no finding and no 
   const startMs = Math.min(...writes.map(({ at }) => Date.parse(at)));
   expect(gaps.filter(({ until }) => !(Date.parse(until ?? '') < startMs))).toEqual([]);
 });
+
+test('the replicas are backed up and uninstalled like a single node', async () => {
+  await alice('kubectl chain node backup last.tar.gz');
+  await alice('kubectl chain uninstall');
+  await alice('kubectl delete namespace chain --timeout=180s');
+  expect(await alice('kubectl create configmap free -n shop')).toContain('configmap/free created');
+});

@@ -30,7 +30,7 @@ import { endReuseOfOthers, reserve } from './reservation.ts';
 import { noteRefundable } from '../emergency/refund.ts';
 import { endUndoneUses } from '../emergency/repeated-reviews.ts';
 import { isHeightBound } from '../receipts/height-bound.ts';
-import { hasTimeLimit } from '../receipts/time-limit.ts';
+import { hasTimeLimit, possibleAttesters } from '../receipts/time-limit.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { callerOf } from '../../codec/caller.ts';
 import { linkRejections } from '../proposals/rejections.ts';
@@ -76,9 +76,10 @@ export function checkAttestation(
   docs: ReadDocuments,
   chain: Chain,
   validators: readonly Validator[],
-  { node, attestation }: MutationPayload,
+  payload: MutationPayload,
 ): ReturnType<typeof hookNode> {
-  const attester = hookNode(docs, validators, attestation.attributes.cluster, node);
+  const { node, attestation } = payload;
+  const attester = hookNode(docs, possibleAttesters(docs, validators, payload), attestation.attributes.cluster, node);
   checkContent(docs, chain, attestation);
   return attester;
 }

@@ -1,5 +1,7 @@
 import type { MutationPayload } from '../admission/types.ts';
 import type { Payload } from '../../types/transaction.ts';
+import type { Validator } from '../../types/chain.ts';
+import { replicaNumber } from '../../governance/replicas.ts';
 import { matchedPolicies } from '../../governance/match.ts';
 import { activePolicies } from '../../execution/active-config.ts';
 import type { ReadDocuments } from '../../execution/documents.ts';
@@ -38,6 +40,17 @@ export function isOfEpoch(docs: ReadDocuments, { height }: HeightBoundMutation):
 
 function isMatched(x: Execution, { attestation }: MutationPayload): boolean {
   return matchedPolicies(activePolicies(x), attestation.attributes).length > 0;
+}
+
+/** The validators that may have attested it. A replica leaves within an epoch, and what it allowed on receipts must still get into the log. */
+export function possibleAttesters(
+  docs: ReadDocuments,
+  validators: readonly Validator[],
+  payload: MutationPayload,
+): readonly Validator[] {
+  if (validators.some(({ id }) => id === payload.node) || !isHeightBound(payload) || !isOfEpoch(docs, payload))
+    return validators;
+  return validatorsAt(docs, payload.height + 1).filter((one) => replicaNumber(one) > 0);
 }
 
 /**

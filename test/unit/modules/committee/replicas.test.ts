@@ -145,6 +145,17 @@ describe('a replica leaves', () => {
     expect([leave(chain, 2), leave(chain, 3)]).toEqual(['DONE OK', 'GOVERNANCE_SET_PENDING']);
   });
 
+  test('P2 and a change that it has allowed on receipts still gets into the log', () => {
+    const chain = grown(company({ params: { receipts: true } }));
+    scale(chain, 1);
+    closeEpoch(chain);
+    const attestation = { ...changeOf('free', { namespace: 'dev' }), admissionUid: 'review' };
+    const allowed = { kind: 'mutation', node: idOf(3), attestation, height: chain.app.info().height } as const;
+    expect(leave(chain, 3)).toBe('DONE OK');
+    expect(chain.run({ ...allowed, height: chain.app.info().height })).toBeUndefined();
+    expect(chain.run(allowed)?.result.decision).toBe('ADMITTED');
+  });
+
   test('and those that stay end the receipt epoch without it, before the next may leave', () => {
     const chain = grown(company({ params: { receipts: true } }));
     scale(chain, 1);
