@@ -10,7 +10,7 @@ import type { BatchVerifier, CryptoBackend } from '../ports/crypto.ts';
 import type { LedgerReader } from '../ports/ledger-reader.ts';
 import type { Spool, NodeDatabase } from '../db/index.ts';
 import type { Height } from '../types/brand.ts';
-import type { Certificate } from '../types/chain.ts';
+import type { Certificate, Validator } from '../types/chain.ts';
 import { signBytes, verifyCertificate } from '../vote-formats.ts';
 import { CommitPipeline } from './blocks/commit-pipeline.ts';
 import { realWorld, type HostOptions, type HostWorld } from './host-options.ts';
@@ -288,6 +288,10 @@ export class ReplicaComponents {
     const { app, mempool, gossip, mesh, submitter, signatures, engine, catchingUp } = this;
     const { genesis, self, identity, metrics, log, fatal, onEpoch } = this.#options;
     const { verifyEd25519, sha256 } = signatures.backend;
+    const isSelf = ({ id, voteKey }: Validator): boolean => id === self.id && voteKey === identity.vote.publicKey;
+    // It begins with a copy. If it learned only as a validator that its past is over, its first epoch would count it as faulty.
+    const isJoiningReplica = (): boolean =>
+      replicaNumber(self) > 0 && app.joiners().some(({ validator }) => isSelf(validator));
     return new Receipts({
       chain: genesis.hash,
       self: self.id,
@@ -306,7 +310,7 @@ export class ReplicaComponents {
         this.halted === null &&
         !engine.isFenced &&
         !catchingUp.isBehind &&
-        app.validators().some(({ id, voteKey }) => id === self.id && voteKey === identity.vote.publicKey),
+        (app.validators().some(isSelf) || isJoiningReplica()),
       onBlockNeeded: () => engine.transactionsAvailable(),
       publish: onEpoch,
       onLost: (txs) => {
