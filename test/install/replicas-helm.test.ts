@@ -56,7 +56,7 @@ test('Helm takes a single node over', async () => {
   await alice(`kubectl chain init acme --me alice --govern shop --member bob.descriptor.json ${users} --yes`);
   await bob('kubectl chain join production.invitation.json --yes');
   await alice('kubectl chain node settings --export > acme.values.yaml');
-  await alice(`helm install acme ${CHART} -n chain -f acme.values.yaml --take-ownership`);
+  expect(await alice(`helm install acme ${CHART} -n chain -f acme.values.yaml --take-ownership`)).toContain('deployed');
   await untilHealthy();
   stopWriter = await startWriter(site);
 });

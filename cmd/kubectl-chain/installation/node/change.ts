@@ -17,7 +17,7 @@ import { imageOf, VERSION_LABEL } from './objects/parts.ts';
 import { planNode, titleOf, type Write } from './plan.ts';
 import { checkSettings, testImage } from './preflight.ts';
 import { refuse } from './refuse.ts';
-import { checkReplicas, isPaused, paused, restartReplicas } from './replica-rollout.ts';
+import { areAllUp, checkReplicas, isPaused, paused, restartReplicas } from './replica-rollout.ts';
 import { replaceStuckPod, START_TIMEOUT_MS, untilReady } from './rollout.ts';
 import { valueAt, type NodeSpec, type NodeValues } from './values.ts';
 
@@ -67,6 +67,7 @@ export async function changeNode(
     ({ writes } = await planNode(kube, wanted));
   }
   if (waits) writes = pausing(writes, node);
+  const wasWhole = node.values.replicas > 1 ? await areAllUp(kube, node) : isReady(node);
   const done: Write[] = [];
   try {
     await throughGate(terminal, kube, node, options.bypassGate === true, async () => {
@@ -76,7 +77,12 @@ export async function changeNode(
     });
     if (waits) await untilAllReady(terminal, kube, wanted, timeoutMs);
   } catch (error) {
-    await recover(terminal, kube, node, { error: error as Error, done, isApplied: done.length === writes.length });
+    await recover(terminal, kube, node, {
+      error: error as Error,
+      done,
+      isApplied: done.length === writes.length,
+      wasWhole,
+    });
   }
   return writes.length > 0;
 }
@@ -154,13 +160,15 @@ interface Failure {
   readonly done: readonly Write[];
   /** All writes succeeded. */
   readonly isApplied: boolean;
+  /** A replica that was down before the change is not expected back. */
+  readonly wasWhole: boolean;
 }
 
 async function recover(
   terminal: Terminal,
   kube: KubeApi,
   node: InstalledNode,
-  { error, done, isApplied }: Failure,
+  { error, done, isApplied, wasWhole }: Failure,
 ): Promise<never> {
   if (isGateDown(error))
     refuse(
@@ -184,8 +192,6 @@ async function recover(
     .filter(({ isShared }) => isShared !== true)
     .map(({ before, after }) => ({ before: after, after: before }));
   const undone: Write[] = [];
-  // A replica that was down before the change is not expected back.
-  const wasWhole = (node.statefulSet.status?.readyReplicas ?? 0) >= node.values.replicas;
   try {
     await throughGate(terminal, kube, node, isApplied, () =>
       writeRemaining(terminal, kube, pausing(inverse, node), undone),

@@ -25,6 +25,10 @@ export const paused = ({ before, after }: Write): Write => ({
   after: { ...(after as KubeObject), spec: { ...(after?.['spec'] as object), updateStrategy: PAUSED } },
 });
 
+/** By the pods, because the StatefulSet still counts one that is terminating as ready. */
+export const areAllUp = async (kube: KubeApi, node: NodeSpec): Promise<boolean> =>
+  (await rolloutsOf(kube, node))?.pods.every(isUp) === true;
+
 /** Says what a restart does while replicas are down. Throws CLI_NODE if it cannot succeed, or could stop a further one. */
 export async function checkReplicas(terminal: Terminal, kube: KubeApi, node: NodeSpec, waits: boolean): Promise<void> {
   const { namespace, values } = node;
