@@ -124,7 +124,8 @@ test('the client saw no refusal, and the log has every write, no finding and no 
   expect(writes.filter(({ failure }) => failure !== undefined)).toEqual([]);
   expect(new Set(writes.map(({ namespace }) => namespace))).toEqual(new Set(['shop', 'default']));
   const unrecorded = async () => {
-    const audit = `kubectl chain audit configmaps -A --limit=${writes.length + 100} -o 'jsonpath={.items[*].name}'`;
+    // The space keeps a note of the command apart from the last name.
+    const audit = `kubectl chain audit configmaps -A --limit=${writes.length + 100} -o 'jsonpath={.items[*].name} '`;
     const recorded = (await site.people.must('alice', audit)).split(/\s+/);
     return writes.filter(({ name }) => !recorded.includes(name));
   };
