@@ -7,6 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { BACKUP_PATHS, BACKUP_TIME_HEADER, uploadSettingsId } from '../client/backup-job.ts';
 import { visibleLines } from '../codec/visible-text.ts';
 import { readNodeConfig, type NodeConfig } from '../config/config.ts';
+import { readSecret } from '../config/files.ts';
 import { ChainError, isChainError } from '../errors/chain-error.ts';
 import { archiveName, archivePrefix, archiveSuffix, archiveTimeMs } from '../files/archive-names.ts';
 import { renameDurably } from '../files/durable-file.ts';
@@ -37,7 +38,7 @@ export async function runBackupJob(step: 'fetch' | 'report', options: JobOptions
   const ask: Ask = async (path, read) => {
     for (let attempt = 1; ; attempt += 1) {
       // The kubelet replaces the token before it expires.
-      const token = readFileSync(tokenFile, 'utf8').trim();
+      const token = readSecret('token file', tokenFile);
       try {
         return await withProvenConnection(url, { genesis, org }, async (post) => {
           const response = await post(path, token);

@@ -213,7 +213,7 @@ const kinds: Readonly<Record<string, Kind>> = {
     },
   },
   'a passphrase': {
-    flags: ['--passphrase-file', '--broker-password-file'],
+    flags: ['--passphrase-file', '--broker-password-file', '--token-file'],
     sample: 'correct horse\nwhat follows does not count\n',
     read: (file) => [firstLine(file), readSecret('passphrase file', file)],
   },

@@ -25,7 +25,13 @@ async function configOf(org: string): Promise<NodeConfig> {
   const listen = `127.0.0.1:${await freePort()}`;
   const door = { listen, key: file('tls.key', privateKeyPem), certificate: file('tls.crt', certificatePem) };
   const key = file('key.pem', encodePrivateKeyPem(generateSeed(), null));
-  return { org, replica: 0, keys: { vote: key, tx: key, checkpoint: key }, peer: door, api: door } as unknown as NodeConfig;
+  return {
+    org,
+    replica: 0,
+    keys: { vote: key, tx: key, checkpoint: key },
+    peer: door,
+    api: door,
+  } as unknown as NodeConfig;
 }
 
 it('P3: an organisation that joined later repairs its store from peers whose addresses changed since the genesis', async () => {
