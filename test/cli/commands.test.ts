@@ -23,6 +23,8 @@ const NEED_A_KUBELET = [
   'node move',
   'node backup',
   'node restore',
+  'node scale',
+  'node rebuild',
 ];
 
 const COMMAND_TIMEOUT_MS = 90_000;
@@ -250,6 +252,7 @@ describe('an emergency', () => {
 // prettier-ignore
 describe('a lost volume', () => {
   step('alice', `chain-node backup ${NODE} --archive acme.tar.gz`, /backed up node acme up to height \d+/);
+  step('alice', `chain-node backup-job fetch ${NODE} --url https://localhost --token-file passphrase`, /has no backup\.job/, REFUSED);
   step('carol', 'kubectl chain notarise params.yaml', /notarised/, CONFIRMS);
 
   describe('while the node is stopped', () => {
