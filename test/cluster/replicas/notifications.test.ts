@@ -59,7 +59,8 @@ function onDuty(): number {
 async function gauges(replica: number): Promise<readonly string[]> {
   const response = await fetch(`http://127.0.0.1:${world.playground.state.nodes[replica]?.ports.metrics}/metrics`);
   const lines = (await response.text()).split('\n');
-  return lines.flatMap((line) => /^kubectl_chain_((?:replica|has_quorum).*)/.exec(line)?.[1] ?? []);
+  // The replicas are listed in the order in which they have joined.
+  return lines.flatMap((line) => /^kubectl_chain_((?:replica|has_quorum).*)/.exec(line)?.[1] ?? []).toSorted();
 }
 
 test('a replica that is stopped while the receiver has not answered yet repeats nothing', LONG, async () => {
@@ -114,9 +115,9 @@ test(
     const { playground } = world;
     const reaches = (...values: number[]): string[] => values.map((is, i) => `replica_connected{replica="${i}"} ${is}`);
     await playground.kill(0);
-    await expect.poll(() => gauges(3), LONG).toEqual(['replicas 4', ...reaches(0, 1, 1, 1), 'has_quorum 1']);
+    await expect.poll(() => gauges(3), LONG).toEqual(['has_quorum 1', ...reaches(0, 1, 1, 1), 'replicas 4']);
     await playground.kill(1);
-    await expect.poll(() => gauges(3), LONG).toEqual(['replicas 4', ...reaches(0, 0, 1, 1), 'has_quorum 0']);
+    await expect.poll(() => gauges(3), LONG).toEqual(['has_quorum 0', ...reaches(0, 0, 1, 1), 'replicas 4']);
     const before = deadMan.received.length;
     await until(() => heardOf('quorum').length > 0);
     // One may have been on its way.
