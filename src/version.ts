@@ -1,2 +1,2 @@
 /** As in package.json. A constant, so that no binary reads a file for it. A test compares the two. */
-export const version = '0.6.0';
+export const version = '0.7.0';

@@ -20,8 +20,10 @@ import { domainHashHex } from './domain-hash.ts';
  *  11  applying ends when a change is stored; a member who has left keeps no right; governing again starts anew; the rights of an approval stay with one
  *      company; the policy field `deployers`; `kubectl rollout undo` is a rollback; replicas; the author of a throwaway Pod may attach to it and delete it;
  *      a policy can require a reason; planned brakes
+ *  12  the log keeps only the values that somebody votes on; a deletion's grace period is part of it; only deployers write kubectl's last applied
+ *      configuration alone, or keep Helm's Secrets after the rollback deadline
  */
-export const APP_VERSION_NEWEST = 11;
+export const APP_VERSION_NEWEST = 12;
 
 /**
  * The hash that the committee erases to activate a version. Version 1 has no transaction that names a version, and erasing a body is the only vote

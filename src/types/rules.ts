@@ -120,4 +120,20 @@ export const SINCE_VERSION = {
   requiredReasons: 11,
   /** A vote can plan a brake, and a proposal can pass it. */
   plannedBrakes: 11,
+  /** A vote can name namespaces in which the values of ungoverned writes are kept. */
+  keptValues: 12,
+  /** The contents of a refusal are erased when its proposal ends without approval. */
+  erasedRefusals: 12,
+  /** A body hides the values that look like passwords, as it hides those of Secrets. */
+  hiddenPasswords: 12,
+  /** A deletion with a shorter grace period is another change. */
+  gracePeriods: 12,
+  /** Only deployers may change nothing but kubectl's last-applied-configuration. */
+  guardedLastApplied: 12,
+  /** Whoever is not a deployer can write Helm's Secrets only until the rollback deadline. */
+  helmSecretDeadlines: 12,
+  /** Observers report a lost field, an object that was deleted unseen, and a gate that went back to one entry or an old secret. */
+  stricterFindings: 12,
+  /** Every time without a quorum is a gap. */
+  quorumGaps: 12,
 } as const;

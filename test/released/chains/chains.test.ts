@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import * as z from 'zod';
 import { APP_VERSION_NEWEST } from '../../../src/ledger/app-version.ts';
 import { configChangeSchema, transactionFormats } from '../../../src/ledger/payload-schemas.ts';
-import { FROZEN } from './frozen.ts';
+import { FROZEN, FROZEN_REPLICAS } from './frozen.ts';
 import { readRecording } from './recording.ts';
 import { replay, type Replayed } from './replay.ts';
 
@@ -37,6 +37,12 @@ describe('P9: recorded blocks execute to their app hashes', () => {
   test.each(FROZEN)('under the released version $version', ({ version, lastBlockId, kinds }) => {
     expect(replayOf(version).lastBlockId).toBe(lastBlockId);
     expect(replayOf(version).used.get(version)?.size).toBe(kinds);
+  });
+
+  test.each(FROZEN_REPLICAS)('with replicas under the released version $version', ({ version, lastBlockId, kinds }) => {
+    const replayed = replay(readRecording(`replicas-${version}`));
+    expect(replayed.lastBlockId).toBe(lastBlockId);
+    expect(replayed.used.get(version)?.size).toBe(kinds);
   });
 
   test('under the newest version, with every kind of transaction and of configuration change', () => {

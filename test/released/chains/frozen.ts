@@ -4,6 +4,12 @@ export const FROZEN = [
   { version: 8, lastBlockId: '30bf947d880217b719efa7a340fa23313eb4674774e060339f450a03c62e77ea', kinds: 65 },
   { version: 9, lastBlockId: 'ffee7c52303595524f237a1d86572fc68afd9463ea891008d6cc32f7971c5cfa', kinds: 65 },
   { version: 10, lastBlockId: 'a23acb22462629b3eb71cc74943ef0de9f66234dbe90c6c9ce0f2050a520725c', kinds: 65 },
+  { version: 11, lastBlockId: '098d4d38a51f40f09fd158bee3db65bcbfed64a5275625937f193c4028ce3c17', kinds: 67 },
+];
+
+/** The same for the recordings of one company with replicas. */
+export const FROZEN_REPLICAS = [
+  { version: 11, lastBlockId: 'c5f632a167413ca6c9cdb806b808e89067e21847ef27a902c1e69cdc2e3e8e42', kinds: 13 },
 ];
 
 /** Releases with a file of cases, and the hash of its text. Never change an entry. */

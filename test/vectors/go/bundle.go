@@ -156,7 +156,7 @@ type bundle struct {
 
 func (b *bundle) read(name string) ([]byte, error) { return os.ReadFile(filepath.Join(b.folder, name)) }
 
-const rulesNewest = 11
+const rulesNewest = 12
 
 // isTooNew follows "How the format grows".
 func isTooNew(folder, trusted string) bool {

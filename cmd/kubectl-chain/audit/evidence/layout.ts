@@ -33,6 +33,7 @@ const PLUGINS = [
   { name: '0.3.0', layout: 3, rules: 8 },
   { name: '0.4.0', layout: 3, rules: 9 },
   { name: '0.5.0', layout: 3, rules: 10 },
+  { name: '0.6.0', layout: 3, rules: 11 },
 ] as const;
 
 /** The layout of one export: that of --layout, or else the oldest that holds its content. `need` and the `add` methods throw CLI_LAYOUT. */

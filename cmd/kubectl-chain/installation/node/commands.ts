@@ -117,7 +117,7 @@ export const nodeCommands: readonly CommandDefinition[] = [
       ['Upgrade to the version of this plugin', 'node upgrade'],
       [
         'Upgrade alpha to an image in your registry',
-        'node upgrade --node alpha --image registry.example/kubectl-chain:0.6.0',
+        'node upgrade --node alpha --image registry.example/kubectl-chain:0.7.0',
       ],
     ],
     flags: (command) =>
