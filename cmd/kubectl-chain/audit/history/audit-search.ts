@@ -15,7 +15,7 @@ import { mergeUndecided } from './undecided-lines.ts';
 
 export const LIMIT_MAX = 100_000;
 /** The most records that a search requests at once. */
-export const PAGE_MAX = 500;
+const PAGE_MAX = 500;
 /**
  * The number of records to search for each requested line. Without a limit, the search for people's changes would read
  * through months in which only controllers wrote.
@@ -49,7 +49,7 @@ interface Search extends Sources {
 
 /**
  * Returns the newest `limit` lines that match the query. The caller already has everything up to the record `seen`, so
- * the search may stop there.
+ * the search may stop there. With a limit of `Infinity`, it goes on until it gets there.
  */
 export async function find(
   reader: ChainReader,
@@ -81,6 +81,7 @@ async function findInHistory(search: Search, { by, key, latestKey }: NonNullable
   const lengthMax = searchedMax(search);
   let length = hasPeriod(options) || isFiltered(options) ? LIMIT_MAX : recordsFor(limit);
   const wanted = (read: readonly VerifiedRecord[]): number => {
+    if (limit === Infinity) return read.length + (reachesSeen(search, read) ? 0 : PAGE_MAX);
     if (!query.hidesControlPlane || read.length < length || reachesSeen(search, read)) return length;
     // If too few records are visible, we continue the same walk. The share of visible records so far tells us roughly
     // how many more to read.
@@ -124,6 +125,7 @@ const reachesSeen = ({ seen }: Search, records: readonly VerifiedRecord[]): bool
 const hasPeriod = ({ since, until }: AuditOptions): boolean => since !== undefined || until !== undefined;
 
 function searchedMax({ query, limit, options }: Search): number {
+  if (limit === Infinity) return Infinity;
   if (!query.hidesControlPlane || hasPeriod(options)) return LIMIT_MAX;
   return Math.min(LIMIT_MAX, Math.max(4 * PAGE_MAX, SEARCHED_PER_LINE_MAX * limit));
 }

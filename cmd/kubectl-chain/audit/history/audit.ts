@@ -3,7 +3,7 @@
 // not be proven complete.
 
 import { queryOf, whyEmpty, type AuditOptions, type Query } from './audit-query.ts';
-import { asRecorded, find, LIMIT_MAX, PAGE_MAX, type SearchResult } from './audit-search.ts';
+import { asRecorded, find, LIMIT_MAX, type SearchResult } from './audit-search.ts';
 import { tolerantReader } from '../../core/chain/tolerant-reader.ts';
 import { withReadSession, type Session } from '../../core/chain/session.ts';
 import { isTable, printList, printOne } from '../../core/output/print.ts';
@@ -142,19 +142,15 @@ async function follow(
   const tryRead = tolerantReader(session);
   await session.terminal.sleep(FOLLOW_EVERY_MS);
   return poll<never>(session.terminal, FOLLOW_EVERY_MS, async () => {
-    const next = await tryRead(() => find(session.reader, query, PAGE_MAX, options, newest));
+    const next = await tryRead(() => find(session.reader, query, Infinity, options, newest));
     if (next === undefined) return;
     const fresh = next.lines.filter(({ index }) => index > newest);
     if (log !== undefined) {
-      if ((await tryRead(() => log.print({ ...next, lines: fresh, hasMore: false }, query, LIMIT_MAX))) === undefined)
+      if ((await tryRead(() => log.print({ ...next, lines: fresh, hasMore: false }, query, Infinity))) === undefined)
         return;
     } else if (fresh.length > 0)
       await printList(session.terminal, { ...options, isContinued: true }, recordView, fresh);
     session.terminal.stderr(otherCompanyNote(fresh));
-    if (next.hasMore && fresh.length === PAGE_MAX)
-      session.terminal.stderr(
-        `warning: records between ${newest} and ${fresh.at(-1)?.index} arrived too quickly, and are not shown\n`,
-      );
     newest = Math.max(newest, next.newest);
   });
 }

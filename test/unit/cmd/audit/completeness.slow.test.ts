@@ -97,6 +97,19 @@ test('proposals --watch prints a proposal that is opened right after the list, a
   expect(printed.join('')).toBe('proposal/1\nproposal/2\n');
 });
 
+test('audit --follow prints every record of a burst that is longer than a page', async () => {
+  chain.review(update('ann@alpha'));
+  const versions = Array.from({ length: 510 }, (_, i) => `burst-${i}`);
+  const rounds = [() => versions.forEach((to) => chain.review(update('ci', 'dev', to)))];
+  world.onSleep = () => {
+    const round = rounds.shift();
+    if (round === undefined) throw new Error('interrupted');
+    round();
+  };
+  const { out } = await world.run('audit', '-n=dev', '--follow');
+  expect(out.match(/ ci /g)).toHaveLength(versions.length);
+});
+
 describe('a typing mistake', () => {
   beforeEach(() => {
     chain.review(update('ann@alpha'));
