@@ -16,4 +16,5 @@ export const FROZEN_REPLICAS = [
 export const FROZEN_CASES = [
   { commit: '885e109d', sha256: '22e6c2216a9737ef88bbd4bbb00b062fae21e26d28c0e65bdf3baa40e76373c1' },
   { commit: 'a943ee48', sha256: '853ea657297e16847a2097d73706e4c451bfd6a98d0a415f46013af020b5e4e2' },
+  { commit: 'fb6b2fdd', sha256: '5f225b853a1ef0b1d26d9ce3f4ddd44c0770ae2d7da2c1000f18fef2d40ce349' },
 ];
