@@ -141,6 +141,7 @@ export { staticGuardEntryName, staticGuardManifest } from './gate/static-guard.t
 export {
   canaryName,
   OPEN_PATH_SUFFIX,
+  OPEN_TIMEOUT_SECONDS,
   openEntryName,
   withoutZone,
   zoneEntries,

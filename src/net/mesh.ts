@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import type { TLSSocket } from 'node:tls';
 import type { Hash, ValidatorId } from '../types/brand.ts';
-import type { Channel, PeerAddress, PeerHandlers, PeerNetwork } from '../ports/network.ts';
+import type { Channel, PeerAddress, PeerContact, PeerHandlers, PeerNetwork } from '../ports/network.ts';
 import { ChainError } from '../errors/chain-error.ts';
 import type { ErrorCode } from '../errors/registry.ts';
 import { formatAddress, parseAddress, type Address } from './address.ts';
@@ -39,6 +39,8 @@ export interface Mesh extends PeerNetwork {
   /** host:port where peers connect, after the start. */
   readonly address: string;
   stats(): NetStats;
+  /** Pings every connected peer, and says what was last heard from each peer. */
+  probe(): ReadonlyMap<ValidatorId, PeerContact>;
 }
 
 /** Throws NET_CREDENTIALS or RangeError (limits). Opens nothing before `start`. */
@@ -149,6 +151,10 @@ class TlsMesh implements Mesh {
 
   drop(id: ValidatorId, reason: string): void {
     this.#peers.get(id)?.drop(reason);
+  }
+
+  probe(): ReadonlyMap<ValidatorId, PeerContact> {
+    return new Map([...this.#peers].map(([id, peer]) => [id, peer.probe()]));
   }
 
   stats(): NetStats {

@@ -1,4 +1,4 @@
-import type { Channel } from '../ports/network.ts';
+import type { Channel, PeerContact } from '../ports/network.ts';
 import { encodeFrame, FRAME_TYPE, type EncodedFrame, type Frame } from './frame.ts';
 import type { Closing, FramedSocket, FrameSink } from './framed-socket.ts';
 import { IncomingRequests } from './incoming-requests.ts';
@@ -35,6 +35,7 @@ export class PeerLink implements FrameSink {
   readonly #nowMs: () => number;
   #heardMs: number;
   #pingedMs: number;
+  #pause: PeerContact['pause'];
 
   constructor(socket: FramedSocket, hello: Hello, limits: NetLimits, nowMs: () => number, owner: LinkOwner) {
     this.socket = socket;
@@ -66,9 +67,18 @@ export class PeerLink implements FrameSink {
     if (quietMs >= this.#limits.silenceMaxMs) {
       this.socket.close('NET_SILENT', `nothing for ${Math.round(quietMs)} ms`);
     } else if (quietMs >= this.#limits.pingIdleMs && nowMs - this.#pingedMs >= this.#limits.pingIdleMs) {
-      this.#pingedMs = nowMs;
-      this.socket.send('urgent', encodeFrame(FRAME_TYPE.ping));
+      this.#ping();
     }
+  }
+
+  get heardMs(): number {
+    return this.#heardMs;
+  }
+
+  /** Also pings the peer, so that a caller who asks regularly can tell a paused peer from an idle one. */
+  probe(): PeerContact {
+    this.#ping();
+    return { state: 'connected', connectedMs: this.upSinceMs, heardMs: this.#heardMs, pause: this.#pause };
   }
 
   /** This process was paused, so the silence of the peer proves nothing. */
@@ -77,7 +87,9 @@ export class PeerLink implements FrameSink {
   }
 
   onFrame(frame: Frame): void {
-    this.#heardMs = this.#nowMs();
+    const nowMs = this.#nowMs();
+    if (nowMs - this.#heardMs >= this.#limits.pingIdleMs) this.#pause = { sinceMs: this.#heardMs, untilMs: nowMs };
+    this.#heardMs = nowMs;
     switch (frame.type) {
       case FRAME_TYPE.message:
         this.#deliver(CHANNELS[frame.channel] ?? 'control', frame.payload);
@@ -112,6 +124,11 @@ export class PeerLink implements FrameSink {
     this.#incoming.abandon();
     this.#outgoing.failAll(`${closing.code}: ${closing.detail}`);
     this.#owner.onClosed(closing);
+  }
+
+  #ping(): void {
+    this.#pingedMs = this.#nowMs();
+    this.socket.send('urgent', encodeFrame(FRAME_TYPE.ping));
   }
 
   #deliver(channel: Channel, payload: Uint8Array): void {

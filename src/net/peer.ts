@@ -1,5 +1,5 @@
 import type { ErrorCode } from '../errors/registry.ts';
-import type { Channel, PeerHandlers } from '../ports/network.ts';
+import type { Channel, PeerContact, PeerHandlers } from '../ports/network.ts';
 import type { ValidatorId } from '../types/brand.ts';
 import type { Address } from './address.ts';
 import { Backoff } from './backoff.ts';
@@ -43,6 +43,12 @@ interface Held {
   readonly refuse: (detail: string) => void;
 }
 
+const STATE_AFTER: Partial<Record<Closing['code'], PeerContact['state']>> = {
+  NET_CLOSED: 'broken',
+  NET_SOCKET: 'broken',
+  NET_SILENT: 'silent',
+};
+
 /** Keeps one connection to another validator, whichever side opens it. */
 export class Peer {
   readonly id: ValidatorId;
@@ -52,6 +58,7 @@ export class Peer {
   readonly #d: PeerDeps;
   readonly #backoff: Backoff;
   #link: PeerLink | undefined;
+  #lastContact: PeerContact;
   #dial: Dial | undefined;
   #redial: NodeJS.Timeout | undefined;
   #held: Held | undefined;
@@ -65,10 +72,15 @@ export class Peer {
     this.tlsKey = tlsKey;
     this.address = address;
     this.#backoff = new Backoff(deps.limits, deps.random);
+    this.#lastContact = { state: 'new', connectedMs: -Infinity, heardMs: deps.nowMs() };
   }
 
   get link(): PeerLink | undefined {
     return this.#link;
+  }
+
+  probe(): PeerContact {
+    return this.#link?.probe() ?? this.#lastContact;
   }
 
   send(channel: Channel, frame: EncodedFrame): void {
@@ -203,6 +215,7 @@ export class Peer {
   #onLinkClosed(link: PeerLink, closing: Closing): void {
     const { handlers, observer, limits, nowMs } = this.#d;
     this.#link = undefined;
+    this.#lastContact = { state: STATE_AFTER[closing.code] ?? 'closed', connectedMs: link.upSinceMs, heardMs: link.heardMs };
     this.#backoff.connectionEnded(nowMs() - link.upSinceMs);
     observer.down(this.id, closing);
     // After a process that said goodbye, another one of this peer may be reachable: the next one, or one that had the same key and

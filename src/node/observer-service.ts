@@ -274,6 +274,7 @@ export class ObserverService {
       access,
       org: self.org,
       turns,
+      probePeers: () => this.#peers.probe(),
       otherReplicas: {
         haveQuorum: () => host.quorum.connected >= host.quorum.needed,
         timelines: async () => (await this.#peers.views(cluster)).map((view) => view?.timeline),

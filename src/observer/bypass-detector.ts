@@ -9,6 +9,7 @@ import { DriftDetector, type DriftDeps, type FindingDelay } from './drift/drift-
 import { Comparison } from './gaps/comparison.ts';
 import { GapReporter, type OtherReplicas } from './gaps/gap-reporter.ts';
 import type { CanaryReportDraft } from './gaps/local-timeline.ts';
+import type { PeerNode } from './gaps/outages.ts';
 import type { DetectorHealth } from './health.ts';
 import type { FindingReportDraft } from './report/finding-reporter.ts';
 import { ReportLoop } from './report/report-loop.ts';
@@ -25,6 +26,8 @@ export interface BypassOutputs {
   /** Rejects unless it is on the log. */
   readonly publishCanaries: (report: CanaryReportDraft) => Promise<void>;
   readonly otherReplicas: OtherReplicas;
+  /** Pings the other validators, and says what was last heard from each. */
+  readonly probePeers: () => readonly PeerNode[];
   /** The API server admitted a write of the control plane although the record webhook did not answer. */
   readonly recordPassed: () => void;
   readonly measured: (open: readonly Finding[], compared: number) => void;
@@ -60,6 +63,7 @@ export class BypassDetector {
       health,
       publish: outputs.publishCanaries,
       connected: deps.log.connected,
+      probePeers: outputs.probePeers,
       otherReplicas: outputs.otherReplicas,
       sendCanaries: () => gate.sendCanaries(),
     });

@@ -31,3 +31,17 @@ export interface PeerHandlers {
   onPeerUp(peer: ValidatorId): void;
   onPeerDown(peer: ValidatorId): void;
 }
+
+/** What a node last heard from a peer. The times are those of `performance.now()`. */
+export interface PeerContact {
+  /**
+   * `new`: it has not connected yet. `closed`: one side closed the connection on purpose, as in an orderly stop. `broken`: the connection ended
+   * without a reason, as in a crash. `silent`: this node gave up waiting for an answer.
+   */
+  readonly state: 'new' | 'connected' | 'closed' | 'broken' | 'silent';
+  /** When the last connection began. */
+  readonly connectedMs: number;
+  readonly heardMs: number;
+  /** The last silence on this connection that lasted for seconds, and has ended. */
+  readonly pause?: { readonly sinceMs: number; readonly untilMs: number } | undefined;
+}

@@ -134,6 +134,4 @@ export const SINCE_VERSION = {
   helmSecretDeadlines: 12,
   /** Observers report a lost field, an object that was deleted unseen, and a gate that went back to one entry or an old secret. */
   stricterFindings: 12,
-  /** Every time without a quorum is a gap. */
-  quorumGaps: 12,
 } as const;

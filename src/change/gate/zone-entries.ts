@@ -13,7 +13,7 @@ export type ZoneName = 'closed' | 'open';
 /** Appended to the path of a webhook. A node must know that a refusal would not hold before it admits anything without a quorum. */
 export const OPEN_PATH_SUFFIX = '/open';
 /** Every write of the open zone waits this long for a node whose packets vanish. */
-const OPEN_TIMEOUT_SECONDS = 3;
+export const OPEN_TIMEOUT_SECONDS = 3;
 
 /** Name of the ConfigMap whose dry run only this entry refuses. */
 export function canaryName(hook: string, zone: ZoneName = 'closed'): string {

@@ -1,6 +1,7 @@
 /** What the observers of a company's replicas need to know of each other. */
 import { utf8Decode, utf8Encode } from '../../codec/index.ts';
 import type { CanaryTimeline } from '../../modules/gaps/types.ts';
+import type { PeerNode } from '../../observer/gaps/outages.ts';
 import { Turns } from '../../observer/turns.ts';
 import type { ConsensusHost } from '../../replica/host.ts';
 import type { ValidatorId } from '../../types/brand.ts';
@@ -41,6 +42,15 @@ export class ObserverPeers {
       return (JSON.parse(utf8Decode(answer)) as ObserverView | null) ?? undefined;
     };
     return Promise.all(this.#others().map(({ id }) => ask(id).catch(() => undefined)));
+  }
+
+  /** Pings the other validators, of any organisation. */
+  probe(): readonly PeerNode[] {
+    const contacts = this.#host.mesh.probe();
+    return this.#host.app.info().validators.flatMap(({ id, org }) => {
+      const contact = contacts.get(id);
+      return contact === undefined ? [] : { ...contact, org };
+    });
   }
 
   #place(): number {

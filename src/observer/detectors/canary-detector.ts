@@ -16,8 +16,6 @@ export function canaryLateAfterMs(everyMs = everyMsDefault): number {
 }
 /** Time until the next try after a failed canary, so that a repair is seen soon. */
 const retryMs = 1_500;
-/** For some seconds after a replica has died, its Service still sends it a share of the calls. */
-const triesWithReplicas = 3;
 /** A canary must be let through this often in a row: the API server is the last to see a new configuration. */
 const passedMin = 3;
 /**
@@ -41,8 +39,6 @@ interface Deps extends SenderDeps {
   /** Those that are installed with two zones; undefined while that is unknown. */
   readonly zonedHooks: () => readonly string[] | undefined;
   readonly onRound: (round: CanaryRound) => void;
-  /** Whether several replicas answer one webhook. */
-  readonly hasReplicas?: () => boolean;
   readonly everyMs?: number | undefined;
   readonly silentAfterMs?: number | undefined;
   readonly onChange: () => void;
@@ -138,7 +134,7 @@ export class CanaryDetector implements Detector {
     for (const results of [this.#failed, this.#proofs])
       for (const name of results.keys()) if (!names.includes(name)) results.delete(name);
     const sentMs = this.#deps.now();
-    const outcomes = await Promise.all(canaries.map((canary) => this.#send(canary)));
+    const outcomes = await Promise.all(canaries.map((canary) => sendCanary(this.#deps, canary)));
     for (const [i, name] of names.entries()) {
       const outcome = outcomes[i];
       if (outcome === 'refused') {
@@ -158,14 +154,6 @@ export class CanaryDetector implements Detector {
     const isSound = hooks.length > 0 && !this.#isOutdated && outcomes.every((outcome) => outcome === 'refused');
     this.#isOutdated = false;
     this.#schedule(isSound ? (this.#deps.everyMs ?? everyMsDefault) : retryMs);
-  }
-
-  async #send(canary: Canary): Promise<Outcome> {
-    const tries = canary.zone === 'open' && this.#deps.hasReplicas?.() === true ? triesWithReplicas : 1;
-    let outcome = await sendCanary(this.#deps, canary);
-    for (let tried = 1; tried < tries && outcome === 'passed'; tried += 1)
-      outcome = await sendCanary(this.#deps, canary);
-    return outcome;
   }
 
   #announce(hooks: readonly string[]): void {

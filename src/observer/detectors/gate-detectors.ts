@@ -172,7 +172,7 @@ function reinstallDetector({ findings, local, now, isCurrent }: Deps, webhooks: 
 }
 
 function canaryDetector(
-  { settings, http, local, findings, turns, onChange, onRound, now }: Deps,
+  { settings, http, local, findings, onChange, onRound, now }: Deps,
   watch: Informer,
 ): CanaryDetector {
   return new CanaryDetector({
@@ -181,7 +181,6 @@ function canaryDetector(
     hooks: () => findings.gates(),
     zonedHooks: () => (watch.isSynced ? zonedHooks(findings.gates(), watch.objects) : undefined),
     namespace: () => canaryNamespace(findings.record()),
-    hasReplicas: () => turns.isShared,
     ...settings.canary,
     onRound,
     onChange,

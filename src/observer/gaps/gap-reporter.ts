@@ -5,6 +5,7 @@ import type { DetectorContext } from '../context.ts';
 import { canaryLateAfterMs, type CanaryRound } from '../detectors/canary-detector.ts';
 import type { DetectorHealth } from '../health.ts';
 import { LocalTimeline, type CanaryReportDraft } from './local-timeline.ts';
+import { Outages, type PeerNode } from './outages.ts';
 
 const EVERY_MS = 500;
 const SAVED_NAME = 'canary/timeline';
@@ -25,6 +26,7 @@ interface Deps {
   readonly publish: (report: CanaryReportDraft) => Promise<void>;
   /** The peers of this node. */
   readonly connected: () => readonly string[];
+  readonly probePeers: () => readonly PeerNode[];
   readonly otherReplicas: OtherReplicas;
   readonly sendCanaries: () => void;
 }
@@ -34,6 +36,8 @@ export class GapReporter {
   readonly #context: DetectorContext;
   readonly #deps: Deps;
   readonly #timeline: LocalTimeline;
+  readonly #outages: Outages;
+  #isOutage = false;
   #timer: NodeJS.Timeout | undefined;
   #peers = '';
   #hasRound = false;
@@ -41,7 +45,7 @@ export class GapReporter {
   #unansweredSinceMs: number | undefined;
 
   constructor(context: DetectorContext, deps: Deps) {
-    const { org, local, findings, settings } = context;
+    const { org, local, findings, settings, now } = context;
     this.#context = context;
     this.#deps = deps;
     this.#timeline = new LocalTimeline({
@@ -50,6 +54,9 @@ export class GapReporter {
       logged: () => findings.timeline(org),
       lateAfterMs: canaryLateAfterMs(settings.canary?.everyMs),
     });
+    const webhooks = (): readonly (readonly string[])[] =>
+      (findings.record()?.hooks ?? []).flatMap(({ name, orgs }) => (findings.gates().includes(name) ? [orgs] : []));
+    this.#outages = new Outages({ org, peers: deps.probePeers, webhooks, now, wallClock: () => Date.now() });
   }
 
   start(): void {
@@ -61,12 +68,11 @@ export class GapReporter {
   }
 
   add(round: CanaryRound): void {
-    // Replicas without a quorum still refuse a canary, but they admit the open zone without a decision, as the API server does without its only node.
-    const isOutage = this.#context.turns.isShared && !this.#deps.otherReplicas.haveQuorum();
-    this.#timeline.add({ ...round, hasFailed: round.hasFailed || isOutage }, Date.now());
+    this.#watch();
+    this.#timeline.add({ ...round, hasFailed: round.hasFailed || this.#isOutage }, Date.now());
     this.#hasRound = true;
     // One round proves only a moment. If this replica stopped before the next, the others would lack the time until their own first round.
-    const { transitions, throughMs } = this.timeline();
+    const { transitions, throughMs } = this.#timeline.at(Date.now());
     const last = transitions.at(-1);
     if (this.#context.turns.isShared && last?.state === 'proven' && last.atMs === throughMs) this.#deps.sendCanaries();
   }
@@ -77,6 +83,8 @@ export class GapReporter {
   }
 
   timeline(): CanaryTimeline {
+    // After a pause of this process, the question of another replica may come before the timer.
+    this.#watch();
     return this.#timeline.at(Date.now());
   }
 
@@ -85,11 +93,26 @@ export class GapReporter {
     return state === 'closed' ? {} : { openZoneProven: state === 'proven' };
   }
 
-  #check(): void {
+  get #isNeeded(): boolean {
     const { org, findings } = this.#context;
+    return findings.isObserver(org) && mayHaveOpenZone(findings.record(), findings.timeline(org));
+  }
+
+  #watch(): void {
+    if (!this.#isNeeded) {
+      this.#isOutage = false;
+      return this.#outages.suspend();
+    }
+    const check = this.#outages.check();
+    this.#timeline.note(check);
+    if (this.#isOutage && !check.isOutage) this.#deps.sendCanaries();
+    this.#isOutage = check.isOutage;
+  }
+
+  #check(): void {
     const { health, publish, connected, sendCanaries } = this.#deps;
-    if (!findings.isObserver(org) || !mayHaveOpenZone(findings.record(), findings.timeline(org)))
-      return health.remove('gaps');
+    this.#watch();
+    if (!this.#isNeeded) return health.remove('gaps');
     // A peer that left may have taken a webhook with it. After one has returned, this node may be the next of a rolling restart, and needs a recent proof.
     const peers = connected().toSorted().join();
     if (peers !== this.#peers) sendCanaries();

@@ -9,6 +9,7 @@ import {
 } from '../../modules/gaps/types.ts';
 import type { CanaryRound } from '../detectors/canary-detector.ts';
 import { jointTimeline } from './joint-timeline.ts';
+import type { OutageCheck } from './outages.ts';
 
 /** An observer may see a new open entry before the API server calls it. */
 const WARM_UP_MS = 5_000;
@@ -31,6 +32,8 @@ export class LocalTimeline {
   #throughMs: number;
   /** The open zone is new, and neither proven nor unproven yet. */
   #isWarmingUp = false;
+  /** A later proof may still be withdrawn, because it takes some seconds to notice an outage. */
+  #calmUntilMs = Infinity;
 
   constructor(deps: Deps) {
     this.#deps = deps;
@@ -62,6 +65,16 @@ export class LocalTimeline {
       this.#deps.save({ transitions: this.#transitions, throughMs: this.#throughMs });
   }
 
+  /** An outage outweighs the canaries, which may all have reached a node that worked. */
+  note(check: OutageCheck): void {
+    if (check.isOutage) this.#enter('unproven', this.#settledMs);
+    else this.#calmUntilMs = check.calmUntilMs;
+  }
+
+  get #settledMs(): number {
+    return Math.max(this.#transitions.at(-1)?.atMs ?? 0, Math.min(this.#throughMs, this.#calmUntilMs));
+  }
+
   /** The transitions that the log lacks, or a heartbeat; undefined if neither is due. */
   dueReport(nowMs: number): CanaryReportDraft | undefined {
     const own = this.at(nowMs);
@@ -82,7 +95,7 @@ export class LocalTimeline {
   at(nowMs: number): CanaryTimeline {
     this.#expire(nowMs);
     const transitions = this.#transitions;
-    return { transitions, throughMs: transitions.at(-1)?.state === 'unproven' ? nowMs : this.#throughMs };
+    return { transitions, throughMs: transitions.at(-1)?.state === 'unproven' ? nowMs : this.#settledMs };
   }
 
   #expire(nowMs: number): void {

@@ -1,4 +1,5 @@
 /** One company with four replicas. Each test continues where the one before ended. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { readNodeConfig } from '../../../src/config/config.ts';
 import { initialIdentity } from '../../../src/node/own-validator.ts';
@@ -83,10 +84,36 @@ test(
   },
 );
 
+/** Waits until a gap that has ended contains this whole time. */
+async function expectGapAround(sinceMs: number, untilMs: number): Promise<void> {
+  const isInGap = async (): Promise<boolean> =>
+    (await gapsSince(world.playground, untilMs)).some(
+      ({ since, until }) => until !== null && Date.parse(since ?? '') <= sinceMs,
+    );
+  await expect.poll(isInGap, WAIT).toBe(true);
+}
+
+test.each([
+  { frozen: [2, 3], forMs: 8_000 },
+  { frozen: [0], forMs: 4_000 },
+])('P4: it is a gap if the replicas $frozen are frozen for $forMs ms', LONG, async ({ frozen, forMs }) => {
+  const { playground } = world;
+  await untilHealthy(playground);
+  for (const replica of frozen) playground.pause(replica);
+  const sinceMs = Date.now();
+  const write = create('default', `frozen-${forMs}`);
+  await sleep(forMs);
+  const untilMs = Date.now();
+  for (const replica of frozen) playground.resume(replica);
+  expect(await write).toMatchObject({ status: 201 });
+  await expectGapAround(sinceMs, untilMs);
+});
+
 test('P1: after kill -9 of a replica, writes go on, and two members decide but one does not', LONG, async () => {
   const writer = startWriter(world, 'kill');
   await writer.untilMoreStored();
   await world.playground.kill(0);
+  const killedMs = Date.now();
   await writer.untilMoreStored();
   const writes = await writer.stop();
   console.log(`kill -9: ${describeWrites(writes)}`);
@@ -96,6 +123,8 @@ test('P1: after kill -9 of a replica, writes go on, and two members decide but o
   expect(proposalOf(await create('shop', 'voted'))).toBe(id);
   await approve('bob', id);
   expect(await create('shop', 'voted')).toMatchObject({ status: 201 });
+  // The Service still sent it some calls.
+  await expectGapAround(killedMs, killedMs + 1_000);
 });
 
 test('P7: a replica that has lost its volume takes part again from a copy, and signs nothing twice', LONG, async () => {

@@ -78,10 +78,12 @@ test('P4: a replica that missed a bypass and its ratification does not report it
 });
 
 test(
-  'P4: a rolling restart, a rebuilt volume and scaling reopen nothing, and nothing so far has left a gap',
+  'P4: a rolling restart, a rebuilt volume and scaling reopen nothing, and leave no gap',
   LONG,
   async () => {
     const { playground } = world;
+    await untilHealthy(playground);
+    const sinceMs = Date.now();
     for (const replica of [3, 2, 1, 0]) {
       await playground.stopNode(replica);
       if (replica === 1) await playground.fill(1, 2);
@@ -95,7 +97,7 @@ test(
       ['RATIFIED', 'web'],
       ['RATIFIED', 'api'],
     ]);
-    expect(await gapsSince(playground, 0)).toEqual([]);
+    expect(await gapsSince(playground, sinceMs)).toEqual([]);
   },
 );
 
@@ -103,11 +105,11 @@ test('P4: the time in which two replicas were down is a gap', LONG, async () => 
   const { playground } = world;
   await Promise.all([playground.kill(2), playground.kill(3)]);
   const downMs = Date.now();
-  await expect.poll(() => gapsSince(playground, 0), WAIT).toMatchObject([{ until: null }]);
+  await expect.poll(() => gapsSince(playground, downMs), WAIT).toMatchObject([{ until: null }]);
   const shownMs = Date.now();
   await Promise.all([playground.startNode(2), playground.startNode(3)]);
-  await expect.poll(() => gapsSince(playground, 0), WAIT).toMatchObject([{ until: expect.any(String) }]);
-  const [gap] = await gapsSince(playground, 0);
+  await expect.poll(() => gapsSince(playground, downMs), WAIT).toMatchObject([{ until: expect.any(String) }]);
+  const [gap] = await gapsSince(playground, downMs);
   expect(Date.parse(gap?.since ?? '')).toBeLessThanOrEqual(downMs);
   expect(Date.parse(gap?.until ?? '')).toBeGreaterThan(shownMs);
 });

@@ -34,6 +34,7 @@ test('a stopped peer is noticed by its silence, and reconnects after it continue
   child.kill('SIGSTOP');
   await until(() => alpha.downs.length === 1);
   expect(closedCount(alpha, 'NET_SILENT')).toBe(1);
+  expect([...alpha.mesh.probe().values()]).toMatchObject([{ state: 'silent' }]);
   // The kernel still accepts TCP for it, but that is not enough for a peer.
   await until(() => closedCount(alpha, 'NET_HANDSHAKE_TIMEOUT') > 0);
   expect(alpha.mesh.connected()).toEqual([]);
@@ -43,6 +44,7 @@ test('a stopped peer is noticed by its silence, and reconnects after it continue
   const downsBefore = alpha.downs.length;
   child.kill('SIGKILL');
   await until(() => alpha.downs.length > downsBefore);
+  expect([...alpha.mesh.probe().values()]).toMatchObject([{ state: 'broken' }]);
   await startBeta(alpha, port);
   await until(() => alpha.mesh.connected().length === 1);
   expect(alpha.ups.length).toBeGreaterThan(2);

@@ -165,6 +165,7 @@ function startObserver(): void {
     publishHooks: async () => undefined,
     eventWritten: () => undefined,
     publishCanaries: async () => undefined,
+    probePeers: () => [],
     otherReplicas: { haveQuorum: () => true, timelines: async () => [] },
     recordPassed: () => undefined,
     measured: () => undefined,

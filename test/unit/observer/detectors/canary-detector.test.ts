@@ -22,12 +22,11 @@ let rounds: CanaryRound[];
 /** Every answer waits for this promise. */
 let underway: Promise<void> | undefined;
 let sent = 0;
-let hasReplicas = false;
 let canary: CanaryDetector;
 
 beforeEach(() => {
   vi.useFakeTimers();
-  [answer, underway, sent, hasReplicas] = [refused, undefined, 0, false];
+  [answer, underway, sent] = [refused, undefined, 0];
   [special, zoned, namespace, rounds] = [new Map(), [], 'kube-system', []];
   let saved: string | undefined;
   canary = new CanaryDetector({
@@ -40,7 +39,6 @@ beforeEach(() => {
       },
     },
     hooks: () => ['a'],
-    hasReplicas: () => hasReplicas,
     zonedHooks: () => zoned,
     namespace: () => namespace,
     local: { text: () => saved, save: (_name, value) => (saved = value as string) },
@@ -181,16 +179,12 @@ describe('with an open zone', () => {
     openAnswers(refusedByOpen);
   });
 
-  test.each([
-    [false, true],
-    [true, false],
-  ])('with replicas (%s), one call that reaches nobody is a failure: %s', async (replicas, hasFailed) => {
-    hasReplicas = replicas;
+  test('one call that reaches nobody is a failure', async () => {
     openAnswers(passed);
     canary.start();
     openAnswers(refusedByOpen);
     await vi.advanceTimersByTimeAsync(0);
-    expect(rounds).toMatchObject([{ hasFailed }]);
+    expect(rounds).toMatchObject([{ hasFailed: true }]);
   });
 
   test.each([
