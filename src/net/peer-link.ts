@@ -76,9 +76,9 @@ export class PeerLink implements FrameSink {
   }
 
   /** Also pings the peer, so that a caller who asks regularly can tell a paused peer from an idle one. */
-  probe(): PeerContact {
+  probe(): Pick<PeerContact, 'heardMs' | 'pause'> {
     this.#ping();
-    return { state: 'connected', connectedMs: this.upSinceMs, heardMs: this.#heardMs, pause: this.#pause };
+    return { heardMs: this.#heardMs, pause: this.#pause };
   }
 
   /** This process was paused, so the silence of the peer proves nothing. */

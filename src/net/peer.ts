@@ -58,7 +58,10 @@ export class Peer {
   readonly #d: PeerDeps;
   readonly #backoff: Backoff;
   #link: PeerLink | undefined;
-  #lastContact: PeerContact;
+  #lastContact: Pick<PeerContact, 'state' | 'heardMs'>;
+  /** The process that connected last. */
+  #instance: string | undefined;
+  #restartedMs = -Infinity;
   #dial: Dial | undefined;
   #redial: NodeJS.Timeout | undefined;
   #held: Held | undefined;
@@ -72,7 +75,7 @@ export class Peer {
     this.tlsKey = tlsKey;
     this.address = address;
     this.#backoff = new Backoff(deps.limits, deps.random);
-    this.#lastContact = { state: 'new', connectedMs: -Infinity, heardMs: deps.nowMs() };
+    this.#lastContact = { state: 'new', heardMs: deps.nowMs() };
   }
 
   get link(): PeerLink | undefined {
@@ -80,7 +83,9 @@ export class Peer {
   }
 
   probe(): PeerContact {
-    return this.#link?.probe() ?? this.#lastContact;
+    const restartedMs = this.#restartedMs;
+    if (this.#link === undefined) return { ...this.#lastContact, restartedMs };
+    return { state: 'connected', ...this.#link.probe(), restartedMs };
   }
 
   send(channel: Channel, frame: EncodedFrame): void {
@@ -208,6 +213,8 @@ export class Peer {
       onDefect: (where, error) => observer.defect(this.id, where, error),
     });
     this.#link = link;
+    if (hello.instance !== (this.#instance ?? hello.instance)) this.#restartedMs = nowMs();
+    this.#instance = hello.instance;
     observer.up(this.id, dialledBy);
     this.#guard(() => handlers.onPeerUp(this.id));
   }
@@ -215,7 +222,7 @@ export class Peer {
   #onLinkClosed(link: PeerLink, closing: Closing): void {
     const { handlers, observer, limits, nowMs } = this.#d;
     this.#link = undefined;
-    this.#lastContact = { state: STATE_AFTER[closing.code] ?? 'closed', connectedMs: link.upSinceMs, heardMs: link.heardMs };
+    this.#lastContact = { state: STATE_AFTER[closing.code] ?? 'closed', heardMs: link.heardMs };
     this.#backoff.connectionEnded(nowMs() - link.upSinceMs);
     observer.down(this.id, closing);
     // After a process that said goodbye, another one of this peer may be reachable: the next one, or one that had the same key and

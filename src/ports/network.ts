@@ -39,8 +39,8 @@ export interface PeerContact {
    * without a reason, as in a crash. `silent`: this node gave up waiting for an answer.
    */
   readonly state: 'new' | 'connected' | 'closed' | 'broken' | 'silent';
-  /** When the last connection began. */
-  readonly connectedMs: number;
+  /** When a new process of the peer last connected in place of an earlier one. */
+  readonly restartedMs: number;
   readonly heardMs: number;
   /** The last silence on this connection that lasted for seconds, and has ended. */
   readonly pause?: { readonly sinceMs: number; readonly untilMs: number } | undefined;

@@ -81,7 +81,7 @@ function absentSince({ state, heardMs, pause }: PeerContact, fromMs: number, now
 }
 
 /** Whether an absent replica gets a share of the calls. One that stops in an orderly way has left its Service first. */
-function isStillCalled({ state, connectedMs }: PeerContact, sinceMs: number, nowMs: number): boolean {
-  if (state === 'connected') return sinceMs - connectedMs >= STARTING_MS;
+function isStillCalled({ state, restartedMs }: PeerContact, sinceMs: number, nowMs: number): boolean {
+  if (state === 'connected') return sinceMs - restartedMs >= STARTING_MS;
   return nowMs - sinceMs < (STILL_CALLED_MS[state] ?? 0);
 }

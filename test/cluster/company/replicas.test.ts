@@ -5,6 +5,7 @@ import { readNodeConfig } from '../../../src/config/config.ts';
 import { initialIdentity } from '../../../src/node/own-validator.ts';
 import { readGenesis } from '../../../src/operate/genesis-command.ts';
 import { filesOf } from '../../../tools/playground/layout.ts';
+import type { GapJson } from '../../../cmd/kubectl-chain/installation/status/gaps.ts';
 import { main } from '../../../cmd/kubectl-chain/main.ts';
 import { pipedTerminal } from '../../../tools/playground/run-plugin.ts';
 import { createConfigMap, getConfigMap, proposalOf } from '../harness/objects.ts';
@@ -86,11 +87,10 @@ test(
 
 /** Waits until a gap that has ended contains this whole time. */
 async function expectGapAround(sinceMs: number, untilMs: number): Promise<void> {
-  const isInGap = async (): Promise<boolean> =>
-    (await gapsSince(world.playground, untilMs)).some(
-      ({ since, until }) => until !== null && Date.parse(since ?? '') <= sinceMs,
-    );
-  await expect.poll(isInGap, WAIT).toBe(true);
+  const isAround = ({ since, until }: GapJson): boolean => until !== null && Date.parse(since ?? '') <= sinceMs;
+  await expect
+    .poll(() => gapsSince(world.playground, untilMs), WAIT)
+    .toSatisfy((gaps: readonly GapJson[]) => gaps.some(isAround), `a gap since ${new Date(sinceMs).toISOString()}`);
 }
 
 test.each([

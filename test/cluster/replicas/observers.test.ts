@@ -77,29 +77,25 @@ test('P4: a replica that missed a bypass and its ratification does not report it
   ]);
 });
 
-test(
-  'P4: a rolling restart, a rebuilt volume and scaling reopen nothing, and leave no gap',
-  LONG,
-  async () => {
-    const { playground } = world;
-    await untilHealthy(playground);
-    const sinceMs = Date.now();
-    for (const replica of [3, 2, 1, 0]) {
-      await playground.stopNode(replica);
-      if (replica === 1) await playground.fill(1, 2);
-      await playground.startNode(replica);
-    }
-    await untilHealthy(playground);
-    for (const count of [1, 4]) await scale(world, count);
-    await allTurns();
-    await untilHealthy(playground);
-    expect(await findings()).toEqual([
-      ['RATIFIED', 'web'],
-      ['RATIFIED', 'api'],
-    ]);
-    expect(await gapsSince(playground, sinceMs)).toEqual([]);
-  },
-);
+test('P4: a rolling restart, a rebuilt volume and scaling reopen nothing, and leave no gap', LONG, async () => {
+  const { playground } = world;
+  await untilHealthy(playground);
+  const sinceMs = Date.now();
+  for (const replica of [3, 2, 1, 0]) {
+    await playground.stopNode(replica);
+    if (replica === 1) await playground.fill(1, 2);
+    await playground.startNode(replica);
+  }
+  await untilHealthy(playground);
+  for (const count of [1, 4]) await scale(world, count);
+  await allTurns();
+  await untilHealthy(playground);
+  expect(await findings()).toEqual([
+    ['RATIFIED', 'web'],
+    ['RATIFIED', 'api'],
+  ]);
+  expect(await gapsSince(playground, sinceMs)).toEqual([]);
+});
 
 test('P4: the time in which two replicas were down is a gap', LONG, async () => {
   const { playground } = world;

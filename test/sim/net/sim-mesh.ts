@@ -100,6 +100,10 @@ export class SimMesh implements Mesh {
     this.#d.network.refresh(this.#d.endpoint);
   }
 
+  probe(): never {
+    throw new Error('no observer runs in a simulation');
+  }
+
   stats(): never {
     throw new Error('nothing in a run reads the statistics of the mesh');
   }

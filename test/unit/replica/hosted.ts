@@ -43,6 +43,7 @@ export async function hosted(
       drop: (_peer, why) => dropped.push(why),
       start: () => Promise.resolve(),
       stop: () => Promise.resolve(),
+      probe: () => new Map(),
       stats: () => ({}) as ReturnType<Mesh['stats']>,
     };
   };

@@ -11,10 +11,15 @@ const COMPANIES = ['beta', 'gamma', 'delta'];
 /** A node of alpha, whose peers belong to these organisations. */
 function node(orgs: readonly string[], webhooks = [['alpha']]) {
   const clock = { nowMs: START_MS };
-  const peers: PeerNode[] = orgs.map((org) => ({ org, state: 'connected', connectedMs: 0, heardMs: START_MS }));
+  const peers: PeerNode[] = orgs.map((org) => ({ org, state: 'connected', restartedMs: 0, heardMs: START_MS }));
   const now = (): number => clock.nowMs;
   const outages = new Outages({ org: 'alpha', peers: () => peers, webhooks: () => webhooks, now, wallClock: now });
-  const timeline = new LocalTimeline({ saved: undefined, save: () => {}, logged: () => undefined, lateAfterMs: 50_000 });
+  const timeline = new LocalTimeline({
+    saved: undefined,
+    save: () => {},
+    logged: () => undefined,
+    lateAfterMs: 50_000,
+  });
   const change = (i: number, fields: Partial<PeerNode>): void => void (peers[i] = { ...peers[i]!, ...fields });
   /** Lets time pass in which the `frozen` peers say nothing. Returns whether any check found an outage. */
   const run = (forMs: number, frozen: readonly number[] = [], stepMs = STEP_MS): boolean => {
@@ -58,7 +63,7 @@ describe('P4: with replicas', () => {
     const { now, run, change } = node(REPLICAS);
     change(0, { state: 'closed' });
     expect(run(60_000)).toBe(false);
-    change(0, { state: 'connected', connectedMs: now(), heardMs: now() });
+    change(0, { state: 'connected', restartedMs: now(), heardMs: now() });
     expect(run(4_000, [0])).toBe(false);
   });
 
