@@ -55,6 +55,7 @@ function accountFields(account: Account = {}): object {
     notes,
     retryOf,
     ...(account.secondPerson !== undefined && { secondPerson: account.secondPerson }),
+    ...(account.agreedBy && { agreedBy: account.agreedBy }),
     ...(account.source && { source: account.source }),
   };
 }

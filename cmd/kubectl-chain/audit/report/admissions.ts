@@ -11,11 +11,11 @@ import type { TxResult } from '../../../../src/types/transaction.ts';
 import { when } from '../../core/config/change-review.ts';
 import { resourceCell } from '../../core/records/record.ts';
 import { approvalOf, type Approval, type VoteSource } from '../history/approvals/approval.ts';
-import { authorOf, fourEyesOf, isGrantedByAnother } from '../history/approvals/approvers.ts';
+import { authorOf, fourEyesOf, fourEyesOfAccess, type Voters } from '../history/approvals/approvers.ts';
 import { Ballots } from '../../core/records/ballots.ts';
 import type { Decisions } from './decisions.ts';
 import { isNoOp, ObjectHistory } from './object-history.ts';
-import { newRow, timeText, UNKNOWN_AUTHOR, type Row } from './row.ts';
+import { agreedBy, newRow, timeText, UNKNOWN_AUTHOR, type Row } from './row.ts';
 import type { Source } from './source/source.ts';
 
 /** A row before the reports of the observers, which come later in the log. */
@@ -39,11 +39,12 @@ function withOtherCompany(row: Row, result: TxResult, attributes: ChangeAttribut
   return { ...row, ...unknown, exception: 'other-company', otherCompany, secondPerson: false, notes };
 }
 
-function underAccess({ proposal }: Approval): Partial<Row> {
+function underAccess({ proposal }: Approval, voters: Voters): Partial<Row> {
+  const eyes = proposal && fourEyesOfAccess(proposal, voters);
   const granted =
-    proposal === undefined
+    eyes === undefined
       ? { notes: ['the proposal of its access is not available'] }
-      : { secondPerson: isGrantedByAnother(proposal) };
+      : { secondPerson: eyes.hasSecondPerson, ...agreedBy(eyes) };
   return { basis: 'access', exception: 'access', ...granted };
 }
 
@@ -105,7 +106,7 @@ export class Admissions {
       case 'break-glass':
         return withoutVotes({ basis: 'emergency', exception: 'break-glass' });
       case 'access':
-        return withoutVotes(underAccess(approval));
+        return withoutVotes(underAccess(approval, this.#decisions.configuration));
       case 'baseline':
         return withoutVotes({ basis: isNoOp(attestation) ? 'baseline' : 'rollback' });
       case 'free':
@@ -214,7 +215,8 @@ export class Admissions {
           notes: [...row.notes, 'approved, but its proposal is not available'],
         },
       };
-    const { hasSecondPerson, selfApprovals: own } = fourEyesOf(proposal, votes);
+    const eyes = fourEyesOf(proposal, this.#decisions.configuration, votes);
+    const { hasSecondPerson, selfApprovals: own } = eyes;
     const isChange = reviewedAs(basisOf(record)) === 'change';
     const use = isChange ? await this.history.useOf(record, attestation, proposal) : undefined;
     const [basis, earlier] = [stated ?? use?.basis ?? 'approval', use?.earlier];
@@ -229,6 +231,7 @@ export class Admissions {
       exception: own.length > 0 ? 'self-approved' : row.exception,
       author: basis === 'approval' ? authorOf(proposal) : row.author,
       secondPerson: hasSecondPerson && basis !== 'helm-storage',
+      ...(basis !== 'helm-storage' && agreedBy(eyes)),
       ...(proposal.source && { source: proposal.source }),
       policies: [...new Set([...proposal.requirements.map(({ policy }) => policy), ...row.policies])],
       ...(isObserved && stated !== undefined && { author: UNKNOWN_AUTHOR }),

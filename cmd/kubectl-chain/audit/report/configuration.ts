@@ -3,6 +3,7 @@ import { configTitle, descriptorIn } from '../../../../src/client/config-title.t
 import { timeOf } from '../../../../src/client/time-text.ts';
 import { versionActivatedBy } from '../../../../src/client/upgrade-marks.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
+import type { Person } from '../../../../src/governance/author.ts';
 import { parseExemptions } from '../../../../src/governance/policy-parse.ts';
 import type { Policy } from '../../../../src/governance/policy.ts';
 import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
@@ -51,8 +52,8 @@ import { configPolicyWeakenings, paramsWeakenings } from '../../configuration/pa
 import { anyCompanyLines, placedDeployers } from '../../core/coverage/deployers.ts';
 import { canonical, policyChangeWeakenings } from '../../configuration/policies/review-policy.ts';
 import { reviewStore } from '../../optional/store/review-store.ts';
-import { approversOf, authorOf, fourEyesOf, inForceMs, reasonOf } from '../history/approvals/approvers.ts';
-import { newRow, timeText, type Row } from './row.ts';
+import { approversOf, authorOf, fourEyesOf, inForceMs, reasonOf, type Voters } from '../history/approvals/approvers.ts';
+import { agreedBy, newRow, timeText, type Row } from './row.ts';
 import { Versions } from './versions.ts';
 import { grantText } from '../../emergency/review-access.ts';
 import { teamAfter, teamEffects } from '../../configuration/teams/review-team.ts';
@@ -84,7 +85,7 @@ const asNotes = ({ weakenings = [], notes = [], ...effect }: Effect): Effect => 
 });
 
 /** The configuration at any time, from the genesis and the executed proposals. */
-export class Configuration {
+export class Configuration implements Voters {
   readonly policies = new Versions<VotedPolicy>();
   readonly clusters = new Versions<ClusterRecord>();
   /** By organisation: how many of its members make its vote. */
@@ -100,6 +101,8 @@ export class Configuration {
   readonly #findings: readonly Finding[];
   readonly #bindings = new Versions<UserBinding>();
   readonly #members = new Versions<Member>();
+  /** Whether each member has the role that votes. */
+  readonly #voters = new Versions<boolean>();
   readonly #tariffs = new Versions<Tariff>();
   #params: ChainParams;
   #configPolicy: ConfigPolicy;
@@ -126,7 +129,7 @@ export class Configuration {
       for (const change of proposal.config)
         this.changes.push({
           change,
-          row: rowOf(proposal, change, this.#apply(change, inForceMs(proposal), proposal.id)),
+          row: rowOf(proposal, change, this.#apply(change, inForceMs(proposal), proposal.id), this),
         });
   }
 
@@ -134,6 +137,10 @@ export class Configuration {
   personAt(cluster: string, user: string, timeMs: number): string {
     const { org, member = null } = this.#bindings.at(`${cluster}/${user}`, timeMs) ?? {};
     return member === null ? user : `${org}/${member}`;
+  }
+
+  wasVoter({ org, member }: Person, timeMs: number): boolean {
+    return this.#voters.at(`${org}/${member}`, timeMs) === true;
   }
 
   /** Who observed the cluster then, and how many of them had to agree. */
@@ -147,12 +154,16 @@ export class Configuration {
   }
 
   #addMembers(org: string, members: readonly Member[], timeMs: number): void {
-    for (const member of members) this.#members.put(`${org}/${member.name}`, timeMs, member);
+    for (const member of members) {
+      this.#members.put(`${org}/${member.name}`, timeMs, member);
+      this.#voters.put(`${org}/${member.name}`, timeMs, member.roles.includes('member'));
+    }
   }
 
   #putMember({ org, member, replaces }: ChangeOf<'member-put'>, timeMs: number): Effect {
     const who = `${org}/${member.name}`;
     const voted = this.#members.put(who, timeMs, member);
+    this.#voters.put(who, timeMs, member.roles.includes('member'));
     // Keys are rotated and frozen without a vote: only `replaces` tells what the voters compared with.
     const versions =
       voted === undefined || replaces === null
@@ -235,6 +246,7 @@ export class Configuration {
       case 'member-put':
         return this.#putMember(change, timeMs);
       case 'member-delete':
+        this.#voters.put(`${change.org}/${change.name}`, timeMs, false);
         this.#leaveTeams(timeMs, (id) => id === `${change.org}/${change.name}`);
         return {};
       case 'team-put':
@@ -327,9 +339,10 @@ function endOf(change: ConfigChange, timeMs: number): Pick<Row, 'until'> {
   return change.type === 'brake-set' && change.untilMs !== 0 ? { until: timeOf(change.untilMs) } : {};
 }
 
-function rowOf(proposal: Proposal, change: ConfigChange, effect: Effect): Row {
+function rowOf(proposal: Proposal, change: ConfigChange, effect: Effect, voters: Voters): Row {
   const { title = configTitle(change), weakenings = [], notes = [], diff = [] } = effect;
-  const own = fourEyesOf(proposal).selfApprovals;
+  const eyes = fourEyesOf(proposal, voters);
+  const own = eyes.selfApprovals;
   const exception = weakenings.length > 0 ? 'weakened' : own.length > 0 ? 'self-approved' : null;
   return newRow('configuration', inForceMs(proposal), {
     exception: OWN_EXCEPTIONS[change.type] ?? exception,
@@ -337,6 +350,7 @@ function rowOf(proposal: Proposal, change: ConfigChange, effect: Effect): Row {
     object: title,
     author: authorOf(proposal),
     approvers: approversOf(proposal),
+    ...agreedBy(eyes),
     reason: reasonOf(proposal),
     policies: proposal.requirements.map(({ policy }) => policy),
     proposal: proposal.id,

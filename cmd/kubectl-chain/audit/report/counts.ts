@@ -6,8 +6,10 @@ export interface Counts {
   /** Of the changes, those that a policy is about. */
   readonly governed: number;
   readonly withSecondPerson: number;
-  /** The other governed changes, by their exception, or else their basis. `bypass`: only a finding tells of it. `one-person`: one member approved, and no member is known as the author. */
+  /** The other governed changes, by their exception, or else their basis. `bypass`: only a finding tells of it. `one-person`: one person approved, and no voter is known as the author. */
   readonly withoutSecondPerson: Readonly<Record<string, number>>;
+  /** Rows with `agreedBy`, including changes of the configuration. */
+  readonly withPipeline: number;
   /** Of the changes, those that had the votes of a proposal. */
   readonly approved: number;
   /** Of the changes, those that are exceptions. */
@@ -40,6 +42,7 @@ export function countsOf(rows: Iterable<Row>): Counts {
     'changes',
     'governed',
     'withSecondPerson',
+    'withPipeline',
     'approved',
     'exceptional',
     'ratifiedBypasses',
@@ -59,6 +62,7 @@ export function countsOf(rows: Iterable<Row>): Counts {
     if (exception !== null) exceptions[exception] += 1;
     occurrences.add(row);
     if (operation === 'REJECT') counts.rejections += 1;
+    if (row.agreedBy !== undefined) counts.withPipeline += 1;
     if (incident !== undefined) incidents.add(incident);
     if (row.unresolved) unresolved.push(row);
     if (type !== 'change') continue;

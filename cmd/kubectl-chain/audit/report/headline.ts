@@ -1,3 +1,4 @@
+import { WITH_PIPELINE } from '../../core/who-can/with-pipeline.ts';
 import { counted, when } from '../../core/config/change-review.ts';
 import type { Summary } from './collect.ts';
 import { occurrenceText } from './occurrences.ts';
@@ -14,7 +15,7 @@ const WHY_ALONE: Readonly<Record<string, string>> = {
   warned: 'that a policy only warned about',
   'other-company': 'in a rollback by another company',
   'self-approved': 'that only the author approved',
-  'one-person': 'with one approval and an unknown author',
+  'one-person': `by ${WITH_PIPELINE}`,
   exemption: 'by exempt users',
   baseline: 'that kept an accepted state',
   rollback: 'back to an accepted state',

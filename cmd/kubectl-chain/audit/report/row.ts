@@ -1,7 +1,8 @@
 import { timeOf } from '../../../../src/client/time-text.ts';
 import type { ProposalSource } from '../../../../src/modules/proposals/types.ts';
 import type { OtherCompany, UsedGrant } from '../../../../src/types/grant.ts';
-import type { Approver } from '../history/approvals/approvers.ts';
+import { WITH_PIPELINE } from '../../core/who-can/with-pipeline.ts';
+import type { Approver, FourEyes } from '../history/approvals/approvers.ts';
 import type { FindingOutcome, Ratification } from '../history/approvals/ratifications.ts';
 
 /** The kinds of exception, in the order of the report. */
@@ -103,6 +104,8 @@ export interface Row {
   readonly approvers: readonly Approver[];
   /** Only of a governed change: whether two people had agreed to it before it got in. */
   readonly secondPerson?: boolean;
+  /** Only if one person approved what no voter had asked for. */
+  readonly agreedBy?: typeof WITH_PIPELINE;
   /** Only on a port-forward to a node's own pod, with which the plugin reads the chain. */
   readonly readsChain?: true;
   /** Of the proposal, or else of its approvers; of the incident; or of the vote that accepted a finding. */
@@ -136,6 +139,9 @@ export interface Row {
 /** A write that needs no approval breaks no rule by passing during an outage, although its row has the mark `no-quorum`. */
 export const isException = (row: Row): row is Row & { readonly exception: Exception } =>
   row.exception !== null && (row.exception !== 'no-quorum' || row.secondPerson !== undefined);
+
+export const agreedBy = ({ isWithPipeline }: FourEyes): Pick<Row, 'agreedBy'> =>
+  isWithPipeline ? { agreedBy: WITH_PIPELINE } : {};
 
 /** Rows from a search of the log, and why some may be missing. */
 export interface SearchedRows {

@@ -38,7 +38,15 @@ const TABLE: readonly Column[] = [
   [
     'REASON',
     (row) =>
-      [unresolvedCell(row), row.reason, sourceText(row.source), ratificationText(row), ...row.notes, harmlessCell(row)]
+      [
+        unresolvedCell(row),
+        row.reason,
+        sourceText(row.source),
+        ratificationText(row),
+        row.agreedBy ?? '',
+        ...row.notes,
+        harmlessCell(row),
+      ]
         .filter((text) => text !== '')
         .join('; '),
   ],
@@ -101,6 +109,7 @@ const CSV: readonly Column[] = [
   ['Commit (stated by the proposer)', ({ source }) => textCell(source?.commit ?? '')],
   ['Finding', ({ finding }) => numberCell(finding ?? null)],
   ['Effect of an outage', (row) => textCell(effectText(row))],
+  ['Agreed by', ({ agreedBy = '' }) => agreedBy],
 ];
 
 /** RFC 4180. Without the byte order mark, Excel does not read it as UTF-8. */

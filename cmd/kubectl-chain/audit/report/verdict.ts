@@ -1,3 +1,4 @@
+import { WITH_PIPELINE } from '../../core/who-can/with-pipeline.ts';
 import { when } from '../../core/config/change-review.ts';
 import type { UnenforcedTime } from './gate/enforcement.ts';
 import { PRESUMED_COMPARISON } from './gate/gap-effects.ts';
@@ -20,6 +21,7 @@ interface Period {
 
 const BASIS =
   'For outages, this verdict relies on the nodes having checked the gate beforehand and the objects afterwards. If somebody who may bypass or edit the gate ran an exec, or undid a change before that check, it would not show.';
+const PIPELINES = `Some changes had no second person: only ${WITH_PIPELINE} agreed to them.`;
 const LACKS = 'During an outage, writes that need no votes may have gone through without a record or a warning.';
 
 /** Whether this exception keeps a report from being green although it is settled: the gate or a policy did not hold, or it reaches beyond the period. */
@@ -31,18 +33,19 @@ function isCaveat({ exception, time, until, effect }: Row, period: Period): bool
 
 export function verdictOf(rows: Iterable<Row>, period: Period): Verdict {
   const [caveats, doubts] = [new Set<Exception | null>(), new Set<string>()];
-  let [isUnresolved, hasGap] = [false, false];
+  let [isUnresolved, hasGap, hasPipeline] = [false, false, false];
   for (const row of rows) {
     isUnresolved ||= row.unresolved;
     hasGap ||= row.exception === 'gap';
+    hasPipeline ||= row.agreedBy !== undefined;
     if (isCaveat(row, period)) caveats.add(row.exception);
     if (row.effect?.harmless === false) doubts.add(`A gap counts against this report: ${row.effect.why}.`);
     else if (row.effect?.why.endsWith(PRESUMED_COMPARISON)) doubts.add(`For a gap ${PRESUMED_COMPARISON}.`);
   }
-  const ofGaps = [...doubts, ...when(hasGap, LACKS)];
-  if (isUnresolved) return { level: 'red', title: 'Unresolved at the end of the period', notes: ofGaps };
+  const limits = [...doubts, ...when(hasGap, LACKS), ...when(hasPipeline, PIPELINES)];
+  if (isUnresolved) return { level: 'red', title: 'Unresolved at the end of the period', notes: limits };
   const named = BY_SEVERITY.filter((kind) => caveats.has(kind)).map((kind) => EXPLAINED[kind][0].toLowerCase());
-  const notes = [...when(named.length > 0, `See: ${named.join(', ')}.`), ...ofGaps];
+  const notes = [...when(named.length > 0, `See: ${named.join(', ')}.`), ...limits];
   if (period.unenforced.length > 0)
     return { level: 'amber', title: 'No policy enforced approvals here during some or all of the period', notes };
   if (named.length > 0) return { level: 'amber', title: 'The controls are not proven for the whole period', notes };

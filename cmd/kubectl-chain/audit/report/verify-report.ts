@@ -4,6 +4,7 @@ import { createInterface } from 'node:readline';
 import { isDeepStrictEqual } from 'node:util';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { version } from '../../../../src/version.ts';
+import { WITH_PIPELINE } from '../../core/who-can/with-pipeline.ts';
 import type { Identity } from '../../core/chain/identity.ts';
 import type { Session } from '../../core/chain/session.ts';
 import { counted } from '../../core/config/change-review.ts';
@@ -36,6 +37,14 @@ const UNTIL_0_5 = {
   /** The first lines called no gap harmless. */
   harmless: /^(?:exceptions:| ) .*(?:harmless|handled)\)/,
 };
+/** Until 0.6.0, a pipeline's key counted as a person. */
+const UNTIL_0_6 = {
+  release: '0.6.0',
+  csvHeader: /^[^\n]*,Effect of an outage\r?\n/,
+  csvColumns: 25,
+  /** The 21st cell is "Second person". */
+  csvSecondPerson: /^((?:(?:"(?:[^"]|"")*"|[^",]*),){20})no,/,
+};
 /** The header of a CSV, and the first lines of a table, fit into this. */
 const BEGINNING_BYTES = 4_096;
 const STATED_VERSION =
@@ -49,18 +58,23 @@ interface EarlierFormat {
   readonly release: string;
   /** Columns are only added at the end, so a CSV with fewer of them can still match. */
   readonly csvColumns?: number;
+  /** Whether that release may have written the line `found` for what is `expected` today. */
+  readonly mayHaveWritten: (expected: string, found: string) => boolean;
 }
 
 /** For a table or a CSV, which state no version. `verifyReport` says why a file cannot be read. */
-export async function earlierFormatOf(file: string): Promise<EarlierFormat | undefined> {
+export async function earlierFormatOf(file: string, isTableWithPipeline: boolean): Promise<EarlierFormat | undefined> {
   // A pipe can be read only once.
   if ((await stat(file).catch(() => undefined))?.isFile() !== true) return undefined;
   const chunks = await Array.fromAsync<string>(
     createReadStream(file, { encoding: 'utf8', end: BEGINNING_BYTES }),
   ).catch(() => []);
-  const { release, csvHeader, csvColumns, headline } = UNTIL_0_5;
-  if (csvHeader.test(chunks.join(''))) return { release, csvColumns };
-  return headline.test(chunks.join('')) ? { release } : undefined;
+  const beginning = chunks.join('');
+  if (UNTIL_0_5.csvHeader.test(beginning)) return { ...UNTIL_0_5, mayHaveWritten: wasWrittenDifferently };
+  if (UNTIL_0_6.csvHeader.test(beginning)) return { ...UNTIL_0_6, mayHaveWritten: countedPipeline };
+  if (UNTIL_0_5.headline.test(beginning)) return { release: UNTIL_0_5.release, mayHaveWritten: () => true };
+  const lacksPipeline = isTableWithPipeline && !beginning.includes(WITH_PIPELINE);
+  return lacksPipeline ? { release: UNTIL_0_6.release, mayHaveWritten: () => true } : undefined;
 }
 
 /** Prints the verdict on a file, and returns its exit code. Throws CLI_FILE. */
@@ -89,7 +103,7 @@ export async function verifyReport(
     );
   }
   const { differsAt, expected, found } = result;
-  const isOutdated = earlier?.csvColumns === undefined || wasWrittenDifferently(expected, found);
+  const isOutdated = earlier?.mayHaveWritten(expected, found) === true;
   const release = otherVersion(differsAt, expected, found) ?? (isOutdated ? earlier?.release : undefined);
   if (release !== undefined)
     return say(
@@ -105,10 +119,17 @@ export async function verifyReport(
   );
 }
 
+const countedPipeline = (expected: string, found: string): boolean =>
+  expected.replace(UNTIL_0_6.csvSecondPerson, '$1yes,') === found;
+
 function wasWrittenDifferently(expected: string, found: string): boolean {
   const { csvLine, csvReason } = UNTIL_0_5;
   const isOfVote = expected.includes(',CONFIGURE,') || expected.startsWith('access,');
-  return csvLine.test(expected) || (isOfVote && expected.replace(csvReason, '$1') === found);
+  return (
+    csvLine.test(expected) ||
+    countedPipeline(expected, found) ||
+    (isOfVote && expected.replace(csvReason, '$1') === found)
+  );
 }
 
 /** An honest report of another release differs first in its version, or in a header without the later columns. */

@@ -11,7 +11,7 @@ import type { Session } from '../../core/chain/session.ts';
 import { versionOf } from '../../core/config/comparison.ts';
 import { putIfChanged } from '../../core/config/propose-config.ts';
 import { usageError } from '../../core/terminal/usage-error.ts';
-import { readTeams } from '../teams/staff.ts';
+import { readTeams } from '../../core/chain/staff.ts';
 import type { StatedMember } from './member-files.ts';
 import { mapUser, unmapUsers } from './user-mappings.ts';
 

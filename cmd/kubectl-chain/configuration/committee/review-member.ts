@@ -22,8 +22,10 @@ import {
 import { compare, staleWarning, versionOf } from '../../core/config/comparison.ts';
 import type { ReviewContext } from '../../core/config/review-context.ts';
 import { removalRemarks } from '../deployers/leavers.ts';
+import { pipelineWarnings } from '../../core/who-can/with-pipeline.ts';
 import { approverEffects } from '../teams/review-team.ts';
-import { readStaff, staffingWarnings, type Staff } from '../teams/staff.ts';
+import { readStaff, type Staff } from '../../core/chain/staff.ts';
+import { staffingWarnings } from '../teams/staff.ts';
 
 export const POWERS: Readonly<Record<MemberRole, string>> = {
   member: 'proposes, votes, engages the brake, reads the contents of changes',
@@ -60,6 +62,7 @@ export async function reviewMember(
   const isAbout = after?.key !== inForce?.key || missingIn(after?.roles ?? [], inForce?.roles ?? []).length > 0;
   const warnings = [
     ...missingIn(staffingWarnings(staff), staffingWarnings({ ...staff, orgs })),
+    ...pipelineWarnings({ ...staff, orgs }, staff),
     ...(isAbout ? freezeWarnings(staff.orgs, { org, member: name }, context.proposal) : []),
   ];
   const review = await compare<Member>(context, {
@@ -112,11 +115,16 @@ export async function reviewVotesRequired(
   const inForce = (await context.document(orgKey(org)))?.votesRequired;
   const current = context.changed.get(subject) ?? inForce;
   context.changed.set(subject, votesRequired);
+  const staff = context.isPending && votesRequired < from ? await readStaff(context.session) : undefined;
+  const orgs = staff?.orgs.map((one) => (one.name === org ? { ...one, votesRequired } : one)) ?? [];
   const effect = `the vote of ${org} needs ${counted(votesRequired, 'member')} instead of ${from}, even for open proposals and unused approvals`;
   return {
     title: `change how many members must vote for ${org}`,
     weakenings: when(votesRequired < from, effect),
-    warnings: when(context.isPending && current !== from, staleWarning(subject)),
+    warnings: [
+      ...when(context.isPending && current !== from, staleWarning(subject)),
+      ...(staff ? pipelineWarnings({ ...staff, orgs }, staff) : []),
+    ],
     notes: when(votesRequired >= from, effect),
     diff: yamlDiff({ votesRequired: from }, { votesRequired }),
   };

@@ -6,6 +6,7 @@ import type { ApproverGroup, Organisation } from '../../../../src/types/chain.ts
 import { appVersionInForce } from '../../core/chain/app-version.ts';
 import { conditionWarnings } from '../../core/chain/condition-warnings.ts';
 import { withReadSession } from '../../core/chain/session.ts';
+import { readTeams } from '../../core/chain/staff.ts';
 import { listedDocuments } from '../../core/chain/state-documents.ts';
 import type { ListOptions } from '../../core/output/options.ts';
 import { isTable, printList, printOne, withoutKind, type View } from '../../core/output/print.ts';
@@ -17,6 +18,7 @@ import { namesIn } from '../../../../src/governance/teams/roster.ts';
 import { qualifiedResource } from '../../core/cluster/objects.ts';
 import { organisations } from '../../core/chain/identity.ts';
 import { someOf } from '../../core/coverage/listing.ts';
+import { pipelineWarnings } from '../../core/who-can/with-pipeline.ts';
 import { exemptIn, neededVotes, placesText } from './policy-words.ts';
 
 interface PolicyJson {
@@ -84,10 +86,11 @@ export async function policies(terminal: Terminal, name: string | undefined, opt
     const stored = await listedDocuments(reader, KEY.policies, policyKey);
     const all = stored.map(({ formerDigests: _formerDigests, ...policy }) => policy);
     const found = name === undefined ? all : all.filter((policy) => policy.name === withoutKind(name, 'policy'));
-    for (const warning of conditionWarnings(found, await appVersionInForce(reader)))
+    const staff = { orgs: await organisations({ reader }), teams: await readTeams({ reader }), policies: found };
+    for (const warning of [...conditionWarnings(found, await appVersionInForce(reader)), ...pipelineWarnings(staff)])
       terminal.stderr(`warning: ${printable(warning)}\n`);
     const isForPerson = terminal.isStdoutTerminal && options.output === undefined && options.headers !== false;
-    const usual = isForPerson ? viewForPeople(await organisations({ reader })) : policyView;
+    const usual = isForPerson ? viewForPeople(staff.orgs) : policyView;
     const hasReasons = found.some(({ spec }) => spec.require.reason !== undefined);
     const view = hasReasons ? { ...usual, columns: [...usual.columns, reasonColumn] } : usual;
     if (name === undefined) return printList(terminal, options, view, found);

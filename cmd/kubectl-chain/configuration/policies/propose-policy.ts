@@ -30,7 +30,7 @@ import { documentsOf } from '../../core/terminal/files.ts';
 import { printable } from '../../core/terminal/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { checkNamedMembers, checkStaffed } from '../../../../src/governance/teams/staffing.ts';
-import { readTeams } from '../teams/staff.ts';
+import { readTeams } from '../../core/chain/staff.ts';
 
 interface PolicyOptions extends FileOptions {
   readonly delete?: readonly string[];

@@ -5,7 +5,8 @@ import { printList, type View } from '../../core/output/print.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { frozenVoters } from '../../../../src/governance/electors.ts';
 import { idOf } from '../../../../src/governance/teams/roster.ts';
-import { policiesNaming, readStaff } from './staff.ts';
+import { readStaff } from '../../core/chain/staff.ts';
+import { policiesNaming } from './staff.ts';
 
 interface TeamJson extends Team {
   /** Those of `members` who cannot vote until their key is replaced. */

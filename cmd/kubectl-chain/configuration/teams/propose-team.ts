@@ -12,7 +12,7 @@ import { withoutKind } from '../../core/output/print.ts';
 import { listed } from '../../core/terminal/flags.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { usageError } from '../../core/terminal/usage-error.ts';
-import { readStaff } from './staff.ts';
+import { readStaff } from '../../core/chain/staff.ts';
 
 interface TeamOptions extends SigningOptions {
   readonly add?: readonly string[];

@@ -2,7 +2,9 @@ import type { Member, Team } from '../../../../src/types/chain.ts';
 import { missingIn, when, withRemarks, type ChangeOf, type PartialReview } from '../../core/config/change-review.ts';
 import { compare, versionOf } from '../../core/config/comparison.ts';
 import type { ReviewContext } from '../../core/config/review-context.ts';
-import { policiesNaming, readStaff, staffingWarnings, type Staff } from './staff.ts';
+import { futurePipelineNotes, pipelineWarnings } from '../../core/who-can/with-pipeline.ts';
+import { readStaff, type Staff } from '../../core/chain/staff.ts';
+import { policiesNaming, staffingWarnings } from './staff.ts';
 
 type TeamChange = ChangeOf<'team-put' | 'team-delete'>;
 type Effects = Required<Pick<PartialReview, 'weakenings' | 'notes'>>;
@@ -28,7 +30,10 @@ export async function reviewTeam(context: ReviewContext, change: TeamChange): Pr
     },
     effects: (before) => ({
       ...teamEffects(change, before, policies),
-      warnings: staffingWarnings({ ...staff, teams, policies }),
+      warnings: [
+        ...staffingWarnings({ ...staff, teams, policies }),
+        ...pipelineWarnings({ ...staff, teams, policies }, { ...staff, policies }),
+      ],
     }),
   });
 }
@@ -69,21 +74,25 @@ export function approverEffects(
   };
 }
 
-/** Adds to the review of a policy who is in the teams that it names. */
+/** Adds to the review of a policy who is in the teams that it names, and whether one voter is enough for a change of a pipeline. */
 export async function withApprovers(
   context: ReviewContext,
   review: PartialReview,
   policy: Staff['policies'][number],
 ): Promise<PartialReview> {
   const names = new Set(policy.spec.require.approvers?.flatMap((group) => group.teams));
-  if (policy.spec.require.approvers === undefined) return review;
   const staff = await readStaff(context.session);
   const teams = [...names].flatMap(
     (name) =>
       (context.changed.get(`team ${name}`) as Team | undefined) ?? staff.teams.find((team) => team.name === name) ?? [],
   );
+  const planned = { ...staff, teams, policies: [policy] };
+  const withPipeline = pipelineWarnings(planned);
   return withRemarks(review, {
-    warnings: staffingWarnings({ ...staff, teams, policies: [policy] }),
-    notes: teams.map(({ name, members }) => `team ${name} has ${members.join(', ') || 'nobody'}`),
+    warnings: [...staffingWarnings(planned), ...withPipeline],
+    notes: [
+      ...teams.map(({ name, members }) => `team ${name} has ${members.join(', ') || 'nobody'}`),
+      ...(withPipeline.length > 0 ? [] : futurePipelineNotes(planned, policy)),
+    ],
   });
 }

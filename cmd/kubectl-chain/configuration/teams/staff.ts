@@ -1,31 +1,6 @@
-import type { Policy } from '../../../../src/governance/policy.ts';
 import { idOf, namesIn } from '../../../../src/governance/teams/roster.ts';
 import { approvableTest, frozenPolicies, possibleAuthors } from '../../../../src/governance/teams/staffing.ts';
-import { TEAMS_KEY } from '../../../../src/modules/committee/state-keys.ts';
-import type { Organisation, Team } from '../../../../src/types/chain.ts';
-import { organisations } from '../../core/chain/identity.ts';
-import { policiesInForce } from '../../core/chain/policies-in-force.ts';
-import type { Session } from '../../core/chain/session.ts';
-import { readDocument } from '../../core/chain/state-documents.ts';
-
-/** The part of the configuration that decides who approves. */
-export interface Staff {
-  readonly orgs: readonly Organisation[];
-  readonly teams: readonly Team[];
-  readonly policies: readonly Pick<Policy, 'name' | 'spec'>[];
-}
-
-export async function readTeams({ reader }: Session): Promise<readonly Team[]> {
-  return (await readDocument(reader, TEAMS_KEY)) ?? [];
-}
-
-export async function readStaff(session: Session): Promise<Staff> {
-  return {
-    orgs: await organisations(session),
-    teams: await readTeams(session),
-    policies: await policiesInForce(session),
-  };
-}
+import type { Staff } from '../../core/chain/staff.ts';
 
 /** `name`: a team, or ORG/MEMBER. */
 export const policiesNaming = (policies: Staff['policies'], name: string): Staff['policies'] =>

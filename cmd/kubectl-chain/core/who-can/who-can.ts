@@ -2,6 +2,7 @@ import { organisations } from '../chain/identity.ts';
 import { policiesInForce } from '../chain/policies-in-force.ts';
 import { clusterOf, withClusterContext, withReadSession, type Session } from '../chain/session.ts';
 import { registeredClusters, userBindings } from '../chain/state-documents.ts';
+import { readStaff } from '../chain/staff.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
 import { checkNamespace } from '../cluster/resource-types.ts';
 import { when } from '../config/change-review.ts';
@@ -18,6 +19,7 @@ import { grantedWays, rightRows, rightsTable } from './right-rows.ts';
 import { whoCanChange, type Answer } from './search.ts';
 import { SHARED_KEYS_UNSEEN, sharedVoterWarnings } from './shared-voters.ts';
 import { NEVER_SEEN, unreadLines } from './summary.ts';
+import { pipelineWarnings } from './with-pipeline.ts';
 
 const view: View<Answer> = {
   kind: 'Way',
@@ -48,8 +50,12 @@ export async function whoCan(terminal: Terminal, [word]: readonly string[], opti
     if (isTable(options) && options.headers !== false && rows.length > 0) terminal.stdout(`\n${rightsTable(rows)}`);
     const covered = coveredNamespaces(rules);
     const { orgs, shared } = await votersOf(session);
+    const policies = rules.policies.filter(
+      (policy) => overlaps(namespace, coveredNamespaces({ ...rules, policies: [policy] })).length > 0,
+    );
+    const withPipeline = pipelineWarnings({ ...(await readStaff(session)), policies });
     const remarks = [
-      ...shared.map((line) => `warning: ${line}`),
+      ...[...shared, ...withPipeline].map((line) => `warning: ${line}`),
       ...when(
         overlaps(namespace, covered).length === 0,
         `warning: no enforced policy covers the workloads of ${namespace}${didYouMean(namespace, covered)}`,

@@ -2,6 +2,7 @@ import { at } from '../../../../src/change/json.ts';
 import type { Policy } from '../../../../src/governance/policy.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import type { Session } from '../../core/chain/session.ts';
+import { readStaff } from '../../core/chain/staff.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
 import { counted, when } from '../../core/config/change-review.ts';
 import { BEYOND_POLICIES, holeLines, isEvictionFree } from '../../core/coverage/hole-lines.ts';
@@ -13,6 +14,7 @@ import { openToEditors } from '../../configuration/policies/open-to-editors.ts';
 import { checkNames } from '../../configuration/policies/served-resources.ts';
 import { nameOf, namespaceOf } from '../../core/cluster/objects.ts';
 import { selects } from '../../core/prediction/mutating-webhooks.ts';
+import { pipelineWarnings, WITH_PIPELINE } from '../../core/who-can/with-pipeline.ts';
 import type { Layer } from './layer.ts';
 
 /** Whether the policies protect what they seem to protect. */
@@ -24,11 +26,20 @@ export async function policyLayers(
 ): Promise<readonly Layer[]> {
   const rules = { cluster, policies };
   const covered = coveredNamespaces(rules);
-  return Promise.all([
+  const withPipeline = pipelineWarnings({ ...(await readStaff(session)), policies });
+  const layers = await Promise.all([
     namesLayer(session, policies),
     workloadsLayer(kube, rules, covered),
     ...(covered.length === 0 ? [] : [waysInLayer(kube, rules, covered)]),
   ]);
+  return [...layers, ...secondPersonLayers(withPipeline)];
+}
+
+function secondPersonLayers(warnings: readonly string[]): readonly Layer[] {
+  if (warnings.length === 0) return [];
+  const [summary, found] = [`${WITH_PIPELINE} are enough`, warnings.join(' | ')];
+  const notCovered = 'who is behind the key of a voter';
+  return [{ layer: 'second person', state: 'missing', required: false, summary, found, warnings, notCovered }];
 }
 
 async function namesLayer(session: Session, policies: readonly Policy[]): Promise<Layer> {

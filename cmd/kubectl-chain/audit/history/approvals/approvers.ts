@@ -4,6 +4,7 @@ import {
   countsAsApproval,
   isSamePerson,
   countsOnlySignatures,
+  type Person,
 } from '../../../../../src/governance/author.ts';
 import { tally } from '../../../../../src/governance/tally.ts';
 import { idOf } from '../../../../../src/governance/teams/roster.ts';
@@ -49,29 +50,52 @@ export function reasonOf(proposal: Proposal, votes = proposal.votes): string {
 }
 
 export interface FourEyes {
-  /** Two people signed, or a member approved what another one had asked for. */
+  /** Two people signed, or a voter approved what another voter had asked for. */
   readonly hasSecondPerson: boolean;
+  /** One person approved what a pipeline had asked for: a key, an account or a user name that is not a voter's. */
+  readonly isWithPipeline: boolean;
   /** A note if nobody but an author approved. */
   readonly selfApprovals: readonly string[];
 }
 
+/** The roles of the past. */
+export interface Voters {
+  wasVoter(person: Person, timeMs: number): boolean;
+}
+
 /** An author's signature on the proposal is consent, like a ballot. That of a `proposer` key is not, and a user name only says who asked. */
-export function fourEyesOf(proposal: Proposal, votes = proposal.votes): FourEyes {
+export function fourEyesOf(proposal: Proposal, voters: Voters, votes = proposal.votes): FourEyes {
   const { requester, claims } = proposal;
   const approving = countedApprovals(asApproved(proposal), votes);
   const isAuthor = (vote: Vote): boolean => [requester, ...claims].some((author) => isSamePerson(author, vote));
   const signers = new Set([...approving, ...consentingAuthors(proposal)].map(idOf));
-  const isAuthorKnown = requester.member !== null || claims.length > 0;
-  const hasSecondPerson = signers.size > 1 || (isAuthorKnown && !approving.every(isAuthor));
+  const isByPerson = isAuthoredByVoter(proposal, voters);
+  const hasSecondPerson = signers.size > 1 || (isByPerson && !approving.every(isAuthor));
   const own = hasSecondPerson ? [] : approving.filter(isAuthor);
-  return { hasSecondPerson, selfApprovals: own.map((vote) => `${idOf(vote)} is both author and approver`) };
+  return {
+    hasSecondPerson,
+    isWithPipeline: !isByPerson && signers.size === 1 && own.length === 0,
+    selfApprovals: own.map((vote) => `${idOf(vote)} is both author and approver`),
+  };
 }
 
-/** Whether an access has a second person: somebody other than its holder must have signed for it. */
-export function isGrantedByAnother(proposal: Proposal): boolean {
+/** A claim says whether its key could vote when it signed. A requester without a claim is judged by its roles when the proposal opened. */
+function isAuthoredByVoter({ requester, claims, openedMs }: Proposal, voters: Voters): boolean {
+  if (claims.some(({ nonVoting }) => nonVoting !== true)) return true;
+  const { org, member } = requester;
+  if (org === null || member === null || claims.some((claim) => isSamePerson(requester, claim))) return false;
+  return voters.wasVoter({ org, member }, openedMs);
+}
+
+/** The same for an access. For a second person, somebody other than its holder must have signed for it. */
+export function fourEyesOfAccess(proposal: Proposal, voters: Voters): FourEyes {
   const holders = proposal.config.flatMap((change) => (change.type === 'access-grant' ? [idOf(change)] : []));
   const signers = [...countedApprovals(asApproved(proposal), proposal.votes), ...consentingAuthors(proposal)];
-  return fourEyesOf(proposal).hasSecondPerson && signers.some((signer) => !holders.includes(idOf(signer)));
+  const eyes = fourEyesOf(proposal, voters);
+  return {
+    ...eyes,
+    hasSecondPerson: eyes.hasSecondPerson && signers.some((signer) => !holders.includes(idOf(signer))),
+  };
 }
 
 /** The state does not say when a ballot was voided. If the others do not suffice, it must still have counted when the proposal was used. */

@@ -51,7 +51,7 @@ export const EXPLAINED: Readonly<Record<Exception, Explained>> = {
   ],
   gap: [
     'Gap in the records',
-    'Too few observers saw the gate answer, as during a restart. That is harmless if governed changes were refused during the gap, and observers compared the cluster with the log afterwards.',
+    'Too few observers saw the gate answer, as during a restart, a crash or a time without a quorum. That is harmless if governed changes were refused during the gap, and observers compared the cluster with the log afterwards.',
   ],
   unobserved: [
     'Not observed',
@@ -80,7 +80,7 @@ export const GLOSSARY: readonly Explained[] = [
   ['Governed change', 'A change that a policy covers.'],
   [
     'Second person',
-    'Two people signed the change before it got in, or a member approved what another had asked for. If they granted access for an incident, they approved that access, not each use of it.',
+    'Two people signed the change before it got in, or a voter approved what another voter had asked for. A pipeline is not a person, and neither is any other key or account that cannot vote. If they granted access for an incident, they approved that access, not each use of it.',
   ],
   ['Proposal', 'A numbered request for approval. Voters are named as organisation/person.'],
   ['Observer', "An organisation's program that compares the cluster with the log."],
@@ -137,8 +137,8 @@ export function labelOf({ exception, type, retracted, effect }: Row): string {
 }
 
 /** Why a gap is harmless replaces its warnings. Its first note says when it ended. */
-export function notesOf({ exception, notes, effect }: Row): readonly string[] {
-  if (effect === undefined) return notes;
+export function notesOf({ exception, notes, effect, agreedBy }: Row): readonly string[] {
+  if (effect === undefined) return agreedBy === undefined ? notes : [`no second person: ${agreedBy}`, ...notes];
   if (!effect.harmless) return [...notes, `it counts against this report: ${effect.why}`];
   return exception === 'gap' ? [...notes.slice(0, 1), effect.why] : [...notes, effect.why];
 }
