@@ -67,3 +67,24 @@ export function suggestedResource(
   const found = named.find(([, , , known]) => known === group) ?? (/[.*]/.test(group) ? undefined : named[0]);
   return found === undefined ? undefined : { group: found[3], resource: resource.replace(name, found[0]) };
 }
+
+export interface ResourceType {
+  readonly group: string;
+  readonly resource: string;
+  readonly isNamespaced: boolean;
+  /** The type is in no table, so it is assumed to be namespaced. */
+  readonly isCustom?: true;
+}
+
+/** The resource of a kind from an ownerReference: exact for built-in kinds; for others by the rule that nearly all follow. */
+export function resourceOfKind(group: string, kind: string): ResourceType {
+  const singular = kind.toLowerCase();
+  const known = BUILTIN_RESOURCES.find(([, name, , knownGroup]) => name === singular && knownGroup === group);
+  if (known !== undefined) return { group, resource: known[0], isNamespaced: known[4] };
+  const plural = /(?:s|x|ch|sh)$/.test(singular)
+    ? `${singular}es`
+    : /[^aeiou]y$/.test(singular)
+      ? `${singular.slice(0, -1)}ies`
+      : `${singular}s`;
+  return { group, resource: plural, isNamespaced: true, isCustom: true };
+}

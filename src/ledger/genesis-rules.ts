@@ -100,9 +100,9 @@ export function checkReceiptsParameter(appVersion: number, receipts: boolean | u
 }
 
 function checkUngovernedRetention({ appVersion, params }: Genesis): void {
-  const needed = SINCE_VERSION.ungovernedRetention;
-  if (params.ungovernedBodyRetentionMs !== undefined && appVersion < needed)
-    throw new ChainError('LEDGER_RULES', { needed, appVersion });
+  if (params.ungovernedBodyRetentionMs === undefined && params.valuesKeptIn === undefined) return;
+  const needed = params.valuesKeptIn === undefined ? SINCE_VERSION.ungovernedRetention : SINCE_VERSION.keptValues;
+  if (appVersion < needed) throw new ChainError('LEDGER_RULES', { needed, appVersion });
 }
 
 function checkOrganisations({ orgs, appVersion }: Genesis): void {

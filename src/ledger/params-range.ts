@@ -13,7 +13,7 @@ const DAY_MS = 24 * 60 * MINUTE_MS;
  * Minimum and maximum of the governed parameters, for genesis and for votes. The minimum keeps the chain from stopping or from wasting work; the
  * maximum prevents a vote from making the chain useless.
  */
-export const PARAM_RANGES: { readonly [K in Exclude<keyof ChainParams, 'receipts'>]: Range } = {
+export const PARAM_RANGES: { readonly [K in Exclude<keyof ChainParams, 'receipts' | 'valuesKeptIn'>]: Range } = {
   // Below 10 ms a proposal cannot cross a LAN and be executed; above 30 s a failed proposer blocks admission for too long.
   timeoutProposeMs: { floor: 10, cap: 30_000 },
   // Timeouts must grow with the round, or a slow network never decides.

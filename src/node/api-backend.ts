@@ -37,10 +37,12 @@ import type { Certificate, Member } from '../types/chain.ts';
 import type { Json } from '../types/json.ts';
 import { SINCE_VERSION } from '../types/rules.ts';
 import { policiesOf } from '../views/current-policies.ts';
+import { memberAsReader } from '../views/readers.ts';
 import { ANYBODY, type Bodies } from '../replica/bodies.ts';
 import type { Checkpoints } from '../replica/signing/checkpoints.ts';
 import { type ClusterKeys, entitled } from '../../webhook/ledger/cluster-keys.ts';
 import type { CommandLines } from '../../webhook/ledger/command-lines.ts';
+import type { BodyReaders } from './body-readers.ts';
 import { checkLongRequest } from './long-request.ts';
 import { checkProposal } from './proposal-check.ts';
 import { recordPage } from './record-page.ts';
@@ -60,6 +62,7 @@ interface Deps {
   readonly lastCertificate: () => Certificate | null;
   readonly submitter: Submitter;
   readonly bodies: Bodies;
+  readonly readers: BodyReaders;
   readonly commandLines: CommandLines;
   readonly clusterKeys: ClusterKeys;
   readonly checkpoints: Checkpoints;
@@ -263,24 +266,17 @@ export class NodeApiBackend implements ApiBackend {
   async body(envelope: Uint8Array): Promise<Uint8Array> {
     const { org, member, content } = openRequest(envelope, 'body-request', this.#trust());
     this.#checkReader(org, member);
-    const { store, reader, bodies } = this.#deps;
-    const { hash } = content;
-    if (reader.isErased(hash)) throw new ChainError('BODY_ERASED', { hash });
-    await bodies.copyFromReplicas(hash);
-    const mayRead = bodies.mayRead(org, hash);
-    if (!mayRead && store.hasBody(hash)) throw new ChainError('BODY_FORBIDDEN', { hash, org });
-    const bytes = mayRead ? await bodies.find(hash) : undefined;
-    if (bytes === undefined) throw new ChainError('BODY_UNKNOWN', { hash });
-    return bytes;
+    return this.#deps.readers.read(org, member.name, content.hash);
   }
 
   async command(envelope: Uint8Array): Promise<Json> {
     await this.#catchUpFor(envelope);
     const { org, member, content } = openRequest(envelope, 'command-request', this.#trust());
     this.#checkReader(org, member);
-    const { reader, commandLines } = this.#deps;
+    const { readers, commandLines } = this.#deps;
     const { proposal, hash } = content;
-    if (reader.isErased(hash)) throw new ChainError('BODY_ERASED', { hash });
+    // The command line is for the same people as the rest of the change.
+    await readers.read(org, member.name, hash);
     return commandLines.read(org, proposal, hash);
   }
 
@@ -316,7 +312,7 @@ export class NodeApiBackend implements ApiBackend {
 
   async canonicalize(envelope: Uint8Array): ReturnType<ApiBackend['canonicalize']> {
     await this.#catchUpFor(envelope);
-    const { org, content } = openRequest(envelope, 'canonicalize-request', this.#trust());
+    const { org, member, content } = openRequest(envelope, 'canonicalize-request', this.#trust());
     const { clusterKeys, bodies, reader } = this.#deps;
     if (org !== this.#deps.org)
       throw new ChainError('API_UNAUTHORIZED', { reason: `this is the node of ${this.#deps.org}` });
@@ -325,7 +321,7 @@ export class NodeApiBackend implements ApiBackend {
     const held = clusterKeys.get(cluster);
     if (record === undefined || held === undefined) throw new ChainError('CLUSTER_KEY_MISSING', { cluster });
     const keys = deriveClusterKeys(held.key, sha256, nativeBackend.hmacSha256);
-    const { attestation, body } = attestRequest(content.request, {
+    const { attestation, body, dryRun } = attestRequest(content.request, {
       cluster,
       keys,
       sha256,
@@ -334,8 +330,9 @@ export class NodeApiBackend implements ApiBackend {
       policies: policiesOf(reader)(),
     });
     const { admissionUid: _admissionUid, ...change } = attestation;
-    // A draft. It expires unless somebody proposes it.
-    await bodies.keepDraft(attestation.bodyHash, body, [...entitled(record)]);
+    // A draft expires unless somebody proposes it. A client that only compares an object sends a dry run.
+    if (!dryRun)
+      await bodies.keepDraft(attestation.bodyHash, body, [...entitled(record), memberAsReader(org, member.name)]);
     return { change, body };
   }
 

@@ -19,6 +19,8 @@ import type { AdmissionLedger, OpenZoneLedger, Outage } from '../ports/admission
 import { nodesOfCluster, type Bodies } from '../replica/bodies.ts';
 import { lacksWitness, witnessed } from '../replica/pool/witnesses.ts';
 import type { ClusterId, Hash } from '../types/brand.ts';
+import { STORE_KEY } from '../modules/store/state-keys.ts';
+import type { BodyReaders } from './body-readers.ts';
 import type { NodeCore } from './core.ts';
 import type { DiskReserve } from './disk/reserve.ts';
 import { NearApprovals } from './near-approvals.ts';
@@ -33,6 +35,7 @@ interface Deps extends Pick<NodeCore, 'self' | 'host' | 'own' | 'log'> {
   readonly chain: Hash;
   readonly cluster: ClusterId;
   readonly bodies: Bodies;
+  readonly readers: BodyReaders;
   readonly commandLines: CommandLines;
   readonly clusterKeys: ClusterKeys;
   readonly tickets: TicketService;
@@ -48,7 +51,7 @@ export function hookLedgers(deps: Deps): {
   readonly openZone: OpenZoneLedger;
   readonly refusedControllers: RefusedControllers;
 } {
-  const { chain, cluster, self, host, own, bodies, commandLines, clusterKeys, tickets, refusedAgain, log } = deps;
+  const { chain, cluster, self, host, own, bodies, clusterKeys, tickets, refusedAgain, log } = deps;
   const { app, mempool, submitter } = host;
   const near = new NearApprovals({
     reader: app,
@@ -67,12 +70,7 @@ export function hookLedgers(deps: Deps): {
     network: host.mesh,
     readBarrier,
   });
-  const policies = policiesOf(app);
-  const putBody: PutBody = (hash, bytes, command, unmatched) => {
-    const sealed = command === undefined ? undefined : commandLines.sealed(cluster, hash, command);
-    const lifeMs = unmatched === undefined ? undefined : retentionMs(app.params(), policies(), unmatched);
-    return bodies.keep(hash, bytes, [...entitled(app.cluster(cluster)), nodesOfCluster(cluster)], lifeMs, sealed);
-  };
+  const putBody = bodyKeeper(deps);
   const stages: Omit<Parameters<typeof createAdmissionLedger>[0], 'quorum'> = {
     reader: app,
     clusterKey: () => clusterKeys.get(cluster),
@@ -133,6 +131,23 @@ export function hookLedgers(deps: Deps): {
         request.operation === 'CONNECT' && isNodeConnection(request, app.cluster(cluster), app.validators()),
     },
     openZone: openZoneOf(deps, watched(createAdmissionLedger({ ...stages, quorum: new QuorumCheck(quorum) }))),
+  };
+}
+
+function bodyKeeper({ host: { app }, cluster, bodies, readers, commandLines }: Deps): PutBody {
+  const policies = policiesOf(app);
+  return async ({ attestation, body, command }, usesTicket) => {
+    const { bodyHash, attributes } = attestation;
+    const orgs = [...entitled(app.cluster(cluster))];
+    const lifeMs = retentionMs(app.params(), policies(), attributes);
+    if (lifeMs === undefined) {
+      if (app.stateGet(STORE_KEY) !== undefined) bodies.keepInMemory(bodyHash, body, orgs);
+      return 'not kept';
+    }
+    const sealed = command === undefined ? undefined : commandLines.sealed(cluster, bodyHash, command);
+    const all = [...orgs, nodesOfCluster(cluster), ...readers.ofWrite(attestation, usesTicket)];
+    await bodies.keep(bodyHash, body, all, lifeMs, sealed);
+    return undefined;
   };
 }
 

@@ -13,6 +13,7 @@ import type { OperatorWrites, Validator } from '../types/chain.ts';
 import type { DiskReserve } from './disk/reserve.ts';
 import { hookLedgers } from './hook-ledgers.ts';
 import type { Bodies } from '../replica/bodies.ts';
+import type { BodyReaders } from './body-readers.ts';
 import type { ClusterKeys } from '../../webhook/ledger/cluster-keys.ts';
 import type { CommandLines } from '../../webhook/ledger/command-lines.ts';
 import { nodeAgentsOf, type ClusterSettings, type NodeConfig } from '../config/config.ts';
@@ -59,6 +60,7 @@ interface Deps {
   readonly host: ConsensusHost;
   readonly own: OwnTransactions;
   readonly bodies: Bodies;
+  readonly readers: BodyReaders;
   readonly commandLines: CommandLines;
   readonly clusterKeys: ClusterKeys;
   readonly readiness: Readiness;

@@ -11,6 +11,7 @@ import type { Validator } from '../types/chain.ts';
 import { ClusterKeys, entitled } from '../../webhook/ledger/cluster-keys.ts';
 import { CommandLines } from '../../webhook/ledger/command-lines.ts';
 import { LastBackups } from './backup-job/last-backups.ts';
+import { BodyReaders } from './body-readers.ts';
 import type { NodeCore } from './core.ts';
 
 const { sha256 } = nativeBackend;
@@ -21,6 +22,7 @@ export interface OffChain {
   readonly orgOf: (peer: ValidatorId) => OrgId;
   readonly clusterKeys: ClusterKeys;
   readonly bodies: Bodies;
+  readonly readers: BodyReaders;
   readonly copies: BodyCopies;
   readonly commandLines: CommandLines;
   readonly lastBackups: LastBackups;
@@ -58,7 +60,9 @@ export function offChainParts({ config, self, host, own, duty, log, info, warn, 
     info,
     warn,
   });
+  const readers = new BodyReaders({ org: self.org, reader: app, store, network: mesh, bodies: () => bodies });
   const bodies: Bodies = new Bodies({
+    readers,
     store,
     network: mesh,
     sha256,
@@ -93,6 +97,7 @@ export function offChainParts({ config, self, host, own, duty, log, info, warn, 
     orgOf,
     clusterKeys,
     bodies,
+    readers,
     copies,
     commandLines,
     lastBackups: new LastBackups({ dataDir: config.dataDir, network: mesh, replicas: otherReplicas, now }),

@@ -54,7 +54,7 @@ export function nodeServices(core: NodeCore, parts: NodeParts): Services {
   const { config, genesis, self, identity, host, own, log, info, warn, now } = core;
   const { metrics, ports, readiness, clock, offChain, validator, storeStatus } = parts;
   const { app, store, submitter } = host;
-  const { bodies, clusterKeys, commandLines } = offChain;
+  const { bodies, readers, clusterKeys, commandLines } = offChain;
   const cluster = { config, self, host, own, duty: core.duty, bodies, clusterKeys, metrics, log, ports };
   const observers: Services['observers'] = [
     new ObserverService({ ...cluster, cluster: config.cluster, admission: () => hook.admission }),
@@ -81,6 +81,7 @@ export function nodeServices(core: NodeCore, parts: NodeParts): Services {
   const hook: HookService = new HookService({
     ...cluster,
     reserve,
+    readers,
     commandLines,
     chain: genesis.hash,
     tls: identity.webhook,
@@ -97,6 +98,7 @@ export function nodeServices(core: NodeCore, parts: NodeParts): Services {
     lastCertificate: () => host.certificate,
     submitter,
     bodies,
+    readers,
     commandLines,
     clusterKeys,
     checkpoints: validator.checkpoints,

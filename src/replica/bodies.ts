@@ -14,9 +14,10 @@ import type { Hash, LeafIndex, OrgId, ValidatorId } from '../types/brand.ts';
 import type { ChangeAttestation } from '../types/change.ts';
 import type { Proposal, ProposalDetails } from '../modules/proposals/types.ts';
 import type { BodyCopies } from './copies/body-copies.ts';
+import { PassingBodies } from './passing-bodies.ts';
 
 /** Enough for a proposal's body of up to 15 MiB; a peer without the body answers immediately. */
-const requestTimeoutMs = 10_000;
+export const BODY_TIMEOUT_MS = 10_000;
 /** Time until the next attempt for an incomplete proposal. */
 const retryMs = 1_000;
 /** Bodies of one proposal that are fetched at the same time. Each costs a request to a peer and a synced write, and many share one sync. */
@@ -43,6 +44,12 @@ interface BodyStore {
   expiredBodies(nowMs: number, limit: number): readonly Hash[];
 }
 
+/** A body that a proposal names, with the organisations and people who may read it because of that. */
+export interface ProposedBody {
+  readonly bytes: Uint8Array;
+  readonly readers: readonly string[];
+}
+
 interface Deps {
   readonly store: BodyStore;
   readonly network: PeerNetwork;
@@ -59,6 +66,11 @@ interface Deps {
   /** Each cluster, with the organisations that serve it today. */
   readonly clusters: () => readonly { readonly name: string; readonly orgs: ReadonlySet<string> }[];
   readonly isErased: (hash: Hash) => boolean;
+  /** Anybody can name any hash in a proposal, so that alone gives nobody the body. */
+  readonly readers: {
+    passesOn(proposal: Proposal, hash: Hash): boolean;
+    proposed(proposal: Proposal, hash: Hash): Promise<ProposedBody | undefined>;
+  };
   /** How long a body is kept after it was last needed. */
   readonly retentionMs: () => number;
   readonly nowMs: () => number;
@@ -87,6 +99,7 @@ export class Bodies {
   readonly #checked = new Map<number, Set<Hash>>();
   /** In this round, and not changed since. */
   readonly #tried = new Set<number>();
+  readonly #passing = new PassingBodies();
   #working = false;
   #timer: NodeJS.Timeout | undefined;
   #stopped = false;
@@ -142,6 +155,11 @@ export class Bodies {
     await Promise.all([this.keep(hash, bytes, orgs, draftLifeMs), this.#deps.copies?.share()]);
   }
 
+  /** Lets the nodes of these organisations find a body for a few seconds, without storing it. */
+  keepInMemory(hash: Hash, bytes: Uint8Array, orgs: readonly string[]): void {
+    this.#passing.add(hash, { bytes, orgs });
+  }
+
   /** Call this before you ask who may read a body: that is stored with the body, which may not have come from another replica yet. */
   async copyFromReplicas(hash: Hash): Promise<void> {
     await this.#deps.copies?.fetch(hash);
@@ -176,22 +194,27 @@ export class Bodies {
     return (await Promise.all(dropped)).length;
   }
 
-  /** Organisations that the database names may read a body, and electors may read what they vote on. */
+  /** Whether the node of an organisation may have a body: the database names it, or it votes on the body. */
   mayRead(org: string, hash: Hash): boolean {
-    const { store, live, isErased } = this.#deps;
+    const { store, readers, isErased } = this.#deps;
     if (isErased(hash)) return false;
     const orgs = store.bodyInfo(hash)?.orgs ?? [];
     if (orgs.includes(org) || orgs.includes(ANYBODY)) return true;
-    return live().some(
-      (proposal) =>
-        proposal.electors.some((elector) => elector === org) &&
-        (proposal.details === hash || this.#names(proposal, hash)),
+    return this.proposalsNaming(hash).some(
+      (proposal) => proposal.electors.some((elector) => elector === org) && readers.passesOn(proposal, hash),
     );
+  }
+
+  /** The proposals that can still change, and list a change with this body. */
+  proposalsNaming(hash: Hash): readonly Proposal[] {
+    return this.#deps.live().filter((proposal) => this.#names(proposal, hash));
   }
 
   /** Answers a peer, which belongs to the organisation `from`. Throws BODY_UNKNOWN or BODY_FORBIDDEN. */
   serve(from: OrgId, request: Uint8Array): Uint8Array {
     const hash = toHex(request) as Hash;
+    const passing = this.#passing.get(hash);
+    if (passing?.orgs.includes(from) === true) return passing.bytes;
     const bytes = this.#deps.isErased(hash) ? undefined : this.#deps.store.getBody(hash);
     if (bytes === undefined) throw new ChainError('BODY_UNKNOWN', { hash });
     if (!this.mayRead(from, hash) && !this.#servesClusterOf(from, hash))
@@ -211,12 +234,12 @@ export class Bodies {
   async find(hash: Hash, likely: readonly ValidatorId[] = []): Promise<Uint8Array | undefined> {
     const { store, network, sha256, isErased } = this.#deps;
     if (isErased(hash)) return undefined;
-    const here = store.getBody(hash);
+    const here = store.getBody(hash) ?? this.#passing.get(hash)?.bytes;
     if (here !== undefined) return here;
     const connected = network.connected();
     const isLikely = (peer: ValidatorId): boolean => likely.includes(peer);
     for (const peer of [...connected.filter(isLikely), ...connected.filter((other) => !isLikely(other))]) {
-      const bytes = await network.request(peer, 'body', fromHex(hash), requestTimeoutMs).catch(() => null);
+      const bytes = await network.request(peer, 'body', fromHex(hash), BODY_TIMEOUT_MS).catch(() => null);
       if (bytes !== null && toHex(sha256(bytes)) === hash) return bytes;
     }
     return undefined;
@@ -251,7 +274,9 @@ export class Bodies {
     if (details === '') return false;
     let named = this.#named.get(details);
     if (named === undefined) {
-      const bytes = this.#deps.store.getBody(details);
+      // A proposer can also name the body of a change as the body of its proposal.
+      const { store } = this.#deps;
+      const bytes = store.bodyInfo(details)?.orgs.includes(ANYBODY) === true ? store.getBody(details) : undefined;
       if (bytes === undefined) return false;
       const { changes, followUps = [], ungoverned } = decodeDetails(bytes);
       named = new Set([...changes, ...followUps, ...(ungoverned?.changes ?? [])].map((change) => change.bodyHash));
@@ -300,7 +325,7 @@ export class Bodies {
 
   /** True when the proposal's body and every body that it names are here, checked and durable. */
   async #hold(proposal: Proposal): Promise<boolean> {
-    const { sha256, warn, checkDetails } = this.#deps;
+    const { sha256, warn, checkDetails, readers } = this.#deps;
     const bytes = await this.#detailsOf(proposal);
     if (bytes === undefined) return false;
     try {
@@ -313,10 +338,10 @@ export class Bodies {
       const left = named.filter(({ bodyHash }) => !known.has(bodyHash));
       const worker = async (): Promise<boolean> => {
         for (let change = left.pop(); change !== undefined; change = left.pop()) {
-          const body = await this.find(change.bodyHash);
+          const body = await readers.proposed(proposal, change.bodyHash);
           if (body === undefined) return false;
-          verifyBody(body, change, sha256);
-          await this.keep(change.bodyHash, body, proposal.electors);
+          verifyBody(body.bytes, change, sha256);
+          await this.keep(change.bodyHash, body.bytes, body.readers);
           this.#checked.set(proposal.id, known.add(change.bodyHash));
         }
         return true;

@@ -62,6 +62,10 @@ export const replicaAddressesSchema = z.array(text(ADDRESS_MAX)).max(REPLICAS_MA
 
 export const memberSchema: z.ZodType<Member> = z.strictObject({ name, key: memberPublicKey, roles: rolesSchema });
 
+export const valuesKeptInSchema = z
+  .array(z.string().regex(/^[a-z0-9*-]{1,63}$/, 'the name of a namespace, in which * stands for any characters'))
+  .max(OPERATOR_LIST_MAX);
+
 export const paramsSchema: z.ZodType<ChainParams> = z.strictObject({
   timeoutProposeMs: ms,
   timeoutProposeDeltaMs: ms,
@@ -74,6 +78,7 @@ export const paramsSchema: z.ZodType<ChainParams> = z.strictObject({
   messageDelayMs: ms,
   bodyRetentionMs: ms,
   ungovernedBodyRetentionMs: ms.exactOptional(),
+  valuesKeptIn: valuesKeptInSchema.min(1).exactOptional(),
   proposalRetentionMs: ms,
   receipts: z.literal(true).exactOptional(),
 });

@@ -165,8 +165,10 @@ export interface ChainParams {
   readonly messageDelayMs: number;
   /** How long a node keeps the body of a change or a proposal. Longer than any proposal can last. */
   readonly bodyRetentionMs: number;
-  /** How long a node keeps the body of a write to an object that no policy concerns, if that is shorter. From version 9 on. */
+  /** How long a node keeps the body of a write to an object that no policy concerns, if it keeps it at all and that is shorter. From version 9 on. */
   readonly ungovernedBodyRetentionMs?: number;
+  /** Globs of the namespaces in which nodes keep such bodies, for auditors. From version 12 on. */
+  readonly valuesKeptIn?: readonly string[];
   /** How long a proposal stays in the state after its end. Its records, and the archive of each node, keep it forever. */
   readonly proposalRetentionMs: number;
   /** Turns receipts on, permanently. A chain that ran under version 6 of the rules has them without this: see `hasReceipts`. */

@@ -38,7 +38,7 @@ export class KnownRefusals {
   /** Undefined if the chain must decide. */
   async outcomeOf(change: RequestedChange): Promise<AdmissionOutcome | undefined> {
     const { reader, readBarrier, awaitEarlierWrites, now, putBody, hasCommand, refusedAgain } = this.#deps;
-    const { attestation, body, command } = change;
+    const { attestation, command } = change;
     if (reader.evaluate(attestation).kind === 'unmatched') return undefined;
     // A missing block may have the deciding vote. Or it has the proposal: then the other webhooks refuse from their state, and an attestation of this
     // node would wait for theirs in vain.
@@ -55,7 +55,7 @@ export class KnownRefusals {
 
     refusedAgain(open.proposal.id);
     // The command line of the first request may be on nodes that are gone, or that did not keep it.
-    if (command !== undefined && !hasCommand(attestation.bodyHash)) await putBody(attestation.bodyHash, body, command);
+    if (command !== undefined && !hasCommand(attestation.bodyHash)) await putBody(change);
     const counts = reader.countsOf(open.proposal);
     const isApproved = open.proposal.state === 'APPROVED' && open.code !== 'GOVERNANCE_REJECTED';
     const otherApproved = isApproved ? null : reader.approvedFor(attestation.attributes);

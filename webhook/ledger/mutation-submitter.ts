@@ -10,7 +10,7 @@ import type { LedgerReader } from '../../src/ports/ledger-reader.ts';
 import { lateMs, mutationLifeMs } from '../../src/replica/pool/mempool.ts';
 import type { SubmitOutcome, Submitter } from '../../src/replica/pool/submitter.ts';
 import type { Hash, ValidatorId } from '../../src/types/brand.ts';
-import type { ChangeAttestation, ChangeAttributes } from '../../src/types/change.ts';
+import type { ChangeAttestation } from '../../src/types/change.ts';
 import type { Json } from '../../src/types/json.ts';
 import { admissionOutcome, type OutcomeReader } from './outcome.ts';
 
@@ -25,10 +25,13 @@ export interface RequestedChange {
 }
 
 /**
- * Stores a body for the organisations of the cluster, and resolves once it is safely on disk. Pass the write's
- * attributes as `unmatched` if no policy matches it, because such a body may expire sooner.
+ * Stores the body of a change for those who may read it, and resolves once it is safely on disk. The values of a write
+ * that no policy is about are usually not kept.
  */
-export type PutBody = (hash: Hash, bytes: Uint8Array, command?: Json, unmatched?: ChangeAttributes) => Promise<void>;
+export type PutBody = (
+  change: Pick<RequestedChange, 'attestation' | 'body' | 'command'>,
+  usesTicket?: boolean,
+) => Promise<'not kept' | void>;
 
 /** Identifies the state against which this node evaluated a change. */
 interface Rules {
@@ -92,17 +95,17 @@ export class MutationSubmitter {
     onSent: () => void,
   ): Promise<AdmissionOutcome> {
     const { reader, signed, submitter, allowedAreRecorded, putBody, now, warn } = this.#deps;
-    const { attestation, body, command, deadlineMs } = change;
+    const { attestation, deadlineMs } = change;
     const { isMatched } = evaluated;
     // An approval is checked against the object as the log shows it, so every change that was allowed before this
     // request must reach the log first. It is enough that one honest webhook waits here, because a decision needs the
     // attestations of all webhooks.
     if (isMatched && !(await allowedAreRecorded(timeLeftMs(change, now()))))
       return { kind: 'unavailable', code: 'NO_QUORUM' };
-    const unmatched = isMatched ? undefined : attestation.attributes;
     // The body is written to disk while the quorum decides. We wait for that write below, so that no answer is sent
     // before the body is durable.
-    const stored = putBody(attestation.bodyHash, body, command, unmatched).catch((error: unknown) => error as Error);
+    const store = () => putBody(change).catch((error: unknown) => error as Error);
+    const stored = store();
     // Set the expiry before any wait for a new key, because the API server will not extend its timeout for that. Use
     // the chain's time if it is ahead of our clock, since the transaction could otherwise expire before it is even
     // sent.
@@ -112,7 +115,8 @@ export class MutationSubmitter {
       (tx, onIncluded) => submitter.submit(tx, deadlineMs, isMatched ? 'decision' : 'receipts', onIncluded),
     );
     if (outcome.kind !== 'rejected' && outcome.kind !== 'overloaded') onSent();
-    const failure = await stored;
+    // A policy may have begun between our evaluation and the block. Voters and observers then need the body after all.
+    const failure = await stored.then((result) => (result === 'not kept' ? store() : result));
     if (failure instanceof Error) {
       warn('could not store the content of a change', { reason: failure.message });
       if (outcome.kind === 'committed' || outcome.kind === 'receipted')

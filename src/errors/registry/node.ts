@@ -162,7 +162,7 @@ export const nodeErrors = {
   BODY_FORBIDDEN: entry<{ hash: string; org: string }>(
     403,
     (p) => `${p.org} may not read the content with hash ${p.hash}`,
-    'Only organisations that serve the cluster or vote on the change may read it.',
+    'Only auditors, the author of a change, and those who vote on such changes may read its values.',
   ),
   CLUSTER_KEY_MISSING: entry<{ cluster: string }>(
     503,

@@ -24,7 +24,8 @@ export function putConfigPolicy(x: Execution, change: ConfigChanges['config-poli
 }
 
 /** The first version of the rules that knows all these parameters. */
-export function versionOfParams({ receipts, ungovernedBodyRetentionMs }: ChainParams): number {
+export function versionOfParams({ receipts, ungovernedBodyRetentionMs, valuesKeptIn }: ChainParams): number {
+  if (valuesKeptIn !== undefined) return SINCE_VERSION.keptValues;
   if (ungovernedBodyRetentionMs !== undefined) return SINCE_VERSION.ungovernedRetention;
   return receipts === true ? SINCE_VERSION.optionalReceipts : 1;
 }

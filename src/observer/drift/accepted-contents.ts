@@ -6,12 +6,17 @@ import type { NodeDatabase } from '../../db/index.ts';
 import { contentHash, normalisedStored, type NormaliseDeps } from '../watch/normalised-object.ts';
 import { controllerOf } from './owner-chain.ts';
 import { snapshotOf } from './snapshots.ts';
-import type { ObjectVersion } from './tracked-object.ts';
+import { objectNameOf, type ObjectName, type ObjectVersion } from './tracked-object.ts';
 
 /** After a restart an observer reads the last minutes again, with the objects that were deleted in them. */
 const DELETED_KEPT_MS = 600_000;
 /** Larger objects would fill the disk for a review that is rarely needed. */
 const SNAPSHOT_BYTES_MAX = 131_072;
+
+interface Deps extends NormaliseDeps {
+  /** False if no policy is about the object, so that its values must not be stored. */
+  readonly isConcerned?: (name: ObjectName) => boolean;
+}
 
 /** The last judged version of an object. */
 interface Judged {
@@ -24,14 +29,14 @@ interface Judged {
 }
 
 /**
- * Remembers objects whose content the log does not explain: they are older than the gate or than their policy, or a vote may ratify them. A status update
+ * Remembers objects whose content the log does not explain: they are older than the gate or than their policy, their record has no values, or a vote may ratify them. A status update
  * gives such an object a newer resourceVersion, so after a restart only its content shows that nobody has changed it.
  */
 export class AcceptedContents {
   readonly #local: NodeDatabase['local'];
-  readonly #deps: NormaliseDeps;
+  readonly #deps: Deps;
 
-  constructor(local: NodeDatabase['local'], deps: NormaliseDeps) {
+  constructor(local: NodeDatabase['local'], deps: Deps) {
     this.#local = local;
     this.#deps = deps;
   }
@@ -54,6 +59,17 @@ export class AcceptedContents {
 
   has(uid: string): boolean {
     return this.#local.text(keyOf(uid)) !== undefined;
+  }
+
+  /** The last revision that this observer has judged; undefined if it does not remember the object. */
+  revisionOf(uid: string): bigint | undefined {
+    const judged = this.#local.json<Judged>(keyOf(uid));
+    return judged && BigInt(judged.revision);
+  }
+
+  /** As `snapshotBefore`, but undefined if that content was found, and no vote has accepted it. */
+  acceptedBefore(uid: string, version: ObjectVersion, acceptedThrough = 0n): Uint8Array | undefined {
+    return this.#accepted(uid, acceptedThrough) && this.snapshotBefore(uid, version);
   }
 
   /** What the object was before this version, for a process that has not seen it. */
@@ -91,6 +107,8 @@ export class AcceptedContents {
   /** An empty text marks an object that is too large. What controllers make is left out: people repair its owner. */
   #saveSnapshot(uid: string, { objects }: ObjectVersion, intents: readonly string[]): void {
     if (objects.values().some(({ resource, object }) => controllerOf(resource, '', object) !== undefined)) return;
+    const names = [...objects.values()].map(({ resource, object }) => objectNameOf(resource, object));
+    if (names.some((name) => this.#deps.isConcerned?.(name) === false)) return;
     const isSame = this.#local.json<Judged>(keyOf(uid))?.intents?.join() === intents.join();
     if (isSame && this.#local.text(snapshotKeyOf(uid)) !== undefined) return;
     const body = snapshotOf(objects, this.#deps.context());

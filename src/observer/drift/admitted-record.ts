@@ -26,6 +26,6 @@ export function isBefore({ height }: AdmittedRecord, created: AdmittedRecord | u
 
 /**
  * `withheld`: a node that attested it is connected and does not send it. `unreachable`: all nodes that attested it are
- * away. `gone`: it was erased by vote or has expired, and nobody is to blame.
+ * away. `gone`: it was erased by vote, has expired or was never kept, and nobody is to blame.
  */
 export type BodyAnswer = Uint8Array | 'withheld' | 'unreachable' | 'gone';

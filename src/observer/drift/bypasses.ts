@@ -11,7 +11,7 @@ import type { AcceptedContents } from './accepted-contents.ts';
 import { isBootstrapVersion } from './bootstrap-versions.ts';
 import type { TraceDeps } from './owner-chain.ts';
 import { snapshotOf } from './snapshots.ts';
-import type { ObjectVersion, TrackedObject } from './tracked-object.ts';
+import type { ObjectName, ObjectVersion, TrackedObject } from './tracked-object.ts';
 
 /** The path that stands for all of an object that is new, or whose earlier content is unknown. */
 const WHOLE_OBJECT = '';
@@ -20,8 +20,8 @@ interface Deps extends Pick<TraceDeps, 'records' | 'acceptedThrough'> {
   readonly local: NodeDatabase['local'];
   readonly contents: Pick<AcceptedContents, 'has' | 'snapshotBefore'>;
   readonly context: () => AttestContext | undefined;
-  /** Stores a body for those who may read the records of the cluster. */
-  readonly keepBody: (hash: Hash, bytes: Uint8Array) => Promise<void>;
+  /** Stores a body for those who may read the values of this object. */
+  readonly keepBody: (hash: Hash, bytes: Uint8Array, name: ObjectName) => Promise<void>;
 }
 
 /** Stored, because after a restart the newest record alone would explain the object. */
@@ -54,7 +54,7 @@ export class Bypasses {
     if (context === undefined || context.appVersion < SINCE_VERSION.rights) return undefined;
     const kept = async (bytes: Uint8Array): Promise<Hash> => {
       const hash = toHex(context.sha256(bytes)) as Hash;
-      await keepBody(hash, bytes);
+      await keepBody(hash, bytes, tracked.name);
       return hash;
     };
     const isUnknown = base === undefined && !contents.has(uid) && (reason === 'no-record' || reason === 'unjustified');

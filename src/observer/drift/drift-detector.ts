@@ -25,6 +25,7 @@ import { Bypasses } from './bypasses.ts';
 import { LateTickets } from './late-tickets.ts';
 import { ListedVersions } from './listed-versions.ts';
 import type { ObservedApprovals } from './observed-approvals.ts';
+import { UnkeptValues } from './unkept-values.ts';
 import { OlderObjects } from './older-objects.ts';
 import { ungovernedOpenWrites } from './open-writes.ts';
 import { firstOwner } from './orphans.ts';
@@ -180,13 +181,14 @@ function attributionOf(
     records: (name: ObjectName) => records.of(name),
     context: attestContext,
     acceptedThrough: (uid?: string) => findings.acceptedThrough(uid),
-    contents: new AcceptedContents(local, { context: attestContext }),
+    contents: new AcceptedContents(local, { context: attestContext, isConcerned: (name) => records.isConcerned(name) }),
   };
   const older = new OlderObjects(local, { gateSinceMs: () => findings.expectedGate()?.sinceMs, isFound });
   return new Attribution({
     ...shared,
-    bypasses: new Bypasses({ ...shared, local, keepBody: (hash, bytes) => log.keepBody(hash, bytes, log.bodyOrgs()) }),
+    bypasses: new Bypasses({ ...shared, local, keepBody: (...snapshot) => records.keepSnapshot(...snapshot) }),
     body: (record) => records.body(record),
+    unkept: new UnkeptValues(records, shared.contents),
     stored,
     observed: {
       baseline: new StoredBaselines(local, (shown) => mutators.judgedSound(shown)),

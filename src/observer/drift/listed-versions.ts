@@ -110,7 +110,7 @@ async function isWrittenBetween(
 }
 
 /** As from an admitted version: by recorded scales, and by what the control plane and autoscalers may write. */
-async function followsFromSnapshot(
+export async function followsFromSnapshot(
   deps: JudgeDeps,
   tracked: TrackedObject,
   version: ObjectVersion,

@@ -11,6 +11,7 @@ import { possibleWrites } from './open-writes.ts';
 import type { ReadProgress } from './read-progress.ts';
 import { recheck, type RecheckDeps } from './recheck.ts';
 import type { ObjectName, ObjectVersion, TrackedObject } from './tracked-object.ts';
+import type { UnkeptValues } from './unkept-values.ts';
 
 /** A record nearly always arrives before the object is seen. Only after this time is it worth searching the whole log for a missing one. */
 const graceMs = 1_000;
@@ -26,6 +27,7 @@ export interface VersionDeps extends Omit<JudgeDeps, 'operators' | 'progress'> {
   readonly operators: () => readonly OperatorWrites[];
   readonly recheck?: RecheckDeps;
   readonly contents?: AcceptedContents;
+  readonly unkept?: UnkeptValues;
   readonly older?: OlderObjects;
   readonly listed?: ListedVersions;
   /** Whether this node is one of several replicas. */
@@ -82,7 +84,10 @@ export class VersionJudge {
       progress: this.#progress,
     };
     const judging = isObservedOnly(tracked.name.group) ? judgeObserved : judge;
-    const judgement = await judging(deps, tracked, version).catch(unlessUnanswered);
+    const unkept = isFirstSight && judging === judge ? deps.unkept : undefined;
+    const judgement = await judging(deps, tracked, version)
+      .then((first) => (first === 'uncompared' && unkept ? unkept.judge(deps, tracked, version) : first))
+      .catch(unlessUnanswered);
     if (judgement === 'wait' || judgement === 'recorded' || judgement === 'derived' || judgement === 'uncompared')
       return judgement;
     if (judgement === 'waiting') return 'wait';
@@ -106,7 +111,8 @@ export class VersionJudge {
     if (writes.some((write) => scopes?.predatesScope(write, version.resourceVersion)) && !observed.isFound(tracked.uid))
       return scopes?.isReported() === true ? this.accept(tracked, version) : 'wait';
     if (this.#deps.isLate?.(tracked.name, version.seenMs) === true) return 'wait';
-    const listed = await this.#deps.listed?.find(deps, tracked, version).catch(unlessUnanswered);
+    const informed = unkept?.withoutSeen(deps, tracked) ?? deps;
+    const listed = await this.#deps.listed?.find(informed, tracked, version).catch(unlessUnanswered);
     if (listed === 'wait') return 'wait';
     if (listed?.isRatified === true) return this.accept(tracked, version);
     if (listed !== undefined) {
@@ -115,7 +121,7 @@ export class VersionJudge {
     }
     const isDifferent = judging === judge && ['no-record', 'other-content', 'unjustified'].includes(judgement);
     if (!isDifferent || deps.recheck === undefined) return this.#findingAfter(waitedMs, judgement);
-    const again = await recheck({ ...deps, ...deps.recheck }, tracked, version).catch(unlessUnanswered);
+    const again = await recheck({ ...informed, ...deps.recheck }, tracked, version).catch(unlessUnanswered);
     if (again === 'wait' || again === 'waiting') return 'wait';
     if (!isSound(again)) return this.#findingAfter(waitedMs, again);
     // What explains it now may be gone after a restart.

@@ -3,11 +3,13 @@ import type { AdmittedRecord, BodyAnswer } from '../drift/admitted-record.ts';
 import type { ObjectName } from '../drift/tracked-object.ts';
 import { nativeBackend } from '../../crypto/index.ts';
 import { basisOfResult, reviewedAs } from '../../governance/basis.ts';
+import { concernsObject, editOf } from '../../governance/concerned-objects.ts';
 import type { Policy } from '../../governance/policy.ts';
-import { concernsObject } from '../../views/retention.ts';
+import { AUDITORS, VOTERS } from '../../views/readers.ts';
+import { retentionMs } from '../../views/retention.ts';
 import { auditKey } from '../../schema/audit-keys.ts';
 import { changesOf, previousLeaf } from '../../ledger/audit-index.ts';
-import { PARAM_RANGES, ungovernedRetentionMs } from '../../ledger/params-range.ts';
+import { ungovernedRetentionMs } from '../../ledger/params-range.ts';
 import { objectKey } from '../../modules/admission/state-keys.ts';
 import type { RecordedChange } from '../../modules/admission/types.ts';
 import type { Payload } from '../../types/transaction.ts';
@@ -31,7 +33,7 @@ export interface RecordSources {
   readonly store: NodeDatabase;
   readonly connected: () => readonly ValidatorId[];
   readonly findBody: (hash: Hash, likely?: readonly ValidatorId[]) => Promise<Uint8Array | undefined>;
-  readonly keepBody: (hash: Hash, bytes: Uint8Array, orgs: readonly OrgId[]) => Promise<void>;
+  readonly keepBody: (hash: Hash, bytes: Uint8Array, readers: readonly string[]) => Promise<void>;
   readonly bodyOrgs: () => readonly OrgId[];
 }
 
@@ -133,8 +135,10 @@ export class RecordReader {
     const here = store.getBody(bodyHash);
     if (here !== undefined && this.#expiresTooSoon(attestation)) await keepBody(bodyHash, here, []);
     if (here !== undefined) return here;
+    const isOwed = this.#isOwed(record);
+    if (!isOwed && retentionMs(reader.params(), this.#policies(), attestation.attributes) === undefined) return 'gone';
     const bytes = await findBody(bodyHash, nodes);
-    if (bytes === undefined && (reader.isErased(bodyHash) || this.#isExpired(record))) return 'gone';
+    if (bytes === undefined && (reader.isErased(bodyHash) || !isOwed)) return 'gone';
     if (bytes === undefined) return nodes.some((node) => connected().includes(node)) ? 'withheld' : 'unreachable';
     try {
       verifyBody(bytes, attestation, sha256);
@@ -144,6 +148,22 @@ export class RecordReader {
     }
     await keepBody(bodyHash, bytes, bodyOrgs());
     return bytes;
+  }
+
+  /** Whether this node has no body of the record, and no other node needs to have one. */
+  lacksValues(record: AdmittedRecord): boolean {
+    return !this.#deps.store.hasBody(record.attestation.bodyHash) && !this.#isOwed(record);
+  }
+
+  /** Whether a policy is about this object now. */
+  isConcerned(name: ObjectName): boolean {
+    return concernsObject(this.#policies(), editOf({ ...name, cluster: this.#deps.cluster }));
+  }
+
+  /** Keeps what an observer saw of a bypass. Any voter may have to ratify it, if the object is governed. */
+  keepSnapshot(hash: Hash, bytes: Uint8Array, name: ObjectName): Promise<void> {
+    const { keepBody, bodyOrgs } = this.#deps;
+    return keepBody(hash, bytes, [...bodyOrgs(), AUDITORS, ...(this.isConcerned(name) ? [VOTERS] : [])]);
   }
 
   /** The object became governed after this write, and will be compared with it for longer than its body was meant to be kept. */
@@ -156,13 +176,10 @@ export class RecordReader {
     return expiresMs <= Date.now() + shortMs && concernsObject(this.#policies(), attributes);
   }
 
-  /** True if the record is so old that its body need not be kept. */
-  #isExpired({ attestation, height, timeMs = Infinity }: AdmittedRecord): boolean {
-    const { bodyRetentionMs, ungovernedBodyRetentionMs } = this.#deps.reader.params();
+  /** Whether the nodes that attested the write must still have its body. They keep none if no policy was about the object then. */
+  #isOwed({ attestation, height, timeMs = Infinity }: AdmittedRecord): boolean {
     const thenInForce = this.#policies().filter(({ sinceHeight = 0 }) => sinceHeight < height);
     const wasGoverned = this.#approved.has(attestation) || concernsObject(thenInForce, attestation.attributes);
-    // A vote may have raised the retention since, which brings no body back.
-    const mayBeShort = ungovernedBodyRetentionMs !== undefined && !wasGoverned;
-    return timeMs + (mayBeShort ? PARAM_RANGES.ungovernedBodyRetentionMs.floor : bodyRetentionMs) < Date.now();
+    return wasGoverned && timeMs + this.#deps.reader.params().bodyRetentionMs >= Date.now();
   }
 }

@@ -36,7 +36,11 @@ describe('P8: proposals whose bodies nobody has', () => {
     let asked = 0;
     let askedBefore = -1;
     const published = new Promise<number>((resolve) => {
-      const bodies = new Bodies({
+      const bodies: Bodies = new Bodies({
+        readers: {
+          passesOn: () => true,
+          proposed: (_proposal, hash) => bodies.find(hash).then((bytes) => bytes && { bytes, readers: [] }),
+        },
         clusters: () => [],
         store: {
           bodyInfo: () => undefined,

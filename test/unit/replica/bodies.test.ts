@@ -42,7 +42,11 @@ function node(more: Partial<Deps> = {}) {
       [...held].flatMap(([hash, { info }]) => ((info.expiresMs ?? Infinity) < nowMs ? hash : [])),
   };
   const published: number[] = [];
-  const bodies = new Bodies({
+  const bodies: Bodies = new Bodies({
+    readers: {
+      passesOn: () => true,
+      proposed: (proposal, hash) => bodies.find(hash).then((bytes) => bytes && { bytes, readers: proposal.electors }),
+    },
     store,
     network: { connected: () => [], request: () => Promise.reject(new Error('nobody')) } as never,
     sha256,

@@ -10,7 +10,7 @@ import type { Session } from '../../core/chain/session.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
 import type { KeyOptions } from '../../core/output/options.ts';
 import { canonicalise, objectWithoutKey } from '../../core/prediction/canonical.ts';
-import { fetchBody, whyMissing } from '../../core/records/bodies.ts';
+import { fetchBody, isUngoverned, whyMissing } from '../../core/records/bodies.ts';
 import { madeByControlPlane, type LatestChange } from '../../core/records/latest-change.ts';
 import { withReplicas } from '../findings/net-change.ts';
 import { approvalOf } from './approval.ts';
@@ -19,6 +19,8 @@ import { comparedWithRecord } from './compared-sides.ts';
 import { explainDifference, writesAfter } from './controller-writes.ts';
 import { differsHarmlessly } from './harmless-change.ts';
 import type { Verdict } from './verification.ts';
+import { verifyBaseline } from './verify-baseline.ts';
+import { verifyByHash } from './verify-by-hash.ts';
 
 const result = (outcome: Verdict['outcome'], reason: string): Verdict => ({ outcome, reason });
 
@@ -45,8 +47,13 @@ export async function verifyContent(
     change = (await fetchBody(session, identity, attestation)).whole;
   } catch (error) {
     if (!isChainError(error)) throw error;
-    const [code, why] = await whyMissing(session, attestation, error);
-    return result(code, why);
+    const [code, why] = await whyMissing(session, attestation, error, record.leaf.height);
+    if (code === 'BODY_ERASED') return result(code, why);
+    const byHash = await verifyByHash(session, identity, record, attestation, live, replicas);
+    if (byHash?.outcome !== 'UNPROVEN' || !isUngoverned(why)) return byHash ?? result(code, why);
+    // If a policy has adopted the object since, its baseline says what the object must be.
+    const compares = replicas === undefined ? 'all' : 'content';
+    return (await verifyBaseline(session, attributes, records, record.index, options, compares)) ?? byHash;
   }
   const recorded = change.new && replicas !== undefined ? withReplicas(change.new, replicas) : change.new;
   const resource = await new KubeApi(session.terminal, session.options).servedResource(

@@ -19,7 +19,8 @@ import {
 import { auditTargetOf, type Named } from './audit-target.ts';
 import { clusterNameOf, type Session } from '../../core/chain/session.ts';
 import { qualifiedResource } from '../../core/cluster/objects.ts';
-import { checkNamespace, withScope, type ResourceType } from '../../core/cluster/resource-types.ts';
+import { type ResourceType } from '../../../../src/client/builtin-resources.ts';
+import { checkNamespace, withScope } from '../../core/cluster/resource-types.ts';
 import type { KeyOptions, ListOptions } from '../../core/output/options.ts';
 import type { PagerOptions } from '../../core/output/pager.ts';
 import { isTable } from '../../core/output/print.ts';

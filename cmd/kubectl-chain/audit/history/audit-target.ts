@@ -1,5 +1,6 @@
 import { isChainError } from '../../../../src/errors/chain-error.ts';
-import { resourceType, typeAndName, type ResourceType } from '../../core/cluster/resource-types.ts';
+import { type ResourceType } from '../../../../src/client/builtin-resources.ts';
+import { resourceType, typeAndName } from '../../core/cluster/resource-types.ts';
 import type { RecordJson } from '../../core/records/record.ts';
 import { CHAIN_RESOURCES } from '../../core/records/transaction-views.ts';
 

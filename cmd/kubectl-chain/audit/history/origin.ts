@@ -1,6 +1,7 @@
 import type { ChainReader } from '../../../../src/client/reader.ts';
 import type { Owner } from '../../../../src/modules/admission/types.ts';
-import { resourceOfKind, withScope } from '../../core/cluster/resource-types.ts';
+import { resourceOfKind } from '../../../../src/client/builtin-resources.ts';
+import { withScope } from '../../core/cluster/resource-types.ts';
 import { objectHistory } from '../../core/records/history.ts';
 import type { ObjectName } from '../../core/records/latest-change.ts';
 import { describeRecords, referenceText, shownDecision, type RecordJson } from '../../core/records/record.ts';

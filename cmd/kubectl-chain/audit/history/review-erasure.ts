@@ -9,7 +9,7 @@ import { amendmentKey } from '../../../../src/modules/amendments/state-keys.ts';
 import type { Amendment } from '../../../../src/modules/amendments/types.ts';
 import { auditKey } from '../../../../src/schema/audit-keys.ts';
 import type { ClusterId, Hash } from '../../../../src/types/brand.ts';
-import { resourceOfKind } from '../../core/cluster/resource-types.ts';
+import { resourceOfKind } from '../../../../src/client/builtin-resources.ts';
 import { when, type ChangeOf, type PartialReview } from '../../core/config/change-review.ts';
 import { compare, versionOf } from '../../core/config/comparison.ts';
 import { recordTitle, reviewRecord } from '../../core/config/record-review.ts';

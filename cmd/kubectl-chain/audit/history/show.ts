@@ -39,7 +39,7 @@ import { loadWithRights } from '../../core/proposals/rights/load.ts';
 import { sourceText } from '../../core/proposals/source.ts';
 import { checkedBases } from '../../core/proposals/stated-base.ts';
 import { proposalHighlights } from '../../core/proposals/summary/summary.ts';
-import { diffOrReason, fetchBody } from '../../core/records/bodies.ts';
+import { diffOrReason, fetchBody, withoutCodeIfUngoverned } from '../../core/records/bodies.ts';
 import { isWriteTo } from '../../core/records/latest-change.ts';
 import { linesAt, parseReference, recordByIndex, type RecordReference } from '../../core/records/record-reference.ts';
 import {
@@ -105,7 +105,9 @@ async function showRecord(session: Session, reference: RecordReference, options:
   const identity = await identityIfAny(session, options);
   const origin = await originOf(session.reader, described, ({ index }) => ownersInBody(session, identity, index));
   const diff =
-    payload.kind === 'mutation' ? await diffOrReason(session, identity, payload.attestation, described.proposal) : null;
+    payload.kind === 'mutation'
+      ? await diffOrReason(session, identity, payload.attestation, described.proposal, record.leaf.height)
+      : null;
   if (!isTable(options))
     return printOne(terminal, options, recordView, {
       ...described,
@@ -126,7 +128,7 @@ async function showRecord(session: Session, reference: RecordReference, options:
       `warning: somebody else acted under the name of this user: finding/${id} (${state}): ${printable(detail)}\n`,
     );
   }
-  if (reason !== '') terminal.stderr(`note: ${printable(reason)}\n`);
+  if (reason !== '') terminal.stderr(`note: ${printable(withoutCodeIfUngoverned(reason))}\n`);
 }
 
 /** For a decided change, if its content may be read. Errors are ignored, because this only adds to the diff. */

@@ -29,6 +29,10 @@ export const reportCommands: readonly CommandDefinition[] = [
         .option('--no-headers', 'print the table or CSV without headers')
         .option('--all', 'also list the writes of the control plane, and recorded connections to the nodes')
         .option('--max-diffs <n>', 'with -o html and a key: maximum number of diffs in the page (default 2000)')
+        .option(
+          '--ungoverned-diffs',
+          "with -o html and an auditor's key: also include the kept values of ungoverned writes",
+        )
         .option('--as-of <time>', 'use only the records that the log had at this time, to reproduce an earlier report')
         .option('--verify <file>', 'instead of printing the report, compare it with this file'),
     run: async (terminal, _words, options) => (await import('./report.ts')).report(terminal, options),

@@ -21,6 +21,7 @@ import { earlierFormatOf, verifyReport } from './verify-report.ts';
 
 export interface ReportOptions extends ScopeOptions, KeyOptions {
   readonly maxDiffs?: string;
+  readonly ungovernedDiffs?: boolean;
   readonly verify?: string;
 }
 
@@ -59,7 +60,8 @@ export async function report(terminal: Terminal, options: ReportOptions): Promis
       const verdict = file === undefined ? exitCode.ok : await verifyReport(session, identity, pieces, file, earlier);
       if (verdict === exitCode.refused) return verdict;
       if (file === undefined) {
-        await print(session, identity, pieces, identity ? rowsWithDiff(made, Number(maxDiffs)) : new Set(), progress);
+        const withDiff = rowsWithDiff(made, identity ? Number(maxDiffs) : 0, options.ungovernedDiffs === true);
+        await print(session, identity, pieces, withDiff, progress);
         const flags = `${flagsOf(scope)} -o ${output}${options.headers === false ? ' --no-headers' : ''}`;
         if (output !== 'table' || options.headers === false)
           for (const line of headline(made.summary)) terminal.stderr(`note: ${line}\n`);
@@ -97,10 +99,12 @@ async function warnOfLaterExceptions({ reader, terminal }: Session, made: Report
 /** The rows of one finding share a record. */
 const contentKey = ({ record, bypass }: Row): string => `${record} ${bypass?.object ?? ''}`;
 
-/** The first `max` changes with a content: those that needed votes before all others. */
-function rowsWithDiff(made: Report, max: number): ReadonlySet<string> {
+/** The first `max` changes with a content: those that needed votes before all others. A page is passed on, so it has the values of ungoverned writes only on request. */
+function rowsWithDiff(made: Report, max: number, withUngoverned: boolean): ReadonlySet<string> {
+  if (max === 0) return new Set();
   const [first, others]: [string[], string[]] = [[], []];
   for (const row of made.rows()) {
+    if (row.basis === 'no-policy' && !withUngoverned) continue;
     const isFirst = row.proposal !== null || (row.exception !== null && row.exception !== 'warned');
     const list = isFirst ? first : others;
     if (hasContent(row) && list.length < max) list.push(contentKey(row));

@@ -4,6 +4,7 @@ import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { durationSchema, parameterSchema } from '../../../../src/files/duration.ts';
 import { KEY } from '../../../../src/execution/state-keys.ts';
 import { PARAM_RANGES } from '../../../../src/ledger/index.ts';
+import { valuesKeptInSchema } from '../../../../src/schema/chain.ts';
 import type { ChainParams, ConfigPolicy } from '../../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { SINCE_VERSION } from '../../../../src/types/rules.ts';
@@ -29,7 +30,9 @@ export function proposeParams(terminal: Terminal, options: FileOptions): Promise
     z.strictObject({
       ...documentHeader,
       kind: z.literal('ChainParams'),
-      spec: z.object({ receipts: z.boolean().optional() }).catchall(z.unknown()),
+      spec: z
+        .object({ receipts: z.boolean().optional(), valuesKeptIn: valuesKeptInSchema.optional() })
+        .catchall(z.unknown()),
     }),
     z.strictObject({
       ...documentHeader,
@@ -57,7 +60,7 @@ export function proposeParams(terminal: Terminal, options: FileOptions): Promise
         }));
       }
       const before = documentOf(values, KEY.params);
-      const { receipts, ...written } = found.spec;
+      const { receipts, valuesKeptIn, ...written } = found.spec;
       const unknown = Object.keys(written).find((name) => !Object.hasOwn(PARAM_RANGES, name));
       if (unknown !== undefined)
         throw contentError(document.placeOf(['spec', unknown]), `unknown parameter ${unknown}`);
@@ -68,7 +71,8 @@ export function proposeParams(terminal: Terminal, options: FileOptions): Promise
       const needed = SINCE_VERSION.ungovernedRetention;
       if ('ungovernedBodyRetentionMs' in numbers && rules.version < needed)
         throw new ChainError('LEDGER_RULES', { needed, appVersion: rules.version });
-      return paramsPut(before, { ...numbers, ...(receipts === true && receiptsOn(rules)) });
+      const kept = valuesKeptIn && keptIn(valuesKeptIn, rules);
+      return paramsPut(before, { ...numbers, ...kept, ...(receipts === true && receiptsOn(rules)) });
     });
     return withUpgradeNote(terminal, session, changes);
   });
@@ -91,8 +95,17 @@ function receiptsOn({ version, hasReceipts }: Rules): Partial<ChainParams> {
   return { receipts: true };
 }
 
+/** Throws LEDGER_RULES. */
+function keptIn(namespaces: readonly string[], { version }: Rules): Partial<ChainParams> {
+  if (namespaces.length > 0 && version < SINCE_VERSION.keptValues)
+    throw new ChainError('LEDGER_RULES', { needed: SINCE_VERSION.keptValues, appVersion: version });
+  return { valuesKeptIn: [...new Set(namespaces)].toSorted() };
+}
+
 function paramsPut(before: ChainParams | undefined, changed: Partial<ChainParams>): ConfigChange[] {
-  const params = { ...before, ...changed } as ChainParams;
+  const { valuesKeptIn = [], ...others } = { ...before, ...changed } as ChainParams;
+  // The chain stores no empty list.
+  const params = valuesKeptIn.length === 0 ? others : { ...others, valuesKeptIn };
   return putIfChanged(before, params, (replaces) => ({
     type: 'params-put',
     params,

@@ -32,8 +32,17 @@ export async function reviewParams(
   });
 }
 
+const keptOnlyIn = ({ valuesKeptIn = [] }: ChainParams, other: ChainParams): string =>
+  valuesKeptIn.filter((namespace) => other.valuesKeptIn?.includes(namespace) !== true).join(', ');
+
 export function paramsWeakenings(before: ChainParams, params: ChainParams): readonly string[] {
+  const [added, removed] = [keptOnlyIn(params, before), keptOnlyIn(before, params)];
   return [
+    ...when(
+      added !== '',
+      `nodes keep the values of ungoverned writes in ${added} for ${exactDuration(ungovernedRetentionMs(params))}; auditors can read them even if RBAC forbids it, and other members cannot`,
+    ),
+    ...when(removed !== '', `nodes no longer keep the values of new ungoverned writes in ${removed}`),
     ...when(
       params.bodyRetentionMs < before.bodyRetentionMs,
       `nodes delete the contents of changes sooner: ${fromTo(before.bodyRetentionMs, params.bodyRetentionMs)}`,

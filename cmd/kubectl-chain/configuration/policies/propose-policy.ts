@@ -20,7 +20,7 @@ import { appVersionInForce } from '../../core/chain/app-version.ts';
 import { organisations } from '../../core/chain/identity.ts';
 import type { Session } from '../../core/chain/session.ts';
 import { clusterRecords, documentsBy } from '../../core/chain/state-documents.ts';
-import { resourceOfKind } from '../../core/cluster/resource-types.ts';
+import { resourceOfKind } from '../../../../src/client/builtin-resources.ts';
 import { proposeConfig, requiredFiles, requireVersion, type FileOptions } from '../../core/config/propose-config.ts';
 import { valuesAt } from '../../core/output/json-path.ts';
 import { apiVersion } from '../../core/output/print.ts';

@@ -1,19 +1,11 @@
 import type { ChainReader } from '../../../../src/client/reader.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
-import { BUILTIN_RESOURCES } from '../../../../src/client/builtin-resources.ts';
+import { BUILTIN_RESOURCES, type ResourceType } from '../../../../src/client/builtin-resources.ts';
 import { objectKey } from '../../../../src/modules/admission/state-keys.ts';
 import { LABEL_PATTERN } from '../../../../src/schema/scalars.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
 import { usageError } from '../terminal/usage-error.ts';
-
-export interface ResourceType {
-  readonly group: string;
-  readonly resource: string;
-  readonly isNamespaced: boolean;
-  /** The type is in no table, so it is assumed to be namespaced. */
-  readonly isCustom?: true;
-}
 
 /**
  * `deploy`, `deployment`, `deployments`, `deployments.apps`, `deployments.v1.apps`. Any other text with a dot is a plural with its group, and counts
@@ -30,19 +22,6 @@ export function resourceType(text: string): ResourceType {
   }
   if (first === '' || group === '') throw new ChainError('CLI_RESOURCE_TYPE', { type: text });
   return { group, resource: first, isNamespaced: true, isCustom: true };
-}
-
-/** The resource of a kind from an ownerReference: exact for built-in kinds; for others by the rule that nearly all follow. */
-export function resourceOfKind(group: string, kind: string): ResourceType {
-  const singular = kind.toLowerCase();
-  const known = BUILTIN_RESOURCES.find(([, name, , knownGroup]) => name === singular && knownGroup === group);
-  if (known !== undefined) return { group, resource: known[0], isNamespaced: known[4] };
-  const plural = /(?:s|x|ch|sh)$/.test(singular)
-    ? `${singular}es`
-    : /[^aeiou]y$/.test(singular)
-      ? `${singular.slice(0, -1)}ies`
-      : `${singular}s`;
-  return { group, resource: plural, isNamespaced: true, isCustom: true };
 }
 
 /** The resource type with its scope. A type that is in no table is cluster-scoped if the log has an object of this name without a namespace. */

@@ -1,17 +1,21 @@
 import { renderDiff, verifyBody, type Attested, type VerifiedBody } from '../../../../src/change/index.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts';
+import { begunBefore, concernsObject } from '../../../../src/governance/concerned-objects.ts';
 import { tombstoneKey } from '../../../../src/execution/state-keys.ts';
 import { proposalKey } from '../../../../src/modules/proposals/state-keys.ts';
 import type { Hash } from '../../../../src/types/brand.ts';
 import { mapConcurrently } from '../chain/concurrency.ts';
 import { signedRequest, type Identity } from '../chain/identity.ts';
+import { policiesInForce } from '../chain/policies-in-force.ts';
 import type { Session } from '../chain/session.ts';
 import { readDocument } from '../chain/state-documents.ts';
 import { hidesCommandLine, withCommandLine } from './exec-command.ts';
 
 /** Bodies that are requested at the same time. */
-const fetchedAtOnceMax = 8;
+const FETCHED_AT_ONCE_MAX = 8;
+const NOT_KEPT = 'the log keeps no values of this write, because no policy was about it';
+const FOR_AUDITORS = 'only auditors may read the values of this write, because no policy was about it';
 
 /** Fetches a body with a member's signed request, and opens it only if it matches the record. */
 export function fetchBody(session: Session, identity: Identity, attested: Attested): Promise<VerifiedBody> {
@@ -42,13 +46,14 @@ export function requestBody<T>(
 
 /**
  * The diff of a recorded change, or why it cannot be shown: BODY_ERASED if a vote erased it, otherwise BODY_UNAVAILABLE. Voters of the proposal also
- * see the command line in it.
+ * see the command line in it. `height`: that of its record, if it has one.
  */
 export async function diffOrReason(
   session: Session,
   identity: Identity | undefined,
   attested: Attested,
   proposal: number | null,
+  height?: number,
 ): Promise<{ readonly diff: readonly string[] | null; readonly reason: string; readonly body?: VerifiedBody }> {
   if (identity === undefined) return { diff: null, reason: 'BODY_UNAVAILABLE: only members may read it; use --key' };
   try {
@@ -56,7 +61,7 @@ export async function diffOrReason(
     return { diff: await readableDiff(session, identity, attested, proposal, body), reason: '', body };
   } catch (error) {
     if (!isChainError(error)) throw error;
-    return { diff: null, reason: (await whyMissing(session, attested, error)).join(': ') };
+    return { diff: null, reason: (await whyMissing(session, attested, error, height)).join(': ') };
   }
 }
 
@@ -89,11 +94,24 @@ export async function whyMissing(
   session: Session,
   attested: Attested,
   error: ChainError,
+  height = Infinity,
 ): Promise<readonly [code: 'BODY_ERASED' | 'BODY_UNAVAILABLE', reason: string]> {
   const key = tombstoneKey(attested.bodyHash);
   const erased = (await session.reader.state([key])).values.get(key) !== undefined;
-  return erased ? ['BODY_ERASED', 'the members voted to erase it'] : ['BODY_UNAVAILABLE', error.message];
+  if (erased) return ['BODY_ERASED', 'the members voted to erase it'];
+  const code = isChainError(error, 'CLIENT_REFUSED') ? error.payload.code : error.code;
+  const isRefused = code === 'BODY_UNKNOWN' || code === 'BODY_FORBIDDEN';
+  if (!isRefused || concernsObject(begunBefore(await policiesInForce(session), height), attested.attributes))
+    return ['BODY_UNAVAILABLE', error.message];
+  return ['BODY_UNAVAILABLE', code === 'BODY_UNKNOWN' ? NOT_KEPT : FOR_AUDITORS];
 }
+
+/** Whether the reason for a missing body is that no policy was about its write. */
+export const isUngoverned = (reason: string): boolean => reason.endsWith(NOT_KEPT) || reason.endsWith(FOR_AUDITORS);
+
+/** It is normal that an ungoverned write has no values, so people need no error code for that. */
+export const withoutCodeIfUngoverned = (reason: string): string =>
+  isUngoverned(reason) ? reason.replace('BODY_UNAVAILABLE: ', '') : reason;
 
 /** The opened bodies of all changes of a proposal, in order. Throws CLI_BODY if one is unavailable: nobody should approve the proposal then. */
 export async function allBodies(
@@ -102,7 +120,7 @@ export async function allBodies(
   proposal: number,
   changes: readonly (Attested & { readonly title: string })[],
 ): Promise<readonly VerifiedBody[]> {
-  return mapConcurrently(changes, fetchedAtOnceMax, async (change) => {
+  return mapConcurrently(changes, FETCHED_AT_ONCE_MAX, async (change) => {
     try {
       return await withCommandLine(session, identity, proposal, change, await fetchBody(session, identity, change));
     } catch (error) {

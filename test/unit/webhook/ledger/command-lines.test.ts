@@ -46,6 +46,7 @@ function node(peers: readonly Peer[] = []): Peer {
     },
   };
   const bodies = new Bodies({
+    readers: { passesOn: () => true },
     clusters: () => [],
     store: {
       bodyInfo: (hash: Hash) => held.get(hash)?.info,

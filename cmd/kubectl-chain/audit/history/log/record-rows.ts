@@ -2,7 +2,7 @@ import type { VerifiedBody } from '../../../../../src/change/index.ts';
 import type { VerifiedRecord } from '../../../../../src/client/answer.ts';
 import { configTitle } from '../../../../../src/client/config-title.ts';
 import { mapConcurrently } from '../../../core/chain/concurrency.ts';
-import { diffOrReason, fetchBody } from '../../../core/records/bodies.ts';
+import { diffOrReason, fetchBody, withoutCodeIfUngoverned } from '../../../core/records/bodies.ts';
 import { referenceText, type RecordJson } from '../../../core/records/record.ts';
 import { orUndefined } from '../../../core/terminal/or-undefined.ts';
 import { printable } from '../../../core/terminal/printable.ts';
@@ -60,15 +60,17 @@ export async function recordRows(
 async function contentOf(
   context: RowContext,
   line: RecordJson,
-  { transaction: { payload } }: VerifiedRecord,
+  { leaf, transaction: { payload } }: VerifiedRecord,
 ): Promise<{ readonly body?: VerifiedBody | undefined; readonly diff: readonly string[] }> {
   const { session, withDiffs } = context;
   if (payload.kind !== 'mutation' || !(withDiffs || hasValues(line))) return { diff: [] };
   const identity = await context.identity();
   if (identity === undefined) return { diff: [] };
   if (!withDiffs) return { body: await fetchBody(session, identity, payload.attestation).catch(orUndefined), diff: [] };
-  const { body, diff, reason } = await diffOrReason(session, identity, payload.attestation, line.proposal);
-  return { body, diff: diff ?? [`(no diff: ${printable(reason)})`] };
+  const { body, diff, reason } = await diffOrReason(session, identity, payload.attestation, line.proposal, leaf.height);
+  if (diff !== null) return { body, diff };
+  const fields = line.operation === 'UPDATE' ? line.paths.map((path) => `~ ${printable(path)}`) : [];
+  return { diff: [...fields, `(no diff: ${printable(withoutCodeIfUngoverned(reason))})`] };
 }
 
 /** A record that changes no object of a cluster, such as a ballot. */

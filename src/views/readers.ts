@@ -1,0 +1,55 @@
+// This file names the people who may read the values in a body. A node stores these names with the body, in the same
+// list as the organisations, so they reach its replicas and backups, and outlast the policy.
+
+import { editOf, withoutExemptions } from '../governance/concerned-objects.ts';
+import { isAbout } from '../governance/match.ts';
+import type { Policy, PolicySpec } from '../governance/policy.ts';
+import { idOf, namesIn } from '../governance/teams/roster.ts';
+import type { OrgId } from '../types/brand.ts';
+import type { Member, Team } from '../types/chain.ts';
+import type { ChangeAttributes } from '../types/change.ts';
+
+/** Auditors read every body. If they are named, the list is complete, and nobody has to look for further readers. */
+export const AUDITORS = 'reader/auditors';
+export const VOTERS = 'reader/voters';
+export const PROPOSERS = 'reader/proposers';
+
+export const memberAsReader = (org: OrgId, member: string): string => `reader/member/${idOf({ org, member })}`;
+const votersOfOrg = (org: OrgId): string => `reader/voters/${org}`;
+/** A team, or `ORG/MEMBER`. */
+const approver = (name: string): string => `reader/approver/${name}`;
+
+export const isReaderName = (name: string): boolean => name.startsWith('reader/');
+
+type Votes = Pick<PolicySpec['require'], 'approvals' | 'approvers' | 'requiredOrgs' | 'veto'>;
+
+/** Everybody whose ballot can count for this requirement. */
+export function votersOn({ approvals, approvers = [], requiredOrgs, veto }: Votes): readonly string[] {
+  if (approvals > 0) return [VOTERS];
+  return [...approvers.flatMap(namesIn).map(approver), ...[...requiredOrgs, ...veto].map(votersOfOrg)];
+}
+
+/**
+ * Those who vote on this write, or on an edit of its object, which would show them the same values. That includes the
+ * writes of exempt users, and those that a policy only warns about.
+ */
+export function votersOnWrite(policies: readonly Policy[], write: ChangeAttributes): readonly string[] {
+  return policies.flatMap(({ spec, digest }) => {
+    if (spec.when !== undefined && write.unmet?.includes(digest) === true) return [];
+    const whole = withoutExemptions(spec);
+    const withAnyPath = { ...whole, match: whole.match.map(({ paths: _paths, ...entry }) => entry) };
+    return isAbout(whole, write) || isAbout(withAnyPath, editOf(write)) ? votersOn(spec.require) : [];
+  });
+}
+
+/** All names that stand for this member. */
+export function namesOfReader(org: OrgId, { name, roles }: Member, teams: readonly Team[]): readonly string[] {
+  const id = idOf({ org, member: name });
+  const own = teams.filter(({ members }) => members.includes(id)).map((team) => team.name);
+  return [
+    memberAsReader(org, name),
+    ...(roles.includes('member') ? [VOTERS, votersOfOrg(org), ...[id, ...own].map(approver)] : []),
+    ...(roles.includes('proposer') ? [PROPOSERS] : []),
+    ...(roles.includes('auditor') ? [AUDITORS] : []),
+  ];
+}
