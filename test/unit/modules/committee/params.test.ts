@@ -25,3 +25,14 @@ test('P9: earlier rules refuse that parameter, in a vote and in a genesis', () =
   const options = { appVersion: 8, params: { ungovernedBodyRetentionMs: 30 * DAY_MS } };
   expect(() => validateGenesis(genesisOf(options), () => true)).toThrow('needs version 9');
 });
+
+test.each([
+  [APP_VERSION_NEWEST, 'EXECUTED', ['hr']],
+  [11, 'LEDGER_RULES', undefined],
+])('P9: under rules %i, a vote to keep the values of a namespace ends with %s', (appVersion, outcome, kept) => {
+  const chain = new TestChain({ appVersion }).ready();
+  const before = chain.app.params();
+  const params = { ...before, valuesKeptIn: ['hr'] };
+  expect(decide(chain, [{ type: 'params-put', params, replaces: versionOf(before) }])).toContain(outcome);
+  expect(chain.app.params().valuesKeptIn).toEqual(kept);
+});

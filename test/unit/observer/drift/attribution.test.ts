@@ -5,6 +5,7 @@ import type { StartVerdict } from '../../../../src/observer/drift/api-server-sta
 import { requestOf } from '../../../../src/observer/watch/normalised-object.ts';
 import { Attribution } from '../../../../src/observer/drift/attribution.ts';
 import type { ObservedDeps } from '../../../../src/observer/drift/observed-only.ts';
+import { UnkeptValues } from '../../../../src/observer/drift/unkept-values.ts';
 import { OlderObjects } from '../../../../src/observer/drift/older-objects.ts';
 import { ControllerWriteCheck } from '../../../../src/kube/controller-write-check.ts';
 import type { ApiResource } from '../../../../src/kube/discovery.ts';
@@ -143,6 +144,7 @@ function withCaughtUp(
   caughtUp: () => Promise<boolean>,
   contents?: AcceptedContents,
   older?: OlderObjects,
+  more: Partial<ConstructorParameters<typeof Attribution>[0]> = {},
 ): Attribution {
   const read = {
     resourceOf: (apiVersion: string, kind: string) =>
@@ -180,8 +182,26 @@ function withCaughtUp(
     caughtUp,
     isLate: () => isLate,
     startVerdict: () => startVerdict,
+    ...more,
   });
 }
+
+test('P4 a record without values excuses the content that the observer sees first, and no other after a restart', async () => {
+  const { local } = await opened(temporaryFolder());
+  admit('UPDATE', configMap(11), configMap(11, { data: { key: 'earlier' } }));
+  const afterRestart = (object: JsonObject): Promise<string[]> => {
+    const contents = new AcceptedContents(local, { context: () => context });
+    const unkept = new UnkeptValues({ lacksValues: () => true, isConcerned: () => true }, contents);
+    attribution = withCaughtUp(async () => true, contents, undefined, { unkept, body: async () => 'gone' });
+    listed([object]);
+    return check();
+  };
+  expect(await afterRestart(configMap(12))).toEqual([]);
+  expect(await afterRestart(configMap(13))).toEqual([]);
+  const bypassed = { data: { key: 'b' } };
+  expect(await afterRestart(configMap(14, bypassed))).toEqual(['x no-record 14']);
+  expect(await afterRestart(configMap(15, bypassed)), 'a restart repairs nothing').toEqual(['x no-record 15']);
+});
 
 test('P4 an object that was accepted without a record stays accepted after a restart, until its content changes', async () => {
   const { local } = await opened(temporaryFolder());

@@ -8,8 +8,12 @@ import { DecidedChain, Node } from '../../replica/snapshot/snapshot-fixture.ts';
 const { group, resource, namespace, name } = pod().attributes;
 const object = { group, resource, namespace, name };
 
-const DAY_MS = 86_400_000;
-const SHORT = { params: { ungovernedBodyRetentionMs: 30 * DAY_MS } };
+const spec = {
+  clusters: ['*'],
+  mode: 'warn',
+  match: [{ resources: [{ group, resource }] }],
+  require: { approvals: 2 },
+};
 
 async function history(options: ChainOptions = {}) {
   const chain = alone({ hooks: 2, policies: [], ...options }).ready();
@@ -44,7 +48,7 @@ test('P4: the admitted changes of an object are found with their witnesses, also
 });
 
 test('P4: a missing body is excused only when its block is older than bodies are kept', async () => {
-  const { chain, records, found } = await history();
+  const { chain, records, found } = await history({ policies: [{ name: 'pods', spec }] });
   const newest = found[0] as AdmittedRecord;
   const { timeMs, params } = chain.app.info();
   const now = vi.spyOn(Date, 'now').mockReturnValue(timeMs + params.bodyRetentionMs);
@@ -54,26 +58,9 @@ test('P4: a missing body is excused only when its block is older than bodies are
   expect(await records.body(newest)).toBe('gone');
 });
 
-test.each([
-  ['no policy concerned', [], 'gone'],
-  [
-    'a policy concerned',
-    [
-      {
-        name: 'pods',
-        spec: {
-          clusters: ['*'],
-          mode: 'warn',
-          match: [{ resources: [{ group, resource }] }],
-          require: { approvals: 2 },
-        },
-      },
-    ],
-    'unreachable',
-  ],
-])('P4: after the shorter retention, the missing body of an object that %s', async (_what, policies, answer) => {
-  const { chain, records, found } = await history({ ...SHORT, policies });
-  const now = vi.spyOn(Date, 'now').mockReturnValue(chain.app.info().timeMs + 31 * DAY_MS);
+test('P4: nobody is blamed for the missing body of an object that no policy was about', async () => {
+  const { chain, records, found } = await history();
+  const now = vi.spyOn(Date, 'now').mockReturnValue(chain.app.info().timeMs);
   onTestFinished(() => now.mockRestore());
-  expect(await records.body(found[0] as AdmittedRecord)).toBe(answer);
+  expect(await records.body(found[0] as AdmittedRecord)).toBe('gone');
 });
