@@ -38,10 +38,9 @@ export function machine(
         import('../../src/client/transport.ts'),
         import('./core/cluster/port-forwards.ts'),
       ]);
-      return httpsTransport({
-        ...options,
-        route: new PortForwards(env, kubectlFlags, options.timeoutMs, mayLogIn ? show : undefined),
-      });
+      const route = new PortForwards(env, kubectlFlags, options.timeoutMs, mayLogIn ? show : undefined);
+      route.mayConnectDirectly = options.credential !== undefined;
+      return httpsTransport({ ...options, route });
     },
   };
 }

@@ -1,5 +1,6 @@
 import Fastify, { type FastifyInstance, type FastifyRequest } from 'fastify';
 import { randomUUID } from 'node:crypto';
+import type { Socket } from 'node:net';
 import { ChainError, isChainError } from '../errors/chain-error.ts';
 import type { ApiBackend } from '../ports/api-backend.ts';
 import { costOf, isHeavy, RateLimiter, rateLimitsDefault, type RateLimits, type Refusal } from './rate-limiter.ts';
@@ -19,8 +20,13 @@ const retryAfterSeconds = 1;
 /** Twice the longest transaction. Only the routes for objects accept more: whoever reaches the API can send this much without a valid signature. */
 const bodyBytesMax = 128 * 1024;
 
+/** The kubelet and failovers have no credential, and the answers hold nothing of the log. */
+const PROBES = ['/livez', '/readyz'];
+
 export interface ApiOptions {
   readonly backend: ApiBackend;
+  /** Throws unless the caller may use this route. It is asked for every request except a probe, so a new route cannot be open by accident. */
+  readonly checkCaller: (route: string, authorization: string | undefined, socket: Socket) => void;
   readonly tls: { readonly key: string; readonly cert: string };
   readonly readiness: () => { readonly ready: boolean; readonly reasons: readonly string[] };
   readonly onRequest?: (route: string, status: number, durationMs: number) => void;
@@ -64,8 +70,9 @@ export async function createApi(options: ApiOptions): Promise<ChainApi> {
   app.server.maxConnections = connectionsMax;
   app.server.on('drop', () => options.onRefused?.('connections'));
   app.addHook('onRequest', async (request, reply) => {
-    const cost = costOfRequest(request);
-    if (cost === undefined) return;
+    const route = request.routeOptions.url ?? '';
+    if (PROBES.includes(route)) return;
+    const cost = costOfRequest(route, request);
     const leave = limiter.enter(request.ip, cost);
     const timer = isHeavy(cost) ? setTimeout(() => reply.raw.destroy(), heavyTimeoutMs) : undefined;
     // Not in `onResponse`, which is never called if the caller hung up. After some hundred of these, no request could be accepted.
@@ -73,6 +80,7 @@ export async function createApi(options: ApiOptions): Promise<ChainApi> {
       clearTimeout(timer);
       leave();
     });
+    options.checkCaller(route, request.headers.authorization, request.socket);
   });
   app.addHook('onResponse', async (request, reply) => {
     options.onRequest?.(request.routeOptions.url ?? 'unknown', reply.statusCode, reply.elapsedTime);
@@ -80,6 +88,7 @@ export async function createApi(options: ApiOptions): Promise<ChainApi> {
   app.setErrorHandler(async (error, request, reply) => {
     const coded = toCoded(error, request);
     if (coded.code === 'API_INTERNAL') options.onError?.(error, request.id);
+    if (coded.httpStatus === 401) void reply.header('www-authenticate', 'Bearer');
     if (coded.httpStatus === 429) void reply.header('retry-after', String(retryAfterSeconds));
     return reply.code(coded.httpStatus).send({ code: coded.code, message: coded.message, remedy: coded.remedy });
   });
@@ -107,10 +116,7 @@ function secureContextOf({ key, cert }: ApiOptions['tls']): { key: string; cert:
   return { key, cert, minVersion: 'TLSv1.3' };
 }
 
-/** Undefined for probes, which are always answered. */
-function costOfRequest(request: FastifyRequest): number | undefined {
-  const route = request.routeOptions.url ?? '';
-  if (route === '/livez' || route === '/readyz') return undefined;
+function costOfRequest(route: string, request: FastifyRequest): number {
   return costOf(Math.max(itemsAsked(route, request.query as Query), hasLongBody(request) ? objectItems : 0));
 }
 

@@ -70,5 +70,5 @@ function notFound(url: string, cause?: unknown): ChainError {
 }
 
 function immutable(reply: FastifyReply): FastifyReply {
-  return reply.header('cache-control', 'public, max-age=31536000, immutable').type('application/octet-stream');
+  return reply.header('cache-control', 'private, max-age=31536000, immutable').type('application/octet-stream');
 }

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { accepted } from '../client/answer.ts';
 import { memoryLastSeen } from '../client/last-seen.ts';
 import { ChainReader } from '../client/reader.ts';
-import { httpsTransport } from '../client/transport.ts';
+import { httpsTransport, type Credential } from '../client/transport.ts';
 import { ChainError } from '../errors/chain-error.ts';
 import type { LoadedGenesis } from '../ledger/index.ts';
 
@@ -32,6 +32,7 @@ export interface NodesOptions {
   readonly genesis: LoadedGenesis;
   readonly endpoints: readonly string[];
   readonly caBundle: string;
+  readonly credential: Credential;
   readonly maxAgeMs: number;
   readonly waitMs: number;
   readonly onFailure: (endpoint: string, error: Error) => void;
@@ -49,10 +50,16 @@ export class Nodes {
   /** The node that answered last comes first. */
   #nodes: readonly (Node & { open: number })[];
 
-  constructor({ genesis, endpoints, caBundle, maxAgeMs, waitMs, onFailure }: NodesOptions) {
+  constructor({ genesis, endpoints, caBundle, credential, maxAgeMs, waitMs, onFailure }: NodesOptions) {
     this.#waitMs = waitMs;
     this.#onFailure = onFailure;
-    const options = { caBundle, timeoutMs: SILENCE_MS, answerBytesMaxOf, signal: () => this.#signal.getStore() };
+    const options = {
+      caBundle,
+      credential,
+      timeoutMs: SILENCE_MS,
+      answerBytesMaxOf,
+      signal: () => this.#signal.getStore(),
+    };
     // Without a quorum, a transaction holds its connection for a long time, and reads must not wait behind it.
     const transport = httpsTransport(options);
     const forTransactions = httpsTransport(options);

@@ -3,6 +3,7 @@ import Fastify from 'fastify';
 import { pino, type Logger } from 'pino';
 import { caBundleIn, openNodeDescriptor } from '../client/descriptor.ts';
 import { genesisIn, invitationIn } from '../client/invitation.ts';
+import { credentialOf } from '../client/read-pass.ts';
 import { utf8Encode } from '../codec/index.ts';
 import { readSecret, readText } from '../config/files.ts';
 import { readSigningKey } from '../config/identity.ts';
@@ -12,6 +13,7 @@ import { ChainError, isChainError } from '../errors/chain-error.ts';
 import { openText } from '../files/text.ts';
 import { loadGenesis, type LoadedGenesis } from '../ledger/index.ts';
 import { ProcessLock } from '../db/lmdb/process-lock.ts';
+import type { Signer } from '../ports/crypto.ts';
 import { readBrokerConfig, type BrokerConfig } from './config.ts';
 import { makeFolder } from './data-folder.ts';
 import { Grants } from './grants.ts';
@@ -68,7 +70,7 @@ export async function runBroker(configFile: string): Promise<void> {
   process.once('exit', () => lock.release());
   const grants = new Grants(dataDir, genesis.hash);
   const metrics = brokerMetrics(grants);
-  const nodes = nodesOf(config, genesis, metrics, log);
+  const nodes = nodesOf(config, genesis, signer, metrics, log);
   const notary = new Notary(nodes, { chain: genesis.hash, org: member.org, name: member.name, signer });
   const certificate = await serverCertificate(config, log);
   let obstacle = '';
@@ -138,6 +140,7 @@ async function recordForever(
 function nodesOf(
   { nodes, genesisFile }: BrokerConfig,
   genesis: LoadedGenesis,
+  signer: Signer,
   metrics: BrokerMetrics,
   log: Logger,
 ): Nodes {
@@ -151,6 +154,7 @@ function nodesOf(
     genesis,
     endpoints: nodes.endpoints ?? validators.map(({ apiUrl }) => apiUrl),
     caBundle: caFile === undefined ? '' : caBundleIn(caFile, readText('CA of the nodes', caFile), 'apiCa'),
+    credential: credentialOf(genesis.hash, signer),
     maxAgeMs,
     waitMs,
     onFailure: (endpoint, error) => {

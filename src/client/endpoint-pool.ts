@@ -22,6 +22,8 @@ const retryElsewhere = new Set<string>([
   'NO_QUORUM',
   'API_OVERLOADED',
   'API_TOO_FAST',
+  // A node that is behind does not know a new member yet.
+  'API_CREDENTIAL',
 ]);
 
 /** A hedged request also goes to the next node after this time without an answer. */

@@ -31,6 +31,8 @@ const TREATMENTS = new Map<string, Treatment>([
   ['API_BAD_PARAMETER', LAGGING],
   // While a certificate is renewed, a request may be signed for that of another replica.
   ['API_UNAUTHORIZED', LAGGING],
+  // It may not know a new member yet.
+  ['API_CREDENTIAL', LAGGING],
 ]);
 
 function treatmentOf(error: unknown): Treatment | undefined {

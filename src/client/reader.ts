@@ -109,6 +109,11 @@ export class ChainReader extends LogReader {
     return this.heads.provenSets;
   }
 
+  /** SHA-256 of the TLS certificate that this node uses now. */
+  certificate(endpoint: string): Promise<Hash> {
+    return this.#options.transport.certificate(endpoint);
+  }
+
   genesis(): Promise<LoadedGenesis> {
     return this.heads.genesis();
   }
@@ -167,7 +172,10 @@ export class ChainReader extends LogReader {
     } catch (error) {
       if (!isChainError(error)) throw error;
       const [newest] = notFresh.toSorted((a, b) => b.timeMs - a.timeMs);
-      const hasNoState = error.code === 'CLIENT_UNREACHABLE' || isRefusal(error, 'API_EMPTY_CHAIN');
+      const hasNoState =
+        error.code === 'CLIENT_UNREACHABLE' ||
+        isRefusal(error, 'API_EMPTY_CHAIN') ||
+        isRefusal(error, 'API_CREDENTIAL');
       return newest ?? { timeMs: null, isFresh: false, reason: error.message, hasNoState };
     }
   }

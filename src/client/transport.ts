@@ -35,7 +35,16 @@ export interface Route {
   readonly close: () => void;
 }
 
+/** Proves a key of the chain to the nodes: see `read-pass.ts`. */
+export interface Credential {
+  /** The bearer token for the node with this certificate; undefined if there is none yet. */
+  tokenFor(audience: Hash): string | undefined;
+  /** Called when a node has refused the token, or the lack of one. The request is then sent once more. */
+  renew?(): Promise<void>;
+}
+
 export interface TransportOptions {
+  readonly credential?: Credential | undefined;
   /** PEM; empty for the certificates of the system. */
   readonly caBundle: string;
   /** Separate certificate authorities by endpoint; no other authority is accepted for these. */
@@ -96,6 +105,23 @@ function endIfSilent(sent: ClientRequest, timeoutMs: number): void {
   sent.once('close', () => clearTimeout(timer));
 }
 
+const certificateOf = (socket: TLSSocket): Hash =>
+  socket.getPeerCertificate().fingerprint256.replaceAll(':', '').toLowerCase() as Hash;
+
+/** Sends the request once the node has shown its certificate, because the token is valid only for that certificate. */
+function sendWithToken(sent: ClientRequest, credential: Credential, body: Uint8Array | undefined): void {
+  sent.once('socket', (socket) => {
+    const send = (): void => {
+      // A connection that has closed meanwhile has no certificate, and the request fails by itself.
+      const token = socket.destroyed ? undefined : credential.tokenFor(certificateOf(socket as TLSSocket));
+      if (token !== undefined) sent.setHeader('authorization', `Bearer ${token}`);
+      sent.end(body);
+    };
+    if ((socket as TLSSocket).authorized) send();
+    else socket.once('secureConnect', send);
+  });
+}
+
 function addressOf(endpoint: string): [host: string, port: number] {
   const { hostname, port } = new URL(endpoint);
   return [hostname, Number(port || 443)];
@@ -113,7 +139,7 @@ export interface Transport {
 
 /** HTTPS with the CA bundle of the chain and open connections. Rejects with CLIENT_UNREACHABLE. */
 export function httpsTransport(options: TransportOptions): Transport {
-  const { route } = options;
+  const { route, credential } = options;
   const agentFor = (caBundle: string): https.Agent =>
     new RoutedAgent(
       {
@@ -187,7 +213,8 @@ export function httpsTransport(options: TransportOptions): Transport {
       });
       endIfSilent(sent, options.timeoutMs);
       sent.on('error', (error) => fail(Object.assign(error, { wasReused: sent.reusedSocket })));
-      sent.end(body);
+      if (credential === undefined) sent.end(body);
+      else sendWithToken(sent, credential, body);
     });
   /**
    * A node or a proxy may close a connection, or a whole forward, just when it is used again. Each request may be repeated: the natural key of a
@@ -220,12 +247,18 @@ export function httpsTransport(options: TransportOptions): Transport {
       await new Promise((resolve) => setTimeout(resolve, Math.min(retryAfterSeconds, waitSecondsMax) * 1_000));
     }
   };
+  const withCredential: typeof withRetryAfter = async (...asked) => {
+    const answer = await withRetryAfter(...asked);
+    if (answer.status !== 401 || credential?.renew === undefined) return answer;
+    await credential.renew();
+    return withRetryAfter(...asked);
+  };
   const certificate = async (endpoint: string): Promise<Hash> => {
-    let fingerprint = '';
+    let hash = '' as Hash;
     await onLiveConnection('GET', endpoint, '/livez', undefined, (socket) => {
-      fingerprint = socket.getPeerCertificate().fingerprint256;
+      hash = certificateOf(socket);
     });
-    return fingerprint.replaceAll(':', '').toLowerCase() as Hash;
+    return hash;
   };
   /** A release signs a request for each object, several at a time. They share the question. */
   const asking = new Map<string, Promise<Hash>>();
@@ -235,8 +268,8 @@ export function httpsTransport(options: TransportOptions): Transport {
       asking.set(endpoint, answer);
       return answer;
     },
-    get: (endpoint, path) => withRetryAfter('GET', endpoint, path),
-    post: (endpoint, path, body) => withRetryAfter('POST', endpoint, path, body),
+    get: (endpoint, path) => withCredential('GET', endpoint, path),
+    post: (endpoint, path, body) => withCredential('POST', endpoint, path, body),
     reconnect: (endpoints) => {
       reconnections += 1;
       for (const agent of agents.values()) agent.destroy();

@@ -26,8 +26,10 @@ export function loadCometNodeKey(dataDir: string, mesh: Pick<CertificateFiles, '
 
 /** The id in CometBFT's network. */
 export function cometIdOf(seed: Uint8Array): string {
-  return toHex(sha256(fromHex(signerFromSeed(seed).publicKey)).subarray(0, idBytes));
+  return cometIdOfKey(signerFromSeed(seed).publicKey);
 }
+
+export const cometIdOfKey = (key: PublicKeyHex): string => toHex(sha256(fromHex(key)).subarray(0, idBytes));
 
 export function cometPublicKey(key: PublicKeyHex): object {
   return { type: 'tendermint/PubKeyEd25519', value: toBase64(fromHex(key)) };

@@ -13,6 +13,7 @@ interface Deps {
   readonly config: NodeConfig;
   readonly tls: CertificateFiles;
   readonly backend: ApiBackend;
+  readonly checkCaller: ApiOptions['checkCaller'];
   readonly routes?: ApiOptions['routes'];
   readonly readiness: () => Ready;
   readonly metrics: NodeMetrics;
@@ -44,6 +45,7 @@ export class ApiService {
       backend,
       tls,
       readiness,
+      checkCaller: this.#deps.checkCaller,
       routes: this.#deps.routes,
       onRequest: (route, status) => metrics.apiRequests.inc({ route, status }),
       onRefused: (reason) => metrics.apiRejected.inc({ reason }),

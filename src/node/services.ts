@@ -4,19 +4,22 @@ import type { StoreService } from '../etcd/service.ts';
 import type { ReceiversStatus } from '../types/receiver-status.ts';
 import { NodeApiBackend } from './api-backend.ts';
 import { ApiService } from './api-service.ts';
-import { BackupJobRoutes } from './backup-job/routes.ts';
+import { BACKUP_JOB_ROUTES, BackupJobRoutes } from './backup-job/routes.ts';
 import type { ClockGuard } from './clock-guard.ts';
 import type { NodeCore } from './core.ts';
 import { DiskReserve } from './disk/reserve.ts';
 import { registerFreeSpace } from './disk/free-space.ts';
 import { HookService } from './hook-service.ts';
 import type { NodeMetrics } from '../replica/metrics.ts';
+import { committedDocuments } from '../replica/state-document.ts';
 import { registerMetering } from './metrics/metering.ts';
 import { registerObserverGauges } from './metrics/observer-gauges.ts';
 import { registerReplicaGauges } from './metrics/replica-gauges.ts';
 import { ObserverService } from './observer-service.ts';
 import type { OffChain } from './off-chain.ts';
+import { trustsLoopback } from './port-forward.ts';
 import type { NodePorts } from './ports.ts';
+import { Readers } from './readers.ts';
 import type { Readiness } from './readiness.ts';
 import { ReplicaPeers } from './replicas/peers.ts';
 import { nodeStatus } from './status.ts';
@@ -125,7 +128,17 @@ export function nodeServices(core: NodeCore, parts: NodeParts): Services {
     apiCertificates: () => api.certificates,
     now,
   });
+  const readers = new Readers({
+    chain: genesis.hash,
+    docs: committedDocuments(app),
+    sentries: config.engine?.sentries ?? [],
+    trustsLoopback: trustsLoopback(config.api.listen, process.env),
+    openRoutes: config.backup?.job ? BACKUP_JOB_ROUTES : [],
+    audiences: () => api.certificates,
+    now,
+  });
   const api: ApiService = new ApiService({
+    checkCaller: (...caller) => readers.check(...caller),
     config,
     tls: identity.api,
     backend,

@@ -92,7 +92,7 @@ export interface NodeStatus {
     readonly hook: string | null;
     /** When the API server first called the webhook of this node since the node started; null if it has not. */
     readonly askedSinceMs: number | null;
-    /** The addresses that have called its webhook in the last hour. Only a node in a pod reports them, because anybody who reaches a node can read this. */
+    /** The addresses that have called its webhook in the last hour. Only a node in a pod reports them, because the members of other companies can read this. */
     readonly callers?: readonly string[];
     /** Those that the webhook of this node keeps refusing. Earlier releases do not report them. */
     readonly refusedControllers?: readonly RefusedController[];

@@ -5,16 +5,17 @@ import { pino, type Logger } from 'pino';
 import { caBundleIn } from '../client/descriptor.ts';
 import { genesisIn } from '../client/invitation.ts';
 import { memoryLastSeen } from '../client/last-seen.ts';
+import { credentialOf } from '../client/read-pass.ts';
 import { ChainReader } from '../client/reader.ts';
 import { httpsTransport } from '../client/transport.ts';
 import { cometIdOf } from '../config/comet-identity.ts';
 import { readText } from '../config/files.ts';
 import { readSeed } from '../config/identity.ts';
-import { encodePrivateKeyPem, generateSeed, nativeBackend } from '../crypto/index.ts';
+import { encodePrivateKeyPem, generateSeed, nativeBackend, signerFromSeed } from '../crypto/index.ts';
 import { isChainError } from '../errors/chain-error.ts';
 import { createDurableFile } from '../files/durable-file.ts';
 import { openText } from '../files/text.ts';
-import { loadGenesis } from '../ledger/index.ts';
+import { loadGenesis, type LoadedGenesis } from '../ledger/index.ts';
 import { RunFolder } from '../replica/cometbft/files.ts';
 import { findProgram } from '../replica/cometbft/program.ts';
 import { Supervisor } from '../replica/cometbft/supervisor.ts';
@@ -35,8 +36,9 @@ export async function runSentry(configFile: string): Promise<never> {
   const config = readSentryConfig(configFile);
   const { org, dataDir, engine } = config;
   const log = pino({ level: config.log.level, base: { org } });
-  const reader = readerOf(config);
+  const genesis = genesisOf(config);
   const nodeKey = nodeKeyOf(config);
+  const reader = readerOf(config, genesis, nodeKey);
   const id = cometIdOf(nodeKey);
   await findProgram(engine.program);
   mkdirSync(join(dataDir, 'cometbft'), { recursive: true, mode: 0o700 });
@@ -119,16 +121,25 @@ class Relay {
   }
 }
 
-function readerOf({ genesisFile, nodes: { endpoints, caFile } }: SentryConfig): ChainReader {
-  const genesis = openText(genesisFile, genesisIn(readText('genesis', genesisFile)), (bytes) =>
+function genesisOf({ genesisFile }: SentryConfig): LoadedGenesis {
+  return openText(genesisFile, genesisIn(readText('genesis', genesisFile)), (bytes) =>
     loadGenesis(bytes, nativeBackend),
   );
+}
+
+/** A node shows its state to the sentries that its configuration names. */
+function readerOf(
+  { nodes: { endpoints, caFile } }: SentryConfig,
+  genesis: LoadedGenesis,
+  nodeKey: Uint8Array,
+): ChainReader {
+  const credential = credentialOf(genesis.hash, signerFromSeed(nodeKey));
   const caBundle = caFile === undefined ? '' : caBundleIn(caFile, readText('CA of the nodes', caFile), 'apiCa');
   return new ChainReader({
     genesisHash: genesis.hash,
     genesisBytes: genesis.bytes,
     endpoints,
-    transport: httpsTransport({ caBundle, timeoutMs: readTimeoutMs }),
+    transport: httpsTransport({ caBundle, credential, timeoutMs: readTimeoutMs }),
     lastSeen: memoryLastSeen(),
     nowMs: () => Date.now(),
     // It never asks for freshness: a quorum may be waiting for this sentry.

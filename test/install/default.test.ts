@@ -7,6 +7,7 @@ import { podWebhookPort } from '../../cmd/kubectl-chain/installation/node/object
 import { version } from '../../src/version.ts';
 import { checklist, readme } from './default/readme.ts';
 import { etcdctlOf, prepareCompany, startMachine } from './default/site.ts';
+import { expectStrangerLearnsNothing } from './default/stranger.ts';
 import type { Machine } from './machine/machine.ts';
 import { assertDown, assertRepaired, GOVERNED_CHANGE, type Site } from './outages.ts';
 import type { Typing } from './people.ts';
@@ -106,6 +107,13 @@ test('P2: the audit shows each attempt, and a change elsewhere', async () => {
   for (const row of [/alice.* refused/, /alice.* alice, bob/, /bob.* refused/]) expect(audit).toMatch(row);
   await alice('kubectl create configmap elsewhere');
   expect(await carol('kubectl chain audit configmap/elsewhere -n default')).toContain('no vote needed');
+});
+
+test('a Pod learns nothing of the log on any port or route, and a port-forward reads it without a key', async () => {
+  await expectStrangerLearnsNothing(site, ['alice', 'bob', 'carol', 'shop', 'elsewhere']);
+  const withoutKey = 'KUBECTL_CHAIN_KEY= kubectl chain audit configmap/elsewhere -n default';
+  expect(await site.people.must('carol', withoutKey)).toContain('alice');
+  await site.people.must('carol', 'test ! -e "$KUBECTL_CHAIN_HOME/read-passes"');
 });
 
 test('another namespace is governed by vote: first with warnings, then with refusals', async () => {

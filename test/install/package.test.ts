@@ -140,7 +140,9 @@ describe('the package', () => {
     try {
       const endpoint = ['--endpoint', `https://127.0.0.1:${api}`, '--ca-bundle', 'node/tls/api-ca.crt'];
       await ran('kubectl-chain', 'trust', 'add', 'demo', '--genesis', 'genesis.json', ...endpoint);
-      await ran('kubectl-chain', 'status', '--wait-for', 'healthy', '--timeout', '120s');
+      // A node on a host answers only to a key. The later commands use the read pass that this one stores.
+      const withKey = ['KUBECTL_CHAIN_KEY=alice.pem', 'KUBECTL_CHAIN_PASSPHRASE_FILE=passphrase', 'kubectl-chain'];
+      await ran('sh', '-c', `${withKey.join(' ')} status --wait-for healthy --timeout 120s`);
       writeFileSync(join(folder, 'policy.yaml'), policy);
       const sign = ['--key', 'alice.pem', ...key, '--yes'];
       expect(await ran('kubectl-chain', 'propose', 'policy', '-f', 'policy.yaml', ...sign)).toBe(

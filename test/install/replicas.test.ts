@@ -6,6 +6,7 @@ import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { version } from '../../src/version.ts';
 import { readme } from './default/readme.ts';
 import { prepareCompany, startMachine } from './default/site.ts';
+import { expectStrangerLearnsNothing } from './default/stranger.ts';
 import { startWriter, type SeenWrite } from './default/writer.ts';
 import type { Machine } from './machine/machine.ts';
 import type { Site } from './outages.ts';
@@ -139,6 +140,10 @@ test('the client saw no refusal, and the log has every write, no finding and no 
   const { gaps } = JSON.parse(status) as { gaps: { until?: string }[] };
   const startMs = Math.min(...writes.map(({ at }) => Date.parse(at)));
   expect(gaps.filter(({ until }) => !(Date.parse(until ?? '') < startMs))).toEqual([]);
+});
+
+test('a Pod learns nothing of the log from any replica', async () => {
+  await expectStrangerLearnsNothing(site, ['alice', 'bob', 'carol', 'shop']);
 });
 
 test('the replicas are backed up and uninstalled like a single node', async () => {

@@ -1,15 +1,19 @@
 /** The parts of a playground whose chain runs on CometBFT. It is created on the embedded engine like every chain, and moves by a real vote. */
+import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { EngineJson } from '../../cmd/kubectl-chain/optional/engine/engine-state.ts';
+import { httpsTransport } from '../../src/client/transport.ts';
 import type { NodeStatus } from '../../src/ports/api-backend.ts';
 import type { EngineName } from '../../src/types/chain.ts';
 import type { PlaygroundLayout } from './layout.ts';
-import { getApi, waitForProgram } from './node-process.ts';
+import { waitForProgram } from './node-process.ts';
 import { faultsTolerated } from './organisations.ts';
+import { readCredential } from './plugin.ts';
 import { succeeded, type CommandResult } from './run-command.ts';
 import { membersOf, type PlaygroundState } from './state.ts';
 
 const WAIT_MS = 120_000;
+const STATUS_TIMEOUT_MS = 2_000;
 const POLL_INTERVAL_MS = 300;
 
 /** What a vote needs of a playground. */
@@ -63,9 +67,15 @@ export async function moveTo(playground: Voters, engine: EngineName): Promise<vo
   await decide(playground, 'engine', engine);
 
   const lastHeight = await lastHeightBefore(playground, engine);
+  const credential = await readCredential(playground.layout, playground.state);
+  const caBundle = readFileSync(playground.layout.apiCaFile, 'utf8');
   for (const [i, node] of nodes.entries()) {
     const takesPart = async (): Promise<boolean> => {
-      const { height, notReady } = JSON.parse((await getApi(playground.layout, node, '/v1/status')).text) as NodeStatus;
+      const transport = httpsTransport({ caBundle, credential, timeoutMs: STATUS_TIMEOUT_MS });
+      const { body } = await transport
+        .get(`https://127.0.0.1:${node.ports.api}`, '/v1/status')
+        .finally(() => transport.close());
+      const { height, notReady } = JSON.parse(Buffer.from(body).toString()) as NodeStatus;
       const reasons = notReady.filter((reason) => reason.includes('CometBFT'));
       if (reasons.length > 0) throw new Error(reasons.join('; '));
       return height >= lastHeight;

@@ -1,6 +1,7 @@
 import { openSync, fstatSync, closeSync, readSync, readFileSync } from 'node:fs';
 import { Agent, get } from 'node:https';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { LOOPBACK_VARIABLE } from '../../src/node/port-forward.ts';
 import { childrenOf, isAlive, startProcess, terminate, type ProcessIdentity } from '../control-plane/process.ts';
 import type { PlaygroundLayout } from './layout.ts';
 import { NODE } from './paths.ts';
@@ -13,8 +14,10 @@ export function nodeArguments(layout: PlaygroundLayout, org: string): string[] {
   return [layout.chainNode, 'start', '--config', layout.org(org).config];
 }
 
-export function startProgram(program: ProgramState, detached: boolean): Promise<ProcessIdentity> {
-  return startProcess({ command: NODE, args: program.args, logFile: program.logFile, detached });
+/** Unless a node `needsKeys`, it takes a call from 127.0.0.1 for a port-forward, as it would in a pod. */
+export function startProgram(program: ProgramState, detached: boolean, needsKeys = false): Promise<ProcessIdentity> {
+  const env = { [LOOPBACK_VARIABLE]: String(!needsKeys) };
+  return startProcess({ command: NODE, args: program.args, logFile: program.logFile, detached, env });
 }
 
 /**

@@ -38,7 +38,7 @@ import {
   type Organisation,
   type Profile,
 } from './organisations.ts';
-import { linkPrograms, pinChain, writeApiAuthorities, writeLaunchers } from './plugin.ts';
+import { linkPrograms, pinChain, readCredential, writeApiAuthorities, writeLaunchers } from './plugin.ts';
 import { PortReservation } from './ports.ts';
 import { fillReplicas, peerAddresses, planReplicas, servicesArguments, writeReplicaConfig } from './replicas.ts';
 import { runCommand, type CommandOptions, type CommandResult, type Runner } from './run-command.ts';
@@ -431,6 +431,7 @@ async function foundChain(
       version: 1,
       ready: false,
       detached,
+      needsKeys: detached,
       profile,
       controlPlane,
       chainName,
@@ -455,6 +456,7 @@ async function foundChain(
     writeHookFiles(layout, hooks, nodes, options.steady);
     writeLaunchers(layout, cluster);
     await pinChain(layout, cluster, state);
+    await readCredential(layout, state);
 
     const playground = handle(layout, cluster);
     await startPrograms(playground, ports, options);
@@ -506,6 +508,7 @@ async function startAgain(
     const playground = handle(layout, cluster);
     await linkPrograms(layout);
     writeLaunchers(layout, cluster);
+    await readCredential(layout, state);
     await startPrograms(playground, new PortReservation(), options);
     if (store === 'chain') await cluster.startAll();
     await waitUntilHooked(cluster, playground.state);
@@ -738,7 +741,7 @@ function handle(layout: PlaygroundLayout, cluster: Cluster): Playground {
       if (node === undefined || isRunning(node)) return current;
       const args = program === undefined ? node.args : [...program, ...node.args.slice(1)];
       return withNode(current, index, {
-        process: await startProgram({ ...node, args }, current.detached),
+        process: await startProgram({ ...node, args }, current.detached, current.needsKeys),
         isEnding: false,
       });
     });

@@ -1,10 +1,13 @@
 import { mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import { storedPass } from '../../cmd/kubectl-chain/core/chain/stored-pass.ts';
+import type { Credential } from '../../src/client/transport.ts';
+import type { Hash } from '../../src/types/brand.ts';
 import type { Cluster } from '../control-plane/cluster.ts';
 import type { PlaygroundLayout } from './layout.ts';
 import { NODE } from './paths.ts';
 import { shippedPrograms } from './programs.ts';
-import { mustRunPlugin } from './run-plugin.ts';
+import { mustRunPlugin, pipedTerminal } from './run-plugin.ts';
 import type { Member, PlaygroundState } from './state.ts';
 
 /** The binaries in their released form. */
@@ -44,6 +47,23 @@ export async function pinChain(layout: PlaygroundLayout, cluster: Cluster, state
   ];
   await mustRunPlugin(args, { env: { KUBECTL_CHAIN_HOME: layout.chainHome } });
   linkKeys(layout, state.nodes);
+}
+
+/** The read pass of the first person, so that nobody needs `--key` to read. It is signed if the home directory has none, or an expired one. */
+export async function readCredential(
+  layout: PlaygroundLayout,
+  state: PlaygroundState,
+): Promise<Credential | undefined> {
+  if (state.needsKeys !== true) return undefined;
+  const env = { KUBECTL_CHAIN_HOME: layout.chainHome, KUBECTL_CHAIN_PASSPHRASE_FILE: layout.passphraseFile };
+  const terminal = pipedTerminal(
+    env,
+    () => undefined,
+    () => undefined,
+  );
+  const credential = storedPass(terminal, state.genesisHash as Hash, { key: state.nodes[0]?.person ?? '' });
+  await credential?.renew?.();
+  return credential;
 }
 
 export function writeApiAuthorities(layout: PlaygroundLayout, { nodes }: PlaygroundState): void {

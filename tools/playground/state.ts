@@ -52,6 +52,8 @@ export interface PlaygroundState {
   /** False until `up` has succeeded. */
   readonly ready: boolean;
   readonly detached: boolean;
+  /** The nodes answer only to a key of the chain, as on hosts. Otherwise 127.0.0.1 stands for a port-forward. */
+  readonly needsKeys?: boolean;
   /** `init` created it. */
   readonly isCompany?: true;
   readonly profile: Profile;

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { createServer, request, type Server } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { httpsTransport } from '../../src/client/transport.ts';
+import { httpsTransport, type Credential } from '../../src/client/transport.ts';
 
 const RETRY_MS = 200;
 const TIMEOUT_MS = 30_000;
@@ -15,6 +15,7 @@ export interface AlteringProxyOptions {
   readonly certificateFile: string;
   readonly keyFile: string;
   readonly caFile: string;
+  readonly credential: Credential | undefined;
   /** The change: each occurrence of `from` in the payload of a record becomes `to`. */
   readonly from: string;
   readonly to: string;
@@ -33,7 +34,7 @@ export interface AlteringProxy {
 export async function startAlteringProxy(options: AlteringProxyOptions): Promise<AlteringProxy> {
   const ca = readFileSync(options.caFile);
   // A busy node gets its cosignatures late. The client would then read from another node, and never see the lie.
-  let checkpoint = await checkpointOf(options.target, ca.toString());
+  let checkpoint = await checkpointOf(options, ca.toString());
   let altered = 0;
 
   const alterLeaf = (leaf: string): string => {
@@ -77,7 +78,7 @@ export async function startAlteringProxy(options: AlteringProxyOptions): Promise
     url: `https://127.0.0.1:${port}`,
     altered: () => altered,
     catchUp: async () => {
-      checkpoint = await checkpointOf(options.target, ca.toString());
+      checkpoint = await checkpointOf(options, ca.toString());
     },
     stop: () =>
       new Promise((resolve) => {
@@ -87,8 +88,8 @@ export async function startAlteringProxy(options: AlteringProxyOptions): Promise
   };
 }
 
-async function checkpointOf(target: string, caBundle: string): Promise<Uint8Array> {
-  const transport = httpsTransport({ caBundle, timeoutMs: TIMEOUT_MS });
+async function checkpointOf({ target, credential }: AlteringProxyOptions, caBundle: string): Promise<Uint8Array> {
+  const transport = httpsTransport({ caBundle, credential, timeoutMs: TIMEOUT_MS });
   try {
     for (const untilMs = performance.now() + TIMEOUT_MS; performance.now() < untilMs; await sleep(RETRY_MS)) {
       const { status, body } = await transport.get(target, CHECKPOINT);

@@ -2,6 +2,7 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Playground } from '../playground/playground.ts';
+import { readCredential } from '../playground/plugin.ts';
 import { startAlteringProxy } from './altering-proxy.ts';
 import { copyWithChangedByte } from './damage.ts';
 import type { ListJson, RecordJson } from './founding-story.ts';
@@ -111,6 +112,7 @@ async function lyingNode(stage: Stage, playground: Playground, audit: string): P
     certificateFile: `${tls}/api.crt`,
     keyFile: `${tls}/api.key`,
     caFile: `${tls}/api-ca.crt`,
+    credential: await readCredential(layout, state),
     from: '"user":"alice"',
     to: '"user":"mallory"',
   });

@@ -85,6 +85,13 @@ export const keyCommands: readonly CommandDefinition[] = [
     run: async (terminal, _words, options) => (await import('./key-files.ts')).listKeys(terminal, options),
   },
   {
+    usage: 'keys token',
+    description: 'print a bearer token with which another program can read the log at one node for a week',
+    examples: [['Get a token for a monitor of the log', 'keys token --endpoint https://chain.alpha.example:7001']],
+    flags: keyFlags,
+    run: async (terminal, _words, options) => (await import('./read-token.ts')).printReadToken(terminal, options),
+  },
+  {
     usage: 'whoami',
     description: 'show which member your key belongs to, and the roles of that member',
     examples: [['Show which member your default key belongs to', 'whoami']],

@@ -1,4 +1,5 @@
 {{- if .Values.networkPolicy.enabled }}
+{{- $isPublished := or (ne .Values.service.type "ClusterIP") (not (empty .Values.apiUrl)) }}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -9,13 +10,28 @@ spec:
     matchLabels: {{- include "kubectl-chain.selector" . | nindent 6 }}
   policyTypes: [Ingress]
   ingress:
-    # The API server, other organisations and members have no labels here. Each of these ports requires a certificate, a signature or the secret of the hook.
-    - ports: [{ port: peer, protocol: TCP }, { port: api, protocol: TCP }{{ if not .Values.networkPolicy.webhookFrom }}, { port: webhook, protocol: TCP }{{ end }}{{ if (.Values.engine).cometbft }}, { port: cometbft, protocol: TCP }{{ end }}]
+    # The API server and other organisations have no labels here. Apart from probes, each of these ports needs a key of the chain or the webhook's secret.
+    - ports:
+        - { port: peer, protocol: TCP }
+        {{- if $isPublished }}
+        - { port: api, protocol: TCP }
+        {{- end }}
+        {{- if not .Values.networkPolicy.webhookFrom }}
+        - { port: webhook, protocol: TCP }
+        {{- end }}
+        {{- if (.Values.engine).cometbft }}
+        - { port: cometbft, protocol: TCP }
+        {{- end }}
     {{- with .Values.networkPolicy.webhookFrom }}
     - from: {{ toJson . }}
       ports: [{ port: webhook, protocol: TCP }]
     {{- end }}
-    # Metrics are plain HTTP, only for this cluster.
     - from: [{ namespaceSelector: {} }]
-      ports: [{ port: metrics, protocol: TCP }]
+      ports:
+        {{- if not $isPublished }}
+        # For the Job for backups, the broker and pipelines, which each need a credential. A port-forward needs no rule.
+        - { port: api, protocol: TCP }
+        {{- end }}
+        # Metrics are plain HTTP. They hold counts, and no names of users or objects.
+        - { port: metrics, protocol: TCP }
 {{- end }}

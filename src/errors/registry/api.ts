@@ -31,6 +31,11 @@ export const apiErrors = {
     () => 'the chain has no block yet',
     'Wait for the first transaction: it creates the first block.',
   ),
+  API_CREDENTIAL: entry<{ reason: string }>(
+    401,
+    (p) => `the node shows its log only to a key of the chain, but ${p.reason}`,
+    'Name your key with KUBECTL_CHAIN_KEY, or as defaultKey in config.yaml. If you have no registered key, run `kubectl chain keys generate NAME --org ORG` (an auditor adds `--role auditor`), and ask a member to run `kubectl chain propose member -f DESCRIPTOR`.',
+  ),
   API_UNAUTHORIZED: entry<{ reason: string }>(
     403,
     (p) => `the node refused the signed request: ${p.reason}`,

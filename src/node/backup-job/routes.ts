@@ -29,6 +29,12 @@ import type { LastBackups } from './last-backups.ts';
 /** The Job never starts at exactly the same second, and must not skip a run for that. */
 const EARLY_MAX_MS = 600_000;
 
+/**
+ * The Job has no key of the chain. It shows its ServiceAccount's token instead, but only after the node has proven who it is. For that it needs the
+ * changes of the validators, which hold their names, addresses and public keys, and no record.
+ */
+export const BACKUP_JOB_ROUTES = [...Object.values(BACKUP_PATHS), '/v1/handovers'];
+
 type Schedule = NonNullable<NodeConfig['backup']>;
 
 /** Gives a new archive to the Job that uploads it, once in each interval. An archive has the node's keys, so the Job must show its token. */

@@ -1,5 +1,6 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { closeSync, openSync, readFileSync } from 'node:fs';
+import { LOOPBACK_VARIABLE } from '../../../src/node/port-forward.ts';
 import { guard, release } from '../../../tools/control-plane/guardian.ts';
 import { tailOf } from '../../../tools/playground/node-process.ts';
 import { NODE } from '../../../tools/playground/paths.ts';
@@ -54,6 +55,8 @@ export interface Unusual {
   readonly faults?: readonly FaultName[];
   readonly disk?: SmallDisk | undefined;
   readonly hasOwnSession?: boolean;
+  /** It answers only to a key of the chain, as on a host. Otherwise 127.0.0.1 stands for a port-forward. */
+  readonly needsKeys?: boolean;
 }
 
 /** One process of `chain-node start`, `broker` or `sentry`. It is killed when the test's process ends, for any reason. */
@@ -78,12 +81,13 @@ export class NodeRun {
   static async start(
     configFile: string,
     logFile: string,
-    { command = 'start', faults = [], disk, hasOwnSession = false }: Unusual = {},
+    { command = 'start', faults = [], disk, hasOwnSession = false, needsKeys = false }: Unusual = {},
   ): Promise<NodeRun> {
     const log = openSync(logFile, 'a');
     try {
       const [program, args] = await commandLine(faults, [command, '--config', configFile], disk);
-      const child = spawn(program, args, { stdio: ['ignore', log, log], detached: hasOwnSession });
+      const env = { ...process.env, [LOOPBACK_VARIABLE]: String(!needsKeys) };
+      const child = spawn(program, args, { env, stdio: ['ignore', log, log], detached: hasOwnSession });
       const run = new NodeRun(child, logFile);
       await new Promise<void>((resolve, reject) => {
         child.once('spawn', resolve);

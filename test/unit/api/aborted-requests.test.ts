@@ -35,6 +35,7 @@ async function newApi(backend: ApiBackend): Promise<FastifyInstance> {
     days: 1,
   });
   const app = await createApi({
+    checkCaller: () => undefined,
     backend,
     tls: { key: privateKeyPem, cert: certificatePem },
     readiness: () => ({ ready: true, reasons: [] }),

@@ -20,6 +20,7 @@ async function apiWith(limits: Partial<RateLimits> = {}) {
     canonicalize: async () => ({ change: null, body: new Uint8Array(2) }),
   } as unknown as ApiBackend;
   const app = await createApi({
+    checkCaller: () => undefined,
     backend,
     tls: { key: privateKeyPem, cert: certificatePem },
     readiness: () => ({ ready: true, reasons: [] }),

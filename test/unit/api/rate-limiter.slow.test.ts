@@ -95,6 +95,7 @@ async function slowNode(limits: Partial<RateLimits> = {}) {
   } as unknown as ApiBackend;
   const refused: string[] = [];
   const app = await createApi({
+    checkCaller: () => undefined,
     backend,
     tls: { key: privateKeyPem, cert: certificatePem },
     readiness: () => ({ ready: true, reasons: [] }),

@@ -39,6 +39,7 @@ beforeEach(async () => {
     config,
     tls: current.api,
     backend: {} as never,
+    checkCaller: () => undefined,
     readiness: () => ({ ready: true, reasons: [] }),
     metrics: { apiRequests: ignore, apiRejected: ignore } as never,
     log: { error: () => undefined } as never,

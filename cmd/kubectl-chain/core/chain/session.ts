@@ -30,6 +30,7 @@ import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { usageError } from '../terminal/usage-error.ts';
 import { readDocument, registeredClusters } from './state-documents.ts';
+import { storedPass } from './stored-pass.ts';
 
 const requestTimeoutDefaultMs = 15_000;
 /** A longer timer of Node.js fires at once. */
@@ -88,6 +89,7 @@ export async function openSession(
           ]),
         ),
         authorityOf: (endpoint) => published.authorityOf(endpoint),
+        credential: storedPass(terminal, chain.genesisHash, options),
         timeoutMs: timeoutMs === 0 ? 24 * 3_600_000 : timeoutMs,
       },
       flagsOf(forNodes),

@@ -35,6 +35,9 @@ export interface SigningKey {
 
 const agentPrefix = 'ssh-agent';
 
+/** By command, then by the text of the key file. A command that signs both a read pass and a vote asks for the passphrase only once. */
+const unlocked = new WeakMap<Terminal, Map<string, Signer>>();
+
 /**
  * The key from --key, KUBECTL_CHAIN_KEY or defaultKey: a file, the `.pub` file of a key in ssh-agent, the name of either in the keys directory, or `ssh-agent`, `ssh-agent:COMMENT`, `ssh-agent:KEY`.
  * Throws CLI_NO_KEY, CLI_KEY_UNKNOWN, CLI_PASSPHRASE, CLI_AGENT and PEM errors.
@@ -45,17 +48,31 @@ export async function signingKey(
   defaultKey: string,
   options: KeyOptions,
 ): Promise<SigningKey> {
-  const named = options.key ?? terminal.env['KUBECTL_CHAIN_KEY'] ?? defaultKey;
+  const file = keyFileOf(terminal, home, defaultKey, options);
+  if (file === undefined)
+    return agentKey(terminal, keyName(terminal, defaultKey, options).slice(agentPrefix.length + 1));
+  if (/\.pub(\.previous)?$/.test(file)) return keyOfPublicFile(terminal, file);
+  return keyOfSigner(await fileSigner(terminal, file, options), file);
+}
+
+const keyName = ({ env }: Terminal, defaultKey: string, { key }: KeyOptions): string =>
+  key ?? env['KUBECTL_CHAIN_KEY'] ?? defaultKey;
+
+/** The file of the configured key; undefined if it is named as `ssh-agent`. Throws CLI_NO_KEY, CLI_KEY_UNKNOWN. */
+export function keyFileOf(
+  terminal: Terminal,
+  home: string,
+  defaultKey: string,
+  options: KeyOptions,
+): string | undefined {
+  const named = keyName(terminal, defaultKey, options);
   if (named === '') throw new ChainError('CLI_NO_KEY', {});
-  if (named === agentPrefix || named.startsWith(`${agentPrefix}:`)) {
-    return agentKey(terminal, named.slice(agentPrefix.length + 1));
-  }
+  if (named === agentPrefix || named.startsWith(`${agentPrefix}:`)) return undefined;
   const file = [named, ...['pem', 'pub'].map((ending) => join(keysFolder(home), `${named}.${ending}`))].find(
     (path) => statSync(path, { throwIfNoEntry: false })?.isFile() === true,
   );
   if (file === undefined) throw new ChainError('CLI_KEY_UNKNOWN', { key: named });
-  if (/\.pub(\.previous)?$/.test(file)) return keyOfPublicFile(terminal, file);
-  return keyOfSigner(await fileSigner(terminal, file, options), file);
+  return file;
 }
 
 export function keyOfSigner(signer: Signer, file: string): SigningKey {
@@ -70,7 +87,7 @@ export function keyOfSigner(signer: Signer, file: string): SigningKey {
 
 /** True if a key is configured. Commands that need a key only to show more content work without one. */
 export function hasKey(terminal: Terminal, defaultKey: string, options: KeyOptions): boolean {
-  return (options.key ?? terminal.env['KUBECTL_CHAIN_KEY'] ?? defaultKey) !== '';
+  return keyName(terminal, defaultKey, options) !== '';
 }
 
 async function fileSigner(terminal: Terminal, file: string, options: KeyOptions): Promise<Signer> {
@@ -90,7 +107,10 @@ async function fileSigner(terminal: Terminal, file: string, options: KeyOptions)
   } catch (error) {
     if (!isChainError(error, 'CRYPTO_PASSPHRASE_MISSING')) throw error;
     if (!terminal.isInteractive) throw new ChainError('CLI_PASSPHRASE', { file }, { cause: error });
-    return decodePrivateKeyPem(pem, await terminal.ask(`Passphrase of ${file}: `, true));
+    const own = unlocked.get(terminal) ?? new Map<string, Signer>();
+    const signer = own.get(pem) ?? decodePrivateKeyPem(pem, await terminal.ask(`Passphrase of ${file}: `, true));
+    unlocked.set(terminal, own.set(pem, signer));
+    return signer;
   }
 }
 

@@ -35,6 +35,8 @@ interface Target {
  * enough to reach it. Inside a pod of the cluster, the Services have addresses.
  */
 export class PortForwards implements Route {
+  /** False for a user without a key: the port-forward is their only credential, even inside a pod. */
+  mayConnectDirectly = true;
   readonly #env: Terminal['env'];
   readonly #flags: readonly string[];
   readonly #timeoutMs: number;
@@ -65,7 +67,8 @@ export class PortForwards implements Route {
     if (service === undefined || namespace === undefined) return undefined;
     const isInPod = (this.#env['KUBERNETES_SERVICE_HOST'] ?? '') !== '';
     // The pod of a pipeline may run in another cluster than the nodes.
-    if (isInPod && (await lookup(host).catch(() => undefined)) !== undefined) return undefined;
+    if (isInPod && this.mayConnectDirectly && (await lookup(host).catch(() => undefined)) !== undefined)
+      return undefined;
     const key = `${host}:${port}`;
     // If the port-forward has ended, the next request starts a new one: the pod may be running again.
     const onEnd = (): void => {

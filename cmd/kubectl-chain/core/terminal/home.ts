@@ -42,6 +42,7 @@ export const keysFolder = (home: string): string => join(home, 'keys');
 export const genesisFile = (home: string, hash: Hash): string => join(home, 'genesis', `${hash}.json`);
 export const lastSeenFile = (home: string, hash: Hash): string => join(home, 'last-seen', `${hash}.json`);
 export const lastVerifiedFile = (home: string, hash: Hash): string => join(home, 'last-verified', `${hash}.json`);
+export const readPassFile = (home: string, hash: Hash): string => join(home, 'read-passes', `${hash}.json`);
 export const publishedNodesFile = (home: string, hash: Hash): string => join(home, 'nodes', `${hash}.json`);
 
 /** Text of a file, undefined if it does not exist. Throws CLI_FILE. */

@@ -7,6 +7,7 @@ import { appVersionInForce } from '../../core/chain/app-version.ts';
 import { organisations } from '../../core/chain/identity.ts';
 import { policiesInForce } from '../../core/chain/policies-in-force.ts';
 import { clusterRecords, documentOf, userBindings } from '../../core/chain/state-documents.ts';
+import { storedPass } from '../../core/chain/stored-pass.ts';
 import { flagsOf } from '../../core/cluster/kube-api.ts';
 import type { GlobalOptions } from '../../core/output/options.ts';
 import { orUndefined } from '../../core/terminal/or-undefined.ts';
@@ -17,7 +18,7 @@ const REQUEST_TIMEOUT_MS = 10_000;
 const STATE_AGE_MAX_MS = 60_000;
 
 /**
- * The terms after all votes, proven against the genesis of the invitation. Nothing is stored, because the user has not agreed yet. Undefined if no
+ * The terms after all votes, proven against the genesis of the invitation. None of them is stored, because the user has not agreed yet. Undefined if no
  * node proves a fresh state: it may not have started, and a new colleague gets access to it only by a vote.
  */
 export async function presentTerms(
@@ -31,7 +32,10 @@ export async function presentTerms(
     genesisHash: hash,
     genesisBytes: bytes,
     endpoints: options.endpoint ?? nodes.map(({ validator }) => validator.apiUrl),
-    transport: await terminal.transport({ caBundle, timeoutMs: REQUEST_TIMEOUT_MS }, flagsOf(options)),
+    transport: await terminal.transport(
+      { caBundle, credential: storedPass(terminal, hash, options), timeoutMs: REQUEST_TIMEOUT_MS },
+      flagsOf(options),
+    ),
     lastSeen: memoryLastSeen(),
     nowMs: terminal.nowMs,
     maxAgeMs: STATE_AGE_MAX_MS,

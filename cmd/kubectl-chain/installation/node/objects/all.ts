@@ -26,7 +26,10 @@ import { uploadObjects } from './upload.ts';
 /** What the chart renders for these values, except `shared.yaml`. The StatefulSet is last, because the gate may be down after its update. */
 export function nodeObjects(node: NodeSpec): readonly KubeObject[] {
   const { values } = node;
-  const open = ['peer', 'api', 'webhook', ...when(values.engine.cometbft, 'cometbft')];
+  // A port-forward needs no rule. Inside the cluster, the Job for backups, the broker and pipelines call the API directly.
+  const isPublished = values.service.type !== 'ClusterIP' || values.apiUrl !== '';
+  const open = ['peer', ...when(isPublished, 'api'), 'webhook', ...when(values.engine.cometbft, 'cometbft')];
+  const inCluster = [...when(!isPublished, 'api'), 'metrics'];
   return [
     { apiVersion: 'v1', kind: 'ServiceAccount', metadata: metadataOf(node) },
     ...when(isObserver(values), ...observerBindings(node)),
@@ -35,7 +38,7 @@ export function nodeObjects(node: NodeSpec): readonly KubeObject[] {
     ...meshServices(node),
     ...when(
       values.networkPolicy.enabled,
-      networkPolicy(metadataOf(node), selectorOf(node), open, values.networkPolicy.webhookFrom),
+      networkPolicy(metadataOf(node), selectorOf(node), open, values.networkPolicy.webhookFrom, inCluster),
     ),
     ...monitoringObjects(node),
     ...brokerObjects(node),

@@ -165,19 +165,20 @@ export function singleton(
   };
 }
 
-/** Opens these ports to everybody, and the metrics, which are plain HTTP, to the cluster. `webhookFrom` limits the port `webhook`, unless it is empty. */
+/** Opens the ports `open` to everybody, and those of `inCluster` to the Pods of the cluster. `webhookFrom` limits the port `webhook`, unless it is empty. */
 export function networkPolicy(
   metadata: ObjectMeta,
   matchLabels: Labels,
   open: readonly string[],
   webhookFrom: readonly object[] = [],
+  inCluster: readonly string[] = ['metrics'],
 ): KubeObject {
   const ports = (names: readonly string[]) => names.map((port) => ({ port, protocol: 'TCP' }));
   const isLimited = webhookFrom.length > 0;
   const ingress = [
     { ports: ports(open.filter((port) => !isLimited || port !== 'webhook')) },
     ...when(isLimited, { from: webhookFrom, ports: ports(['webhook']) }),
-    { from: [{ namespaceSelector: {} }], ports: ports(['metrics']) },
+    { from: [{ namespaceSelector: {} }], ports: ports(inCluster) },
   ];
   const spec = { podSelector: { matchLabels }, policyTypes: ['Ingress'], ingress };
   return { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata, spec };
