@@ -10,6 +10,7 @@ import { decodePrivateKeyPem } from '../../src/crypto/index.ts';
 import type { Hash } from '../../src/types/brand.ts';
 import { pipedTerminal, runPlugin } from '../../tools/playground/run-plugin.ts';
 import { Committee, type FaultNode } from './harness/committee.ts';
+import { waitFor } from './harness/wait-for.ts';
 
 const PASSPHRASE = 'correct horse';
 const NAME = 'layoffs-in-march';
@@ -56,7 +57,7 @@ beforeAll(async () => {
   writeFileSync(file('passphrase'), `${PASSPHRASE}\n`);
   for (const who of ['alice', 'nobody'])
     await run(who, `trust add fault --genesis ${node.files.genesis} --ca-bundle ${node.files.descriptor}`);
-  await expect.poll(() => run('alice', 'audit -A'), { timeout: 90_000 }).toMatchObject({ ...shows, stderr: '' });
+  await waitFor('the node to answer', async () => (await run('alice', 'audit -A')).stderr.match(/^(error|note: cannot)/m) === null || undefined);
 });
 
 afterAll(() => committee?.close());
