@@ -43,7 +43,8 @@ permissions:
   contents: read
 
 jobs:
-  # One job for all pull requests. It starts a run only for those whose votes have changed, and needs no key.
+  # One job for all pull requests. It starts a run only for those whose votes have changed.
+  # It needs no key if it reaches the node by port-forward. For nodes on hosts, add CHAIN_KEY and CHAIN_PASSPHRASE as in the job below.
   schedule:
     if: github.event_name == 'schedule'
     runs-on: ubuntu-24.04

@@ -126,12 +126,13 @@ oidc_token() {
 log_in() {
   [ -n "${CLUSTER_LOGIN:-}${CHAIN_KUBECONFIG:-}" ] || { echo 'error: set CLUSTER_LOGIN or CHAIN_KUBECONFIG' >&2 && exit 1; }
   export KUBECONFIG=$work/kubeconfig KUBECTL_CHAIN_HOME=$work/home OIDC_TOKEN_FILE=$work/oidc-token
-  export KUBECTL_CHAIN_KEY=$work/key.pem KUBECTL_CHAIN_PASSPHRASE_FILE=$work/passphrase
+  [ -z "${CHAIN_KEY:-}" ] || export KUBECTL_CHAIN_KEY=$work/key.pem
+  export KUBECTL_CHAIN_PASSPHRASE_FILE=$work/passphrase
   (
     umask 077
     [ -z "${CHAIN_KUBECONFIG:-}" ] || echo "$CHAIN_KUBECONFIG" >"$KUBECONFIG"
     [ -z "${CLUSTER_LOGIN:-}" ] || [ -z "${OIDC_AUDIENCE:-}" ] || oidc_token >"$OIDC_TOKEN_FILE"
-    echo "${CHAIN_KEY:-}" >"$KUBECTL_CHAIN_KEY"
+    echo "${CHAIN_KEY:-}" >"$work/key.pem"
     echo "${CHAIN_PASSPHRASE:-}" >"$KUBECTL_CHAIN_PASSPHRASE_FILE"
   )
   # In this shell, so that kubectl's credential plugin gets what it exports.

@@ -57,7 +57,10 @@ beforeAll(async () => {
   writeFileSync(file('passphrase'), `${PASSPHRASE}\n`);
   for (const who of ['alice', 'nobody'])
     await run(who, `trust add fault --genesis ${node.files.genesis} --ca-bundle ${node.files.descriptor}`);
-  await waitFor('the node to answer', async () => (await run('alice', 'audit -A')).stderr.match(/^(error|note: cannot)/m) === null || undefined);
+  await waitFor(
+    'the node to answer',
+    async () => (await run('alice', 'audit -A')).stderr.match(/^(error|note: cannot)/m) === null || undefined,
+  );
 });
 
 afterAll(() => committee?.close());

@@ -1,10 +1,21 @@
 /** A Pod without any credential calls every port and route of the node's pods. This machine enforces no NetworkPolicy. */
 import { expect } from 'vitest';
 import { podWebhookPort } from '../../../cmd/kubectl-chain/installation/node/objects/parts.ts';
+import { CONFIRM_PATHS } from '../../../src/change/gate/confirmed-entries.ts';
 import { apiWithRoutes } from '../../unit/api/all-routes.ts';
 import type { Site } from '../outages.ts';
 
 const POD = 'stranger';
+const ADMISSION_PATHS = [
+  '/admit',
+  '/admit/open',
+  '/admit/x',
+  '/admit/x/open',
+  '/admit/x/decide',
+  '/record',
+  '/record/x',
+  '/record/x/decide',
+];
 const PROBES = /^\/(livez|readyz)$/;
 
 /** Prints the status and the body of each request as JSON. The status is 0 if the port does not answer with HTTP. */
@@ -48,8 +59,12 @@ export async function expectStrangerLearnsNothing({ machine }: Site, names: read
     expected.set(`GET http://${host}:7002/metrics`, 200);
     expected.set(`GET http://${host}:7002/livez`, 200);
     expected.set(`GET http://${host}:7002/v1/records`, 404);
-    expected.set(`GET https://${host}:${podWebhookPort}/readyz`, 200);
-    expected.set(`GET https://${host}:${podWebhookPort}/v1/records`, 404);
+    const webhook = `https://${host}:${podWebhookPort}`;
+    for (const path of ['/livez', '/readyz']) expected.set(`GET ${webhook}${path}`, 200);
+    for (const path of ADMISSION_PATHS) expected.set(`POST ${webhook}${path}`, 403);
+    // These need no secret, but only repeat the decision on a request that the caller has in full.
+    for (const path of Object.values(CONFIRM_PATHS)) expected.set(`POST ${webhook}${path}`, 400);
+    expected.set(`GET ${webhook}/v1/records`, 404);
   }
 
   const requests = JSON.stringify([...expected.keys()].map((request) => request.split(' ')));
