@@ -1,7 +1,7 @@
 import { openSync, fstatSync, closeSync, readSync, readFileSync } from 'node:fs';
 import { Agent, get } from 'node:https';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { LOOPBACK_VARIABLE } from '../../src/node/port-forward.ts';
+import { LOOPBACK_VARIABLE } from '../../src/node/readers/port-forward.ts';
 import { childrenOf, isAlive, startProcess, terminate, type ProcessIdentity } from '../control-plane/process.ts';
 import type { PlaygroundLayout } from './layout.ts';
 import { NODE } from './paths.ts';

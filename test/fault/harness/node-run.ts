@@ -1,6 +1,6 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { closeSync, openSync, readFileSync } from 'node:fs';
-import { LOOPBACK_VARIABLE } from '../../../src/node/port-forward.ts';
+import { LOOPBACK_VARIABLE } from '../../../src/node/readers/port-forward.ts';
 import { guard, release } from '../../../tools/control-plane/guardian.ts';
 import { tailOf } from '../../../tools/playground/node-process.ts';
 import { NODE } from '../../../tools/playground/paths.ts';

@@ -1,11 +1,11 @@
 /** Decides who may use the API: a port-forward to the node's pod, or a token of a key that the chain knows. */
-import { checkToken, openToken, refuseReader, type OpenedToken } from '../client/read-pass.ts';
-import { cometIdOfKey } from '../config/comet-identity.ts';
-import { keyIdOf } from '../crypto/index.ts';
-import { organisations } from '../execution/active-config.ts';
-import type { ReadDocuments } from '../execution/documents.ts';
-import { keysOfMember } from '../modules/committee/member-keys.ts';
-import type { Hash, PublicKeyHex } from '../types/brand.ts';
+import { checkToken, openToken, refuseReader, type OpenedToken } from '../../client/read-pass.ts';
+import { cometIdOfKey } from '../../config/comet-identity.ts';
+import { keyIdOf } from '../../crypto/index.ts';
+import { organisations } from '../../execution/active-config.ts';
+import type { ReadDocuments } from '../../execution/documents.ts';
+import { keysOfMember } from '../../modules/committee/member-keys.ts';
+import type { Hash, PublicKeyHex } from '../../types/brand.ts';
 import { isLoopback, type Addresses } from './port-forward.ts';
 
 /** A command that has just frozen, replaced or removed its own key may read for this long, because it must still verify the record of that. */

@@ -1,7 +1,7 @@
 /** In a pod, `kubectl port-forward` arrives on the loopback address. The API server has checked the caller's RBAC, so that is a credential. */
 import { existsSync, readFileSync } from 'node:fs';
 import type { Socket } from 'node:net';
-import { hostAndPort } from '../config/config.ts';
+import { hostAndPort } from '../../config/config.ts';
 
 /** It is not a field of node.yaml, because an earlier release would refuse to start with that file after a rollback. */
 export const LOOPBACK_VARIABLE = 'CHAIN_NODE_TRUST_LOOPBACK';
