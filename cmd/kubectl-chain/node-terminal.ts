@@ -66,34 +66,6 @@ function nodeTerminal(env: Terminal['env'], stdout: Terminal['stdout'], stderr: 
     },
     page: async (text, to) => (await import('./core/terminal/pager-process.ts')).runPager(process.env, text, to),
     readStdin: async () => (await import('./core/terminal/files.ts')).readStream(process.stdin),
-    ask,
+    ask: async (...question) => (await import('./core/terminal/ask.ts')).ask(...question),
   };
-}
-
-/** Reads one line from the terminal, without echo for a secret. */
-async function ask(question: string, isSecret: boolean): Promise<string> {
-  const { createInterface } = await import('node:readline/promises');
-  const { Writable } = await import('node:stream');
-  const silent = new Writable({ write: (_chunk, _encoding, done) => done() });
-  const lines = createInterface({
-    input: process.stdin,
-    output: isSecret ? silent : process.stderr,
-    terminal: isSecret,
-  });
-  // Only now is the echo off: a password manager types as soon as it sees the question.
-  process.stderr.write(question);
-  try {
-    return await new Promise((resolve, reject) => {
-      lines.once('line', resolve);
-      lines.once('close', () => resolve(''));
-      lines.once('SIGINT', () => {
-        process.exitCode = 130;
-        reject(new Error('interrupted'));
-        process.kill(process.pid, 'SIGINT');
-      });
-    });
-  } finally {
-    lines.close();
-    if (isSecret) process.stderr.write('\n');
-  }
 }

@@ -49,6 +49,7 @@ export interface Terminal {
   /** Shows a text in a pager; false if there is none. */
   readonly page: (text: string, to: 'stdout' | 'stderr') => Promise<boolean>;
   readonly readStdin: () => Promise<string>;
+  /** Only if `isInteractive`. What the user has typed before the question is discarded. */
   readonly ask: (question: string, isSecret: boolean) => Promise<string>;
   /** The words for shell completion, as they were typed. */
   readonly completionWords?: readonly string[];
