@@ -84,6 +84,8 @@ backup:
   # A CronJob copies the backups out of the cluster with rclone. It never deletes any there.
   upload:
     to: '' # REMOTE:BUCKET/PATH
+    # An upload needs `recipients`, unless this is true. Whoever can read an unencrypted backup can act as the node.
+    clearText: false
     # Secret with the file rclone.conf, which describes the remote. rclone also trusts the CA certificates in it, such as that of a proxy.
     secret: ''
     # With replicas, the CronJob also fetches each backup, even if there is only a claim.

@@ -160,6 +160,7 @@ const CASES = {
         podAnnotations: { 'sidecar.istio.io/inject': 'false' },
         env: [{ name: 'NO_PROXY', value: 'a&b.example' }],
         to: 'offsite:bucket',
+        clearText: true,
         secret: 'rclone',
         schedule: '@daily',
         image: 'rclone:1',
@@ -333,6 +334,7 @@ test('a wrong setting is refused with its reason, and changes nothing', async ()
     ['backup.upload.to=offsite:bucket', /no Secret with an rclone configuration is set for the remote offsite/],
     ['backup.upload.to=offsite:bucket backup.upload.secret=chat', /with the key rclone.conf/],
     ['backup.upload.to=:s3:bucket backup.upload.serviceAccount=none', /ServiceAccount wrong\/none does not exist/],
+    ['backup.upload.to=:s3:bucket', /unencrypted[^]*backup.recipients[^]*backup.upload.clearText=true/],
     ['backup.claim=none', /PersistentVolumeClaim wrong\/none does not exist/],
     ['notify.receivers=[{"url":"http://chat.example"}]', /must be an https/],
     ['notify.receivers=[{"urlFile":"/notify/safe"}]', /no file \/notify\/safe[^]*notify.secret=/],
@@ -590,7 +592,7 @@ test('check counts an upload only if it has delivered an archive, recently and w
   const namespace = 'evidence';
   const values = valuesWith({
     org: 'acme',
-    backup: { upload: { to: ':s3,secret_access_key=hush:bucket', schedule: '@yearly' } },
+    backup: { upload: { to: ':s3,secret_access_key=hush:bucket', schedule: '@yearly', clearText: true } },
   });
   await applyNode(terminalOf(world), kube, { name: 'acme', namespace, values });
   const item = async (laterMs = 0) =>
@@ -625,6 +627,64 @@ test('check counts an upload only if it has delivered an archive, recently and w
   expect(await item(4 * 3_600_000)).toMatchObject(failing(/for 4h/));
   await change(namespace, 'set', 'backup.upload.podLabels.team=a');
   expect(await item()).toMatchObject({ state: 'untried' });
+});
+
+const IN_CLEAR = { org: 'acme', backup: { upload: { to: ':s3:bucket' } } };
+const CLEAR_REFUSAL = /would be uploaded unencrypted[^]*backup.recipients[^]*backup.upload.clearText=true/;
+
+const backupsIn = async (namespace: string) =>
+  (await readChecklist('acme', { kube, namespace, replicas: 1, nowMs: Date.now() }))?.find(
+    ({ name }) => name === 'backups',
+  );
+
+/** Installs a node that uploads in clear text without a setting for it, as release 0.6 allowed. */
+const installInClear = (namespace: string) =>
+  applyNode(terminalOf(world), kube, { name: 'acme', namespace, values: valuesWith(IN_CLEAR) });
+
+const copiedIn = async (namespace: string) =>
+  /--include=[^"]*/.exec(await kubectl(`get cronjob acme-upload -n ${namespace} -o json`))?.[0];
+
+test('a node that uploads in clear text goes on doing so, and fails the check until somebody decides', async () => {
+  await installInClear('clear');
+  const set = (...settings: string[]) => change('clear', 'set', ...settings);
+  const refusal = { code: 1, err: expect.stringMatching(CLEAR_REFUSAL) };
+  expect(await change('clear', 'upgrade')).toMatchObject({ code: 0, err: expect.stringContaining('unencrypted') });
+  expect(await set('logLevel=warn')).toMatchObject({ code: 0 });
+  expect(await copiedIn('clear')).toBe('--include=/acme.*.tar.gz');
+  expect(await backupsIn('clear')).toMatchObject({
+    state: 'failing',
+    failsCheck: true,
+    remedy: expect.stringMatching(/backup.recipients.*\n.*backup.upload.clearText=true/),
+  });
+  expect(await set('backup.upload.to=:s3:other')).toMatchObject(refusal);
+
+  expect(await set('backup.upload.clearText=true')).toMatchObject({ code: 0 });
+  expect(await backupsIn('clear')).toMatchObject({ state: 'untried' });
+  expect(await set('backup.upload.clearText=false')).toMatchObject(refusal);
+
+  expect(await set('backup.upload.clearText=false', `backup.recipients=[${RECIPIENT}]`)).toMatchObject({ code: 0 });
+  expect(await copiedIn('clear')).toBe('--include=/acme.*.tar.gz.age');
+  expect(await backupsIn('clear')).toMatchObject({ state: 'untried' });
+  expect(await set('backup.recipients=[]')).toMatchObject(refusal);
+  expect(await set('config.backup.recipients=[]')).toMatchObject(refusal);
+});
+
+test('Helm refuses an upload in clear text, unless the installed node makes it already', async () => {
+  const release = (namespace: string, values: object) => () =>
+    helm(`upgrade --install acme --namespace=${namespace} --take-ownership`, JSON.stringify(values));
+  expect(release('fresh', IN_CLEAR)).toThrow(CLEAR_REFUSAL);
+  expect(release('fresh', { ...FOUR, ...IN_CLEAR })).toThrow(CLEAR_REFUSAL);
+
+  await installInClear('clear-helm');
+  release('clear-helm', IN_CLEAR)();
+  expect(release('clear-helm', { ...IN_CLEAR, logLevel: 'warn' })()).toContain('uploaded unencrypted');
+  expect(await copiedIn('clear-helm')).toBe('--include=/acme.*.tar.gz');
+  expect(await backupsIn('clear-helm')).toMatchObject({ state: 'failing', failsCheck: true });
+  expect(release('clear-helm', { org: 'acme', backup: { upload: { to: ':s3:other' } } })).toThrow(CLEAR_REFUSAL);
+
+  release('clear-helm', { org: 'acme', backup: { ...IN_CLEAR.backup, recipients: [RECIPIENT] } })();
+  expect(await backupsIn('clear-helm')).toMatchObject({ state: 'untried' });
+  expect(release('clear-helm', IN_CLEAR)).toThrow(CLEAR_REFUSAL);
 });
 
 test('Helm removes replicas only after they have left the chain', async () => {

@@ -96,6 +96,7 @@ test('node set and check say why the upload cannot start, and no Job is left', a
   const env = [{ name: 'A', valueFrom: { secretKeyRef: { name: 'none', key: 'a' } } }];
   const upload = JSON.stringify({
     to: 'offsite:backups/chain',
+    clearText: true,
     secret: 'rclone',
     image: RCLONE_IMAGE,
     schedule: '@yearly',

@@ -155,6 +155,12 @@ preferredDuringSchedulingIgnoredDuringExecution:
 {{- if and (include "kubectl-chain.backupClaim" .) (include "kubectl-chain.isReplicated" .) }}true{{ end }}
 {{- end -}}
 
+{{/* The destination of an upload that is not encrypted, although no setting asks for that; otherwise empty. Takes values. */}}
+{{- define "kubectl-chain.unaskedClearUpload" -}}
+{{- $upload := (.backup).upload }}
+{{- if not (or (dig "backup" "recipients" (.backup).recipients (.config | default dict)) ($upload).clearText) }}{{ ($upload).to | default "" }}{{ end }}
+{{- end -}}
+
 {{/* What the containers of an upload have in common. Takes backup.upload. */}}
 {{- define "kubectl-chain.rclone" -}}
 image: {{ .image | quote }}

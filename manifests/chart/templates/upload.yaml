@@ -51,6 +51,13 @@ volumeMounts:
 {{- $fetches := include "kubectl-chain.hasBackupJob" . }}
 {{- if or ($upload).to $fetches }}
 {{- $recipients := dig "backup" "recipients" .Values.backup.recipients (.Values.config | default dict) | default list }}
+{{- /* An installed node that already uploads in clear text may go on, to the same place, because it would otherwise lose its backups. */}}
+{{- with include "kubectl-chain.unaskedClearUpload" .Values }}
+{{- $installed := dig "data" "values.json" "{}" (lookup "v1" "ConfigMap" $.Release.Namespace (include "kubectl-chain.name" $)) | fromJson }}
+{{- if ne . (include "kubectl-chain.unaskedClearUpload" $installed) }}
+{{- fail "backups would be uploaded unencrypted, and they hold the node's private keys. Create a key with `age-keygen -o backup.key`, and add its public half to backup.recipients. To upload in clear text anyway, set backup.upload.clearText=true" }}
+{{- end }}
+{{- end }}
 {{- $suffix := ternary ".tar.gz" ".tar.gz.age" (empty $recipients) }}
 {{- $env := include "kubectl-chain.rcloneEnv" . | fromJsonArray }}
 {{- $labels := $upload.podLabels | default dict }}

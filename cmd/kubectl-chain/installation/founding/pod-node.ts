@@ -6,6 +6,7 @@ import type { JsonObject } from '../../../../src/types/json.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
 import { nameOf } from '../../core/cluster/objects.ts';
 import type { GlobalOptions } from '../../core/output/options.ts';
+import { refuseNewClearUpload } from '../node/clear-upload.ts';
 import { applyNode } from '../node/apply.ts';
 import { changeNode } from '../node/change.ts';
 import { findNode, installedNodes, isReady, type InstalledNode } from '../node/installed.ts';
@@ -99,6 +100,7 @@ async function preparePod(terminal: Terminal, kube: KubeApi, settings: PodSettin
     preparedValues(settings),
     ...(settings.patches ?? []),
   );
+  refuseNewClearUpload(values, installed?.values ?? DEFAULT_VALUES);
   const node = { name: org, namespace, values };
   await applyNode(terminal, kube, node);
   terminal.stderr(`waiting for pod ${namespace}/${org}-0 to create its keys\n`);

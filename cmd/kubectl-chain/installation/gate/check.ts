@@ -66,7 +66,7 @@ const itemView: View<ItemJson> = {
   ],
 };
 
-/** Explains what protects this cluster, or one layer or item with all details. Returns 1 if a required layer is missing. */
+/** Explains what protects this cluster, or one layer or item with all details. Returns 1 if a required layer is missing, or an item fails the check. */
 export async function check(terminal: Terminal, words: readonly string[], options: ListOptions): Promise<number> {
   const wanted = words.join(' ').replace(/^(layer|item)\//, '');
   const code = await withReadSession(terminal, options, async (session) => {
@@ -77,7 +77,8 @@ export async function check(terminal: Terminal, words: readonly string[], option
     const asksForTable = options.output !== undefined || options.headers === false || options.sortBy !== undefined;
     if (terminal.isStdoutTerminal && !asksForTable) terminal.stdout(checkScreen(layers, items, terminal.nowMs()));
     else await printLayers(terminal, options, layers, items);
-    return layers.some(isBroken) ? exitCode.refused : exitCode.ok;
+    const hasFailed = layers.some(isBroken) || items?.some(({ failsCheck }) => failsCheck) === true;
+    return hasFailed ? exitCode.refused : exitCode.ok;
   });
   return code ?? exitCode.refused;
 }

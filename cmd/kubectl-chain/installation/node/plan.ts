@@ -4,6 +4,7 @@ import { listAt, textAt } from '../../../../src/change/json.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
 import { asList } from '../../core/cluster/objects.ts';
 import { ifPermitted } from '../../core/terminal/api-status.ts';
+import { CLEAR_UPLOAD, uploadsInClearUnasked } from './clear-upload.ts';
 import { getObjects, installedNodes, NODE_SELECTOR, type InstalledNode } from './installed.ts';
 import { mergePatch, mergeThreeWay, omit } from './merge.ts';
 import { nodeObjects } from './objects/all.ts';
@@ -12,7 +13,6 @@ import { PROMETHEUS_API } from './objects/monitoring.ts';
 import { NODE_LABEL, VERSION_LABEL, when, type KubeObject } from './objects/parts.ts';
 import { replicasOf } from './objects/replicas.ts';
 import { disruptionBudget, hookObjects, newHookPath } from './objects/shared.ts';
-import { recipientsOf } from './objects/upload.ts';
 import { refuse } from './refuse.ts';
 import { valueAt, type NodeSpec } from './values.ts';
 
@@ -66,10 +66,8 @@ export async function planNode(kube: KubeApi, node: NodeSpec, scale: { readonly 
     .map(
       (object) => `you are not allowed to manage ${titleOf(object)}, so a cluster administrator must take care of it`,
     );
-  if (values.backup.upload.to !== '' && recipientsOf(values).length === 0)
-    warnings.push(
-      "uploaded backups hold the node's private keys, and are not encrypted until you set backup.recipients",
-    );
+  if (uploadsInClearUnasked(values))
+    warnings.push(`${CLEAR_UPLOAD} \`kubectl chain check\` fails until you decide, and shows how.`);
   if (isUnprotected)
     warnings.push(
       'you are not allowed to create a PriorityClass, so the pod can be preempted. Ask a cluster administrator to run: kubectl chain node set doNotDisrupt=true',

@@ -11,6 +11,7 @@ import { ifPermitted } from '../../core/terminal/api-status.ts';
 import { pollUntil } from '../../core/terminal/poll.ts';
 import { printable } from '../../core/terminal/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
+import { refuseNewClearUpload } from './clear-upload.ts';
 import { getObjects } from './installed.ts';
 import { nodeConfig } from './objects/node-config.ts';
 import { containerSettings, imageOf, podSettings, when } from './objects/parts.ts';
@@ -78,6 +79,7 @@ export async function checkSettings(
       `the PersistentVolumeClaim ${namespace}/${claim} does not exist`,
       'Nothing was changed. Create it first: see "On a schedule" in docs/operate/backup.md.',
     );
+  refuseNewClearUpload(values, before);
 }
 
 export const uploadSecretCommand = ({ namespace, values }: NodeSpec): string =>

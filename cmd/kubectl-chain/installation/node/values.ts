@@ -35,6 +35,7 @@ export type NodeValues = Readonly<{
     recipients: readonly string[];
     upload: {
       to: string;
+      clearText: boolean;
       secret: string;
       schedule: string;
       image: string;

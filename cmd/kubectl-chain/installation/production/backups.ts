@@ -4,6 +4,8 @@ import { parseDuration, UNIT_MS } from '../../../../src/files/duration.ts';
 import type { CronJob, Job } from '../../../../src/kube/objects.ts';
 import { humanDuration } from '../../core/output/age.ts';
 import { ifReadable } from '../../core/terminal/api-status.ts';
+import { ACCEPT_CLEAR_UPLOAD, CLEAR_UPLOAD, ENCRYPT_UPLOAD, uploadsInClearUnasked } from '../node/clear-upload.ts';
+import { withDefaults } from '../node/values.ts';
 import {
   cronJobPath,
   cronJobProblem,
@@ -35,7 +37,19 @@ export const destinationText = (to: string, claim: string): string =>
   to === '' ? `the claim ${claim}` : withoutCredentials(to);
 
 export async function backupsItem(context: ItemContext): Promise<Item> {
-  return { name: 'backups', ...(await verdictOf(context)) };
+  const verdict = await verdictOf(context);
+  if (!uploadsInClearUnasked(withDefaults(context.values))) return { name: 'backups', ...verdict };
+  // The open decision must not hide that the upload has stopped working.
+  const other = verdict.state === 'failing' ? [verdict] : [];
+  const decisions = [ENCRYPT_UPLOAD, ACCEPT_CLEAR_UPLOAD].map((setting) => `${NODE_SET} ${setting}`);
+  return {
+    name: 'backups',
+    state: 'failing',
+    failsCheck: true,
+    lastWorkedMs: verdict.lastWorkedMs,
+    summary: [...other.map(({ summary }) => summary), CLEAR_UPLOAD, 'Encrypt them, or accept that.'].join(' '),
+    remedy: [...other.flatMap(({ remedy }) => remedy ?? []), ...decisions].join('\n'),
+  };
 }
 
 async function verdictOf(context: ItemContext): Promise<Verdict> {
@@ -44,7 +58,7 @@ async function verdictOf(context: ItemContext): Promise<Verdict> {
     return {
       state: 'missing',
       summary: `${replicas === 1 ? "The node's volume has the only copy" : 'Only the replicas have copies'} of the log.`,
-      remedy: `${NODE_SET} backup.upload.to=REMOTE:BUCKET backup.upload.secret=rclone 'backup.recipients=[AGE_KEY]'`,
+      remedy: `${NODE_SET} backup.upload.to=REMOTE:BUCKET backup.upload.secret=rclone ${ENCRYPT_UPLOAD}`,
     };
   const [to, claim] = [textAt(values, 'backup', 'upload', 'to'), textAt(values, 'backup', 'claim')];
   if (to === '' && claim === '')

@@ -11,6 +11,8 @@ export interface Item {
   readonly state: 'done' | 'untried' | 'failing' | 'missing' | 'unknown';
   /** An optional item needs action only if it is `failing`. */
   readonly isOptional?: boolean;
+  /** Makes `check` exit with 1, which other items that need action do not. */
+  readonly failsCheck?: boolean;
   /** One sentence, without the item's name or the time. It may contain other people's text. */
   readonly summary: string;
   readonly lastWorkedMs?: number | undefined;

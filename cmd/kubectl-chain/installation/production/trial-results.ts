@@ -6,6 +6,7 @@ import { canonicalText } from '../../../../src/codec/index.ts';
 import type { Json, JsonObject } from '../../../../src/types/json.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
 import { ifReadable } from '../../core/terminal/api-status.ts';
+import { mergePatch } from '../node/merge.ts';
 import type { ItemContext, ItemName, TrialResult } from './item.ts';
 
 /** A change of one of these settings makes the item's last trial worthless, and starts a new one. */
@@ -42,10 +43,13 @@ function jsonIn(configMap: JsonObject | undefined, key: string): Json | undefine
 export const valuesIn = (files: JsonObject | undefined): Json => jsonIn(files, 'values.json') ?? {};
 
 /** A hash, because a receiver's URL is a secret. */
-const hashOfSettings = (item: ItemName, values: Json): string =>
-  createHash('sha256')
-    .update(canonicalText(SETTINGS_OF[item].map((key) => at(values, ...key.split('.')) ?? null)))
+function hashOfSettings(item: ItemName, values: Json): string {
+  // Accepting an upload in clear text changes nothing that a trial has tested.
+  const tested = mergePatch(values, { backup: { upload: { clearText: null } } }) as Json;
+  return createHash('sha256')
+    .update(canonicalText(SETTINGS_OF[item].map((key) => at(tested, ...key.split('.')) ?? null)))
     .digest('hex');
+}
 
 const configMapPath = (namespace: string, name: string): string => `/api/v1/namespaces/${namespace}/configmaps/${name}`;
 

@@ -16,6 +16,7 @@ import { usageError } from '../../../core/terminal/usage-error.ts';
 import { applyNode, createIfAbsent } from '../apply.ts';
 import { restoreClientBinding } from '../client-binding.ts';
 import { isGateDown, throughGate, untilGateAnswers } from '../gate-bypass.ts';
+import { refuseNewClearUpload } from '../clear-upload.ts';
 import { findNode } from '../installed.ts';
 import { when } from '../objects/parts.ts';
 import { titleOf } from '../plan.ts';
@@ -71,6 +72,7 @@ export async function restore(terminal: Terminal, file: string, options: Restore
   const accepted = isWhole ? { ...options, through: String(manifest.height) } : options;
   const flags = nodeFlags(accepted);
   const values = patched(target.values, ...patches, { replicas: replicas ?? 1 });
+  refuseNewClearUpload(values, target.values);
   const size = sizeFor(backup, target, values.storage.size);
   // The size in an installed StatefulSet is immutable.
   const storage = { size: isInstalled(target) ? target.values.storage.size : size };
