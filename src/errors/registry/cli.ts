@@ -238,10 +238,15 @@ export const cliErrors = {
     (p) => `these values change every time the chart is rendered, so no approval would match the release: ${p.values}`,
     "Put --apply before --helm: Helm then applies exactly the manifests that were voted on. For a Helm hook, this needs Helm 4. Otherwise, set these values yourself in the chart's values.",
   ),
-  CLI_RECREATION: entry<{ object: string; reason: string; loss: string }>(
+  CLI_RECREATION: entry<{ object: string; reason: string; harm: string; remedy?: string }>(
     409,
-    (p) => `${p.object} cannot be updated (${p.reason}), and deleting it may delete ${p.loss}`,
+    (p) => `${p.object} cannot be updated (${p.reason}), and deleting it may ${p.harm}`,
     'Keep the field as it is, or give the new object another name. To delete it and create it again anyway, add --recreate TYPE/NAME.',
+  ),
+  CLI_CLAIM_TEMPLATE: entry<{ object: string; remedy?: string }>(
+    409,
+    (p) => `${p.object} asks for a larger volume, but Kubernetes neither changes a claim template nor grows its claims`,
+    'To grow the claims, and replace the StatefulSet while its Pods keep running, add --recreate statefulset/NAME --cascade orphan.',
   ),
   CLI_PROPOSE_AGAIN: entry<{ proposal: number; reason: string }>(
     409,

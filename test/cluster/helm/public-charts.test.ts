@@ -228,11 +228,14 @@ test('one proposal recreates a StatefulSet with a larger volume, and changes its
   await pipeline.oneRound(`${upgrade} --set size=10Gi --wait`);
   expect((await pipeline.run(`${upgrade} --set size=20Gi`)).stderr).toContain('--recreate statefulsets/db');
 
-  pipeline.write('claims.yaml', manifest('v1', 'PersistentVolumeClaim', { name: 'data-db-0' }, { spec: spec('20Gi') }));
-  await pipeline.oneRound(recipe('Grow a volume').replace('--apply', '--apply --yes'));
-  expect(await pipeline.passes("kubectl get sts/db pvc/data-db-0 -n shop -o jsonpath='{..requests.storage}'")).toBe(
-    '20Gi 20Gi',
-  );
+  const sizes = () => pipeline.passes("kubectl get sts/db pvc/data-db-0 -n shop -o jsonpath='{..requests.storage}'");
+  const grow = recipe('Grow a volume').replace('--apply', '--apply --yes');
+  await pipeline.oneRound(grow);
+  expect(await sizes()).toBe('20Gi 20Gi');
+
+  pipeline.write('claims.yaml', manifest('v1', 'PersistentVolumeClaim', { name: 'data-db-0' }, { spec: spec('40Gi') }));
+  await pipeline.oneRound(grow.replace('--yes', '--yes -f claims.yaml').replace('20Gi', '30Gi'));
+  expect(await sizes()).toBe('30Gi 40Gi');
 });
 
 test('there is no finding', async () => {

@@ -134,7 +134,7 @@ export const changeCommands: readonly CommandDefinition[] = [
         )
         .option(
           '--recreate <type/name>',
-          'propose to delete this object and create it again, which is automatic when an immutable field changes; repeat for several',
+          'propose to delete this object and create it again, which an immutable field needs unless the deletion does no harm; repeat for several',
           collect,
         )
         .option(

@@ -128,7 +128,8 @@ export async function classifyChanges(
         policies: matched.map(({ digest }) => digest),
         isRecreated: recreates !== undefined,
         isKept: request.isKept === true,
-        remarks: recreates === undefined ? [] : recreationNotes(steps, change, recreates, apply),
+        remarks:
+          recreates === undefined ? growthNotes(request, apply) : recreationNotes(steps, change, recreates, apply),
         warning,
       });
       const bound = randomPaths.filter((path) => change.commitment.ignored?.includes(path) !== true);
@@ -210,6 +211,14 @@ function recreationNotes(
           `note: wait for the approval, then recreate it: run kubectl replace --force${cascade} on a file with only this object${byChain}`,
         ]),
   ];
+}
+
+/** Neither `kubectl apply` nor Helm nor a GitOps tool would send this change. */
+function growthNotes({ name, namespace, growsTo, manifest }: PredictedRequest, isApplied: boolean): readonly string[] {
+  if (growsTo === undefined) return [];
+  const patch = `kubectl patch pvc ${name} -n ${namespace} '${manifest?.command.at(-1)}'`;
+  const how = isApplied ? '' : `; after the approval, run kubectl chain apply ID, or ${patch}`;
+  return [`note: the claim ${name} will grow to ${growsTo}, and can never shrink again${how}`];
 }
 
 export function printTitles(terminal: Terminal, titles: readonly string[], what: string, max = LINES_MAX): void {

@@ -24,7 +24,7 @@ export async function withWarningsOfGuess(
   const { isGuessed, forceConflicts, ofPlainApply } = method;
   if (!isGuessed && ofPlainApply === undefined) return requests;
   const { updates = [], idle = [] } = Object.groupBy(
-    requests.filter((one) => one.operation === 'UPDATE' && !one.isComputed),
+    requests.filter((one) => one.operation === 'UPDATE' && !one.isComputed && one.growsTo === undefined),
     (one) => (differ(one, one.old as JsonObject) ? 'updates' : 'idle'),
   );
   const [ofIdle, ...found] = await Promise.all([

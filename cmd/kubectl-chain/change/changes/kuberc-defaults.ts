@@ -35,7 +35,7 @@ const FOLLOWED: Readonly<Record<Command, Readonly<Record<string, Reader>>>> = {
   delete: { cascade, 'grace-period': text, namespace: text, recursive: boolean },
 };
 
-/** These do not change what kubectl writes. `apply --force` recreates an object with an immutable field, which is proposed anyway. */
+/** These do not change what kubectl writes. `apply --force` recreates an object with an immutable field, which is proposed anyway or needs --recreate. */
 const WITHOUT_EFFECT = new Set([
   'output', 'template', 'allow-missing-template-keys', 'show-managed-fields', 'dry-run', 'openapi-patch', 'interactive', 'ignore-not-found',
   'wait', 'timeout', 'request-timeout', 'cache-dir', 'disable-compression', 'warnings-as-errors', 'v', 'apply force',

@@ -45,6 +45,8 @@ export interface PredictedRequest {
   readonly idleWarning?: string;
   /** For both steps of deleting an object and creating it again: why. */
   readonly recreates?: string;
+  /** The new size of a claim that is not in the files, and grows with the template of its StatefulSet. */
+  readonly growsTo?: string;
   /** It leads to this object only after `migrateOwnership`. `entries` are the managed fields of the dry run, for an object that has none. */
   readonly migration?: { readonly manager: string; readonly entries: readonly Json[] };
   /** No dry run was possible for its object. */

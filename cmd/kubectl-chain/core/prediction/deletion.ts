@@ -14,9 +14,10 @@ export interface DeletionOptions {
 
 /** The options of `propose change` for objects that are deleted and created again. */
 export interface RecreationOptions {
-  /** As TYPE/NAME; besides those that the API server refuses to update. */
+  /** As TYPE/NAME; besides those that the API server refuses to update, and whose deletion does no harm. */
   readonly recreate?: readonly string[];
   readonly cascade?: string;
+  readonly appliedBy?: string;
 }
 
 /** The request to delete an existing object. Throws CLI_USAGE. */

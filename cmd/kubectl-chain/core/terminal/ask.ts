@@ -43,7 +43,7 @@ async function takeTypedAhead(): Promise<Buffer> {
   const chunks: Buffer[] = [];
   const take = (chunk: Buffer): void => void chunks.push(chunk);
   process.stdin.setRawMode(true).on('data', take).resume();
-  for (let seen = -1; seen < chunks.length && chunks.at(-1)?.includes(CTRL_C) !== true; ) {
+  for (let seen = -1; seen < chunks.length && chunks.at(-1)?.includes(CTRL_C) !== true;) {
     seen = chunks.length;
     await setTimeout(QUIET_MS);
     // On a busy machine, the timer can fire before Node.js has looked for input.

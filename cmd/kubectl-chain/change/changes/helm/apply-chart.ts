@@ -102,8 +102,7 @@ export function withNamedRecreations(requests: readonly PredictedRequest[]): rea
   const found = requests.find((one) => isDeletedForHelm(one) && one.recreates !== '--recreate');
   if (found === undefined) return requests;
   const object = `${found.resource.resource}/${found.name}`;
-  const pods = found.resource.kind === 'StatefulSet' ? ', and --cascade orphan to keep its Pods' : '';
   throw helmUsage(
-    `Helm cannot update ${object} (${found.recreates}). To delete it just before Helm runs, put --recreate ${object} before --helm${pods}`,
+    `Helm cannot update ${object} (${found.recreates}). To delete it just before Helm runs, put --recreate ${object} before --helm`,
   );
 }

@@ -151,7 +151,12 @@ async function withExtras(
     { source: extras, again: extras },
   );
   const predict = async () => {
-    const [before, requests] = [await ofKubectl.predict(), await ofHelm.predict()];
+    const before = await ofKubectl.predict();
+    // The author's own file for a claim replaces the patch that would grow it.
+    const inFiles = new Set(before.map(requestKey));
+    const requests = (await ofHelm.predict()).filter(
+      (one) => one.growsTo === undefined || !inFiles.has(requestKey(one)),
+    );
     const keys = new Set(requests.map(requestKey));
     const twice = before.find((one) => keys.has(requestKey(one)));
     if (twice !== undefined)
