@@ -27,10 +27,14 @@ interface Growth {
 export const isStatefulSet = ({ resource }: ObjectWithLive): boolean =>
   resource.group === 'apps' && resource.resource === 'statefulsets';
 
-const sizeOf = (claim: Json): Json => at(claim, 'spec', 'resources', 'requests', 'storage') ?? 0;
+/** A file may give the size as a number of bytes. */
+function sizeOf(claim: Json): string {
+  const size = at(claim, 'spec', 'resources', 'requests', 'storage');
+  return typeof size === 'number' ? String(size) : textAt(size);
+}
 
 const isSmaller = (claim: Json, than: Json): boolean => {
-  const [size = 0n, other = 0n] = [claim, than].map((one) => quantityThousandths(String(sizeOf(one))));
+  const [size = 0n, other = 0n] = [claim, than].map((one) => quantityThousandths(sizeOf(one)));
   return size < other;
 };
 
@@ -65,11 +69,11 @@ export async function claimGrowth(
       const isLeft = isTerminating(claim) || written.has(textAt(claim, 'metadata', 'uid'));
       if (!isOwn || isLeft || !isSmaller(claim, template)) continue;
       try {
-        requests.push(await growthRequest(context, set.namespace, claim, String(sizeOf(template))));
+        requests.push(await growthRequest(context, set.namespace, claim, sizeOf(template)));
       } catch (error) {
         if (!isChainError(error, 'CLI_KUBECTL') || !failedWith(error, 'Forbidden', 'invalid')) throw error;
         obstacles.push(
-          `the claim ${name} keeps its size of ${String(sizeOf(claim))}, because ${whyRefused(error.payload.reason)}`,
+          `the claim ${name} keeps its size of ${sizeOf(claim)}, because ${whyRefused(error.payload.reason)}`,
         );
       }
     }

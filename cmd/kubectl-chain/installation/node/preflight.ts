@@ -11,7 +11,7 @@ import { ifPermitted } from '../../core/terminal/api-status.ts';
 import { pollUntil } from '../../core/terminal/poll.ts';
 import { printable } from '../../core/terminal/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
-import { refuseNewClearUpload } from './clear-upload.ts';
+import { ACCEPT_CLEAR_UPLOAD, ENCRYPT_UPLOAD, uploadsInClearUnasked } from '../production/clear-upload.ts';
 import { getObjects } from './installed.ts';
 import { nodeConfig } from './objects/node-config.ts';
 import { containerSettings, imageOf, podSettings, when } from './objects/parts.ts';
@@ -80,6 +80,16 @@ export async function checkSettings(
       'Nothing was changed. Create it first: see "On a schedule" in docs/operate/backup.md.',
     );
   refuseNewClearUpload(values, before);
+}
+
+/** A node that already uploads in clear text may go on, to the same place, because it would otherwise lose its backups. Throws CLI_NODE. */
+export function refuseNewClearUpload(values: NodeValues, before: NodeValues): void {
+  const isAsBefore = uploadsInClearUnasked(before) && before.backup.upload.to === values.backup.upload.to;
+  if (uploadsInClearUnasked(values) && !isAsBefore)
+    refuse(
+      "backups would be uploaded unencrypted, and they hold the node's private keys",
+      `Nothing was changed. Create a key with \`age-keygen -o backup.key\`, and set its public half: ${ENCRYPT_UPLOAD}\nTo upload in clear text anyway, set ${ACCEPT_CLEAR_UPLOAD}`,
+    );
 }
 
 export const uploadSecretCommand = ({ namespace, values }: NodeSpec): string =>

@@ -4,8 +4,6 @@ import { parseDuration, UNIT_MS } from '../../../../src/files/duration.ts';
 import type { CronJob, Job } from '../../../../src/kube/objects.ts';
 import { humanDuration } from '../../core/output/age.ts';
 import { ifReadable } from '../../core/terminal/api-status.ts';
-import { ACCEPT_CLEAR_UPLOAD, CLEAR_UPLOAD, ENCRYPT_UPLOAD, uploadsInClearUnasked } from '../node/clear-upload.ts';
-import { withDefaults } from '../node/values.ts';
 import {
   cronJobPath,
   cronJobProblem,
@@ -16,6 +14,7 @@ import {
   settingsOf,
   type Problem,
 } from './backup-runs.ts';
+import { ACCEPT_CLEAR_UPLOAD, CLEAR_UPLOAD, ENCRYPT_UPLOAD, uploadsInClearUnasked } from './clear-upload.ts';
 import { NODE_SET, type Item, type ItemContext } from './item.ts';
 import { withoutCredentials } from './rclone-error.ts';
 
@@ -38,7 +37,7 @@ export const destinationText = (to: string, claim: string): string =>
 
 export async function backupsItem(context: ItemContext): Promise<Item> {
   const verdict = await verdictOf(context);
-  if (!uploadsInClearUnasked(withDefaults(context.values))) return { name: 'backups', ...verdict };
+  if (!uploadsInClearUnasked(context.values)) return { name: 'backups', ...verdict };
   // The open decision must not hide that the upload has stopped working.
   const other = verdict.state === 'failing' ? [verdict] : [];
   const decisions = [ENCRYPT_UPLOAD, ACCEPT_CLEAR_UPLOAD].map((setting) => `${NODE_SET} ${setting}`);

@@ -6,7 +6,6 @@ import { canonicalText } from '../../../../src/codec/index.ts';
 import type { Json, JsonObject } from '../../../../src/types/json.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
 import { ifReadable } from '../../core/terminal/api-status.ts';
-import { mergePatch } from '../node/merge.ts';
 import type { ItemContext, ItemName, TrialResult } from './item.ts';
 
 /** A change of one of these settings makes the item's last trial worthless, and starts a new one. */
@@ -45,7 +44,7 @@ export const valuesIn = (files: JsonObject | undefined): Json => jsonIn(files, '
 /** A hash, because a receiver's URL is a secret. */
 function hashOfSettings(item: ItemName, values: Json): string {
   // Accepting an upload in clear text changes nothing that a trial has tested.
-  const tested = mergePatch(values, { backup: { upload: { clearText: null } } }) as Json;
+  const tested = JSON.parse(canonicalText(values), (key, value: Json) => (key === 'clearText' ? undefined : value)) as Json;
   return createHash('sha256')
     .update(canonicalText(SETTINGS_OF[item].map((key) => at(tested, ...key.split('.')) ?? null)))
     .digest('hex');

@@ -16,7 +16,7 @@ import { usageError } from '../../../core/terminal/usage-error.ts';
 import { applyNode, createIfAbsent } from '../apply.ts';
 import { restoreClientBinding } from '../client-binding.ts';
 import { isGateDown, throughGate, untilGateAnswers } from '../gate-bypass.ts';
-import { refuseNewClearUpload } from '../clear-upload.ts';
+import { refuseNewClearUpload } from '../preflight.ts';
 import { findNode } from '../installed.ts';
 import { when } from '../objects/parts.ts';
 import { titleOf } from '../plan.ts';
