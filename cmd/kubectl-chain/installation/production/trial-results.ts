@@ -44,7 +44,9 @@ export const valuesIn = (files: JsonObject | undefined): Json => jsonIn(files, '
 /** A hash, because a receiver's URL is a secret. */
 function hashOfSettings(item: ItemName, values: Json): string {
   // Accepting an upload in clear text changes nothing that a trial has tested.
-  const tested = JSON.parse(canonicalText(values), (key, value: Json) => (key === 'clearText' ? undefined : value)) as Json;
+  const tested = JSON.parse(canonicalText(values), (key, value: Json) =>
+    key === 'clearText' ? undefined : value,
+  ) as Json;
   return createHash('sha256')
     .update(canonicalText(SETTINGS_OF[item].map((key) => at(tested, ...key.split('.')) ?? null)))
     .digest('hex');
