@@ -47,7 +47,7 @@ export const EXPLAINED: Readonly<Record<Exception, Explained>> = {
   ],
   'no-quorum': [
     'Let in during an outage',
-    'Too few organisations could be reached, so one of them let the change in and recorded it later, without its content.',
+    'No decision could be reached, for example without a quorum. So a node let the change in and recorded it later, without its content.',
   ],
   gap: [
     'Gap in the records',
