@@ -128,7 +128,7 @@ export function nodeServices(core: NodeCore, parts: NodeParts): Services {
     apiCertificates: () => api.certificates,
     now,
   });
-  const readers = new Readers({
+  const apiReaders = new Readers({
     chain: genesis.hash,
     docs: committedDocuments(app),
     sentries: config.engine?.sentries ?? [],
@@ -138,7 +138,7 @@ export function nodeServices(core: NodeCore, parts: NodeParts): Services {
     now,
   });
   const api: ApiService = new ApiService({
-    checkCaller: (...caller) => readers.check(...caller),
+    checkCaller: (...caller) => apiReaders.check(...caller),
     config,
     tls: identity.api,
     backend,
