@@ -15,6 +15,7 @@ import { decideOrSpool } from './steps/decide-or-spool.ts';
 import { dryRun } from './steps/dry-run.ts';
 import { empty } from './steps/empty.ts';
 import { exclude } from './steps/exclude.ts';
+import { lastApplied } from './steps/last-applied.ts';
 import { nodeConnection } from './steps/node-connection.ts';
 import { requireChange } from './steps/require-change.ts';
 import { ticket } from './steps/ticket.ts';
@@ -24,7 +25,7 @@ import { invalidAnswer, podUnreadAnswer, silentAnswer } from './messages.ts';
 import { namedRole } from './steps/named-role.ts';
 
 /** The steps run in this order, and the first one that returns an answer ends the request. */
-const FIRST_STEPS: readonly Step[] = [canary, exclude, ticket, empty, dryRun, nodeConnection, namedRole];
+const FIRST_STEPS: readonly Step[] = [canary, exclude, ticket, lastApplied, empty, dryRun, nodeConnection, namedRole];
 const CLOSED_STEPS: readonly Step[] = [...FIRST_STEPS, requireChange, bootstrap, decide];
 /**
  * The ledger's deadline is this much earlier than ours, so that its own "outcome unknown" still arrives in time to be

@@ -17,16 +17,10 @@ import {
 } from './canonical/canonical-change.ts';
 import { conditionEvaluator } from './cel/evaluator.ts';
 import type { ClusterKeys } from './cluster-key.ts';
+import { lastAppliedChange, type LastAppliedChange } from './last-applied.ts';
 import { GROUPS_BYTES_MAX, OPTIONS_CHARS_MAX } from './limits.ts';
 import { withGeneratedNamespace } from './canonical/generated-namespace.ts';
-import {
-  isDryRun,
-  lastAppliedChange,
-  normalise,
-  normaliseDeleteOptions,
-  type LastAppliedChange,
-  withoutUnsetMetadata,
-} from './canonical/normalise.ts';
+import { isDryRun, normalise, normaliseDeleteOptions, withoutUnsetMetadata } from './canonical/normalise.ts';
 import { imperativeCommand } from './canonical/commands.ts';
 import { recreationHint } from './canonical/recreated-objects.ts';
 import { commandOf, redact, redactUnknown, type RedactionMac } from './canonical/redact.ts';
@@ -34,6 +28,7 @@ import { baseVersion, decodeRequest, targetUid, type Review } from './review.ts'
 import { hasGeneratedName, replaceServerMade } from './canonical/server-made.ts';
 import { ignoredPaths, resultContents, transitionContents, type ResultContents } from './canonical/transition.ts';
 import { attestedTraits } from './traits.ts';
+import { gracePeriodOf } from './workloads/grace-period.ts';
 import { passwordNotice } from './workloads/passwords.ts';
 import { containersOf, withoutDrawnNames } from './workloads/throwaway-pods.ts';
 
@@ -63,7 +58,7 @@ export interface AttestedChange {
   readonly imperative?: string;
   /** An UPDATE that changes only bookkeeping: allowed without a vote, not recorded. */
   readonly empty: boolean;
-  /** From app version 8 on: the change is empty but for kubectl's last-applied-configuration, and is recorded. */
+  /** From app version 8 on: what the request does to kubectl's last-applied-configuration. Only the webhook reads this. */
   readonly lastApplied?: LastAppliedChange;
   /** Nothing will be stored: evaluate the change, but do not record it. */
   readonly dryRun: boolean;
@@ -99,6 +94,8 @@ export function attest(sent: Review, context: AttestContext): AttestedChange {
       ...attributesOf(stable, whole, canonical, context.cluster),
       ...traits,
       ...(hasSessions && containersOf(review, [review.oldObject, review.object])),
+      ...(appVersion >= SINCE_VERSION.gracePeriods &&
+        gracePeriodOf({ ...review, options: whole.options }, review.oldObject)),
     },
     review,
     context,
@@ -123,7 +120,7 @@ export function attest(sent: Review, context: AttestContext): AttestedChange {
   const passwords = passwordNotice(review, [review.oldObject, review.object]);
   const imperative = appVersion < SINCE_VERSION.separateCommands ? undefined : imperativeCommand(review);
   const empty = isEmpty(review, canonical);
-  const lastApplied = empty && appVersion >= SINCE_VERSION.governedNamespaces ? lastAppliedChange(review) : undefined;
+  const lastApplied = appVersion < SINCE_VERSION.governedNamespaces ? undefined : lastAppliedChange(review);
   return {
     attestation: {
       attributes,

@@ -26,6 +26,7 @@ import { isObject, jsonEqual, member, textAt } from './json.ts';
 import { BODY_BYTES_MAX, BODY_DEPTH_MAX } from './limits.ts';
 import { resultContents, transitionContents, type ResultContents } from './canonical/transition.ts';
 import { hasStatedTraits } from './traits.ts';
+import { gracePeriodOf } from './workloads/grace-period.ts';
 import { containersOf, withDrawnNames } from './workloads/throwaway-pods.ts';
 
 const SALT_BYTES = 32;
@@ -85,6 +86,9 @@ export function verifyBody(bytes: Uint8Array, attested: Attested, sha256: Sha256
   }
   checkIdentity(whole, attributes);
   if (!hasStatedTraits(attributes, [whole.old, whole.new])) throw mismatch('traits');
+  // A body lacks the phase of its Pod, so it cannot show that this attribute is missing.
+  if (attributes.gracePeriod && !jsonEqual(attributes.gracePeriod, gracePeriodOf(attributes, whole.old).gracePeriod))
+    throw mismatch('grace period');
   return attributes.containers === undefined ? { whole, changes: derived.changes } : asSent(whole, attributes);
 }
 

@@ -171,3 +171,4 @@ export { ACCESS_REQUESTS, DEFAULT_REPLICAS, attestedReplicas, verbOf } from './w
 export { contentPaths, normalForm, withoutEmptyMetadata } from './canonical/result.ts';
 export { gateLagText, OUTDATED_EXEMPTIONS, proposedPolicies, scopeLag } from './gate/gate-lag.ts';
 export { OPERATOR_CONDITION } from './gate/match-conditions.ts';
+export { askedSeconds, shortensGracePeriod } from './workloads/grace-period.ts';

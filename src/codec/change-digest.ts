@@ -53,11 +53,15 @@ export function digestName(attributes: Pick<ChangeAttributes, 'name' | 'generate
 
 /**
  * The digest of a result: the object and what it is to be, whatever request leads there. Replicas count unless the change
- * leaves them as they are, and so does a restart. A deletion is of one uid.
+ * leaves them as they are, and so does a restart. A deletion is of one uid, with one grace period.
  */
 export function resultDigest(sha256: Sha256, parts: ResultParts): Hash {
   const { cluster, group, resource, namespace, name, uid, options, operation, replicas, restart, result } = parts;
-  const deletion = operation === 'DELETE' ? { uid, ...(isOrphaning(options) && { orphans: true }) } : {};
+  const how = {
+    ...(isOrphaning(options) && { orphans: true }),
+    ...(parts.gracePeriod && { gracePeriod: parts.gracePeriod.asked }),
+  };
+  const deletion = operation === 'DELETE' ? { uid, ...how } : {};
   const asked = {
     ...(replicas && replicas.asked !== replicas.was && { replicas: replicas.asked }),
     ...(restart && { restart }),
@@ -68,7 +72,7 @@ export function resultDigest(sha256: Sha256, parts: ResultParts): Hash {
   ) as Hash;
 }
 
-/** Whether what belongs to the deleted object stays. Other options only say how soon all of it is gone. */
+/** Whether what belongs to the deleted object stays. */
 export const isOrphaning = (options: string): boolean =>
   /"propagationPolicy":"Orphan"|"orphanDependents":true/.test(options);
 

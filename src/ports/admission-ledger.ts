@@ -156,6 +156,10 @@ export interface AdmissionLedger {
   warnedBy(attributes: ChangeAttributes): readonly Warned[];
   /** A live proposal of somebody else that has yet to change the object of this request. */
   waitingProposal(attributes: ChangeAttributes): number | undefined;
+  /** Whether the user of this request is a deployer of its object, which is governed. */
+  isDeployer(attributes: ChangeAttributes): boolean;
+  /** The applier of a proposal, or else the user who made it. */
+  userOf(proposal: number): string | undefined;
   senderOf(attributes: ChangeAttributes): Sender | undefined;
   /** Whether it is a port-forward to the pod of one of the chain's nodes. */
   isNodeConnection?(attributes: ChangeAttributes): boolean;

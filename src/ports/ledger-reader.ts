@@ -46,6 +46,8 @@ export interface Predictions {
   warnedBy(attributes: ChangeAttributes): readonly Warned[];
   /** A live proposal of somebody else that has yet to change the object of this request. */
   waitingProposal(attributes: ChangeAttributes): number | undefined;
+  isDeployer(attributes: ChangeAttributes): boolean;
+  userOf(proposal: number): string | undefined;
   senderOf(attributes: ChangeAttributes): Sender | undefined;
   /**
    * The answer to a repeated refusal, without a transaction: there is an open proposal, a standing rejection, or an approval for a later time or another

@@ -70,6 +70,7 @@ const ofChange = {
   ),
   credential: z.exactOptional(z.literal('token')),
   containers: z.exactOptional(z.array(name).max(CONTAINERS_MAX)),
+  gracePeriod: z.exactOptional(z.strictObject({ asked: count, usual: count })),
 };
 /** In app versions before 4 there are no conditions. */
 const unmet = { unmet: z.exactOptional(z.array(hash).min(1).max(POLICIES_MAX)) };
@@ -125,6 +126,7 @@ export const resultPartsSchema: z.ZodType<Omit<ResultParts, 'cluster'>> = z.stri
   name: ofChange.name,
   uid: ofChange.uid,
   options: ofChange.options,
+  gracePeriod: ofChange.gracePeriod,
   result: hash,
   replicas: marks.replicas,
   restart: marks.restart,

@@ -26,6 +26,7 @@ import { recordLastBlock } from '../modules/committee/validator-sets.ts';
 import { recountAfterUpgrade } from '../modules/proposals/settle.ts';
 import { retireProposals } from '../modules/proposals/retirement.ts';
 import { noteUpgradeToRights } from '../modules/admission/legacy/carried-over.ts';
+import { noteUpgradeToGracePeriods } from '../modules/admission/legacy/earlier-deletions.ts';
 
 export interface BlockFacts {
   readonly height: number;
@@ -94,6 +95,7 @@ export function* executeTxs(
   retireProposals(x);
   recountAfterUpgrade(x);
   noteUpgradeToRights(x);
+  noteUpgradeToGracePeriods(x);
   runDueTransitions(x);
   const taken: Uint8Array[] = [];
   const hashes: Hash[] = [];

@@ -16,6 +16,7 @@ import type { Evaluation } from '../ports/admission-ledger.ts';
 import type { Sha256 } from '../ports/crypto.ts';
 import type { Predictions } from '../ports/ledger-reader.ts';
 import type { AttestedChange, ChangeAttributes } from '../types/change.ts';
+import { deploysObject } from './object-deployers.ts';
 import { senderOf } from './sender.ts';
 import { waitingProposal } from './waiting-proposal.ts';
 import { plannedBrakesOf, plannedStopOf } from '../modules/emergency/planned-brake.ts';
@@ -51,6 +52,14 @@ export function createPredictions(sha256: Sha256, upcoming: () => Upcoming): Pre
       }));
     },
     waitingProposal: (attributes) => waitingProposal(upcoming().docs, sha256, attributes),
+    isDeployer: (attributes) => {
+      const now = upcoming();
+      return deploysObject({ ...now, sha256 }, readPolicies(now.docs), attributes, now.timeMs);
+    },
+    userOf: (id) => {
+      const proposal = readProposal(upcoming().docs, id);
+      return proposal?.grants?.deployer ?? proposal?.requester.user;
+    },
     senderOf: (attributes) => {
       const { docs, timeMs } = upcoming();
       return senderOf(docs, sha256, attributes, timeMs);

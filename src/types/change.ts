@@ -67,6 +67,8 @@ export interface ChangeAttributes {
    * owner, and takes input or runs to an end. From app version 11 on.
    */
   readonly containers?: readonly string[];
+  /** The deletion of a running Pod asks for another grace period than the Pod's own. In seconds. From app version 12 on. */
+  readonly gracePeriod?: { readonly asked: number; readonly usual: number };
 }
 
 /** One hash for each approval scope. For CREATE and CONNECT `diff` and `strict` cover the same content. */
@@ -135,7 +137,7 @@ export interface AttestedContent {
 export interface ResultParts
   extends
     ObjectPlace,
-    Pick<ChangeAttributes, 'operation' | 'uid' | 'options'>,
+    Pick<ChangeAttributes, 'operation' | 'uid' | 'options' | 'gracePeriod'>,
     Pick<ResultMarks, 'replicas' | 'restart'> {
   readonly result: Hash;
 }

@@ -128,8 +128,6 @@ export const SINCE_VERSION = {
   hiddenPasswords: 12,
   /** A deletion with a shorter grace period is another change. */
   gracePeriods: 12,
-  /** Only deployers may change nothing but kubectl's last-applied-configuration. */
-  guardedLastApplied: 12,
   /** Whoever is not a deployer can write Helm's Secrets only until the rollback deadline. */
   helmSecretDeadlines: 12,
   /** Observers report a lost field, an object that was deleted unseen, and a gate that went back to one entry or an old secret. */

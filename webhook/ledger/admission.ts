@@ -15,7 +15,10 @@ import { Replays } from './replays.ts';
 import type { TicketService } from './tickets.ts';
 
 interface Deps {
-  readonly reader: Pick<LedgerReader, 'evaluate' | 'warnedBy' | 'waitingProposal' | 'senderOf'> &
+  readonly reader: Pick<
+    LedgerReader,
+    'evaluate' | 'warnedBy' | 'waitingProposal' | 'isDeployer' | 'userOf' | 'senderOf'
+  > &
     Pick<Application, 'info'>;
   readonly clusterKey: AdmissionLedger['clusterKey'];
   readonly readBarrier: AdmissionLedger['readBarrier'];
@@ -42,6 +45,8 @@ export function createAdmissionLedger(deps: Deps): AdmissionLedger {
     evaluate: (change) => deps.reader.evaluate(change),
     warnedBy: (attributes) => deps.reader.warnedBy(attributes),
     waitingProposal: (attributes) => deps.reader.waitingProposal(attributes),
+    isDeployer: (attributes) => deps.reader.isDeployer(attributes),
+    userOf: (proposal) => deps.reader.userOf(proposal),
     senderOf: (attributes) => deps.reader.senderOf(attributes),
     clusterKey: deps.clusterKey,
     readBarrier: deps.readBarrier,

@@ -1,4 +1,4 @@
-import { verbOf } from '../../src/change/index.ts';
+import { shortensGracePeriod, verbOf } from '../../src/change/index.ts';
 import { totalOf } from '../../src/governance/progress/progress.ts';
 import { stopText } from '../../src/governance/progress/stop.ts';
 import type { Refused } from '../../src/ports/admission-ledger.ts';
@@ -35,6 +35,8 @@ export const headline = (attributes: ChangeAttributes, outcome: Refused): string
 function actionOf(attributes: ChangeAttributes): string {
   const { operation, subresource } = attributes;
   if (subresource !== '') return SUBRESOURCES.get(subresource) ?? `${OPERATIONS[operation]} the ${subresource} of`;
+  if (attributes.gracePeriod?.asked === 0) return 'forcing the deletion of';
+  if (shortensGracePeriod(attributes)) return 'shortening the grace period of';
   return verbOf(attributes) === 'restart' ? 'restarting' : OPERATIONS[operation];
 }
 

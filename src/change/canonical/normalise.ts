@@ -1,10 +1,10 @@
 import { isEviction } from '../../governance/effects.ts';
 import type { Json, JsonObject } from '../../types/json.ts';
 import { hasStatusSubresource, losesEmptyLists } from './built-in-resources.ts';
-import { isList, isObject, mapAt, member, newObject, textAt, without, withMember } from '../json.ts';
+import { isList, isObject, mapAt, member, newObject, without, withMember } from '../json.ts';
 import type { Review } from '../review.ts';
 
-const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
+export const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
 export const LAST_APPLIED_PATH = `/metadata/annotations/${LAST_APPLIED.replace('/', '~1')}`;
 /** Bookkeeping fields that the server sets at each attempt. Never add finalizers, ownerReferences, labels or annotations here. */
 const BOOKKEEPING = ['resourceVersion', 'generation', 'managedFields', 'creationTimestamp'];
@@ -35,20 +35,6 @@ export function isDryRun(review: Review): boolean {
   if (!isEviction(review)) return false;
   const dryRun = member(member(review.object ?? undefined, 'deleteOptions'), 'dryRun');
   return Array.isArray(dryRun) && dryRun.length > 0 && dryRun.every((stage: Json) => stage === 'All');
-}
-
-export type LastAppliedChange = 'readable' | 'malformed';
-
-/** The annotation is in no digest, but decides which fields the next `kubectl apply` removes. */
-export function lastAppliedChange({ object, oldObject }: Review): LastAppliedChange | undefined {
-  const path = ['metadata', 'annotations', LAST_APPLIED];
-  const text = textAt(object, ...path);
-  if (text === textAt(oldObject, ...path)) return undefined;
-  try {
-    return text === '' || isObject(JSON.parse(text) as Json) ? 'readable' : 'malformed';
-  } catch {
-    return 'malformed';
-  }
 }
 
 /** DeleteOptions without dry run and preconditions, which never allow more than was approved. */

@@ -191,7 +191,7 @@ export const cliErrors = {
   CLI_HELM_DEPLOYER: entry<{ user: string; release: string }>(
     403,
     (p) => `${p.user} may not write the Secrets of Helm release ${p.release}, so the gate would refuse Helm`,
-    "Run Helm as the user named in the release's last proposal, or as a deployer listed in the policy.",
+    'Run Helm as a deployer that the policy lists, or as the applier of the last release. Anybody else needs a proposal that changes a governed object.',
   ),
   CLI_HELM_REVISION: entry<{ secret: string; reason: string }>(
     409,

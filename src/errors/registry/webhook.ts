@@ -66,6 +66,17 @@ export const webhookErrors = {
     () => "kubectl's last-applied-configuration must be a JSON object, or the next kubectl apply fails",
     'Set it with kubectl apply set-last-applied -f FILE, or remove it.',
   ),
+  WEBHOOK_LAST_APPLIED_ALONE: entry<Record<never, never>>(
+    403,
+    () => "this request changes only kubectl's last-applied-configuration annotation, and only a deployer may do that",
+    'The rest of the object already matches your request, so there is nothing to apply. To update the annotation too, ask a deployer to run your command. kubectl chain who-can NAMESPACE lists them.',
+  ),
+  WEBHOOK_LAST_APPLIED_FALSE: entry<{ field: string }>(
+    403,
+    (p) =>
+      `this request leaves ${p.field} in the object, but not in kubectl's last-applied-configuration annotation, so a later kubectl apply could not remove it`,
+    'Apply the proposed file with kubectl apply, or run kubectl chain apply ID. Only a deployer may take a field out of the annotation and leave it in the object.',
+  ),
   WEBHOOK_LAST_APPLIED_IN_USE: entry<{ proposal: number }>(
     403,
     (p) =>

@@ -65,7 +65,7 @@ export type ApprovalStatus =
       readonly index: number;
       readonly reuse: boolean;
       /** The change as its voters saw it. */
-      readonly as: Pick<AttestedChange, 'commitment'>;
+      readonly as: Pick<AttestedChange, 'commitment' | 'digest'>;
       /** The right that the request uses. It is absent for the ordinary first use, `apply`. */
       readonly grant?: UsedGrant;
     }
@@ -157,7 +157,7 @@ function secondStep(request: Request): ApprovalStatus | undefined {
     binding,
     ...step,
     reuse: false,
-    as: { commitment: change.commitment },
+    as: { commitment: change.commitment, digest: change.digest },
     ...(grant && { grant }),
   };
 }
@@ -333,7 +333,7 @@ function heldAsUpdate(
  */
 function proposalStatus(request: Request, { proposal, index }: HeldDigest): ApprovalStatus {
   const { docs, matched, change, binding, timeMs, appVersion } = request;
-  const { attributes, commitment } = change;
+  const { attributes, commitment, digest } = change;
   const use = useOf(docs, proposal.id, index);
   const pending = (code: ErrorCode): ApprovalStatus => ({ kind: 'pending', binding, proposal, code, use });
   const predatesPolicy = matched.some(({ enforcedBy = 0 }) => enforcedBy > proposal.id);
@@ -354,7 +354,7 @@ function proposalStatus(request: Request, { proposal, index }: HeldDigest): Appr
   const isInTime = timeMs <= (proposal.deadlineExecutionMs ?? 0) && proposal.stop === undefined;
   const isFree = use === undefined || servesAgain(use, attributes, timeMs) || takesOver(request, proposal, index, use);
   if (isInTime && isFree)
-    return { kind: 'usable', binding, proposal, index, reuse: use !== undefined, as: { commitment } };
+    return { kind: 'usable', binding, proposal, index, reuse: use !== undefined, as: { commitment, digest } };
   return pending('GOVERNANCE_APPROVAL_IN_USE');
 }
 

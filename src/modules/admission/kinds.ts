@@ -82,6 +82,7 @@ const isOfRights = ({ trait }: ChangeAttributes): boolean => trait === 'adds-mar
 
 function firstVersionOfMutation({ attestation, height, ticket, imperative }: MutationPayload): number {
   const { digest, commitment, attributes } = attestation;
+  if (attributes.gracePeriod !== undefined) return SINCE_VERSION.gracePeriods;
   if (attributes.containers !== undefined) return SINCE_VERSION.throwawayPods;
   if (commitment.rolloutUndo !== undefined) return SINCE_VERSION.fewerRights;
   if (imperative !== undefined) return SINCE_VERSION.separateCommands;
@@ -97,6 +98,8 @@ function firstVersionOfMutation({ attestation, height, ticket, imperative }: Mut
 }
 
 function firstVersionOfSpool({ entries }: SpooledRecordPayload): number {
+  if (entries.some((entry) => 'attributes' in entry && entry.attributes.gracePeriod !== undefined))
+    return SINCE_VERSION.gracePeriods;
   if (entries.some((entry) => 'attributes' in entry && entry.attributes.containers !== undefined))
     return SINCE_VERSION.throwawayPods;
   if (entries.some((entry) => 'attributes' in entry && isOfRights(entry.attributes))) return SINCE_VERSION.rights;

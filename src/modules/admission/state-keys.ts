@@ -126,6 +126,8 @@ export interface PendingAttestation {
 export interface HelmReleaseDocument extends Pick<Proposal, 'id' | 'requirements'>, Pick<GrantList, 'deployer'> {
   /** Null from app version 11 on if there is none. Earlier versions may not have known the member. */
   readonly deployerMember?: Proposal['deployerMember'] | null;
+  /** Whether voters named the deployer with `--applier`. From app version 12 on. */
+  readonly isApplier?: boolean;
   /** After an uninstallation, no unchanged upgrade needs the Secrets. */
   readonly storageEndMs?: number;
 }

@@ -94,6 +94,7 @@ function firstVersionOfProposal(payload: ProposalPayload, configKinds: ConfigKin
   const hasReviews = parts.some(({ reviews }) => reviews !== undefined);
   return Math.max(
     outdated === undefined ? 1 : SINCE_VERSION.results,
+    outdated?.some(({ gracePeriod }) => gracePeriod !== undefined) ? SINCE_VERSION.gracePeriods : 1,
     release === undefined ? 1 : SINCE_VERSION.releases,
     hasReviews ? SINCE_VERSION.reviewedBases : 1,
     parts.some(({ targets }) => targets !== undefined) ? SINCE_VERSION.deadProposals : 1,

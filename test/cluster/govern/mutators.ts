@@ -2,7 +2,6 @@ import { describe, expect, test } from 'vitest';
 import type { Verification } from '../../../cmd/kubectl-chain/audit/evidence/verification.ts';
 import { firstPolicy } from '../../../cmd/kubectl-chain/installation/founding/first-policy.ts';
 import { clusterReports, isWatching } from '../../../cmd/kubectl-chain/installation/gate/observer-reports.ts';
-import { LAST_APPLIED_PATH } from '../../../src/change/index.ts';
 import type { Finding } from '../../../src/modules/findings/types.ts';
 import type { MutatorStatus } from '../../../src/types/observing.ts';
 import { proposalIn } from '../harness/committee.ts';
@@ -129,14 +128,15 @@ describe('an unapproved mutator excuses nothing', { timeout: 300_000 }, () => {
     });
   });
 
-  test('a change of last-applied-configuration alone is recorded, and needs no vote', async () => {
+  test('a change of last-applied-configuration alone by somebody who is no deployer is refused, and opens no proposal', async () => {
     const before = await world.committee.liveProposals();
-    const annotations = { 'kubectl.kubernetes.io/last-applied-configuration': '{}' };
-    await asAdmin(world.playground, 'PATCH', `${DEPLOYMENTS}/web`, { metadata: { annotations } });
-    await until('its record', async () => {
-      const { records } = await world.committee.records({ actor: 'admin' });
-      return records.some(({ transaction }) => JSON.stringify(transaction.payload).includes(LAST_APPLIED_PATH));
+    const body = { metadata: { annotations: { 'kubectl.kubernetes.io/last-applied-configuration': '{}' } } };
+    const { message } = await call(world.playground, 'admin', `${DEPLOYMENTS}/web`, {
+      method: 'PATCH',
+      body,
+      contentType: 'application/merge-patch+json',
     });
+    expect(message).toContain('WEBHOOK_LAST_APPLIED_ALONE');
     expect(await world.committee.liveProposals()).toSatisfy((ids: readonly number[]) =>
       ids.every((id) => before.includes(id)),
     );

@@ -22,6 +22,8 @@ export async function beginPolicy(run: Run, { namespace, subjects }: Round, rand
     clusters: ['*'],
     match: [{ namespaces: [namespace] }, ...(resources.length > 0 ? [{ resources, scopes: ['Cluster'], names }] : [])],
     exclude: [{ users: [EXEMPT_USER] }],
+    // Some acts write only kubectl's last-applied-configuration.
+    deployers: [AUTHOR],
     require: { approvals: run.voters.length },
     ...terms,
   });

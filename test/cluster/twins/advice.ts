@@ -11,6 +11,12 @@ export interface Attempt {
 
 const DEPLOYER = 'alice';
 
+/** If no object changes, only a deployer may still write kubectl's annotation or Helm's revision. Undefined if the output does not say so. */
+export const askingDeployer = (attempt: Attempt, shown: string): Attempt | undefined =>
+  attempt.command.user !== DEPLOYER && shown.includes('only a deployer may')
+    ? { ...attempt, command: { ...attempt.command, user: DEPLOYER } }
+    : undefined;
+
 /** What the author does after reading this output. Undefined if it names no other way. */
 export function advised(attempt: Attempt, shown: string): Attempt | undefined {
   const { command, flags, removed } = attempt;

@@ -1,6 +1,6 @@
 /** Plays one case in both namespaces. */
 import type { CommandResult } from '../../../tools/playground/run-command.ts';
-import { advised, type Attempt } from './advice.ts';
+import { advised, askingDeployer, type Attempt } from './advice.ts';
 import { AUTHORS, type Case, type Change } from './cases.ts';
 import { Desk, type Command } from './desk.ts';
 import { difference, withoutNotesOn, type State } from './state.ts';
@@ -66,11 +66,15 @@ export class Play {
       this.governed.transcript.push(`# proposal ${ids.join(' and ')} is approved`);
     };
     let attempt: Attempt = { command: await this.governed.prepare(step), flags: [], removed: [] };
-    let ending = await this.#attempt(way, attempt, vote);
+    const run = async (): Promise<CommandResult | Attempt> => {
+      const result = await this.#attempt(way, attempt, vote);
+      return 'command' in result || rounds > 0 ? result : (askingDeployer(attempt, result.stderr) ?? result);
+    };
+    let ending = await run();
     while ('command' in ending) {
       if (ending.removed !== attempt.removed) this.governed.removeFields(ending.removed);
       attempt = ending;
-      ending = await this.#attempt(way, attempt, vote);
+      ending = await run();
     }
     const command = await this.twin.prepare(step);
     // With a resourceVersion, kubectl cannot finish its change to server-side apply. The twin keeps all other fields, to show that the advice changes no value.

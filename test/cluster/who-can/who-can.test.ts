@@ -1,6 +1,7 @@
 /** The answer of `who-can`, compared with what the API server lets each subject do. The last test removes the gate. */
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
+import { LAST_APPLIED_PATH } from '../../../src/change/index.ts';
 import { userOf, type Subject } from '../../../cmd/kubectl-chain/core/cluster/rbac.ts';
 import {
   CONFIGURATION_TYPE,
@@ -138,9 +139,26 @@ test('an editor who is not listed cannot spoil an approved kubectl apply', LONG,
     });
   await apply({ tea: '1', coffee: '2' });
   await expect(annotate('{')).rejects.toThrow('WEBHOOK_LAST_APPLIED_MALFORMED');
-  await apply({ tea: '1' }, () => expect(annotate('{}')).rejects.toThrow('WEBHOOK_LAST_APPLIED_IN_USE'));
-  await annotate('{}');
+  await expect(annotate('{}')).rejects.toThrow('WEBHOOK_LAST_APPLIED_ALONE');
+  await apply({ tea: '1' });
   await carol.passes('kubectl apply -f menu.yaml');
+  // An empty map changes only the annotation.
+  carol.write(
+    'menu.yaml',
+    manifest('v1', 'ConfigMap', { name: 'menu', namespace: 'shop' }, { data: { tea: '1' }, binaryData: {} }),
+  );
+  expect(await carol.passes('kubectl chain propose change --apply --yes -f menu.yaml')).toContain(
+    'only a deployer may update',
+  );
+  await world.playground.kubectl('alice', [
+    'annotate',
+    '-n',
+    'shop',
+    'configmap/menu',
+    'kubectl.kubernetes.io/last-applied-configuration-',
+  ]);
+  const recordsOfDeployer = async () => JSON.stringify((await world.committee.records({ actor: 'alice' })).records);
+  await expect.poll(recordsOfDeployer, { timeout: 30_000 }).toContain(LAST_APPLIED_PATH);
 });
 
 for (const { subject, way, end, take } of HOLDERS)

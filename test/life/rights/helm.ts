@@ -5,7 +5,7 @@ import type { Request } from '../world.ts';
 import { asApplier, retrying } from './apply.ts';
 import { isOver, unreported, until } from './conditions.ts';
 import { isDeployer, isNamed } from './holders.ts';
-import { verdict, type Verdict } from './verdict.ts';
+import { verdict, type Terms, type Verdict } from './verdict.ts';
 
 const RUNS_MAX = 10;
 
@@ -88,14 +88,23 @@ export function forHelm(history: History, approval: Approval, request: Request):
     refuse: { ended: waiting.length === 0 || approval.isStopped || approval.isOfEditedPolicy },
     either: { overtaken: waiting.some(({ overtaken }) => overtaken !== undefined) },
   });
-  return verdict('Helm storage', approval, store, {
-    refuse: {
-      'it is not the release that runs': !isRelease && underWay.must === 'refuse' && !isPending,
-      'another user deploys it': user !== (approval.applier ?? approval.user),
-      ...hasLeft,
+  const lasts = approval.applier !== undefined || underWay.must === 'admit';
+  const { refuse, either }: Terms = lasts ? {} : until(history, approval, approval.clock, history.timing.rollbackMs);
+  const mayBeUnderWay = underWay.must === 'either' || isPending;
+  return verdict(
+    'Helm storage',
+    approval,
+    store,
+    { either: { ...either, ...(mayBeUnderWay && refuse) }, refuse: mayBeUnderWay ? {} : { ...refuse } },
+    {
+      refuse: {
+        'it is not the release that runs': !isRelease && underWay.must === 'refuse' && !isPending,
+        'another user deploys it': user !== (approval.applier ?? approval.user),
+        ...hasLeft,
+      },
+      either: {
+        'the approval may have ended': !isRelease && underWay.must !== 'admit',
+      },
     },
-    either: {
-      'the approval may have ended': !isRelease && underWay.must !== 'admit',
-    },
-  });
+  );
 }

@@ -18,6 +18,7 @@ import { companyWithReplicas } from './scenes/replicas.ts';
 import { SAMPLES } from './scenes/samples.ts';
 import { STORE } from './scenes/store.ts';
 import { PLANNED_BRAKES } from './scenes/planned-brakes.ts';
+import { GRACE_PERIODS } from './scenes/grace-periods.ts';
 import { THROWAWAY_PODS } from './scenes/throwaway-pods.ts';
 
 const SCENES = [
@@ -26,6 +27,7 @@ const SCENES = [
   ...GRANTS,
   ...OTHER_COMPANY,
   ...THROWAWAY_PODS,
+  ...GRACE_PERIODS,
   ...PLANNED_BRAKES,
   ...PULL_REQUESTS,
   ...REASONS,

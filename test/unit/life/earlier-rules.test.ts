@@ -51,7 +51,7 @@ const FAULTS_OF_RULES_9: Readonly<Record<string, Life>> = {
   },
   'Helm storage: it outlasts the deadlines, and who-can does not list the user': {
     founded: ['db'],
-    acts: [release([content('db')], { helm }), { act: 'wait', for: 'all deadlines' }],
+    acts: [release([content('db')], { helm, applier: 'pipeline' }), { act: 'wait', for: 'all deadlines' }],
   },
 };
 
@@ -134,5 +134,16 @@ test.each(Object.entries(FAULTS_OF_RULES_10))('P1 from rules 11 on, %s', async (
   const before = await live(new StateMachineWorld(SINCE_VERSION.rights, life.setting), life);
   expect(before.violations.map(({ kind }) => kind)).toContain(fault);
   const { violations, journal } = await live(new StateMachineWorld(APP_VERSION_NEWEST, life.setting), life);
+  expect(violations, journal.join('\n')).toEqual([]);
+});
+
+test("P1 from rules 12 on, a proposer who is no deployer loses Helm's Secrets at the rollback deadline", async () => {
+  const life: Life = {
+    founded: ['db'],
+    acts: [release([content('db')], { helm }), { act: 'wait', for: 'all deadlines' }],
+  };
+  const before = await live(new StateMachineWorld(SINCE_VERSION.helmSecretDeadlines - 1), life);
+  expect(before.violations.map(({ kind }) => kind)).toContain('Helm storage: its deadline has passed');
+  const { violations, journal } = await live(new StateMachineWorld(APP_VERSION_NEWEST), life);
   expect(violations, journal.join('\n')).toEqual([]);
 });

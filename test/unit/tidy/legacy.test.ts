@@ -27,7 +27,7 @@ const IMPORTERS: Importers = {
   },
   'cmd/kubectl-chain/change/changes/helm/ways-back.ts': { 'record.ts': BEFORE_RIGHTS },
   'src/modules/admission/grants/helm.ts': {
-    'carried-over.ts': 'It ends a right from before rules 10, whose holder may have left.',
+    'carried-over.ts': "It says who holds Helm's Secrets by a document from before rules 12.",
   },
   'src/modules/admission/grants/holders.ts': {
     'carried-over.ts': 'It gives rights only for approvals that were used before rules 10.',
@@ -36,11 +36,15 @@ const IMPORTERS: Importers = {
   'src/modules/admission/grants/use.ts': { 'rollout.ts': BEFORE_RIGHTS },
   'src/modules/admission/results/accepted-state.ts': { 'fields.ts': STORED_FIELDS },
   'src/modules/admission/results/record-result.ts': { 'record.ts': BEFORE_RIGHTS },
+  'src/modules/admission/results/reviewed-forms.ts': {
+    'earlier-deletions.ts': 'It admits something only for proposals from before rules 12.',
+  },
   'src/modules/admission/results/transitions.ts': {
     'entries.ts': 'It is called only for the kinds of entries that earlier blocks wrote into a history.',
   },
   'src/state-machine/execute-block.ts': {
     'carried-over.ts': 'It acts only in the first block after an upgrade from before rules 10.',
+    'earlier-deletions.ts': 'It acts only in the first block after an upgrade from before rules 12.',
   },
 };
 

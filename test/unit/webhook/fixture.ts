@@ -56,6 +56,8 @@ export class ScriptedLedger implements AdmissionLedger {
   readonly warnedBy = (): readonly Warned[] => this.warned;
   readonly senderOf = (): undefined => undefined;
   readonly waitingProposal = (): undefined => undefined;
+  readonly isDeployer = (): boolean => true;
+  readonly userOf = (): undefined => undefined;
   readBarrier = (): Promise<boolean> => Promise.resolve(true);
   readonly awaitEarlierWrites = (): Promise<void> => Promise.resolve();
   key: Uint8Array | undefined = new Uint8Array(32).fill(7);

@@ -1,61 +1,128 @@
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { attestRequest } from '../../../src/change/index.ts';
-import { APP_VERSION_NEWEST } from '../../../src/ledger/app-version.ts';
+import { isChainError } from '../../../src/errors/chain-error.ts';
 import { SINCE_VERSION } from '../../../src/types/rules.ts';
 import type { ReadReview } from '../../../webhook/review/read-review.ts';
 import { empty } from '../../../webhook/steps/empty.ts';
+import { lastApplied } from '../../../webhook/steps/last-applied.ts';
 import type { StepContext } from '../../../webhook/steps/step.ts';
 import { context, type Plain } from '../change/reviews.ts';
-import { newChain, refused, updateRequest } from '../cmd/chain-fixtures.ts';
+import { deployment, keys, newChain, refused, updateRequest } from '../cmd/chain-fixtures.ts';
+import { SPEC } from '../modules/admission/results/results.ts';
 import { CLUSTER, type TestChain } from '../state-machine/test-chain.ts';
 import { ScriptedRecords } from './fixture.ts';
 
-/** The outcome of a write that changes only the annotation of the Deployment web. */
-async function annotate({ app }: TestChain, user: string, value = '{}', namespace = 'prod-web'): Promise<string> {
-  const request = updateRequest('v1', 'v1', user, namespace) as Plain;
-  request['object'].metadata.annotations = { 'kubectl.kubernetes.io/last-applied-configuration': value };
+const ANNOTATION = 'kubectl.kubernetes.io/last-applied-configuration';
+const RECORDED = 'spooled';
+const DECIDED = 'left to the chain';
+const ALONE = 'WEBHOOK_LAST_APPLIED_ALONE';
+const FALSE = 'WEBHOOK_LAST_APPLIED_FALSE';
+const IN_USE = 'WEBHOOK_LAST_APPLIED_IN_USE';
+const AUTHOR = 'ann@alpha';
+
+function governed(more: object = {}, appVersion?: number): ReturnType<typeof newChain> {
+  const policies = [{ name: 'production', spec: { ...SPEC, deployers: ['ci', AUTHOR], ...more } }];
+  return newChain({ policies, ...(appVersion !== undefined && { appVersion }) });
+}
+
+/** A request for the Deployment web, whose annotation lists the whole object before, and is `value` afterwards. */
+function request(user: string, value: string | undefined, image = 'v1', namespace = 'prod-web'): Plain {
+  const made = updateRequest('v1', image, user, namespace) as Plain;
+  made['oldObject'].metadata.annotations = { [ANNOTATION]: JSON.stringify(deployment('v1')) };
+  if (value !== undefined) made['object'].metadata.annotations = { [ANNOTATION]: value };
+  return made;
+}
+
+async function outcomeOf({ app }: TestChain, sent: Plain): Promise<string> {
   const { appVersion } = app.info();
-  const change = attestRequest(request, { ...context, cluster: CLUSTER, appVersion });
-  const ledger = { ...app, appVersion: () => appVersion };
-  const step = { ledger, records: new ScriptedRecords() } as unknown as StepContext;
+  const change = attestRequest(sent, { ...context, keys, cluster: CLUSTER, appVersion });
+  const ledger = { ...app, appVersion: () => appVersion, readBarrier: async () => true };
+  const shared = { ledger, records: new ScriptedRecords() } as unknown as StepContext;
+  const state = { review: { change } as ReadReview, deadlineMs: Infinity };
   try {
-    return (await empty({ review: { change } as ReadReview, deadlineMs: Infinity }, step))?.outcome ?? '';
+    return ((await lastApplied(state, shared)) ?? (await empty(state, shared)))?.outcome ?? DECIDED;
   } catch (error) {
-    return (error as Error).message;
+    if (!isChainError(error)) throw error;
+    return error.code;
   }
 }
 
-const FREE = 'spooled';
-const IN_USE = expect.stringContaining('which proposal/1 relies on') as string;
+describe('P1 a write of only the annotation', () => {
+  test.each([undefined, SINCE_VERSION.fewerRights])('is for deployers, under rules %s', async (appVersion) => {
+    const { chain } = governed({}, appVersion);
+    for (const value of ['{}', undefined])
+      expect([await outcomeOf(chain, request('mallory', value)), await outcomeOf(chain, request('ci', value))]).toEqual(
+        [ALONE, RECORDED],
+      );
+    expect(await outcomeOf(chain, request('mallory', '{}', 'v1', 'dev'))).toBe(RECORDED);
+    expect(await outcomeOf(chain, { ...request('mallory', '{}'), dryRun: true })).toBe('empty');
+  });
 
-test('nobody else changes the annotation from the proposal until its use', async () => {
-  const made = newChain();
-  const { chain } = made;
-  expect(await annotate(chain, 'mallory')).toBe(FREE);
-  const { change } = refused(made, 'v1', 'v2', 'ann@alpha');
-  expect([await annotate(chain, 'mallory'), await annotate(chain, 'ann@alpha')]).toEqual([IN_USE, FREE]);
-  expect(await annotate(chain, 'mallory', '{}', 'prod-other')).toBe(FREE);
-  for (const org of ['beta', 'gamma']) chain.vote(org, 1);
-  expect([chain.state(1), await annotate(chain, 'mallory')]).toEqual(['APPROVED READY', IN_USE]);
-  chain.review(change, ['alpha', 'gamma']);
-  expect(await annotate(chain, 'mallory')).toBe(FREE);
+  test('is not freed by a policy that frees status reports', async () => {
+    const { chain } = governed({ exclude: [{ traits: ['status-report'] }] });
+    const report = { ...request('mallory', '{}'), subResource: 'status' } as Plain;
+    expect(await outcomeOf(chain, report)).toBe(ALONE);
+    report['object'].status = { replicas: 1 };
+    expect(await outcomeOf(chain, report)).toBe(ALONE);
+  });
+
+  test('may come from Flux when it adopts the object, but only with its token', async () => {
+    const { chain } = governed();
+    const byName = request('system:serviceaccount:flux-system:kustomize-controller', undefined);
+    const byToken = { ...byName, userInfo: { ...byName['userInfo'], uid: 'account' } };
+    expect([await outcomeOf(chain, byName), await outcomeOf(chain, byToken)]).toEqual([ALONE, RECORDED]);
+  });
+
+  test("is refused even to a deployer, from somebody else's proposal until its use", async () => {
+    const made = governed();
+    const { chain } = made;
+    const annotate = (user: string) => outcomeOf(chain, request(user, '{}'));
+    const { change } = refused(made, 'v1', 'v2', AUTHOR);
+    expect([await annotate('ci'), await annotate(AUTHOR)]).toEqual([IN_USE, RECORDED]);
+    for (const org of ['beta', 'gamma']) chain.vote(org, 1);
+    expect([chain.state(1), await annotate('ci')]).toEqual(['APPROVED READY', IN_USE]);
+    chain.review(change, ['alpha', 'gamma']);
+    expect(await annotate('ci')).toBe(RECORDED);
+  });
+
+  test("is not held up by a stranger's proposal before somebody votes for it", async () => {
+    const made = governed();
+    refused(made, 'v1', 'v2', 'mallory');
+    expect(await outcomeOf(made.chain, request('ci', '{}'))).toBe(RECORDED);
+    made.chain.vote('beta', 1);
+    expect(await outcomeOf(made.chain, request('ci', '{}'))).toBe(IN_USE);
+  });
+
+  test.each(['{', '[]'])('with the value %s is refused for a governed object, from rules 10 on', async (value) => {
+    const earlier = newChain({ appVersion: SINCE_VERSION.rights - 1 }).chain;
+    expect(await outcomeOf(governed().chain, request('ci', value))).toBe('WEBHOOK_LAST_APPLIED_MALFORMED');
+    expect(await outcomeOf(governed().chain, request('ci', value, 'v1', 'dev'))).toBe(RECORDED);
+    expect(await outcomeOf(earlier, request('mallory', value))).toBe(RECORDED);
+  });
 });
 
-test("a stranger's proposal holds nobody up before somebody votes for it", async () => {
-  const made = newChain();
-  refused(made, 'v1', 'v2', 'mallory');
-  expect(await annotate(made.chain, 'ci')).toBe(FREE);
-  made.chain.vote('beta', 1);
-  expect(await annotate(made.chain, 'ci')).toEqual(IN_USE);
-});
+describe('P1 an annotation that comes with another change', () => {
+  const honest = JSON.stringify(deployment('v2'));
 
-test.each(['{', '[]'])('the value %s is refused for a governed object, from rules 10 on', async (value) => {
-  const [now, earlier] = [APP_VERSION_NEWEST, SINCE_VERSION.rights - 1].map(
-    (appVersion) => newChain({ appVersion }).chain,
-  );
-  expect(await annotate(now!, 'mallory', value)).toContain('must be a JSON object');
-  expect([await annotate(now!, 'mallory', value, 'dev'), await annotate(earlier!, 'mallory', value)]).toEqual([
-    FREE,
-    FREE,
-  ]);
+  test('must be true if an editor applies an approval', async () => {
+    const made = governed({ deployers: ['ci'] });
+    const apply = (user: string, value: string | undefined) => outcomeOf(made.chain, request(user, value, 'v2'));
+    expect(await apply(AUTHOR, undefined)).toBe(DECIDED);
+    refused(made, 'v1', 'v2', AUTHOR);
+    for (const org of ['beta', 'gamma']) made.chain.vote(org, 1);
+    const byValue = (user: string) => Promise.all([honest, '{}', undefined].map((value) => apply(user, value)));
+    expect(await byValue('mallory')).toEqual([DECIDED, FALSE, FALSE]);
+    expect(await byValue(AUTHOR)).toEqual([DECIDED, FALSE, DECIDED]);
+    expect(await byValue('ci')).toEqual([DECIDED, DECIDED, DECIDED]);
+  });
+
+  test('must be true if an editor changes a field that needs no votes', async () => {
+    const { chain } = governed({ exclude: [{ paths: ['/spec/replicas'] }] });
+    const scale = (value: string) => {
+      const sent = request('mallory', value);
+      sent['object'].spec.replicas = 3;
+      return outcomeOf(chain, sent);
+    };
+    expect([await scale('{}'), await scale(`${JSON.stringify(deployment('v1'))}\n`)]).toEqual([FALSE, DECIDED]);
+  });
 });

@@ -77,6 +77,9 @@ func checkContent(body, attestation any) {
 			if strings.Contains(options, `"propagationPolicy":"Orphan"`) || strings.Contains(options, `"orphanDependents":true`) {
 				fields["orphans"] = true
 			}
+			if operation == "DELETE" && has(attributes, "gracePeriod") {
+				fields["gracePeriod"] = at(attributes, "gracePeriod", "asked")
+			}
 		} else {
 			if fields = with(fields, pick(attributes, "operation options subresource uid version")); oneOf(operation, "CREATE CONNECT") {
 				fields["uid"] = ""

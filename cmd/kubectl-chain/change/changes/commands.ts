@@ -171,7 +171,9 @@ export const changeCommands: readonly CommandDefinition[] = [
         .option('-n, --namespace <namespace>', 'namespace for objects that do not specify one')
         .option('--applied-by <tool>', 'given helm/RELEASE, propose all changes that `helm uninstall` would make')
         .option('--cascade <strategy>', 'how to delete dependents: background (default), foreground or orphan')
-        .option('--grace-period <seconds>', 'termination grace period in seconds, as in `kubectl delete`'),
+        .option('--grace-period <seconds>', 'how long a Pod may take to shut down; 0 forces its deletion')
+        .option('--now', 'the same as --grace-period=1')
+        .option('--force', 'the same as --grace-period=0: remove a Pod without waiting for its containers to stop'),
     run: async (terminal, words, options) =>
       (await import('./propose-delete.ts')).proposeDelete(terminal, words, await withTerms(terminal, options)),
   },

@@ -18,6 +18,16 @@ import { usageError } from '../../core/terminal/usage-error.ts';
 
 export interface ProposeDeleteOptions extends ApplyOptions, SourceOptions, DeletionOptions {
   readonly namespace?: string;
+  readonly now?: boolean;
+  readonly force?: boolean;
+}
+
+/** As in kubectl, a period that the user names also holds with --force. Throws CLI_USAGE. */
+function withGracePeriod(options: ProposeDeleteOptions): ProposeDeleteOptions {
+  const { gracePeriod, now, force } = options;
+  if (now === true && gracePeriod !== undefined) throw usageError('--now cannot be combined with --grace-period');
+  if (now === true) return { ...options, gracePeriod: '1' };
+  return force === true ? { gracePeriod: '0', ...options } : options;
 }
 
 /**
@@ -29,7 +39,8 @@ export async function proposeDelete(
   words: readonly string[],
   given: ProposeDeleteOptions,
 ): Promise<void> {
-  const options = { ...(given.appliedBy === undefined && (await kubercDefaults(terminal, 'delete', given))), ...given };
+  const defaults = given.appliedBy === undefined && (await kubercDefaults(terminal, 'delete', given));
+  const options = { ...defaults, ...withGracePeriod(given) };
   checkApplyFlags(options);
   const isOfFiles = isSource(options);
   if ([isOfFiles, words.length > 0, options.appliedBy !== undefined].filter(Boolean).length !== 1)

@@ -145,7 +145,7 @@ async function contentOf(
 }
 
 function partsOf({ change: { attributes, commitment } }: ShownChange): Omit<ResultParts, 'cluster'> {
-  const { operation, group, resource, namespace, name, uid, options } = attributes;
+  const { operation, group, resource, namespace, name, uid, options, gracePeriod } = attributes;
   const { result, replicas, restart } = commitment;
   return {
     operation,
@@ -155,6 +155,7 @@ function partsOf({ change: { attributes, commitment } }: ShownChange): Omit<Resu
     name,
     uid,
     options,
+    ...(gracePeriod && { gracePeriod }),
     result: result as Hash,
     ...(replicas && { replicas }),
     ...(restart && { restart }),

@@ -34,6 +34,7 @@ import {
   placedDeployers,
   placeText,
 } from '../../core/coverage/deployers.ts';
+import { keptHelmSecrets } from './kept-helm-secrets.ts';
 import { reasonText } from '../../../../src/governance/reasons/required.ts';
 
 /** Undefined for a spec that this version cannot read. */
@@ -100,7 +101,11 @@ export async function reviewPolicy(
   const showsApprovals = context.isPending && inForce === undefined && after?.require.approvals === 1;
   const brief = after && (await briefly(context, name, replaced, after, review.diff ?? []));
   const notes = brief?.notes ?? (isSole && showsApprovals ? await approvalsNotes(context, orgs) : []);
-  const whole = { ...withRemarks(staffed, { notes }), ...(brief && { briefDiff: brief.diff }) };
+  const kept =
+    after && inForce && context.isPending
+      ? await keptHelmSecrets(context.session, after, lostPlaces(placedDeployers(inForce), placedDeployers(after)))
+      : [];
+  const whole = { ...withRemarks(staffed, { notes: [...kept, ...notes] }), ...(brief && { briefDiff: brief.diff }) };
   return withStandIns(context, whole, exempted, after?.clusters ?? []);
 }
 
@@ -133,14 +138,22 @@ function reasonNotes(before: PolicySpec | undefined, after: PolicySpec | undefin
   ];
 }
 
+const isKept = (old: DeployerEntry, by: readonly DeployerEntry[]): boolean =>
+  uncovered([{ ...old, credentials: ['token'] }], by).length === 0;
+
+/** The former deployers, each with the namespaces in which it is none any more. */
+const lostPlaces = (had: readonly DeployerEntry[], has: readonly DeployerEntry[]): readonly DeployerEntry[] =>
+  had.flatMap((old) => {
+    const namespaces = (old.namespaces ?? []).filter((name) => !isKept({ ...old, namespaces: [name] }, has));
+    return namespaces.length === 0 ? [] : { ...old, namespaces };
+  });
+
 function endedRights(had: readonly DeployerEntry[], has: readonly DeployerEntry[]): readonly string[] {
-  const isKept = (old: DeployerEntry, by: readonly DeployerEntry[]): boolean =>
-    uncovered([{ ...old, credentials: ['token'] }], by).length === 0;
   const undoing = has.filter(({ anyCompany }) => anyCompany);
   const lines = had.flatMap((old) => {
     const who = deployerNames([old]).join(', ');
-    const lost = (old.namespaces ?? []).filter((name) => !isKept({ ...old, namespaces: [name] }, has));
-    if (lost.length > 0) return `${who} is no longer a deployer in ${placeText({ namespaces: lost })}`;
+    const [lost] = lostPlaces([old], has);
+    if (lost !== undefined) return `${who} is no longer a deployer in ${placeText(lost)}`;
     return when(
       old.anyCompany === true && !isKept(old, undoing),
       `${who} can no longer undo another company's release`,

@@ -55,8 +55,7 @@ function deleteOptions({ cascade = 'background', gracePeriod }: DeletionOptions,
     throw usageError(`--cascade=${cascade}: must be background, foreground or orphan`);
   if (gracePeriod !== undefined && !/^\d{1,9}$/.test(gracePeriod))
     throw usageError(`--grace-period=${gracePeriod}: must be a number of seconds`);
-  const spec = (old['kind'] === 'Pod' && old['apiVersion'] === 'v1' ? old['spec'] : undefined) as
-    JsonObject | undefined;
+  const spec = (isPod(old) ? old['spec'] : undefined) as JsonObject | undefined;
   const requested = gracePeriod === undefined ? spec?.['terminationGracePeriodSeconds'] : Number(gracePeriod);
   const gracePeriodSeconds = hasNoContainers(old) ? 0 : requested;
   return {
@@ -70,12 +69,12 @@ function deleteOptions({ cascade = 'background', gracePeriod }: DeletionOptions,
 /** The DeleteOptions for an approved deletion. `old`: the object of the approval. */
 export function optionsApproved({ uid, options }: ChangeAttributes, old: JsonObject | null): DeleteOptions {
   const approved = JSON.parse(options) as { readonly gracePeriodSeconds?: number };
-  // The API server adds the 0 of a Pod without containers itself. Meanwhile the Pod may run, and must not be killed.
+  // The API server adds the 0 of a Pod without a Node itself. Meanwhile the Pod may run, and must not be killed.
   const { gracePeriodSeconds: _seconds, ...others } = approved;
   return {
     kind: 'DeleteOptions',
     apiVersion: 'v1',
-    ...(old !== null && hasNoContainers(old) ? others : approved),
+    ...(old !== null && isUnscheduled(old) ? others : approved),
     // Another object may have its name by now. Preconditions are not part of the digest.
     ...(uid !== '' && { preconditions: { uid } }),
   };
@@ -84,10 +83,10 @@ export function optionsApproved({ uid, options }: ChangeAttributes, old: JsonObj
 export const isTerminating = (object: JsonObject | null | undefined): boolean =>
   textAt(object, 'metadata', 'deletionTimestamp') !== '';
 
+const isPod = (object: JsonObject): boolean => object['kind'] === 'Pod' && object['apiVersion'] === 'v1';
+
+const isUnscheduled = (object: JsonObject): boolean => isPod(object) && textAt(object, 'spec', 'nodeName') === '';
+
 /** A Pod that has no node yet, or whose containers have ended. */
-function hasNoContainers(object: JsonObject): boolean {
-  if (object['kind'] !== 'Pod' || object['apiVersion'] !== 'v1') return false;
-  return (
-    textAt(object, 'spec', 'nodeName') === '' || ['Succeeded', 'Failed'].includes(textAt(object, 'status', 'phase'))
-  );
-}
+const hasNoContainers = (object: JsonObject): boolean =>
+  isUnscheduled(object) || (isPod(object) && ['Succeeded', 'Failed'].includes(textAt(object, 'status', 'phase')));

@@ -9,7 +9,8 @@ import { matchesAnyGlob } from '../../../../src/governance/pattern.ts';
 import { possiblePolicy, unknownChange } from '../../../../src/governance/possible-policy.ts';
 import { isMet, type ApprovedRequirement } from '../../../../src/governance/requirement.ts';
 import { openAccesses } from '../../../../src/modules/access/access.ts';
-import { lastReleases } from '../../../../src/modules/admission/grants/helm.ts';
+import { isLive } from '../../../../src/governance/transitions.ts';
+import { lastReleases, storageEndOf } from '../../../../src/modules/admission/grants/helm.ts';
 import { approvalOf, holdersOf } from '../../../../src/modules/admission/grants/holders.ts';
 import type { Holder, Scene } from '../../../../src/modules/admission/holder.ts';
 import { rolloutOf } from '../../../../src/modules/admission/grants/rollout.ts';
@@ -47,6 +48,8 @@ export interface HeldRight {
   readonly proposal?: number;
   /** The company whose release it undoes, if the chain has several. */
   readonly company?: string;
+  /** The Helm release whose Secrets it is about. `isUnderWay`: its proposal is not fully applied, so the right may last longer. */
+  readonly release?: { readonly name: string; readonly isUnderWay: boolean };
 }
 
 export interface RecentApproval {
@@ -149,8 +152,11 @@ function proposalRights(reading: Reading, { proposal, details, isRecreating }: R
       : held('apply', firstUsersOf(scene, 'apply', caller), window);
   return [
     ...(unused && isGoverned(unused) ? firstUses : []),
-    ...(grants?.helm?.namespace === namespace && isGoverned(ANY_SECRET)
-      ? held('helm-storage', holdersOf(scene, 'helm-storage'), window)
+    ...(grants?.helm?.namespace === namespace && isLive(proposal) && isGoverned(ANY_SECRET)
+      ? held('helm-storage', holdersOf(scene, 'helm-storage'), {
+          ...window,
+          release: { name: grants.helm.name, isUnderWay: true },
+        })
       : []),
     ...followUps.flatMap(({ grant, ...place }) =>
       scenesOf(reading, place)
@@ -250,7 +256,8 @@ function storageRights(reading: Reading, name: string): readonly HeldRight[] {
     .flatMap((last) =>
       held('helm-storage', holdersOf({ ...scene, approval: last }, 'helm-storage'), {
         proposal: last.id,
-        untilMs: last.storageEndMs ?? Infinity,
+        untilMs: storageEndOf(reading, last, scene.attributes),
+        release: { name, isUnderWay: false },
       }),
     );
 }

@@ -24,7 +24,7 @@ const BODIES_AT_ONCE_MAX = 8;
 export async function readApprovalRights(
   { reader }: Session,
   kube: KubeApi,
-  { cluster }: Rules,
+  { cluster }: Pick<Rules, 'cluster'>,
   namespace: string,
 ): Promise<{ readonly rights: readonly HeldRight[]; readonly unread: readonly string[] }> {
   const [{ isPartial, ...found }, proposals, appVersion, policies] = await Promise.all([

@@ -61,12 +61,19 @@ export const rightsTable = (rows: readonly RightRow[]): string =>
     true,
   );
 
+/** When a right to write Helm's Secrets ends. */
+export function storageEndText({ release, untilMs }: HeldRight): string {
+  if (release?.isUnderWay) return 'while it is applied, and then as its review says';
+  return untilMs === Infinity ? 'until the next release' : `until ${zonedTime(untilMs)}`;
+}
+
 /** Nobody reviews what is written to Helm's Secrets, or done under an access, so these rights are ways. */
 export const grantedWays = (rights: readonly HeldRight[]): readonly Way[] =>
-  rights.flatMap(({ subject, right, proposal }): readonly Way[] => {
+  rights.flatMap((held): readonly Way[] => {
+    const { subject, right, proposal } = held;
     if (right === 'access') return [{ subject, way: 'access', how: `use the access of proposal/${proposal}` }];
     if (right !== 'helm-storage') return [];
-    const how = `influence Helm's next command, as the deployer of proposal/${proposal}`;
+    const how = `influence Helm's next command, as the deployer of proposal/${proposal} (${storageEndText(held)})`;
     const needs = subject.startsWith('ServiceAccount ') ? 'uid' : 'name';
     return [{ subject, way: 'helm-release', how, remedy: 'release again, with another --applier', needs }];
   });

@@ -1,3 +1,4 @@
+import { shortensGracePeriod } from '../../../change/index.ts';
 import { boundDigest } from '../../../codec/change-digest.ts';
 import type { Execution } from '../../../execution/execution.ts';
 import { putExpiring } from '../../../execution/expiry.ts';
@@ -12,13 +13,13 @@ import type { Request, Standing } from '../request.ts';
 import { isOutdated, type AcceptedStates } from '../results/accepted-state.ts';
 import { isMet, ofPolicies } from '../../../governance/requirement.ts';
 import { isUser } from '../../../governance/accounts.ts';
-import { rolloutOf, type Rollout } from './rollout.ts';
+import { deadlineOf, rolloutOf, type Rollout } from './rollout.ts';
 import { actionOf, GRANTS, MONTH_MS } from './rules.ts';
 import { followUpKey, helmReleaseKey, type HelmReleaseDocument, type Listed } from '../state-keys.ts';
 import { SINCE_VERSION } from '../../../types/rules.ts';
 import type { Ruled } from '../../../execution/users.ts';
 import type { Policy } from '../../../governance/policy.ts';
-import { mayHaveLeftEarlier } from '../legacy/carried-over.ts';
+import { mayHaveLeftEarlier, wasEarlierApplier } from '../legacy/carried-over.ts';
 import { isHolderOf } from './rights.ts';
 
 // The grants of a Helm release that belong to none of its changes.
@@ -59,13 +60,24 @@ export function storageGrant(request: Request): Standing | undefined {
     appVersion < SINCE_VERSION.rights
       ? isUser(one.deployer, change.attributes)
       : isHolderOf(request, one, 'helm-storage');
-  const found = [...underWay, ...stored.filter(({ storageEndMs = Infinity }) => timeMs <= storageEndMs)].find(
+  const found = [...underWay, ...stored.filter((one) => timeMs <= storageEndOf(request, one, change.attributes))].find(
     (one) => deploys(one) && matched.every((policy) => isMet(policy, one.requirements, one.id)),
   );
   return found && standing(found.id, 'helm-storage');
 }
 
-/** The approvals that give the grant `helm-storage` under these policies, until the next release. */
+/**
+ * When the user of a stored release loses its Secrets, unless the next release comes first. An applier is a deployer, and
+ * keeps them. Anybody else needs them only for a rollback.
+ */
+export function storageEndOf(rules: Ruled, last: HelmReleaseDocument, request: ChangeAttributes): number {
+  const { storageEndMs = Infinity, isApplier = wasEarlierApplier(rules, request.cluster, last) } = last;
+  if (rules.appVersion < SINCE_VERSION.helmSecretDeadlines || isApplier) return storageEndMs;
+  const rollout = rolloutOf(rules.docs, last.id);
+  return Math.min(storageEndMs, rollout === undefined ? 0 : deadlineOf(rules.docs, 'rollback', rollout, request));
+}
+
+/** The approvals that give the grant `helm-storage` under these policies, until `storageEndOf`. */
 export const lastReleases = (
   rules: Ruled,
   cluster: string,
@@ -102,7 +114,7 @@ export function isFollowUp(
   { name, object, digest }: FollowUp,
 ): boolean {
   const { actions, result } = GRANTS[name];
-  if (!actions.includes(actionOf(change))) return false;
+  if (!actions.includes(actionOf(change)) || shortensGracePeriod(change.attributes)) return false;
   if (result === 'hook' && change.attributes.operation === 'DELETE')
     return change.commitment.passing === true && object === objectHash(sha256, change.attributes);
   return digest === boundDigest(change.digest, binding);
@@ -184,10 +196,11 @@ export function noteStoredHelmRelease(x: Execution, proposal: Proposal): void {
   if (grants?.helm === undefined) return;
   const deployerMember = proposal.deployerMember ?? (x.appVersion < SINCE_VERSION.fewerRights ? undefined : null);
   const end = grants.release ? {} : { storageEndMs: x.timeMs + executionMs };
+  const role = x.appVersion < SINCE_VERSION.helmSecretDeadlines ? {} : { isApplier: grants.applier !== undefined };
   for (const { policy } of ofPolicies(requirements)) {
     const key = helmReleaseKey(x.chain.sha256, cluster, grants.helm, policy);
     // What is left of a release does not bring it back after the next one.
     if (!hasStoredChange(proposal) || x.docs.get(key)?.id === id)
-      x.docs.put(key, { id, requirements, deployer: grants.deployer, deployerMember, ...end });
+      x.docs.put(key, { id, requirements, deployer: grants.deployer, deployerMember, ...role, ...end });
   }
 }

@@ -22,6 +22,7 @@ export function holdersOf(scene: Scene, name: GrantName): readonly Holder[] {
   // Whoever stops an approval wants its Pod to be gone too.
   if (name === 'discard') return during(scene, 'month', proposalUser(scene));
   if (approval === undefined || (rollout?.isStopped && (right === 'apply' || name === 'reapply'))) return [];
+  // The state has the end of this one for each release: see `storageEndOf`.
   if (name === 'helm-storage') return during(scene, 'release', proposalUser(scene));
   if (name === 'attach') return during(scene, 'retry', proposalUser(scene));
   if (name === 'test') return during(scene, 'month', namedDeployers(scene));

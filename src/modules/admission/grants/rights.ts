@@ -1,7 +1,8 @@
 /** Whether the user of a request is among the holders of a right. */
-import { controllerOf, hasLeft } from '../../../execution/users.ts';
+import { controllerOf, hasLeft, type Ruled } from '../../../execution/users.ts';
 import { isUser } from '../../../governance/accounts.ts';
 import { actorFits } from '../../../governance/match.ts';
+import type { ChangeAttributes } from '../../../types/change.ts';
 import type { GrantName } from '../../../types/grant.ts';
 import type { Request } from '../request.ts';
 import type { AcceptedStates } from '../results/accepted-state.ts';
@@ -41,7 +42,13 @@ export function isDeployer(request: Asked, approval: Approval, results?: Accepte
   return [...namedDeployers(scene), ...controllers(scene)].some((one) => isHolder(request, one));
 }
 
-function isHolder({ docs, sha256, change: { attributes } }: Asked, { why, user, credential, entries }: Who): boolean {
+const isHolder = (request: Asked, who: Who): boolean => fitsHolder(request, request.change.attributes, who);
+
+export function fitsHolder(
+  { docs, sha256 }: Ruled,
+  attributes: ChangeAttributes,
+  { why, user, credential, entries }: Who,
+): boolean {
   if (why === 'first-controller') return false;
   if (why === 'any-controller') return controllerOf(docs, sha256, attributes) !== undefined;
   if (user !== undefined && user !== attributes.user) return false;

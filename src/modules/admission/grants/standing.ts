@@ -1,3 +1,4 @@
+import { shortensGracePeriod } from '../../../change/index.ts';
 import { isOrphaning } from '../../../codec/change-digest.ts';
 import type { ChangeGrant } from '../../../types/grant.ts';
 import { liveProposalIds, readProposal, useOf } from '../../proposals/proposals.ts';
@@ -67,8 +68,10 @@ function reachedResult(request: Request, state: ObjectState, name: ChangeGrant):
   const [own, previous] = state.results.approved;
   const reached = (target: AcceptedState | undefined, isThere: (one: AcceptedState) => boolean) =>
     target !== undefined && isThere(target) && holdsFor(request, state, target) ? target : undefined;
+  // The review of a rollback or of a hook speaks only of ordinary deletions.
+  const isHasty = shortensGracePeriod(change.attributes);
   const deletesCreated = (): boolean =>
-    granted !== undefined && !isOrphaning(options) && isNew(request, state, granted);
+    granted !== undefined && !isOrphaning(options) && !isHasty && isNew(request, state, granted);
   switch (GRANTS[name].result) {
     case 'reviewed':
       // What a rollback created again has another uid than the reviewed deletion.
@@ -85,7 +88,7 @@ function reachedResult(request: Request, state: ObjectState, name: ChangeGrant):
       );
     case 'hook':
       // The next release begins by deleting the Jobs of this one.
-      if (name === 'clear' && change.attributes.group !== 'batch') return undefined;
+      if (isHasty || (name === 'clear' && change.attributes.group !== 'batch')) return undefined;
       return reached(own, (one) =>
         operation === 'DELETE' ? !!one.passing && !!change.commitment.passing : leadsTo(change, one, matched),
       );

@@ -3,7 +3,7 @@ import type { ReadDocuments } from '../../../execution/documents.ts';
 import type { Execution } from '../../../execution/execution.ts';
 import type { StateKey } from '../../../types/brand.ts';
 import { SINCE_VERSION } from '../../../types/rules.ts';
-import { userBindingKey } from '../../../execution/state-keys.ts';
+import { formerUserBindingKey, userBindingKey } from '../../../execution/state-keys.ts';
 import { hasLeft, type Ruled } from '../../../execution/users.ts';
 import { ACCOUNT_PREFIX } from '../../../governance/accounts.ts';
 import type { Approval, Holder, Scene, Who } from '../holder.ts';
@@ -54,3 +54,15 @@ export const mayHaveLeftEarlier = (
   !deployer.startsWith(ACCOUNT_PREFIX) &&
   transitionEndMs(docs) !== undefined &&
   docs.get(userBindingKey(sha256, cluster, deployer)) === undefined;
+
+/**
+ * Before app version 12, the document of a Helm release did not say whether its user was the applier. But only an applier
+ * could be a user for whom nobody answers, such as a pipeline: see `deployerMemberOf`.
+ */
+export const wasEarlierApplier = (
+  { docs, sha256 }: Ruled,
+  cluster: string,
+  { deployer, deployerMember }: Approval,
+): boolean =>
+  deployerMember === null &&
+  [userBindingKey, formerUserBindingKey].every((key) => docs.get(key(sha256, cluster, deployer)) === undefined);

@@ -15,7 +15,7 @@ export interface Voted {
   readonly proposal: Proposal;
   readonly index: number;
   /** The change as its voters saw it. */
-  readonly as: Pick<AttestedChange, 'commitment'>;
+  readonly as: Pick<AttestedChange, 'commitment' | 'digest'>;
 }
 
 export const isVoted = (basis: AdmittedBy): basis is Voted => typeof basis === 'object' && 'index' in basis;

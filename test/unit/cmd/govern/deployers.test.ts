@@ -132,7 +132,7 @@ test('--remove-deployer edits a policy that was written by hand, and says what i
   expect((await propose('govern shop --remove-deployer dev-1')).err).toContain("--remove-deployer 'dev-*'");
   expect((await propose('govern shop --remove-deployer ann --deployer ann')).err).toContain('both name ann');
   expect(await decide('govern shop --remove-deployer ann --remove-deployer flux:helm')).toMatch(
-    /flux:helm is no longer a deployer in any namespace\n.*ann is no longer a deployer in shop\n/,
+    /flux:helm is no longer a deployer in any namespace\n.*ann is no longer a deployer in shop\n[^]*ann can still write the Helm Secrets of each release/,
   );
   expect(chain.policies().map(({ name }) => name)).toEqual(['all']);
   expect(deployers()).toMatchObject([

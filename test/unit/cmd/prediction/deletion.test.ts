@@ -35,3 +35,9 @@ test('a Pod that had no node at its approval, and runs in the meantime, gets its
   expect(sent(0, {})).toEqual(options);
   expect(sent(30, { nodeName: 'node1' })).toEqual({ ...options, gracePeriodSeconds: 30 });
 });
+
+test('the forced deletion of a Pod that has ended, and is stuck, keeps its 0 seconds', () => {
+  const attributes = { uid: 'u', options: '{"gracePeriodSeconds":0}' } as ChangeAttributes;
+  const pod = { apiVersion: 'v1', kind: 'Pod', spec: { nodeName: 'node1' }, status: { phase: 'Failed' } };
+  expect(optionsApproved(attributes, pod)).toMatchObject({ gracePeriodSeconds: 0 });
+});

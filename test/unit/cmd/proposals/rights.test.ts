@@ -171,7 +171,7 @@ test('an ordinary Helm release takes one line for each right', async () => {
   );
   expect(await rows(id)).toMatchInlineSnapshot(`
     "Apply      anybody may apply it within 1h; ann@alpha may write the Helm Secrets of prod-web/shop
-                 from then on
+                 until the rollback deadline
     Roll back  ann@alpha, bob or a controller that applies it may undo it for 1h afterwards, deleting
                  new objects
     Drift      bob or a controller that applies it may restore this state

@@ -197,6 +197,26 @@ test.each([
   ).toBe(isShown);
 });
 
+test.each([
+  [0, 'forced, with no grace period instead of 30 s'],
+  [1, 'with a shorter grace period of 1 s instead of 30 s'],
+  [90, 'with a longer grace period of 90 s instead of 30 s'],
+])('a deletion with a grace period of %i s says so in words', (asked, text) => {
+  const { place, body } = changeOf('pods', 'web', { spec: { nodeName: 'a', terminationGracePeriodSeconds: 30 } }, null);
+  const whole = { ...body!.whole, options: `{"gracePeriodSeconds":${asked}}` };
+  const shown = linesOf({
+    place: { ...place, gracePeriod: { asked, usual: 30 } },
+    body: { changes: [], whole },
+  }).join();
+  expect(shown).toContain(text);
+  expect(shown).not.toContain('options');
+});
+
+test('an eviction says that it is forced', () => {
+  const { place, body } = changeOf('pods', 'web', null, { deleteOptions: { gracePeriodSeconds: 0 } });
+  expect(linesOf({ place: { ...place, subresource: 'eviction' }, body }).join()).toContain('forced');
+});
+
 test('an ungoverned object says who states it, and has its risks', () => {
   const role = changeOf('roles', 'web', null, { rules: [{ apiGroups: ['*'], resources: ['*'], verbs: ['*'] }] });
   expect(linesOf({ ...role, statedBy: 'ci' }).slice(0, 2)).toEqual([

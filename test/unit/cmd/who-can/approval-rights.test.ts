@@ -105,11 +105,12 @@ test('an applier, a controller and a deployer of the policy repair drift when th
   ]);
 });
 
-test("Helm's Secrets are a way, and tests a right for 30 days, until the member leaves", async () => {
+test("Helm's Secrets are a way until the rollback deadline, and tests a right for 30 days, until the member leaves", async () => {
   const shop = running();
   shop.release([[shop.web, V2]], HELM, { test: [shop.probe, HOOK] });
+  expect(await rights(shop)).toContain('User ann@alpha helm-release');
   shop.pass(DAY_MS);
-  expect(await rights(shop)).toEqual(['User ann@alpha helm-release', `User ann@alpha test for ${29 * 24}h`]);
+  expect(await rights(shop)).toEqual([`User ann@alpha test for ${29 * 24}h`]);
   removeAnn(shop);
   expect([await rights(shop), shop.store()]).toEqual([[], NEEDS_VOTES]);
 });
@@ -118,7 +119,6 @@ test("Helm's Secrets are listed even if no object names the release, because ano
   const shop = running();
   shop.approve([[shop.web, V2]], { ...HELM, helm: { ...HELM.helm, name: 'rendered' } });
   shop.ask(shop.web, V2, ARGO);
-  shop.pass(DAY_MS);
   expect(await rights(shop)).toContain('User ann@alpha helm-release');
   expect(await rights(shop, 'prod-other')).toEqual([]);
   expect(shop.store({}, 'rendered')).toBe('helm-storage');

@@ -463,3 +463,37 @@ describe('a large release', () => {
     stop();
   });
 });
+
+describe('an approved forced deletion', () => {
+  beforeEach(() => void vi.useFakeTimers({ now: startMs }));
+  afterEach(() => void vi.useRealTimers());
+
+  const pod = (more: JsonObject): JsonObject => ({ ...configMap(more), kind: 'Pod' });
+  const marks = { deletionTimestamp: '2026-01-01T00:00:00Z', deletionGracePeriodSeconds: 0 };
+
+  it.each([
+    ['is reported only once the Pod is gone, because the API server asks the gate again', [], 0],
+    ['is reported at its mark if a finalizer holds the Pod', ['example.org/hold'], 1],
+  ])('%s', async (_what, finalizers, reportsAtMark) => {
+    const before = pod({ resourceVersion: '9', finalizers });
+    const api = new FakeApi('pods', 'Pod');
+    api.items = [before];
+    const pending: PendingDecision[] = [];
+    const { said, stop } = observe(api, () => pending);
+    await vi.advanceTimersByTimeAsync(5_000);
+    const request = {
+      ...(review('DELETE', 'pods', 'Pod', before, before) as JsonObject),
+      object: null,
+      options: { gracePeriodSeconds: 0 },
+    };
+    pending.push(decided(request, Date.now()));
+    await vi.advanceTimersByTimeAsync(1_000);
+    api.announce({ type: 'MODIFIED', object: pod({ resourceVersion: '12', finalizers, ...marks }) });
+    await vi.advanceTimersByTimeAsync(2_000);
+    expect(said).toHaveLength(reportsAtMark);
+    api.announce({ type: 'DELETED', object: pod({ resourceVersion: '13', ...marks }) });
+    await vi.advanceTimersByTimeAsync(2_000);
+    expect(said).toMatchObject([{ decision: 5, persisted: true, resourceVersion: '12' }]);
+    stop();
+  });
+});

@@ -68,7 +68,7 @@ export async function applyApproved(
       // The steps may have taken long, and the files must not undo what a colleague has changed meanwhile.
       if (unchanged.length > 0 && steps.length > 0)
         unchanged = await ownershipChanges(target.session, await predictLeft());
-      for (const request of unchanged) await sendManifest(terminal, kube, request);
+      for (const request of unchanged) await sendOwnership(terminal, kube, request);
       return sent.size;
     } catch (error) {
       if (attempt === ATTEMPTS_MAX || !failedWith(error, ...TRANSIENT)) {
@@ -159,6 +159,18 @@ async function sendManifest(terminal: Terminal, kube: KubeApi, request: Predicte
   if (refusal !== undefined)
     throw new ChainError('CLI_KUBECTL', { command: 'apply', reason: refusal.replace(/^Warning: (.*?Error: )?/, '') });
   terminal.stderr(warnings.map((line) => `${printable(line)}\n`).join(''));
+}
+
+/** The object is already as the files say, so a refused annotation must not fail the command. Throws CLI_KUBECTL. */
+async function sendOwnership(terminal: Terminal, kube: KubeApi, request: PredictedRequest): Promise<void> {
+  try {
+    await sendManifest(terminal, kube, request);
+  } catch (error) {
+    if (!failedWith(error, 'WEBHOOK_LAST_APPLIED_ALONE')) throw error;
+    terminal.stderr(
+      `note: ${printable(`${request.resource.resource}/${request.name}`)} already matches your files, but only a deployer may update its last-applied-configuration. Until one applies the files, or the object changes, a later kubectl apply may keep a field that you remove\n`,
+    );
+  }
 }
 
 /** Throws CLI_NOT_APPLIED. */

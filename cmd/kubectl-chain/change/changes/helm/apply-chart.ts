@@ -40,6 +40,13 @@ export function chartApplier(chart: ChartSource, voted: RenderedChart): typeof a
       return planSteps(target, identity, await (await predictChart(chart, now, pinned)).predict(), approved);
     });
     const obstacle = await storageObstacle(target);
+    // A pipeline repeats its command long after the rollback deadline, and Helm would only add a revision.
+    if (obstacle !== undefined && approved.length + steps.length === 0 && command.verb === 'upgrade') {
+      terminal.stderr(
+        'nothing to apply: the cluster is already in the requested state. Helm was not run, because only a deployer may store a revision that changes nothing\n',
+      );
+      return 0;
+    }
     if (obstacle !== undefined) throw obstacle;
     if (approved.length === 0) await confirmSteps(target.session, steps, options);
     const needed = withoutFlags(command, (await recreatesNamespace(chart, kube)) ? ['create-namespace'] : []);

@@ -1,11 +1,12 @@
 import { difference, type Change, type VerifiedBody } from '../../../../../src/change/index.ts';
+import type { ChangeAttributes } from '../../../../../src/types/change.ts';
 import type { FollowUpGrant } from '../../../../../src/types/grant.ts';
 import type { JsonObject } from '../../../../../src/types/json.ts';
 import type { Place } from '../folding/defaults.ts';
 
 /** What a review says about one object. */
 export interface ObjectChange {
-  readonly place: Place & { readonly operation?: string };
+  readonly place: Place & { readonly operation?: string } & Pick<ChangeAttributes, 'gracePeriod'>;
   /** Undefined if it cannot be read. */
   readonly body: VerifiedBody | undefined;
   /** Replaces the diff of the body: why it cannot be read, or a connection with its command line. Already escaped. */

@@ -43,7 +43,8 @@ export function objectRisks(change: ObjectChange, isRecreated: boolean): readonl
 }
 
 function deletionRisk({ place, body }: ObjectChange): Risk {
-  const { old = null, options = '' } = body?.whole ?? {};
+  const { old = null, new: eviction, options = '' } = body?.whole ?? {};
+  const evictedIn = at(eviction, 'deleteOptions', 'gracePeriodSeconds');
   const data = isBuiltIn(place) ? lostData(place, old) : undefined;
   // Only its operator knows whether a custom resource holds data.
   const plain = isBuiltIn(place) ? 'deletes' : 'deletes custom';
@@ -51,14 +52,24 @@ function deletionRisk({ place, body }: ObjectChange): Risk {
   const texts = [
     data ?? '',
     owners.length === 0 ? '' : `owned by ${owners.join(' and ')}`,
-    isUsual(options, old) ? '' : `options ${options}`,
+    place.gracePeriod ? gracePeriodText(place.gracePeriod.asked, place.gracePeriod.usual) : '',
+    typeof evictedIn === 'number' ? gracePeriodText(evictedIn) : '',
+    isUsual(options, old, place.gracePeriod?.asked) ? '' : `options ${options}`,
   ];
   return { label: data === undefined ? plain : 'deletes data', text: texts.filter(Boolean).join('; ') };
 }
 
-/** What kubectl and the API server send unless the user asks for something else. */
-function isUsual(options: string, old: JsonObject | null): boolean {
-  const seconds = at(old, 'spec', 'terminationGracePeriodSeconds');
+/** `usual`: the Pod's own period, which an eviction does not show. */
+function gracePeriodText(asked: number, usual?: number): string {
+  const own = usual === undefined ? 'its own' : `${usual} s`;
+  if (asked === 0) return `forced, with no grace period instead of ${own}; its containers may still run afterwards`;
+  const kind = usual === undefined ? '' : asked < usual ? 'shorter ' : 'longer ';
+  return `with a ${kind}grace period of ${asked} s instead of ${own}`;
+}
+
+/** What kubectl and the API server send unless the user asks for something else. `shown`: a grace period that the review names. */
+function isUsual(options: string, old: JsonObject | null, shown: number | undefined): boolean {
+  const seconds = shown ?? at(old, 'spec', 'terminationGracePeriodSeconds');
   // A Pod that has no Node gets no time to end.
   const usual = {
     propagationPolicy: 'Background',

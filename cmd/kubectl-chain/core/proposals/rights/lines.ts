@@ -153,13 +153,22 @@ export const rollbackTime = ({ executionMs, rollbackMs = executionMs }: Granting
 const isOfCustomKind = ({ change: { attributes } }: Held): boolean =>
   isCustom(attributes) && !isObservedOnly(attributes.group);
 
-function periodOf(name: GrantName, proposal: Granting, { list, changes, appVersion }: HeldRights): string {
+/** How long the user of a proposal keeps Helm's Secrets after applying it. Undefined: until the next release. */
+export function storageTime(proposal: Granting, { list, appVersion }: HeldRights): string | undefined {
+  const { executionMs, rollbackMs = executionMs } = proposal;
+  const hasDeadline = appVersion >= SINCE_VERSION.helmSecretDeadlines && list.applier === undefined;
+  if (list.release) return hasDeadline ? 'until the rollback deadline' : undefined;
+  return `for ${exactDuration(hasDeadline ? Math.min(executionMs, rollbackMs) : executionMs)}`;
+}
+
+function periodOf(name: GrantName, proposal: Granting, rights: HeldRights): string {
+  const { list, changes, appVersion } = rights;
   const terms = { ...proposal, grants: list };
   if (name === 'apply') return whenOf('window', terms) + timeToFinish(terms);
   if (name === 'recreate' || name === 'test' || name === 'discard')
     return `for ${exactDuration(MONTH_MS)} after applying`;
   if (name === 'helm-storage')
-    return `while the changes may be applied, and then ${list.release ? 'until its next release' : `for ${exactDuration(proposal.executionMs)}`}`;
+    return `while the changes may be applied, and then ${storageTime(proposal, rights) ?? 'until its next release'}`;
   switch (GRANTS[name].right) {
     case 'apply':
       return whenOf('retry', terms);

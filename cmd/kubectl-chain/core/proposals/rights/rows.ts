@@ -2,12 +2,11 @@ import { goesBack, GRANTS, type Right } from '../../../../../src/modules/admissi
 import { isRun } from '../../../../../src/modules/admission/results/leads-to.ts';
 import { SESSION_GRANTS, type GrantName } from '../../../../../src/types/grant.ts';
 import { SINCE_VERSION } from '../../../../../src/types/rules.ts';
-import { exactDuration } from '../../output/age.ts';
 import { wrap } from '../../output/wrap.ts';
 import { printable } from '../../terminal/printable.ts';
 import { grantsText, whenOf, type GrantLine } from '../grant-lines.ts';
 import type { Granting, Held, HeldRights } from './held.ts';
-import { labelsOf, namedOrCounted, rightLines, rollbackTime, titlesOf, type RightLine } from './lines.ts';
+import { labelsOf, namedOrCounted, rightLines, rollbackTime, titlesOf, storageTime, type RightLine } from './lines.ts';
 import { rollbackLimits } from './no-rollback.ts';
 
 /** The sentences of each right, also in JSON. */
@@ -77,14 +76,14 @@ function applyRow(lines: readonly RightLine[], proposal: Granting, held: HeldRig
   const replicas = replicasText(changes.filter(({ names }) => !hasDrift || !names.includes('keep')));
   // The proposer states this name, and no diff shows it.
   const release = `${list.helm?.namespace}/${list.helm?.name}`;
-  const storageTime = list.release ? 'from then on' : `for ${exactDuration(proposal.executionMs)}`;
+  const kept = storageTime(proposal, held) ?? 'from then on';
   const parts = [
     changes.some(({ holders }) => holders('apply').length > 0)
       ? `${apply?.brief} may apply it ${window}${replicas}`
       : apply?.brief,
     // Under later rules, only those who may repair drift can retry a change that is stored.
     ...(repeat && appVersion < SINCE_VERSION.fewerRights ? [`retries are allowed ${repeat.when}`] : []),
-    ...(storage ? [`${storage.brief} may write the Helm Secrets of ${release} ${storageTime}`] : []),
+    ...(storage ? [`${storage.brief} may write the Helm Secrets of ${release} ${kept}`] : []),
   ];
   return [
     parts.join('; '),

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { APP_VERSION_NEWEST } from '../../../../../src/ledger/app-version.ts';
-import { alone, ORGS } from '../../../state-machine/test-chain.ts';
+import { APP_VERSION_NEWEST, upgradeMark } from '../../../../../src/ledger/app-version.ts';
+import { SINCE_VERSION } from '../../../../../src/types/rules.ts';
+import { alone, ORGS, sha256 } from '../../../state-machine/test-chain.ts';
 import { decideByAll, removal } from '../../committee/member-keys.ts';
 import { GovernedObject } from '../results/governed-object.ts';
 import { SPEC } from '../results/results.ts';
@@ -51,13 +52,40 @@ describe("P1 Helm's Secrets", () => {
     expect([shop.store({}, 'shop.v1'), shop.store({}, 'shop', 'Opaque')]).toEqual([NEEDS_VOTES, NEEDS_VOTES]);
   });
 
-  test('stay with the deployer, for unchanged upgrades, until the next release', () => {
+  test('stay with the applier, for unchanged upgrades, until the next release', () => {
     const shop = running();
-    shop.release([[shop.web, V2]], HELM);
+    shop.release([[shop.web, V2]], { ...HELM, applier: 'ci' });
     shop.pass(100 * DAY_MS);
-    expect([shop.store(), shop.store(CI)]).toEqual(['helm-storage', NEEDS_VOTES]);
-    shop.release([[shop.web, V1]], { ...HELM, applier: 'ci' });
     expect([shop.store(), shop.store(CI)]).toEqual([NEEDS_VOTES, 'helm-storage']);
+    shop.release([[shop.web, V1]], HELM);
+    expect([shop.store(), shop.store(CI)]).toEqual(['helm-storage', NEEDS_VOTES]);
+  });
+
+  test('stay with a proposer who is no deployer until the rollback deadline, and return with the next approval', () => {
+    const shop = running({ spec: { deadlines: { rollback: '3h' } } });
+    shop.release([[shop.web, V2]], HELM);
+    shop.pass(3 * HOUR_MS - MINUTE_MS);
+    expect(shop.store()).toBe('helm-storage');
+    shop.pass(2 * MINUTE_MS);
+    expect(shop.store()).toBe(NEEDS_VOTES);
+    shop.pass(100 * DAY_MS);
+    expect(shop.store()).toBe(NEEDS_VOTES);
+    shop.approve([[shop.web, V1]], HELM);
+    expect(shop.store()).toBe('helm-storage');
+  });
+
+  test.each([
+    ['proposer', HELM, {}, NEEDS_VOTES],
+    ['pipeline that was the applier', { ...HELM, applier: 'ci' }, CI, 'helm-storage'],
+  ])('of a release under rules 11 follow rules 12 after the upgrade, for the %s', (_who, terms, user, outcome) => {
+    const shop = running({ appVersion: SINCE_VERSION.helmSecretDeadlines - 1 });
+    shop.release([[shop.web, V2]], terms);
+    shop.pass(100 * DAY_MS);
+    expect(shop.store(user)).toBe('helm-storage');
+    const body = upgradeMark(sha256, SINCE_VERSION.helmSecretDeadlines);
+    expect(decideByAll(shop.chain, [{ type: 'tombstone', body, replaces: null }], ORGS.slice(0, 3))).toBe('EXECUTED');
+    shop.chain.block();
+    expect(shop.store(user)).toBe(outcome);
   });
 
   test('are not granted by an approval that lapsed', () => {

@@ -1,0 +1,59 @@
+/** What former deployers keep of Helm's Secrets. That right comes from the approvals of their releases, which a vote on the policy does not end. */
+import type { DeployerEntry } from '../../../../src/governance/deployers/entries.ts';
+import { matchesAnyGlob } from '../../../../src/governance/pattern.ts';
+import type { PolicySpec } from '../../../../src/governance/policy.ts';
+import { SINCE_VERSION } from '../../../../src/types/rules.ts';
+import { appVersionInForce } from '../../core/chain/app-version.ts';
+import { clusterOf, withClusterContext, type Session } from '../../core/chain/session.ts';
+import { registeredClusters } from '../../core/chain/state-documents.ts';
+import { KubeApi } from '../../core/cluster/kube-api.ts';
+import { subjectOf } from '../../core/cluster/rbac.ts';
+import { deployerNames } from '../../core/coverage/deployers.ts';
+import { distinct } from '../../core/coverage/selectors.ts';
+import { orUndefined } from '../../core/terminal/or-undefined.ts';
+import { readApprovalRights } from '../../core/who-can/read-approvals.ts';
+import { storageEndText } from '../../core/who-can/right-rows.ts';
+
+/** `former`: one entry for each user, with the namespaces that it loses. */
+export async function keptHelmSecrets(
+  session: Session,
+  spec: PolicySpec,
+  former: readonly DeployerEntry[],
+): Promise<readonly string[]> {
+  const lines: string[] = [];
+  for (const entry of former) {
+    const who = deployerNames([entry]).join(', ');
+    const kept = await keptReleases(withClusterContext(session), spec, entry).catch(orUndefined);
+    for (const release of kept ?? [await generalRule(session)])
+      lines.push(`${who} can still write the Helm Secrets of ${release}`);
+  }
+  return distinct(lines);
+}
+
+/** The releases as `who-can` finds them. Undefined if the voter cannot find all of them. */
+async function keptReleases(
+  session: Session,
+  { clusters }: PolicySpec,
+  { users: [user] = [], namespaces = ['*'] }: DeployerEntry,
+): Promise<readonly string[] | undefined> {
+  if (user === undefined || [user, ...namespaces].some((name) => name.includes('*'))) return undefined;
+  if ((session.options.server ?? session.context.server) === '') return undefined;
+  const [cluster, all] = await Promise.all([clusterOf(session), registeredClusters(session.reader)]);
+  if (all.some((other) => other !== cluster.name && matchesAnyGlob(clusters, other))) return undefined;
+  const kube = new KubeApi(session.terminal, { requestTimeout: '10s', ...session.options });
+  const kept: string[] = [];
+  for (const namespace of namespaces) {
+    const { rights, unread } = await readApprovalRights(session, kube, { cluster }, namespace);
+    if (unread.length > 0) return undefined;
+    for (const one of rights)
+      if (one.release !== undefined && one.subject === subjectOf(user))
+        kept.push(`${namespace}/${one.release.name} by proposal ${one.proposal}, ${storageEndText(one)}`);
+  }
+  return kept;
+}
+
+async function generalRule({ reader }: Session): Promise<string> {
+  return (await appVersionInForce(reader)) < SINCE_VERSION.helmSecretDeadlines
+    ? 'each release that they proposed or were the --applier of, until its next release'
+    : 'each release that they proposed, until its rollback deadline; as its --applier, until its next release';
+}
