@@ -4,9 +4,13 @@ import { expect, test } from 'vitest';
 import { runChainNode } from '../fault/harness/node-run.ts';
 import { StoredState } from './state.ts';
 
-test.each(['a943ee48'])('P9: a signed and encrypted backup of release %s restores the data and the keys', (release) =>
+test.each([
+  ['a943ee48', 'alpha'],
+  ['fb6b2fdd', 'alpha'],
+  ['fb6b2fdd-company', 'acme'],
+])('P9: the signed and encrypted backup in %s restores the data and the keys', (release, org) =>
   StoredState.use(release, async ({ folder }) => {
-    const node = join(folder, 'orgs/alpha');
+    const node = join(folder, 'orgs', org);
     const run = (...words: readonly string[]) => runChainNode([...words, `--config=${join(node, 'node.yaml')}`]);
     const secrets = ['node/keys/vote.pem', 'node/tls/peer.key', 'data/cluster-keys/main.key'];
     const contents = async () => ({

@@ -20,10 +20,14 @@ spec:
   deadlines: {voting: 1h, execution: 1h}
 `;
 
-/** The data passes `fsck`, the nodes start on it, and the client reads what the release printed. */
-export async function expectOpens(state: StoredState): Promise<void> {
+export async function expectFsckPasses(state: StoredState): Promise<void> {
   const checked = await Promise.all(state.configs.map((config) => runChainNode(['fsck', '--config', config])));
   expect(checked.filter(({ code }) => code !== 0)).toEqual([]);
+}
+
+/** The data passes `fsck`, the nodes start on it, and the client reads what the release printed. */
+export async function expectOpens(state: StoredState): Promise<void> {
+  await expectFsckPasses(state);
   await state.start();
   await expectOfEveryNode(state, { ready: true, notReady: [] });
   await expectRecords(state);
@@ -68,7 +72,7 @@ export async function expectUpgrades(state: StoredState): Promise<void> {
 }
 
 /** Whatever the exit code, which tells the health. */
-async function status(state: StoredState): Promise<StatusJson> {
+export async function status(state: StoredState): Promise<StatusJson> {
   const { stdout, stderr } = await state.chain('status', '-o=json');
   if (stdout === '') throw new Error(`${stderr}\n${state.logs}`);
   return JSON.parse(stdout) as StatusJson;
@@ -78,7 +82,7 @@ async function expectOfEveryNode(state: StoredState, expected: object): Promise<
   await expect.poll(async () => (await status(state)).nodes, WAIT).toMatchObject(state.configs.map(() => expected));
 }
 
-async function expectRecords(state: StoredState): Promise<void> {
+export async function expectRecords(state: StoredState): Promise<void> {
   const records = await listed(state, 'audit', '-A', '--raw', '--limit=1000');
   for (const record of state.expected('audit'))
     expect(records.find(({ index }) => index === record['index'])).toMatchObject(record);

@@ -18,6 +18,7 @@ const RELEASES = [
   { commit: 'f18d2348', layout: 3, rules: 8 },
   { commit: '885e109d', layout: 3, rules: 9 },
   { commit: 'a943ee48', layout: 3, rules: 10 },
+  { commit: 'fb6b2fdd', layout: 3, rules: 11 },
 ];
 /** From the release of these rules on, the manual tells a verifier to stop at rules that it does not cover. */
 const TOO_NEW_SINCE_RULES = 9;

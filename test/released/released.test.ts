@@ -13,6 +13,7 @@ const RELEASES: Readonly<Record<string, readonly string[]>> = {
   f18d2348: ['approvals', 'period'],
   '885e109d': ['period'],
   a943ee48: ['period'],
+  fb6b2fdd: ['period'],
 };
 
 let now: Readonly<Record<string, Surface>>;

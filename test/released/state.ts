@@ -43,7 +43,7 @@ export class StoredState {
   }
 
   get genesis(): Genesis {
-    return JSON.parse(readFileSync(join(this.folder, 'orgs/alpha/genesis.json'), 'utf8')) as Genesis;
+    return JSON.parse(readFileSync(join(dirname(this.configs[0] ?? ''), 'genesis.json'), 'utf8')) as Genesis;
   }
 
   async start(): Promise<void> {
@@ -57,23 +57,31 @@ export class StoredState {
 
   /** `kubectl chain`, in this process, with the files of a member's client of that release. */
   chain(...words: readonly string[]): Promise<CommandResult> {
-    const env = {
-      HOME: this.folder,
-      KUBECONFIG: '/dev/null',
-      // There is no cluster, and a real kubectl would try its default address.
-      KUBECTL_CHAIN_KUBECTL: '/usr/bin/false',
-      KUBECTL_CHAIN_HOME: join(this.folder, 'chain'),
-      KUBECTL_CHAIN_PASSPHRASE_FILE: join(this.folder, 'passphrase'),
-    };
-    return runPlugin([...words, '--chain=playground', `--ca-bundle=${this.#authorityFile}`], {
-      env,
-      timeoutMs: 120_000,
-    });
+    return this.#plugin(words, { HOME: this.folder, KUBECTL_CHAIN_HOME: join(this.folder, 'chain') });
   }
 
   /** The output of a command that must succeed. */
   async output(...words: readonly string[]): Promise<string> {
-    const { code, stdout, stderr } = await this.chain(...words);
+    return this.#outputOf(words, await this.chain(...words));
+  }
+
+  /** The same, for the member whose home directory was stored. The plugin finds the chain and the key there by itself. */
+  async outputAtHome(...words: readonly string[]): Promise<string> {
+    return this.#outputOf(words, await this.#plugin(words, { HOME: join(this.folder, 'home') }));
+  }
+
+  #plugin(words: readonly string[], folders: Readonly<Record<string, string>>): Promise<CommandResult> {
+    const env = {
+      ...folders,
+      KUBECONFIG: '/dev/null',
+      // There is no cluster, and a real kubectl would try its default address.
+      KUBECTL_CHAIN_KUBECTL: '/usr/bin/false',
+      KUBECTL_CHAIN_PASSPHRASE_FILE: join(this.folder, 'passphrase'),
+    };
+    return runPlugin([...words, `--ca-bundle=${this.#authorityFile}`], { env, timeoutMs: 120_000 });
+  }
+
+  #outputOf(words: readonly string[], { code, stdout, stderr }: CommandResult): string {
     if (code !== 0) throw new Error(`kubectl chain ${words.join(' ')} exited with ${code}: ${stderr}\n${this.logs}`);
     return stdout;
   }

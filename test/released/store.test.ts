@@ -24,6 +24,7 @@ test.each([
   ['f18d2348', 214],
   ['885e109d', 214],
   ['a943ee48', 214],
+  ['fb6b2fdd', 214],
 ])('P9: the store of %s has its %i objects as they were, and takes writes under the newest rules', (release, count) =>
   StoredState.use(`${release}-store`, async (state) => {
     const configs = state.configs.map((file) => readNodeConfig(file));

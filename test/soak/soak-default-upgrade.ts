@@ -14,6 +14,7 @@ import * as work from './default-upgrade/work.ts';
 
 /** The first is the one that the page is written for. */
 const RELEASES = [
+  { commit: 'fb6b2fdd', version: '0.6.0', rules: 11 },
   { commit: 'a943ee48', version: '0.5.0', rules: 10 },
   { commit: '885e109d', version: '0.4.0', rules: 9 },
   { commit: 'f18d2348', version: '0.3.0', rules: 8 },
@@ -97,6 +98,7 @@ async function fromEarlierRelease(people: People, release: Release): Promise<voi
   await page.backUp(people, release.version);
   await page.upgradeNodeAndGate(people);
   await page.activateRules(people);
+  await page.replaceSecret(people);
 
   await work.finishPending(people, pending);
   await (hasHelm ? work.continueChart : work.updatePolicy)(people);

@@ -12,6 +12,7 @@ import { mustRun, succeeded } from '../../tools/playground/run-command.ts';
 import { waitFor } from '../fault/harness/wait-for.ts';
 
 const RELEASES = [
+  { commit: 'fb6b2fdd', version: '0.6.0', rules: 11 },
   { commit: 'a943ee48', version: '0.5.0', rules: 10 },
   { commit: '885e109d', version: '0.4.0', rules: 9 },
   { commit: 'f18d2348', version: '0.3.0', rules: 8 },

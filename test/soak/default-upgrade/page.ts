@@ -60,18 +60,21 @@ export async function goBack(people: People, oldVersion: string): Promise<void> 
   for (const command of [withOldPlugin(upgrade.status), upgrade.status]) await people.must('bob', command);
 }
 
-/** Steps 5 and 6. Bob may not edit the gate, so his vote leaves the secret to Alice. */
 export async function activateRules(people: People): Promise<void> {
+  await decide(people, upgrade.proposeRules, upgrade.approveRules);
+  expect(await statusOf(people)).toMatchObject({ appVersion: APP_VERSION_NEWEST });
+}
+
+/** For a gate from before rules 11. Bob may not edit the gate, so his vote for the new rules has left the secret to Alice. */
+export async function replaceSecret(people: People): Promise<void> {
   const secretWarnings = async () =>
     (await statusOf(people)).warnings.filter((line) => /secret.*kubectl chain install/.test(line));
   const before = await gateEntry(people, DECIDING);
-  await decide(people, upgrade.proposeRules, upgrade.approveRules);
-  expect(await statusOf(people)).toMatchObject({ appVersion: APP_VERSION_NEWEST });
   expect(await secretWarnings()).toHaveLength(1);
   expect(await gateEntry(people, CONFIRMING)).toBeUndefined();
   expect(await acceptsSecretOf(people, before)).toBe(true);
 
-  await people.type('alice', upgrade.secret);
+  await people.type('alice', upgrade.gate);
   expect(await acceptsSecretOf(people, before)).toBe(false);
   const deciding = await gateEntry(people, DECIDING);
   expect(await acceptsSecretOf(people, deciding)).toBe(true);

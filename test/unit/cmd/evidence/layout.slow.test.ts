@@ -21,6 +21,7 @@ test.each([
   { rules: 8, flags: ['--layout=2'], layout: 2, account: '.account.jsonl', plugin: '0.3.0' },
   { rules: 9, flags: [], layout: 3, account: 'account.jsonl', plugin: '0.4.0' },
   { rules: 10, flags: [], layout: 3, account: 'account.jsonl', plugin: '0.5.0' },
+  { rules: 11, flags: [], layout: 3, account: 'account.jsonl', plugin: '0.6.0' },
 ])('P9 a period of rules $rules with $flags has layout $layout, and its account is checked', async (wanted) => {
   const { rules, flags, layout, account, plugin } = wanted;
   const audited = Audited.found({ appVersion: rules });
