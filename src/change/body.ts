@@ -30,6 +30,7 @@ import { gracePeriodOf } from './workloads/grace-period.ts';
 import { containersOf, withDrawnNames } from './workloads/throwaway-pods.ts';
 
 const SALT_BYTES = 32;
+const BODY_START = utf8Encode('{"alg":"sha256","change":');
 const RESULT_PARTS: readonly ResultPart[] = ['result', 'exact', 'next', 'base', 'delta', 'undo', 'rolloutUndo'];
 
 /** The signed facts about a body; a transaction's attestation and a proposed change both have them. */
@@ -55,11 +56,14 @@ export interface VerifiedBody {
 export function encodeBody({ whole, strict }: CanonicalChanges['bytes'], salts: Salts): Uint8Array {
   const shown = canonicalText(Object.fromEntries(Object.entries(salts).map(([part, one]) => [part, toHex(one)])));
   return concatBytes(
-    utf8Encode('{"alg":"sha256","change":'),
+    BODY_START,
     whole,
     utf8Encode(`,"salts":${shown},"v":${strict === whole ? 1 : 2}}`),
   );
 }
+
+/** False for the other things that nodes store by their hash, such as the list of a proposal's changes. */
+export const isChangeBody = (bytes: Uint8Array): boolean => bytesEqual(bytes.subarray(0, BODY_START.length), BODY_START);
 
 /**
  * Decodes a body. First compares with the signed facts: its hash, both commitments, both digests, the options, the changed paths and the identity of

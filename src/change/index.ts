@@ -8,7 +8,7 @@ export {
   type AttestedChange,
 } from './attest.ts';
 export { afterRolloutUndo, makesRevision, rolloutUndoFields } from './canonical/rollout-undo.ts';
-export { openBody, statesBase, verifyBody, type Attested, type VerifiedBody } from './body.ts';
+export { isChangeBody, openBody, statesBase, verifyBody, type Attested, type VerifiedBody } from './body.ts';
 export { checkCondition } from './cel/evaluator.ts';
 export { CLUSTER_KEY_BYTES, clusterKeyId, deriveClusterKeys, type ClusterKeys } from './cluster-key.ts';
 export type { WholeChange } from './canonical/canonical-change.ts';

@@ -107,3 +107,9 @@ export function isReplaceableBy(proposal: Proposal, person: Person, failed: read
   const { requester } = proposal;
   return (requester.member === null && !hasFailed) || isSamePerson(requester, person);
 }
+
+/** True if it has ended, and nothing was ever admitted by it. Nodes delete the contents of such a proposal. */
+export function endedWithoutApproval({ state, executed, uncertain }: Pick<Proposal, 'state' | 'executed' | 'uncertain'>): boolean {
+  const isUnused = executed + uncertain === 0;
+  return isUnused && ['REJECTED', 'WITHDRAWN', 'EXPIRED', 'SUPERSEDED', 'UNAVAILABLE'].includes(state);
+}

@@ -18,6 +18,7 @@ import { policiesOf } from '../views/current-policies.ts';
 import type { AdmissionLedger, OpenZoneLedger, Outage } from '../ports/admission-ledger.ts';
 import { nodesOfCluster, type Bodies } from '../replica/bodies.ts';
 import { lacksWitness, witnessed } from '../replica/pool/witnesses.ts';
+import type { UnapprovedBodies } from '../replica/unapproved/unapproved-bodies.ts';
 import type { ClusterId, Hash } from '../types/brand.ts';
 import { STORE_KEY } from '../modules/store/state-keys.ts';
 import type { BodyReaders } from './body-readers.ts';
@@ -31,11 +32,15 @@ import { nativeBackend } from '../crypto/index.ts';
 import { utf8Decode } from '../codec/index.ts';
 import type { UserBinding } from '../types/chain.ts';
 
+/** The time that a member has for `propose again`, after a rejected request was repeated. */
+const LENT_BODY_LIFE_MS = 600_000;
+
 interface Deps extends Pick<NodeCore, 'self' | 'host' | 'own' | 'log'> {
   readonly chain: Hash;
   readonly cluster: ClusterId;
   readonly bodies: Bodies;
   readonly readers: BodyReaders;
+  readonly unapproved: UnapprovedBodies;
   readonly commandLines: CommandLines;
   readonly clusterKeys: ClusterKeys;
   readonly tickets: TicketService;
@@ -84,6 +89,11 @@ export function hookLedgers(deps: Deps): {
       putBody,
       hasCommand: (hash) => bodies.sealed(hash) !== undefined,
       refusedAgain,
+      lendBody: async ({ attestation: { bodyHash: hash }, body: bytes, command }) => {
+        if (host.store.hasBody(hash)) return;
+        const sealed = command === undefined ? undefined : commandLines.sealed(cluster, hash, command);
+        await bodies.keep(hash, bytes, [...entitled(app.cluster(cluster))], LENT_BODY_LIFE_MS, sealed);
+      },
     }),
     shedder: new LoadShedder({
       witnessed: (attestation, limitMs) => witnessed({ org: self.org, app, mempool }, cluster, attestation, limitMs),
@@ -116,7 +126,7 @@ export function hookLedgers(deps: Deps): {
   const watched = (ledger: AdmissionLedger): AdmissionLedger => ({
     ...ledger,
     async decide(attestation, ...rest) {
-      const outcome = await ledger.decide(attestation, ...rest);
+      const outcome = await deps.unapproved.whileDeciding(attestation.bodyHash, () => ledger.decide(attestation, ...rest));
       refusedControllers.decided(attestation.attributes, outcome);
       return outcome;
     },

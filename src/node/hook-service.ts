@@ -14,6 +14,7 @@ import type { DiskReserve } from './disk/reserve.ts';
 import { hookLedgers } from './hook-ledgers.ts';
 import type { Bodies } from '../replica/bodies.ts';
 import type { BodyReaders } from './body-readers.ts';
+import type { UnapprovedBodies } from '../replica/unapproved/unapproved-bodies.ts';
 import type { ClusterKeys } from '../../webhook/ledger/cluster-keys.ts';
 import type { CommandLines } from '../../webhook/ledger/command-lines.ts';
 import { nodeAgentsOf, type ClusterSettings, type NodeConfig } from '../config/config.ts';
@@ -61,6 +62,7 @@ interface Deps {
   readonly own: OwnTransactions;
   readonly bodies: Bodies;
   readonly readers: BodyReaders;
+  readonly unapproved: UnapprovedBodies;
   readonly commandLines: CommandLines;
   readonly clusterKeys: ClusterKeys;
   readonly readiness: Readiness;

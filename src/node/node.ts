@@ -177,7 +177,7 @@ export class ChainNode {
     this.#services = nodeServices(core, parts);
     this.#notifications = notificationsOf(core, parts, this.#services);
     const { tls, expiry, volume } = this.#services;
-    const { retention, clusterKeys } = this.#offChain;
+    const { retention, unapproved, clusterKeys } = this.#offChain;
     const { backup } = config;
     const backups =
       backup === undefined || backup.job !== undefined ? [] : [new ScheduledBackups(core, backup, metrics)];
@@ -187,6 +187,7 @@ export class ChainNode {
       tls,
       expiry,
       retention,
+      unapproved,
       clusterKeys,
       volume,
       this.clock,

@@ -6,6 +6,7 @@ import { Bodies } from '../replica/bodies.ts';
 import { BodyRetention } from '../replica/body-retention.ts';
 import { BodyCopies } from '../replica/copies/body-copies.ts';
 import { stateDocument } from '../replica/state-document.ts';
+import { UnapprovedBodies } from '../replica/unapproved/unapproved-bodies.ts';
 import type { ClusterId, OrgId, ValidatorId } from '../types/brand.ts';
 import type { Validator } from '../types/chain.ts';
 import { ClusterKeys, entitled } from '../../webhook/ledger/cluster-keys.ts';
@@ -27,6 +28,7 @@ export interface OffChain {
   readonly commandLines: CommandLines;
   readonly lastBackups: LastBackups;
   readonly retention: BodyRetention;
+  readonly unapproved: UnapprovedBodies;
 }
 
 export function offChainParts({ config, self, host, own, duty, log, info, warn, now }: NodeCore): OffChain {
@@ -37,11 +39,22 @@ export function offChainParts({ config, self, host, own, duty, log, info, warn, 
   const isOtherReplica = ({ id, org }: Validator): boolean => org === self.org && id !== self.id;
   const otherReplicas = (): readonly ValidatorId[] =>
     nodes().flatMap((node) => (isOtherReplica(node) ? [node.id] : []));
+  const unapproved: UnapprovedBodies = new UnapprovedBodies({
+    app,
+    store,
+    logSize: () => app.info().state.logSize,
+    isCurrent: () => host.notReadyReason() === null && store.gap === null,
+    details: (proposal) => bodies.localDetails(proposal),
+    sha256,
+    nowMs: now,
+    log,
+  });
   const copies = new BodyCopies({
     store,
     network: mesh,
     replicas: otherReplicas,
     isErased: (hash) => app.isErased(hash),
+    onStored: (hash) => unapproved.stored(hash),
     nowMs: now,
     warn,
   });
@@ -85,6 +98,7 @@ export function offChainParts({ config, self, host, own, duty, log, info, warn, 
       await own.submit({ kind: 'body-held', proposal, details, ...gathered });
     },
     warn,
+    onStored: (hash) => unapproved.stored(hash),
     copies,
   });
   const commandLines = new CommandLines({
@@ -102,5 +116,6 @@ export function offChainParts({ config, self, host, own, duty, log, info, warn, 
     commandLines,
     lastBackups: new LastBackups({ dataDir: config.dataDir, network: mesh, replicas: otherReplicas, now }),
     retention: new BodyRetention({ app, bodies, store, sha256, log }),
+    unapproved,
   };
 }

@@ -86,6 +86,7 @@ export function nodeServices(core: NodeCore, parts: NodeParts): Services {
     reserve,
     readers,
     commandLines,
+    unapproved: offChain.unapproved,
     chain: genesis.hash,
     tls: identity.webhook,
     readiness,

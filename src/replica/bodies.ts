@@ -23,7 +23,7 @@ const retryMs = 1_000;
 /** Bodies of one proposal that are fetched at the same time. Each costs a request to a peer and a synced write, and many share one sync. */
 const fetchedAtOnceMax = 16;
 /** A draft that is never proposed is deleted after this time. */
-const draftLifeMs = 3_600_000;
+export const DRAFT_LIFE_MS = 3_600_000;
 /** Used instead of an organisation: everybody may read the body. Bodies of proposals contain only metadata, like the chain itself. */
 export const ANYBODY = '*';
 /** Used beside the organisations: a node that serves this cluster later may fetch the body too. */
@@ -79,6 +79,7 @@ interface Deps {
   /** Signs and submits that this node has the bodies. Resolves when this is in the log, or its outcome is unknown. */
   readonly publish: (proposal: number, details: Hash) => Promise<void>;
   readonly warn: (message: string, details: object) => void;
+  readonly onStored?: (hash: Hash) => void;
   /** The other replicas of this company, if it can have any. */
   readonly copies?: Pick<BodyCopies, 'stored' | 'share' | 'fetch'>;
 }
@@ -152,7 +153,7 @@ export class Bodies {
 
   /** Keeps what a client is about to propose. Its next request may reach another replica, and this one may be gone by then. */
   async keepDraft(hash: Hash, bytes: Uint8Array, orgs: readonly string[]): Promise<void> {
-    await Promise.all([this.keep(hash, bytes, orgs, draftLifeMs), this.#deps.copies?.share()]);
+    await Promise.all([this.keep(hash, bytes, orgs, DRAFT_LIFE_MS), this.#deps.copies?.share()]);
   }
 
   /** Lets the nodes of these organisations find a body for a few seconds, without storing it. */
@@ -179,6 +180,7 @@ export class Bodies {
 
   #put(hash: Hash, bytes: Uint8Array, info: BodyInfo): Promise<void> {
     this.#deps.copies?.stored(hash);
+    this.#deps.onStored?.(hash);
     return this.#deps.store.putBody(hash, bytes, info);
   }
 

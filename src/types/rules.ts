@@ -122,8 +122,6 @@ export const SINCE_VERSION = {
   plannedBrakes: 11,
   /** A vote can name namespaces in which the values of ungoverned writes are kept. */
   keptValues: 12,
-  /** The contents of a refusal are erased when its proposal ends without approval. */
-  erasedRefusals: 12,
   /** A body hides the values that look like passwords, as it hides those of Secrets. */
   hiddenPasswords: 12,
   /** A deletion with a shorter grace period is another change. */

@@ -3,6 +3,7 @@ import { isAttach } from '../../src/change/index.ts';
 import type { AdmissionLedger, AdmissionOutcome } from '../../src/ports/admission-ledger.ts';
 import type { LedgerReader } from '../../src/ports/ledger-reader.ts';
 import type { Hash } from '../../src/types/brand.ts';
+import { isDescribedByNoFile } from '../refusal/next-steps.ts';
 import { timeLeftMs, type PutBody, type RequestedChange } from './mutation-submitter.ts';
 import { brakedOutcome } from './outcome.ts';
 
@@ -19,6 +20,8 @@ interface Deps {
   readonly awaitEarlierWrites: AdmissionLedger['awaitEarlierWrites'];
   readonly now: () => number;
   readonly putBody: PutBody;
+  /** Keeps a body for a few minutes, unless the node has it already. */
+  readonly lendBody?: PutBody;
   readonly hasCommand: (body: Hash) => boolean;
   /** Counts another refusal for this open proposal. */
   readonly refusedAgain: (proposal: number) => void;
@@ -37,7 +40,7 @@ export class KnownRefusals {
 
   /** Undefined if the chain must decide. */
   async outcomeOf(change: RequestedChange): Promise<AdmissionOutcome | undefined> {
-    const { reader, readBarrier, awaitEarlierWrites, now, putBody, hasCommand, refusedAgain } = this.#deps;
+    const { reader, readBarrier, awaitEarlierWrites, now, putBody, lendBody, hasCommand, refusedAgain } = this.#deps;
     const { attestation, command } = change;
     if (reader.evaluate(attestation).kind === 'unmatched') return undefined;
     // A missing block may have the deciding vote. Or it has the proposal: then the other webhooks refuse from their state, and an attestation of this
@@ -54,8 +57,13 @@ export class KnownRefusals {
     if (open === null) return undefined;
 
     refusedAgain(open.proposal.id);
-    // The command line of the first request may be on nodes that are gone, or that did not keep it.
-    if (command !== undefined && !hasCommand(attestation.bodyHash)) await putBody(change);
+    if (open.code === 'GOVERNANCE_REJECTED') {
+      // The rejection has deleted the body, and the answer may tell the user to propose it again.
+      if (isDescribedByNoFile(attestation.attributes)) await lendBody?.(change);
+    } else if (command !== undefined && !hasCommand(attestation.bodyHash)) {
+      // The command line of the first request may be on nodes that are gone, or that did not keep it.
+      await putBody(change);
+    }
     const counts = reader.countsOf(open.proposal);
     const isApproved = open.proposal.state === 'APPROVED' && open.code !== 'GOVERNANCE_REJECTED';
     const otherApproved = isApproved ? null : reader.approvedFor(attestation.attributes);

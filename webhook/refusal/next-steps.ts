@@ -152,15 +152,21 @@ export function commandsOf(
   ];
 }
 
+/** A deletion, a shell, a token or a scale. After a rejection, only `propose again` can ask for these. */
+export const isDescribedByNoFile = ({ operation, subresource }: ChangeAttributes): boolean =>
+  operation === 'DELETE' || subresource !== '';
+
 /** Of a list, only this object is proposed: voters may have objected to another one. */
 function reopeningCommand(
   { id, changeCount, release, stop }: Proposal,
-  { resource, name, generatedName }: ChangeAttributes,
+  attributes: ChangeAttributes,
 ): string {
+  const { resource, name, generatedName } = attributes;
   // People paste this into a shell, and the names of some kinds may contain any character.
   const object = changeCount > 1 && !generatedName && /^[\w.:-]+$/.test(name) ? ` ${resource}/${name}` : '';
   // `again` leaves out what was applied before a stop.
-  const what = release === undefined && stop === undefined ? `again ${id}${object}` : 'change -f FILE';
+  const isAgain = release === undefined && stop === undefined && isDescribedByNoFile(attributes);
+  const what = isAgain ? `again ${id}${object}` : 'change -f FILE';
   return `kubectl chain propose ${what}`;
 }
 

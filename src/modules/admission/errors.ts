@@ -50,7 +50,7 @@ export const admissionErrors = {
   GOVERNANCE_REJECTED: entry<{ proposal: number }>(
     403,
     (p) => `voters rejected this change in proposal ${p.proposal}, so repeating it does not open a new proposal`,
-    'Correct or revert the change. A member can ask for another vote: kubectl chain propose again ID.',
+    'Correct or revert the change. A member can ask for another vote with the command that the refusal shows.',
   ),
   GOVERNANCE_AUTHOR_UNKNOWN: entry<{ proposal: number }>(
     403,

@@ -150,7 +150,7 @@ export const proposalsErrors = {
   GOVERNANCE_APPROVAL_IMPOSSIBLE: entry<{ proposal: number }>(
     409,
     (p) => `proposal ${p.proposal} can no longer get enough votes`,
-    'Resolve the objections. For another vote on the same change: kubectl chain propose again ID.',
+    'Resolve the objections. For another vote, propose the change again: kubectl chain propose change -f FILE.',
   ),
   GOVERNANCE_VETOED: entry<{ proposal: number }>(
     409,

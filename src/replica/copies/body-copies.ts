@@ -28,6 +28,7 @@ interface Deps {
   readonly isErased: (hash: Hash) => boolean;
   readonly nowMs: () => number;
   readonly warn: (message: string, details: object) => void;
+  readonly onStored?: (hash: Hash) => void;
   readonly journalMax?: number;
 }
 
@@ -168,6 +169,7 @@ export class BodyCopies {
       const info = this.#merged(copy);
       if (info === undefined) return;
       this.#journal.add(copy.hash);
+      this.#deps.onStored?.(copy.hash);
       await this.#deps.store.putBody(copy.hash, copy.bytes, info).catch((error: unknown) => {
         // The other replica's copy is damaged, which must not hold up the bodies behind it.
         if (!isChainError(error, 'STORE_BODY_HASH')) throw error;

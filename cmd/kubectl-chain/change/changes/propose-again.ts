@@ -1,8 +1,8 @@
 import { changeTitle } from '../../../../src/codec/change-title.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
-import { ChainError } from '../../../../src/errors/chain-error.ts';
+import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts';
 import { bindingOf, matchedPolicies } from '../../../../src/governance/match.ts';
-import { isLive } from '../../../../src/governance/transitions.ts';
+import { endedWithoutApproval, isLive } from '../../../../src/governance/transitions.ts';
 import { historyOf, acceptedStatesOf } from '../../../../src/modules/admission/results/history.ts';
 import { isOutdated } from '../../../../src/modules/admission/results/accepted-state.ts';
 import { changesOf, reviewedRequests, ungovernedRequests } from '../../../../src/modules/proposals/details.ts';
@@ -30,6 +30,12 @@ const { sha256 } = nativeBackend;
 
 const refused = ({ id }: Proposal, reason: string): ChainError =>
   new ChainError('CLI_PROPOSE_AGAIN', { proposal: id, reason });
+
+const contentDeleted = (proposal: Proposal): ChainError =>
+  refused(
+    proposal,
+    'it was not approved, so the nodes have deleted its content. If no file describes the change, run the refused command again, and follow its answer',
+  );
 
 /** Proposes the unused changes of an ended proposal, from its bodies. So it also works for what no file describes: a shell, a token, a scale. */
 export async function proposeAgain(
@@ -65,7 +71,9 @@ export async function proposeAgain(
     const unused = changesOf(details, sha256).filter((_, index) => uses[index] === undefined);
     if (unused.length === 0) throw refused(proposal, 'all of its changes have already been applied');
     const changes = await withoutOutdated(session, proposal, selected(proposal, unused, objects));
-    const found = await governed(session, identity, id, details, changes);
+    const found = await governed(session, identity, id, details, changes).catch((error: unknown) => {
+      throw isChainError(error, 'CLI_BODY') && endedWithoutApproval(proposal) ? contentDeleted(proposal) : error;
+    });
     for (const line of rejectionLines(describeRejection(proposal)))
       terminal.stderr(
         `note: ${wasRejected(proposal) ? 'rejected before' : 'an objection that did not stop it'}: ${printable(line)}\n`,

@@ -1,0 +1,162 @@
+import { pino } from 'pino';
+import { expect, onTestFinished, test } from 'vitest';
+import { toHex } from '../../../src/codec/index.ts';
+import { openDatabase } from '../../../src/db/index.ts';
+import { encodeDetails } from '../../../src/modules/proposals/details.ts';
+import { committedBlock } from '../../../src/replica/blocks/commit-pipeline.ts';
+import { UnapprovedBodies } from '../../../src/replica/unapproved/unapproved-bodies.ts';
+import type { Hash } from '../../../src/types/brand.ts';
+import type { ChangeAttributes } from '../../../src/types/change.ts';
+import type { ProposedChange } from '../../../src/modules/proposals/types.ts';
+import { temporaryFolder } from '../db/fixture.ts';
+import { changeOf, ORGS, sha256, TestChain, type ChainOptions } from '../state-machine/test-chain.ts';
+
+const DAY_MS = 86_400_000;
+
+/** The real state machine and database, without consensus. */
+async function node(options: ChainOptions = {}) {
+  const chain = new TestChain(options).ready();
+  const store = await openDatabase(temporaryFolder(), { chain: chain.app.genesisHash });
+  onTestFinished(() => store.close());
+  const started = (): UnapprovedBodies => {
+    const one = new UnapprovedBodies({
+      app: chain.app,
+      store,
+      logSize: () => chain.app.info().state.logSize,
+      isCurrent: () => true,
+      details: ({ details }) => store.getBody(details as Hash),
+      sha256,
+      nowMs: () => chain.nowMs,
+      log: pino({ level: 'silent' }),
+    });
+    one.start();
+    one.stop();
+    return one;
+  };
+  let bodies = started();
+  let storedBlocks = 0;
+  const keep = async (bytes: Uint8Array, lifeMs = 90 * DAY_MS): Promise<Hash> => {
+    const hash = toHex(sha256(bytes)) as Hash;
+    bodies.stored(hash);
+    await store.putBody(hash, bytes, { orgs: [], expiresMs: chain.nowMs + lifeMs });
+    return hash;
+  };
+  const sent = async (content: string, attributes: Partial<ChangeAttributes> = {}, lifeMs?: number) => {
+    const bodyHash = await keep(Buffer.from(`{"alg":"sha256","change":"${content}"}`), lifeMs);
+    return { ...changeOf(content, attributes), bodyHash };
+  };
+  const newest = (): number => chain.app.liveProposals().at(-1)?.id ?? 0;
+  return {
+    chain,
+    store,
+    sent,
+    bodies: () => bodies,
+    restart: () => void (bodies = started()),
+    refuse: (change: ProposedChange): number => chain.review(change).result.proposal ?? 0,
+    async propose(change: ProposedChange): Promise<number> {
+      await keep(encodeDetails(chain.details([change])));
+      expect(chain.propose('alpha', [change])).toBe('DONE OK');
+      return newest();
+    },
+    decide(id: number, choice: 'approve' | 'reject'): string {
+      chain.held(id);
+      for (const org of ORGS) if (chain.proposal(id).state === 'OPEN') chain.vote(org, id, { choice });
+      return chain.proposal(id).state;
+    },
+    async has({ bodyHash }: Pick<ProposedChange, 'bodyHash'>): Promise<boolean> {
+      for (const block of chain.blocks.slice(storedBlocks))
+        await store.commitBlock(committedBlock(block, chain.certificate));
+      storedBlocks = chain.blocks.length;
+      // A step is limited in time, and reads at least one leaf.
+      for (let i = 0; i < chain.app.info().state.logSize; i += 1) await bodies.step();
+      return store.hasBody(bodyHash);
+    },
+  };
+}
+
+test('a refused change stays while members vote on it, and is deleted when they reject it', async () => {
+  const { sent, refuse, decide, has } = await node();
+  const change = await sent('canary');
+  const id = refuse(change);
+  expect(await has(change)).toBe(true);
+  expect(decide(id, 'reject')).toBe('REJECTED');
+  expect(await has(change)).toBe(false);
+});
+
+test('a proposal that expired and left the state while the node was down loses its content', async () => {
+  const { chain, sent, propose, has, restart } = await node();
+  const change = await sent('canary');
+  const id = await propose(change);
+  chain.held(id).advance(60 * DAY_MS).block();
+  expect(chain.app.liveProposals()).toEqual([]);
+  chain.advance(400 * DAY_MS).block();
+  expect(chain.app.proposal(id)).toBeUndefined();
+  restart();
+  expect(await has(change)).toBe(false);
+});
+
+test('a withdrawn change can be proposed again, and then stays with its approval even if that is never used', async () => {
+  const { chain, sent, propose, decide, has } = await node();
+  const change = await sent('canary');
+  chain.withdraw('alpha', await propose(change));
+  expect(await has(change)).toBe(false);
+  const id = await propose(await sent('canary'));
+  chain.advance(11_000);
+  expect(await has(change)).toBe(true);
+  expect(decide(id, 'approve')).toBe('APPROVED');
+  chain.advance(60 * DAY_MS).block();
+  chain.withdraw('alpha', await propose(change));
+  expect(await has(change)).toBe(true);
+});
+
+test('nobody deletes the content of an admitted change by naming it in a proposal and withdrawing that', async () => {
+  const { chain, sent, propose, has } = await node();
+  const admitted = await sent('evidence', { namespace: 'free' });
+  expect(chain.review(admitted).result.decision).toBe('ADMITTED');
+  chain.withdraw('alpha', await propose({ ...changeOf('another'), bodyHash: admitted.bodyHash }));
+  expect(await has(admitted)).toBe(true);
+});
+
+test('nobody deletes the list of changes of another proposal in that way', async () => {
+  const { chain, sent, propose, has } = await node();
+  const bodyHash = chain.proposal(await propose(await sent('canary'))).details as Hash;
+  chain.withdraw('alpha', await propose({ ...changeOf('another', { name: 'other' }), bodyHash }));
+  expect(await has({ bodyHash })).toBe(true);
+});
+
+test('a refusal that opens no proposal is deleted, but not while the webhook decides about the same body', async () => {
+  const { chain, sent, bodies, has } = await node({ params: { proposalsOpenMax: 1 } });
+  const change = await sent('canary');
+  chain.review(changeOf('first', { name: 'other' }));
+  expect(chain.review(change).result).toMatchObject({ decision: 'REFUSED', proposal: null });
+  await bodies().whileDeciding(change.bodyHash, async () => {
+    expect(await has(change)).toBe(true);
+    return { kind: 'refused' };
+  });
+  expect(await has(change)).toBe(false);
+});
+
+test('a deleted body that another replica sends back is deleted again, but a draft is left to expire', async () => {
+  const { chain, sent, refuse, decide, has, restart } = await node();
+  const change = await sent('canary');
+  decide(refuse(change), 'reject');
+  expect(await has(change)).toBe(false);
+  await sent('canary');
+  restart();
+  chain.advance(11_000);
+  expect(await has(change)).toBe(false);
+  await sent('canary', {}, 600_000);
+  chain.advance(11_000);
+  expect(await has(change)).toBe(true);
+});
+
+test('P9 what an earlier release kept stays, unless its proposal ends after the upgrade', async () => {
+  const { store, sent, refuse, propose, decide, has, restart } = await node();
+  const [ended, open] = [await sent('ended'), await sent('open', { name: 'other' })];
+  decide(refuse(ended), 'reject');
+  const id = await propose(open);
+  await store.local.delete('gc/inherited');
+  restart();
+  decide(id, 'reject');
+  expect([await has(ended), await has(open)]).toEqual([true, false]);
+});
