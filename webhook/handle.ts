@@ -38,11 +38,12 @@ const LEDGER_RESERVE_MS = 200;
  * refusal, and a timeout becomes "outcome unknown", so a change is allowed only if a step explicitly allows it.
  */
 export async function handleReview(
-  review: ReadReview,
+  read: ReadReview,
   answerByMs: number,
   context: StepContext,
   logger: WebhookLogger,
 ): Promise<Answer> {
+  const review = asApproved(read, context);
   const inspected = await inspectEviction(review, answerByMs, context, logger);
   if (inspected === undefined) return podUnreadAnswer();
   const { obstacle } = inspected;
@@ -72,6 +73,15 @@ async function answerInZone(
   const state: ReviewState = { review, deadlineMs: answerByMs - LEDGER_RESERVE_MS };
   const answer = await withTimeout(timeoutMs, runSteps(CLOSED_STEPS, state, context, logger));
   return answer ?? silentAnswer(review.change?.attestation, timeoutMs);
+}
+
+/** An approval or an accepted state from before version 12 of the rules is bound to the clear passwords of a Pod, and stays valid after the upgrade. */
+function asApproved(review: ReadReview, { ledger }: StepContext): ReadReview {
+  const { change, inClear } = review;
+  if (change === undefined || inClear === undefined) return review;
+  const isRefused = ledger.evaluate(change.attestation).kind === 'needs-votes';
+  const { kind } = ledger.evaluate(inClear.attestation);
+  return isRefused && (kind === 'approved' || kind === 'adopted') ? { ...review, change: inClear } : review;
 }
 
 async function runSteps(

@@ -23,13 +23,12 @@ import { withGeneratedNamespace } from './canonical/generated-namespace.ts';
 import { isDryRun, normalise, normaliseDeleteOptions, withoutUnsetMetadata } from './canonical/normalise.ts';
 import { imperativeCommand } from './canonical/commands.ts';
 import { recreationHint } from './canonical/recreated-objects.ts';
-import { commandOf, redact, redactUnknown, type RedactionMac } from './canonical/redact.ts';
+import { commandOf, hidePasswords, hidesPasswords, redact, redactUnknown, type RedactionMac } from './canonical/redact.ts';
 import { baseVersion, decodeRequest, targetUid, type Review } from './review.ts';
 import { hasGeneratedName, replaceServerMade } from './canonical/server-made.ts';
 import { ignoredPaths, resultContents, transitionContents, type ResultContents } from './canonical/transition.ts';
 import { attestedTraits } from './traits.ts';
 import { gracePeriodOf } from './workloads/grace-period.ts';
-import { passwordNotice } from './workloads/passwords.ts';
 import { containersOf, withoutDrawnNames } from './workloads/throwaway-pods.ts';
 
 export interface AttestContext {
@@ -41,6 +40,8 @@ export interface AttestContext {
   readonly appVersion: number;
   /** The policies in force, for their conditions and the paths that they leave free. Default: none. */
   readonly policies?: readonly Policy[];
+  /** Leaves the passwords of a Pod in clear text, as the rules before version 12 do. */
+  readonly showsPasswords?: true;
 }
 
 /** An admission request in the form that the ledger accepts. Attestation and body contain no value of a Secret, no token and no command line. */
@@ -52,8 +53,8 @@ export interface AttestedChange {
   readonly command?: Json;
   /** If a tool or the cluster will request this change again after it was approved and done: the reason. */
   readonly passing?: string;
-  /** Where the body seems to show a password to its readers. */
-  readonly passwords?: string;
+  /** The body hides the passwords of a Pod. */
+  readonly hasPasswords?: true;
   /** See `MutationPayload`. */
   readonly imperative?: string;
   /** An UPDATE that changes only bookkeeping: allowed without a vote, not recorded. */
@@ -76,7 +77,8 @@ export function attest(sent: Review, context: AttestContext): AttestedChange {
   const hasSessions = appVersion >= SINCE_VERSION.throwawayPods;
   const stable = hasSessions ? withoutDrawnNames(review) : review;
   const [redactedOld, redactedNew] = redactedPair(stable, context);
-  const unknown = redactUnknown(review, macOf(context));
+  const hasPasswords = hidesPodPasswords(context) && [redactedOld, redactedNew].some(hidesPasswords);
+  const unknown = redactUnknown(review, macOf(context), hasPasswords);
   const whole: WholeChange = {
     v: 1,
     operation: review.operation,
@@ -117,7 +119,6 @@ export function attest(sent: Review, context: AttestContext): AttestedChange {
   };
   const body = encodeBody(canonical.bytes, salts);
   const [command, passing] = [commandOf(review), recreationHint(review)];
-  const passwords = passwordNotice(review, [review.oldObject, review.object]);
   const imperative = appVersion < SINCE_VERSION.separateCommands ? undefined : imperativeCommand(review);
   const empty = isEmpty(review, canonical);
   const lastApplied = appVersion < SINCE_VERSION.governedNamespaces ? undefined : lastAppliedChange(review);
@@ -133,7 +134,7 @@ export function attest(sent: Review, context: AttestContext): AttestedChange {
     body,
     ...(command === undefined ? {} : { command }),
     ...(passing === undefined ? {} : { passing }),
-    ...(passwords === undefined ? {} : { passwords }),
+    ...(hasPasswords && { hasPasswords }),
     ...(imperative === undefined ? {} : { imperative }),
     empty,
     ...(lastApplied && { lastApplied }),
@@ -176,8 +177,16 @@ export function redactedPair(
   const old = review.oldObject && normal(review.oldObject);
   const changed = review.object && replaceServerMade(normal(review.object), review);
   const [redactedOld = null, redactedNew = null] = redact(review, [old, changed], macOf(context), context.appVersion);
-  return [redactedOld, redactedNew];
+  if (!hidesPodPasswords(context)) return [redactedOld, redactedNew];
+  return [redactedOld && withHiddenPasswords(redactedOld, context), redactedNew && withHiddenPasswords(redactedNew, context)];
 }
+
+const hidesPodPasswords = ({ appVersion, showsPasswords }: AttestContext): boolean =>
+  appVersion >= SINCE_VERSION.hiddenPasswords && showsPasswords !== true;
+
+/** Under any rules. Never call it twice: text that only looks hidden is hidden too, or it could stand in for an approved password. */
+export const withHiddenPasswords = (object: JsonObject, context: AttestContext): JsonObject =>
+  hidePasswords(object, macOf(context));
 
 function macOf({ keys, hmacSha256 }: AttestContext): RedactionMac {
   return (message) => hmacSha256(keys.redaction, message);

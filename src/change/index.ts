@@ -3,7 +3,7 @@ export {
   attest,
   attestRequest,
   redactedObject,
-  redactedPair,
+  redactedPair, withHiddenPasswords,
   type AttestContext,
   type AttestedChange,
 } from './attest.ts';
@@ -62,12 +62,12 @@ export {
 export { customOwnerOf, ownersOf } from './owners.ts';
 export { mayBeDebugCopy, repeatsDifferently } from './canonical/commands.ts';
 export { ARGO_HOOK_FINALIZER, deletePolicyOf, isToolHook, recreationHint } from './canonical/recreated-objects.ts';
-export { commandMark, isRedacted, TOKEN_ACCOUNT } from './canonical/redact.ts';
+export { commandMark, hidesPasswords, isRedacted, marksIn, TOKEN_ACCOUNT, withBlankMarks } from './canonical/redact.ts';
 export { pathsOfChanges, pointerOf } from './diff/paths.ts';
 export { renderDiff, yamlScalar } from './diff/render.ts';
 export { approvedCaBundles, approvedContent, isObserved, observedUid, type ObjectPair } from './observed-content.ts';
 export { isKubeletMetrics, KUBELET_METRICS } from './exclusions/kubelet-metrics.ts';
-export { passwordNotice } from './workloads/passwords.ts';
+export { commandWordsOf, containersOfPod } from './workloads/passwords.ts';
 export { isAttach, isPod, withDrawnNames } from './workloads/throwaway-pods.ts';
 export { hasStatedTraits } from './traits.ts';
 export { isEviction } from '../governance/effects.ts';

@@ -21,7 +21,7 @@ import { headline } from './headline.ts';
 import { helmLines, isHelmRecord } from './helm-lines.ts';
 import { memberCommand } from './member-command.ts';
 import { afterVotes, commandsOf, proposalLines, repeatedApprovalLine } from './next-steps.ts';
-import { lapseOf, noteLines, passwordLines } from './notes.ts';
+import { lapseOf, noteLines } from './notes.ts';
 import { plannedBrakeLines, unapprovedLines } from './planned-brake-lines.ts';
 
 const LINES_MAX = 4;
@@ -31,8 +31,8 @@ interface Circumstances {
   readonly sender?: Sender | undefined;
   /** The reason why a tool or the cluster will request this change again, if it will. */
   readonly passing?: string | undefined;
-  /** The place in the change that seems to contain a password, if there is one. */
-  readonly passwords?: string | undefined;
+  /** The body hides a password, so nobody can apply the change from the log. */
+  readonly hasPasswords?: boolean | undefined;
 }
 
 /**
@@ -64,7 +64,7 @@ export function refusedAnswer(change: ChangeAttestation, decided: Refused, circu
 function messageLines(
   change: ChangeAttestation,
   outcome: Refused,
-  { appVersion, sender, passing, passwords }: Circumstances,
+  { appVersion, sender, passing, hasPasswords }: Circumstances,
 ): readonly string[] {
   const { attributes } = change;
   const { code, proposal, leaf } = outcome;
@@ -102,10 +102,9 @@ function messageLines(
   if (repeated !== undefined) return [first, repeated, ...ofIncident];
 
   const steps = proposal === null ? [registry[code].remedy] : proposalLines(attributes, outcome, proposal, sender);
-  const after = proposal?.state === 'OPEN' ? afterVotes(proposal, attributes, sender) : undefined;
+  const after = proposal?.state === 'OPEN' ? afterVotes(proposal, attributes, sender, hasPasswords) : undefined;
   const special = [
     ...(proposal === null ? [] : noteLines(attributes, outcome, proposal, passing, sender)),
-    ...passwordLines(passwords, proposal, sender),
     ...exemptionHint(attributes, proposal, leaf, sender),
     ...breakGlass,
   ];

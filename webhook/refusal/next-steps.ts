@@ -97,7 +97,14 @@ export function afterVotes(
   { id }: Proposal,
   attributes: ChangeAttributes,
   sender: Sender | undefined,
+  hasPasswords = false,
 ): { readonly line: string; readonly isObvious: boolean } {
+  const mayDrawName = mayBeDebugCopy(attributes) || (attributes.subresource !== '' && repeatsDifferently(attributes));
+  if (hasPasswords && mayDrawName)
+    return {
+      line: 'Then run your command again. If it is kubectl debug, add --container NAME now, so that each run asks for the same change.',
+      isObvious: mayBeDebugCopy(attributes),
+    };
   // `apply` needs the key of a member, with any role.
   const run = sender === undefined ? 'ask a member to run' : 'run';
   if (mayBeDebugCopy(attributes))

@@ -32,18 +32,6 @@ export function noteLines(
   ];
 }
 
-/** The nodes have the body already, and a withdrawal does not erase it. So the password must change in any case. */
-export function passwordLines(
-  notice: string | undefined,
-  proposal: Proposal | null,
-  sender: Sender | undefined,
-): readonly string[] {
-  if (notice === undefined) return [];
-  const advice = `Warning: ${notice}, which every voter can read. If so, change the password and load it from a Secret (valueFrom)`;
-  const canWithdraw = proposal?.state === 'OPEN' && sender?.mayPropose === true;
-  return [canWithdraw ? `${advice}. To withdraw the proposal: kubectl chain withdraw ${proposal.id}` : `${advice}.`];
-}
-
 export function lapseOf(previous: Refused['previous']): { proposal: number; atMs: number } | undefined {
   if (previous?.unused !== 'LAPSED' || previous.deadlineExecutionMs === null) return undefined;
   return { proposal: previous.id, atMs: previous.deadlineExecutionMs };

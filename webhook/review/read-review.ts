@@ -40,6 +40,8 @@ export interface ReadReview {
   readonly class: ChangeClass;
   /** Undefined if the change is not for this webhook, and while the node does not have the cluster key. */
   readonly change: AttestedChange | undefined;
+  /** The same change with the passwords that `change` hides. Only an approval under earlier rules may bring it into the log. */
+  readonly inClear?: AttestedChange;
   /** For a recorded write. */
   readonly owners: readonly Owner[];
   /** Also for a recorded write: what must be true in the cluster if it really comes from the controller that it names. */
@@ -106,6 +108,7 @@ export function readReview(bytes: Uint8Array, context: ReadContext): ReadOutcome
     const attesting =
       context.attest && (isRecorded ? { ...context.attest, appVersion: 1, policies: [] } : context.attest);
     const change = isOther || attesting === undefined ? undefined : attest(review, attesting);
+    const inClear = attesting && change?.hasPasswords && attest(review, { ...attesting, showsPasswords: true });
     const owners = isRecorded ? ownersOf(review) : [];
     const precondition = isRecorded ? preconditionOf(review, context.exclusions) : undefined;
     const subject = { admissionUid, operation, group, resource, subresource, namespace, name, user, dryRun };
@@ -119,6 +122,7 @@ export function readReview(bytes: Uint8Array, context: ReadContext): ReadOutcome
         subject,
         class: class_,
         change,
+        ...(inClear && { inClear }),
         owners,
         precondition,
         ...bootstrap,

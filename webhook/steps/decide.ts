@@ -15,7 +15,7 @@ export const decide: Step = async ({ review: { change }, deadlineMs }, { ledger 
 };
 
 export function answerOf(
-  { attestation, passing, passwords }: AttestedChange,
+  { attestation, passing, hasPasswords }: AttestedChange,
   outcome: AdmissionOutcome,
   ledger: AdmissionLedger,
 ): Answer {
@@ -32,7 +32,7 @@ export function answerOf(
         appVersion: ledger.appVersion(),
         sender: ledger.senderOf(attestation.attributes),
         passing,
-        passwords,
+        hasPasswords,
       });
     case 'unknown':
       return unknownAnswer(attestation, outcome);

@@ -6,6 +6,7 @@ import type { Json, JsonObject } from '../../types/json.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { at, isObject, mapAt, member, newObject, textAt } from '../json.ts';
 import type { Review } from '../review.ts';
+import { replacePasswords } from '../workloads/passwords.ts';
 import { withEmptyBytes } from './normalise.ts';
 import { stableName } from './server-made.ts';
 
@@ -28,8 +29,8 @@ const LEAK_CHARS_MIN = 4;
 
 /**
  * Both objects of an admission request with HMACs instead of secrets: values of Secrets, annotations that repeat them, issued tokens, and command lines of exec.
- * Each HMAC depends on object and path, so that equal values in other places do not look equal. The environment of a container is not redacted
- * (docs/internals/changes.md).
+ * Each HMAC depends on object and path, so that equal values in other places do not look equal. The passwords of a Pod are a
+ * step of their own: see `hidePasswords`.
  */
 export function redact(
   review: Review,
@@ -48,6 +49,22 @@ export function redact(
   });
 }
 
+/**
+ * A Pod with HMACs instead of its passwords; any other object as it is. Each HMAC depends on the namespace and on the name of the variable or flag. It
+ * does not depend on the name of the Pod or on the subresource, which differ between the requests for one Pod.
+ */
+export function hidePasswords(object: JsonObject, mac: RedactionMac): JsonObject {
+  if (!isPodObject(object)) return object;
+  const place = ['password', textAt(object, 'metadata', 'namespace')];
+  return replacePasswords(object, (name, password) => markOf(place, [name], password, mac));
+}
+
+const isPodObject = (object: JsonObject): boolean => object['kind'] === 'Pod' && object['apiVersion'] === 'v1';
+
+/** Whether this side of a body is a Pod whose passwords are hidden. Before app version 12, none is. */
+export const hidesPasswords = (object: JsonObject | null): boolean =>
+  object !== null && isPodObject(object) && marksIn(JSON.stringify(object)).length > 0;
+
 /** Voters must see whose token they approve. The name is shown whatever the values are, so it tells nothing about them. */
 function withAccountOf(secret: JsonObject, redacted: JsonObject): JsonObject {
   const path = ['metadata', 'annotations', TOKEN_ACCOUNT];
@@ -60,11 +77,11 @@ function withAccountOf(secret: JsonObject, redacted: JsonObject): JsonObject {
  * Redacts fields that this version does not know. Their content is unknown: they may repeat a secret of the object, and a field of the user may be a
  * credential.
  */
-export function redactUnknown(review: Review, mac: RedactionMac): JsonObject | undefined {
+export function redactUnknown(review: Review, mac: RedactionMac, hasPasswords: boolean): JsonObject | undefined {
   const { unknown } = review;
   if (unknown === undefined) return undefined;
   const place = placeOf(review);
-  const hasSecrets = [review.object, review.oldObject].some((object) => object !== null && hides(review, object));
+  const hasSecrets = hasPasswords || [review.object, review.oldObject].some((object) => object !== null && hides(review, object));
   const result = newObject();
   for (const path of Object.keys(unknown)) {
     const value = unknown[path] as Json;
@@ -187,6 +204,14 @@ function redactRequest(object: JsonObject, review: Review, hide: Hide): JsonObje
 }
 
 const REDACTED = new RegExp(`^${REDACTED_PREFIX}[0-9a-f]{64}$`);
+
+const MARK = new RegExp(`${REDACTED_PREFIX}[0-9a-f]{64}`, 'g');
+
+/** The redacted values in a text. A password may be only a part of one, as in a URL. */
+export const marksIn = (text: string): readonly string[] => text.match(MARK) ?? [];
+
+/** The same text for two values that differ only in what they hide. */
+export const withBlankMarks = (text: string): string => text.replaceAll(MARK, REDACTED_PREFIX + '0'.repeat(64));
 
 /** True for text of the form that stands for a redacted value. */
 export function isRedacted(value: Json | undefined): boolean {

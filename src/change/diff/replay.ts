@@ -2,7 +2,7 @@ import type { Json, JsonObject } from '../../types/json.ts';
 import type { VerifiedBody } from '../body.ts';
 import { keyId, type Change, type ElementKey, type Segment } from './difference.ts';
 import { isList, isObject, member, newObject, textAt, without, withMember } from '../json.ts';
-import { isRedacted } from '../canonical/redact.ts';
+import { marksIn } from '../canonical/redact.ts';
 import { hasAllocations, SERVER_MADE } from '../canonical/server-made.ts';
 
 /** The end of a generated name or token volume in a body. */
@@ -135,7 +135,7 @@ function requestable(value: Json, marker: string | undefined): Json {
 }
 
 export function hidesSomething(value: Json): boolean {
-  if (isRedacted(value)) return true;
+  if (typeof value === 'string') return marksIn(value).length > 0;
   if (isList(value)) return value.some(hidesSomething);
   return isObject(value) && Object.keys(value).some((key) => hidesSomething(value[key] as Json));
 }

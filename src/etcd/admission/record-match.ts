@@ -49,7 +49,7 @@ export function admits(
   write: ObjectWrite,
   { context: keyed, bodies }: { readonly context: Omit<AttestContext, 'appVersion'>; readonly bodies: RecordBodies },
 ): boolean {
-  // Not the rules in force: a record may be from before an upgrade, and the commitments compared here have not changed since version 1, except for Secrets.
+  // Not the rules in force: a record may be from before an upgrade, and the commitments compared here have not changed since version 1, except for Secrets and Pods.
   const context = { ...keyed, appVersion: 1 };
   const { attributes, commitment } = record.attestation;
   const { operation, subresource, version, options } = attributes;
@@ -67,10 +67,11 @@ export function admits(
     subresource,
     options: options === '' ? null : (JSON.parse(options) as JsonObject),
   };
-  // The redaction of a Secret depends on the rules of its record.
+  // The redaction of a Secret or a Pod depends on the rules of its record.
   const rules = [
     context,
     ...(write.resource.kind === 'Secret' ? [{ ...context, appVersion: SINCE_VERSION.governedNamespaces }] : []),
+    ...(write.resource.kind === 'Pod' ? [{ ...context, appVersion: SINCE_VERSION.hiddenPasswords }] : []),
   ];
   // An admission request without a default could make the condition of a policy false.
   const isComplete = (object: JsonObject | null): boolean =>

@@ -2,7 +2,7 @@ import { jsonEqual, withoutPartialWrites } from '../../change/index.ts';
 import { revisionOf } from '../../kube/resource-version.ts';
 import type { Finding, FoundReason, ListedObject } from '../../modules/findings/types.ts';
 import type { Hash, OrgId } from '../../types/brand.ts';
-import { contentText, normalisedStored, objectPairOf } from '../watch/normalised-object.ts';
+import { contentText, normalisedStored, objectPairOf, withPasswordsAsIn } from '../watch/normalised-object.ts';
 import { canFollowInSteps } from './controller-updates.ts';
 import { contentToRatify } from './found-content.ts';
 import type { JudgeDeps } from './judge.ts';
@@ -123,7 +123,7 @@ export async function followsFromSnapshot(
   const known = { isDeleting: false, hasGap: true, requests: [] };
   const search = await searchRecords(deps, tracked, version, known);
   const partial = typeof search === 'string' ? known : search.partial;
-  const [after, before] = withoutPartialWrites(partial, ...comparedSides(deps, stored, listed));
+  const [after, before] = withoutPartialWrites(partial, ...comparedSides(deps, withPasswordsAsIn(listed, stored, deps), listed));
   return (
     contentText(after) === contentText(before) || canFollowInSteps(deps, tracked.name, seen.resource, after, before)
   );

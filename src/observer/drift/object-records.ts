@@ -15,6 +15,7 @@ import { isBefore, type AdmittedRecord, type BodyAnswer } from './admitted-recor
 import {
   contentText,
   objectPairOf,
+  withPasswordsAsIn,
   normalisedStored,
   storedText,
   type NormaliseDeps,
@@ -165,7 +166,7 @@ export function comparablePair(
       ? (changed ?? old)
       : normalisedStored(deps, { resource: seen.resource, object: changed }, 'UPDATE', old);
   if (stored === null || recorded === null) return { stored, recorded };
-  const sides = comparedSides(deps, stored, recorded);
+  const sides = comparedSides(deps, withPasswordsAsIn(recorded, stored, deps), recorded);
   return { stored: sides[0], recorded: sides[1] };
 }
 

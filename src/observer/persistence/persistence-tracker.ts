@@ -12,6 +12,8 @@ import {
   textAt,
   withDrawnNames,
   type AttestContext,
+  hidesPasswords,
+  withHiddenPasswords,
 } from '../../change/index.ts';
 import { listAt } from '../../change/json.ts';
 import type { ChangeAttributes } from '../../types/change.ts';
@@ -313,7 +315,9 @@ type ExpectedContent = ({ readonly kind: 'content'; readonly hash: string } | { 
 };
 
 function expectedContent(attributes: ChangeAttributes, body: Uint8Array, context: AttestContext): ExpectedContent {
-  const object = objectPairOf(body).new;
+  const shown = objectPairOf(body).new;
+  // Watches hide the passwords of a Pod under any rules, and the body of an earlier version does not.
+  const object = shown === null || hidesPasswords(shown) ? shown : withHiddenPasswords(shown, context);
   const isRemoved = removesObject(object);
   // The author of a debug container may attach as soon as it counts as stored, so we must not mistake another version
   // of the Pod for this one.

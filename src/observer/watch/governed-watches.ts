@@ -1,4 +1,4 @@
-import { isObservedOnly, soleNamespace, type AttestContext } from '../../change/index.ts';
+import { isObservedOnly, soleNamespace, withHiddenPasswords, type AttestContext } from '../../change/index.ts';
 import type { ChangeAttributes } from '../../types/change.ts';
 import type { JsonObject } from '../../types/json.ts';
 import { discoverResources } from '../../kube/discovery.ts';
@@ -250,6 +250,6 @@ export class GovernedWatches {
     const context = this.#deps.attestContext();
     if (context === undefined) return null;
     const normal = normalisedOrNull(resource, object, 'UPDATE', context);
-    return normal === null ? null : contentHash(normal, context);
+    return normal === null ? null : contentHash(withHiddenPasswords(normal, context), context);
   }
 }

@@ -1,4 +1,4 @@
-import { mapAt, withMember, redactedObject, comparable, type AttestContext } from '../../change/index.ts';
+import { hidesPasswords, mapAt, withHiddenPasswords, withMember, redactedObject, comparable, type AttestContext } from '../../change/index.ts';
 import { canonicalText, parseJson, toHex, utf8Encode } from '../../codec/index.ts';
 import { isChainError } from '../../errors/chain-error.ts';
 import type { ChangeAttributes } from '../../types/change.ts';
@@ -11,7 +11,10 @@ export interface NormaliseDeps {
   readonly context: () => AttestContext | undefined;
 }
 
-/** Converts a stored object to the form of the body of its admission request. `old`: the object before an UPDATE, if known. */
+/**
+ * Converts a stored object to the form of the body of its admission request. `old`: the object before an UPDATE, if known. The passwords of a Pod stay,
+ * so that it can be compared with its template, and with what was seen under earlier rules. See `withPasswordsAsIn`.
+ */
 export function normalisedObject(
   resource: ApiResource,
   object: JsonObject,
@@ -19,7 +22,13 @@ export function normalisedObject(
   context: AttestContext,
   old: JsonObject = object,
 ): JsonObject | null {
-  return redactedObject(requestOf(resource, operation, object, operation === 'CREATE' ? null : old), context);
+  return redactedObject(requestOf(resource, operation, object, operation === 'CREATE' ? null : old), { ...context, showsPasswords: true });
+}
+
+/** Hides the passwords of a normalised Pod if the body that it is compared with does. That depends on the rules under which the body was made. */
+export function withPasswordsAsIn(recorded: JsonObject, normal: JsonObject, deps: NormaliseDeps): JsonObject {
+  const context = deps.context();
+  return context !== undefined && hidesPasswords(recorded) ? withHiddenPasswords(normal, context) : normal;
 }
 
 /** The request behind a change, as far as the objects show it. They do not show who made it. */

@@ -85,8 +85,11 @@ test.each(['true', 'false'])('P1 kubectl run --rm -i is one vote, with WebSocket
   const line = `run client-${webSockets} --rm -i --image=postgres --env=PGPASSWORD=hunter2 --overrides={"spec":{"nodeName":"one"}} -- psql`;
   const env = { KUBECTL_REMOTE_COMMAND_WEBSOCKETS: webSockets };
   const { id, refusal, shown } = await session(line, /^client-/, 'containers', env);
-  expect(refusal).toContain('the variable PGPASSWORD seems to contain a password');
-  expect(refusal).not.toContain('hunter2');
+  const review = await plugin('carol', `show ${id} --full`);
+  expect(review).toMatch(/hidden from you, in\s+the\s+variable\s+PGPASSWORD/);
+  const diffs = await plugin('carol', 'audit --namespace=shop --diff');
+  expect(diffs).toContain('PGPASSWORD');
+  expect(refusal + review + diffs).not.toContain('hunter2');
   expect(shown).toMatch(/pod "client-\w+" deleted/);
   const audit = await plugin('carol', `audit pod/client-${webSockets} --namespace=shop --output=wide`);
   expect(audit).toMatch(new RegExp(`DELETE .* ADMITTED +${id} .*discard[^]*CONNECT .* ADMITTED +${id} .*attach`));
@@ -100,11 +103,13 @@ test('P1 a proposed Pod is for its author, and so is a debug container in it', L
     JSON.stringify({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'web' }, spec: { containers, nodeName: 'one' } }),
   );
   const proposed = await plugin('carol', `propose change --namespace=shop --filename=${file} --yes`);
-  expect(proposed).toMatch(/warning: .*web: the command line seems to contain a password/);
+  expect(proposed).toMatch(/hidden from you, in\s+a\s+command\s+line/);
+  expect(proposed).not.toContain('hunter2');
   expect(proposed).toContain('carol may attach to pod shop/web, and so run any command');
   expect(proposed).toContain('carol may delete pod shop/web');
   const id = await approve(proposed);
-  expect(await plugin('bob', `apply ${id} --yes`)).toContain('applied');
+  expect(await plugin('bob', `apply ${id} --yes`)).toContain('values that only its author knows');
+  expect(await kubectl('bob', `create --filename=${file}`)).toContain('created');
   await start(/^web$/, 'containers');
   expect(await kubectl('carol', 'attach web -i')).toMatch(NO_KUBELET);
 
@@ -145,3 +150,23 @@ test(
     expect(report).not.toMatch(/^finding,/m);
   },
 );
+
+test('a rejected Pod leaves the log but for its record, and a member can propose it again', LONG, async () => {
+  const line = 'run rejected --image=postgres --env=GREETING=canary-7 --env=PGPASSWORD=hunter2';
+  const id = proposalIn(await kubectl('bob', line));
+  expect(await plugin('carol', `show ${id} --full`)).toContain('canary-7');
+  for (const voter of ['alice', 'carol']) await plugin(voter, `reject ${id} --yes --reason=no`);
+  await expect.poll(() => plugin('carol', `show ${id} --full`), WAIT).toContain('deleted the content');
+  expect(await kubectl('bob', line)).toContain('kubectl chain propose change -f FILE');
+  for (const command of [`show ${id} --output=json`, 'audit pod/rejected --namespace=shop --diff']) {
+    const { code, shown } = await world.playground.chain('carol', command.split(' '));
+    expect([code, shown.includes('rejected'), shown.includes('canary-7')], shown).toEqual([0, true, false]);
+  }
+  expect(await plugin('bob', `propose again ${id} --yes`)).toContain('the nodes have deleted its content');
+
+  const file = join(world.playground.layout.chainHome, 'rejected.json');
+  writeFileSync(file, await kubectl('bob', `${line} --dry-run=client --output=json`));
+  const proposed = await plugin('bob', `propose change --namespace=shop --filename=${file} --yes --output=name`);
+  const again = /proposal\/(\d+)\s*$/m.exec(proposed)?.[1];
+  expect(await plugin('carol', `approve ${again} --yes --full`)).toContain('canary-7');
+});

@@ -9,13 +9,13 @@ import type { Hash } from '../../../src/types/brand.ts';
 import type { ChangeAttributes } from '../../../src/types/change.ts';
 import type { ProposedChange } from '../../../src/modules/proposals/types.ts';
 import { temporaryFolder } from '../db/fixture.ts';
-import { changeOf, ORGS, sha256, TestChain, type ChainOptions } from '../state-machine/test-chain.ts';
+import { changeOf, ORGS, sha256, TestChain } from '../state-machine/test-chain.ts';
 
 const DAY_MS = 86_400_000;
 
 /** The real state machine and database, without consensus. */
-async function node(options: ChainOptions = {}) {
-  const chain = new TestChain(options).ready();
+async function node() {
+  const chain = new TestChain().ready();
   const store = await openDatabase(temporaryFolder(), { chain: chain.app.genesisHash });
   onTestFinished(() => store.close());
   const started = (): UnapprovedBodies => {
@@ -125,10 +125,10 @@ test('nobody deletes the list of changes of another proposal in that way', async
 });
 
 test('a refusal that opens no proposal is deleted, but not while the webhook decides about the same body', async () => {
-  const { chain, sent, bodies, has } = await node({ params: { proposalsOpenMax: 1 } });
+  const { chain, sent, refuse, decide, bodies, has } = await node();
   const change = await sent('canary');
-  chain.review(changeOf('first', { name: 'other' }));
-  expect(chain.review(change).result).toMatchObject({ decision: 'REFUSED', proposal: null });
+  decide(refuse(changeOf('canary')), 'reject');
+  expect(chain.review(change).result).toMatchObject({ decision: 'REFUSED', code: 'GOVERNANCE_REJECTED' });
   await bodies().whileDeciding(change.bodyHash, async () => {
     expect(await has(change)).toBe(true);
     return { kind: 'refused' };

@@ -62,8 +62,3 @@ function withoutControllers(object: JsonObject | null): JsonObject | null {
   return { ...object, metadata: Object.keys(kept).length === 0 ? rest : { ...rest, annotations: kept } };
 }
 
-/** The values of a Secret are recorded as keyed hashes, which only a node can compute. */
-export function hasHiddenValues(value: Json): boolean {
-  if (typeof value !== 'object' || value === null) return isRedacted(value);
-  return (Object.values(value) as Json[]).some(hasHiddenValues);
-}

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import type { WholeChange } from '../../../../src/change/index.ts';
+import { hidesSomething, type WholeChange } from '../../../../src/change/index.ts';
 import { APPROVALS_FOLDER } from '../../../../src/client/approvals/approval-file.ts';
 import { PERIOD, periodIn } from '../../../../src/client/approvals/period.ts';
 import {
@@ -38,7 +38,7 @@ import { approvalText } from './approval-text.ts';
 import { currentAmendment, ifReachable, retractedIn } from './since-export.ts';
 import { RECORD_FOLDER } from './export.ts';
 import { UNFINISHED_FOLDER, type PeriodOptions } from './export-period.ts';
-import { hasHiddenValues, reviewOf, withAccountAsRecorded, comparedForm } from './as-recorded.ts';
+import { reviewOf, withAccountAsRecorded, comparedForm } from './as-recorded.ts';
 import { Approvals } from './verify-approvals.ts';
 import { verifyPeriod } from './verify-period.ts';
 import { withAmendment, type Verdict, type Verification } from './verification.ts';
@@ -239,7 +239,7 @@ function verifyMutation(
       return { outcome: 'NOT_LOGGED', reason: `the record does not show that this change was admitted: ${what}` };
     if (!isAsRecorded(file, attestation, body.whole))
       return { outcome: 'DRIFT', reason: `the object differs from the record: ${what}` };
-    const hidden = hasHiddenValues(body.whole.new) ? ', except that hidden values were not compared' : '';
+    const hidden = hidesSomething(body.whole.new) ? ', except that hidden values were not compared' : '';
     return { outcome: 'MATCH', reason: `the object is as recorded${hidden}: ${what}` };
   };
   const { outcome, reason } = compared();
@@ -257,7 +257,7 @@ function isAsRecorded(file: string, { attributes }: MutationPayload['attestation
     throw new ChainError('CLI_FILE', { file, reason: 'it contains no object' });
   const { cluster, group, version, resource, namespace } = attributes;
   const served = { group, version, resource, kind: object['kind'], isNamespaced: namespace !== '' };
-  const canonical = objectWithoutKey(cluster, reviewOf(object, attributes, served, recorded));
+  const canonical = objectWithoutKey(cluster, reviewOf(object, attributes, served, recorded), recorded.new);
   return equalIgnoringRedacted(
     comparedForm(withAccountAsRecorded(canonical, object, recorded.new)),
     comparedForm(recorded.new),

@@ -1,4 +1,4 @@
-import type { WholeChange } from '../../../../src/change/index.ts';
+import { hidesPasswords, hidesSomething, type WholeChange } from '../../../../src/change/index.ts';
 import { textAt } from '../../../../src/change/json.ts';
 import type { VerifiedRecord } from '../../../../src/client/answer.ts';
 import { isChainError } from '../../../../src/errors/chain-error.ts';
@@ -14,7 +14,7 @@ import { fetchBody, isUngoverned, whyMissing } from '../../core/records/bodies.t
 import { madeByControlPlane, type LatestChange } from '../../core/records/latest-change.ts';
 import { withReplicas } from '../findings/net-change.ts';
 import { approvalOf } from './approval.ts';
-import { hasHiddenValues, reviewOf, withAccountAsRecorded } from './as-recorded.ts';
+import { reviewOf, withAccountAsRecorded } from './as-recorded.ts';
 import { comparedWithRecord } from './compared-sides.ts';
 import { explainDifference, writesAfter } from './controller-writes.ts';
 import { differsHarmlessly } from './harmless-change.ts';
@@ -62,7 +62,7 @@ export async function verifyContent(
   );
   const apiVersion = attributes.group === '' ? attributes.version : `${attributes.group}/${attributes.version}`;
   const request = reviewOf({ ...live, apiVersion }, attributes, resource, change);
-  const { now, isExact } = await canonicalNow(session, identity, attributes.cluster, request, subject);
+  const { now, isExact } = await canonicalNow(session, identity, attributes.cluster, request, subject, recorded);
   const [read, admitted] = await comparedWithRecord(
     session,
     identity,
@@ -87,7 +87,7 @@ export async function verifyContent(
       `the mutator affects governed objects as recorded; the change to ${unexplained.join(', ')} needed no vote`,
     );
   if (unexplained.length > 0) return result('DRIFT', `the object differs from the record: ${unexplained.join(', ')}`);
-  if (!isExact && hasHiddenValues(recorded))
+  if (!isExact && hidesSomething(recorded))
     return result(
       'UNPROVEN',
       "hidden values could not be compared without your organisation's node; the rest matches the record",
@@ -111,13 +111,16 @@ async function canonicalNow(
   cluster: ClusterId,
   request: Json,
   title: string,
+  recorded: JsonObject | null,
 ): Promise<{ readonly now: JsonObject | null; readonly isExact: boolean }> {
   try {
     const rules = await attestRulesInForce(session);
     const { body } = await canonicalise(session, identity, cluster, request, title, rules);
-    return { now: body.whole.new, isExact: true };
+    // Earlier rules recorded the passwords of a Pod in clear text, so they can be compared without a key.
+    const isOlder = hidesPasswords(body.whole.new) && !hidesPasswords(recorded);
+    return { now: isOlder ? objectWithoutKey(cluster, request, recorded) : body.whole.new, isExact: true };
   } catch (error) {
     if (!isChainError(error) || error.code === 'CLI_CANONICAL') throw error;
-    return { now: objectWithoutKey(cluster, request), isExact: false };
+    return { now: objectWithoutKey(cluster, request, recorded), isExact: false };
   }
 }

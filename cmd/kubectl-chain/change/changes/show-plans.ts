@@ -1,4 +1,3 @@
-import { passwordNotice } from '../../../../src/change/index.ts';
 import type { Identity } from '../../core/chain/identity.ts';
 import type { Session } from '../../core/chain/session.ts';
 import { someOf } from '../../core/coverage/listing.ts';
@@ -13,7 +12,7 @@ import { WARNING } from '../../core/terminal/warning-log.ts';
 import { readAccounts } from '../../core/who-can/review-accounts.ts';
 import { shortTitle } from './governed-changes.ts';
 import { plannedTerms } from './planned-grants.ts';
-import type { ProposalPlan, ShownChange } from './submit-proposal.ts';
+import type { ProposalPlan } from './submit-proposal.ts';
 
 /** After a longer review, the warnings above it have left the screen. */
 const SCREEN_LINES = 24;
@@ -49,7 +48,6 @@ export async function showPlans(
     });
     text += `${text && '\n'}${review.counts} in cluster ${cluster}\n\n${paintDiff(terminal, reviewLines(review))}`;
     notes += review.note + contents.flatMap(({ remarks }) => remarks.map((line) => `${printable(line)}\n`)).join('');
-    notes += fresh.map(passwordWarning).join('');
     for (const [warning, alike] of Map.groupBy(contents, (one) => one.warning))
       if (warning !== undefined)
         notes += `warning: ${someOf(alike.map(({ change }) => shortTitle(change)))}: ${printable(warning)}\n`;
@@ -74,10 +72,4 @@ function recalled(warnings: readonly string[]): string {
   const start = `note: see the ${others.length === 0 ? 'warning' : `${others.length + 1} warnings`} above the review: `;
   const [row, more] = rows(start, first);
   return `${row}${more === undefined && others.length === 0 ? '' : ' ...'}\n`;
-}
-
-function passwordWarning({ change, body }: ShownChange): string {
-  const notice = passwordNotice(change.attributes, [body.whole.old, body.whole.new]);
-  if (notice === undefined) return '';
-  return `warning: ${printable(`${shortTitle(change)}: ${notice}`)}, which every voter could read.\n  Take the value from a Secret instead (valueFrom.secretKeyRef).\n`;
 }

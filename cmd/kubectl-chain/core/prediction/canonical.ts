@@ -4,7 +4,8 @@ import {
   CLUSTER_KEY_BYTES,
   deriveClusterKeys,
   difference,
-  isRedacted,
+  hidesPasswords,
+  withBlankMarks,
   verifyBody,
   type VerifiedBody,
   type WholeChange,
@@ -160,14 +161,16 @@ export function canonicaliseLocally(
   return { attributes: change.attributes, whole: body.whole };
 }
 
-/** The new object as a record would show it, for `equalIgnoringRedacted`. The rules only decide how values are hidden, so it needs no chain. */
-export function objectWithoutKey(cluster: ClusterId, request: Json): JsonObject | null {
-  return canonicaliseLocally(cluster, request, { appVersion: APP_VERSION_NEWEST, policies: [] }).whole.new;
+/** The new object as this record would show it, for `equalIgnoringRedacted`. The rules only decide how values are hidden, so it needs no chain. */
+export function objectWithoutKey(cluster: ClusterId, request: Json, recorded: JsonObject | null): JsonObject | null {
+  const rules = { appVersion: APP_VERSION_NEWEST, policies: [], ...(!hidesPasswords(recorded) && { showsPasswords: true }) };
+  return canonicaliseLocally(cluster, request, rules).whole.new;
 }
 
 /** Whether both are equal. Values that are hidden on both sides count as equal. */
 export function equalIgnoringRedacted(a: Json | undefined, b: Json | undefined): boolean {
-  if (a === b || (isRedacted(a) && isRedacted(b))) return true;
+  if (a === b) return true;
+  if (typeof a === 'string' && typeof b === 'string') return withBlankMarks(a) === withBlankMarks(b);
   const [left, right] = [childrenOf(a), childrenOf(b)];
   if (left === undefined || right === undefined)
     return left === right && canonicalText(a as Json) === canonicalText(b as Json);

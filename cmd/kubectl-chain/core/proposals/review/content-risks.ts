@@ -1,5 +1,5 @@
-import { isRedacted, referencesOf, TOKEN_ACCOUNT, type VerifiedBody } from '../../../../../src/change/index.ts';
-import { at, isList, isObject, textAt } from '../../../../../src/change/json.ts';
+import { commandWordsOf, containersOfPod, hidesPasswords, isRedacted, marksIn, referencesOf, TOKEN_ACCOUNT, type VerifiedBody } from '../../../../../src/change/index.ts';
+import { at, isList, isObject, listAt, textAt } from '../../../../../src/change/json.ts';
 import type { Json, JsonObject } from '../../../../../src/types/json.ts';
 import type { Risk } from './risk.ts';
 
@@ -12,6 +12,7 @@ export function contentRisks({ whole: { old, new: object } }: VerifiedBody): rea
   const isSecret = object['apiVersion'] === 'v1' && object['kind'] === 'Secret';
   return [
     ...(isSecret ? secretWarnings(old, object) : helmWarnings(object)).map((text): Risk => ({ label: 'secret', text })),
+    ...passwordWarnings(old, object).map((text): Risk => ({ label: 'secret', text })),
     ...ownerWarnings(old, object).map((text): Risk => ({ label: 'owner', text })),
   ];
 }
@@ -21,6 +22,22 @@ function helmWarnings(object: JsonObject): readonly string[] {
     (name) =>
       `uses the Secret ${name}, which is named like a Helm release Secret: in a governed namespace, deployers may write it without votes, and so may any editor if the policy predates deployers`,
   );
+}
+
+/** Like the value of a Secret, a hidden password could be anything, so voters must know where one is, and whether a command uses it. */
+function passwordWarnings(old: JsonObject | null, pod: JsonObject): readonly string[] {
+  if (!hidesPasswords(pod)) return [];
+  const known = new Set(old === null ? [] : textsIn(old).flatMap(marksIn));
+  const isNew = (text: string): boolean => marksIn(text).some((mark) => !known.has(mark));
+  const places = containersOfPod(pod).flatMap((container) => {
+    const words = commandWordsOf(container);
+    const variables = listAt(container, 'env')
+      .filter((one) => isNew(textAt(one, 'value')))
+      .map((one) => textAt(one, 'name'))
+      .map((name) => `the variable ${name}${words.some((word) => word.includes(name)) ? ' (which a command uses)' : ''}`);
+    return words.some(isNew) ? [...variables, 'a command line'] : variables;
+  });
+  return places.length === 0 ? [] : [`has values that look like passwords, and are hidden from you, in ${[...new Set(places)].join(', ')}`];
 }
 
 /** Also for the loss of an owner, which may have been the only one that needs votes. */
