@@ -23,7 +23,14 @@ import { withGeneratedNamespace } from './canonical/generated-namespace.ts';
 import { isDryRun, normalise, normaliseDeleteOptions, withoutUnsetMetadata } from './canonical/normalise.ts';
 import { imperativeCommand } from './canonical/commands.ts';
 import { recreationHint } from './canonical/recreated-objects.ts';
-import { commandOf, hidePasswords, hidesPasswords, redact, redactUnknown, type RedactionMac } from './canonical/redact.ts';
+import {
+  commandOf,
+  hidePasswords,
+  hidesPasswords,
+  redact,
+  redactUnknown,
+  type RedactionMac,
+} from './canonical/redact.ts';
 import { baseVersion, decodeRequest, targetUid, type Review } from './review.ts';
 import { hasGeneratedName, replaceServerMade } from './canonical/server-made.ts';
 import { ignoredPaths, resultContents, transitionContents, type ResultContents } from './canonical/transition.ts';
@@ -178,7 +185,10 @@ export function redactedPair(
   const changed = review.object && replaceServerMade(normal(review.object), review);
   const [redactedOld = null, redactedNew = null] = redact(review, [old, changed], macOf(context), context.appVersion);
   if (!hidesPodPasswords(context)) return [redactedOld, redactedNew];
-  return [redactedOld && withHiddenPasswords(redactedOld, context), redactedNew && withHiddenPasswords(redactedNew, context)];
+  return [
+    redactedOld && withHiddenPasswords(redactedOld, context),
+    redactedNew && withHiddenPasswords(redactedNew, context),
+  ];
 }
 
 const hidesPodPasswords = ({ appVersion, showsPasswords }: AttestContext): boolean =>

@@ -55,15 +55,12 @@ export interface VerifiedBody {
  */
 export function encodeBody({ whole, strict }: CanonicalChanges['bytes'], salts: Salts): Uint8Array {
   const shown = canonicalText(Object.fromEntries(Object.entries(salts).map(([part, one]) => [part, toHex(one)])));
-  return concatBytes(
-    BODY_START,
-    whole,
-    utf8Encode(`,"salts":${shown},"v":${strict === whole ? 1 : 2}}`),
-  );
+  return concatBytes(BODY_START, whole, utf8Encode(`,"salts":${shown},"v":${strict === whole ? 1 : 2}}`));
 }
 
 /** False for the other things that nodes store by their hash, such as the list of a proposal's changes. */
-export const isChangeBody = (bytes: Uint8Array): boolean => bytesEqual(bytes.subarray(0, BODY_START.length), BODY_START);
+export const isChangeBody = (bytes: Uint8Array): boolean =>
+  bytesEqual(bytes.subarray(0, BODY_START.length), BODY_START);
 
 /**
  * Decodes a body. First compares with the signed facts: its hash, both commitments, both digests, the options, the changed paths and the identity of

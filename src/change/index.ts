@@ -3,7 +3,8 @@ export {
   attest,
   attestRequest,
   redactedObject,
-  redactedPair, withHiddenPasswords,
+  redactedPair,
+  withHiddenPasswords,
   type AttestContext,
   type AttestedChange,
 } from './attest.ts';

@@ -109,7 +109,11 @@ export function isReplaceableBy(proposal: Proposal, person: Person, failed: read
 }
 
 /** True if it has ended, and nothing was ever admitted by it. Nodes delete the contents of such a proposal. */
-export function endedWithoutApproval({ state, executed, uncertain }: Pick<Proposal, 'state' | 'executed' | 'uncertain'>): boolean {
+export function endedWithoutApproval({
+  state,
+  executed,
+  uncertain,
+}: Pick<Proposal, 'state' | 'executed' | 'uncertain'>): boolean {
   const isUnused = executed + uncertain === 0;
   return isUnused && ['REJECTED', 'WITHDRAWN', 'EXPIRED', 'SUPERSEDED', 'UNAVAILABLE'].includes(state);
 }

@@ -126,7 +126,9 @@ export function hookLedgers(deps: Deps): {
   const watched = (ledger: AdmissionLedger): AdmissionLedger => ({
     ...ledger,
     async decide(attestation, ...rest) {
-      const outcome = await deps.unapproved.whileDeciding(attestation.bodyHash, () => ledger.decide(attestation, ...rest));
+      const outcome = await deps.unapproved.whileDeciding(attestation.bodyHash, () =>
+        ledger.decide(attestation, ...rest),
+      );
       refusedControllers.decided(attestation.attributes, outcome);
       return outcome;
     },

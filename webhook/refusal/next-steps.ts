@@ -164,10 +164,7 @@ export const isDescribedByNoFile = ({ operation, subresource }: ChangeAttributes
   operation === 'DELETE' || subresource !== '';
 
 /** Of a list, only this object is proposed: voters may have objected to another one. */
-function reopeningCommand(
-  { id, changeCount, release, stop }: Proposal,
-  attributes: ChangeAttributes,
-): string {
+function reopeningCommand({ id, changeCount, release, stop }: Proposal, attributes: ChangeAttributes): string {
   const { resource, name, generatedName } = attributes;
   // People paste this into a shell, and the names of some kinds may contain any character.
   const object = changeCount > 1 && !generatedName && /^[\w.:-]+$/.test(name) ? ` ${resource}/${name}` : '';

@@ -81,7 +81,8 @@ export function redactUnknown(review: Review, mac: RedactionMac, hasPasswords: b
   const { unknown } = review;
   if (unknown === undefined) return undefined;
   const place = placeOf(review);
-  const hasSecrets = hasPasswords || [review.object, review.oldObject].some((object) => object !== null && hides(review, object));
+  const hasSecrets =
+    hasPasswords || [review.object, review.oldObject].some((object) => object !== null && hides(review, object));
   const result = newObject();
   for (const path of Object.keys(unknown)) {
     const value = unknown[path] as Json;

@@ -123,7 +123,10 @@ export async function followsFromSnapshot(
   const known = { isDeleting: false, hasGap: true, requests: [] };
   const search = await searchRecords(deps, tracked, version, known);
   const partial = typeof search === 'string' ? known : search.partial;
-  const [after, before] = withoutPartialWrites(partial, ...comparedSides(deps, withPasswordsAsIn(listed, stored, deps), listed));
+  const [after, before] = withoutPartialWrites(
+    partial,
+    ...comparedSides(deps, withPasswordsAsIn(listed, stored, deps), listed),
+  );
   return (
     contentText(after) === contentText(before) || canFollowInSteps(deps, tracked.name, seen.resource, after, before)
   );

@@ -1,4 +1,12 @@
-import { hidesPasswords, mapAt, withHiddenPasswords, withMember, redactedObject, comparable, type AttestContext } from '../../change/index.ts';
+import {
+  hidesPasswords,
+  mapAt,
+  withHiddenPasswords,
+  withMember,
+  redactedObject,
+  comparable,
+  type AttestContext,
+} from '../../change/index.ts';
 import { canonicalText, parseJson, toHex, utf8Encode } from '../../codec/index.ts';
 import { isChainError } from '../../errors/chain-error.ts';
 import type { ChangeAttributes } from '../../types/change.ts';
@@ -22,7 +30,10 @@ export function normalisedObject(
   context: AttestContext,
   old: JsonObject = object,
 ): JsonObject | null {
-  return redactedObject(requestOf(resource, operation, object, operation === 'CREATE' ? null : old), { ...context, showsPasswords: true });
+  return redactedObject(requestOf(resource, operation, object, operation === 'CREATE' ? null : old), {
+    ...context,
+    showsPasswords: true,
+  });
 }
 
 /** Hides the passwords of a normalised Pod if the body that it is compared with does. That depends on the rules under which the body was made. */

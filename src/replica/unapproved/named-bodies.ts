@@ -23,7 +23,12 @@ export function bodiesOfRecord({ tx }: Leaf): readonly Hash[] {
 }
 
 /** The bodies of a proposal's changes, and of the refusals that led to it. The two can differ in the fields that a change leaves as they are. */
-export function bodiesOfProposal(log: Log, { id }: Proposal, details: Uint8Array | undefined, isWanted: (change: DetailedChange) => boolean = () => true): readonly Hash[] {
+export function bodiesOfProposal(
+  log: Log,
+  { id }: Proposal,
+  details: Uint8Array | undefined,
+  isWanted: (change: DetailedChange) => boolean = () => true,
+): readonly Hash[] {
   const records = log.index('proposal', String(id), { limit: Infinity }).flatMap((leaf) => recordAt(log, leaf) ?? []);
   const listed = details === undefined ? [] : listedIn(details).filter(isWanted);
   return [...records.flatMap(bodiesOfRecord), ...listed.map(({ bodyHash }) => bodyHash)];

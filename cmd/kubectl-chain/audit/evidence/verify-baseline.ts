@@ -124,7 +124,9 @@ export async function verifyBaseline(
   if (mayChangeUnrecorded(object, rules.policies) && !(await isFound()))
     return unknown('it has changed, perhaps harmlessly; observers report changes that are not harmless');
   if (hidesPasswords(now.body.whole.new) && !(await isFound()))
-    return unknown('it has a password, and may have been accepted before passwords were hidden; observers report any change');
+    return unknown(
+      'it has a password, and may have been accepted before passwords were hidden; observers report any change',
+    );
   const writer = writerOf('');
   if (writer !== undefined) return unknown(`${writer} wrote values that are not in the log`);
   return { outcome: 'DRIFT', reason: `the object is not ${adopted}` };

@@ -163,7 +163,11 @@ export function canonicaliseLocally(
 
 /** The new object as this record would show it, for `equalIgnoringRedacted`. The rules only decide how values are hidden, so it needs no chain. */
 export function objectWithoutKey(cluster: ClusterId, request: Json, recorded: JsonObject | null): JsonObject | null {
-  const rules = { appVersion: APP_VERSION_NEWEST, policies: [], ...(!hidesPasswords(recorded) && { showsPasswords: true }) };
+  const rules = {
+    appVersion: APP_VERSION_NEWEST,
+    policies: [],
+    ...(!hidesPasswords(recorded) && { showsPasswords: true }),
+  };
   return canonicaliseLocally(cluster, request, rules).whole.new;
 }
 

@@ -3,6 +3,7 @@ import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts';
 import { begunBefore, concernsObject } from '../../../../src/governance/concerned-objects.ts';
 import { tombstoneKey } from '../../../../src/execution/state-keys.ts';
+import { endedWithoutApproval } from '../../../../src/governance/transitions.ts';
 import { proposalKey } from '../../../../src/modules/proposals/state-keys.ts';
 import type { Hash } from '../../../../src/types/brand.ts';
 import { mapConcurrently } from '../chain/concurrency.ts';
@@ -14,6 +15,7 @@ import { hidesCommandLine, withCommandLine } from './exec-command.ts';
 
 /** Bodies that are requested at the same time. */
 const FETCHED_AT_ONCE_MAX = 8;
+const NOT_APPROVED = 'the nodes have deleted the content, because the change was not approved';
 const NOT_KEPT = 'the log keeps no values of this write, because no policy was about it';
 const FOR_AUDITORS = 'only auditors may read the values of this write, because no policy was about it';
 
@@ -61,8 +63,15 @@ export async function diffOrReason(
     return { diff: await readableDiff(session, identity, attested, proposal, body), reason: '', body };
   } catch (error) {
     if (!isChainError(error)) throw error;
-    return { diff: null, reason: (await whyMissing(session, attested, error, height)).join(': ') };
+    const [code, why] = await whyMissing(session, attested, error, height);
+    const isDeleted = code === 'BODY_UNAVAILABLE' && (await wasNotApproved(session, proposal));
+    return { diff: null, reason: `${code}: ${isDeleted ? NOT_APPROVED : why}` };
   }
+}
+
+async function wasNotApproved({ reader }: Session, id: number | null): Promise<boolean> {
+  const proposal = id === null ? undefined : await readDocument(reader, proposalKey(id));
+  return proposal?.kind === 'change' && endedWithoutApproval(proposal);
 }
 
 /** If the command line is unavailable, the rest is still shown. */
@@ -109,9 +118,9 @@ export async function whyMissing(
 /** Whether the reason for a missing body is that no policy was about its write. */
 export const isUngoverned = (reason: string): boolean => reason.endsWith(NOT_KEPT) || reason.endsWith(FOR_AUDITORS);
 
-/** It is normal that an ungoverned write has no values, so people need no error code for that. */
+/** It is normal that an ungoverned write or an unapproved change has no values, so people need no error code for that. */
 export const withoutCodeIfUngoverned = (reason: string): string =>
-  isUngoverned(reason) ? reason.replace('BODY_UNAVAILABLE: ', '') : reason;
+  isUngoverned(reason) || reason.endsWith(NOT_APPROVED) ? reason.replace('BODY_UNAVAILABLE: ', '') : reason;
 
 /** The opened bodies of all changes of a proposal, in order. Throws CLI_BODY if one is unavailable: nobody should approve the proposal then. */
 export async function allBodies(

@@ -1,4 +1,13 @@
-import { commandWordsOf, containersOfPod, hidesPasswords, isRedacted, marksIn, referencesOf, TOKEN_ACCOUNT, type VerifiedBody } from '../../../../../src/change/index.ts';
+import {
+  commandWordsOf,
+  containersOfPod,
+  hidesPasswords,
+  isRedacted,
+  marksIn,
+  referencesOf,
+  TOKEN_ACCOUNT,
+  type VerifiedBody,
+} from '../../../../../src/change/index.ts';
 import { at, isList, isObject, listAt, textAt } from '../../../../../src/change/json.ts';
 import type { Json, JsonObject } from '../../../../../src/types/json.ts';
 import type { Risk } from './risk.ts';
@@ -34,10 +43,14 @@ function passwordWarnings(old: JsonObject | null, pod: JsonObject): readonly str
     const variables = listAt(container, 'env')
       .filter((one) => isNew(textAt(one, 'value')))
       .map((one) => textAt(one, 'name'))
-      .map((name) => `the variable ${name}${words.some((word) => word.includes(name)) ? ' (which a command uses)' : ''}`);
+      .map(
+        (name) => `the variable ${name}${words.some((word) => word.includes(name)) ? ' (which a command uses)' : ''}`,
+      );
     return words.some(isNew) ? [...variables, 'a command line'] : variables;
   });
-  return places.length === 0 ? [] : [`has values that look like passwords, and are hidden from you, in ${[...new Set(places)].join(', ')}`];
+  return places.length === 0
+    ? []
+    : [`has values that look like passwords, and are hidden from you, in ${[...new Set(places)].join(', ')}`];
 }
 
 /** Also for the loss of an owner, which may have been the only one that needs votes. */
