@@ -649,3 +649,27 @@ describe('text of others stays text', () => {
     expect(warnings[0]).toMatch(/^[ -~]*$/);
   });
 });
+
+describe('a Pod with a password', () => {
+  const containers = [{ name: 'client', env: [{ name: 'PGPASSWORD', value: 'hunter2' }] }];
+  const object = {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name: 'client', namespace: 'prod' },
+    spec: { containers },
+  };
+  const created = review('CREATE', { resource: 'pods', kind: 'Pod', name: 'client' }, { object });
+  const needsVotes = { kind: 'needs-votes', policies: ['prod'], approvals: 2, proposal: null } as const;
+  const storedBody = (): string => Buffer.from(running.ledger.asked[0]?.body ?? []).toString();
+
+  it('P9 reaches the ledger in clear text only if an approval under earlier rules is bound to that form', async () => {
+    await ask(created, ({ ledger }) => void (ledger.evaluation = needsVotes));
+    expect(storedBody()).toMatch(/"PGPASSWORD","value":"hmac-sha256:/);
+    const hidden = running.ledger.asked[0]?.attestation.bodyHash;
+    await running.webhook.close();
+    await ask(created, ({ ledger }) => {
+      ledger.evaluation = ({ bodyHash }) => (bodyHash === hidden ? needsVotes : { kind: 'approved', proposal: 1 });
+    });
+    expect(storedBody()).toContain('hunter2');
+  });
+});

@@ -51,7 +51,7 @@ export const ADMITTED: AdmissionOutcome = {
 /** A ledger with prepared answers, which records its calls. */
 export class ScriptedLedger implements AdmissionLedger {
   outcome: AdmissionOutcome | (() => Promise<AdmissionOutcome>) = ADMITTED;
-  evaluation: Evaluation | (() => Evaluation) = { kind: 'unmatched' };
+  evaluation: Evaluation | ((change: ChangeAttestation) => Evaluation) = { kind: 'unmatched' };
   warned: readonly Warned[] = [];
   readonly warnedBy = (): readonly Warned[] => this.warned;
   readonly senderOf = (): undefined => undefined;
@@ -69,9 +69,9 @@ export class ScriptedLedger implements AdmissionLedger {
     return typeof this.outcome === 'function' ? this.outcome() : Promise.resolve(this.outcome);
   }
 
-  evaluate(): Evaluation {
+  evaluate(change: ChangeAttestation): Evaluation {
     this.evaluated++;
-    return typeof this.evaluation === 'function' ? this.evaluation() : this.evaluation;
+    return typeof this.evaluation === 'function' ? this.evaluation(change) : this.evaluation;
   }
 
   clusterKey(): { keyId: Hash; key: Uint8Array } | undefined {

@@ -146,13 +146,19 @@ beforeEach(() => {
   restart();
 });
 
-function admit(target: JsonObject, object: JsonObject | null, old: JsonObject | null, subResource = ''): void {
+function admit(
+  target: JsonObject,
+  object: JsonObject | null,
+  old: JsonObject | null,
+  subResource = '',
+  rules = context,
+): void {
   const type = typeOf(target);
   const operation = object === null ? 'DELETE' : old === null ? 'CREATE' : 'UPDATE';
   const kind = { group: type.group, version: type.version, kind: textAt(object ?? old, 'kind') };
   const own = type.kind === 'Namespace' ? { namespace: 'prod' } : {};
   const review = { ...(requestOf(type, operation, object, old) as JsonObject), kind, subResource, ...own };
-  records.unshift(attestRequest(review, context));
+  records.unshift(attestRequest(review, rules));
 }
 
 /** Each of these admits a request for an object. */
@@ -267,6 +273,24 @@ describe.each([
     ask(object);
     show(patched(object, effect, at(30)));
     expect(await found()).toEqual(['other-content 30']);
+  });
+
+  test.each([
+    [11, 'hunter2', []],
+    [11, 'hunter3', ['other-content 30']],
+    [12, 'hunter2', []],
+    [12, 'hunter3', ['other-content 30']],
+  ])('a Pod that rules %i admitted with the password hunter2 now has %s', async (appVersion, value, findings) => {
+    const spec = (password: string): JsonObject => ({
+      spec: containers('a', { env: [{ name: 'PGPASSWORD', value: password }] }),
+    });
+    const [client, rules] = [patched(pod, spec('hunter2')), { ...context, appVersion }];
+    admit(client, patched(client, { metadata: { resourceVersion: null } }), null, '', rules);
+    watched(client);
+    expect(await found()).toEqual([]);
+    admit(client, patched(client, noted), client, '', rules);
+    show(patched(client, noted, spec(value), at(30)));
+    expect(await found()).toEqual(findings);
   });
 });
 
