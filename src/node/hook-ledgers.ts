@@ -75,7 +75,7 @@ export function hookLedgers(deps: Deps): {
     network: host.mesh,
     readBarrier,
   });
-  const putBody = bodyKeeper(deps);
+  const [putBody, lend] = [bodyKeeper(deps), bodyKeeper(deps, LENT_BODY_LIFE_MS)];
   const stages: Omit<Parameters<typeof createAdmissionLedger>[0], 'quorum'> = {
     reader: app,
     clusterKey: () => clusterKeys.get(cluster),
@@ -89,11 +89,7 @@ export function hookLedgers(deps: Deps): {
       putBody,
       hasCommand: (hash) => bodies.sealed(hash) !== undefined,
       refusedAgain,
-      lendBody: async ({ attestation: { bodyHash: hash }, body: bytes, command }) => {
-        if (host.store.hasBody(hash)) return;
-        const sealed = command === undefined ? undefined : commandLines.sealed(cluster, hash, command);
-        await bodies.keep(hash, bytes, [...entitled(app.cluster(cluster))], LENT_BODY_LIFE_MS, sealed);
-      },
+      lendBody: async (change) => (host.store.hasBody(change.attestation.bodyHash) ? undefined : lend(change)),
     }),
     shedder: new LoadShedder({
       witnessed: (attestation, limitMs) => witnessed({ org: self.org, app, mempool }, cluster, attestation, limitMs),
@@ -146,7 +142,7 @@ export function hookLedgers(deps: Deps): {
   };
 }
 
-function bodyKeeper({ host: { app }, cluster, bodies, readers, commandLines }: Deps): PutBody {
+function bodyKeeper({ host: { app }, cluster, bodies, readers, commandLines }: Deps, lifeMaxMs = Infinity): PutBody {
   const policies = policiesOf(app);
   return async ({ attestation, body, command }, usesTicket) => {
     const { bodyHash, attributes } = attestation;
@@ -158,7 +154,7 @@ function bodyKeeper({ host: { app }, cluster, bodies, readers, commandLines }: D
     }
     const sealed = command === undefined ? undefined : commandLines.sealed(cluster, bodyHash, command);
     const all = [...orgs, nodesOfCluster(cluster), ...readers.ofWrite(attestation, usesTicket)];
-    await bodies.keep(bodyHash, body, all, lifeMs, sealed);
+    await bodies.keep(bodyHash, body, all, Math.min(lifeMs, lifeMaxMs), sealed);
     return undefined;
   };
 }
