@@ -99,6 +99,7 @@ export function offChainParts({ config, self, host, own, duty, log, info, warn, 
     },
     warn,
     onStored: (hash) => unapproved.stored(hash),
+    beforeDraft: () => unapproved.step(),
     copies,
   });
   const commandLines = new CommandLines({

@@ -72,6 +72,8 @@ export class UnapprovedBodies {
   readonly #due = new Map<Hash, Due>();
   /** How many requests with each body the webhook is deciding. */
   readonly #deciding = new Map<Hash, number>();
+  /** The bodies of live proposals, until a record mentions the proposal again. A flood of refusals would otherwise read all of them at each step. */
+  readonly #ofLive = new Map<number, readonly Hash[]>();
   #seen: Seen;
   #savedLeaves: number;
   #timer: NodeJS.Timeout | undefined;
@@ -150,6 +152,7 @@ export class UnapprovedBodies {
     // The record of the last witness has the decision.
     if (record === undefined || record.result.decision === 'WAITING') return;
     const { decision, proposal } = record.result;
+    if (proposal !== null) this.#ofLive.delete(proposal);
     if (decision !== 'REFUSED' && decision !== 'EXPIRED') this.#markNeeded(bodiesOfRecord(record));
     else if (index >= this.#inherited.leaves && (proposal === null || !live.has(proposal)))
       for (const hash of bodiesOfRecord(record)) this.#setDue(hash, {});
@@ -157,6 +160,7 @@ export class UnapprovedBodies {
 
   #noteEnd(id: number): void {
     const { app, store, sha256 } = this.#deps;
+    this.#ofLive.delete(id);
     const proposal = app.proposal(id) ?? archivedProposal(store, id, sha256);
     if (proposal?.kind !== 'change') return;
     if (!endedWithoutApproval(proposal)) return this.#markNeeded(this.#bodiesOf(proposal));
@@ -172,7 +176,7 @@ export class UnapprovedBodies {
       ([hash, { returnedMs = -Infinity }]) => !this.#deciding.has(hash) && returnedMs + RETURNED_WAIT_MS <= nowMs(),
     );
     if (ready.length === 0) return [];
-    const ofLive = new Set(app.liveProposals().flatMap((proposal) => this.#bodiesOf(proposal)));
+    const ofLive = new Set(app.liveProposals().flatMap((proposal) => this.#bodiesOfLive(proposal)));
     const endMs = performance.now() + WORK_MS_MAX;
     const writes: Promise<unknown>[] = [];
     for (const [hash, due] of ready) {
@@ -207,6 +211,14 @@ export class UnapprovedBodies {
 
   #bodiesOf(proposal: Proposal, isWanted?: (change: DetailedChange) => boolean): readonly Hash[] {
     return bodiesOfProposal(this.#deps.store, proposal, this.#deps.details(proposal), isWanted);
+  }
+
+  #bodiesOfLive(proposal: Proposal): readonly Hash[] {
+    const known = this.#ofLive.get(proposal.id);
+    if (known !== undefined) return known;
+    const hashes = this.#bodiesOf(proposal);
+    if (this.#deps.details(proposal) !== undefined) this.#ofLive.set(proposal.id, hashes);
+    return hashes;
   }
 
   #now(): Seen {

@@ -53,17 +53,17 @@ async function node() {
     bodies: () => bodies,
     restart: () => void (bodies = started()),
     refuse: (change: ProposedChange): number => chain.review(change).result.proposal ?? 0,
-    async propose(change: ProposedChange): Promise<number> {
+    propose: async (change: ProposedChange): Promise<number> => {
       await keep(encodeDetails(chain.details([change])));
       expect(chain.propose('alpha', [change])).toBe('DONE OK');
       return newest();
     },
-    decide(id: number, choice: 'approve' | 'reject'): string {
+    decide: (id: number, choice: 'approve' | 'reject'): string => {
       chain.held(id);
       for (const org of ORGS) if (chain.proposal(id).state === 'OPEN') chain.vote(org, id, { choice });
       return chain.proposal(id).state;
     },
-    async has({ bodyHash }: Pick<ProposedChange, 'bodyHash'>): Promise<boolean> {
+    has: async ({ bodyHash }: Pick<ProposedChange, 'bodyHash'>): Promise<boolean> => {
       for (const block of chain.blocks.slice(storedBlocks))
         await store.commitBlock(committedBlock(block, chain.certificate));
       storedBlocks = chain.blocks.length;
@@ -110,6 +110,17 @@ test('a withdrawn change can be proposed again, and then stays with its approval
   chain.advance(60 * DAY_MS).block();
   chain.withdraw('alpha', await propose(change));
   expect(await has(change)).toBe(true);
+});
+
+test('a withdrawal leaves a body that another open proposal names, until that one ends too', async () => {
+  const { chain, sent, propose, has } = await node();
+  const change = await sent('canary');
+  const first = await propose(change);
+  const second = await propose({ ...changeOf('another', { name: 'other' }), bodyHash: change.bodyHash });
+  chain.withdraw('alpha', first);
+  expect(await has(change)).toBe(true);
+  chain.withdraw('alpha', second);
+  expect(await has(change)).toBe(false);
 });
 
 test('nobody deletes the content of an admitted change by naming it in a proposal and withdrawing that', async () => {
