@@ -33,7 +33,7 @@ function listOf(target: Target): 'containers' | 'ephemeralContainers' | undefine
 const nameOf = (container: Json | undefined): string => textAt(container, 'name');
 
 /** The containers of a new Pod, without its init containers, or the new ephemeral containers of an existing one. */
-export function addedContainers(target: Target, [old, changed]: Sides): readonly Json[] {
+function addedContainers(target: Target, [old, changed]: Sides): readonly Json[] {
   const list = listOf(target);
   if (list === undefined) return [];
   const known = new Set(listAt(old, 'spec', list).map(nameOf));
