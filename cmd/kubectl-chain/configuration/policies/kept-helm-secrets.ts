@@ -24,32 +24,33 @@ export async function keptHelmSecrets(
   for (const entry of former) {
     const who = deployerNames([entry]).join(', ');
     const kept = await keptReleases(withClusterContext(session), spec, entry).catch(orUndefined);
-    for (const release of kept ?? [await generalRule(session)])
+    const others = kept?.isComplete ? [] : [await generalRule(session)];
+    for (const release of [...(kept?.releases ?? []), ...others])
       lines.push(`${who} can still write the Helm Secrets of ${release}`);
   }
   return distinct(lines);
 }
 
-/** The releases as `who-can` finds them. Undefined if the voter cannot find all of them. */
+/** The releases as `who-can` finds them. Undefined if the voter cannot look for them. */
 async function keptReleases(
   session: Session,
   { clusters }: PolicySpec,
   { users: [user] = [], namespaces = ['*'] }: DeployerEntry,
-): Promise<readonly string[] | undefined> {
+): Promise<{ readonly releases: readonly string[]; readonly isComplete: boolean } | undefined> {
   if (user === undefined || [user, ...namespaces].some((name) => name.includes('*'))) return undefined;
   if ((session.options.server ?? session.context.server) === '') return undefined;
   const [cluster, all] = await Promise.all([clusterOf(session), registeredClusters(session.reader)]);
-  if (all.some((other) => other !== cluster.name && matchesAnyGlob(clusters, other))) return undefined;
+  let isComplete = all.every((other) => other === cluster.name || !matchesAnyGlob(clusters, other));
   const kube = new KubeApi(session.terminal, { requestTimeout: '10s', ...session.options });
-  const kept: string[] = [];
+  const releases: string[] = [];
   for (const namespace of namespaces) {
     const { rights, unread } = await readApprovalRights(session, kube, { cluster }, namespace);
-    if (unread.length > 0) return undefined;
+    isComplete &&= unread.length === 0;
     for (const one of rights)
       if (one.release !== undefined && one.subject === subjectOf(user))
-        kept.push(`${namespace}/${one.release.name} by proposal ${one.proposal}, ${storageEndText(one)}`);
+        releases.push(`${namespace}/${one.release.name} by proposal ${one.proposal}, ${storageEndText(one)}`);
   }
-  return kept;
+  return { releases, isComplete };
 }
 
 async function generalRule({ reader }: Session): Promise<string> {

@@ -17,7 +17,7 @@ const ownershipOf = (object: JsonObject | null): Json => [
   managedFieldsOf(object).map((entry) => without(entry as JsonObject, ['time'])),
 ];
 
-/** The requests that change nothing but who manages the fields of an object. They need no votes. */
+/** The requests that change nothing but who manages the fields of an object. They need no votes, but only a deployer may change the annotation. */
 export async function ownershipChanges(
   session: Session,
   requests: readonly PredictedRequest[],
