@@ -18,7 +18,7 @@ import { policiesOf } from '../views/current-policies.ts';
 import type { AdmissionLedger, OpenZoneLedger, Outage } from '../ports/admission-ledger.ts';
 import { nodesOfCluster, type Bodies } from '../replica/bodies.ts';
 import { lacksWitness, witnessed } from '../replica/pool/witnesses.ts';
-import type { UnapprovedBodies } from '../replica/unapproved/unapproved-bodies.ts';
+import type { UnapprovedBodies } from './unapproved/unapproved-bodies.ts';
 import type { ClusterId, Hash } from '../types/brand.ts';
 import { STORE_KEY } from '../modules/store/state-keys.ts';
 import type { BodyReaders } from './body-readers.ts';

@@ -14,7 +14,7 @@ import type { DiskReserve } from './disk/reserve.ts';
 import { hookLedgers } from './hook-ledgers.ts';
 import type { Bodies } from '../replica/bodies.ts';
 import type { BodyReaders } from './body-readers.ts';
-import type { UnapprovedBodies } from '../replica/unapproved/unapproved-bodies.ts';
+import type { UnapprovedBodies } from './unapproved/unapproved-bodies.ts';
 import type { ClusterKeys } from '../../webhook/ledger/cluster-keys.ts';
 import type { CommandLines } from '../../webhook/ledger/command-lines.ts';
 import { nodeAgentsOf, type ClusterSettings, type NodeConfig } from '../config/config.ts';

@@ -6,7 +6,7 @@ import { Bodies } from '../replica/bodies.ts';
 import { BodyRetention } from '../replica/body-retention.ts';
 import { BodyCopies } from '../replica/copies/body-copies.ts';
 import { stateDocument } from '../replica/state-document.ts';
-import { UnapprovedBodies } from '../replica/unapproved/unapproved-bodies.ts';
+import { UnapprovedBodies } from './unapproved/unapproved-bodies.ts';
 import type { ClusterId, OrgId, ValidatorId } from '../types/brand.ts';
 import type { Validator } from '../types/chain.ts';
 import { ClusterKeys, entitled } from '../../webhook/ledger/cluster-keys.ts';

@@ -4,7 +4,7 @@ import { toHex } from '../../../src/codec/index.ts';
 import { openDatabase } from '../../../src/db/index.ts';
 import { encodeDetails } from '../../../src/modules/proposals/details.ts';
 import { committedBlock } from '../../../src/replica/blocks/commit-pipeline.ts';
-import { UnapprovedBodies } from '../../../src/replica/unapproved/unapproved-bodies.ts';
+import { UnapprovedBodies } from '../../../src/node/unapproved/unapproved-bodies.ts';
 import type { Hash } from '../../../src/types/brand.ts';
 import type { ChangeAttributes } from '../../../src/types/change.ts';
 import type { ProposedChange } from '../../../src/modules/proposals/types.ts';

@@ -18,8 +18,8 @@ import type { Sha256 } from '../../ports/crypto.ts';
 import type { LedgerReader } from '../../ports/ledger-reader.ts';
 import type { Hash } from '../../types/brand.ts';
 import { recordAt } from '../../views/stored-leaf.ts';
-import { DRAFT_LIFE_MS } from '../bodies.ts';
-import { stateDocument } from '../state-document.ts';
+import { DRAFT_LIFE_MS } from '../../replica/bodies.ts';
+import { stateDocument } from '../../replica/state-document.ts';
 import { archivedProposal, bodiesOfProposal, bodiesOfRecord, type Log } from './named-bodies.ts';
 
 const STEP_INTERVAL_MS = 200;
