@@ -42,7 +42,7 @@ import { ANYBODY, type Bodies } from '../replica/bodies.ts';
 import type { Checkpoints } from '../replica/signing/checkpoints.ts';
 import { type ClusterKeys, entitled } from '../../webhook/ledger/cluster-keys.ts';
 import type { CommandLines } from '../../webhook/ledger/command-lines.ts';
-import type { BodyReaders } from './body-readers.ts';
+import type { BodyReaders } from './readers/body-readers.ts';
 import { checkLongRequest } from './long-request.ts';
 import { checkProposal } from './proposal-check.ts';
 import { recordPage } from './record-page.ts';

@@ -21,7 +21,7 @@ import { lacksWitness, witnessed } from '../replica/pool/witnesses.ts';
 import type { UnapprovedBodies } from './unapproved/unapproved-bodies.ts';
 import type { ClusterId, Hash } from '../types/brand.ts';
 import { STORE_KEY } from '../modules/store/state-keys.ts';
-import type { BodyReaders } from './body-readers.ts';
+import type { BodyReaders } from './readers/body-readers.ts';
 import type { NodeCore } from './core.ts';
 import type { DiskReserve } from './disk/reserve.ts';
 import { NearApprovals } from './near-approvals.ts';

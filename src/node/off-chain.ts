@@ -12,7 +12,7 @@ import type { Validator } from '../types/chain.ts';
 import { ClusterKeys, entitled } from '../../webhook/ledger/cluster-keys.ts';
 import { CommandLines } from '../../webhook/ledger/command-lines.ts';
 import { LastBackups } from './backup-job/last-backups.ts';
-import { BodyReaders } from './body-readers.ts';
+import { BodyReaders } from './readers/body-readers.ts';
 import type { NodeCore } from './core.ts';
 
 const { sha256 } = nativeBackend;

@@ -3,7 +3,7 @@ import { ChainError } from '../errors/chain-error.ts';
 import type { SharedProgress } from '../notify/shared-progress.ts';
 import type { ValidatorId } from '../types/brand.ts';
 import { NodeApiBackend } from './api-backend.ts';
-import { MEMBERS_BODY_METHOD } from './body-readers.ts';
+import { MEMBERS_BODY_METHOD } from './readers/body-readers.ts';
 import type { Duty } from './replicas/duty.ts';
 import { CONFIRMATIONS_METHOD } from '../../webhook/confirm/messages.ts';
 import { serveSpooled } from '../../webhook/ledger/earlier-writes.ts';

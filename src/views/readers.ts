@@ -1,7 +1,7 @@
 // This file names the people who may read the values in a body. A node stores these names with the body, in the same
 // list as the organisations, so they reach its replicas and backups, and outlast the policy.
 
-import { editOf, withoutExemptions } from '../governance/concerned-objects.ts';
+import { editOf, withoutExemptions } from '../governance/governed-object.ts';
 import { isAbout } from '../governance/match.ts';
 import type { Policy, PolicySpec } from '../governance/policy.ts';
 import { idOf, namesIn } from '../governance/teams/roster.ts';

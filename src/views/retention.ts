@@ -1,6 +1,6 @@
 // This file decides whether a node keeps the values of a write, and for how long. `readers.ts` decides who may read them.
 
-import { concernsObject, editOf } from '../governance/concerned-objects.ts';
+import { concernsObject, editOf } from '../governance/governed-object.ts';
 import { matchesAnyGlob } from '../governance/pattern.ts';
 import type { Policy } from '../governance/policy.ts';
 import { ungovernedRetentionMs } from '../ledger/params-range.ts';

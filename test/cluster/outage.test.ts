@@ -91,7 +91,8 @@ describe('an object that only Kubernetes has written since its record', () => {
   ] as const; // prettier-ignore
 
   test('is not drift', { timeout: TIMEOUT_MS }, async () => {
-    const { playground } = world;
+    const { playground, committee } = world;
+    await committee.keepValuesIn('default');
     for (const [, path, body] of objects) await asAdmin(playground, 'POST', path, { metadata: { name: 'x' }, ...body });
     for (const [type, , , written] of objects) {
       const verified = async (): Promise<string> =>

@@ -25,7 +25,7 @@ import { Bypasses } from './bypasses.ts';
 import { LateTickets } from './late-tickets.ts';
 import { ListedVersions } from './listed-versions.ts';
 import type { ObservedApprovals } from './observed-approvals.ts';
-import { UnkeptValues } from './unkept-values.ts';
+import { UnkeptValues } from '../log/unkept-values.ts';
 import { OlderObjects } from './older-objects.ts';
 import { ungovernedOpenWrites } from './open-writes.ts';
 import { firstOwner } from './orphans.ts';

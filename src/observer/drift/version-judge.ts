@@ -11,7 +11,7 @@ import { possibleWrites } from './open-writes.ts';
 import type { ReadProgress } from './read-progress.ts';
 import { recheck, type RecheckDeps } from './recheck.ts';
 import type { ObjectName, ObjectVersion, TrackedObject } from './tracked-object.ts';
-import type { UnkeptValues } from './unkept-values.ts';
+import type { UnkeptValues } from '../log/unkept-values.ts';
 
 /** A record nearly always arrives before the object is seen. Only after this time is it worth searching the whole log for a missing one. */
 const graceMs = 1_000;

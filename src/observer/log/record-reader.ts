@@ -3,7 +3,7 @@ import type { AdmittedRecord, BodyAnswer } from '../drift/admitted-record.ts';
 import type { ObjectName } from '../drift/tracked-object.ts';
 import { nativeBackend } from '../../crypto/index.ts';
 import { basisOfResult, reviewedAs } from '../../governance/basis.ts';
-import { concernsObject, editOf } from '../../governance/concerned-objects.ts';
+import { concernsObject, editOf } from '../../governance/governed-object.ts';
 import type { Policy } from '../../governance/policy.ts';
 import { AUDITORS, VOTERS } from '../../views/readers.ts';
 import { retentionMs } from '../../views/retention.ts';

@@ -176,6 +176,7 @@ describe('a proposal for many objects', () => {
     test('no node can show it any more; the proof that it existed remains', { timeout: TIMEOUT_MS }, async () => {
       const { playground, committee } = world;
       const name = 'personal';
+      await committee.keepValuesIn('dev');
       const created = await createConfigMap(playground, 'alice', 'dev', name, {
         data: { data: 'a-name-and-an-address' },
       });

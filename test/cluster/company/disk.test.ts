@@ -1,12 +1,27 @@
 import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import { once } from 'node:events';
-import { appendFileSync, cpSync, mkdirSync, readFileSync, rmSync, statfsSync, symlinkSync } from 'node:fs';
+import {
+  appendFileSync,
+  cpSync,
+  mkdirSync,
+  readFileSync,
+  rmSync,
+  statfsSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
+import { versionOf } from '../../../cmd/kubectl-chain/core/config/comparison.ts';
 import { openDatabaseForReading } from '../../../src/db/index.ts';
+import { orgKey } from '../../../src/execution/state-keys.ts';
+import type { OrgId } from '../../../src/types/brand.ts';
+import type { Member, Organisation } from '../../../src/types/chain.ts';
 import type { Playground } from '../../../tools/playground/playground.ts';
 import { proposalIn } from '../harness/committee.ts';
+import { stateOf } from '../harness/findings.ts';
 import { fsck } from '../harness/fsck.ts';
+import { contentsOfStore, filesWith, formsOf, isIn } from '../harness/search.ts';
 import { withCompany } from '../harness/with-playground.ts';
 
 const MIB = 1024 * 1024;
@@ -54,18 +69,57 @@ async function createByVote(name: string): Promise<void> {
   expect(await create(name, 'shop')).toMatchObject({ code: 0 });
 }
 
-test('the contents of an ungoverned write are kept for 30 days, those of a vote for 400', async () => {
-  await create('short-lived', 'default');
-  await createByVote('long-lived');
+async function daysKept(text: string): Promise<number[]> {
   const store = await openDatabaseForReading(dataDir);
-  const daysOf = (name: string): number[] =>
-    [...store.bodyHashes()]
-      .filter((hash) => Buffer.from(store.getBody(hash) ?? []).includes(name))
-      .map((hash) => Math.round(((store.bodyInfo(hash)?.expiresMs ?? 0) - Date.now()) / DAY_MS));
-  const days = ['short-lived', 'long-lived'].map((name) => [...new Set(daysOf(name))]);
+  const days = [...store.bodyHashes()]
+    .filter((hash) => Buffer.from(store.getBody(hash) ?? []).includes(text))
+    .map((hash) => Math.round(((store.bodyInfo(hash)?.expiresMs ?? 0) - Date.now()) / DAY_MS));
   await store.close();
-  expect(days).toEqual([[30], [400]]);
+  return [...new Set(days)];
+}
+
+async function chain(person: string, command: string): Promise<string> {
+  const { stdout, stderr } = await world.playground.chain(person, command.split(' '));
+  return stdout + stderr;
+}
+
+const write = (command: string) => world.playground.kubectl('alice', [...command.split(' '), '-n', 'default']);
+
+test('P5: the values of an ungoverned write are in no file of the node, and its record says what changed', async () => {
+  await write('create configmap payroll --from-literal=note=first-canary');
+  expect(await chain('alice', 'verify configmap/payroll -n default')).toMatch(/MATCH.*no vote was needed/s);
+  await write('patch configmap payroll -p {"data":{"note":"second-canary"}}');
+  expect(await chain('alice', 'verify configmap/payroll -n default')).toMatch(/MATCH.*no vote was needed/s);
+  expect(await chain('bob', 'audit configmap/payroll -n default --diff')).toMatch(
+    /~ \/data\/note\n.*no diff: the log keeps no values of this write/,
+  );
+  const forms = ['first-canary', 'second-canary'].flatMap(formsOf);
+  expect(filesWith(dataDir, forms)).toEqual([]);
+  expect((await contentsOfStore(dataDir)).filter(({ bytes }) => isIn(bytes, forms))).toEqual([]);
 });
+
+test('P5: a vote keeps them for 30 days, for auditors, and out of reports; those of a vote are kept for 400', async () => {
+  const { playground, committee } = world;
+  const file = join(playground.dir, 'params.yaml');
+  writeFileSync(file, 'apiVersion: kubectl-chain.dev/v1alpha1\nkind: ChainParams\nspec: {valuesKeptIn: [default]}\n');
+  const proposed = await chain('alice', `propose params -f ${file} --yes`);
+  expect(proposed.replace(/\s+/g, ' ')).toContain('auditors can read them even if RBAC forbids it');
+  await committee.approve(proposalIn(proposed), ['bob', 'carol'], 'EXECUTED');
+  const acme = await stateOf<Organisation>(committee.reader, orgKey('acme'));
+  const carol = acme?.members.find(({ name }) => name === 'carol') as Member;
+  const member = { ...carol, roles: [...carol.roles, 'auditor' as const] };
+  await committee.decide([{ type: 'member-put', org: 'acme' as OrgId, member, replaces: versionOf(carol) }]);
+
+  await write('create configmap kept --from-literal=note=third-canary');
+  await createByVote('long-lived');
+  expect([await daysKept('third-canary'), await daysKept('long-lived')]).toEqual([[30], [400]]);
+  const history = 'audit configmap/kept -n default --diff';
+  expect(await chain('bob', history)).toContain('only auditors may read the values of this write');
+  expect(await chain('carol', history)).toContain('third-canary');
+  const report = 'report --since 1h -A -o html';
+  expect(await chain('carol', report)).not.toContain('third-canary');
+  expect(await chain('carol', `${report} --ungoverned-diffs`)).toContain('third-canary');
+}, 120_000);
 
 test('P6: the end of the disk is for votes; other writes pass, and are recorded once it has grown', async () => {
   fillUntil(28 * MIB);

@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { versionOf } from '../../../cmd/kubectl-chain/core/config/comparison.ts';
 import { memoryLastSeen } from '../../../src/client/last-seen.ts';
 import type { RecordList } from '../../../src/client/log-reader.ts';
 import { ChainReader } from '../../../src/client/reader.ts';
@@ -10,10 +11,11 @@ import { decodePrivateKeyPem, nativeBackend } from '../../../src/crypto/index.ts
 import type { Policy } from '../../../src/governance/policy.ts';
 import { configProposal } from '../../../src/modules/proposals/config-proposal.ts';
 import { changeUseKey, proposalKey, LIVE_PROPOSALS_KEY } from '../../../src/modules/proposals/state-keys.ts';
-import { policyKey } from '../../../src/execution/state-keys.ts';
+import { KEY, policyKey } from '../../../src/execution/state-keys.ts';
 import { signTransaction, type CertifiedHead } from '../../../src/ledger/index.ts';
 import type { Signer } from '../../../src/ports/crypto.ts';
 import type { Hash, OrgId } from '../../../src/types/brand.ts';
+import type { ChainParams } from '../../../src/types/chain.ts';
 import type { ChangeState, ChangeUse, Proposal, BallotChoice } from '../../../src/modules/proposals/types.ts';
 import type { ConfigChange } from '../../../src/types/config-change.ts';
 import type { Payload, TxResult } from '../../../src/types/transaction.ts';
@@ -184,6 +186,14 @@ export class Committee {
     const bytes = (await this.reader.state([policyKey(name)])).values.get(policyKey(name));
     const replaces = bytes === undefined ? null : (parseJson(bytes) as unknown as Policy).digest;
     await this.decide([{ type: 'policy-put', name, spec, replaces }]);
+  }
+
+  /** Has the nodes keep the values of ungoverned writes in this namespace too, for auditors. */
+  async keepValuesIn(namespace: string): Promise<void> {
+    const bytes = (await this.reader.state([KEY.params])).values.get(KEY.params) as Uint8Array;
+    const before = parseJson(bytes) as unknown as ChainParams;
+    const params = { ...before, valuesKeptIn: [...(before.valuesKeptIn ?? []), namespace] };
+    await this.decide([{ type: 'params-put', params, replaces: versionOf(before) }]);
   }
 
   /** Changes the configuration by the vote of a majority. */

@@ -68,6 +68,9 @@ async function storedWith(dataDir: string, text: string): Promise<Hash | undefin
 
 test('contents that were written through a replica can be read after its data is gone', LONG, async () => {
   const { playground } = world;
+  // Alice is no auditor, so she reads only what a policy is about.
+  const match = [{ resources: [{ group: '', resource: 'configmaps' }], namespaces: ['default'] }];
+  await world.committee.enforce('notes', { clusters: ['*'], mode: 'warn', match, require: { approvals: 1 } });
   await playground.onlyAsk(0, [2]);
   const written = await createConfigMap(playground, 'alice', 'default', 'note', { data: { note: CONTENT } });
   expect(written).toMatchObject({ status: 201 });

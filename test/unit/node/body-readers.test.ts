@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { toHex } from '../../../src/codec/index.ts';
 import type { ChainError } from '../../../src/errors/chain-error.ts';
 import { encodeDetails, hashOfDetails } from '../../../src/modules/proposals/details.ts';
-import { BodyReaders, MEMBERS_BODY_METHOD } from '../../../src/node/body-readers.ts';
+import { BodyReaders, MEMBERS_BODY_METHOD } from '../../../src/node/readers/body-readers.ts';
 import { ANYBODY, Bodies, nodesOfCluster } from '../../../src/replica/bodies.ts';
 import type { OrgId, ValidatorId } from '../../../src/types/brand.ts';
 import type { Genesis } from '../../../src/types/chain.ts';

@@ -28,10 +28,10 @@ import { readStaff, type Staff } from '../../core/chain/staff.ts';
 import { staffingWarnings } from '../teams/staff.ts';
 
 export const POWERS: Readonly<Record<MemberRole, string>> = {
-  member: 'proposes, votes, engages the brake, reads the contents of changes',
-  proposer: 'proposes and reads the contents of changes, but does not vote',
+  member: 'proposes, votes, engages the brake, reads the values of governed changes',
+  proposer: 'proposes and reads the values of its own changes, but does not vote',
   operator: 'engages the brake, freezes the keys of colleagues',
-  auditor: 'reads the contents of changes',
+  auditor: 'reads all values that the log keeps, whatever RBAC allows',
   emergency: 'changes objects without votes',
 };
 

@@ -1,7 +1,7 @@
 import { renderDiff, verifyBody, type Attested, type VerifiedBody } from '../../../../src/change/index.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts';
-import { begunBefore, concernsObject } from '../../../../src/governance/concerned-objects.ts';
+import { begunBefore, concernsObject } from '../../../../src/governance/governed-object.ts';
 import { tombstoneKey } from '../../../../src/execution/state-keys.ts';
 import { endedWithoutApproval } from '../../../../src/governance/transitions.ts';
 import { proposalKey } from '../../../../src/modules/proposals/state-keys.ts';

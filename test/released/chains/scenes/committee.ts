@@ -4,6 +4,7 @@ import { signBytes } from '../../../../src/consensus/sign-bytes.ts';
 import { OBJECTION_PERIOD_MS } from '../../../../src/governance/members/frozen-voters.ts';
 import type { ClusterId, Hash, Height, OrgId, Round } from '../../../../src/types/brand.ts';
 import type { ClusterRecord, ConfigPolicy } from '../../../../src/types/chain.ts';
+import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import {
   freeze,
   memberOf,
@@ -112,8 +113,9 @@ function settings(chain: Recorder): void {
   const delayed: ConfigPolicy = { rule: 'two-thirds', delayMs: MINUTE_MS, votingMs: 2 * HOUR_MS };
   chain.decide({ type: 'config-policy-put', configPolicy: delayed, replaces: versionOf(policy) });
   const params = chain.app.params();
+  const kept = chain.app.info().appVersion >= SINCE_VERSION.keptValues && { valuesKeptIn: ['tools'] };
   const put = (blockTxsMax: number) =>
-    ({ type: 'params-put', params: { ...params, blockTxsMax }, replaces: versionOf(params) }) as const;
+    ({ type: 'params-put', params: { ...params, ...kept, blockTxsMax }, replaces: versionOf(params) }) as const;
   chain.decide(
     put(params.blockTxsMax + 1),
     { type: 'tombstone', body: hashOf(chain.fresh('body')), replaces: null },

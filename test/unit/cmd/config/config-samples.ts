@@ -205,7 +205,13 @@ const SAMPLES: Samples = {
   'params-put': ({ chain }) => {
     const before = stored<ChainParams>(chain, KEY.params);
     return {
-      params: { ...before, precisionMs: 60_000, receipts: true, ungovernedBodyRetentionMs: 864_000_000 },
+      params: {
+        ...before,
+        precisionMs: 60_000,
+        receipts: true,
+        ungovernedBodyRetentionMs: 864_000_000,
+        valuesKeptIn: ['tools'],
+      },
       replaces: versionOf(before),
     };
   },

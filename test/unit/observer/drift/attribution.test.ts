@@ -5,7 +5,7 @@ import type { StartVerdict } from '../../../../src/observer/drift/api-server-sta
 import { requestOf } from '../../../../src/observer/watch/normalised-object.ts';
 import { Attribution } from '../../../../src/observer/drift/attribution.ts';
 import type { ObservedDeps } from '../../../../src/observer/drift/observed-only.ts';
-import { UnkeptValues } from '../../../../src/observer/drift/unkept-values.ts';
+import { UnkeptValues } from '../../../../src/observer/log/unkept-values.ts';
 import { OlderObjects } from '../../../../src/observer/drift/older-objects.ts';
 import { ControllerWriteCheck } from '../../../../src/kube/controller-write-check.ts';
 import type { ApiResource } from '../../../../src/kube/discovery.ts';

@@ -3,12 +3,12 @@
 // later compares with that.
 
 import { revisionOf } from '../../kube/resource-version.ts';
-import type { RecordReader } from '../log/record-reader.ts';
-import type { AcceptedContents } from './accepted-contents.ts';
-import type { AdmittedRecord } from './admitted-record.ts';
-import { judge, type JudgeDeps, type Judgement } from './judge.ts';
-import { followsFromSnapshot } from './listed-versions.ts';
-import type { ObjectName, ObjectVersion, TrackedObject } from './tracked-object.ts';
+import type { RecordReader } from './record-reader.ts';
+import type { AcceptedContents } from '../drift/accepted-contents.ts';
+import type { AdmittedRecord } from '../drift/admitted-record.ts';
+import { judge, type JudgeDeps, type Judgement } from '../drift/judge.ts';
+import { followsFromSnapshot } from '../drift/listed-versions.ts';
+import type { ObjectName, ObjectVersion, TrackedObject } from '../drift/tracked-object.ts';
 
 type Records = Pick<RecordReader, 'lacksValues' | 'isConcerned'>;
 

@@ -1,20 +1,20 @@
 // Releases up to 0.6 stored a body without the names of its readers. This file finds them from the object in the body,
 // and from its record.
 
-import { textAt, type WholeChange } from '../change/index.ts';
-import { BODY_BYTES_MAX, BODY_DEPTH_MAX } from '../change/limits.ts';
-import { resourceOfKind } from '../client/builtin-resources.ts';
-import { parseJson } from '../codec/index.ts';
-import type { NodeDatabase } from '../db/index.ts';
-import { isChainError } from '../errors/chain-error.ts';
-import { basisOfResult } from '../governance/basis.ts';
-import { begunBefore, editOf } from '../governance/concerned-objects.ts';
-import type { Policy } from '../governance/policy.ts';
-import { auditKey } from '../schema/audit-keys.ts';
-import type { ClusterId, Hash } from '../types/brand.ts';
-import type { ObjectPlace } from '../types/change.ts';
-import { PROPOSERS, VOTERS, votersOnWrite } from '../views/readers.ts';
-import { payloadOf, recordAt } from '../views/stored-leaf.ts';
+import { textAt, type WholeChange } from '../../change/index.ts';
+import { BODY_BYTES_MAX, BODY_DEPTH_MAX } from '../../change/limits.ts';
+import { resourceOfKind } from '../../client/builtin-resources.ts';
+import { parseJson } from '../../codec/index.ts';
+import type { NodeDatabase } from '../../db/index.ts';
+import { isChainError } from '../../errors/chain-error.ts';
+import { basisOfResult } from '../../governance/basis.ts';
+import { begunBefore, editOf } from '../../governance/governed-object.ts';
+import type { Policy } from '../../governance/policy.ts';
+import { auditKey } from '../../schema/audit-keys.ts';
+import type { ClusterId, Hash } from '../../types/brand.ts';
+import type { ObjectPlace } from '../../types/change.ts';
+import { PROPOSERS, VOTERS, votersOnWrite } from '../../views/readers.ts';
+import { payloadOf, recordAt } from '../../views/stored-leaf.ts';
 
 /** The search blocks the node, so it reads only the newest records of an object. */
 const RECORDS_MAX = 300;

@@ -3,22 +3,22 @@
 // the log into a proposal.
 
 import * as z from 'zod';
-import { canonicalJson, decodeWith, fromHex, parseJson, toHex } from '../codec/index.ts';
-import { nativeBackend } from '../crypto/index.ts';
-import type { NodeDatabase } from '../db/index.ts';
-import { ChainError } from '../errors/chain-error.ts';
-import { KEY, userBindingKey } from '../execution/state-keys.ts';
-import type { Policy } from '../governance/policy.ts';
-import { TEAMS_KEY } from '../modules/committee/state-keys.ts';
-import type { Proposal } from '../modules/proposals/types.ts';
-import type { LedgerReader } from '../ports/ledger-reader.ts';
-import type { PeerNetwork } from '../ports/network.ts';
-import { ANYBODY, BODY_TIMEOUT_MS, nodesOfCluster, type Bodies, type ProposedBody } from '../replica/bodies.ts';
-import { stateDocument } from '../replica/state-document.ts';
-import { hash as hashSchema, name as nameSchema, orgId } from '../schema/scalars.ts';
-import type { ClusterId, Hash, OrgId } from '../types/brand.ts';
-import type { ChangeAttestation } from '../types/change.ts';
-import { policiesOf } from '../views/current-policies.ts';
+import { canonicalJson, decodeWith, fromHex, parseJson, toHex } from '../../codec/index.ts';
+import { nativeBackend } from '../../crypto/index.ts';
+import type { NodeDatabase } from '../../db/index.ts';
+import { ChainError } from '../../errors/chain-error.ts';
+import { KEY, userBindingKey } from '../../execution/state-keys.ts';
+import type { Policy } from '../../governance/policy.ts';
+import { TEAMS_KEY } from '../../modules/committee/state-keys.ts';
+import type { Proposal } from '../../modules/proposals/types.ts';
+import type { LedgerReader } from '../../ports/ledger-reader.ts';
+import type { PeerNetwork } from '../../ports/network.ts';
+import { ANYBODY, BODY_TIMEOUT_MS, nodesOfCluster, type Bodies, type ProposedBody } from '../../replica/bodies.ts';
+import { stateDocument } from '../../replica/state-document.ts';
+import { hash as hashSchema, name as nameSchema, orgId } from '../../schema/scalars.ts';
+import type { ClusterId, Hash, OrgId } from '../../types/brand.ts';
+import type { ChangeAttestation } from '../../types/change.ts';
+import { policiesOf } from '../../views/current-policies.ts';
 import {
   AUDITORS,
   isReaderName,
@@ -28,7 +28,7 @@ import {
   VOTERS,
   votersOn,
   votersOnWrite,
-} from '../views/readers.ts';
+} from '../../views/readers.ts';
 import { readersOfUnmarked } from './unmarked-bodies.ts';
 
 /** Asks a peer for a body, which it sends only if the named member may read it there. */
