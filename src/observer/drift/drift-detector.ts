@@ -188,6 +188,7 @@ function attributionOf(
     ...shared,
     bypasses: new Bypasses({ ...shared, local, keepBody: (...snapshot) => records.keepSnapshot(...snapshot) }),
     body: (record) => records.body(record),
+    isConcerned: (name) => records.isConcerned(name),
     unkept: new UnkeptValues(records, shared.contents),
     stored,
     observed: {

@@ -10,6 +10,8 @@ export interface TemplateDeps extends Pick<TraceDeps, 'records' | 'resourceOf' |
   /** A body that matches its commitment in the attestation. */
   readonly body: (record: AdmittedRecord) => Promise<BodyAnswer>;
   readonly context: () => AttestContext | undefined;
+  /** Whether a policy is about the object, so that the log keeps the values of its writes from now on. */
+  readonly isConcerned?: (name: ObjectName) => boolean;
   /** The last judged version of a watched object. */
   readonly lastJudged: (uid: string) => WatchedObject | undefined;
   /** Whether an approved or adopted mutator explains the difference; undefined while that is not known yet. */
@@ -48,7 +50,7 @@ export async function matchTemplate(
   if (child === null) return 'unknown';
   const owners: JsonObject[] = [];
   const owner = { group: served.group, resource: served.resource, namespace: name.namespace, name: controller.name };
-  for await (const made of ownerVersions(deps, served, owner, controller.uid, context)) {
+  for await (const made of ownerVersions(deps, served, owner, controller.uid, context, version.isNew)) {
     if (made === 'unknown') return 'unknown';
     if (followsTemplate(withoutNullTimestamps(child), withoutNullTimestamps(made))) return 'same';
     owners.push(made);
@@ -67,6 +69,7 @@ async function* ownerVersions(
   owner: ObjectName,
   uid: string,
   context: AttestContext,
+  isChildNew: boolean,
 ): AsyncGenerator<JsonObject | 'unknown'> {
   const seen = deps.lastJudged(uid);
   const last = seen === undefined ? null : normalisedOrNull(seen.resource, seen.object, 'UPDATE', context);
@@ -75,11 +78,16 @@ async function* ownerVersions(
   const isLive = live !== undefined && textAt(live, 'metadata', 'uid') === uid;
   const now = isLive ? normalisedOrNull(served, live, 'UPDATE', context) : null;
   if (now !== null) yield now;
+  // A controller makes a new object from a recent template, so writes from before the policy, which have no values,
+  // must not excuse it. Only a StatefulSet in the middle of a rollout uses an earlier one.
+  const isRollingOut = textAt(live, 'status', 'currentRevision') !== textAt(live, 'status', 'updateRevision');
+  const isFromRecent = isChildNew && !isRollingOut && deps.isConcerned?.(owner) === true;
   for await (const record of deps.records(owner)) {
     if (record === null) return yield 'unknown';
     const { uid: target, operation, subresource } = record.attestation.attributes;
     if (target !== uid || subresource !== '') continue;
     const body = await deps.body(record);
+    if (body === 'gone' && isFromRecent) continue;
     if (typeof body === 'string') return yield 'unknown';
     const change = objectPairOf(body);
     for (const side of [change.new, change.old]) if (side !== null) yield side;

@@ -860,6 +860,22 @@ describe('objects of controllers lead back to an admitted change (P4)', () => {
     expect(await check()).toEqual(['rs-3 unjustified 14']);
   });
 
+  test('a write to a Deployment from before its policy, which has no values, excuses no new ReplicaSet', async () => {
+    attribution = withCaughtUp(async () => true, undefined, undefined, {
+      body: async () => 'gone',
+      isConcerned: () => true,
+    });
+    const withImage = (object: JsonObject, image: string): JsonObject => ({
+      ...object,
+      spec: { template: { spec: { containers: [{ name: 'c', image }] } } },
+    });
+    live = [withImage(made(deployments, 'web', 11), 'first')];
+    admit('CREATE', withImage(made(deployments, 'web', 0), 'first'), null);
+    const forged = withImage(made(replicaSets, 'rs-2', 13, { kind: 'Deployment', name: 'web' }), 'evil');
+    saw(replicaSets, forged);
+    expect(await check()).toEqual(['rs-2 unjustified 13']);
+  });
+
   test('missing data about a Deployment causes no finding', async () => {
     const owner = { kind: 'Deployment', name: 'web' };
     const evil = { template: { spec: { containers: [{ name: 'c', image: 'old' }] } } };
