@@ -108,12 +108,12 @@ export function isReplaceableBy(proposal: Proposal, person: Person, failed: read
   return (requester.member === null && !hasFailed) || isSamePerson(requester, person);
 }
 
-/** True if it has ended, and nothing was ever admitted by it. Nodes delete the contents of such a proposal. */
-export function endedWithoutApproval({
-  state,
-  executed,
-  uncertain,
-}: Pick<Proposal, 'state' | 'executed' | 'uncertain'>): boolean {
-  const isUnused = executed + uncertain === 0;
-  return isUnused && ['REJECTED', 'WITHDRAWN', 'EXPIRED', 'SUPERSEDED', 'UNAVAILABLE'].includes(state);
+/**
+ * True if nodes delete the contents of this proposal, because it ended without admitting anything. What a member chose to
+ * show the voters stays for `propose again`, unless that member withdraws it.
+ */
+export function losesContents({ state, origin, executed, uncertain }: Proposal): boolean {
+  if (executed + uncertain > 0) return false;
+  if (state === 'WITHDRAWN') return true;
+  return origin === 'refusal' && ['REJECTED', 'EXPIRED', 'SUPERSEDED', 'UNAVAILABLE'].includes(state);
 }

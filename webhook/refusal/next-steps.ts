@@ -2,6 +2,7 @@ import { mayBeDebugCopy, repeatsDifferently } from '../../src/change/index.ts';
 import { registry } from '../../src/errors/registry.ts';
 import { awaitsClaim, isSamePerson, type Person } from '../../src/governance/author.ts';
 import { claimText, progressText } from '../../src/governance/progress/text.ts';
+import { losesContents } from '../../src/governance/transitions.ts';
 import type { Proposal } from '../../src/modules/proposals/types.ts';
 import type { Refused, Sender } from '../../src/ports/admission-ledger.ts';
 import type { ChangeAttributes } from '../../src/types/change.ts';
@@ -164,12 +165,14 @@ export const isDescribedByNoFile = ({ operation, subresource }: ChangeAttributes
   operation === 'DELETE' || subresource !== '';
 
 /** Of a list, only this object is proposed: voters may have objected to another one. */
-function reopeningCommand({ id, changeCount, release, stop }: Proposal, attributes: ChangeAttributes): string {
+function reopeningCommand(proposal: Proposal, attributes: ChangeAttributes): string {
+  const { id, changeCount, release, stop } = proposal;
   const { resource, name, generatedName } = attributes;
   // People paste this into a shell, and the names of some kinds may contain any character.
   const object = changeCount > 1 && !generatedName && /^[\w.:-]+$/.test(name) ? ` ${resource}/${name}` : '';
+  const hasContent = !losesContents(proposal) || isDescribedByNoFile(attributes);
   // `again` leaves out what was applied before a stop.
-  const isAgain = release === undefined && stop === undefined && isDescribedByNoFile(attributes);
+  const isAgain = release === undefined && stop === undefined && hasContent;
   const what = isAgain ? `again ${id}${object}` : 'change -f FILE';
   return `kubectl chain propose ${what}`;
 }

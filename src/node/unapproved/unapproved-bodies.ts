@@ -1,8 +1,8 @@
 /**
- * Deletes the contents of changes that never reached the cluster: those of a proposal that ended without approval, and
- * of a refusal that opened none. Each node follows its own log, so this needs no rule of the chain, and a node that was
- * down or is restored from a backup catches up by itself. Unlike an erasure by vote, a deletion is not final: whoever
- * requests the same change again brings its body back for the new vote.
+ * Deletes the contents of changes that never reached the cluster: those of a refusal that ended without approval or
+ * opened no proposal, and of a withdrawn proposal. Each node follows its own log, so this needs no rule of the chain,
+ * and a node that was down or is restored from a backup catches up by itself. Unlike an erasure by vote, a deletion is
+ * not final: whoever requests the same change again brings its body back for the new vote.
  *
  * Any proposer can name any hash. So nothing is deleted until the node has read the whole log, and has noted every body
  * that was admitted or approved.
@@ -12,7 +12,7 @@ import { isChangeBody } from '../../change/index.ts';
 import type { NodeDatabase } from '../../db/index.ts';
 import { isChainError } from '../../errors/chain-error.ts';
 import { KEY } from '../../execution/state-keys.ts';
-import { endedWithoutApproval } from '../../governance/transitions.ts';
+import { losesContents } from '../../governance/transitions.ts';
 import type { DetailedChange, Proposal } from '../../modules/proposals/types.ts';
 import type { Sha256 } from '../../ports/crypto.ts';
 import type { LedgerReader } from '../../ports/ledger-reader.ts';
@@ -163,7 +163,7 @@ export class UnapprovedBodies {
     this.#ofLive.delete(id);
     const proposal = app.proposal(id) ?? archivedProposal(store, id, sha256);
     if (proposal?.kind !== 'change') return;
-    if (!endedWithoutApproval(proposal)) return this.#markNeeded(this.#bodiesOf(proposal));
+    if (!losesContents(proposal)) return this.#markNeeded(this.#bodiesOf(proposal));
     if (id <= this.#inherited.proposal && !this.#inherited.live.includes(id)) return;
     // A proposed deletion shows only what is in the cluster already, and `propose again` needs it.
     const isDue = ({ operation }: DetailedChange): boolean => operation !== 'DELETE' || proposal.origin === 'refusal';

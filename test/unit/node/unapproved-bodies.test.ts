@@ -83,10 +83,17 @@ test('a refused change stays while members vote on it, and is deleted when they 
   expect(await has(change)).toBe(false);
 });
 
-test('a proposal that expired and left the state while the node was down loses its content', async () => {
-  const { chain, sent, propose, has, restart } = await node();
+test('a change that a member proposed stays after its rejection, so that it can be proposed again', async () => {
+  const { sent, propose, decide, has } = await node();
+  const change = await sent('release');
+  expect(decide(await propose(change), 'reject')).toBe('REJECTED');
+  expect(await has(change)).toBe(true);
+});
+
+test('a refusal that expired and left the state while the node was down loses its content', async () => {
+  const { chain, sent, refuse, has, restart } = await node();
   const change = await sent('canary');
-  const id = await propose(change);
+  const id = refuse(change);
   chain
     .held(id)
     .advance(60 * DAY_MS)
@@ -165,10 +172,10 @@ test('a deleted body that another replica sends back is deleted again, but a dra
 });
 
 test('P9 what an earlier release kept stays, unless its proposal ends after the upgrade', async () => {
-  const { store, sent, refuse, propose, decide, has, restart } = await node();
+  const { store, sent, refuse, decide, has, restart } = await node();
   const [ended, open] = [await sent('ended'), await sent('open', { name: 'other' })];
   decide(refuse(ended), 'reject');
-  const id = await propose(open);
+  const id = refuse(open);
   await store.local.delete('gc/inherited');
   restart();
   decide(id, 'reject');

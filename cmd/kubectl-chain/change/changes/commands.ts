@@ -186,7 +186,7 @@ export const changeCommands: readonly CommandDefinition[] = [
         'Ask again for a shell in a Pod, after voters rejected the request',
         'propose again 7 --reason "INC-12: the logs do not show it"',
       ],
-      ['Propose one object of a release whose approval has expired', 'propose again 7 configmaps/web'],
+      ['Propose one object of a rejected release', 'propose again 7 configmaps/web'],
     ],
     flags: termFlags,
     run: async (terminal, words, options) =>

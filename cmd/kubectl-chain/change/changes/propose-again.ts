@@ -2,7 +2,7 @@ import { changeTitle } from '../../../../src/codec/change-title.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts';
 import { bindingOf, matchedPolicies } from '../../../../src/governance/match.ts';
-import { endedWithoutApproval, isLive } from '../../../../src/governance/transitions.ts';
+import { losesContents, isLive } from '../../../../src/governance/transitions.ts';
 import { historyOf, acceptedStatesOf } from '../../../../src/modules/admission/results/history.ts';
 import { isOutdated } from '../../../../src/modules/admission/results/accepted-state.ts';
 import { changesOf, reviewedRequests, ungovernedRequests } from '../../../../src/modules/proposals/details.ts';
@@ -72,7 +72,7 @@ export async function proposeAgain(
     if (unused.length === 0) throw refused(proposal, 'all of its changes have already been applied');
     const changes = await withoutOutdated(session, proposal, selected(proposal, unused, objects));
     const found = await governed(session, identity, id, details, changes).catch((error: unknown) => {
-      throw isChainError(error, 'CLI_BODY') && endedWithoutApproval(proposal) ? contentDeleted(proposal) : error;
+      throw isChainError(error, 'CLI_BODY') && losesContents(proposal) ? contentDeleted(proposal) : error;
     });
     for (const line of rejectionLines(describeRejection(proposal)))
       terminal.stderr(

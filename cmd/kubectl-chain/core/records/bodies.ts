@@ -3,7 +3,7 @@ import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts';
 import { begunBefore, concernsObject } from '../../../../src/governance/governed-object.ts';
 import { tombstoneKey } from '../../../../src/execution/state-keys.ts';
-import { endedWithoutApproval } from '../../../../src/governance/transitions.ts';
+import { losesContents } from '../../../../src/governance/transitions.ts';
 import { proposalKey } from '../../../../src/modules/proposals/state-keys.ts';
 import type { Hash } from '../../../../src/types/brand.ts';
 import { mapConcurrently } from '../chain/concurrency.ts';
@@ -71,7 +71,7 @@ export async function diffOrReason(
 
 async function wasNotApproved({ reader }: Session, id: number | null): Promise<boolean> {
   const proposal = id === null ? undefined : await readDocument(reader, proposalKey(id));
-  return proposal?.kind === 'change' && endedWithoutApproval(proposal);
+  return proposal?.kind === 'change' && losesContents(proposal);
 }
 
 /** If the command line is unavailable, the rest is still shown. */
