@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { createBrotliDecompress } from 'node:zlib';
+import { parse } from 'yaml';
 import type { Genesis } from '../../src/types/chain.ts';
 import { withLock } from '../../tools/control-plane/lock.ts';
 import { createAuthority, issue } from '../../tools/control-plane/pki.ts';
@@ -57,7 +58,9 @@ export class StoredState {
 
   /** `kubectl chain`, in this process, with the files of a member's client of that release. */
   chain(...words: readonly string[]): Promise<CommandResult> {
-    return this.#plugin(words, { HOME: this.folder, KUBECTL_CHAIN_HOME: join(this.folder, 'chain') });
+    const home = join(this.folder, 'chain');
+    const { chains } = parse(readFileSync(join(home, 'config.yaml'), 'utf8')) as { chains: [{ name: string }] };
+    return this.#plugin([...words, `--chain=${chains[0].name}`], { HOME: this.folder, KUBECTL_CHAIN_HOME: home });
   }
 
   /** The output of a command that must succeed. */
