@@ -20,8 +20,8 @@ import { domainHashHex } from './domain-hash.ts';
  *  11  applying ends when a change is stored; a member who has left keeps no right; governing again starts anew; the rights of an approval stay with one
  *      company; the policy field `deployers`; `kubectl rollout undo` is a rollback; replicas; the author of a throwaway Pod may attach to it and delete it;
  *      a policy can require a reason; planned brakes
- *  12  the log keeps only the values that somebody votes on; a deletion's grace period is part of it; only deployers write kubectl's last applied
- *      configuration alone, or keep Helm's Secrets after the rollback deadline
+ *  12  a deletion's grace period is part of it; a proposer keeps Helm's Secrets only until the rollback deadline; a Pod's passwords are hidden;
+ *      a vote can keep the values of ungoverned writes; observers look for deleted objects
  */
 export const APP_VERSION_NEWEST = 12;
 

@@ -44,8 +44,8 @@ export const upgrade = {
   ...commandsOf('3. Upgrade the node', ['node'], UPGRADE_PAGE),
   ...commandsOf('4. Update the gate', ['gate'], UPGRADE_PAGE),
   ...commandsOf('5. Vote for the new rules', ['proposeRules', 'approveRules'], UPGRADE_PAGE),
-  ...commandsOf('7. Run four replicas', ['scale', 'approveScale'], UPGRADE_PAGE),
-  ...commandsOf('8. Check the result', ['status', 'check', 'findings', 'backUpAgain'], UPGRADE_PAGE),
+  ...commandsOf('6. Run four replicas', ['scale', 'approveScale'], UPGRADE_PAGE),
+  ...commandsOf('7. Check the result', ['status', 'check', 'findings', 'backUpAgain'], UPGRADE_PAGE),
   ...commandsOf('Go back', ['goBack'], UPGRADE_PAGE),
   ...commandsOf(
     'Restore a backup from before the upgrade',
