@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { proposalIn } from '../harness/committee.ts';
 import { withCompany } from '../harness/with-playground.ts';
+import { contentsOfStore, formsOf, isIn } from '../harness/search.ts';
 
 const LONG = { timeout: 120_000 };
 const WAIT = { timeout: 60_000, interval: 200 };
@@ -85,7 +86,7 @@ test.each(['true', 'false'])('P1 kubectl run --rm -i is one vote, with WebSocket
   const line = `run client-${webSockets} --rm -i --image=postgres --env=PGPASSWORD=hunter2 --overrides={"spec":{"nodeName":"one"}} -- psql`;
   const env = { KUBECTL_REMOTE_COMMAND_WEBSOCKETS: webSockets };
   const { id, refusal, shown } = await session(line, /^client-/, 'containers', env);
-  const review = await plugin('carol', `show ${id} --full`);
+  const review = await plugin('carol', `show proposal/${id} --full`);
   expect(review).toMatch(/hidden from you, in\s+the\s+variable\s+PGPASSWORD/);
   const diffs = await plugin('carol', 'audit --namespace=shop --diff');
   expect(diffs).toContain('PGPASSWORD');
@@ -151,22 +152,30 @@ test(
   },
 );
 
+async function isInDatabase(text: string): Promise<boolean> {
+  const { layout, state } = world.playground;
+  const stores = await Promise.all(state.nodes.map(({ org }) => contentsOfStore(layout.org(org).dataDir)));
+  return stores.flat().some(({ bytes }) => isIn(bytes, formsOf(text)));
+}
+
 test('a rejected Pod leaves the log but for its record, and a member can propose it again', LONG, async () => {
   const line = 'run rejected --image=postgres --env=GREETING=canary-7 --env=PGPASSWORD=hunter2';
   const id = proposalIn(await kubectl('bob', line));
-  expect(await plugin('carol', `show ${id} --full`)).toContain('canary-7');
+  expect(await plugin('carol', `show proposal/${id} --full`)).toContain('canary-7');
+  expect([await isInDatabase('canary-7'), await isInDatabase('hunter2')]).toEqual([true, false]);
   for (const voter of ['alice', 'carol']) await plugin(voter, `reject ${id} --yes --reason=no`);
-  await expect.poll(() => plugin('carol', `show ${id} --full`), WAIT).toContain('deleted the content');
+  await expect.poll(() => plugin('carol', `show proposal/${id} --full`), WAIT).toContain('deleted the content');
   expect(await kubectl('bob', line)).toContain('kubectl chain propose change -f FILE');
-  for (const command of [`show ${id} --output=json`, 'audit pod/rejected --namespace=shop --diff']) {
+  for (const command of [`show proposal/${id} --output=json`, 'audit pod/rejected --namespace=shop --diff']) {
     const { code, shown } = await world.playground.chain('carol', command.split(' '));
     expect([code, shown.includes('rejected'), shown.includes('canary-7')], shown).toEqual([0, true, false]);
   }
+  await expect.poll(() => isInDatabase('canary-7'), WAIT).toBe(false);
   expect(await plugin('bob', `propose again ${id} --yes`)).toContain('the nodes have deleted its content');
 
   const file = join(world.playground.layout.chainHome, 'rejected.json');
   writeFileSync(file, await kubectl('bob', `${line} --dry-run=client --output=json`));
-  const proposed = await plugin('bob', `propose change --namespace=shop --filename=${file} --yes --output=name`);
-  const again = /proposal\/(\d+)\s*$/m.exec(proposed)?.[1];
+  const proposing = ['propose', 'change', '--namespace=shop', `--filename=${file}`, '--yes', '--output=name'];
+  const again = proposalIn((await world.playground.chain('bob', proposing)).stdout);
   expect(await plugin('carol', `approve ${again} --yes --full`)).toContain('canary-7');
 });
