@@ -346,7 +346,8 @@ export class Bodies {
           const body = await readers.proposed(proposal, change.bodyHash);
           if (body === undefined) return false;
           verifyBody(body.bytes, change, sha256);
-          await this.keep(change.bodyHash, body.bytes, body.readers);
+          // A proposal that only names somebody else's body does not prolong its life.
+          if (body.readers.length > 0) await this.keep(change.bodyHash, body.bytes, body.readers);
           this.#checked.set(proposal.id, known.add(change.bodyHash));
         }
         return true;
