@@ -81,7 +81,7 @@ async function world(...recorded: readonly Written[]) {
       const isServed = (member: string): Promise<boolean> =>
         readers.read(org, member, change.bodyHash).then(
           (bytes) => toHex(sha256(bytes)) === change.bodyHash,
-          (error: ChainError) => (/^BODY_/.test(error.code) ? false : Promise.reject(error)),
+          (error: ChainError) => (error.code.startsWith('BODY_') ? false : Promise.reject(error)),
         );
       const served = await Promise.all(PEOPLE.map(isServed));
       return PEOPLE.filter((_, i) => served[i]);
