@@ -38,6 +38,12 @@ describe('P9 the verifier in Go', { timeout: 300_000 }, () => {
     expect(refused(VERSIONS.flatMap((rules) => CASES.map((one) => vectorOf(one, rules))))).toEqual([]);
   });
 
+  test('agrees that the grace period of a running Pod is part of its deletion', () => {
+    const forced = vectorOf({ name: 'a forced deletion', of: '/pods', old: { spec: POD }, new: null, request: { options: { gracePeriodSeconds: 0 } } });
+    expect(forced.attestation.attributes.gracePeriod).toEqual({ asked: 0, usual: 30 });
+    expect(refused([forced])).toEqual([]);
+  });
+
   test('leaves no more out than the code, if each resource has the fields of all others', () => {
     const everything: Plain = structuredClone(job({ 'controller-uid': UID }));
     Object.assign(everything['spec'], POD);
