@@ -16,7 +16,7 @@ export function nodeArguments(layout: PlaygroundLayout, org: string): string[] {
 
 /** Unless a node `needsKeys`, it takes a call from 127.0.0.1 for a port-forward, as it would in a pod. */
 export function startProgram(program: ProgramState, detached: boolean, needsKeys = false): Promise<ProcessIdentity> {
-  const env = { [LOOPBACK_VARIABLE]: String(!needsKeys) };
+  const env = needsKeys ? {} : { [LOOPBACK_VARIABLE]: 'true' };
   return startProcess({ command: NODE, args: program.args, logFile: program.logFile, detached, env });
 }
 

@@ -67,7 +67,9 @@ export async function startReplicas(dir: string, controlPlane: ControlPlane): Pr
 async function startCommit(dir: string, commit: string, flags: readonly string[]): Promise<Omit<Subject, 'name'>> {
   const cwd = join(dir, 'sources');
   await checkOut(commit, cwd);
-  const options = { cwd, env: { KUBECTL_CHAIN_BINARIES: cacheDir() }, timeoutMs: 1_800_000 };
+  // The benchmark reads the nodes without a key.
+  const env = { KUBECTL_CHAIN_BINARIES: cacheDir(), CHAIN_NODE_TRUST_LOOPBACK: 'true' };
+  const options = { cwd, env, timeoutMs: 1_800_000 };
   await mustRun(NODE, ['tools/playground/main.ts', 'up', `--dir=${dir}`, ...flags], options);
   const playground = await attachPlayground(dir);
   const { cluster, state } = playground;
