@@ -165,7 +165,7 @@ export {
   withoutKey,
 } from './gate/confirmed-entries.ts';
 export { withoutPerCallText } from './unknown-fields.ts';
-export { keyFingerprint, REPLACED_KEY_GRACE_MS } from './gate/path-secret.ts';
+export { keyFingerprint, pathKeysName, REPLACED_KEY_GRACE_MS } from './gate/path-secret.ts';
 export { installedHook, NARROWED, type InstalledHook } from './gate/installed-hook.ts';
 export { ACCESS_REQUESTS, DEFAULT_REPLICAS, attestedReplicas, verbOf } from './workloads/access-verbs.ts';
 

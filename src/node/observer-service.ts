@@ -87,6 +87,8 @@ export class ObserverService {
   /** The last report, whatever its outcome. */
   #published: Promise<unknown> = Promise.resolve();
   #isReportingSight = false;
+  /** Reports count a comparison only under rules 12. So after the vote for these, the one that followed the upgrade is told again. */
+  #hasToldUnderOlderRules = false;
   /** Rises with each report, also over restarts. */
   #guardSequence = 0;
   /** Compared objects that are counted in the metrics. */
@@ -160,6 +162,7 @@ export class ObserverService {
     const isCurrent = reported?.sees === !isBlind && Date.now() - reported.atMs < OBSERVER_HEARTBEAT_MS;
     if (this.#isReportingSight || (isCurrent && !hasCompared)) return;
     this.#isReportingSight = true;
+    this.#hasToldUnderOlderRules = host.app.info().appVersion < SINCE_VERSION.stricterFindings;
     await this.#publish(cluster, [], { sees: !isBlind }).finally(() => (this.#isReportingSight = false));
   }
 
@@ -169,6 +172,7 @@ export class ObserverService {
     const comparison = this.#observer?.comparison();
     // The clock of the observer that came back may be ahead.
     if (comparison?.isDone !== true || comparison.returnedMs > Date.now()) return false;
+    if (this.#hasToldUnderOlderRules && host.app.info().appVersion >= SINCE_VERSION.stricterFindings) return true;
     return (stateDocument(host.app, observerKey(cluster, self.org))?.sight?.atMs ?? 0) < comparison.returnedMs;
   }
 

@@ -10,6 +10,7 @@ import {
   keyFingerprint,
   keyOf,
   listAt,
+  pathKeysName,
   pathOf,
   REPLACED_KEY_GRACE_MS,
   singleEntry,
@@ -70,7 +71,6 @@ interface Configuration {
 
 export class InstalledPathKeys implements PathKeys {
   readonly #deps: Deps;
-  /** A new secret in the file begins with an empty memory. */
   readonly #memoryName: string;
   readonly #changes = new EventEmitter().setMaxListeners(0);
   readonly #configurations = new Map<string, Configuration>();
@@ -90,7 +90,7 @@ export class InstalledPathKeys implements PathKeys {
 
   constructor(deps: Deps) {
     this.#deps = deps;
-    this.#memoryName = `path-keys/${fingerprint(deps.fileSecret)}`;
+    this.#memoryName = pathKeysName(deps.fileSecret, nativeBackend.sha256);
     this.#memory = deps.local.json<Memory>(this.#memoryName) ?? { installed: [], exposed: [] };
   }
 

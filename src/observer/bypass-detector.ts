@@ -56,6 +56,8 @@ export class BypassDetector {
       publishScope,
       caughtUp: deps.caughtUp,
       isCurrent: deps.isCurrent,
+      appVersion: () => deps.attestContext()?.appVersion,
+      nodeLocal: deps.log.store.local,
       onChange,
       onRound: (round) => this.#gaps.add(round),
     });
@@ -95,7 +97,7 @@ export class BypassDetector {
       timeline: (org) => context.findings.timeline(org),
       wallClock: Date.now,
       looks: () => health.status(),
-      hasJudged: (untilMs) => gate.isRecognised && attribution.hasJudged(untilMs),
+      hasJudged: (untilMs) => gate.isRecognised && drift.absences.isComplete && attribution.hasJudged(untilMs),
       now: context.now,
     });
     this.#gate = gate;

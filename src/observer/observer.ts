@@ -155,6 +155,11 @@ export function startObserver(deps: ObserverDeps): RunningObserver {
     now: () => performance.now(),
     warn,
   });
+  const governing = governedBy(() => ({
+    policies: policies(),
+    cluster,
+    hasOpenZone: findings.record()?.failClosed === 'governed',
+  }));
   const context: DetectorContext = {
     org,
     settings: config.cluster ?? {},
@@ -164,13 +169,20 @@ export function startObserver(deps: ObserverDeps): RunningObserver {
     findings,
     turns,
     policies,
+    governedIn: (resource) => governing()(resource),
     exclusions: { settings, list: exclusionsFor(settings), operators: operatorsOf(reader, cluster) },
     now: () => performance.now(),
     warn,
   };
   const bypass = new BypassDetector(
     context,
-    { ...deps, log: deps, writeCheck, stored: (record, isNext) => neverStored.stored(record, isNext) },
+    {
+      ...deps,
+      log: deps,
+      logSize: () => reader.info().state.logSize,
+      writeCheck,
+      stored: (record, isNext) => neverStored.stored(record, isNext),
+    },
     health,
     deps,
   );
@@ -185,11 +197,7 @@ export function startObserver(deps: ObserverDeps): RunningObserver {
       namespacesOf: (key) => deps.local.within(`watch/${key}/`).names(''),
     },
     attestContext,
-    governing: governedBy(() => ({
-      policies: policies(),
-      cluster,
-      hasOpenZone: findings.record()?.failClosed === 'governed',
-    })),
+    governing,
     memory,
     namespaces,
     pending: () => (isObserver() ? pending.list() : []),

@@ -20,7 +20,7 @@ const FILE_SHARDS = {
   platform: testFiles('cluster/platform/*'),
   life: testFiles('cluster/life/{deadlines,long,shared}'),
   'pull-request': testFiles('cluster/pull-request/*'),
-  observer: testFiles('cluster/{lying-observed,mirrors,replicas/observers,histories/*,year/*}'),
+  observer: testFiles('cluster/{lying-observed,mirrors,replicas/observers,vanished,histories/*,year/*}'),
   clients: testFiles('cluster/{logins/*,peers,playground}', 'tools/{build,cluster}'),
   packages: testFiles('install/{alerts,chart-objects,init,installer,package,release}'),
   kubelet: testFiles('install/{chart,founding,helm-hook,port,production,replicas,store,trial}'),

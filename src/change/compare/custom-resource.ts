@@ -24,9 +24,14 @@ export class CustomResource {
   readonly #versions: readonly Json[];
   /** This CRD and its former editions. */
   readonly #editions: readonly CustomResource[];
+  readonly #keepsFields: boolean;
 
-  /** `former`: other contents of this CRD by which an API server may have read or written the compared object. */
-  constructor(definition: JsonObject, former: readonly JsonObject[] = []) {
+  /**
+   * `former`: other contents of this CRD by which an API server may have read or written the compared object. `keepsFields`: it counts as a change if a
+   * write in another served version drops a field.
+   */
+  constructor(definition: JsonObject, former: readonly JsonObject[] = [], { keepsFields = false } = {}) {
+    this.#keepsFields = keepsFields;
     this.#editions = [this, ...former.map((edition) => new CustomResource(edition))];
     const spec = at(definition, 'spec');
     const versions = at(spec, 'versions');
@@ -88,7 +93,9 @@ export class CustomResource {
       [...stored].filter((version) => !edition.converts(own, version)).map((version) => edition.#schema(version)),
     );
     const prunings = this.#editions.flatMap((edition) =>
-      [...new Set([...stored, readIn, ...edition.#servedVersions])].map((version) => edition.#convert(object, version)),
+      [...new Set([...stored, readIn, ...(this.#keepsFields ? [] : edition.#servedVersions)])].map((version) =>
+        edition.#convert(object, version),
+      ),
     );
     const distinct = prunings.filter((one, i) => prunings.findIndex((other) => jsonEqual(one, other)) === i);
     return distinct.flatMap((one) => [one, ...decoders.map((schema) => defaulted(one, schema))]);

@@ -10,3 +10,7 @@ export const REPLACED_KEY_GRACE_MS = 10_000;
 /** Keys are random, so this reveals nothing. The empty key stands for a path that has only the secret from the file. */
 export const keyFingerprint = (key: string, sha256: Sha256): string =>
   toHex(sha256(FINGERPRINT_DOMAIN, utf8Encode(key)));
+
+/** The name under which a node stores the keys that it has seen for a secret. A new secret in its file begins with an empty memory. */
+export const pathKeysName = (fileSecret: string, sha256: Sha256): string =>
+  `path-keys/${keyFingerprint(fileSecret, sha256)}`;

@@ -1,9 +1,18 @@
-import { canaryNamespace, GATE_SUBJECT, isProbe, RECORD_HOOK, isGuardPolicy } from '../../change/index.ts';
+import {
+  canaryNamespace,
+  GATE_SUBJECT,
+  isProbe,
+  pathKeysName,
+  RECORD_HOOK,
+  isGuardPolicy,
+} from '../../change/index.ts';
 import { CanaryDetector, type CanaryRound } from './canary-detector.ts';
 import { zonedHooks } from './zoned-hooks.ts';
 import type { Detector } from './detector.ts';
 import { GuardPolicyDetector } from './guard-policy-detector.ts';
 import { ReinstallDetector } from './reinstall-detector.ts';
+import { SecretHistory } from './secret-history.ts';
+import { SINCE_VERSION } from '../../types/rules.ts';
 import { clusterVersion, NewHookReporter } from '../report/new-hook-reporter.ts';
 import { reportScope, type ScopeReport } from '../report/scope-reporter.ts';
 import { Informer } from '../../kube/informer.ts';
@@ -24,6 +33,10 @@ interface Deps extends DetectorContext {
   readonly publishScope: (report: ScopeReport) => Promise<void>;
   readonly caughtUp: () => Promise<boolean>;
   readonly isCurrent: () => boolean;
+  /** The version of the rules; undefined until this node has the key of the cluster. */
+  readonly appVersion: () => number | undefined;
+  /** What the other parts of this node store. */
+  readonly nodeLocal: DetectorContext['local'];
   /** There may be something to report. */
   readonly onChange: () => void;
   readonly onRound: (round: CanaryRound) => void;
@@ -137,11 +150,24 @@ export class GateDetectors {
   }
 }
 
-function webhookDetector(
-  { http, caughtUp, findings, exclusions: { settings, operators } }: Deps,
-  watch: Informer,
-  unseenSinceMs: () => number | undefined,
-): WebhookDetector {
+function secretHistory({ local, nodeLocal, findings, appVersion }: Deps): SecretHistory {
+  return new SecretHistory({
+    local,
+    exposed: (secret) =>
+      nodeLocal.json<{ readonly exposed: readonly string[] }>(pathKeysName(secret, sha256))?.exposed ?? [],
+    latest: (hook) => findings.latest('webhook', hook),
+    // The observer of another company may still run a release that would report this finding as repaired, again and again.
+    isInForce: () => {
+      const isAlone = findings.record()?.observers.length === 1;
+      return (appVersion() ?? Infinity) >= (isAlone ? SINCE_VERSION.confirmedEntries : SINCE_VERSION.stricterFindings);
+    },
+    sha256,
+  });
+}
+
+function webhookDetector(deps: Deps, watch: Informer, unseenSinceMs: () => number | undefined): WebhookDetector {
+  const { http, caughtUp, findings } = deps;
+  const { settings, operators } = deps.exclusions;
   return new WebhookDetector({
     watch,
     hooks: () => [...findings.registeredHooks(), RECORD_HOOK],
@@ -152,6 +178,7 @@ function webhookDetector(
     list: async () => ((await http.get(WEBHOOK_CONFIGURATIONS)) as { readonly items: readonly JsonObject[] }).items,
     caughtUp,
     unseenSinceMs,
+    secrets: secretHistory(deps),
     sha256,
   });
 }

@@ -1,5 +1,6 @@
 import { isObservedOnly } from '../../change/index.ts';
 import type { Finding, FindingCoverage, FoundObject } from '../../modules/findings/types.ts';
+import type { AbsenceCheck } from '../vanished/absence-check.ts';
 import type { Attribution } from '../drift/attribution.ts';
 import type { Coverage } from '../watch/governed-watches.ts';
 import type { Detector, Problem } from './detector.ts';
@@ -20,6 +21,7 @@ interface Deps {
     Attribution,
     'counts' | 'defect' | 'hasJudged' | 'hasReached' | 'reported' | 'problemVersions' | 'isComplete' | 'oldestWaiting'
   >;
+  readonly absences: Pick<AbsenceCheck, 'defect'>;
   /** The unapproved mutators that may have changed these objects. */
   readonly suspects: (objects: readonly FoundObject[]) => readonly FoundObject[];
   /** Resources that are followed without a gap, and since when. */
@@ -42,12 +44,14 @@ export class UnattributedDetector implements Detector {
 
   /** Whether all governed resources are watched, and their objects are being compared with the log. */
   progress = (): WatchProgress => {
-    const { attribution, coverage, now } = this.#deps;
+    const { attribution, absences, coverage, now } = this.#deps;
     const { isComplete, lastContactMs, synced, watched } = coverage();
     if (!isComplete)
       return { throughMs: undefined, obstacle: `${synced} of ${watched} governed resources are watched` };
     if (attribution.defect !== '')
       return { throughMs: undefined, obstacle: `an object cannot be compared with the log: ${attribution.defect}` };
+    if (absences.defect !== '')
+      return { throughMs: undefined, obstacle: `it cannot look for deleted objects: ${absences.defect}` };
     const { compared } = attribution.counts;
     const isProgressing = compared !== this.#compared || attribution.hasJudged(now() - idleAfterMs);
     this.#compared = compared;

@@ -26,6 +26,7 @@ import type { Hash } from '../../types/brand.ts';
 import type { ExpectedHook, ExpectedHooks, Finding, SeenHook } from '../../modules/findings/types.ts';
 import type { JsonObject } from '../../types/json.ts';
 import { problemDefaults, type Detector, type Problem } from './detector.ts';
+import type { SecretHistory } from './secret-history.ts';
 import { progressOf, type WatchProgress } from '../health.ts';
 import { earliestExpiryMs } from '../../pki/read-certificate.ts';
 import type { Informer } from '../../kube/informer.ts';
@@ -48,6 +49,7 @@ interface Deps {
   readonly caughtUp: () => Promise<boolean>;
   /** When this observer last saw the gate, if that was before its start. */
   readonly unseenSinceMs?: () => number | undefined;
+  readonly secrets?: Pick<SecretHistory, 'check'>;
   readonly sha256: Sha256;
 }
 
@@ -252,14 +254,18 @@ export class WebhookDetector implements Detector {
     );
   }
 
-  #problemOf({ name }: ExpectedHook): Problem | undefined {
+  #problemOf({ name, hash }: ExpectedHook): Problem | undefined {
     const wrong = this.#wrongHooks(name);
-    if (wrong === undefined) return undefined;
-    const [found] = wrong;
+    const regress = wrong === undefined ? this.#deps.secrets?.check(name, this.#deps.watch.objects) : undefined;
+    if (wrong === undefined && regress === undefined) return undefined;
+    const found = wrong?.[0];
     if (found?.flaw === NARROWED && !this.#verified.includes(name)) return undefined;
     const sinceMs = name === RECORD_HOOK ? undefined : this.#deps.unseenSinceMs?.();
     const coverage = sinceMs === undefined ? null : { sinceMs, compared: 0 };
     const base = { ...problemDefaults, kind: 'webhook' as const, subject: name, coverage };
+    // With this value, a ratification leaves the expected entry as it is.
+    if (regress !== undefined)
+      return { ...base, value: hash, detail: `the entry ${hookEntryName(name)} has gone back: ${regress}` };
     if (found === undefined)
       return {
         ...base,

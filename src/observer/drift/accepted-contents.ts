@@ -57,6 +57,13 @@ export class AcceptedContents {
     return !version.isNew && this.#hashesOf(version, withoutReports).some((hash) => intents.includes(hash));
   }
 
+  /** Whether an earlier process has found a problem with this content, which no vote has accepted. */
+  isStillFound(uid: string, version: ObjectVersion, acceptedThrough = 0n): boolean {
+    const { foundAt = '0', intents = [] } = this.#local.json<Judged>(keyOf(uid)) ?? {};
+    if (BigInt(foundAt) <= acceptedThrough || version.resourceVersion < BigInt(foundAt)) return false;
+    return this.#hashesOf(version, withoutReports).every((hash) => intents.includes(hash));
+  }
+
   has(uid: string): boolean {
     return this.#local.text(keyOf(uid)) !== undefined;
   }

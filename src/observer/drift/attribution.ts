@@ -1,4 +1,4 @@
-import { isGated, isObservedOnly, textAt } from '../../change/index.ts';
+import { isGated, isObservedOnly, isTerminating, textAt } from '../../change/index.ts';
 import { matchesAnyGlob } from '../../governance/pattern.ts';
 import type { FoundObject, FoundSnapshots } from '../../modules/findings/types.ts';
 import type { JsonObject } from '../../types/json.ts';
@@ -8,6 +8,8 @@ import type { Bypasses } from './bypasses.ts';
 import { contentToRatify } from './found-content.ts';
 import { FoundObjects } from './found-objects.ts';
 import { isSound } from './judge.ts';
+import type { KnownObjects } from '../vanished/known-objects.ts';
+import type { MissingObject } from '../vanished/missing-object.ts';
 import { ReadProgress } from './read-progress.ts';
 import { RecentKeys } from './recent-keys.ts';
 import { timeSlicer } from '../../time-slicer.ts';
@@ -16,11 +18,13 @@ import type { ObjectSink } from '../watch/resource-watch.ts';
 import { ALL_NAMESPACES } from '../watch/watch-plan.ts';
 import type { ApiResource } from '../../kube/discovery.ts';
 import {
+  nameKey,
   TrackedObject,
   uidOf,
   type FoundAt,
   type ObjectName,
   type ObjectVersion,
+  wasTerminating,
   type WatchedObject,
 } from './tracked-object.ts';
 import { VersionJudge, type Settled, type VersionDeps } from './version-judge.ts';
@@ -41,6 +45,7 @@ interface Deps extends Omit<VersionDeps, 'known' | 'lastJudged'> {
   /** Whether the start of an API server explains a write of its built-in objects; never, unless given. */
   readonly startVerdict?: (found: FoundAt) => StartVerdict;
   readonly bypasses?: Bypasses;
+  readonly inventory?: Pick<KnownObjects, 'saw' | 'forget'>;
   /** There is something to report. */
   readonly onFound?: () => void;
 }
@@ -66,6 +71,7 @@ export class Attribution implements ObjectSink {
   readonly #progress = new ReadProgress();
   /** Time of the last complete list. */
   #listedMs = -Infinity;
+  #watchChanges = 0;
   #compared = 0;
   #uncompared = 0;
   #defect = '';
@@ -94,6 +100,39 @@ export class Attribution implements ObjectSink {
   /** Why an object could not be judged in the last round, if the reason is an error in this binary; otherwise empty. The object still waits. */
   get defect(): string {
     return this.#defect;
+  }
+
+  /** Counts the events after which an object may have gone without a watch showing it. */
+  get watchChanges(): number {
+    return this.#watchChanges;
+  }
+
+  /** Whether a watch has shown the object, or its deletion is being judged or reported. */
+  knows(uid: string): boolean {
+    return this.#uids.has(uid) || this.#found.hasDeletion(uid);
+  }
+
+  hasSeenGo(uid: string): boolean {
+    return this.#gone.has(uid);
+  }
+
+  followedNames(): Set<string> {
+    return new Set(this.#objects.values().map(({ name }) => nameKey(name)));
+  }
+
+  /** The object should exist, and did not at this version of the cluster. */
+  missing(resource: ApiResource, found: MissingObject, clusterVersion: bigint): void {
+    const { namespace, name, uid, resourceVersion, ownerReferences, listedAt } = found;
+    if (this.#found.hasDeletion(uid)) return;
+    const object = {
+      metadata: { name, ...(resource.namespaced && { namespace }), uid, resourceVersion, ownerReferences },
+    };
+    const isUnseen = !this.#uids.has(uid);
+    const tracked = this.#track(resource, object);
+    if (isUnseen) tracked.accept({ resource, object }, 0n);
+    this.#listedMs = this.#deps.now();
+    tracked.vanished(clusterVersion, this.#listedMs, { listedAt, isUnseen });
+    if (tracked.waiting.length > 0) this.#busy.set(keyOf(resource, uid), tracked);
   }
 
   /** Each problem, oldest first, with the version of the cluster up to which a vote must accept objects to accept it. */
@@ -157,6 +196,7 @@ export class Attribution implements ObjectSink {
 
   reported(objects: readonly FoundObject[]): void {
     this.#found.reported(objects);
+    for (const { uid, reason } of objects) if (reason === 'deleted') this.#deps.inventory?.forget(uid);
   }
 
   listed(
@@ -168,6 +208,7 @@ export class Attribution implements ObjectSink {
   ): void {
     this.#deps.older?.listed(resource, objects, namespaces);
     this.#progress.listed(resource, scope, listVersion);
+    this.#watchChanges += 1;
     this.#listedMs = this.#deps.now();
     const isNew = isObservedOnly(resource.group) && this.#deps.observed.baseline.load(resource) === undefined;
     if (isNew) this.#deps.observed.baseline.begin(resource);
@@ -204,6 +245,7 @@ export class Attribution implements ObjectSink {
 
   interrupted(resource: ApiResource, scope = ALL_NAMESPACES): void {
     this.#progress.interrupted(resource, scope);
+    this.#watchChanges += 1;
   }
 
   hasProblem(resource: ApiResource, scope = ALL_NAMESPACES): boolean {
@@ -269,7 +311,9 @@ export class Attribution implements ObjectSink {
       { resource, object },
       { ...state, isComplete, isOnlyVersion, nowMs: this.#deps.now() },
     );
-    if (tracked.waiting.length > 0) this.#busy.set(keyOf(resource, uid), tracked);
+    if (tracked.waiting.length === 0) return;
+    this.#busy.set(keyOf(resource, uid), tracked);
+    if (!state.isDeleted && !isPast && !isTerminating(object)) this.#deps.inventory?.saw({ resource, object });
   }
 
   /** An object that had no problem has lacked a record since this version of the cluster. The caller repeats this while it is so. */
@@ -389,6 +433,7 @@ export class Attribution implements ObjectSink {
     }
     tracked.base = new Map([...(tracked.base ?? []), ...version.objects]);
     if (isObservedOnly(tracked.name.group) && found === undefined) this.#saveBaseline(tracked, version);
+    if (!isFound && (version.isDeleted || wasTerminating(tracked))) this.#deps.inventory?.forget(tracked.uid);
     if (!version.isDeleted) return;
     this.#forget(key, tracked, version.resourceVersion);
     // Only a write around the gate brings a uid back. It is judged as a new object.
@@ -418,10 +463,6 @@ export class Attribution implements ObjectSink {
     const accepted = this.#deps.acceptedThrough(problem?.object.uid) ?? 0n;
     return problem === undefined || problem.at <= accepted || resourceVersion <= accepted;
   }
-}
-
-function nameKey({ group, resource, namespace, name }: ObjectName): string {
-  return `${group}/${resource}/${namespace}/${name}`;
 }
 
 function keyOf(resource: ApiResource, uid: string): string {

@@ -10,7 +10,7 @@ import { objectPairOf } from '../watch/normalised-object.ts';
 import type { AcceptedContents } from './accepted-contents.ts';
 import { isBootstrapVersion } from './bootstrap-versions.ts';
 import type { TraceDeps } from './owner-chain.ts';
-import { snapshotOf } from './snapshots.ts';
+import { changedVersion, snapshotOf } from './snapshots.ts';
 import type { ObjectName, ObjectVersion, TrackedObject } from './tracked-object.ts';
 
 /** The path that stands for all of an object that is new, or whose earlier content is unknown. */
@@ -46,9 +46,11 @@ export class Bypasses {
     const { contents, keepBody } = this.#deps;
     const context = this.#deps.context();
     const { uid, base } = tracked;
-    const seen = snapshotOf(version.objects, context);
-    const earlier = base ? snapshotOf(base, context) : contents.snapshotBefore(uid, version);
-    const [before, after] = version.isDeleted ? [seen, undefined] : [earlier, seen];
+    const served = base && changedVersion(base, version, context);
+    const seen = version.isUnseen ? undefined : snapshotOf(version.objects, context, served);
+    const earlier =
+      base && !version.isUnseen ? snapshotOf(base, context, served) : contents.snapshotBefore(uid, version);
+    const [before, after] = version.isDeleted ? [seen ?? earlier, undefined] : [earlier, seen];
     if (version.isDeleted) this.#forget(uid);
     else if (reason === 'no-record' || reason === 'other-content') this.#save(tracked, version, before, after);
     if (context === undefined || context.appVersion < SINCE_VERSION.rights) return undefined;

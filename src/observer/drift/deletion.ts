@@ -46,11 +46,12 @@ export async function deletionOf(
   const since = hadBegun ? undefined : revisionOf(previous ?? '');
   const own = await findDeletion(deps, name, uid, since);
   if (own === 'recorded') return own;
+  const object = { shown, createdLeaf: await creationOf(deps, name, uid) };
   const deleted = [
     own,
-    ...(isNamespaced ? [await deletionOfContainer(deps, NAMESPACES, { namespace, name: namespace }, shown)] : []),
+    ...(isNamespaced ? [await deletionOfContainer(deps, NAMESPACES, { namespace, name: namespace }, object)] : []),
     ...(group.includes('.')
-      ? [await deletionOfContainer(deps, DEFINITIONS, { namespace: '', name: `${resource}.${group}` }, shown)]
+      ? [await deletionOfContainer(deps, DEFINITIONS, { namespace: '', name: `${resource}.${group}` }, object)]
       : []),
   ];
   return deleted.find((one) => one === 'recorded') ?? deleted.find((one) => one === 'uncompared') ?? 'deleted';
@@ -64,14 +65,34 @@ async function deletionOfContainer(
   deps: DeletionDeps,
   container: ApiResource,
   name: Pick<ObjectName, 'namespace' | 'name'>,
-  shown: WatchedObject | undefined,
+  { shown, createdLeaf }: { readonly shown: WatchedObject | undefined; readonly createdLeaf: number },
 ): Promise<Deletion> {
   const named = { group: container.group, resource: container.resource, ...name };
-  const found = await findDeletion(deps, named);
+  const found = (await isOlder(deps, named, createdLeaf)) ? 'deleted' : await findDeletion(deps, named);
   const live = found === 'deleted' ? undefined : await deps.live(container, named).catch(unlessForbidden);
   if (live === undefined || isTerminating(live)) return found;
   const [since, last] = [live, shown?.object].map((one) => revisionOf(textAt(one, 'metadata', 'resourceVersion')));
   return since !== undefined && last !== undefined && since < last ? 'deleted' : found;
+}
+
+/** The leaf that admitted the creation of the object; -1 if there is none. */
+async function creationOf(deps: DeletionDeps, name: ObjectName, uid: string): Promise<number> {
+  for await (const record of deps.records(name)) {
+    const attributes = record?.attestation.attributes;
+    if (record && attributes?.uid === uid && attributes.operation === 'CREATE' && attributes.subresource === '')
+      return record.leaf;
+  }
+  return -1;
+}
+
+/** Whether the namespace or CRD was created before this leaf, and not deleted since. Then each DELETE in the log is of an earlier one. */
+async function isOlder(deps: DeletionDeps, container: ObjectName, leaf: number): Promise<boolean> {
+  for await (const record of deps.records(container)) {
+    const operation = record?.attestation.attributes.operation;
+    if (record === null || operation === 'DELETE') return false;
+    if (operation === 'CREATE' && record.leaf < leaf) return true;
+  }
+  return false;
 }
 
 /** An observer of some namespaces may not read cluster-scoped objects. */

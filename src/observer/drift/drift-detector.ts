@@ -1,5 +1,6 @@
 import { explainingExclusions, type AttestContext, BUILT_IN_USERS } from '../../change/index.ts';
-import { holdsForAnybody } from '../../governance/match.ts';
+import { holdsForAnybody, matchedPolicies } from '../../governance/match.ts';
+import { possiblePolicy } from '../../governance/possible-policy.ts';
 import { apiServerProcess } from '../../kube/api-server-process.ts';
 import { readObject } from '../../kube/consistent-read.ts';
 import type { FoundObject } from '../../modules/findings/types.ts';
@@ -15,6 +16,7 @@ import { UnattributedDetector } from '../detectors/unattributed-detector.ts';
 import { RecordReader, type RecordSources } from '../log/record-reader.ts';
 import { Mutators } from '../mutators/mutators.ts';
 import { isUnvotedEviction } from '../pod-replacement.ts';
+import { AbsenceCheck } from '../vanished/absence-check.ts';
 import { AcceptedContents } from './accepted-contents.ts';
 import type { AdmittedRecord } from './admitted-record.ts';
 import { ApiServerStarts } from './api-server-starts.ts';
@@ -22,6 +24,7 @@ import { Attribution } from './attribution.ts';
 import type { ControllerWriteCheck } from '../../kube/controller-write-check.ts';
 import { isScaled, wasScaled } from './autoscalers.ts';
 import { Bypasses } from './bypasses.ts';
+import { KnownObjects } from '../vanished/known-objects.ts';
 import { LateTickets } from './late-tickets.ts';
 import { ListedVersions } from './listed-versions.ts';
 import type { ObservedApprovals } from './observed-approvals.ts';
@@ -34,6 +37,7 @@ import type { ObjectName } from './tracked-object.ts';
 import { hasRole } from '../../governance/controllers/roles.ts';
 
 const compareEveryMs = 200;
+const LOOK_FOR_MISSING_EVERY_MS = 1_000;
 /** A start also explains an imitation that follows within this time. */
 const pollStartsEveryMs = 5_000;
 /** A receipted change waits for its block. */
@@ -42,6 +46,8 @@ const recordedAfterMs = batchDelayMs + 50;
 /** What objects are compared with. */
 export interface DriftDeps {
   readonly log: RecordSources;
+  /** Leaves of the log that are executed here. */
+  readonly logSize: () => number;
   /** True once everything that was decided before the call is executed here. */
   readonly caughtUp: () => Promise<boolean>;
   /** False while this node has no quorum, or catches up. */
@@ -74,6 +80,7 @@ export interface FindingDelay {
 export class DriftDetector {
   /** Receives the objects. */
   readonly attribution: Attribution;
+  readonly absences: AbsenceCheck;
   readonly detector: Detector;
   readonly mutators: Mutators;
   readonly #context: DetectorContext;
@@ -87,9 +94,12 @@ export class DriftDetector {
     this.#tickets = new LateTickets({ ...deps.log, now });
     this.#starts = startsOf(context);
     this.mutators = new Mutators(context, deps.attestContext, () => this.attribution);
-    this.attribution = attributionOf(context, deps, this.#tickets, this.#starts, this.mutators);
+    const known = new KnownObjects(context.local, context.exclusions.list);
+    this.attribution = attributionOf(context, deps, this.#tickets, this.#starts, this.mutators, known);
+    this.absences = new AbsenceCheck(context, { ...deps, known, attribution: this.attribution });
     this.detector = new UnattributedDetector({
       attribution: this.attribution,
+      absences: this.absences,
       suspects: (objects) => this.mutators.suspectsOf(objects),
       coverage: () => watches().coverage,
       needed: () => findings.needed(),
@@ -105,6 +115,7 @@ export class DriftDetector {
     this.#timers = [
       setInterval(() => void this.#compare().catch(warn), compareEveryMs),
       setInterval(poll, pollStartsEveryMs),
+      setInterval(() => void this.absences.run(), LOOK_FOR_MISSING_EVERY_MS),
     ];
   }
 
@@ -165,6 +176,7 @@ function attributionOf(
   tickets: LateTickets,
   starts: ApiServerStarts,
   mutators: Mutators,
+  inventory: KnownObjects,
 ): Attribution {
   const { settings, http, watches, local, findings, policies, exclusions, now } = context;
   const { log, caughtUp, attestContext, approvals, writeCheck, stored, isPartOfGate, onFound } = deps;
@@ -187,6 +199,10 @@ function attributionOf(
   return new Attribution({
     ...shared,
     bypasses: new Bypasses({ ...shared, local, keepBody: (...snapshot) => records.keepSnapshot(...snapshot) }),
+    inventory,
+    isGoverned: (name) =>
+      possiblePolicy(policies(), { ...name, cluster: log.cluster, operation: 'UPDATE', subresource: '' }) !== undefined,
+    needsVotes: (change) => matchedPolicies(policies(), change).length > 0,
     body: (record) => records.body(record),
     isConcerned: (name) => records.isConcerned(name),
     unkept: new UnkeptValues(records, shared.contents),

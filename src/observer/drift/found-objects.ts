@@ -40,6 +40,10 @@ export class FoundObjects {
     return this.#past.get(key) ?? [...this.#present.values()].find((found) => keyOfFound(found.object) === key);
   }
 
+  hasDeletion(uid: string): boolean {
+    return this.#past.values().some(({ object }) => object.uid === uid && object.reason === 'deleted');
+  }
+
   /** Sets the current problem of an object; undefined if there is none. */
   setPresent(object: string, found: FoundAt | undefined): void {
     if (found === undefined) this.#present.delete(object);

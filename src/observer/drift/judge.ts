@@ -10,11 +10,12 @@ import type { FoundReason } from '../../modules/findings/types.ts';
 import type { JsonObject } from '../../types/json.ts';
 import type { AdmittedRecord } from './admitted-record.ts';
 import { isBootstrapRole } from './bootstrap-versions.ts';
-import { canFollow, canFollowInSteps, type UpdateDeps } from './controller-updates.ts';
+import { canFollow, canFollowInSteps } from './controller-updates.ts';
 import { deletionOf, type DeletionDeps } from './deletion.ts';
+import { hasLostFields, type LostFieldDeps } from '../vanished/lost-fields.ts';
 import type { Verdicts } from '../mutators/verdicts.ts';
 import { contentText } from '../watch/normalised-object.ts';
-import { isSameContent, searchRecords, comparablePair, type RecordDeps, type Search } from './object-records.ts';
+import { isSameContent, searchRecords, comparablePair, type Search } from './object-records.ts';
 import type { ApiResource } from '../../kube/discovery.ts';
 import type { ReadProgress } from './read-progress.ts';
 import { matchTemplate, type TemplateDeps, type TemplateMatch } from './template-match.ts';
@@ -27,7 +28,7 @@ import {
   type TrackedObject,
 } from './tracked-object.ts';
 
-export interface JudgeDeps extends TraceDeps, TemplateDeps, DeletionDeps, RecordDeps, UpdateDeps {
+export interface JudgeDeps extends TraceDeps, TemplateDeps, DeletionDeps, LostFieldDeps {
   readonly progress: Pick<ReadProgress, 'mayHaveMissed'>;
   readonly verdicts?: Pick<Verdicts, 'unexcusedAt' | 'forget'>;
   readonly isUnvotedEviction?: (name: ObjectName, object: JsonObject) => Promise<boolean>;
@@ -64,6 +65,7 @@ export function findingAfter(
 /** Judges one version of an object by the log, as far as this node has executed it. Throws what `isScaled` throws. */
 export async function judge(deps: JudgeDeps, tracked: TrackedObject, version: ObjectVersion): Promise<Judgement> {
   const judgement = await judgeWrite(deps, tracked, version);
+  if (isSound(judgement) && (await hasLostFields(deps, tracked, version))) return 'other-content';
   const [shown] = version.objects.values();
   const foundAt = deps.verdicts?.unexcusedAt(tracked.uid) ?? 0n;
   if (

@@ -5,7 +5,6 @@ import { revisionOf } from '../../kube/resource-version.ts';
 import type { Owner } from '../../modules/admission/types.ts';
 import type { JsonObject } from '../../types/json.ts';
 import { objectPairOf } from '../watch/normalised-object.ts';
-import type { AcceptedContents } from './accepted-contents.ts';
 import { unlessForbidden } from './deletion.ts';
 import { judge, type JudgeDeps, type Judgement } from './judge.ts';
 import { judgeOrphan } from './orphans.ts';
@@ -22,7 +21,7 @@ export interface RecheckDeps {
  * of the revision before it. An upgrade or a changed CRD changes how a stored object is read, and no watch shows that until the object's next write.
  */
 export async function recheck(
-  deps: JudgeDeps & RecheckDeps & { readonly contents?: AcceptedContents },
+  deps: JudgeDeps & RecheckDeps,
   tracked: TrackedObject,
   version: ObjectVersion,
 ): Promise<Judgement> {
@@ -68,7 +67,8 @@ async function customResourceOf(
   // The first one says which subresources the object had.
   const [definition, ...others] = [atWrite, live].filter((one) => one !== undefined);
   if (definition === undefined) return undefined;
-  return new CustomResource(definition, [...others, ...(await formerDefinitions(deps, name, tracked, version))]);
+  const former = [...others, ...(await formerDefinitions(deps, name, tracked, version))];
+  return new CustomResource(definition, former, { keepsFields: deps.isGoverned?.(tracked.name) === true });
 }
 
 /** The contents that the CRD has had since the object's last admitted change. Their defaults and their pruning may have been stored. */

@@ -35,8 +35,10 @@ export interface ObjectVersion {
   readonly isOld: boolean;
   /** Since when this version waits only for the log. */
   behindMs?: number;
-  /** Another replica has reported the same bypass at this version. */
+  /** Another replica or observer reports the same bypass at this version. */
   listedAt?: bigint;
+  /** The object was deleted before this process saw it, so `objects` has only its name and its owners. */
+  readonly isUnseen?: boolean;
   /** By served version, because each has its own watch. */
   readonly objects: Map<string, WatchedObject>;
 }
@@ -121,9 +123,10 @@ export class TrackedObject {
   }
 
   /** The object is missing from a list taken at `resourceVersion`: it is gone, but nobody knows since when. */
-  vanished(resourceVersion: bigint, nowMs: number): void {
+  vanished(resourceVersion: bigint, nowMs: number, facts: Pick<ObjectVersion, 'listedAt' | 'isUnseen'> = {}): void {
     if (this.last >= resourceVersion || this.waiting.some(({ isDeleted }) => isDeleted)) return;
     this.waiting.push({
+      ...facts,
       resourceVersion,
       previous: null,
       isNew: false,
@@ -154,6 +157,10 @@ export function objectNameOf({ group, resource, namespaced }: ApiResource, objec
   // For the API server, a Namespace is in itself.
   const own = !namespaced && group === '' && resource === 'namespaces' ? name : '';
   return { group, resource, namespace: textAt(object, 'metadata', 'namespace') || own, name };
+}
+
+export function nameKey({ group, resource, namespace, name }: ObjectName): string {
+  return `${group}/${resource}/${namespace}/${name}`;
 }
 
 /** Whether the object was already being deleted when it was last judged. */

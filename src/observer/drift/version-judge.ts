@@ -2,7 +2,6 @@ import { isObservedOnly, unlimitedExclusions } from '../../change/index.ts';
 import { isChainError } from '../../errors/chain-error.ts';
 import type { OperatorWrites } from '../../types/chain.ts';
 import type { ClusterScopes } from '../../views/cluster-scopes.ts';
-import type { AcceptedContents } from './accepted-contents.ts';
 import { findingAfter, isSound, judge, type JudgeDeps, type Judgement } from './judge.ts';
 import type { ListedVersions } from './listed-versions.ts';
 import { judgeObserved, type ObservedDeps } from './observed-only.ts';
@@ -26,7 +25,6 @@ export interface VersionDeps extends Omit<JudgeDeps, 'operators' | 'progress'> {
   /** The writes that the committee currently exempts for operators. */
   readonly operators: () => readonly OperatorWrites[];
   readonly recheck?: RecheckDeps;
-  readonly contents?: AcceptedContents;
   readonly unkept?: UnkeptValues;
   readonly older?: OlderObjects;
   readonly listed?: ListedVersions;

@@ -116,6 +116,13 @@ export class ClusterFindings {
     return stateDocument(this.#reader, findingKey(this.#cluster, id));
   }
 
+  /** Open and closed, oldest first. */
+  all(): readonly Finding[] {
+    const all: Finding[] = [];
+    for (let next = this.byId(1); next !== undefined; next = this.byId(next.id + 1)) all.push(next);
+    return all;
+  }
+
   /** Open or closed. */
   latest(kind: FindingKind, subject: string): Finding | undefined {
     const key = findingOfKey(nativeBackend.sha256, this.#cluster, kind, subject);

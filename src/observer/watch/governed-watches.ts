@@ -94,6 +94,11 @@ export class GovernedWatches {
     return { watched: this.#watches.size, synced, isComplete, sinceMs, lastContactMs };
   }
 
+  /** False until the kinds of the cluster are known, and the watches have started. */
+  get isPlanned(): boolean {
+    return this.#isWatchingAll;
+  }
+
   /** What is not compared with the log for lack of memory, for people. */
   get overBudget(): readonly string[] {
     const titles = this.#all

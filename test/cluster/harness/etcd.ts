@@ -58,3 +58,8 @@ export async function compactEtcdAndCaches(cluster: Cluster, revision: string): 
   await post(cluster, '/v3/kv/put', { key: base64('compact_rev_key'), value: base64(revision) });
   await compactEtcd(cluster, revision);
 }
+
+/** `path`: below `/registry`, such as `namespaces/shop`. */
+export function deleteFromEtcd(cluster: Cluster, path: string): Promise<void> {
+  return post(cluster, '/v3/kv/deleterange', { key: base64(`/registry/${path}`) });
+}

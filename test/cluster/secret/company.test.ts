@@ -5,6 +5,7 @@ import { expect, test } from 'vitest';
 import { entriesOf } from '../../../cmd/kubectl-chain/core/installed-gate/configurations.ts';
 import { isDecidingEntry, singleEntries, withoutKey } from '../../../src/change/index.ts';
 import { hookUrl } from '../../../tools/playground/hooks.ts';
+import { allFindings, openFindings } from '../harness/findings.ts';
 import { createdOn } from '../harness/log-of.ts';
 import { asAdmin, createConfigMap, proposalOf } from '../harness/objects.ts';
 import { expectInOrder, startWriter, unrecorded, untilHealthy } from '../harness/replicas.ts';
@@ -106,21 +107,46 @@ test('a gate that is removed and installed again gets a new secret', LONG, async
   await expectGoverned('again');
 });
 
-test('a saved manifest with one entry and the first secret works, and `install` replaces both', LONG, async () => {
-  const { playground } = world;
-  const gate = await installedGate(playground);
-  await asAdmin(playground, 'PUT', GATE, { ...gate, webhooks: singleEntries(entriesOf(gate)).map(withoutKey) });
-  const warnings = async () => (await playground.chain(null, ['status', '--context=alice'])).stderr;
-  await expect.poll(warnings, WAIT).toMatch(/shows the gate's secret .* must run: kubectl chain install\n/);
-  await expectAccepted(playground, 0, fileSecret());
-  await expectGoverned('saved');
+test(
+  'P4: a saved manifest with one entry and the first secret is a finding, and `install` closes it',
+  LONG,
+  async () => {
+    const { playground } = world;
+    const open = async () =>
+      (await openFindings(world.committee.reader)).filter(({ kind }) => kind === 'webhook').map(({ detail }) => detail);
+    await expect.poll(open, WAIT).toEqual([]);
+    const gate = await installedGate(playground);
+    await asAdmin(playground, 'PUT', GATE, { ...gate, webhooks: singleEntries(entriesOf(gate)).map(withoutKey) });
+    const warnings = async () => (await playground.chain(null, ['status', '--context=alice'])).stderr;
+    await expect.poll(warnings, WAIT).toMatch(/shows the gate's secret .* must run: kubectl chain install\n/);
+    await expectAccepted(playground, 0, fileSecret());
+    await expectGoverned('saved');
+    await expect.poll(open, WAIT).toEqual([expect.stringContaining('it has lost its confirming entry')]);
 
-  await asAlice(playground, 'install', '--no-new-secret');
-  expect(entriesOf(await installedGate(playground)).some(isDecidingEntry)).toBe(true);
-  expect(await warnings()).toContain('must run: kubectl chain install --new-secret');
+    await asAlice(playground, 'install', '--no-new-secret');
+    expect(entriesOf(await installedGate(playground)).some(isDecidingEntry)).toBe(true);
+    expect(await warnings()).toContain('uses a secret that may be known');
+    expect(await open()).toHaveLength(1);
+    await asAlice(playground, 'install');
+    await expect.poll(open, WAIT).toEqual([]);
+    await expectRefused(playground, 0, fileSecret());
+    expect(await warnings()).not.toContain('secret');
+  },
+);
+
+test('P4: going back to a replaced secret while the node is down is a finding', LONG, async () => {
+  const { playground } = world;
+  const { webhooks } = await installedGate(playground);
+  const count = (await allFindings(world.committee.reader)).length;
+  const later = async () =>
+    (await allFindings(world.committee.reader)).slice(count).map(({ state, detail }) => `${state} ${detail}`);
   await asAlice(playground, 'install', '--new-secret');
-  await expectRefused(playground, 0, fileSecret());
-  expect(await warnings()).not.toContain('secret');
+  await playground.stopNode(0);
+  await asAdmin(playground, 'PUT', GATE, { ...(await installedGate(playground)), webhooks });
+  await playground.startNode(0);
+  await expect.poll(later, WAIT).toEqual([expect.stringMatching(/^CONFIRMED .* a secret that was replaced/)]);
+  await asAlice(playground, 'install');
+  await expect.poll(later, WAIT).toEqual([expect.stringMatching(/^REPAIRED/)]);
 });
 
 test('a static guard gets the current secret, which then stays until its file is removed', LONG, async () => {

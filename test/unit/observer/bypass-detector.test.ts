@@ -122,6 +122,7 @@ function startObserver(): void {
     http: http as unknown as KubeHttp,
     watches: () => ({
       coverage: { watched: 1, synced: 1, isComplete, sinceMs: 1, lastContactMs: Infinity },
+      isPlanned: false,
       closest: () => undefined,
       allOf: () => [],
       kindOf: () => configMaps,
@@ -136,12 +137,14 @@ function startObserver(): void {
     findings: new ClusterFindings(log.reader, cluster),
     turns: new Turns({ isShared: () => false, place: () => 0, now: () => performance.now() }),
     policies: () => [],
+    governedIn: () => ['*'],
     exclusions: { settings: {}, list: EXCLUSIONS, operators: () => clusterOperators() },
     now: () => performance.now(),
     warn: () => undefined,
   };
   const drift: DriftDeps = {
     log,
+    logSize: () => 0,
     attestContext: () => context,
     approvals: { of: async () => [], attest: () => undefined, isApproved: () => false },
     caughtUp: async () => {

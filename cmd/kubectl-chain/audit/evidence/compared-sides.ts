@@ -5,11 +5,17 @@ import {
   jsonEqual,
   withoutReports,
 } from '../../../../src/change/index.ts';
+import type { VerifiedRecord } from '../../../../src/client/answer.ts';
 import { pathOf } from '../../../../src/codec/object-path.ts';
+import { nativeBackend } from '../../../../src/crypto/index.ts';
+import { basisOf, reviewedAs } from '../../../../src/governance/basis.ts';
+import { witnessedAt } from '../../../../src/modules/admission/results/witnessed.ts';
+import { objectHash } from '../../../../src/modules/proposals/review-hashes.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import type { Identity } from '../../core/chain/identity.ts';
 import type { Session } from '../../core/chain/session.ts';
+import { evaluateOnState } from '../../core/chain/state-documents.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
 import { fetchBody } from '../../core/records/bodies.ts';
 import { objectHistory } from '../../core/records/history.ts';
@@ -40,7 +46,9 @@ export async function comparedWithRecord(
   );
   if (definition === undefined) return sides;
   const place = { ...attributes, ...DEFINITIONS, namespace: '', name };
-  const custom = new CustomResource(definition, await replacedSince(session, identity, place, record.index));
+  const custom = new CustomResource(definition, await replacedSince(session, identity, place, record.index), {
+    keepsFields: true,
+  });
   const decoded = comparableSides(...sides, custom);
   return custom.hasStatus(attributes.version) ? intents(decoded) : decoded;
 }
@@ -61,4 +69,22 @@ async function replacedSince(
     if (body?.whole.old) replaced.push(body.whole.old);
   }
   return replaced;
+}
+
+/**
+ * A write without votes in another served version matches its own record, even if it has dropped the fields that this version lacks. Returns whether
+ * observers, who read every version, have reported the object since such a write. `records`: its history.
+ */
+export async function isFoundInOtherVersion(
+  session: Session,
+  { record, attributes }: Pick<LatestChange, 'record' | 'attributes'>,
+  records: readonly VerifiedRecord[],
+): Promise<boolean> {
+  const hasOtherVersion = records.some(
+    (one) => (admittedIn(one)?.attributes ?? attributes).version !== attributes.version,
+  );
+  if (!attributes.group.includes('.') || !hasOtherVersion || reviewedAs(basisOf(record)) !== undefined) return false;
+  const object = objectHash(nativeBackend.sha256, attributes);
+  const { found } = await evaluateOnState(session.reader, (docs) => witnessedAt(docs, object));
+  return found !== undefined && found.leaf > record.index;
 }

@@ -15,7 +15,7 @@ import { madeByControlPlane, type LatestChange } from '../../core/records/latest
 import { withReplicas } from '../findings/net-change.ts';
 import { approvalOf } from './approval.ts';
 import { reviewOf, withAccountAsRecorded } from './as-recorded.ts';
-import { comparedWithRecord } from './compared-sides.ts';
+import { comparedWithRecord, isFoundInOtherVersion } from './compared-sides.ts';
 import { explainDifference, writesAfter } from './controller-writes.ts';
 import { differsHarmlessly } from './harmless-change.ts';
 import type { Verdict } from './verification.ts';
@@ -87,6 +87,11 @@ export async function verifyContent(
       `the mutator affects governed objects as recorded; the change to ${unexplained.join(', ')} needed no vote`,
     );
   if (unexplained.length > 0) return result('DRIFT', `the object differs from the record: ${unexplained.join(', ')}`);
+  if (await isFoundInOtherVersion(session, { record, attributes }, records))
+    return result(
+      'DRIFT',
+      `the record is in version ${attributes.version}, and observers found that the object has changed in another one: see kubectl chain audit --findings`,
+    );
   if (!isExact && hidesSomething(recorded))
     return result(
       'UNPROVEN',

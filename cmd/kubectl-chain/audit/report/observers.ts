@@ -25,7 +25,7 @@ interface HeartbeatDuty {
 
 interface Sight {
   readonly atMs: number;
-  /** Whether the rules of that time require a release that waits for its comparison before it says so. */
+  /** Whether the rules of that time require a release that first compares everything, and also looks for deleted objects. */
   readonly isProven: boolean;
 }
 
@@ -72,7 +72,7 @@ export class Observers {
     if (sees && timeMs <= this.#scope.untilMs) {
       const times = this.#sights.get(node) ?? [];
       this.#sights.set(node, times);
-      times.push({ atMs: timeMs, isProven: appVersion >= SINCE_VERSION.replicas });
+      times.push({ atMs: timeMs, isProven: appVersion >= SINCE_VERSION.stricterFindings });
     }
     const untilMs = sees
       ? this.#believedUntilMs(timeMs)
@@ -81,11 +81,13 @@ export class Observers {
   }
 
   /** When so many observers had compared the cluster after a gap that ended at `untilMs`. Until then, none of them says that it sees the cluster. */
-  comparison(untilMs: number, needed: number): Sight | undefined {
-    const firsts = [...this.#sights.values()].flatMap((times) => times.find(({ atMs }) => atMs >= untilMs) ?? []);
-    const enough = firsts.toSorted((a, b) => a.atMs - b.atMs).slice(0, Math.max(1, needed));
-    const last = enough[Math.max(1, needed) - 1];
-    return last && { atMs: last.atMs, isProven: enough.every(({ isProven }) => isProven) };
+  comparison(untilMs: number, needed: number, latestMs: number): Sight | undefined {
+    const enough = (isProven: boolean): Sight | undefined =>
+      [...this.#sights.values()]
+        .flatMap((times) => times.find((one) => one.atMs >= untilMs && one.isProven === isProven) ?? [])
+        .toSorted((a, b) => a.atMs - b.atMs)[Math.max(1, needed) - 1];
+    const proven = enough(true);
+    return proven !== undefined && proven.atMs <= latestMs ? proven : (enough(false) ?? proven);
   }
 
   /** By the rule of `audit`: `no` needs so many observers that one of them is honest. */

@@ -1,7 +1,6 @@
 import { WITH_PIPELINE } from '../../core/who-can/with-pipeline.ts';
 import { when } from '../../core/config/change-review.ts';
 import type { UnenforcedTime } from './gate/enforcement.ts';
-import { PRESUMED_COMPARISON } from './gate/gap-effects.ts';
 import { BY_SEVERITY, EXPLAINED } from './page/words.ts';
 import { UNGUARDED, type Exception, type Row } from './row.ts';
 
@@ -40,7 +39,6 @@ export function verdictOf(rows: Iterable<Row>, period: Period): Verdict {
     hasPipeline ||= row.agreedBy !== undefined;
     if (isCaveat(row, period)) caveats.add(row.exception);
     if (row.effect?.harmless === false) doubts.add(`A gap counts against this report: ${row.effect.why}.`);
-    else if (row.effect?.why.endsWith(PRESUMED_COMPARISON)) doubts.add(`For a gap ${PRESUMED_COMPARISON}.`);
   }
   const limits = [...doubts, ...when(hasGap, LACKS), ...when(hasPipeline, PIPELINES)];
   if (isUnresolved) return { level: 'red', title: 'Unresolved at the end of the period', notes: limits };

@@ -10,7 +10,9 @@ import type { Session } from '../../core/chain/session.ts';
 import { counted } from '../../core/config/change-review.ts';
 import { exitCode } from '../../core/terminal/exit-code.ts';
 import { printable } from '../../core/terminal/printable.ts';
+import type { Summary } from './collect.ts';
 import { diffsOf, hasContent } from './diffs.ts';
+import { NO_SEARCH_FOR_DELETIONS } from './gate/gap-effects.ts';
 import { diffIn } from './page/markup.ts';
 import type { Piece } from './page/page.ts';
 import type { Row } from './row.ts';
@@ -37,7 +39,7 @@ const UNTIL_0_5 = {
   /** The first lines called no gap harmless. */
   harmless: /^(?:exceptions:| ) .*(?:harmless|handled)\)/,
 };
-/** Until 0.6.0, a pipeline's key counted as a person. */
+/** Until 0.6.0, a pipeline's key counted as a person, and a gap could be harmless although nobody had looked for deleted objects. */
 const UNTIL_0_6 = {
   release: '0.6.0',
   csvHeader: /^[^\n]*,Effect of an outage\r?\n/,
@@ -63,7 +65,11 @@ interface EarlierFormat {
 }
 
 /** For a table or a CSV, which state no version. `verifyReport` says why a file cannot be read. */
-export async function earlierFormatOf(file: string, isTableWithPipeline: boolean): Promise<EarlierFormat | undefined> {
+export async function earlierFormatOf(
+  file: string,
+  isTable: boolean,
+  { withPipeline, verdict }: Summary,
+): Promise<EarlierFormat | undefined> {
   // A pipe can be read only once.
   if ((await stat(file).catch(() => undefined))?.isFile() !== true) return undefined;
   const chunks = await Array.fromAsync<string>(
@@ -71,10 +77,15 @@ export async function earlierFormatOf(file: string, isTableWithPipeline: boolean
   ).catch(() => []);
   const beginning = chunks.join('');
   if (UNTIL_0_5.csvHeader.test(beginning)) return { ...UNTIL_0_5, mayHaveWritten: wasWrittenDifferently };
-  if (UNTIL_0_6.csvHeader.test(beginning)) return { ...UNTIL_0_6, mayHaveWritten: countedPipeline };
+  const hasOlderGap = verdict.notes.some((note) => note.includes(NO_SEARCH_FOR_DELETIONS));
+  if (UNTIL_0_6.csvHeader.test(beginning))
+    return { ...UNTIL_0_6, mayHaveWritten: hasOlderGap ? () => true : countedPipeline };
   if (UNTIL_0_5.headline.test(beginning)) return { release: UNTIL_0_5.release, mayHaveWritten: () => true };
-  const lacksPipeline = isTableWithPipeline && !beginning.includes(WITH_PIPELINE);
-  return lacksPipeline ? { release: UNTIL_0_6.release, mayHaveWritten: () => true } : undefined;
+  const lacksPipeline = withPipeline > 0 && !beginning.includes(WITH_PIPELINE);
+  const callsGapHarmless = hasOlderGap && beginning.includes('harmless');
+  return isTable && (lacksPipeline || callsGapHarmless)
+    ? { release: UNTIL_0_6.release, mayHaveWritten: () => true }
+    : undefined;
 }
 
 /** Prints the verdict on a file, and returns its exit code. Throws CLI_FILE. */

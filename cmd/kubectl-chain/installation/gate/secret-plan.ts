@@ -61,11 +61,18 @@ export async function planSecret(
   if (kept.size === 0 || !isConfirmed) return { settings: withKeys(kept), changesKey: false };
 
   const hasChosenKey = urls.some((url) => keyOf(url) !== '');
-  const isWanted = newSecret ?? (showsSecret(installed) || (isRepair && !hasChosenKey));
+  const reports = await secretReports(session, record);
+  // The gate has gone back to a replaced secret, or would after an uninstallation.
+  const isKnown =
+    installed === undefined
+      ? refusing(reports, { webhooks: gateEntries(record, withKeys(kept)) }).some(
+          ({ accepted }) => accepted.length > 0,
+        ) && !hasChosenKey
+      : reports.some(({ mayBeKnown }) => mayBeKnown);
+  const isWanted = newSecret ?? (showsSecret(installed) || isKnown || (isRepair && !hasChosenKey));
   const changesKey = isRepair || [...kept].some(([secret, key]) => key !== (before.get(secret) ?? ''));
   if (!isWanted && !changesKey) return { settings: withKeys(kept), changesKey };
 
-  const reports = await secretReports(session, record);
   // During a repair, the observers may lack the roles that this command gives back.
   const blind = newSecret === undefined && !isRepair ? blindNode(reports) : undefined;
   const found = isWanted ? (blind ?? (await secretObstacle(kube, record, chosen.urls, reports))) : undefined;

@@ -14,7 +14,7 @@ export function secretWarnings(statuses: readonly JsonObject[], appVersion: numb
     if (ofCluster.some(({ isShown }) => isShown))
       return `during an outage, the API server of cluster ${cluster} shows the gate's secret to editors, who could then forge records. ${remedy}`;
     if (ofCluster.some(({ mayBeKnown }) => mayBeKnown))
-      return `the gate of cluster ${cluster} uses a secret that may be known, and that would let somebody forge records. A ${install} --new-secret`;
+      return `the gate of cluster ${cluster} uses a secret that may be known, and that would let somebody forge records. A ${install}`;
     return [];
   });
 }

@@ -7,13 +7,13 @@ const STRING = { type: 'string' };
 const OPEN = { 'x-kubernetes-preserve-unknown-fields': true };
 const record = (properties: object, more: object = {}) => ({ type: 'object', properties, ...more });
 
-/** Each version and each edition of the CRD has other defaults, and may lack a field. */
-function schema(random: Prng): object {
+/** Each version and each edition of the CRD has other defaults. Only a whole edition may lack a field: its loss through one version is a finding. */
+function schema(random: Prng, legacy: object | undefined): object {
   const spec = record({
     note: STRING,
     replicas: { type: 'integer', default: 1 },
     tier: { ...STRING, default: maybe(random, random.pick(['gold', 'silver'])) },
-    legacy: maybe(random, STRING, 0.7),
+    legacy,
     price: { type: 'number' },
     port: { 'x-kubernetes-int-or-string': true },
     comment: { ...STRING, nullable: true, default: 'none' },
@@ -36,6 +36,7 @@ function schema(random: Prng): object {
 /** The spec of the CRD `orders.GROUP`. */
 export function orderDefinition(group: string, isNamespaced: boolean, random: Prng): object {
   const stored = random.pick(ORDER_VERSIONS);
+  const legacy = maybe(random, STRING, 0.7);
   const scale = { specReplicasPath: '.spec.replicas', statusReplicasPath: '.status.replicas' };
   return {
     group,
@@ -46,7 +47,7 @@ export function orderDefinition(group: string, isNamespaced: boolean, random: Pr
       served: true,
       storage: name === stored,
       subresources: { status: {}, scale },
-      schema: { openAPIV3Schema: schema(random) },
+      schema: { openAPIV3Schema: schema(random, legacy) },
     })),
   };
 }

@@ -96,15 +96,26 @@ test('a custom resource may have what a former edition of its CRD stored, but no
   expect([{ kept: 1, tier: 'v2' }, { tier: 'new' }, { kept: 1, lost: 2 }].map(follows)).toEqual([false, false, false]);
 });
 
-test.each([true, false])('a field may vanish through a version that lacks it only if that is served: %s', (served) => {
-  const schemaWith = (properties: Plain) => ({ openAPIV3Schema: { properties: { spec: { properties } } } });
-  const versions = [
-    { name: 'v1', served: true, storage: true, schema: schemaWith({ size: {}, legacy: {} }) },
-    { name: 'v2', served, schema: schemaWith({ size: {} }) },
-  ];
-  const custom = new CustomResource({ spec: { group: 'shop.example', versions } });
-  const order = of('shop.example/v1', 'Order');
-  const isSame = (spec: Plain): boolean =>
-    jsonEqual(...comparableSides(order(spec), order({ size: 1, legacy: 2 }), custom));
-  expect([isSame({ size: 1 }), isSame({ legacy: 2 }), isSame({ size: 1, legacy: 3 })]).toEqual([served, false, false]);
-});
+test.each([
+  { served: true, keepsFields: false, mayVanish: true },
+  { served: true, keepsFields: true, mayVanish: false },
+  { served: false, keepsFields: false, mayVanish: false },
+])(
+  'a field may vanish through a version that lacks it only if that is served, and fields need not stay: %o',
+  ({ served, keepsFields, mayVanish }) => {
+    const schemaWith = (properties: Plain) => ({ openAPIV3Schema: { properties: { spec: { properties } } } });
+    const versions = [
+      { name: 'v1', served: true, storage: true, schema: schemaWith({ size: {}, legacy: {} }) },
+      { name: 'v2', served, schema: schemaWith({ size: {} }) },
+    ];
+    const custom = new CustomResource({ spec: { group: 'shop.example', versions } }, [], { keepsFields });
+    const order = of('shop.example/v1', 'Order');
+    const isSame = (spec: Plain): boolean =>
+      jsonEqual(...comparableSides(order(spec), order({ size: 1, legacy: 2 }), custom));
+    expect([isSame({ size: 1 }), isSame({ legacy: 2 }), isSame({ size: 1, legacy: 3 })]).toEqual([
+      mayVanish,
+      false,
+      false,
+    ]);
+  },
+);

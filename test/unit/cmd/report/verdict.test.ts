@@ -77,14 +77,17 @@ describe('an ordinary quarter', () => {
     expect(await whyIn('-n=prod-web')).toContain('govern here;');
   });
 
-  test.each([10, 11])('states a comparison only if the rules prove it: rules %i', async (appVersion) => {
-    const cluster = new Outages([], { appVersion });
-    const { summary, rows } = await cluster.report(...during(cluster, () => restart(cluster)));
-    const why = rows.find(({ exception }) => exception === 'gap')?.effect?.why;
-    expect(summary.verdict.level).toBe('green');
-    expect(why?.includes('compared every governed object')).toBe(appVersion === 11);
-    expect(verdictText(summary.verdict).includes('not that they had finished comparing')).toBe(appVersion === 10);
-  });
+  test.each([11, 12])(
+    'calls a gap harmless only if observers had to look for deleted objects: rules %i',
+    async (appVersion) => {
+      const cluster = new Outages([], { appVersion });
+      const { summary, rows } = await cluster.report(...during(cluster, () => restart(cluster)));
+      const why = rows.find(({ exception }) => exception === 'gap')?.effect?.why;
+      expect(summary.verdict.level).toBe(appVersion === 12 ? 'green' : 'amber');
+      expect(why?.includes('looked for deleted ones, and found no difference')).toBe(appVersion === 12);
+      expect(verdictText(summary.verdict).includes('does not show that observers looked')).toBe(appVersion === 11);
+    },
+  );
 
   test('may begin in an outage', async () => {
     const cluster = new Outages();
@@ -248,4 +251,12 @@ test('P9: a table that calls no gap harmless is from an earlier release, and not
   const file = join(cluster.world.home, 'report.txt');
   writeFileSync(file, (await cluster.world.run('report', ...flags)).out.replace(' (harmless)', ''));
   expect((await cluster.world.run('report', ...flags, `--verify=${file}`)).out).toMatch(/^UNPROVEN: .*0\.5\.0/);
+});
+
+test('P9: a table that calls a gap under rules 11 harmless is from release 0.6, and not forged', async () => {
+  const cluster = new Outages([], { appVersion: 11 });
+  const flags = [...during(cluster, () => restart(cluster)), `--as-of=${now(cluster)}`];
+  const file = join(cluster.world.home, 'report.txt');
+  writeFileSync(file, (await cluster.world.run('report', ...flags)).out.replace('in the records', '$& (harmless)'));
+  expect((await cluster.world.run('report', ...flags, `--verify=${file}`)).out).toMatch(/^UNPROVEN: .*0\.6\.0/);
 });

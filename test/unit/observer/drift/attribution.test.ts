@@ -4,6 +4,7 @@ import { AcceptedContents } from '../../../../src/observer/drift/accepted-conten
 import type { StartVerdict } from '../../../../src/observer/drift/api-server-starts.ts';
 import { requestOf } from '../../../../src/observer/watch/normalised-object.ts';
 import { Attribution } from '../../../../src/observer/drift/attribution.ts';
+import { KnownObjects } from '../../../../src/observer/vanished/known-objects.ts';
 import type { ObservedDeps } from '../../../../src/observer/drift/observed-only.ts';
 import { UnkeptValues } from '../../../../src/observer/log/unkept-values.ts';
 import { OlderObjects } from '../../../../src/observer/drift/older-objects.ts';
@@ -81,6 +82,7 @@ let isExcused = false;
 let unexcusedAt: bigint | undefined;
 let live: JsonObject[] = [];
 let attribution: Attribution;
+let inventory: KnownObjects | undefined;
 let operators: readonly OperatorWrites[] = [];
 let namespaces: readonly string[] | undefined;
 
@@ -137,6 +139,7 @@ beforeEach(() => {
   live = [];
   operators = [];
   namespaces = undefined;
+  inventory = undefined;
   attribution = withCaughtUp(async () => isCaughtUp);
 });
 
@@ -157,6 +160,7 @@ function withCaughtUp(
     ...read,
     ...(contents && { contents }),
     ...(older && { older }),
+    ...(inventory && { inventory }),
     writeCheck: new ControllerWriteCheck(read),
     records: ({ name }) =>
       records
@@ -201,6 +205,58 @@ test('P4 a record without values excuses the content that the observer sees firs
   const bypassed = { data: { key: 'b' } };
   expect(await afterRestart(configMap(14, bypassed))).toEqual(['x no-record 14']);
   expect(await afterRestart(configMap(15, bypassed)), 'a restart repairs nothing').toEqual(['x no-record 15']);
+});
+
+describe('P4 an object that is gone after a long absence', () => {
+  let known: KnownObjects;
+
+  beforeEach(async () => {
+    inventory = known = new KnownObjects((await opened(temporaryFolder())).local, exclusionsFor());
+    attribution = withCaughtUp(async () => true);
+  });
+
+  /** A new process lists these, and finds none of the objects that the last one knew. */
+  function afterAbsence(...objects: readonly JsonObject[]): Promise<string[]> {
+    const gone = known.uids().flatMap((uid) => known.get(uid) ?? []);
+    attribution = withCaughtUp(async () => true);
+    listed(objects);
+    for (const one of gone) attribution.missing(configMaps, { ...one, listedAt: 11n }, 1_000n);
+    return check();
+  }
+
+  test('is found by every process until it is reported', async () => {
+    listed([configMap(9)]);
+    expect(await afterAbsence()).toEqual(['x deleted 11']);
+    expect(await afterAbsence()).toEqual(['x deleted 11']);
+    attribution.reported(attribution.problems());
+    expect(await afterAbsence()).toEqual([]);
+  });
+
+  test('is found although an admitted object has taken its name', async () => {
+    listed([configMap(9)]);
+    const successor = configMap(20, { metadata: { uid: 'another' } });
+    admit('CREATE', successor, null);
+    expect(await afterAbsence(successor)).toEqual(['x deleted 11']);
+  });
+
+  test('is not found if its deletion was admitted, or its owner is gone too', async () => {
+    const ownerReferences = [{ apiVersion: 'v1', kind: 'ConfigMap', name: 'x', uid: 'uid of x' }];
+    listed([configMap(9), configMap(9, { name: 'dependent', metadata: { ownerReferences } })]);
+    admit('DELETE', null, configMap(9));
+    expect(await afterAbsence()).toEqual([]);
+    expect(known.uids()).toEqual([]);
+  });
+
+  test('is not looked for if the control plane may delete it', () => {
+    const jobs = { group: 'batch', version: 'v1', resource: 'jobs', kind: 'Job', namespaced: true };
+    const of = (uid: string, spec: JsonObject): JsonObject => ({
+      metadata: { name: uid, namespace: 'prod', uid, resourceVersion: '9' },
+      spec,
+    });
+    attribution.listed(jobs, [of('lasting', {}), of('expiring', { ttlSecondsAfterFinished: 1 })], 10n);
+    attribution.listed(pods, [of('pod', {})], 10n);
+    expect(known.uids()).toEqual(['lasting']);
+  });
 });
 
 test('P4 an object that was accepted without a record stays accepted after a restart, until its content changes', async () => {

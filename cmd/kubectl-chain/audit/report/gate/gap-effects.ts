@@ -27,9 +27,9 @@ export const HANDLED: GapEffect = {
   why: 'the rules let it pass during an outage, and it was ratified afterwards',
 };
 
-/** Nodes of 0.5 send the same heartbeat without waiting for a comparison, and only rules 11 shut them out. */
-export const PRESUMED_COMPARISON =
-  'before rules 11, the log shows that observers saw the cluster again, but not that they had finished comparing it';
+/** Nodes of 0.6 compare only the objects that exist, and only rules 12 shut them out. */
+export const NO_SEARCH_FOR_DELETIONS =
+  'before rules 12, the log does not show that observers looked for deleted objects afterwards';
 
 /** What the log says about one cluster. */
 export interface GapEvidence {
@@ -71,9 +71,11 @@ export function judgedGap(gap: Row, evidence: GapEvidence): JudgedGap {
     return { row: judged({ harmless: true, why }), handled: [] };
   }
   if (!isCovered) return counts('the gate was not confirmed to fail closed for all that the policies govern here');
-  const comparison = observers.comparison(untilMs, decisions.configuration.observersAt(cluster, untilMs).needed);
+  const { needed } = decisions.configuration.observersAt(cluster, untilMs);
+  const comparison = observers.comparison(untilMs, needed, untilMs + COMPARISON_MS_MAX);
   if (comparison === undefined) return counts('observers had not yet compared the cluster with the log afterwards');
   const { atMs: comparedMs, isProven } = comparison;
+  if (!isProven) return counts(NO_SEARCH_FOR_DELETIONS);
   if (comparedMs > untilMs + COMPARISON_MS_MAX)
     return counts('observers reported no comparison of the cluster with the log within an hour of its end');
 
@@ -99,7 +101,7 @@ export function judgedGap(gap: Row, evidence: GapEvidence): JudgedGap {
   const unnamed = found.find((one) => writesOf(one).length < Math.max(1, ...one.reports.map((it) => it.objectCount)));
   if (unnamed !== undefined) return counts(`not all that passed is known by name (finding/${unnamed.id})`);
   return {
-    row: judged({ harmless: true, why: whyHarmless(found, protection, isProven) }),
+    row: judged({ harmless: true, why: whyHarmless(found, protection) }),
     covered: [sinceMs, comparedMs],
     // A finding may also have collected writes from before or after the outage.
     handled: found.filter((one) => timesOf(one).every(isAfterGap)).map(({ id }) => id),
@@ -119,14 +121,13 @@ function mayHavePassed(writes: readonly FoundWrite[], zones: readonly Zone[]): b
   );
 }
 
-function whyHarmless(found: readonly Finding[], { zones, reachesRecovery }: Protection, isProven: boolean): string {
+function whyHarmless(found: readonly Finding[], { zones, reachesRecovery }: Protection): string {
   const repairers = [...new Set(zones.flatMap(({ recoveryUsers = [] }) => recoveryUsers))].join(', ');
   const names = found.map(({ id }) => `finding/${id}, which was ratified`);
   const open = [...when(repairers !== '', `repairs by ${repairers}`), ...when(reachesRecovery, 'the recovery set')];
   return [
     `the gate stayed closed for what the policies govern here${open.length === 0 ? '' : `, except for ${open.join(' and ')}`}`,
-    `observers then ${isProven ? 'compared every governed object, and found' : 'reported'} ${names.length === 0 ? 'no difference' : `only ${names.join(', and ')}`}`,
+    `observers then compared every governed object, looked for deleted ones, and found ${names.length === 0 ? 'no difference' : `only ${names.join(', and ')}`}`,
     ...when(open.length > 0, 'such a change that left no trace in an object cannot be ruled out'),
-    ...when(!isProven, PRESUMED_COMPARISON),
   ].join('; ');
 }
