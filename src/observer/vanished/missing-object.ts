@@ -1,5 +1,6 @@
 /** What the log adds to an object that is missing from the cluster, before its deletion is judged like one that a watch has shown. */
-import { at, isList, isOpenFinding } from '../../change/index.ts';
+import { isOpenFinding, listAt } from '../../change/index.ts';
+import { newestVersionFirst } from '../../execution/resource-version.ts';
 import type { ApiResource } from '../../kube/discovery.ts';
 import { revisionOf } from '../../kube/resource-version.ts';
 import type { Finding } from '../../modules/findings/types.ts';
@@ -55,8 +56,9 @@ export async function missingObject(
   const wasSeen = known.resourceVersion !== '';
   if (object === null && !wasSeen && (deps.known.mayAnyDisappear(known) || last?.attestation.attributes.owner))
     return undefined;
-  const hasOwners = isList(known.ownerReferences) && known.ownerReferences.length > 0;
-  const ownerReferences = hasOwners ? known.ownerReferences : (at(object, 'metadata', 'ownerReferences') ?? []);
+  // A controller may have adopted or orphaned the object since its record.
+  const isNewer = newestVersionFirst(last?.attestation.attributes.resourceVersion ?? '', known.resourceVersion) <= 0;
+  const ownerReferences = object !== null && isNewer ? listAt(object, 'metadata', 'ownerReferences') : known.ownerReferences;
 
   // Observers confirm an object only if they name the same version, and each may have seen another one last. So they take it from the log.
   const unconfirmed = deletions.find(({ isOpen }) => isOpen);
