@@ -69,7 +69,7 @@ async function approved(...request: Parameters<typeof send>): Promise<KubeObject
   await world.committee.approve(id, ['alice', 'carol']);
   const { message, object } = await send(...request);
   expect(message).toBe('');
-  await world.committee.until(id, ({ changes }) => changes[0]?.state === 'EXECUTED');
+  await world.committee.until(id, ({ changes }) => changes[0]?.state === 'EXECUTED', WAIT.timeout);
   return object;
 }
 
@@ -136,7 +136,7 @@ test('P4: a field that vanishes through an old version is a finding, unless the 
   });
   const lost = ['databases/patched other-content', 'databases/reported other-content'];
   await expectFound(...lost);
-  expect(await chain('verify databases.example.com/patched -n shop')).toMatch(/DRIFT.*requireTls/);
+  expect(await chain('verify databases.example.com/patched -n shop')).toMatch(/DRIFT.*requireTls/s);
 
   const since = new Date().toISOString();
   await longOutage(async () => undefined);

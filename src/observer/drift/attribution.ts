@@ -122,7 +122,7 @@ export class Attribution implements ObjectSink {
 
   /** The object should exist, and did not at this version of the cluster. */
   missing(resource: ApiResource, found: MissingObject, clusterVersion: bigint): void {
-    const { namespace, name, uid, resourceVersion, ownerReferences, listedAt } = found;
+    const { namespace, name, uid, resourceVersion, ownerReferences, reportedAs } = found;
     if (this.#found.hasDeletion(uid)) return;
     const object = {
       metadata: { name, ...(resource.namespaced && { namespace }), uid, resourceVersion, ownerReferences },
@@ -131,7 +131,7 @@ export class Attribution implements ObjectSink {
     const tracked = this.#track(resource, object);
     if (isUnseen) tracked.accept({ resource, object }, 0n);
     this.#listedMs = this.#deps.now();
-    tracked.vanished(clusterVersion, this.#listedMs, { listedAt, isUnseen });
+    tracked.vanished(clusterVersion, this.#listedMs, { reportedAs, isUnseen });
     if (tracked.waiting.length > 0) this.#busy.set(keyOf(resource, uid), tracked);
   }
 

@@ -35,8 +35,10 @@ export interface ObjectVersion {
   readonly isOld: boolean;
   /** Since when this version waits only for the log. */
   behindMs?: number;
-  /** Another replica or observer reports the same bypass at this version. */
+  /** Another replica has reported the same bypass at this version. */
   listedAt?: bigint;
+  /** For a deletion that no watch has shown: the version that the report names. It may be older than what votes have accepted. */
+  readonly reportedAs?: bigint;
   /** The object was deleted before this process saw it, so `objects` has only its name and its owners. */
   readonly isUnseen?: boolean;
   /** By served version, because each has its own watch. */
@@ -123,7 +125,7 @@ export class TrackedObject {
   }
 
   /** The object is missing from a list taken at `resourceVersion`: it is gone, but nobody knows since when. */
-  vanished(resourceVersion: bigint, nowMs: number, facts: Pick<ObjectVersion, 'listedAt' | 'isUnseen'> = {}): void {
+  vanished(resourceVersion: bigint, nowMs: number, facts: Pick<ObjectVersion, 'reportedAs' | 'isUnseen'> = {}): void {
     if (this.last >= resourceVersion || this.waiting.some(({ isDeleted }) => isDeleted)) return;
     this.waiting.push({
       ...facts,
@@ -146,7 +148,7 @@ export class TrackedObject {
   ): FoundAt {
     const { listedAt, isDeleted, seenMs, behindMs = foundMs } = version;
     const at = listedAt ?? version.resourceVersion;
-    const resourceVersion = String(isDeleted ? (listedAt ?? this.last) : at);
+    const resourceVersion = String(isDeleted ? (listedAt ?? version.reportedAs ?? this.last) : at);
     const object = { ...this.name, uid: this.uid, resourceVersion, ...facts };
     return { at, object, seenMs, behindMs, foundMs, isBootstrap };
   }

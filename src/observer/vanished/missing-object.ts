@@ -15,7 +15,7 @@ export const UNKNOWN_UID = 'unknown-';
 
 export interface MissingObject extends KnownObject {
   /** The resourceVersion under which it is reported. */
-  readonly listedAt: bigint;
+  readonly reportedAs: bigint;
 }
 
 interface Deps {
@@ -63,9 +63,9 @@ export async function missingObject(
   // Observers confirm an object only if they name the same version, and each may have seen another one last. So they take it from the log.
   const unconfirmed = deletions.find(({ isOpen }) => isOpen);
   const agreed = listed.filter(({ by }) => by.length >= needed).flatMap((one) => revisionOf(one.resourceVersion) ?? []);
-  const listedAt =
+  const reportedAs =
     revisionOf(unconfirmed?.resourceVersion ?? '') ?? agreed.reduce((a, b) => (a > b ? a : b), revision + 1n);
-  return { ...known, uid: unconfirmed?.uid ?? known.uid, ownerReferences, listedAt };
+  return { ...known, uid: unconfirmed?.uid ?? known.uid, ownerReferences, reportedAs };
 }
 
 /** The newest record with the whole object, and the newest version that the log has of it or of an earlier object with its name. */

@@ -220,14 +220,14 @@ describe('P4 an object that is gone after a long absence', () => {
     const gone = known.uids().flatMap((uid) => known.get(uid) ?? []);
     attribution = withCaughtUp(async () => true);
     listed(objects);
-    for (const one of gone) attribution.missing(configMaps, { ...one, listedAt: 11n }, 1_000n);
+    for (const one of gone) attribution.missing(configMaps, { ...one, reportedAs: 1n }, 1_000n);
     return check();
   }
 
   test('is found by every process until it is reported', async () => {
     listed([configMap(9)]);
-    expect(await afterAbsence()).toEqual(['x deleted 11']);
-    expect(await afterAbsence()).toEqual(['x deleted 11']);
+    expect(await afterAbsence()).toEqual(['x deleted 1']);
+    expect(await afterAbsence()).toEqual(['x deleted 1']);
     attribution.reported(attribution.problems());
     expect(await afterAbsence()).toEqual([]);
   });
@@ -236,7 +236,7 @@ describe('P4 an object that is gone after a long absence', () => {
     listed([configMap(9)]);
     const successor = configMap(20, { metadata: { uid: 'another' } });
     admit('CREATE', successor, null);
-    expect(await afterAbsence(successor)).toEqual(['x deleted 11']);
+    expect(await afterAbsence(successor)).toEqual(['x deleted 1']);
   });
 
   test('is not found if its deletion was admitted, or its owner is gone too', async () => {
