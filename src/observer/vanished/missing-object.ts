@@ -58,7 +58,8 @@ export async function missingObject(
     return undefined;
   // A controller may have adopted or orphaned the object since its record.
   const isNewer = newestVersionFirst(last?.attestation.attributes.resourceVersion ?? '', known.resourceVersion) <= 0;
-  const ownerReferences = object !== null && isNewer ? listAt(object, 'metadata', 'ownerReferences') : known.ownerReferences;
+  const ownerReferences =
+    object !== null && isNewer ? listAt(object, 'metadata', 'ownerReferences') : known.ownerReferences;
 
   // Observers confirm an object only if they name the same version, and each may have seen another one last. So they take it from the log.
   const unconfirmed = deletions.find(({ isOpen }) => isOpen);

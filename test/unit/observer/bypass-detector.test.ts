@@ -28,6 +28,7 @@ import type { Finding, FoundObject, FoundReason } from '../../../src/modules/fin
 import type { Json, JsonObject } from '../../../src/types/json.ts';
 import type { DetectorContext } from '../../../src/observer/context.ts';
 import type { DriftDeps } from '../../../src/observer/drift/drift-detector.ts';
+import type { ResourceWatch } from '../../../src/observer/watch/resource-watch.ts';
 import { Turns } from '../../../src/observer/turns.ts';
 import { ClusterFindings } from '../../../src/observer/log/cluster-findings.ts';
 
@@ -61,6 +62,8 @@ const configuration = { metadata: { name: 'kubectl-chain' }, webhooks: [entry] }
 let state: Map<string, Json>;
 let said: { readonly atMs: number; readonly report: FindingReportDraft }[];
 let delays: [string, number, number, number][];
+/** The watch of ConfigMaps, for the tests in which the observer looks for missing objects. */
+let configMapWatch: ResourceWatch | undefined;
 let isLost = false;
 let isComplete = true;
 let configurations: JsonObject[];
@@ -73,7 +76,7 @@ let health: DetectorHealth;
 
 beforeEach(() => {
   vi.useFakeTimers({ now: 1_800_000_000_000 });
-  [delays, saved, bodies] = [[], {}, new Map()];
+  [delays, saved, bodies, configMapWatch] = [[], {}, new Map(), undefined];
   [said, isLost, isComplete, configurations] = [[], false, true, [configuration]];
   state = new Map([[expectedHooksKey(cluster), { v: 1, cluster, hooks: [{ name: 'a', hash: hookEntryHash(entry, sha256), announced: [] }], throughVersion: '10', sinceMs: 0, seen: [] }]]); // prettier-ignore
   startObserver();
@@ -81,7 +84,10 @@ beforeEach(() => {
 
 function startObserver(): void {
   const http = {
-    get: async () => ({ metadata: { resourceVersion: '10' }, items: configurations }),
+    get: async (path: string) =>
+      path.includes('/configmaps?') && configMapWatch !== undefined
+        ? { metadata: { resourceVersion: '30' }, items: [] }
+        : { metadata: { resourceVersion: '10' }, items: configurations },
     watch: (path: string, { onEvent }: { onEvent: (event: Json) => void }) => {
       if (path.includes('webhookconfigurations')) tellConfigurations = onEvent;
       return () => undefined;
@@ -122,14 +128,14 @@ function startObserver(): void {
     http: http as unknown as KubeHttp,
     watches: () => ({
       coverage: { watched: 1, synced: 1, isComplete, sinceMs: 1, lastContactMs: Infinity },
-      isPlanned: false,
-      closest: () => undefined,
+      isPlanned: configMapWatch !== undefined,
+      closest: () => configMapWatch,
       allOf: () => [],
       kindOf: () => configMaps,
       resourceOf: () => configMaps,
     }),
     local: {
-      names: () => [],
+      names: (prefix: string) => Object.keys(saved).filter((name) => name.startsWith(prefix)),
       text: () => undefined,
       json: (name: string) => saved[name],
       save: () => undefined,
@@ -410,4 +416,28 @@ describe('only an observer that has checked everything reports a repair (P4)', (
     await vi.advanceTimersByTimeAsync(15_000);
     expect(repaired()).toBeGreaterThan(0);
   }); // prettier-ignore
+});
+
+test('P4 an object that an earlier process knew is reported once the watch has read up to the present without it', async () => {
+  const name = { group: '', resource: 'configmaps', namespace: 'prod', name: 'gone', uid: 'uid of gone' };
+  saved['known/uid of gone'] = { ...name, resourceVersion: '5', ownerReferences: [] };
+  const position = { resourceVersion: '20' };
+  const watch = {
+    resource: configMaps,
+    isSynced: true,
+    position,
+    hasListed: () => true,
+    requestBookmark: () => undefined,
+  };
+  configMapWatch = watch as unknown as ResourceWatch;
+  bypass.attribution.listed(configMaps, [], 20n);
+  await vi.advanceTimersByTimeAsync(20_000);
+  expect(about('unattributed')).toEqual([]);
+  position.resourceVersion = '30';
+  bypass.attribution.readTo(configMaps, 30n);
+  await vi.advanceTimersByTimeAsync(6_000);
+  expect(about('unattributed')[0]?.report).toMatchObject({
+    objects: [{ ...name, reason: 'deleted', resourceVersion: '1' }],
+    throughVersion: '30',
+  });
 });
