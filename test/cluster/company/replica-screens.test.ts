@@ -4,6 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { prepareNode, requestOf } from '../../../cmd/kubectl-chain/installation/founding/prepare.ts';
+import { mergePatch } from '../../../cmd/kubectl-chain/installation/node/merge.ts';
 import { main } from '../../../cmd/kubectl-chain/main.ts';
 import { pipedTerminal } from '../../../tools/playground/run-plugin.ts';
 import { verifier } from '../../vectors/go/verifier.ts';
@@ -73,6 +74,23 @@ test('their evidence verifies offline, and with the independent verifier', LONG,
     expect(await shownBy(`verify --bundle ${bundle} --offline`)).toContain('MATCH');
     expect(JSON.parse(execFileSync(verifier(), [genesisHash, bundle]).toString())).toMatchObject({ outcome: 'MATCH' });
   }
+});
+
+test('check exits with 1 while nobody has decided about an upload in clear text', LONG, async () => {
+  const kubectl = (...args: string[]) =>
+    world.playground.kubectl('alice', [...args, 'configmap/acme', '--namespace=chain']);
+  const { stdout: before } = await kubectl('get', '--output=jsonpath={.data.values\\.json}');
+  const store = (text: string) => kubectl('patch', `--patch=${JSON.stringify({ data: { 'values.json': text } })}`);
+  const checkWith = async (upload: object) => {
+    await store(JSON.stringify(mergePatch(JSON.parse(before), { backup: { upload } })));
+    return run('check');
+  };
+  await expect.poll(() => checkWith({ to: ':s3:bucket', clearText: true }), WAIT).toMatchObject({ code: 0 });
+  expect(await checkWith({ to: ':s3:bucket', clearText: null })).toMatchObject({
+    code: 1,
+    shown: expect.stringMatching(/uploaded unencrypted.*backup.recipients.*backup.upload.clearText=true/),
+  });
+  await store(before);
 });
 
 test('with one replica down, status names it, and the other commands work', LONG, async () => {
