@@ -6,7 +6,7 @@ import { expectOpens, expectUpgrades, expectVerifies } from '../../released/chec
 import { StoredState } from '../../released/state.ts';
 import { cometBftProgram } from '../harness/cometbft.ts';
 
-test.each(['2611a59', 'f18d2348', '885e109d', 'a943ee48'])(
+test.each(['2611a59', 'f18d2348', '885e109d', 'a943ee48', 'fb6b2fdd'])(
   'P9: a chain that release %s ran on CometBFT is read as it was, and continues there under the newest rules',
   (release) =>
     StoredState.use(`${release}-cometbft`, async (state) => {
