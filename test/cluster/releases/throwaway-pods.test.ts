@@ -43,7 +43,7 @@ const kubectl = async (person: string, line: string, env: Record<string, string>
   (await world.playground.kubectl(person, ['--namespace=shop', ...line.split(' ')], { stdin: '', env })).shown;
 
 const plugin = async (person: string, line: string): Promise<string> =>
-  (await world.playground.chain(person, line.split(' '))).shown.replaceAll(/\n +/g, ' ');
+  (await world.playground.chain(person, line.split(' '))).shown.replaceAll(/\n!? +/g, ' ');
 
 async function approve(refusal: string): Promise<number> {
   const id = proposalIn(refusal);
@@ -87,7 +87,7 @@ test.each(['true', 'false'])('P1 kubectl run --rm -i is one vote, with WebSocket
   const env = { KUBECTL_REMOTE_COMMAND_WEBSOCKETS: webSockets };
   const { id, refusal, shown } = await session(line, /^client-/, 'containers', env);
   const review = await plugin('carol', `show proposal/${id} --full`);
-  expect(review).toMatch(/hidden from you, in\s+the\s+variable\s+PGPASSWORD/);
+  expect(review).toContain('hidden from you, in the variable PGPASSWORD');
   const diffs = await plugin('carol', 'audit --namespace=shop --diff');
   expect(diffs).toContain('PGPASSWORD');
   expect(refusal + review + diffs).not.toContain('hunter2');
@@ -104,7 +104,7 @@ test('P1 a proposed Pod is for its author, and so is a debug container in it', L
     JSON.stringify({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'web' }, spec: { containers, nodeName: 'one' } }),
   );
   const proposed = await plugin('carol', `propose change --namespace=shop --filename=${file} --yes`);
-  expect(proposed).toMatch(/hidden from you, in\s+a\s+command\s+line/);
+  expect(proposed).toContain('hidden from you, in a command line');
   expect(proposed).not.toContain('hunter2');
   expect(proposed).toContain('carol may attach to pod shop/web, and so run any command');
   expect(proposed).toContain('carol may delete pod shop/web');
@@ -168,7 +168,7 @@ test('a rejected Pod leaves the log but for its record, and a member can propose
   expect(await kubectl('bob', line)).toContain('kubectl chain propose change -f FILE');
   for (const command of [`show proposal/${id} --output=json`, 'audit pod/rejected --namespace=shop --diff']) {
     const { code, shown } = await world.playground.chain('carol', command.split(' '));
-    expect([code, shown.includes('rejected'), shown.includes('canary-7')], shown).toEqual([0, true, false]);
+    expect([code, shown.includes('deleted the content'), shown.includes('canary-7')], shown).toEqual([0, true, false]);
   }
   await expect.poll(() => isInDatabase('canary-7'), WAIT).toBe(false);
   expect(await plugin('bob', `propose again ${id} --yes`)).toContain('the nodes have deleted its content');
