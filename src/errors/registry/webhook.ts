@@ -69,7 +69,7 @@ export const webhookErrors = {
   WEBHOOK_LAST_APPLIED_ALONE: entry<Record<never, never>>(
     403,
     () => "this request changes only kubectl's last-applied-configuration annotation, and only a deployer may do that",
-    'The rest of the object already matches your request, so there is nothing to apply. To update the annotation too, ask a deployer to run your command. kubectl chain who-can NAMESPACE lists them.',
+    'The rest of the object already matches your request, so there is nothing to apply. To update the annotation too, ask a deployer to run your command. To list them: kubectl chain who-can NAMESPACE.',
   ),
   WEBHOOK_LAST_APPLIED_FALSE: entry<{ field: string }>(
     403,
