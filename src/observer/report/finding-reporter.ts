@@ -264,9 +264,9 @@ function namedBy({ objects }: Finding, org: OrgId): readonly string[] {
   return objects.flatMap(({ by, ...object }) => (by.includes(org) ? [keyOfFound(object)] : []));
 }
 
-/** Observers may not agree on the reason. */
-function versionOf({ group, resource, uid, resourceVersion }: FoundObject): string {
-  return `${group}/${resource}/${uid}/${resourceVersion}`;
+/** Observers may not agree on the reason. A deletion is another event, although it names the last version of its object. */
+function versionOf({ group, resource, uid, resourceVersion, reason }: FoundObject): string {
+  return `${group}/${resource}/${uid}/${resourceVersion}${reason === 'deleted' ? '/deleted' : ''}`;
 }
 
 function bounded(objects: readonly FoundObject[]): readonly FoundObject[] {

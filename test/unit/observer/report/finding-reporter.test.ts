@@ -134,6 +134,18 @@ describe('an observer keeps the log equal to what it sees (P4)', () => {
     expect(said.map((draft) => draft.objects)).toEqual([[later]]);
   });
 
+  test('the deletion of an object is reported although a vote has accepted its last version', async () => {
+    const of = { kind: 'unattributed', subject: 'objects' } as const;
+    const changed = object('changed');
+    const deleted = { ...changed, reason: 'deleted' } as const;
+    known = [
+      finding({ ...of, state: 'RATIFIED', closedMs: 1, objects: [{ ...changed, by: ['alpha', 'beta'] as OrgId[] }] }),
+    ];
+    problems = [{ ...gone, ...of, objects: [changed, deleted], objectCount: 2 }];
+    await reporter.report();
+    expect(said.map((draft) => draft.objects)).toEqual([[deleted]]);
+  });
+
   test('a slower observer does not reopen a finding that others saw repaired, whatever it reports now', async () => {
     const seen = object('forged');
     problems = [
