@@ -3,7 +3,7 @@ import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { entriesOf } from '../../../cmd/kubectl-chain/core/installed-gate/configurations.ts';
-import { isDecidingEntry, singleEntries, withoutKey } from '../../../src/change/index.ts';
+import { isDecidingEntry, singleEntries } from '../../../src/change/index.ts';
 import { hookUrl } from '../../../tools/playground/hooks.ts';
 import { allFindings, openFindings } from '../harness/findings.ts';
 import { createdOn } from '../harness/log-of.ts';
@@ -116,17 +116,28 @@ test(
       (await openFindings(world.committee.reader)).filter(({ kind }) => kind === 'webhook').map(({ detail }) => detail);
     await expect.poll(open, WAIT).toEqual([]);
     const gate = await installedGate(playground);
-    await asAdmin(playground, 'PUT', GATE, { ...gate, webhooks: singleEntries(entriesOf(gate)).map(withoutKey) });
+    const saved = JSON.stringify({ ...gate, webhooks: singleEntries(entriesOf(gate)) });
+    await asAdmin(
+      playground,
+      'PUT',
+      GATE,
+      JSON.parse(saved.replaceAll(await installedSecret(playground), fileSecret())),
+    );
     const warnings = async () => (await playground.chain(null, ['status', '--context=alice'])).stderr;
     await expect.poll(warnings, WAIT).toMatch(/shows the gate's secret .* must run: kubectl chain install\n/);
     await expectAccepted(playground, 0, fileSecret());
     await expectGoverned('saved');
-    await expect.poll(open, WAIT).toEqual([expect.stringContaining('it has lost its confirming entry')]);
+    await expect
+      .poll(async () => (await open()).toSorted(), WAIT)
+      .toEqual([
+        expect.stringMatching(/a\.gate.* has lost its confirming entry/),
+        expect.stringMatching(/record\..* a secret that was replaced/),
+      ]);
 
     await asAlice(playground, 'install', '--no-new-secret');
     expect(entriesOf(await installedGate(playground)).some(isDecidingEntry)).toBe(true);
     expect(await warnings()).toContain('uses a secret that may be known');
-    expect(await open()).toHaveLength(1);
+    expect(await open()).toHaveLength(2);
     await asAlice(playground, 'install');
     await expect.poll(open, WAIT).toEqual([]);
     await expectRefused(playground, 0, fileSecret());
@@ -144,9 +155,11 @@ test('P4: going back to a replaced secret while the node is down is a finding', 
   await playground.stopNode(0);
   await asAdmin(playground, 'PUT', GATE, { ...(await installedGate(playground)), webhooks });
   await playground.startNode(0);
-  await expect.poll(later, WAIT).toEqual([expect.stringMatching(/^CONFIRMED .* a secret that was replaced/)]);
+  // The gate and the record webhook each have the secret.
+  const forBothEntries = (pattern: RegExp) => [expect.stringMatching(pattern), expect.stringMatching(pattern)];
+  await expect.poll(later, WAIT).toEqual(forBothEntries(/^CONFIRMED .* a secret that was replaced/));
   await asAlice(playground, 'install');
-  await expect.poll(later, WAIT).toEqual([expect.stringMatching(/^REPAIRED/)]);
+  await expect.poll(later, WAIT).toEqual(forBothEntries(/^REPAIRED/));
 });
 
 test('a static guard gets the current secret, which then stays until its file is removed', LONG, async () => {
