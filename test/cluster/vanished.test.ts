@@ -188,6 +188,8 @@ test(
     });
     await expectFound('configmaps/kept deleted', 'configmaps/adopted deleted');
     await ratifyAll();
+    // Otherwise the next outage would continue the gap in which those objects were deleted.
+    await untilHealthy(playground);
 
     const [since, { length }] = [new Date().toISOString(), await allFindings(committee.reader)];
     await longOutage(forgetKnownObjects);
