@@ -1,5 +1,5 @@
 {{- if .Values.networkPolicy.enabled }}
-{{- $isPublished := or (ne .Values.service.type "ClusterIP") (not (empty .Values.apiUrl)) }}
+{{- $isPublished := or (ne .Values.service.type "ClusterIP") (not (regexMatch "^$|\\.svc(:\\d+)?$" (.Values.apiUrl | default ""))) }}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

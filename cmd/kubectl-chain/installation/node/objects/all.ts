@@ -27,7 +27,7 @@ import { uploadObjects } from './upload.ts';
 export function nodeObjects(node: NodeSpec): readonly KubeObject[] {
   const { values } = node;
   // A port-forward needs no rule. Inside the cluster, the Job for backups, the broker and pipelines call the API directly.
-  const isPublished = values.service.type !== 'ClusterIP' || values.apiUrl !== '';
+  const isPublished = values.service.type !== 'ClusterIP' || !/^$|\.svc(:\d+)?$/.test(values.apiUrl);
   const open = ['peer', ...when(isPublished, 'api'), 'webhook', ...when(values.engine.cometbft, 'cometbft')];
   const inCluster = [...when(!isPublished, 'api'), 'metrics'];
   return [

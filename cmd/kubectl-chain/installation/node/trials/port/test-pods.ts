@@ -34,7 +34,7 @@ setTimeout(() => process.exit(), 900000);`;
 
 /**
  * A driver needs some seconds to enforce a new policy, and to learn the labels of a new Pod. So the result is good only after three good rounds in a row,
- * and bad only after 20 seconds. The port `api` is open to everybody: if that fails too, the network is broken, and nothing is proven.
+ * and bad only after 20 seconds. The port `api` is open to every Pod: if that fails too, the network is broken, and nothing is proven.
  */
 const CONNECT = `
 const { targets, webhook, api } = JSON.parse(process.argv[1]);
