@@ -66,7 +66,7 @@ export class Readers {
     const right = this.#rightOf(opened.key);
     if (right === 'log') return this.#remember(token, { opened, right, atMs: now() });
     const hasJustLostRight = earlier !== undefined && earlier.right !== right && now() < earlier.atMs + FINISH_MS;
-    if (hasJustLostRight) return;
+    if (hasJustLostRight && (earlier.right === 'log' || STATE_ROUTES.has(route))) return;
     const key = `the key ${keyIdOf(opened.key).slice(0, 16)}`;
     if (right === 'frozen') throw refuseReader(`${key} is frozen`);
     if (right === 'unknown') throw refuseReader(`${key} is not registered on this chain`);

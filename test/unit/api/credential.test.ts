@@ -114,6 +114,17 @@ test('a sentry, and a key that its member has replaced, get the state but no rec
   }
 });
 
+test('a replaced key gets no records by freezing its successor', () => {
+  const { ask, state, setMembers } = nodeWith();
+  setMembers({ name: 'alice', key: successor.publicKey, roles: [] });
+  state.set(formerKeysKey('acme', 'alice'), { keys: [{ key: alice.publicKey, untilMs: START_MS + 1 }], keptMs: 0 });
+  const token = tokenOf(alice);
+  expect(ask(token, { route: '/v1/state' })).toBe('OK');
+  setMembers({ name: 'alice', key: successor.publicKey, roles: [], frozen: true });
+  expect(ask(token, { route: '/v1/state' })).toBe('OK');
+  expect(ask(token, { route: '/v1/records' })).toContain('is frozen');
+});
+
 test('in a pod, only a call from the loopback address counts as a port-forward', () => {
   const { ask } = nodeWith({ isInPod: true });
   for (const address of ['127.0.0.1', '::ffff:127.0.0.1', '::1'])
