@@ -22,6 +22,7 @@ interface Deps {
   readonly clusterKeys: Pick<ClusterKeys, 'get' | 'byId'>;
   readonly network: Pick<PeerNetwork, 'connected' | 'request'>;
   readonly proposal: (id: number) => Proposal | undefined;
+  readonly isGoverned: (change: ProposedChange) => boolean;
 }
 
 /**
@@ -53,7 +54,9 @@ export class CommandLines {
     const proposal = this.#deps.proposal(id);
     const changes = proposal?.electors.includes(org) ? await this.#changesOf(proposal.details as Hash) : [];
     const change = changes.find(({ bodyHash }) => bodyHash === hash);
-    if (change === undefined) throw new ChainError('BODY_FORBIDDEN', { hash, org });
+    // A proposer can copy any record into the list of a proposal, even a command that nobody has to vote on.
+    if (change === undefined || (proposal?.origin !== 'refusal' && !this.#deps.isGoverned(change)))
+      throw new ChainError('BODY_FORBIDDEN', { hash, org });
     const { cluster } = change.attributes;
     if (this.#deps.clusterKeys.byId(cluster, change.keyId) === undefined)
       throw new ChainError('CLUSTER_KEY_MISSING', { cluster });

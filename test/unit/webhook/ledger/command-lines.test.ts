@@ -36,7 +36,7 @@ interface Peer {
 }
 
 /** A node with its store; `peers`: the nodes that it can ask. */
-function node(peers: readonly Peer[] = []): Peer {
+function node(peers: readonly Peer[] = [], isGoverned = true): Peer {
   const held = new Map<Hash, { readonly bytes: Uint8Array; readonly info: { readonly orgs: readonly string[] } }>();
   const network = {
     connected: () => peers.map((_, i) => String(i) as ValidatorId),
@@ -71,6 +71,7 @@ function node(peers: readonly Peer[] = []): Peer {
     clusterKeys: { get: () => ({ keyId: keys.keyId, key }), byId: () => ({ keyId: keys.keyId, key }) },
     network,
     proposal: (id) => (id === 1 ? proposal : undefined),
+    isGoverned: () => isGoverned,
   });
   return { held, bodies, lines };
 }
@@ -102,6 +103,12 @@ describe('P5: a command line', () => {
     const other = asked(['ls']);
     await hook.bodies.keep(other.attestation.bodyHash, other.body, ['beta']);
     await expect(read(hook, 'beta', 1, other.attestation.bodyHash)).rejects.toMatchObject({ code: 'BODY_FORBIDDEN' });
+  });
+
+  it('cannot be read by naming it in a proposal if no policy is about it', async () => {
+    const other = node([hook], false);
+    await other.bodies.keep(attestation.bodyHash, body, ['beta']);
+    await expect(read(other)).rejects.toMatchObject({ code: 'BODY_FORBIDDEN' });
   });
 
   it('is stored encrypted, as long as its body and no longer', async () => {
