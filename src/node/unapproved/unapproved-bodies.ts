@@ -17,7 +17,7 @@ import type { DetailedChange, Proposal } from '../../modules/proposals/types.ts'
 import type { Sha256 } from '../../ports/crypto.ts';
 import type { LedgerReader } from '../../ports/ledger-reader.ts';
 import type { Hash } from '../../types/brand.ts';
-import { recordAt } from '../../views/stored-leaf.ts';
+import { payloadOf, recordAt } from '../../views/stored-leaf.ts';
 import { DRAFT_LIFE_MS } from '../../replica/bodies.ts';
 import { stateDocument } from '../../replica/state-document.ts';
 import { archivedProposal, bodiesOfProposal, bodiesOfRecord, type Log } from './named-bodies.ts';
@@ -107,7 +107,9 @@ export class UnapprovedBodies {
     };
     count(1);
     const outcome = await decide();
-    if (outcome.kind === 'unknown' || outcome.kind === 'ticket') setTimeout(count, UNCERTAIN_WAIT_MS, -1).unref();
+    // The record of a ticket waits for a quorum, however long that takes.
+    if (outcome.kind === 'ticket') this.#markNeeded([hash]);
+    if (outcome.kind === 'unknown') setTimeout(count, UNCERTAIN_WAIT_MS, -1).unref();
     else count(-1);
     return outcome;
   }
@@ -153,7 +155,10 @@ export class UnapprovedBodies {
     if (record === undefined || record.result.decision === 'WAITING') return;
     const { decision, proposal } = record.result;
     if (proposal !== null) this.#ofLive.delete(proposal);
-    if (decision !== 'REFUSED' && decision !== 'EXPIRED') this.#markNeeded(bodiesOfRecord(record));
+    const payload = decision === 'REFUSED' ? payloadOf(record) : undefined;
+    // A ticket has admitted its change before the chain sees it.
+    const hadTicket = payload?.kind === 'mutation' && payload.ticket !== undefined;
+    if (hadTicket || (decision !== 'REFUSED' && decision !== 'EXPIRED')) this.#markNeeded(bodiesOfRecord(record));
     else if (index >= this.#inherited.leaves && (proposal === null || !live.has(proposal)))
       for (const hash of bodiesOfRecord(record)) this.#setDue(hash, {});
   }

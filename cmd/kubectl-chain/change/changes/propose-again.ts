@@ -34,7 +34,7 @@ const refused = ({ id }: Proposal, reason: string): ChainError =>
 const contentDeleted = (proposal: Proposal): ChainError =>
   refused(
     proposal,
-    'it was not approved, so the nodes have deleted its content. If no file describes the change, run the refused command again, and follow its answer',
+    'it was not approved, so the nodes have deleted its content. Use propose change or propose delete. For a shell, a token or a scale, run the refused command again, and follow its answer',
   );
 
 /** Proposes the unused changes of an ended proposal, from its bodies. So it also works for what no file describes: a shell, a token, a scale. */
