@@ -127,6 +127,9 @@ test(
   async () => {
     const { playground, committee } = world;
     await govern(['large']);
+    // The node must have seen the dashboards, to miss them later.
+    await expect.poll(() => listedByNode('configmaps').has('large'), WAIT).toBe(true);
+    await untilWatching();
     await playground.stopNode(0);
     await playground.startNode(0, { program: [...SMALL_HEAP, playground.layout.chainNode] });
     const reasons = async (): Promise<string> => (await status()).reasons.join('\n');
@@ -147,8 +150,10 @@ test(
 
     // Once the rest fits, it is compared as after an absence.
     await bypass('ConfigMap', 'large', 'meanwhile');
-    for (let i = 0; i < DASHBOARDS - DASHBOARDS_THAT_FIT; i++)
+    for (let i = 0; i < DASHBOARDS - DASHBOARDS_THAT_FIT; i++) {
       await deleteConfigMapFromEtcd(playground.cluster, 'large', `dashboard-${i}`);
+      bypassed.push(`configmaps large/dashboard-${i}`);
+    }
     await expect.poll(found, WAIT).toEqual(new Set(bypassed));
     expect(await reasons()).not.toContain('memory');
     expect((await status()).warnings.join('\n')).toMatch(/is running out of memory.* resources.limits.memory=1Gi/);

@@ -1,12 +1,27 @@
 /** One company undoes, finishes and repairs things. */
 import { expect, test } from 'vitest';
 import { KubeApi } from '../../../cmd/kubectl-chain/core/cluster/kube-api.ts';
+import { versionOf } from '../../../cmd/kubectl-chain/core/config/comparison.ts';
 import { withGateBypassed } from '../../../cmd/kubectl-chain/installation/node/gate-bypass.ts';
+import { orgKey } from '../../../src/execution/state-keys.ts';
+import type { OrgId } from '../../../src/types/brand.ts';
+import type { Member, Organisation } from '../../../src/types/chain.ts';
 import { pipedTerminal } from '../../../tools/playground/run-plugin.ts';
+import { stateOf } from '../harness/findings.ts';
 import { withCompany } from '../harness/with-playground.ts';
 
 const WAIT = { timeout: 30_000 };
-const world = withCompany();
+// An ungoverned write can be undone only if its values are kept, and only by an auditor. That takes two proposals.
+const world = withCompany({}, async ({ committee }) => {
+  await committee.keepValuesIn('default');
+  const acme = await stateOf<Organisation>(committee.reader, orgKey('acme'));
+  const alice = acme?.members.find(({ name }) => name === 'alice') as Member;
+  const member = { ...alice, roles: [...alice.roles, 'auditor' as const] };
+  const id = await committee.proposeConfig('bob', [
+    { type: 'member-put', org: 'acme' as OrgId, member, replaces: versionOf(alice) },
+  ]);
+  await committee.approve(id, ['bob', 'carol'], 'EXECUTED');
+});
 
 const kubectl = async (line: string): Promise<string> =>
   (await world.playground.kubectl('alice', line.split(' '))).shown;
@@ -28,7 +43,7 @@ test('undoing two changes of one object restores what it was before the first', 
 
 test("propose member --apply adds the author's missing vote to an open proposal, but not a colleague's", async () => {
   const removal = 'propose member --delete carol --yes';
-  expect((await chain(removal)).stdout).toContain('proposal/1 proposed');
+  expect((await chain(removal)).stdout).toContain('proposal/3 proposed');
   expect((await chain(`${removal} --apply --timeout 1s`, 'bob')).shown).toMatch(/has another author[^]*0 of 2/);
   expect((await chain(`${removal} --apply --timeout 1s`)).shown).toContain('1 of 2: alice');
 });
