@@ -92,7 +92,7 @@ describe('an object that only Kubernetes has written since its record', () => {
 
   test('is not drift', { timeout: TIMEOUT_MS }, async () => {
     const { playground, committee } = world;
-    await committee.keepValuesIn('default');
+    await committee.keepValuesIn('*');
     for (const [, path, body] of objects) await asAdmin(playground, 'POST', path, { metadata: { name: 'x' }, ...body });
     for (const [type, , , written] of objects) {
       const verified = async (): Promise<string> =>
