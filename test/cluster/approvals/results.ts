@@ -149,7 +149,8 @@ describe('P1 approval of a result', () => {
     expect(await verdict()).toContain(` as approved by proposal/${first}`);
     await labelWeb('yes');
     expect(await verdict()).toContain(`not as approved by proposal/${first}: admin changed it without votes`);
-    await passes(clientSide, deployment('nginx:1'));
+    // The object was last created on the server side, so this would add only kubectl's annotation.
+    expect((await run(clientSide, deployment('nginx:1'))).stderr).toContain('WEBHOOK_LAST_APPLIED_ALONE');
     await labelWeb(null);
     // The number of replicas that an autoscaler wants is not a difference.
     await admin('PATCH', `${WEB}/scale`, { spec: { replicas: 7 } });
