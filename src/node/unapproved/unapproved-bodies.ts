@@ -107,8 +107,9 @@ export class UnapprovedBodies {
     };
     count(1);
     const outcome = await decide();
-    // The record of a ticket waits for a quorum, however long that takes.
-    if (outcome.kind === 'ticket') this.#markNeeded([hash]);
+    // With a receipt or a ticket, the record follows later, and perhaps only after a restart or a long outage.
+    const isAllowed = outcome.kind === 'admitted' || outcome.kind === 'ticket';
+    if (isAllowed && this.#deps.store.bodyInfo(hash) !== undefined) this.#markNeeded([hash]);
     if (outcome.kind === 'unknown') setTimeout(count, UNCERTAIN_WAIT_MS, -1).unref();
     else count(-1);
     return outcome;
@@ -206,7 +207,7 @@ export class UnapprovedBodies {
   }
 
   #markNeeded(hashes: readonly Hash[]): void {
-    for (const hash of hashes) this.#local.save(neededName(hash), '');
+    for (const name of hashes.map(neededName)) if (this.#local.get(name) === undefined) this.#local.save(name, '');
   }
 
   #setDue(hash: Hash, due: Due): void {

@@ -157,16 +157,19 @@ test('a refusal that opens no proposal is deleted, but not while the webhook dec
   expect(await has(change)).toBe(false);
 });
 
-test('a deleted body stays once a ticket has admitted its change, however long its record takes', async () => {
-  const { chain, sent, refuse, decide, bodies, has, restart } = await node();
-  const change = await sent('canary');
-  decide(refuse(change), 'reject');
-  expect(await has(change)).toBe(false);
-  await bodies().whileDeciding(change.bodyHash, async () => ({ ...(await sent('canary')), kind: 'ticket' }));
-  restart();
-  chain.advance(3_600_000);
-  expect(await has(change)).toBe(true);
-});
+test.each(['admitted', 'ticket'])(
+  'a deleted body stays once its change is allowed, however long the record takes: %s',
+  async (kind) => {
+    const { chain, sent, refuse, decide, bodies, has, restart } = await node();
+    const change = await sent('canary');
+    decide(refuse(change), 'reject');
+    expect(await has(change)).toBe(false);
+    await bodies().whileDeciding(change.bodyHash, async () => ({ ...(await sent('canary')), kind }));
+    restart();
+    chain.advance(3_600_000);
+    expect(await has(change)).toBe(true);
+  },
+);
 
 test('a deleted body that another replica sends back is deleted again, but a draft is left to expire', async () => {
   const { chain, sent, refuse, decide, has, restart } = await node();
