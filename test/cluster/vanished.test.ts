@@ -181,7 +181,7 @@ test(
     for (const name of ['adopted', 'stays'])
       await asAdmin(playground, 'POST', '/api/v1/namespaces/depot/configmaps', { metadata: { name } });
     await decide('govern depot');
-    await expect.poll(() => chain('verify configmap/adopted -n depot'), WAIT).toContain('MATCH');
+    await expect.poll(() => chain('verify configmap/adopted -n depot'), WAIT).toContain('as adopted when policy');
     await longOutage(async () => {
       await erase('configmaps/shop/kept', 'configmaps/depot/adopted');
       await forgetKnownObjects();
