@@ -5,7 +5,7 @@ import type { Hash } from '../../src/types/brand.ts';
 import { compactEtcdAndCaches, deleteFromEtcd } from './harness/etcd.ts';
 import { allFindings, openFindings } from './harness/findings.ts';
 import { asAdmin, call, proposalOf, type KubeObject } from './harness/objects.ts';
-import { untilHealthy } from './harness/replicas.ts';
+import { gapsSince, untilHealthy } from './harness/replicas.ts';
 import { withCompany } from './harness/with-playground.ts';
 
 const WAIT = { timeout: 90_000, interval: 500 };
@@ -188,12 +188,13 @@ test(
     });
     await expectFound('configmaps/kept deleted', 'configmaps/adopted deleted');
     await ratifyAll();
-    // Otherwise the next outage would continue the gap in which those objects were deleted.
-    await untilHealthy(playground);
 
     const [since, { length }] = [new Date().toISOString(), await allFindings(committee.reader)];
     await longOutage(forgetKnownObjects);
-    await expect.poll(() => chain(`report --since ${since} -n shop`), WAIT).toContain('(harmless)');
+    // A gap begins at the last canary before its outage, so this one may continue the gap in which the objects were deleted.
+    const ends = async () => (await gapsSince(playground, Date.parse(since))).map(({ until }) => until);
+    await expect.poll(ends, WAIT).toEqual([expect.any(String)]);
+    await expect.poll(() => chain(`report --since ${since} -n shop`), WAIT).toMatch(/\(harmless\)|had to refuse/);
     expect(await allFindings(committee.reader)).toHaveLength(length);
   },
 );
