@@ -372,7 +372,9 @@ describe('P4 no silent bypass', () => {
   }); // prettier-ignore
 
   test('the record of a subresource or of a deletion explains no other content in etcd', { timeout: 300_000 }, async () => {
-    const { playground } = world;
+    const { playground, committee } = world;
+    // Observers need the values for this, which nodes keep only of governed objects unless a vote asks for more.
+    await committee.keepValuesIn(FREE_NS);
     const deployments = `/apis/apps/v1/namespaces/${FREE_NS}/deployments`;
     const template = (image: string) => ({ metadata: { labels: { app: 'a' } }, spec: { containers: [{ name: 'c', image }] } });
     const spec = { selector: { matchLabels: { app: 'a' } }, template: template('good') };
