@@ -23,10 +23,17 @@ const bodyBytesMax = 128 * 1024;
 /** The kubelet and failovers have no credential, and the answers hold nothing of the log. */
 const PROBES = ['/livez', '/readyz'];
 
+export interface Caller {
+  readonly route: string;
+  readonly query: Query;
+  readonly authorization: string | undefined;
+  readonly socket: Pick<Socket, 'localAddress' | 'remoteAddress'>;
+}
+
 export interface ApiOptions {
   readonly backend: ApiBackend;
   /** Throws unless the caller may use this route. It is asked for every request except a probe, so a new route cannot be open by accident. */
-  readonly checkCaller: (route: string, authorization: string | undefined, socket: Socket) => void;
+  readonly checkCaller: (caller: Caller) => void;
   readonly tls: { readonly key: string; readonly cert: string };
   readonly readiness: () => { readonly ready: boolean; readonly reasons: readonly string[] };
   readonly onRequest?: (route: string, status: number, durationMs: number) => void;
@@ -80,7 +87,8 @@ export async function createApi(options: ApiOptions): Promise<ChainApi> {
       clearTimeout(timer);
       leave();
     });
-    options.checkCaller(route, request.headers.authorization, request.socket);
+    const { query, headers, socket } = request;
+    options.checkCaller({ route, query: query as Query, authorization: headers.authorization, socket });
   });
   app.addHook('onResponse', async (request, reply) => {
     options.onRequest?.(request.routeOptions.url ?? 'unknown', reply.statusCode, reply.elapsedTime);

@@ -132,6 +132,7 @@ export function nodeServices(core: NodeCore, parts: NodeParts): Services {
   const apiReaders = new Readers({
     chain: genesis.hash,
     docs: committedDocuments(app),
+    leafAt: (index) => store.readLeaf(index),
     sentries: config.engine?.sentries ?? [],
     trustsLoopback: trustsLoopback(config.api.listen, process.env),
     openRoutes: config.backup?.job ? BACKUP_JOB_ROUTES : [],
@@ -139,7 +140,7 @@ export function nodeServices(core: NodeCore, parts: NodeParts): Services {
     now,
   });
   const api: ApiService = new ApiService({
-    checkCaller: (...caller) => apiReaders.check(...caller),
+    checkCaller: (caller) => apiReaders.check(caller),
     config,
     tls: identity.api,
     backend,

@@ -29,10 +29,10 @@ const unlocked = (who: string, line: string) => run(who, line, { KUBECTL_CHAIN_P
 const shows = { code: 0, stdout: expect.stringContaining(NAME) };
 const refused = (text: string) => ({ code: 1, stdout: '', stderr: expect.stringContaining(text) });
 
-async function recordsWith(credential: Credential | undefined): Promise<number> {
+async function recordsWith(credential: Credential | undefined, path = '/v1/records'): Promise<number> {
   const transport = httpsTransport({ caBundle: committee.founded.apiCa('alpha'), credential, timeoutMs: 20_000 });
   onTestFinished(() => transport.close());
-  return (await transport.get(`https://127.0.0.1:${node.member.ports.api}`, '/v1/records')).status;
+  return (await transport.get(`https://127.0.0.1:${node.member.ports.api}`, path)).status;
 }
 
 /** Generates the key in that person's home directory. Returns a function that lets Alice's vote register it. */
@@ -106,7 +106,13 @@ test('after a rotation the new key reads, and the old one can only freeze it, wh
   expect(await unlocked('ida', 'keys rotate --yes')).toMatchObject({ code: 0 });
   const old = `--key ${file('ida/keys/ida.pem.previous')}`;
   expect(await unlocked('ida', `audit -A ${old}`)).toMatchObject({ code: 1, stdout: '' });
-  expect(await unlocked('ida', 'audit -A')).toMatchObject(shows);
+  const { stdout } = await unlocked('ida', 'audit -A -o json');
+  const { items } = JSON.parse(stdout) as { items: { index: number }[] };
+  const change = items.find((item) => JSON.stringify(item).includes(NAME))!;
+  const oldKey = decodePrivateKeyPem(readFileSync(file('ida/keys/ida.pem.previous'), 'utf8'), PASSPHRASE);
+  const credential = credentialOf(committee.founded.genesisHash as Hash, oldKey);
+  expect(await recordsWith(credential, '/v1/head')).toBe(200);
+  expect(await recordsWith(credential, `/v1/leaves?indexes=${change.index}`)).toBe(401);
   expect(await unlocked('nobody', `keys freeze --yes ${old}`)).toMatchObject({ code: 0 });
   expect(await unlocked('ida', 'audit -A')).toMatchObject(refused('is frozen'));
 });

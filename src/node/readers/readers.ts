@@ -1,12 +1,16 @@
 /** Decides who may use the API: a port-forward to the node's pod, or a token of a key that the chain knows. */
+import { indexList } from '../../api/parameters.ts';
+import type { Caller } from '../../api/server.ts';
 import { checkToken, openToken, refuseReader, type OpenedToken } from '../../client/read-pass.ts';
 import { cometIdOfKey } from '../../config/comet-identity.ts';
-import { keyIdOf } from '../../crypto/index.ts';
+import { keyIdOf, nativeBackend } from '../../crypto/index.ts';
 import { organisations } from '../../execution/active-config.ts';
 import type { ReadDocuments } from '../../execution/documents.ts';
+import { decodeLeaf } from '../../ledger/leaf.ts';
+import { decodeTransaction } from '../../ledger/transaction.ts';
 import { keysOfMember } from '../../modules/committee/member-keys.ts';
 import type { Hash, PublicKeyHex } from '../../types/brand.ts';
-import { isLoopback, type Addresses } from './port-forward.ts';
+import { isLoopback } from './port-forward.ts';
 
 /** A command that has just frozen, replaced or removed its own key may read for this long, because it must still verify the record of that. */
 export const FINISH_MS = 30_000;
@@ -28,6 +32,7 @@ type Right = 'log' | 'state' | 'frozen' | 'unknown';
 interface Deps {
   readonly chain: Hash;
   readonly docs: ReadDocuments;
+  readonly leafAt: (index: number) => Uint8Array | undefined;
   /** The sentries of this node, as ID@host:port. */
   readonly sentries: readonly string[];
   readonly trustsLoopback: boolean;
@@ -54,7 +59,8 @@ export class Readers {
   }
 
   /** Throws API_CREDENTIAL. */
-  check(route: string, authorization: string | undefined, socket: Addresses): void {
+  check(caller: Caller): void {
+    const { route, authorization, socket } = caller;
     const { chain, trustsLoopback, openRoutes, audiences, now } = this.#deps;
     if (openRoutes.includes(route) || (trustsLoopback && isLoopback(socket))) return;
     const token = /^Bearer (.+)$/i.exec(authorization ?? '')?.[1];
@@ -65,13 +71,24 @@ export class Readers {
 
     const right = this.#rightOf(opened.key);
     if (right === 'log') return this.#remember(token, { opened, right, atMs: now() });
+    const needsNoLog = STATE_ROUTES.has(route) || this.#asksForOwnRecord(caller, opened.key);
     const hasJustLostRight = earlier !== undefined && earlier.right !== right && now() < earlier.atMs + FINISH_MS;
-    if (hasJustLostRight && (earlier.right === 'log' || STATE_ROUTES.has(route))) return;
+    if (hasJustLostRight && (earlier.right === 'log' || needsNoLog)) return;
     const key = `the key ${keyIdOf(opened.key).slice(0, 16)}`;
     if (right === 'frozen') throw refuseReader(`${key} is frozen`);
     if (right === 'unknown') throw refuseReader(`${key} is not registered on this chain`);
-    if (!STATE_ROUTES.has(route)) throw refuseReader(`${key} has been replaced, or belongs to a sentry`);
+    if (!needsNoLog) throw refuseReader(`${key} has been replaced, or belongs to a sentry`);
     this.#remember(token, { opened, right, atMs: now() });
+  }
+
+  /** A command verifies the record of the transaction that it has submitted. */
+  #asksForOwnRecord({ route, query }: Caller, key: PublicKeyHex): boolean {
+    if (route !== '/v1/leaves') return false;
+    const [index, ...others] = indexList(query);
+    const bytes = index === undefined || others.length > 0 ? undefined : this.#deps.leafAt(index);
+    if (bytes === undefined) return false;
+    const leaf = decodeLeaf(bytes);
+    return leaf.kind === 'transaction' && decodeTransaction(leaf.tx, nativeBackend.sha256).keyId === keyIdOf(key);
   }
 
   #rightOf(key: PublicKeyHex): Right {

@@ -37,6 +37,7 @@ function nodeWith({ isInPod = false } = {}) {
   const readers = new Readers({
     chain: CHAIN,
     docs: { get: (key) => state.get(key) as never },
+    leafAt: () => undefined,
     sentries: [`${cometIdOf(seedOf(3))}@sentry.example:7006`],
     trustsLoopback: isInPod,
     openRoutes: [],
@@ -46,7 +47,8 @@ function nodeWith({ isInPod = false } = {}) {
   /** Returns OK, or the message of the refusal. */
   const ask = (token?: string, { route = '/v1/records', from = '127.0.0.1', to = '127.0.0.1' } = {}): string => {
     try {
-      readers.check(route, token && `Bearer ${token}`, { remoteAddress: from, localAddress: to });
+      const socket = { remoteAddress: from, localAddress: to };
+      readers.check({ route, query: { indexes: '1' }, authorization: token && `Bearer ${token}`, socket });
       return 'OK';
     } catch (error) {
       return (error as Error).message;
