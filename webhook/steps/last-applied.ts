@@ -8,7 +8,11 @@ import type { ChangeAttestation, ChangeAttributes } from '../../src/types/change
 import { SINCE_VERSION } from '../../src/types/rules.ts';
 import type { Step } from './step.ts';
 
-const GITOPS_ACCOUNT = /\b(?:argo-?cd|flux|kustomize-controller)\b/;
+/** Whole names, because whoever may create a ServiceAccount or a namespace could make one that fits a pattern. */
+const GITOPS_ACCOUNTS = [
+  'system:serviceaccount:argocd:argocd-application-controller',
+  'system:serviceaccount:flux-system:kustomize-controller',
+];
 
 export const lastApplied: Step = ({ review: { change }, deadlineMs }, { ledger }) => {
   if (change?.lastApplied === undefined || change.dryRun || ledger.appVersion() < SINCE_VERSION.rights)
@@ -44,7 +48,7 @@ function annotationWrite(attestation: ChangeAttestation): ChangeAttestation {
 
 /** Argo CD writes the annotation when it adopts an object, and Flux removes it, before either has applied an approval there. */
 function isGitOps({ attestation: { attributes }, lastApplied: change }: AttestedChange): boolean {
-  const isTool = attributes.credential === 'token' && GITOPS_ACCOUNT.test(attributes.user);
+  const isTool = attributes.credential === 'token' && GITOPS_ACCOUNTS.includes(attributes.user);
   return isTool && (change?.kind === 'removed' || change?.forgotten === undefined);
 }
 

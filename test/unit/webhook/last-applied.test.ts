@@ -73,6 +73,16 @@ describe('P1 a write of only the annotation', () => {
     expect([await outcomeOf(chain, byName), await outcomeOf(chain, byToken)]).toEqual([ALONE, RECORDED]);
   });
 
+  test.each(['dev:kustomize-controller', 'flux-test:default'])(
+    'is refused to %s, which only looks like Flux',
+    async (name) => {
+      const sent = request(`system:serviceaccount:${name}`, undefined);
+      expect(await outcomeOf(governed().chain, { ...sent, userInfo: { ...sent['userInfo'], uid: 'account' } })).toBe(
+        ALONE,
+      );
+    },
+  );
+
   test("is refused even to a deployer, from somebody else's proposal until its use", async () => {
     const made = governed();
     const { chain } = made;
