@@ -3,6 +3,7 @@ import type { VerifiedRecord } from '../../../../src/client/answer.ts';
 import { pathOf } from '../../../../src/codec/object-path.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { isChainError } from '../../../../src/errors/chain-error.ts';
+import { precedesVersion12 } from '../../../../src/modules/admission/legacy/earlier-deletions.ts';
 import { baselineOf, historyOf, acceptedStatesOf } from '../../../../src/modules/admission/results/history.ts';
 import {
   isFormOf,
@@ -123,7 +124,8 @@ export async function verifyBaseline(
     );
   if (mayChangeUnrecorded(object, rules.policies) && !(await isFound()))
     return unknown('it has changed, perhaps harmlessly; observers report changes that are not harmless');
-  if (hidesPasswords(now.body.whole.new) && !(await isFound()))
+  const isEarlier = () => evaluateOnState(session.reader, (docs) => precedesVersion12(docs, baseline.proposal));
+  if (hidesPasswords(now.body.whole.new) && (await isEarlier()) && !(await isFound()))
     return unknown(
       'it has a password, and may have been accepted before passwords were hidden; observers report any change',
     );

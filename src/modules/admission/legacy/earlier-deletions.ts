@@ -3,6 +3,7 @@
 
 import { boundDigest } from '../../../codec/change-digest.ts';
 import { metaOf } from '../../../execution/active-config.ts';
+import type { ReadDocuments } from '../../../execution/documents.ts';
 import type { Execution } from '../../../execution/execution.ts';
 import { KEY } from '../../../execution/state-keys.ts';
 import type { StateKey } from '../../../types/brand.ts';
@@ -23,6 +24,10 @@ export function noteUpgradeToGracePeriods(x: Execution): void {
     x.docs.put(EARLIER_KEY, { lastProposal: before.proposals });
 }
 
+/** Whether this proposal was made before the chain moved to app version 12. The genesis counts as proposal 0. */
+export const precedesVersion12 = (docs: ReadDocuments, proposal: number): boolean =>
+  proposal <= (docs.get(EARLIER_KEY)?.lastProposal ?? -1);
+
 /** `ordinary`: the deletion of this request without its grace period. */
 export function mayForceEarlier(request: Request, ordinary: AttestedChange): boolean {
   const { docs, change } = request;
@@ -30,7 +35,7 @@ export function mayForceEarlier(request: Request, ordinary: AttestedChange): boo
   if (held === undefined) return false;
   // The gate predicts the first block of the new rules before that block has written the document.
   const isEarlier =
-    held.proposal.id <= (docs.get(EARLIER_KEY)?.lastProposal ?? 0) ||
+    precedesVersion12(docs, held.proposal.id) ||
     (docs.get(KEY.meta)?.appVersion ?? Infinity) < SINCE_VERSION.gracePeriods;
   const approval = approvalOf(held.proposal);
   return isEarlier && approval !== undefined && isDeployer(request, approval);
