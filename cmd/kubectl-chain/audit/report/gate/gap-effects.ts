@@ -127,7 +127,7 @@ function whyHarmless(found: readonly Finding[], { zones, reachesRecovery }: Prot
   const open = [...when(repairers !== '', `repairs by ${repairers}`), ...when(reachesRecovery, 'the recovery set')];
   return [
     `the gate stayed closed for what the policies govern here${open.length === 0 ? '' : `, except for ${open.join(' and ')}`}`,
-    `observers then compared every governed object, looked for deleted ones, and found ${names.length === 0 ? 'no difference' : `only ${names.join(', and ')}`}`,
+    `observers then compared the governed objects of every kind that the API server served, looked for deleted ones, and found ${names.length === 0 ? 'no difference' : `only ${names.join(', and ')}`}`,
     ...when(open.length > 0, 'such a change that left no trace in an object cannot be ruled out'),
   ].join('; ');
 }
