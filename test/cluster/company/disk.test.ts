@@ -93,6 +93,10 @@ test('P5: the values of an ungoverned write are in no file of the node, and its 
   expect(await chain('bob', 'audit configmap/payroll -n default --diff')).toMatch(
     /~ \/data\/note\n.*no diff: the log keeps no values of this write/,
   );
+  const record = await chain('bob', 'audit configmap/payroll -n default -o jsonpath={.items[0].index}');
+  expect(await chain('alice', `propose change --undo=${Number.parseInt(record)} --context=alice --dry-run`)).toMatch(
+    /keeps no values of this write.*propose the object from your files/s,
+  );
   const forms = ['first-canary', 'second-canary'].flatMap(formsOf);
   expect(filesWith(dataDir, forms)).toEqual([]);
   expect((await contentsOfStore(dataDir)).filter(({ bytes }) => isIn(bytes, forms))).toEqual([]);

@@ -2,7 +2,7 @@ import { replayRequest } from '../../../../src/change/index.ts';
 import { textAt } from '../../../../src/change/json.ts';
 import { changeTitle } from '../../../../src/codec/change-title.ts';
 import { pathOf } from '../../../../src/codec/object-path.ts';
-import { ChainError } from '../../../../src/errors/chain-error.ts';
+import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts';
 import type { ChangeAttestation } from '../../../../src/types/change.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import type { Identity } from '../../core/chain/identity.ts';
@@ -12,7 +12,7 @@ import { withoutDefaultStatus } from '../../core/prediction/admitted-form.ts';
 import type { PredictedRequest } from '../../core/prediction/canonical.ts';
 import { deletionRequest } from '../../core/prediction/deletion.ts';
 import { writeRequest } from '../../core/prediction/predict-request.ts';
-import { fetchBody } from '../../core/records/bodies.ts';
+import { fetchBody, whyMissing } from '../../core/records/bodies.ts';
 import { recordByIndex } from '../../core/records/record-reference.ts';
 import { usageError } from '../../core/terminal/usage-error.ts';
 
@@ -60,7 +60,11 @@ export async function undoRequest(
   const resource = await kube.servedResource(attributes.group, attributes.resource);
   const { namespace, name } = attributes;
   const live = await kube.get(pathOf(resource, namespace, name));
-  const body = await fetchBody(session, identity, attestation);
+  const body = await fetchBody(session, identity, attestation).catch(async (error: unknown) => {
+    if (!isChainError(error)) throw error;
+    const [, reason] = await whyMissing(session, attestation, error);
+    throw refusal(attestation, reason);
+  });
   const { old } = body.whole;
   if (old === null) return live === undefined ? undefined : deletionRequest(user, { resource, namespace }, live);
   const before = replayRequest({ ...body, whole: { ...body.whole, operation: 'CREATE', new: old } }, undefined);
