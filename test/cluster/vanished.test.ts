@@ -14,7 +14,8 @@ const MAPS = '/api/v1/namespaces/shop/configmaps';
 const DEFINITIONS = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
 const databases = (version: string): string => `/apis/example.com/${version}/namespaces/shop/databases`;
 
-const world = withCompany({}, async ({ playground }) => {
+// A gap begins at the last canary before its outage. With rare canaries, two outages in a row would form one gap.
+const world = withCompany({ canary: { everyMs: 500 } }, async ({ playground }) => {
   await untilHealthy(playground);
   const version = (name: string, properties: object) => ({
     name,
@@ -187,14 +188,12 @@ test(
       await forgetKnownObjects();
     });
     await expectFound('configmaps/kept deleted', 'configmaps/adopted deleted');
+    await expect.poll(() => gapsSince(playground, Date.now()), WAIT).toEqual([]);
     await ratifyAll();
 
     const [since, { length }] = [new Date().toISOString(), await allFindings(committee.reader)];
     await longOutage(forgetKnownObjects);
-    // A gap begins at the last canary before its outage, so this one may continue the gap in which the objects were deleted.
-    const ends = async () => (await gapsSince(playground, Date.parse(since))).map(({ until }) => until);
-    await expect.poll(ends, WAIT).toEqual([expect.any(String)]);
-    await expect.poll(() => chain(`report --since ${since} -n shop`), WAIT).toMatch(/\(harmless\)|had to refuse/);
+    await expect.poll(() => chain(`report --since ${since} -n shop`), WAIT).toContain('(harmless)');
     expect(await allFindings(committee.reader)).toHaveLength(length);
   },
 );

@@ -36,7 +36,7 @@ test('under rules 10 the gate keeps its single entries, and `status` asks for th
   expect(stderr).toContain('run `kubectl chain propose upgrade` first');
 });
 
-test('P6: the deciding vote for rules 11 replaces both secrets, and no write fails', LONG, async () => {
+test('P6: the deciding vote for the newest rules replaces both secrets, and no write fails', LONG, async () => {
   const { playground, committee } = world;
   const before = await secrets();
   const results = new Map<string, string>();
