@@ -147,6 +147,8 @@ export interface StartOptions {
   readonly isReady?: boolean;
   /** Arguments for Node.js that take the place of the binary `chain-node`, for this start only. */
   readonly program?: readonly string[];
+  /** For this start only, the node treats callers on 127.0.0.1 like those from other Pods. */
+  readonly needsKeys?: boolean;
 }
 
 /** A real API server with a chain in front of it. All paths are absolute. */
@@ -734,14 +736,14 @@ function handle(layout: PlaygroundLayout, cluster: Cluster): Playground {
     if (node.storePorts !== undefined) await waitForStore(layout, node, timeoutMs);
   }
 
-  async function startNode(index: number, { isReady = true, program }: StartOptions = {}): Promise<void> {
+  async function startNode(index: number, { isReady = true, program, needsKeys }: StartOptions = {}): Promise<void> {
     nodeAt(index);
     const state = await updateState(layout, async (current) => {
       const node = current.nodes[index];
       if (node === undefined || isRunning(node)) return current;
       const args = program === undefined ? node.args : [...program, ...node.args.slice(1)];
       return withNode(current, index, {
-        process: await startProgram({ ...node, args }, current.detached, current.needsKeys),
+        process: await startProgram({ ...node, args }, current.detached, needsKeys ?? current.needsKeys),
         isEnding: false,
       });
     });

@@ -123,7 +123,8 @@ test('only a token of the Job gets an archive', LONG, async () => {
     const { config } = files(replica);
     writeFileSync(config, stringify({ ...(parse(readFileSync(config, 'utf8')) as object), backup }));
     await playground.stopNode(replica);
-    await playground.startNode(replica);
+    // The Job runs in another Pod, so it does not arrive like a port-forward.
+    await playground.startNode(replica, { needsKeys: true });
   }
   for (const name of ['carrier', 'other'])
     await playground.kubectl('admin', ['create', 'serviceaccount', name, '--namespace=default']);

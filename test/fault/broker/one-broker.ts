@@ -20,7 +20,7 @@ export let broker: TestBroker;
 
 beforeAll(async () => {
   committee = await Committee.found();
-  await committee.start();
+  await committee.start(Object.fromEntries(committee.nodes.map(({ org }) => [org, { needsKeys: true }])));
   governing = new Governing(committee);
   const dir = join(committee.dir, 'broker');
   mkdirSync(dir);

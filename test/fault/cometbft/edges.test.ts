@@ -127,7 +127,7 @@ beforeAll(async () => {
   await Promise.all([committee.freePorts(), ports.releaseAll()]);
   sentry = await NodeRun.start(path('sentry.yaml'), path('sentry.log'), { command: 'sentry' });
   cleanUps.push(() => sentry.kill());
-  await Promise.all(committee.nodes.map((node) => node.start()));
+  await Promise.all(committee.nodes.map((node) => node.start({ needsKeys: true })));
   await Promise.all(committee.nodes.map((node) => node.ready()));
 }, TIMEOUT_MS);
 

@@ -22,6 +22,7 @@ import { organisations } from '../../../tools/playground/organisations.ts';
 import { PortReservation } from '../../../tools/playground/ports.ts';
 import { FaultNode, type Committee } from './committee.ts';
 import { founderOf, nodeConfig, PORTS_PER_NODE, type Member } from './founding.ts';
+import { readCredential } from './node-reader.ts';
 import type { Unusual } from './node-run.ts';
 import { waitFor } from './wait-for.ts';
 
@@ -39,7 +40,11 @@ export function readerFromGenesis({ founded, nodes }: Committee, timeoutMs = 5_0
   return new ChainReader({
     genesisHash: founded.genesisHash as Hash,
     endpoints: nodes.map(({ member }) => `https://127.0.0.1:${member.ports.api}`),
-    transport: httpsTransport({ caBundle: nodes.map(({ org }) => founded.apiCa(org)).join('\n'), timeoutMs }),
+    transport: httpsTransport({
+      caBundle: nodes.map(({ org }) => founded.apiCa(org)).join('\n'),
+      credential: readCredential(founded),
+      timeoutMs,
+    }),
     lastSeen: memoryLastSeen(),
     nowMs: () => Date.now(),
     maxAgeMs: 60_000,

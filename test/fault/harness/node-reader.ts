@@ -1,15 +1,18 @@
+import { readFileSync } from 'node:fs';
 import type { VerifiedRecord } from '../../../src/client/answer.ts';
 import type { RecordList } from '../../../src/client/log-reader.ts';
+import { credentialOf } from '../../../src/client/read-pass.ts';
 import { ChainReader } from '../../../src/client/reader.ts';
-import { httpsTransport, type Transport } from '../../../src/client/transport.ts';
+import { httpsTransport, type Credential, type Transport } from '../../../src/client/transport.ts';
 import { memoryLastSeen } from '../../../src/client/last-seen.ts';
 import { blockIdOf, decodeHeadJson } from '../../../src/ledger/index.ts';
-import { nativeBackend } from '../../../src/crypto/index.ts';
+import { decodePrivateKeyPem, nativeBackend } from '../../../src/crypto/index.ts';
 import type { NodeStatus } from '../../../src/ports/api-backend.ts';
 import type { Hash } from '../../../src/types/brand.ts';
 import type { ChangeAttestation } from '../../../src/types/change.ts';
 import type { JsonObject } from '../../../src/types/json.ts';
 import type { SpooledRecordPayload } from '../../../src/modules/admission/types.ts';
+import { organisations } from '../../../tools/playground/organisations.ts';
 import type { Founded, Member } from './founding.ts';
 
 export interface BlockOutcome {
@@ -39,7 +42,14 @@ export interface LogRecord {
 const READ_TIMEOUT_MS = 20_000;
 const PAGE = 500;
 
-/** Reads the log of one node like an outsider: it trusts only the genesis hash. */
+/** Proves the key of the first organisation's person, for the nodes that need one. */
+export function readCredential({ layout, genesisHash }: Founded): Credential {
+  const { name = '', person = '' } = organisations(1)[0] ?? {};
+  const signer = decodePrivateKeyPem(readFileSync(layout.org(name).memberKey(person), 'utf8'), null);
+  return credentialOf(genesisHash as Hash, signer);
+}
+
+/** Reads the log of one node, and trusts only the genesis hash. */
 export class NodeReader {
   readonly #endpoint: string;
   readonly #transport: Transport;
@@ -47,7 +57,11 @@ export class NodeReader {
 
   constructor(founded: Founded, member: Member) {
     this.#endpoint = `https://127.0.0.1:${member.ports.api}`;
-    this.#transport = httpsTransport({ caBundle: founded.apiCa(member.org), timeoutMs: READ_TIMEOUT_MS });
+    this.#transport = httpsTransport({
+      caBundle: founded.apiCa(member.org),
+      credential: readCredential(founded),
+      timeoutMs: READ_TIMEOUT_MS,
+    });
     this.#reader = new ChainReader({
       genesisHash: founded.genesisHash as Hash,
       endpoints: [this.#endpoint],
