@@ -4,8 +4,9 @@ import { isIP } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { connect, type TLSSocket } from 'node:tls';
 import { BACKUP_PATHS, serverProofBytes } from '../client/backup-job.ts';
+import { EndpointPool } from '../client/endpoint-pool.ts';
+import { Heads } from '../client/heads.ts';
 import { memoryLastSeen } from '../client/last-seen.ts';
-import { ChainReader } from '../client/reader.ts';
 import type { Answer, Transport } from '../client/transport.ts';
 import { nativeBackend } from '../crypto/index.ts';
 import { replicaId } from '../governance/replicas.ts';
@@ -94,14 +95,8 @@ export async function withProvenConnection<T>(
 async function newestValidators(url: URL, genesis: LoadedGenesis, get: (path: string) => Promise<Answer>) {
   const unused = (): Promise<never> => Promise.reject(new Error('only public data is read here'));
   const transport: Transport = { get: (_endpoint, path) => get(path), post: unused, certificate: unused, close() {} };
-  const reader = new ChainReader({
-    genesisHash: genesis.hash,
-    genesisBytes: genesis.bytes,
-    endpoints: [url.origin],
-    transport,
-    lastSeen: memoryLastSeen(),
-    nowMs: Date.now,
-    maxAgeMs: Infinity,
-  });
-  return (await reader.validatorSets()).at(-1)?.validators ?? [];
+  const trust = { genesisHash: genesis.hash, genesisBytes: genesis.bytes, lastSeen: memoryLastSeen(), nowMs: Date.now };
+  // A `ChainReader` would first ask for the newest block, which the node shows only to a key of the chain.
+  const heads = new Heads(trust, new EndpointPool([url.origin], transport));
+  return (await heads.validatorSets()).at(-1)?.validators ?? [];
 }
