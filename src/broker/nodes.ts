@@ -1,7 +1,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { accepted } from '../client/answer.ts';
+import { accepted, isRefusal } from '../client/answer.ts';
 import { memoryLastSeen } from '../client/last-seen.ts';
 import { ChainReader } from '../client/reader.ts';
 import { httpsTransport, type Credential } from '../client/transport.ts';
@@ -32,6 +32,8 @@ export interface NodesOptions {
   readonly genesis: LoadedGenesis;
   readonly endpoints: readonly string[];
   readonly caBundle: string;
+  /** ORG/NAME, for messages. */
+  readonly member: string;
   readonly credential: Credential;
   readonly maxAgeMs: number;
   readonly waitMs: number;
@@ -43,6 +45,7 @@ export interface NodesOptions {
  * so one node could stall or fail every request. The readers share the newest head, so none goes back behind what another has seen.
  */
 export class Nodes {
+  readonly #member: string;
   readonly #waitMs: number;
   readonly #onFailure: NodesOptions['onFailure'];
   /** Of the `ask` that a request belongs to. The readers are shared, so they cannot hold it. */
@@ -50,7 +53,8 @@ export class Nodes {
   /** The node that answered last comes first. */
   #nodes: readonly (Node & { open: number })[];
 
-  constructor({ genesis, endpoints, caBundle, credential, maxAgeMs, waitMs, onFailure }: NodesOptions) {
+  constructor({ genesis, endpoints, caBundle, member, credential, maxAgeMs, waitMs, onFailure }: NodesOptions) {
+    this.#member = member;
     this.#waitMs = waitMs;
     this.#onFailure = onFailure;
     const options = {
@@ -77,7 +81,10 @@ export class Nodes {
     return performance.now() + this.#waitMs;
   }
 
-  /** The first result of `work`, which may run on several nodes at once, and again. Throws BROKER_UNAVAILABLE at `untilMs` of `performance.now()`. */
+  /**
+   * The first result of `work`, which may run on several nodes at once, and again. Throws BROKER_UNAVAILABLE at `untilMs` of `performance.now()`, and
+   * BROKER_KEY as soon as every node has refused the broker's key.
+   */
   async ask<T>(work: (node: Node) => Promise<T>, untilMs = this.deadline()): Promise<T> {
     const ended = new AbortController();
     setMaxListeners(0, ended.signal);
@@ -88,6 +95,7 @@ export class Nodes {
   async #firstAnswer<T>(work: (node: Node) => Promise<T>, untilMs: number): Promise<T> {
     const answered = Promise.withResolvers<void>();
     const asked = new Set<Node>();
+    const refusing = new Set<Node>();
     let answer: { readonly value: T } | undefined;
     const attempt = async (node: Node & { open: number }): Promise<void> => {
       asked.add(node);
@@ -100,6 +108,7 @@ export class Nodes {
       } catch (error) {
         // Whatever an answer makes our code throw must not keep the next node from being asked.
         this.#onFailure(node.endpoint, error as Error);
+        if (isRefusal(error, 'API_CREDENTIAL')) refusing.add(node);
       } finally {
         asked.delete(node);
         node.open -= 1;
@@ -112,6 +121,10 @@ export class Nodes {
         await Promise.race([attempt(node), answered.promise, pause(HEDGE_MS)]);
         if (answer !== undefined) return answer.value;
       }
+      if (refusing.size === this.#nodes.length) {
+        const problem = "every node refuses its key, and the broker's log says why";
+        throw new ChainError('BROKER_KEY', { member: this.#member, problem });
+      }
       await Promise.race([answered.promise, pause(retryMs)]);
       if (answer !== undefined) return answer.value;
     }
@@ -121,7 +134,9 @@ export class Nodes {
   /** The same, on a state that a quorum confirmed as the newest at `confirmedMs`: a node cannot hide what came before that. */
   askCurrent<T>(read: (reader: ChainReader, confirmedMs: number) => Promise<T>, untilMs = this.deadline()): Promise<T> {
     return this.ask(async ({ reader }) => {
-      const { isFresh, timeMs, reason } = await reader.freshness();
+      const { isFresh, timeMs, reason, hasNoState } = await reader.freshness();
+      // This throws the node's own refusal, which `freshness` only describes.
+      if (hasNoState === true) await reader.head();
       if (!isFresh || timeMs === null) throw new ChainError('BROKER_NODE_FAILED', { reason });
       return read(reader, timeMs);
     }, untilMs);

@@ -138,7 +138,7 @@ async function recordForever(
 }
 
 function nodesOf(
-  { nodes, genesisFile }: BrokerConfig,
+  { nodes, genesisFile, member }: BrokerConfig,
   genesis: LoadedGenesis,
   signer: Signer,
   metrics: BrokerMetrics,
@@ -154,6 +154,7 @@ function nodesOf(
     genesis,
     endpoints: nodes.endpoints ?? validators.map(({ apiUrl }) => apiUrl),
     caBundle: caFile === undefined ? '' : caBundleIn(caFile, readText('CA of the nodes', caFile), 'apiCa'),
+    member: `${member.org}/${member.name}`,
     credential: credentialOf(genesis.hash, signer),
     maxAgeMs,
     waitMs,

@@ -114,16 +114,19 @@ describe('the broker', () => {
       expect([text.includes(control), secrets.filter((one) => text.includes(one))], place).toEqual([true, []]);
   });
 
-  test('says why it cannot sign, and still reads', async () => {
+  test('says why it cannot sign', async () => {
     const credentials: Credentials = await broker.bound('frozen');
     const refusal = async (): Promise<unknown> =>
       (await broker.application(credentials, 'POST', 'files?name=a', 'unsigned')).json['message'];
+    await broker.start({ member: { ...MEMBER, name: 'alice' } });
+    expect(await refusal()).toContain('a different key');
+    expect((await broker.application(credentials, 'GET', `files/${sha256('unsigned')}`)).status).toBe(404);
+
     const [alice] = (await governing.document<Organisation>(orgKey('alpha'))).members;
     await governing.act('alpha', { kind: 'key-freeze', who: 'broker', key: alice!.key });
     await committee.agreed();
-    expect(await refusal()).toBe('the broker cannot sign as alpha/broker: its key is frozen');
-    expect((await broker.application(credentials, 'GET', `files/${sha256('unsigned')}`)).status).toBe(404);
-    await broker.start({ member: { ...MEMBER, name: 'alice' } });
-    expect(await refusal()).toContain('a different key');
+    await broker.start();
+    expect(await refusal()).toContain('the broker cannot sign as alpha/broker: every node refuses its key');
+    expect(broker.run.logText).toMatch(/the key \w+ is frozen/);
   });
 });
