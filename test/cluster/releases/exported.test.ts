@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import { proposalIn } from '../harness/committee.ts';
 import { deployment, manifest, Pipeline, poolDefinition, TIMEOUT_MS } from '../harness/pipeline.ts';
 import { withCompany } from '../harness/with-playground.ts';
 
@@ -66,12 +65,8 @@ test('a custom resource can be exported again after kubectl has applied an expor
   pipeline.write('pools.yaml', poolDefinition('example.org', { v1: { size: { type: 'integer' } } }));
   pipeline.write('pool.yaml', manifest('example.org/v1', 'Pool', { name: 'main' }, { spec: { size: 1 } }));
   await pipeline.oneRound(`${PROPOSE} pools.yaml -f pool.yaml ${APPLY}`);
-  const applyExport = 'kubectl get pool main -n shop -o yaml | kubectl apply -f -';
-  expect((await pipeline.run(applyExport)).stderr).toContain('WEBHOOK_LAST_APPLIED_ALONE');
-  const naming = await pipeline.passes('kubectl chain propose govern shop --deployer alice --yes 2>/dev/null');
-  await world.committee.approve(proposalIn(naming), ['bob', 'carol'], 'EXECUTED');
-  // The annotation of the last apply then contains a resourceVersion.
-  await pipeline.passes(applyExport);
+  // The annotation of the last apply then contains a resourceVersion. Alice may write it, because she can still roll back.
+  await pipeline.passes('kubectl get pool main -n shop -o yaml | kubectl apply -f -');
   await pipeline.passes("kubectl get pool main -n shop -o yaml | sed 's/size: 1/size: 2/' > export.yaml");
   await pipeline.oneRound(`${PROPOSE} export.yaml ${APPLY}`);
 });
