@@ -4,7 +4,7 @@
  */
 import type { Json, JsonObject } from '../types/json.ts';
 import { LAST_APPLIED } from './canonical/normalise.ts';
-import { at, isList, isObject, listAt, member, textAt } from './json.ts';
+import { at, isList, isObject, listAt, member, textAt, without } from './json.ts';
 import type { Review } from './review.ts';
 
 export interface LastAppliedChange {
@@ -56,8 +56,10 @@ export function lastAppliedChange({
   const after = parsed(is);
   const isServerSide = listAt(object, 'metadata', 'managedFields').some((one) => textAt(one, 'operation') === 'Apply');
   if (after === undefined) return { kind: 'malformed', isServerSide };
+  // The API server stores the keys of `stringData` under `data`, so `kubectl apply` never removes them.
+  const before = without(parsed(was) ?? {}, ['stringData']);
   const path =
-    forgottenPath(appliedPart(parsed(was) ?? {}), appliedPart(after), object, '') ??
+    forgottenPath(appliedPart(before), appliedPart(after), object, '') ??
     (is === '' ? undefined : unlistedData(after, object, oldObject));
   return { kind: is === '' ? 'removed' : 'readable', isServerSide, ...(path && { forgotten: path.join('.') }) };
 }

@@ -42,9 +42,10 @@ test.each<[string, JsonObject, JsonObject]>([
   expect(forgotten(before, after, before)).toBeUndefined();
 });
 
-test('a key that a Secret got from stringData is forgotten too', () => {
+test('a file may drop a key of stringData, which kubectl leaves in the Secret', () => {
   const live = { data: { a: 'MQ==' } };
-  expect(forgotten({ stringData: { a: '1' } }, {}, live, live)).toBe('data.a');
+  expect(forgotten({ stringData: { a: '1' } }, {}, live, live)).toBeUndefined();
+  expect(forgotten(live, {}, live, live)).toBe('data.a');
 });
 
 test('a new key must be listed, but not one that a controller has added before', () => {
