@@ -169,4 +169,16 @@ export const FOUND_CASES: readonly Case[] = [
     ],
     changes: [{ way: 'propose', step: { tool: 'apply', fields: { labels: null } } }],
   },
+  {
+    name: 'unchanged-role-has-no-annotation',
+    author: 'bob',
+    kind: 'role',
+    history: [{ tool: 'helm', fields: {} }],
+    changes: [
+      {
+        way: 'propose',
+        step: { tool: 'apply', isExported: true, fields: { subjects: [{ kind: 'Group', name: 'ops' }] } },
+      },
+    ],
+  },
 ];

@@ -68,7 +68,8 @@ export class Play {
     let attempt: Attempt = { command: await this.governed.prepare(step), flags: [], removed: [] };
     const run = async (): Promise<CommandResult | Attempt> => {
       const result = await this.#attempt(way, attempt, vote);
-      return 'command' in result || rounds > 0 ? result : (askingDeployer(attempt, result.stderr) ?? result);
+      const hasFailedAfterVote = 'code' in result && result.code !== 0 && rounds > 0;
+      return 'command' in result || hasFailedAfterVote ? result : (askingDeployer(attempt, result.stderr) ?? result);
     };
     let ending = await run();
     while ('command' in ending) {
@@ -101,20 +102,23 @@ export class Play {
     if (way === 'refusal') {
       const first = await this.governed.run(command);
       const ids = idsIn(first.stderr);
-      return first.code === 0 || ids.length === 0 ? first : this.#runAfterVote(command, ids, vote);
+      return first.code === 0 || ids.length === 0 ? first : this.#runAfterVote(attempt, ids, vote, first.stderr);
     }
     const proposed = await this.governed.propose(command, ['--output=name', ...flags]);
     const ids = idsIn(proposed.stdout);
     const other = advised(attempt, proposed.stderr);
-    if (other === undefined) return proposed.code === 0 ? this.#runAfterVote(command, ids, vote) : proposed;
+    if (other === undefined)
+      return proposed.code === 0 ? this.#runAfterVote(attempt, ids, vote, proposed.stderr) : proposed;
     // On a terminal, the author would have read the warning, and declined to sign.
     await this.#twins.withdraw(ids, command.user);
     return other;
   }
 
-  async #runAfterVote(command: Command, ids: readonly number[], vote: Vote): Promise<CommandResult> {
-    if (ids.length > 0) await vote(ids, [command.user, colleagueOf(command.user)]);
-    return this.governed.run(command);
+  /** `told`: what the author has read before the vote. */
+  async #runAfterVote(attempt: Attempt, ids: readonly number[], vote: Vote, told: string): Promise<CommandResult> {
+    const { user } = attempt.command;
+    if (ids.length > 0) await vote(ids, [user, colleagueOf(user)]);
+    return this.governed.run((askingDeployer(attempt, told) ?? attempt).command);
   }
 
   async #proposeAndApply(

@@ -1,4 +1,5 @@
 import { isGated, recreationHint, type VerifiedBody } from '../../../../src/change/index.ts';
+import { textAt } from '../../../../src/change/json.ts';
 import { changeTitle } from '../../../../src/codec/change-title.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { bindingOf, matchedPolicies } from '../../../../src/governance/match.ts';
@@ -7,6 +8,7 @@ import type { ProposedChange } from '../../../../src/modules/proposals/types.ts'
 import type { ClusterId, Hash } from '../../../../src/types/brand.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import type { BindingMode, ChangeAttributes } from '../../../../src/types/change.ts';
+import type { JsonObject } from '../../../../src/types/json.ts';
 import { mapConcurrently } from '../../core/chain/concurrency.ts';
 import type { Identity } from '../../core/chain/identity.ts';
 import { attestRulesInForce, type AttestRules } from '../../core/chain/policies-in-force.ts';
@@ -18,6 +20,7 @@ import {
   type PredictedRequest,
 } from '../../core/prediction/canonical.ts';
 import { checkEmptyAllocations } from '../../core/prediction/empty-allocations.ts';
+import { LAST_APPLIED } from '../../core/prediction/exported.ts';
 import { otherRecreationStep } from '../../core/proposals/recreation-steps.ts';
 import { printable } from '../../core/terminal/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
@@ -158,8 +161,24 @@ export async function classifyChanges(
     session.terminal.stderr(
       'note: Argo CD will not start a sync; to propose its hooks for a manual sync, leave out --previous\n',
     );
+  const unchangedGoverned = formed.filter((one) => isUnchanged(one) && policiesOf(one.change.attributes).length > 0);
+  if (found.length > 0 && !apply) warnOfAnnotations(session.terminal, unchangedGoverned);
   printUngoverned(session.terminal, ungoverned, apply, found.length > 0);
   return { governed: found, ungoverned };
+}
+
+/** Otherwise the author would learn only after the vote that `kubectl apply` ends with an error. */
+function warnOfAnnotations(terminal: Terminal, unchanged: readonly FormedRequest[]): void {
+  const annotationOf = (object: JsonObject | null): string => textAt(object, 'metadata', 'annotations', LAST_APPLIED);
+  const [first, ...others] = unchanged.filter(
+    ({ request: { mayBeClientSide, manifest, old, object } }) =>
+      mayBeClientSide ?? (manifest !== undefined && annotationOf(old) !== annotationOf(object)),
+  );
+  if (first === undefined) return;
+  const titles = `${shortTitle(first.change)}${others.length > 0 ? ` and ${others.length} more` : ''}`;
+  terminal.stderr(
+    `warning: ${titles}: kubectl apply would change only the last-applied-configuration, which only a deployer may do. If you are not one, it will make the approved changes, and then end with an error; to avoid that, run this command with --apply\n`,
+  );
 }
 
 /** With --apply the author confirms these too, so each deletion is named. A long list of the others would push the warnings and the review down. */

@@ -4,7 +4,7 @@ import { at, jsonEqual, textAt } from '../../../../src/change/json.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import { withWarning, type PredictedRequest } from '../../core/prediction/canonical.ts';
 import { conflictsOf } from '../../core/prediction/conflicts.ts';
-import { LAST_APPLIED, withoutServerFields } from '../../core/prediction/exported.ts';
+import { isExported, LAST_APPLIED, withoutServerFields } from '../../core/prediction/exported.ts';
 import { KUBECTL_MANAGER } from '../../core/prediction/field-ownership.ts';
 import { isContained } from '../../core/prediction/helm-merge.ts';
 import { locateObjects, type ApplyContext } from '../../core/prediction/predict-request.ts';
@@ -34,9 +34,11 @@ export async function withWarningsOfGuess(
     isGuessed && forceConflicts !== true ? conflictWarnings(context, method, updates) : undefined,
     ofPlainApply && plainApplyWarnings(context, method, ofPlainApply, updates),
   ]);
+  const mayBeClientSide = ofPlainApply !== undefined && !ofPlainApply.serverSide && context.source?.some(isExported);
   return requests.map((one) => {
     const idleWarning = ofIdle?.get(one);
     if (idleWarning !== undefined) return { ...one, idleWarning };
+    if (mayBeClientSide && idle.includes(one)) return { ...one, mayBeClientSide };
     return found.flatMap((warnings) => warnings?.get(one) ?? []).reduce(withWarning, one);
   });
 }

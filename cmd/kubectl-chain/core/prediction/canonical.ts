@@ -44,6 +44,8 @@ export interface PredictedRequest {
   readonly manifest?: { readonly command: readonly string[]; readonly object: JsonObject };
   /** Set if the guessed tool changes nothing, but a plain `kubectl apply` would. No review shows such an object, so this is printed apart. */
   readonly idleWarning?: string;
+  /** Another tool is guessed, but the files are exports, which people usually apply on the client. */
+  readonly mayBeClientSide?: true;
   /** For both steps of deleting an object and creating it again: why. */
   readonly recreates?: string;
   /** The new size of a claim that is not in the files, and grows with the template of its StatefulSet. */

@@ -21,6 +21,8 @@ const NAMED_MAX = 3;
 
 const has = (object: JsonObject, field: string): boolean => Boolean(at(object, 'metadata', field));
 
+export const isExported = (object: JsonObject): boolean => MARKS.some((field) => has(object, field));
+
 /**
  * Each write of the status outdates the resourceVersion of an export, and a vote takes long. The approval protects
  * against concurrent changes instead, because it binds the old content. An outdated status is replaced with the
@@ -28,7 +30,7 @@ const has = (object: JsonObject, field: string): boolean => Boolean(at(object, '
  */
 export function withoutServerFields(one: ObjectWithLive): ObjectWithLive {
   const { object, old, resource } = one;
-  if (!MARKS.some((field) => has(object, field))) return one;
+  if (!isExported(object)) return one;
   const metadata = without(object['metadata'] as JsonObject, SERVER_FIELDS);
   const given = member(metadata, 'annotations');
   const annotations = isObject(given) ? without(given, SERVER_ANNOTATIONS) : {};
@@ -55,10 +57,7 @@ export function exportWarnings(
     appliedBy,
   }: { readonly apply?: boolean; readonly serverSide?: boolean; readonly appliedBy?: string },
 ): readonly string[] {
-  const exported = Map.groupBy(
-    source.filter((object) => MARKS.some((field) => has(object, field))),
-    (object) => `${textAt(object, 'kind')}/${nameOf(object)}`,
-  );
+  const exported = Map.groupBy(source.filter(isExported), (object) => `${textAt(object, 'kind')}/${nameOf(object)}`);
   const found = requests.flatMap(({ operation, resource, namespace, name, old, manifest }) => {
     const file = exported
       .get(`${resource.kind}/${name}`)
