@@ -22,7 +22,7 @@ async function freshMachine(dir: string): Promise<NodeJS.ProcessEnv> {
   const built = Object.entries(await ensureBinaries(['etcd', 'kube-apiserver', 'kubectl']));
   const cases = built.map(([name, file]) => `${describeBinary(name as BinaryName).goPackage}) file='${file}' ;;`);
   const go = `#!/bin/sh
-if [ "$1" = env ]; then echo go1.26.0; exit; fi
+if [ "$1" = env ]; then echo go1.27.0; exit; fi
 if [ "$1" = list ]; then exit; fi
 while [ $# -gt 1 ]; do [ "$1" = -o ] && output=$2; shift; done
 case $1 in ${cases.join(' ')} esac

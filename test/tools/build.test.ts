@@ -49,7 +49,7 @@ exit ${exitCode}
 }
 
 test('simultaneous runs build once, later ones do not build', async () => {
-  const builds = installGo('go1.26.8');
+  const builds = installGo('go1.27.5');
   const lines: string[] = [];
   const options = { onProgress: (line: string) => lines.push(line) };
   const results = await Promise.all([ensureBinaries(['etcd'], options), ensureBinaries(['etcd'], options)]);
@@ -62,7 +62,7 @@ test('simultaneous runs build once, later ones do not build', async () => {
 });
 
 test('a failed build reports the messages of the compiler, and leaves no binary', async () => {
-  const builds = installGo('go1.26.8', 1);
+  const builds = installGo('go1.27.5', 1);
   const options = { onProgress: () => {} };
   await expect(ensureBinaries(['kubectl'], options)).rejects.toThrow(/go build of kubectl[^]*undefined: something/);
   await expect(ensureBinaries(['kubectl'], options)).rejects.toThrow('go build of kubectl');
@@ -70,7 +70,7 @@ test('a failed build reports the messages of the compiler, and leaves no binary'
 });
 
 test('a download of modules that fails is tried once more', async () => {
-  const builds = installGo('go1.26.8');
+  const builds = installGo('go1.27.5');
   writeFileSync(offline(), '');
   await ensureBinaries(['etcd'], { onProgress: () => {} });
   expect(builds()).toBe(1);
@@ -78,18 +78,18 @@ test('a download of modules that fails is tried once more', async () => {
 
 test('a missing Go is reported', async () => {
   vi.stubEnv('PATH', join(root, 'empty'));
-  const message = 'Go 1.26 or newer is needed to build etcd 3.6.8, but there is no `go` on the PATH';
+  const message = 'Go 1.27 or newer is needed to build etcd 3.6.8, but there is no `go` on the PATH';
   await expect(ensureBinaries(['etcd'])).rejects.toThrow(message);
 });
 
-test.each(['go1.25.9', 'go1.9'])('a Go that is too old is reported: %s', async (version) => {
+test.each(['go1.26.8', 'go1.9'])('a Go that is too old is reported: %s', async (version) => {
   const builds = installGo(version);
   await expect(ensureBinaries(['etcd'])).rejects.toThrow(`but \`go\` on the PATH is ${version}`);
   expect(builds()).toBe(0);
 });
 
 test('binaries in KUBEBUILDER_ASSETS are used', async () => {
-  const builds = installGo('go1.26.8');
+  const builds = installGo('go1.27.5');
   const assets = join(root, 'assets');
   mkdirSync(assets);
   writeFileSync(join(assets, 'etcd'), '', { mode: 0o755 });
@@ -101,7 +101,7 @@ test('binaries in KUBEBUILDER_ASSETS are used', async () => {
 });
 
 test('a binary in KUBEBUILDER_ASSETS that cannot run is reported, with a solution', async () => {
-  const builds = installGo('go1.26.8');
+  const builds = installGo('go1.27.5');
   const etcd = join(root, 'etcd');
   writeFileSync(etcd, '#!/bin/sh\necho "etcd: cannot execute binary file" >&2; exit 126\n', { mode: 0o755 });
   vi.stubEnv('KUBEBUILDER_ASSETS', root);
@@ -116,7 +116,7 @@ test.each([
   ['v1.36.0', 0],
   ['v1.35.9', 1],
 ])('a kubectl %s on the PATH leaves %i to build', async (gitVersion, expected) => {
-  const builds = installGo('go1.26.8');
+  const builds = installGo('go1.27.5');
   const kubectl = join(root, 'bin', 'kubectl');
   writeFileSync(kubectl, `#!/bin/sh\necho '{"clientVersion":{"gitVersion":"${gitVersion}"}}'\n`, { mode: 0o755 });
   const found = await ensureBinaries(['kubectl'], { onProgress: () => {} });
@@ -126,7 +126,7 @@ test.each([
 
 test('with a conda client, a control plane starts without a build', async () => {
   const path = process.env['PATH'];
-  const builds = installGo('go1.26.8', 1);
+  const builds = installGo('go1.27.5', 1);
   vi.stubEnv('PATH', `${join(root, 'bin')}:${path}`);
   const cluster = await startCluster({ dir: join(root, 'cluster'), mayDownload: true });
   try {
@@ -145,7 +145,7 @@ test('without a conda client, the quicker way is named until the binaries are bu
     return text;
   };
   expect(await said()).toMatch(/quicker.*put one of micromamba, mamba, conda on the PATH/);
-  installGo('go1.26.8');
+  installGo('go1.27.5');
   // Hides a kubectl of this machine, which would be taken instead of a built one.
   writeFileSync(join(root, 'bin', 'kubectl'), '', { mode: 0o755 });
   await ensureBinaries(['etcd', 'kube-apiserver', 'kubectl'], { onProgress: () => {} });

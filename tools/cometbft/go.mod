@@ -1,7 +1,7 @@
 // Pins the CometBFT that a release ships; see README.md.
 module kubectl-chain.test/cometbft
 
-go 1.26.0
+go 1.27.0
 
 require github.com/cometbft/cometbft v0.38.27
 

@@ -28,7 +28,7 @@ export function cacheDir(): string {
 }
 
 const PROGRESS_INTERVAL_MS = 10_000;
-const GO_VERSION_MIN = { major: 1, minor: 26 };
+const GO_VERSION_MIN = { major: 1, minor: 27 };
 /**
  * What runs beside a build goes first. Linux may also weigh whole sessions against each other, and a build is one. Not so the download of the
  * modules: a process that hardly runs misses the timeouts of its connections. One that fails is tried once more.
@@ -173,7 +173,9 @@ function runGoBuild(
     },
   );
   if (child.pid !== undefined) guard(child.pid);
-  const end = (): void => void (child.pid !== undefined && process.kill(-child.pid, 'SIGKILL'));
+  const end = (): void => {
+    if (child.pid !== undefined) process.kill(-child.pid, 'SIGKILL');
+  };
   signal?.addEventListener('abort', end);
 
   let tail = '';

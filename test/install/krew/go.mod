@@ -1,7 +1,7 @@
 // Builds the real krew binary; see the README.md beside or above this folder.
 module kubectl-chain.test/install/krew
 
-go 1.26.0
+go 1.27.0
 
 require sigs.k8s.io/krew v0.4.3
 

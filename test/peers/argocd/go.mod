@@ -1,7 +1,7 @@
 // Calls Argo CD's gitops-engine. Its release builds with kubectl up to 0.36; all else has the versions of ../flux and ../../control-plane/helm.
 module kubectl-chain.test/peers/argocd
 
-go 1.26.1
+go 1.27.0
 
 require (
 	github.com/argoproj/argo-cd/gitops-engine v0.0.0-20260914071520-c9c369efcc5b

@@ -1,6 +1,6 @@
 module kubectl-chain.test/peers/controllers
 
-go 1.26.8
+go 1.27.0
 
 require (
 	github.com/kedacore/keda/v2 v2.20.2

@@ -1,12 +1,12 @@
 // Independent verifiers; see README.md.
 module kubectl-chain.test/vectors/go
 
-go 1.26.0
+go 1.27.0
 
 require (
 	github.com/secure-systems-lab/go-securesystemslib v0.11.1
-	golang.org/x/crypto v0.55.0
-	golang.org/x/mod v0.32.0
+	golang.org/x/crypto v0.62.0
+	golang.org/x/mod v0.44.0
 )
 
-require golang.org/x/sys v0.47.0 // indirect
+require golang.org/x/sys v0.51.0 // indirect

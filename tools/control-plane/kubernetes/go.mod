@@ -1,7 +1,7 @@
 // Builds the programs of the test control plane; see ../README.md.
 module kubectl-chain.test/control-plane/kubernetes
 
-go 1.26.0
+go 1.27.0
 
 godebug default=go1.26
 

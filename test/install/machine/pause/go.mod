@@ -1,3 +1,3 @@
 module kubectl-chain.test/pause
 
-go 1.26
+go 1.27.0
