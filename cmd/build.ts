@@ -77,7 +77,7 @@ export async function compile(
     splitting: true,
     format: 'esm',
     platform: 'node',
-    target: 'node24',
+    target: 'node26',
     external: ['lmdb'],
     minifyWhitespace: true,
     minifySyntax: true,

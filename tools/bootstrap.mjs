@@ -1,5 +1,5 @@
-// The only file that runs on whatever Node (>= 20) the machine has. It installs the pinned dependencies, among them Node 24
-// itself, and hands over to the TypeScript sources. Everything else may assume Node 24.
+// The only file that runs on whatever Node (>= 20) the machine has. It installs the pinned dependencies, among them Node 26
+// itself, and hands over to the TypeScript sources. Everything else may assume Node 26.
 import { spawn, spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
@@ -81,14 +81,14 @@ function install() {
   writeFileSync(marker, lockHash());
 }
 
-function node24() {
-  if (Number(process.versions.node.split('.')[0]) >= 24) return process.execPath;
+function node26() {
+  if (Number(process.versions.node.split('.')[0]) >= 26) return process.execPath;
   const bundled = ['node', 'node-bin']
     .map((name) => join(root, 'node_modules', `${name}-${process.platform}-${process.arch}`, 'bin', 'node'))
     .find(existsSync);
   if (bundled) return bundled;
   return fail(
-    `Node 24 comes from npm for Linux and macOS only; on ${process.platform}-${process.arch} install Node >= 24 yourself.`,
+    `Node 26 comes from npm for Linux and macOS only; on ${process.platform}-${process.arch} install Node >= 26 yourself.`,
   );
 }
 
@@ -100,7 +100,7 @@ if (Number(process.versions.node.split('.')[0]) < 20)
   fail(`Node ${process.versions.node} is too old: install Node >= 20.`);
 
 await withInstallLock(install);
-const node = node24();
+const node = node26();
 const path = [dirname(node), join(root, 'node_modules', '.bin'), process.env.PATH].join(':');
 const child = spawn(node, [join(root, entry), ...(tier ? [tier] : []), ...args], {
   cwd: root,

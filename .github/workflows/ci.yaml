@@ -27,7 +27,7 @@ jobs:
     runs-on: ubuntu-24.04
     # Tests install Debian's packages, create namespaces and mounts, and wait for orphaned processes to be reaped.
     container: &container
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --privileged --init
       volumes: ['/usr/share/miniconda:/usr/share/miniconda']
     # Up to 50 minutes of tests; with a cold cache, Kubernetes is compiled too.
@@ -41,7 +41,7 @@ jobs:
         with: { persist-credentials: false, fetch-depth: 0 }
       - &setup-node
         uses: actions/setup-node@2028fbc5c25fe9cf00d9f06a71cc4710d4507903 # v6.0.0
-        with: { node-version: 24 }
+        with: { node-version: 26 }
       - &setup-tools
         name: Set up the tools of the tests
         run: |
@@ -146,13 +146,13 @@ jobs:
     if: github.event_name == 'push' && github.ref_type == 'tag'
     runs-on: ubuntu-24.04
     # The images take their C libraries from the build machine, and Debian's archive has both architectures.
-    container: golang:1.26-bookworm
+    container: golang:1.27-bookworm
     timeout-minutes: 45
     steps:
       - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
         with: { persist-credentials: false }
       - uses: actions/setup-node@2028fbc5c25fe9cf00d9f06a71cc4710d4507903 # v6.0.0
-        with: { node-version: 24, package-manager-cache: false }
+        with: { node-version: 26, package-manager-cache: false }
       - name: Check that the tag is the version, and that the changelog calls it released
         run: |
           test "$GITHUB_REF_NAME" = "v$(node -p 'require("./package.json").version')"

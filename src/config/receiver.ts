@@ -95,7 +95,7 @@ export function addressOf(
   if (caFile === undefined) return { url: address };
   const ca = read('CA file', caFile);
   try {
-    void new X509Certificate(ca);
+    new X509Certificate(ca);
   } catch (cause) {
     throw new ChainError('NODE_RECEIVER_UNUSABLE', { file: caFile, problem: 'it contains no certificate' }, { cause });
   }

@@ -1,5 +1,5 @@
 /** Verifies tokens of ServiceAccounts with the cluster's public keys. Unlike a TokenReview, this needs no right beyond those of every ServiceAccount. */
-import { createPublicKey, verify, type JsonWebKey } from 'node:crypto';
+import { createPublicKey, verify, type webcrypto } from 'node:crypto';
 import { z } from 'zod';
 import { ChainError } from '../errors/chain-error.ts';
 import { KubeHttp } from './kube-http.ts';
@@ -26,7 +26,7 @@ function partOf<T>(schema: z.ZodType<T>, part = ''): T | undefined {
 export class AccountTokens {
   readonly #access: () => ClusterConfig;
   readonly #nowMs: () => number;
-  #keys: { readonly readMs: number; readonly all: Promise<readonly JsonWebKey[]> } | undefined;
+  #keys: { readonly readMs: number; readonly all: Promise<readonly webcrypto.JsonWebKey[]> } | undefined;
 
   constructor(access: () => ClusterConfig, nowMs: () => number) {
     this.#access = access;
@@ -41,7 +41,7 @@ export class AccountTokens {
     if (!claims.aud.includes(audience)) return `it is not for the audience ${audience}`;
     if (claims.sub !== user) return 'it belongs to another ServiceAccount';
     if (claims.exp * 1_000 + CLOCK_SLACK_MS < this.#nowMs()) return 'it has expired';
-    const hasSigned = (jwk: JsonWebKey): boolean =>
+    const hasSigned = (jwk: webcrypto.JsonWebKey): boolean =>
       jwk['alg'] === header.alg &&
       verify(
         DIGESTS[header.alg],
@@ -52,14 +52,14 @@ export class AccountTokens {
     return (await this.#currentKeys()).some(hasSigned) ? undefined : 'it was not signed by this cluster';
   }
 
-  #currentKeys(): Promise<readonly JsonWebKey[]> {
+  #currentKeys(): Promise<readonly webcrypto.JsonWebKey[]> {
     const readMs = this.#nowMs();
     if (this.#keys === undefined || Math.abs(readMs - this.#keys.readMs) > KEYS_VALID_MS)
       this.#keys = { readMs, all: this.#readKeys() };
     return this.#keys.all;
   }
 
-  async #readKeys(): Promise<readonly JsonWebKey[]> {
+  async #readKeys(): Promise<readonly webcrypto.JsonWebKey[]> {
     const http = new KubeHttp(this.#access);
     try {
       const found = await http.get(KEYS_PATH, { accept: '*/*' });
@@ -68,7 +68,7 @@ export class AccountTokens {
           path: KEYS_PATH,
           reason: 'the API server does not publish its keys',
         });
-      return (found as unknown as { readonly keys: readonly JsonWebKey[] }).keys;
+      return (found as unknown as { readonly keys: readonly webcrypto.JsonWebKey[] }).keys;
     } finally {
       http.close();
     }

@@ -328,8 +328,9 @@ export class ObserverService {
         if (!isCurrent()) throw new Error('the results of its canaries are waiting for a quorum');
         checkLogged(await own.submit({ kind: 'canary-report', cluster, ...report }), 'the results of its canaries');
       },
-      publishResult: async (proposal, result, secret) =>
-        void (await own.submit({ kind: 'task-result', proposal, result, secret })),
+      publishResult: async (proposal, result, secret) => {
+        await own.submit({ kind: 'task-result', proposal, result, secret });
+      },
       publishHooks: async (hooks, throughVersion) => {
         this.#guardSequence = Math.max(this.#guardSequence + 1, Date.now());
         await own.submit({ kind: 'guard-seen', cluster, sequence: this.#guardSequence, hooks, throughVersion });

@@ -71,7 +71,9 @@ export function offChainParts({ config, self, host, own, duty, log, info, warn, 
     registered: (name) => app.clusterKeyId(name),
     clusters,
     makesKeys: () => duty.isMine,
-    publish: async (cluster, keyId) => void (await own.submit({ kind: 'cluster-key', cluster, keyId })),
+    publish: async (cluster, keyId) => {
+      await own.submit({ kind: 'cluster-key', cluster, keyId });
+    },
     info,
     warn,
   });

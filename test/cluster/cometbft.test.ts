@@ -35,7 +35,9 @@ async function engineOfHead(): Promise<string> {
 async function underLoad(namespace: string, ...steps: readonly (() => Promise<unknown>)[]): Promise<void> {
   const { playground } = world;
   const writing = await startWriting(playground, namespace);
-  onTestFinished(async () => void (await writing.stop()));
+  onTestFinished(async () => {
+    await writing.stop();
+  });
   for (const [i, step] of steps.entries()) {
     await step();
     // More than can have been in progress.

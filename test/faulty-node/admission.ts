@@ -97,7 +97,9 @@ export const crashesWithSpooledBatch: Fault = (ports, { isTriggered }) =>
     submitter: overriding(submitter, {
       submit: async (tx, ...rest) => {
         if (app.kindOf(tx) !== 'spooled-record') return submitter.submit(tx, ...rest);
-        const crashAt = (step: Trigger): void => void (isTriggered(step) && process.kill(process.pid, 'SIGKILL'));
+        const crashAt = (step: Trigger): void => {
+          if (isTriggered(step)) process.kill(process.pid, 'SIGKILL');
+        };
         crashAt('before-submit');
         const submitting = submitter.submit(tx, ...rest);
         await nextTurn();

@@ -87,7 +87,9 @@ export const stallsSnapshot: Fault = (ports) => {
         connected.add(peer);
         if (hasAll()) allConnected.resolve();
       },
-      onMessage: (...args) => void (hasAll() && handlers.onMessage(...args)),
+      onMessage: (...args) => {
+        if (hasAll()) handlers.onMessage(...args);
+      },
     };
   });
   return withMesh(deaf, (mesh) => ({

@@ -162,7 +162,9 @@ test.each([
     { metadata: { name: 'block' }, provisioner: 'ebs.csi.aws.com' },
   ].map((one) => ({ apiVersion: 'storage.k8s.io/v1', kind: 'StorageClass', ...one }));
   await kube.run(['create', '--filename=-'], JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
-  onTestFinished(async () => void (await kubectl('delete storageclass shared block')));
+  onTestFinished(async () => {
+    await kubectl('delete storageclass shared block');
+  });
   expect((await world.run(...company)).err).toMatch(/StorageClass shared has NFS[^]*the cluster has: block\./);
   expect(await kube.get('/api/v1/namespaces/chain')).toBeUndefined();
 });

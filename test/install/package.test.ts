@@ -71,7 +71,7 @@ describe('the package', () => {
     expect(await run('chain-node', ['--help'], { prefix })).toEqual({
       code: 1,
       out: '',
-      err: 'chain-node needs Node.js 24 or newer, and node is v22.11.0: install it\n',
+      err: 'chain-node needs Node.js 26 or newer, and node is v22.11.0: install it\n',
     });
   });
 

@@ -75,7 +75,9 @@ test('a broken network between Pods is not taken for a restriction', async () =>
   const nft = (rules: string) => site.machine.must('nft', rules);
   const drop = `ip saddr 10.244.0.0/24 ip saddr != ${API_SERVER} ip daddr 10.244.0.0/24 ip daddr != ${API_SERVER} drop`;
   await nft(`table ip broken { chain pods { type filter hook postrouting priority 200; ${drop}; }; }`);
-  onTestFinished(async () => void (await nft('delete table ip broken')));
+  onTestFinished(async () => {
+    await nft('delete table ip broken');
+  });
   expect(await alice('! kubectl chain node try port')).toContain('could not reach even an open port of acme-0');
   expect(await item()).toMatchObject({ state: 'failing' });
 });

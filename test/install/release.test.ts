@@ -144,7 +144,7 @@ test("the archive without Node.js uses the machine's Node.js, and reports if it 
 
   await expect(start(oldNode)).rejects.toMatchObject({
     code: 1,
-    stderr: 'kubectl chain needs Node.js 24 or newer on the PATH, and found v22.11.0: install it\n',
+    stderr: 'kubectl chain needs Node.js 26 or newer on the PATH, and found v22.11.0: install it\n',
   });
 });
 

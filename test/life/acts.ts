@@ -1,5 +1,5 @@
 /** What happens in a company, as plain data that fast-check draws and shrinks. An act that is impossible at its time does nothing. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { isHook, type Name, type Setting, type User } from './company.ts';
 
 /** Any edit of an absent object creates it. One that its kind lacks sets the content, or else the label. `version` sets both, as charts do. */

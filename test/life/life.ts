@@ -97,7 +97,8 @@ class Player {
         const { state, approval } = accepted;
         const to =
           state && withFields(state, { restartedAt: now?.restartedAt, replicas: state.replicas ?? now?.replicas });
-        return void (await this.#referee.attempt({ name: act.name, to, user: actorOf(act.by, approval) }));
+        await this.#referee.attempt({ name: act.name, to, user: actorOf(act.by, approval) });
+        return;
       }
       case 'exempt write':
         return this.#exemptWrite(act);
@@ -221,7 +222,10 @@ class Player {
     const change = this.#changes.scaling(edited);
     const request = { ...change, user };
     const { verdict, answer } = await this.#referee.compare(request);
-    if (answer.isAdmitted || verdict.must === 'admit') return void (await this.#referee.attempt(request));
+    if (answer.isAdmitted || verdict.must === 'admit') {
+      await this.#referee.attempt(request);
+      return;
+    }
     const { proposal } = await this.#world.send(request);
     await this.#reasons.complete(proposal, user);
     await this.#approve(proposal, { author: user, changes: [change] }, applied, true);

@@ -131,5 +131,5 @@ async function exportKey(key: webcrypto.CryptoKey): Promise<string> {
 }
 
 function importKey(format: 'pkcs8' | 'spki', der: Buffer, usage: 'sign' | 'verify'): Promise<webcrypto.CryptoKey> {
-  return webcrypto.subtle.importKey(format, der, ALGORITHM, true, [usage]);
+  return webcrypto.subtle.importKey(format, new Uint8Array(der), ALGORITHM, true, [usage]);
 }

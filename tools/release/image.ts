@@ -26,7 +26,7 @@ import {
 import { tar, type Entry } from '../../src/files/tar.ts';
 
 const USER_ID = 65532;
-/** The package has several modules; Node.js 24 loads this one. */
+/** The package has several modules; Node.js 26 loads this one. */
 const NATIVE_MODULE = 'node.napi.glibc.node';
 const MANIFEST = 'application/vnd.oci.image.manifest.v1+json';
 const INDEX = 'application/vnd.oci.image.index.v1+json';

@@ -14,9 +14,9 @@ const ARCHITECTURES = {
 } as const;
 export type Arch = keyof typeof ARCHITECTURES;
 
-const PACKAGES = ['libc6', 'libgcc-s1', 'libstdc++6'];
+const PACKAGES = ['libatomic1', 'libc6', 'libgcc-s1', 'libstdc++6'];
 const SHOW = ['--show', '--showformat=${Package} ${Version} ${Architecture} ${source:Package}\n'];
-const LIBRARY = /^(ld-linux-.*|lib(c|dl|gcc_s|m|pthread|stdc\+\+))\.so\.\d+$/;
+const LIBRARY = /^(ld-linux-.*|lib(atomic|c|dl|gcc_s|m|pthread|stdc\+\+))\.so\.\d+$/;
 
 /** Where distributions keep the notices of glibc and of the runtime of GCC: Debian and Ubuntu, then Fedora and Arch. */
 const NOTICES = {
@@ -46,15 +46,17 @@ export function libraryLicenses(): Entry[] {
 
 /** The libraries on this machine that the binaries need. */
 export function installedLibraries(programs: readonly string[]): Contents {
-  const files = programs.flatMap(
-    (program) => execFileSync('ldd', [program], { encoding: 'utf8' }).match(/(?<=\s)\/\S+/g) ?? [],
-  );
+  const { debian, loader } = ARCHITECTURES[process.arch as Arch];
+  // Unlike ldd, this searches only the loader's own folders, as it will in the image. The machine may prefer libraries from elsewhere.
+  const list = (program: string): string =>
+    execFileSync(`/${loader}`, ['--inhibit-cache', '--list', program], { encoding: 'utf8', env: {} });
+  const files = programs.flatMap((program) => list(program).match(/(?<=\s)\/\S+/g) ?? []);
   const entries = [...new Set(files)].map((file) => ({
     path: file.slice(1),
     content: readFileSync(file),
     mode: 0o755,
   }));
-  const names = PACKAGES.map((name) => `${name}:${ARCHITECTURES[process.arch as Arch].debian}`);
+  const names = PACKAGES.map((name) => `${name}:${debian}`);
   const { status, stdout } = spawnSync('dpkg-query', [...SHOW, ...names], { encoding: 'utf8' });
   // Without dpkg, the SBOM names the libraries but not their versions.
   const unversioned = Object.keys(NOTICES).map((name): Component => ({

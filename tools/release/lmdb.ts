@@ -10,7 +10,7 @@ export function lmdbPackages(platforms: readonly string[]): string[] {
   return [...requiredPackages(['lmdb']), ...platforms.map(nativePackage)];
 }
 
-/** What Node.js 24 loads of these packages, below `path`: no C sources, and only the addons for Node-API. */
+/** What Node.js 26 loads of these packages, below `path`: no C sources, and only the addons for Node-API. */
 export function lmdbFiles(platforms: readonly string[], path: string, aside: string): Entry[] {
   const isLoaded = (file: string): boolean =>
     (['.js', '.cjs', '.json'].includes(extname(file)) && !file.includes('/.')) ||

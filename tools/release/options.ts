@@ -11,7 +11,7 @@ export type Part = (typeof PARTS)[number];
 const RELEASE_FILE = /^(kubectl-chain-.+|chain\.yaml|SHA256SUMS(\.sig|\.asc)?)$/;
 
 /** The anonymous volume keeps the packages for Linux out of the checkout. */
-const IN_CONTAINER = 'docker run --rm -v "$PWD:/src" -v /src/node_modules -w /src node:24-bookworm';
+const IN_CONTAINER = 'docker run --rm -v "$PWD:/src" -v /src/node_modules -w /src node:26-bookworm';
 
 export interface Options {
   readonly out: string;

@@ -61,7 +61,7 @@ export function optionsFromFlags({ listen, node, webhookCa }: FailoverFlags): Fa
 function readCaBundle(file: string): string {
   const pem = caBundleIn(file, readText('CA file', file), 'webhookCa');
   try {
-    void new X509Certificate(pem);
+    new X509Certificate(pem);
   } catch (cause) {
     throw new ChainError('FAILOVER_NO_CA', { file }, { cause });
   }

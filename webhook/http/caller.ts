@@ -45,7 +45,8 @@ export function isTrusted(socket: TLSSocket, { commonName }: CallerRule): boolea
 }
 
 interface Caller {
-  readonly commonName: string | undefined;
+  /** A list, which equals no rule, if the subject has several. */
+  readonly commonName: string | readonly string[] | undefined;
 }
 
 const callers = new WeakMap<TLSSocket, Caller>();

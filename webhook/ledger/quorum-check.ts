@@ -35,7 +35,9 @@ export class QuorumCheck {
       await waitUntilReady(Math.min(waitMaxMs, (deadlineMs - now()) * waitShare));
     const code = notReadyReason()?.code;
     if (code === undefined) return undefined;
-    const keepBody = async (): Promise<void> => void (await putBody({ attestation, body, command: undefined }, true));
+    const keepBody = async (): Promise<void> => {
+      await putBody({ attestation, body, command: undefined }, true);
+    };
     const used = code === 'NO_QUORUM' ? await tickets?.spend(attestation, keepBody) : undefined;
     if (used !== undefined) return { kind: 'ticket', ...used };
     const known = code === 'NO_QUORUM' ? outage?.(attestation.attributes.user) : undefined;

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { accessSync, constants, existsSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import type { DatabaseSync } from 'node:sqlite';
+import { DatabaseSync } from 'node:sqlite';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ChainError } from '../../errors/chain-error.ts';
 import { storeFailure } from './failure.ts';
@@ -82,9 +82,7 @@ function inUse(dir: string, holder: Holder | undefined, isLocked: boolean): Chai
 function lockExclusively(file: string): DatabaseSync | undefined {
   // SQLite would silently open a file that it may not write for reading, and take no exclusive lock.
   if (existsSync(file)) accessSync(file, constants.R_OK | constants.W_OK);
-  // Not imported: Node.js 24 warned about this module in its first releases, and most commands do not need it.
-  const sqlite = process.getBuiltinModule('node:sqlite');
-  const db = new sqlite.DatabaseSync(file);
+  const db = new DatabaseSync(file);
   try {
     db.exec('PRAGMA journal_mode = MEMORY; BEGIN EXCLUSIVE');
     return db;

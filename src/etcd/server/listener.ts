@@ -80,7 +80,7 @@ function readCredentials(settings: StoreSettings['api']): SecureContextOptions {
   const [what, file] = ['client CA of the etcd API', settings.clientCa];
   const ca = readText(what, file);
   try {
-    void new X509Certificate(ca);
+    new X509Certificate(ca);
   } catch (cause) {
     throw new ChainError('NODE_FILE_UNREADABLE', { what, file, reason: 'it has no PEM certificate' }, { cause });
   }

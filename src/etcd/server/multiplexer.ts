@@ -23,7 +23,8 @@ export function multiplex(
   const http1Server = http.createServer(({ method = '', url = '' }, response) => {
     void answer(method, url).then(({ status, headers, body }) => response.writeHead(status, headers).end(body));
   });
-  const http2Server = http2.createServer(SESSION_OPTIONS).on('stream', (stream, request) => {
+  const http2Server = http2.createServer(SESSION_OPTIONS);
+  http2Server.on('stream', (stream: http2.ServerHttp2Stream, request) => {
     if (request['content-type']?.startsWith('application/grpc'))
       return (grpc as unknown as GrpcInternals)._streamHandler([], stream, request);
     stream.on('error', () => stream.destroy()).resume();

@@ -17,7 +17,9 @@ async function chain(member: string | null, line: string): Promise<string> {
   return stdout;
 }
 
-const healthy = async (): Promise<void> => void (await chain(null, 'status --wait-for healthy --timeout 90s'));
+const healthy = async (): Promise<void> => {
+  await chain(null, 'status --wait-for healthy --timeout 90s');
+};
 
 const create = (name: string) => world.playground.kubectl('bob', ['create', 'configmap', name, '-n', 'shop']);
 

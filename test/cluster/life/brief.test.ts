@@ -46,6 +46,6 @@ test('P1 a night that is widened and extended is one ratification', LONG, async 
   expect((await play(company(), life, TIMELESS)).stored).toEqual(edits.map(() => 'break-glass'));
 });
 
-test.for(drawLives(SEED, 2, 6))('P1 random life %# finds no surprise', LONG, async (life) => {
+test.for(await drawLives(SEED, 2, 6))('P1 random life %# finds no surprise', LONG, async (life) => {
   expect((await play(company(), withoutTime(life), TIMELESS)).violations).toEqual([]);
 });

@@ -13,10 +13,10 @@ function isWorthItsTime({ acts }: Life): boolean {
   return waits.length === 1 && isApproved && !JSON.stringify(acts).includes('insisting');
 }
 
-test.for(
-  drawLives(2_000 + SEED, 200, 8)
-    .filter(isWorthItsTime)
-    .slice(0, 6),
-)('P1 random life %#, in which deadlines pass, finds no surprise', { timeout: 1_200_000 }, async (life) => {
-  expect((await play(company(), life, SHORT)).violations).toEqual([]);
-});
+test.for((await drawLives(2_000 + SEED, 200, 8)).filter(isWorthItsTime).slice(0, 6))(
+  'P1 random life %#, in which deadlines pass, finds no surprise',
+  { timeout: 1_200_000 },
+  async (life) => {
+    expect((await play(company(), life, SHORT)).violations).toEqual([]);
+  },
+);

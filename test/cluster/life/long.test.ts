@@ -85,7 +85,9 @@ test.for(Object.entries(CASES))('P1 %s', LONG, async ([, { stored, ...life }]) =
 });
 
 /** `shared.test.ts` has the playground for several companies. */
-const LIVES = drawLives(1_000 + SEED, 60, 12, { isWide: true }).filter(({ setting }) => setting?.isShared !== true);
+const LIVES = (await drawLives(1_000 + SEED, 60, 12, { isWide: true })).filter(
+  ({ setting }) => setting?.isShared !== true,
+);
 
 test.for(LIVES.slice(0, 16))('P1 random life %# finds no surprise', LONG, async (life) => {
   expect((await play(company(), withoutTime(life), TIMELESS)).violations).toEqual([]);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Summary } from '../../../cmd/kubectl-chain/audit/report/collect.ts';
 import { lives, type Act, type Life, type Reach } from '../../life/acts.ts';
 import { live, type Outcome } from '../../life/life.ts';
@@ -21,9 +21,9 @@ export const TIMELESS: Periods = {
 export const SHORT: Periods = { executionMs: 30_000, rollbackMs: 50_000, finishMs: 6_000, reportMs: 150_000 };
 
 /** None is very short, because governing its namespace takes as long as several acts. */
-export function drawLives(seed: number, count: number, maxActs: number, reach?: Reach): readonly Life[] {
+export function drawLives(seed: number, count: number, maxActs: number, reach?: Reach): Promise<readonly Life[]> {
   const long = lives(maxActs, reach).filter(({ acts }) => acts.length >= maxActs / 2);
-  return fc.sample(long, { seed, numRuns: count, unbiased: true });
+  return fc.sample<Life>(long, { seed, numRuns: count, plugins: [fc.unbiased()] });
 }
 
 /** Without the acts that wait, and without requests that observers report only after a minute. */

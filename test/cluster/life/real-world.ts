@@ -188,7 +188,9 @@ export class RealWorld implements World {
   async grantAccess(user: User): Promise<() => Promise<void>> {
     const access = ['access', `--namespace=${this.namespace}`, '--allow=restart,scale', '--reason=INC-7'];
     const proposal = await this.#company.decide(access, user);
-    return async () => void (await this.#company.must(user, ['withdraw', String(proposal), '--yes']));
+    return async () => {
+      await this.#company.must(user, ['withdraw', String(proposal), '--yes']);
+    };
   }
 
   async breakGlass(change: Change): Promise<boolean> {

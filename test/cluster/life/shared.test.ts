@@ -32,7 +32,7 @@ test('P1 a deployer whom a vote has named for any company can roll it back', LON
 });
 
 /** An outage is one node's here, and the others go on. */
-const LIVES = drawLives(3_000 + SEED, 100, 8, { isWide: true }).filter(
+const LIVES = (await drawLives(3_000 + SEED, 100, 8, { isWide: true })).filter(
   ({ setting, acts }) => setting?.isShared === true && !acts.some(({ act }) => act === 'outage'),
 );
 

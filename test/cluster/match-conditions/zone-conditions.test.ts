@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import {
   decodeReview,
@@ -57,8 +57,8 @@ test(
   'P1 the API server calls exactly one entry of a hook, and it is that of the zone in which the server sees the request',
   { timeout: 300_000 },
   async () => {
-    const zones = [[], [{}], [{ names: ['a.b', 'w*'] }], ...fc.sample(randomSelectors, 21)].map((selectors) =>
-      zoneFor(...selectors),
+    const zones = [[], [{}], [{ names: ['a.b', 'w*'] }], ...(await fc.sample(randomSelectors, { numRuns: 21 }))].map(
+      (selectors) => zoneFor(...selectors),
     );
     const calls: { readonly path: string; readonly review: DecodedAdmissionReview }[] = [];
     const authority = await createAuthority('zones');

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Pod } from '../../../src/kube/objects.ts';
 import { podRequests } from '../../../src/observer/metering/pod-requests.ts';
@@ -58,7 +58,7 @@ const pod = fc
 
 test("our formula agrees with Kubernetes' PodRequests on 1,000 generated Pods", async () => {
   const { 'pod-requests': program } = await ensureBinaries(['pod-requests']);
-  const pods = fc.sample(pod, 1_000);
+  const pods = await fc.sample(pod, { numRuns: 1_000 });
   const theirs = JSON.parse(execFileSync(program, { input: JSON.stringify(pods), encoding: 'utf8' })) as object[];
   expect(theirs).toHaveLength(1_000);
   for (const [i, one] of pods.entries()) {

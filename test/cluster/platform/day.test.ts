@@ -14,7 +14,9 @@ const REFUSED = /GOVERNANCE_VOTES_(REQUIRED|MISSING)/;
 const HOOK_DOWN = 'failed calling webhook';
 
 const chat = new ReceiverServer();
-const world = withCompany(MANAGED_CLUSTER, async () => void (await chat.start()));
+const world = withCompany(MANAGED_CLUSTER, async () => {
+  await chat.start();
+});
 afterAll(() => chat.close());
 
 const kubectl = async (user: string, line: string): Promise<string> =>

@@ -14,10 +14,11 @@ const world = withCompany({}, async (started) => {
 });
 
 let replicas = 0;
-const writeStatus = async (): Promise<void> =>
-  void (await pipeline.passes(
+const writeStatus = async (): Promise<void> => {
+  await pipeline.passes(
     `kubectl patch deployment web -n shop --subresource=status --type=merge -p '{"status":{"replicas":${++replicas}}}'`,
-  ));
+  );
+};
 const exportWith = (image: string, file = 'export.yaml'): Promise<string> =>
   pipeline.passes(
     `kubectl get deployments -n shop -o yaml --show-managed-fields | sed 's/image: web:.*/image: ${image}/' > ${file}`,

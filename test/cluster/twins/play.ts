@@ -2,7 +2,7 @@
 import type { CommandResult } from '../../../tools/playground/run-command.ts';
 import { advised, askingDeployer, type Attempt } from './advice.ts';
 import { AUTHORS, type Case, type Change } from './cases.ts';
-import { Desk, type Command } from './desk.ts';
+import { Desk } from './desk.ts';
 import { difference, withoutNotesOn, type State } from './state.ts';
 import { WAIT_MS, type Twins } from './twins.ts';
 import { violations, type Observed } from './verdict.ts';

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
 import { Table, type KeyRange, type Write } from '../../../src/db/lmdb/table.ts';
 import type { Life } from '../world/life.ts';
@@ -44,7 +44,7 @@ const act = fc.oneof(
 describe('the model of LMDB for the simulator', () => {
   it('gives the same answers as the real one for any writes, deletions and reads, synced or not', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.array(act, { maxLength: 30 }), async (acts) => {
+      fc.property(fc.array(act, { maxLength: 30 }), async (acts) => {
         const model = new Table('model', new ModelDatabase(new DatabaseFile(), life, new DiskHealth()));
         const real = Table.open(join(dir, `${serial++}`), { readOnly: false });
         try {

@@ -117,7 +117,9 @@ export class StoreNode implements Endpoint {
 
   #enter(life: Life, run: () => unknown): void {
     if (life.isOver) return;
-    const threw = (error: unknown): void => void (life.isOver || this.#world.threw(this, error));
+    const threw = (error: unknown): void => {
+      if (!life.isOver) this.#world.threw(this, error);
+    };
     try {
       const result = inside(life, run);
       if (result instanceof Promise) result.catch(threw);
@@ -141,7 +143,9 @@ export class StoreNode implements Endpoint {
       limits,
       main: this.#world.mainChainOf(this),
       log: quietLogger,
-      fatal: (error) => void (life.isOver || this.#world.threw(this, error)),
+      fatal: (error) => {
+        if (!life.isOver) this.#world.threw(this, error);
+      },
       world: {
         verify: keys.backend.verifyEd25519,
         openTable: (dir) => new Table(dir, new ModelDatabase(this.#database, life, this.health)),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { isChainError } from '../../../src/errors/chain-error.ts';
 import {
@@ -63,9 +63,9 @@ describe('the digest', () => {
     }
   });
 
-  it('ignores any bookkeeping', () => {
+  it('ignores any bookkeeping', async () => {
     const before = digestOf(deploymentUpdate((object) => void (object['spec'].replicas = 9)));
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.jsonValue({ maxDepth: 2 }),
         fc.jsonValue({ maxDepth: 2 }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { ByteReader, ByteWriter } from '../../../src/codec/index.ts';
 import { expectCode } from './expect-code.ts';
@@ -22,8 +22,8 @@ const field = fc.oneof(
 );
 
 describe('binary fields', () => {
-  test('are big-endian as DataView writes them', () => {
-    fc.assert(
+  test('are big-endian as DataView writes them', async () => {
+    await fc.assert(
       fc.property(fc.maxSafeNat(), (value) => {
         expect([...new ByteWriter().u8(value & 0xff).finish()]).toEqual(model(1, value & 0xff));
         expect([...new ByteWriter().u16(value & 0xffff).finish()]).toEqual(model(2, value & 0xffff));
@@ -33,8 +33,8 @@ describe('binary fields', () => {
     );
   });
 
-  test('of any sequence are read back, and nothing is left', () => {
-    fc.assert(
+  test('of any sequence are read back, and nothing is left', async () => {
+    await fc.assert(
       fc.property(fc.array(field, { maxLength: 20 }), (fields) => {
         const writer = new ByteWriter();
         for (const { kind, value } of fields) {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
   bytesEqual,
@@ -16,8 +16,8 @@ import { expectCode } from './expect-code.ts';
 const bytes = fc.uint8Array({ maxLength: 70 });
 
 describe('byte strings', () => {
-  test('compare in the order of Buffer.compare and are equal only when every byte is', () => {
-    fc.assert(
+  test('compare in the order of Buffer.compare and are equal only when every byte is', async () => {
+    await fc.assert(
       fc.property(bytes, bytes, (a, b) => {
         expect(Math.sign(compareBytes(a, b))).toBe(Buffer.compare(a, b));
         expect(bytesEqual(a, b)).toBe(Buffer.compare(a, b) === 0);
@@ -41,8 +41,8 @@ describe('byte strings', () => {
 });
 
 describe('hexadecimal', () => {
-  test('agrees with Buffer, and decodes to the same bytes', () => {
-    fc.assert(
+  test('agrees with Buffer, and decodes to the same bytes', async () => {
+    await fc.assert(
       fc.property(bytes, (value) => {
         expect(toHex(value)).toBe(Buffer.from(value).toString('hex'));
         expect(fromHex(toHex(value))).toEqual(value);
@@ -67,8 +67,8 @@ describe('hexadecimal', () => {
 });
 
 describe('base64', () => {
-  test('agrees with Buffer, and decodes to the same bytes', () => {
-    fc.assert(
+  test('agrees with Buffer, and decodes to the same bytes', async () => {
+    await fc.assert(
       fc.property(bytes, (value) => {
         expect(toBase64(value)).toBe(Buffer.from(value).toString('base64'));
         expect(fromBase64(toBase64(value))).toEqual(value);
@@ -126,8 +126,8 @@ describe('base64', () => {
 });
 
 describe('UTF-8', () => {
-  test('decodes every well-formed text to itself, including byte order marks', () => {
-    fc.assert(
+  test('decodes every well-formed text to itself, including byte order marks', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: 'binary' }), (text) => {
         const well = text.toWellFormed();
         expect(utf8Decode(utf8Encode(well))).toBe(well);

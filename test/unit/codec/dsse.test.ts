@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
   decodeEnvelope,
@@ -25,8 +25,8 @@ const envelope = fc.record({
 });
 
 describe('a DSSE envelope', () => {
-  test('has one form, and any content is decoded unchanged', () => {
-    fc.assert(
+  test('has one form, and any content is decoded unchanged', async () => {
+    await fc.assert(
       fc.property(envelope, (value) => {
         const bytes = encodeEnvelope(value);
         expect(bytes).not.toContain(0x0a);
@@ -105,9 +105,9 @@ describe('the pre-authentication encoding', () => {
     expect(utf8Decode(preAuthEncoding('', line('')))).toBe('DSSEv1 0  0 ');
   });
 
-  test('differs for any two pairs of type and payload', () => {
+  test('differs for any two pairs of type and payload', async () => {
     const text = fc.string({ unit: fc.constantFrom('a', ' ', '1', 'é'), maxLength: 4 });
-    fc.assert(
+    await fc.assert(
       fc.property(text, text, text, text, (t1, p1, t2, p2) => {
         const same = t1 === t2 && p1 === p2;
         expect(utf8Decode(preAuthEncoding(t1, line(p1))) === utf8Decode(preAuthEncoding(t2, line(p2)))).toBe(same);

@@ -1,5 +1,5 @@
 import canonicalize from 'canonicalize';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { canonicalJson, canonicalText, parseJson, utf8Decode, utf8Encode } from '../../../src/codec/index.ts';
 import { expectCode } from './expect-code.ts';
@@ -7,8 +7,8 @@ import { expectCode } from './expect-code.ts';
 const canonicalOf = (text: string) => canonicalText(parseJson(utf8Encode(text)));
 
 describe('canonical JSON', () => {
-  test('is equal to the output of an RFC 8785 library, for every value of JSON.parse', () => {
-    fc.assert(
+  test('is equal to the output of an RFC 8785 library, for every value of JSON.parse', async () => {
+    await fc.assert(
       fc.property(fc.jsonValue({ stringUnit: 'grapheme', maxDepth: 5 }), (value) => {
         expect(canonicalText(value)).toBe(canonicalize(value));
         expect(utf8Decode(canonicalJson(value))).toBe(canonicalize(value));
@@ -25,8 +25,8 @@ describe('canonical JSON', () => {
     expect(Buffer.from(canonicalJson(value)).equals(Buffer.from(canonicalize(value) ?? ''))).toBe(true);
   });
 
-  test('is a fixed point: canonical bytes are parsed and written identically', () => {
-    fc.assert(
+  test('is a fixed point: canonical bytes are parsed and written identically', async () => {
+    await fc.assert(
       fc.property(fc.jsonValue({ stringUnit: 'grapheme', maxDepth: 5 }), (value) => {
         const bytes = canonicalJson(value);
         expect(canonicalJson(parseJson(bytes))).toEqual(bytes);
@@ -34,8 +34,8 @@ describe('canonical JSON', () => {
     );
   });
 
-  test('does not depend on the order of the members', () => {
-    fc.assert(
+  test('does not depend on the order of the members', async () => {
+    await fc.assert(
       fc.property(fc.dictionary(fc.string({ unit: 'grapheme' }), fc.integer()), (value) => {
         const turned = Object.fromEntries(Object.entries(value).reverse());
         expect(canonicalText(turned)).toBe(canonicalText(value));

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { exactNumber, isJsonNumberText, parseJson, utf8Encode } from '../../../src/codec/index.ts';
 import type { Json } from '../../../src/types/json.ts';
@@ -7,8 +7,8 @@ import { expectCode } from './expect-code.ts';
 const parse = (text: string, limits = {}) => parseJson(utf8Encode(text), limits);
 
 describe('parseJson', () => {
-  test('gives the result of JSON.parse for any JSON, with any white space', () => {
-    fc.assert(
+  test('gives the result of JSON.parse for any JSON, with any white space', async () => {
+    await fc.assert(
       fc.property(
         fc.json({ maxDepth: 6, stringUnit: 'binary' }),
         fc.constantFrom('', ' ', '\n\t', 2),
@@ -197,14 +197,14 @@ describe('numbers', () => {
     expect(Object.isFrozen(value)).toBe(true);
   });
 
-  test('two texts give the same number exactly when their values are equal', () => {
+  test('two texts give the same number exactly when their values are equal', async () => {
     const digits = fc.bigInt({ min: 0n, max: 10n ** 25n });
     const exponent = fc.integer({ min: -30, max: 30 });
     const key = (text: string) => {
       const value = exactNumber(text);
       return isJsonNumberText(value) ? value.numberText : String(value);
     };
-    fc.assert(
+    await fc.assert(
       fc.property(
         digits,
         exponent,

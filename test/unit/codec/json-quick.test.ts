@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { canonicalText, parseJson, quickCanonical, utf8Encode } from '../../../src/codec/index.ts';
 
@@ -29,9 +29,9 @@ const nearlyCanonical = fc
     return without.slice(0, there) + piece + without.slice(there);
   });
 
-test('accepts nothing that the strict parser refuses or that is not canonical, and gives the same result', () => {
+test('accepts nothing that the strict parser refuses or that is not canonical, and gives the same result', async () => {
   let taken = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(nearlyCanonical, (text) => {
       fc.pre(text.isWellFormed());
       const quick = quickCanonical(text, depthMax);

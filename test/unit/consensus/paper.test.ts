@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { TimeoutKind } from '../../../src/consensus/timeouts.ts';
 import { proposerOf } from '../../../src/consensus/index.ts';
@@ -117,9 +117,9 @@ const anyAct: fc.Arbitrary<Act> = fc.oneof(
   },
 );
 
-it('for any messages, a core does only what the paper allows, and everything that it requires', () => {
+it('for any messages, a core does only what the paper allows, and everything that it requires', async () => {
   const seen = { decided: 0, locked: 0, again: 0, rounds: 0 };
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(anyAct, { minLength: 10, maxLength: 80 }), (acts) => {
       const core = new Core();
       const paper = new Paper(core);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { initialState, restore, step, type ConsensusState, type CoreConfig } from '../../../src/consensus/index.ts';
 import { newHeight } from '../../../src/consensus/height-state.ts';
@@ -30,13 +30,13 @@ function ask(
 }
 
 describe('the signer is monotone in (height, round, step)', () => {
-  it('signs nothing below the last signature, and at that position only the identical message', () => {
+  it('signs nothing below the last signature, and at that position only the identical message', async () => {
     const request = fc.record({
       round: fc.nat(3),
       step: fc.constantFrom(1 as const, 2 as const, 3 as const),
       blockId: fc.constantFrom(null, blockA, blockB),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(request, { maxLength: 30 }), (requests) => {
         const state = initialState(core);
         let last: SignedPosition = { height: 0, round: 0, step: 0 };

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   initialState,
@@ -58,8 +58,8 @@ const anyEvent: fc.Arbitrary<Clockless> = fc.oneof(
 );
 
 describe('for any events in any order', () => {
-  it('own signatures only increase, each is written in the step that makes it, and its message waits for that write', () => {
-    fc.assert(
+  it('own signatures only increase, each is written in the step that makes it, and its message waits for that write', async () => {
+    await fc.assert(
       fc.property(fc.array(anyEvent, { maxLength: 60 }), (events) => {
         const state = started();
         let last = -1;
@@ -80,8 +80,8 @@ describe('for any events in any order', () => {
     );
   });
 
-  it('memory stays bounded: rounds, votes, polkas and blocks', () => {
-    fc.assert(
+  it('memory stays bounded: rounds, votes, polkas and blocks', async () => {
+    await fc.assert(
       fc.property(fc.array(anyVote, { minLength: 50, maxLength: 200 }), (votes) => {
         const state = started();
         for (const each of votes) feed(state, message(each));
@@ -91,8 +91,8 @@ describe('for any events in any order', () => {
     );
   });
 
-  it('the same events give the same effects', () => {
-    fc.assert(
+  it('the same events give the same effects', async () => {
+    await fc.assert(
       fc.property(fc.array(anyEvent, { maxLength: 40 }), (events) => {
         const [a, b] = [started(), started()];
         for (const event of events) expect(feed(a, event)).toEqual(feed(b, event));

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { isQuorum } from '../../../src/math/quorum.ts';
 import {
@@ -38,12 +38,12 @@ class DumbVotes {
 }
 
 describe('a vote set', () => {
-  it('counts like a list that is searched from the start', () => {
+  it('counts like a list that is searched from the start', async () => {
     const additions = fc.array(
       fc.record({ validator: fc.nat(6), value: fc.constantFrom(...values), certified: fc.boolean() }),
       { maxLength: 40 },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(additions, (all) => {
         const set = voteSet(7);
         const dumb = new DumbVotes();

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   consensusMessageBytesMax,
@@ -74,9 +74,9 @@ describe('consensus messages on the wire', () => {
     }
   });
 
-  it('have one form: an accepted message encodes to the same bytes, after any change of a byte', () => {
+  it('have one form: an accepted message encodes to the same bytes, after any change of a byte', async () => {
     const changed = fc.tuple(fc.constantFrom(...messages), fc.nat(), fc.nat(255));
-    fc.assert(
+    await fc.assert(
       fc.property(changed, ([message, at, value]) => {
         const bytes = encodeConsensusMessage(message);
         bytes[at % bytes.length] = value;
@@ -132,8 +132,8 @@ describe('records of the consensus log', () => {
     },
   );
 
-  it('have one form', () => {
-    fc.assert(
+  it('have one form', async () => {
+    await fc.assert(
       fc.property(fc.constantFrom(...records, withBody), fc.nat(), fc.nat(255), (each, at, value) => {
         const bytes = encodeWalRecord(each, bodyBytesMax);
         bytes[at % bytes.length] = value;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { nativeBackend, signerFromSeed } from '../../../src/crypto/index.ts';
 import type { PublicKeyHex } from '../../../src/types/brand.ts';
@@ -77,9 +77,9 @@ const input = fc.oneof(
 const RUNS = Number(process.env['FUZZ_RUNS'] ?? 2_500);
 
 describe('the two backends', () => {
-  test('agree on thousands of signatures, most of them damaged or strange', () => {
+  test('agree on thousands of signatures, most of them damaged or strange', async () => {
     let accepted = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(input, ({ publicKey, message, signature }) => {
         const native = nativeBackend.verifyEd25519(publicKey, message, signature);
         if (native) accepted++;
@@ -98,17 +98,17 @@ describe('the two backends', () => {
     expect(second).toEqual(long.map((part) => nobleBackend.sha256(part, new Uint8Array([1]))));
   });
 
-  test('hash a text as its UTF-8, also one that is longer in bytes than in characters', () => {
+  test('hash a text as its UTF-8, also one that is longer in bytes than in characters', async () => {
     const texts = fc.oneof(fc.string({ unit: 'binary' }), fc.constantFrom('€'.repeat(50_000), 'a'.repeat(50_000)));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.oneof(texts, fc.uint8Array()), { maxLength: 4 }), (parts) => {
         expect(nativeBackend.sha256(...parts)).toEqual(nobleBackend.sha256(...parts));
       }),
     );
   });
 
-  test('give the same hash for any parts', () => {
-    fc.assert(
+  test('give the same hash for any parts', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.uint8Array({ maxLength: 200 }), { maxLength: 5 }),
         fc.uint8Array({ maxLength: 150 }),

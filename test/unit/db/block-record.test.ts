@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { decodeBlock, encodeBlock } from '../../../src/db/lmdb/block-record.ts';
 import { blockOf, certificateOf } from './fixture.ts';
 
@@ -18,12 +18,12 @@ test('a block is stored without its transactions and its certificate, and assemb
   expect(Buffer.from(decodeBlock(5, record, read))).toEqual(Buffer.from(blockBytes));
 });
 
-test('whatever the bytes of blocks, leaves and certificates, they are read as they were written', () => {
+test('whatever the bytes of blocks, leaves and certificates, they are read as they were written', async () => {
   const bytes = fc.oneof(
     fc.uint8Array({ maxLength: 200 }),
     fc.string().map((text) => Buffer.from(`,"tx":${text.repeat(20)},"v":1`)),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(bytes, { maxLength: 6 }),
       bytes,

@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, onTestFinished, test } from 'vitest';
 import { checkDatabase, Table, type NodeDatabase, type TableWrite } from '../../../src/db/index.ts';
 import { buckets } from '../../../src/db/lmdb/bucket-registry.ts';
@@ -52,7 +52,7 @@ function seen(of: Table, low: number, high: number): unknown {
 
 test('rows in runs, beside those from before the schema, read like plain rows after any writes', async () => {
   const steps = fc.array(fc.tuple(batch, number, number), { minLength: 4, maxLength: 6 });
-  const property = fc.asyncProperty(batch, steps, async (earlier, later) => {
+  const property = fc.property(batch, steps, async (earlier, later) => {
     const [plain, dense] = [table(false), table(true)];
     await Promise.all([plain, dense].map((one) => one.write([...earlier, schemaWrite(SCHEMA.compact)])));
     for (const [writes, a, b] of later) {
@@ -63,7 +63,7 @@ test('rows in runs, beside those from before the schema, read like plain rows af
   await fc.assert(property, { seed: 53, numRuns: 10, endOnFailure: true });
 });
 
-test('any bytes come back from their digests and the rest', () => {
+test('any bytes come back from their digests and the rest', async () => {
   const digest = fc.nat(400).map((n) => hashOf(`${n}`));
   const signature = fc.nat(3).map((n) => hash('sha512', `${n}`, 'base64'));
   const piece = fc.oneof(
@@ -83,7 +83,7 @@ test('any bytes come back from their digests and the rest', () => {
       expect(hex(joinDigests(splitDigests(original, same, known), same, known))).toBe(hex(original));
     },
   );
-  fc.assert(property, { seed: 53, numRuns: 30 });
+  await fc.assert(property, { seed: 53, numRuns: 30 });
 });
 
 async function chainOf(blocks: number, compactFrom: number): Promise<NodeDatabase> {

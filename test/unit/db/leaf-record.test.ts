@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { expect, test } from 'vitest';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { leafBytes } from '../../../src/ledger/index.ts';
 import { decodeLeaf, encodeLeaf } from '../../../src/db/lmdb/leaf-record.ts';
 import { hashOf } from './block-fixture.ts';
@@ -39,7 +39,7 @@ test('a compact leaf does not repeat the hash of its chain', () => {
   expect(Buffer.from(decodeLeaf(1, record, CHAIN))).toEqual(Buffer.from(leafOf(1)));
 });
 
-test('whatever the bytes, a leaf is read as it was written', () => {
+test('whatever the bytes, a leaf is read as it was written', async () => {
   const base64 = fc.oneof(
     fc.uint8Array({ maxLength: 60 }).map((bytes) => Buffer.from(bytes).toString('base64')),
     fc.string(),
@@ -51,7 +51,7 @@ test('whatever the bytes, a leaf is read as it was written', () => {
       .tuple(fc.string(), base64, fc.string())
       .map(([head, text, tail]) => Buffer.from(`${head}"payload":"${text}"${tail}`)),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(leaf, (bytes) => {
       expect(Buffer.from(decodeLeaf(0, encodeLeaf(bytes, CHAIN), CHAIN))).toEqual(Buffer.from(bytes));
     }),

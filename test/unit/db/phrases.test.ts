@@ -1,17 +1,17 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { abbreviate, expand } from '../../../src/db/lmdb/phrases.ts';
 
 const INFO = Buffer.from('{"orgs":["ökö","cluster/main"],"expiresMs":1801260396198}');
 
-test('whatever the bytes, they expand to what was abbreviated', () => {
+test('whatever the bytes, they expand to what was abbreviated', async () => {
   const part = fc.oneof(
     fc.uint8Array({ maxLength: 4 }),
     fc
       .constantFrom('\xf8', '\xf8\x01', 'noted/', '{"keys":["noted/', '{"keys":["')
       .map((text) => Buffer.from(text, 'latin1')),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(part), (parts) => {
       expect(expand(abbreviate(Buffer.concat(parts)))).toEqual(Buffer.concat(parts));
     }),

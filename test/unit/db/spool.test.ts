@@ -1,7 +1,7 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { Spool } from '../../../src/db/index.ts';
 import { isChainError } from '../../../src/errors/chain-error.ts';
@@ -214,7 +214,7 @@ test('a full disk, which refuses every new file, does not use up the file handle
 test('P8: after a power failure at any moment all acknowledged entries are there, in order, and none twice', async () => {
   const steps = fc.array(fc.oneof(fc.constant('append' as const), fc.constant('pair' as const), fc.constant('drop' as const), fc.constant('skip' as const)), { minLength: 1, maxLength: 12 });
   await fc.assert(
-    fc.asyncProperty(steps, fc.nat(60), fc.infiniteStream(fc.nat()), fc.constantFrom(0, 22_000), async (plan, crashAt, choices, entryBytes) => {
+    fc.property(steps, fc.nat(60), fc.iterator(fc.nat()), fc.constantFrom(0, 22_000), async (plan, crashAt, choices, entryBytes) => {
       const choose = (below: number): number => (choices.next().value as number) % below;
       const disk = new SimulatedDisk({ crashAt });
       const acknowledged: string[] = [];

@@ -1,7 +1,7 @@
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { openDatabaseForReading, Table } from '../../../src/db/index.ts';
 import { hashKey, numberKey, stateBucketKey } from '../../../src/db/lmdb/key.ts';
 import { RewritableLmdb } from '../../../src/db/lmdb/rewrite.ts';
@@ -183,13 +183,13 @@ describe('an audit index', () => {
       ...(from === undefined ? {} : { from }),
       limit,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer({ min: 0, max: 3 }), page, (object, asked) => {
         const key = `shop/apps/${object}`;
         expect(store.index('object', key, defined(asked))).toEqual(listed('object', (k) => k === key, asked));
       }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer({ min: 0, max: 60 }), fc.integer({ min: 0, max: 60 }), page, (a, b, asked) => {
         const until = minuteOf(Math.max(a, b));
         const since = minuteOf(Math.min(a, b));

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { parsePolicySpec } from '../../../src/governance/policy-parse.ts';
 import { fillSeats } from '../../../src/governance/teams/seats.ts';
@@ -22,9 +22,9 @@ function mostFilled([seat, ...others]: readonly string[][], free: readonly strin
   return Math.max(mostFilled(others, free), ...taken);
 }
 
-test('as many seats are filled as any assignment fills, by the earliest candidates, and nobody has two', () => {
+test('as many seats are filled as any assignment fills, by the earliest candidates, and nobody has two', async () => {
   const group = fc.record({ people: fc.subarray(PEOPLE), count: fc.integer({ min: 1, max: 2 }) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(group, { maxLength: 4 }), fc.shuffledSubarray(PEOPLE), fc.nat(5), (groups, candidates, n) => {
       const holders = fillSeats(
         groups.map(({ people, count }) => ({ count, admits: (one: string) => people.includes(one) })),

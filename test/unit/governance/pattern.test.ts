@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { matchesGlob, pathFits, pathMeets, pathTouches } from '../../../src/governance/pattern.ts';
 
@@ -28,7 +28,7 @@ test('P1: every short pattern matches exactly the texts that its regular express
   }
 });
 
-test('P1: a path pattern fits the paths that its regular expression matches, and meets all that lead to one', () => {
+test('P1: a path pattern fits the paths that its regular expression matches, and meets all that lead to one', async () => {
   const segments = (...names: string[]) => fc.array(fc.constantFrom(...names), { maxLength: 4 });
   const pointer = (names: readonly string[]): string => names.map((name) => `/${name}`).join('');
   const property = fc.property(segments('a', 'ab', '*b', '*', '**'), segments('a', 'b', 'ab'), (pattern, path) => {
@@ -37,7 +37,7 @@ test('P1: a path pattern fits the paths that its regular expression matches, and
     expect(pathFits(pointer(pattern), pointer(path))).toBe(fits(parts.length));
     expect(pathMeets(pointer(pattern), pointer(path))).toBe([0, 1, 2, 3, 4].some(fits));
   });
-  fc.assert(property, { numRuns: 2_000 });
+  await fc.assert(property, { numRuns: 2_000 });
 });
 
 test.each([

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { PolicySpec, Selector } from '../../../src/governance/policy.ts';
 import { requiredScope } from '../../../src/governance/zone.ts';
 import type { ClusterId } from '../../../src/types/brand.ts';

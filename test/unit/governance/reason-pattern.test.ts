@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { isChainError } from '../../../src/errors/chain-error.ts';
 import { checkPattern, matchesPattern } from '../../../src/governance/reasons/matcher.ts';
@@ -53,7 +53,7 @@ test.each(['(a+)+b', '(a|aa)*b', '(.*){50}b', '((a*)*)*b'])('%s reads the longes
 
 const PIECES = String.raw`a a b B 1 - . \. \d \W \s \b ^ $ | ( ( (?: ) ) ) [ [^ ] a-b [a1] [^a] * + ? {2} {1,} {0,2} { \ 😀`;
 
-test('a random pattern is refused with a reason, or matches what JavaScript matches', () => {
+test('a random pattern is refused with a reason, or matches what JavaScript matches', async () => {
   const patterns = fc.string({ unit: fc.constantFrom(...PIECES.split(' ')), maxLength: 8 });
   const texts = fc.array(fc.string({ unit: fc.constantFrom(...'aabB1-. \n'.split(''), '😀'), maxLength: 6 }), {
     minLength: 5,
@@ -73,6 +73,6 @@ test('a random pattern is refused with a reason, or matches what JavaScript matc
     compared += 1;
     expect(all.map((text) => matchesPattern(ours, text))).toEqual(all.map((text) => theirs.test(text)));
   });
-  fc.assert(agrees, { numRuns: 4_000 });
+  await fc.assert(agrees, { numRuns: 4_000 });
   expect(compared).toBeGreaterThan(500);
 });

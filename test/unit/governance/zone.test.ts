@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { policyMatches } from '../../../src/governance/match.ts';
 import type { Selector } from '../../../src/governance/policy.ts';
@@ -48,8 +48,8 @@ const OUTSIDE_RECOVERY = [
 ];
 const ALL = [...OUTSIDE_RECOVERY, ...inNamespaces('kube-system/web'), ...written('/nodes/ /web').map(request)];
 
-test('P1 outside the recovery set, the closed zone has every request that a policy matches', () => {
-  fc.assert(
+test('P1 outside the recovery set, the closed zone has every request that a policy matches', async () => {
+  await fc.assert(
     fc.property(randomSelector, (selector) => {
       const [spec, zone] = [matching(selector), zoneFor(selector)];
       expect(OUTSIDE_RECOVERY.filter((one) => policyMatches(spec, one) && !isClosed(zone, one))).toEqual([]);
@@ -95,8 +95,8 @@ test('a policy that only warns, or is for another cluster, closes nothing', () =
   expect(ALL.filter((one) => isClosed(zone, one))).toEqual([]);
 });
 
-test('P4 a zone counts as wider after any further policy, and never while it leaves a request open', () => {
-  fc.assert(
+test('P4 a zone counts as wider after any further policy, and never while it leaves a request open', async () => {
+  await fc.assert(
     fc.property(randomSelectors, randomSelectors, (first, second) => {
       const [a, b] = [{ zone: zoneFor(...first) }, { zone: zoneFor(...second) }];
       expect(coversScope({ zone: zoneFor(...second, ...first) }, a)).toBe(true);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { fromHex, toHex } from '../../../src/codec/index.ts';
 import {
@@ -105,8 +105,8 @@ describe('one proof for several leaves', () => {
   const at = (indexes: readonly number[]) => indexes.map((index) => ({ index, hash: leaves[index] as Uint8Array }));
   const other = sha256(new Uint8Array([7]));
 
-  test('gives each leaf the proof of the definition, in any order and with repetitions', () => {
-    fc.assert(
+  test('gives each leaf the proof of the definition, in any order and with repetitions', async () => {
+    await fc.assert(
       fc.property(pages, ({ size, indexes }) => {
         const proof = sharedProof(sha256, indexes, size, tree.read);
         expect(verifySharedProof(sha256, at(indexes), size, proof, root(size))).toEqual(
@@ -121,8 +121,8 @@ describe('one proof for several leaves', () => {
     expect(sharedProof(sha256, run, 64, tree.read)).toEqual([leaves.slice(0, 16), leaves.slice(48, 64)].map(dumbRoot));
   });
 
-  test('is refused with another leaf, a second leaf at one index, a leaf beyond the log, and any other hash, more or fewer', () => {
-    fc.assert(
+  test('is refused with another leaf, a second leaf at one index, a leaf beyond the log, and any other hash, more or fewer', async () => {
+    await fc.assert(
       fc.property(pages, ({ size, indexes }) => {
         const proof = sharedProof(sha256, indexes, size, tree.read);
         const page = at(indexes);
@@ -153,8 +153,8 @@ describe('one proof for several leaves', () => {
 });
 
 describe('the Merkle tree', () => {
-  test('has the root of the definition at every size, however the leaves were grouped', () => {
-    fc.assert(
+  test('has the root of the definition at every size, however the leaves were grouped', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.integer({ min: 0, max: 9 }), { maxLength: 12 }), (batches) => {
         const log = new Nodes();
         for (const batch of batches) {
@@ -217,8 +217,8 @@ describe('a proof of inclusion', () => {
   const cases = fc
     .integer({ min: 2, max: MAX })
     .chain((size) => fc.tuple(fc.integer({ min: 0, max: size - 1 }), fc.constant(size)));
-  test('is valid for no other index, size, leaf or root, and in no other length or order', () => {
-    fc.assert(
+  test('is valid for no other index, size, leaf or root, and in no other length or order', async () => {
+    await fc.assert(
       fc.property(cases, fc.nat(), fc.nat(), ([index, size], n, bit) => {
         const proof = inclusionProof(sha256, index, size, tree.read);
         const otherIndex = (index + 1 + (n % (size - 1))) % size;
@@ -262,8 +262,8 @@ describe('a proof of consistency', () => {
   const cases = fc
     .integer({ min: 2, max: MAX })
     .chain((to) => fc.tuple(fc.integer({ min: 1, max: to - 1 }), fc.constant(to)));
-  test('is valid for no other roots, and in no other length or order', () => {
-    fc.assert(
+  test('is valid for no other roots, and in no other length or order', async () => {
+    await fc.assert(
       fc.property(cases, fc.nat(), ([from, to], n) => {
         const proof = consistencyProof(sha256, from, to, tree.read);
         expect(consistent(from, to, proof, root(from - 1))).toBe('LEDGER_CONSISTENCY');

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { toHex, utf8Decode, utf8Encode } from '../../../src/codec/index.ts';
 import {
@@ -144,7 +144,7 @@ describe('the state tree', () => {
     expect(colliding.map((key) => text(tree.get(key)))).toEqual(['new', 'old', 'old']);
   });
 
-  test('behaves like a plain map through puts, deletes, rollbacks, commits and reloads', () => {
+  test('behaves like a plain map through puts, deletes, rollbacks, commits and reloads', async () => {
     const keys = [...colliding, 'a', 'b', 'c/d', 'object/x'];
     const step = fc.oneof(
       {
@@ -158,7 +158,7 @@ describe('the state tree', () => {
       { weight: 2, arbitrary: fc.record({ do: fc.constant('delete' as const), key: fc.constantFrom(...keys) }) },
       fc.record({ do: fc.constantFrom('mark' as const, 'rollback' as const, 'commit' as const, 'root' as const) }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
         const store = new Store();
         const tree = StateTree.load(store, sha256);
@@ -343,9 +343,9 @@ describe('a state key', () => {
     expect(stateKey(sha256, 'binding', 'prod', 'ä b/c%#')).toBe('binding/prod/%C3%A4%20b%2Fc%25%23');
     expect(stateKey(sha256, 'a', 'b/c')).not.toBe(stateKey(sha256, 'a/b', 'c'));
   });
-  test('can have any parts, and differs from the key of other parts', () => {
+  test('can have any parts, and differs from the key of other parts', async () => {
     const part = fc.string({ unit: 'binary', maxLength: 40 }).map((s) => s.repeat(12));
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(part, { minLength: 1, maxLength: 4 }),
         fc.array(part, { minLength: 1, maxLength: 4 }),

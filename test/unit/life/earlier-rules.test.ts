@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { APP_VERSION_NEWEST } from '../../../src/ledger/app-version.ts';
 import { SINCE_VERSION } from '../../../src/types/rules.ts';
@@ -12,7 +12,8 @@ const SEED = 5;
 
 test('random lives find the known faults of rules 9', async () => {
   const found = new Set<string>();
-  for (const life of fc.sample(lives(14, { hasNights: false }), { seed: SEED, numRuns: 10, unbiased: true })) {
+  const drawing = { seed: SEED, numRuns: 10, plugins: [fc.unbiased()] };
+  for (const life of await fc.sample<Life>(lives(14, { hasNights: false }), drawing)) {
     const { violations } = await live(new StateMachineWorld(SINCE_VERSION.grants), life);
     for (const { claim, kind } of violations) found.add(`${claim}: ${kind}`);
   }

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { APP_VERSION_NEWEST } from '../../../src/ledger/app-version.ts';
 import { SINCE_VERSION } from '../../../src/types/rules.ts';
@@ -15,7 +15,7 @@ test(
   'P1 in the random life of a company, an approval admits all that its review promised, and nothing else',
   { timeout: TIMEOUT_MS },
   async () => {
-    const holds = fc.asyncProperty(
+    const holds = fc.property(
       lives(14, {
         hasNights: RULES >= SINCE_VERSION.incidents,
         isWide: true,
@@ -27,6 +27,6 @@ test(
         expect(violations, journal.join('\n')).toEqual([]);
       },
     );
-    await fc.assert(holds, { numRuns: COUNT, unbiased: true });
+    await fc.assert(holds, { numRuns: COUNT, plugins: [fc.unbiased()] });
   },
 );

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Hash, OrgId, ValidatorId } from '../../../src/types/brand.ts';
 import { changeOf, CLUSTER, hashOf, notPersisted, ORGS, persisted, signerOf, TestChain } from './test-chain.ts';
@@ -63,10 +63,10 @@ const block = fc.record({
   passMs: fc.constantFrom(1, 1_000, 30_000, 130_000, 600_000, 86_400_000),
 });
 
-test('whatever a proposer is offered, all other nodes get the same result from its block', () => {
+test('whatever a proposer is offered, all other nodes get the same result from its block', async () => {
   const decisions = new Set<string>();
   let dropped = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(block, { minLength: 6, maxLength: 10, size: 'max' }), (blocks) => {
       const chain = new TestChain({ hooks: 2 }).ready();
       let before: readonly Uint8Array[] = [];

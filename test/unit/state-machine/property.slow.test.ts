@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { ProposedChange, BallotChoice } from '../../../src/modules/proposals/types.ts';
 import { alone, changeOf, notPersisted, ORGS, persisted } from './test-chain.ts';
@@ -234,9 +234,9 @@ class Run {
   }
 }
 
-test('no sequence of requests, votes, claims, observations and deadlines admits an unapproved change, or uses an approval twice', () => {
+test('no sequence of requests, votes, claims, observations and deadlines admits an unapproved change, or uses an approval twice', async () => {
   const covered = { admissions: 0, reuses: 0, freed: 0 };
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 20, maxLength: 40, size: 'max' }), (steps) => {
       const run = new Run();
       for (const s of steps) run.apply(s);

@@ -48,7 +48,10 @@ export async function write(
 ): Promise<void> {
   const run = (args: readonly string[], object: unknown) =>
     kube.run([...args, ...flags, '--filename=-'], JSON.stringify(object));
-  if (after === undefined) return void (await run(['delete', '--ignore-not-found', '--wait=false'], before));
+  if (after === undefined) {
+    await run(['delete', '--ignore-not-found', '--wait=false'], before);
+    return;
+  }
   const object = { ...after, metadata: omit(after.metadata, SERVER_FIELDS) };
   for (let attempt = 1; ; attempt += 1) {
     try {

@@ -10,7 +10,10 @@ async function afterVotes(
   stdin: string,
   write: () => Promise<{ readonly ok: boolean }>,
 ): Promise<void> {
-  if (!run.isGoverned) return void (await write());
+  if (!run.isGoverned) {
+    await write();
+    return;
+  }
   const { stdout, stderr } = await plugin(run, ['propose', ...args, '--yes', '--output=name'], stdin);
   const { id } = await run.committee.approve(proposalIn(stdout + stderr), run.voters);
   run.journal.count('votes');

@@ -37,14 +37,18 @@ export const WRITING: readonly Row[] = [
     id: 'apply',
     voted: true,
     what: '`kubectl apply` of a change',
-    prepare: async (s) => void (await s.admin(['apply', '-f', '-'], JSON.stringify(configMap('x', { a: '1' })))),
+    prepare: async (s) => {
+      await s.admin(['apply', '-f', '-'], JSON.stringify(configMap('x', { a: '1' })));
+    },
     change: async (s) => [await s.given(['apply', '-f', '-'], configMap('x', { a: '2' }))],
     records: [updated],
   },
   {
     id: 'apply-same',
     what: '`kubectl apply` of what is there',
-    prepare: async (s) => void (await s.admin(['apply', '-f', '-'], JSON.stringify(configMap('x', { a: '1' })))),
+    prepare: async (s) => {
+      await s.admin(['apply', '-f', '-'], JSON.stringify(configMap('x', { a: '1' })));
+    },
     change: async (s) => [await s.given(['apply', '-f', '-'], configMap('x', { a: '1' }))],
     records: [],
     note: 'kubectl asks for nothing',
@@ -192,7 +196,9 @@ export const WRITING: readonly Row[] = [
   {
     id: 'dry-run',
     what: '`--dry-run=server`, `kubectl diff`',
-    prepare: async (s) => void (await s.admin(['apply', '-f', '-'], JSON.stringify(configMap('y', { a: '1' })))),
+    prepare: async (s) => {
+      await s.admin(['apply', '-f', '-'], JSON.stringify(configMap('y', { a: '1' })));
+    },
     change: async (s) => {
       // Exit 1 means that there is a difference.
       const { said } = await s.given(['diff', '-f', '-'], configMap('y', { a: '2' }));
@@ -280,7 +286,9 @@ export const WRITING: readonly Row[] = [
     id: 'mutated',
     voted: true,
     what: 'an object that two mutating webhooks change, the first of which is asked again',
-    prepare: async (s) => void (await installMutatingWebhooks(s.playground, s.ns, 'mark')),
+    prepare: async (s) => {
+      await installMutatingWebhooks(s.playground, s.ns, 'mark');
+    },
     change: async (s) => {
       const attempt = await s.given(['create', '-f', '-'], configMap('x', { a: '1' }));
       await s.effect(`${CM}/x`, has({ a: '1', first: 'seen', second: 'mark' }, 'data'));

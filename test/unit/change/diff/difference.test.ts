@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { canonicalText, parseJson } from '../../../../src/codec/index.ts';
 import { difference, type Change, type ElementKey, type Segment } from '../../../../src/change/diff/difference.ts';
@@ -82,8 +82,8 @@ const object = fc.record(
 );
 
 describe('a diff', () => {
-  it('gives exactly the new object, with the same order, so two changes of one base never have the same diff', () => {
-    fc.assert(
+  it('gives exactly the new object, with the same order, so two changes of one base never have the same diff', async () => {
+    await fc.assert(
       fc.property(object, object, (old, changed) => {
         // Without prototypes on both sides, and with 0 for -0, as in the text.
         const [before, after] = [parsed(old), parsed(changed)];
@@ -95,8 +95,8 @@ describe('a diff', () => {
     );
   });
 
-  it('is empty exactly if nothing differs', () => {
-    fc.assert(
+  it('is empty exactly if nothing differs', async () => {
+    await fc.assert(
       fc.property(object, object, (old, changed) => {
         expect(diff(old, changed).length === 0).toBe(canonicalText(parsed(old)) === canonicalText(parsed(changed)));
       }),
@@ -157,8 +157,8 @@ describe('a diff', () => {
 });
 
 describe('the paths of a diff', () => {
-  it('are sorted, without duplicates, and not empty exactly if something changed', () => {
-    fc.assert(
+  it('are sorted, without duplicates, and not empty exactly if something changed', async () => {
+    await fc.assert(
       fc.property(object, object, (old, changed) => {
         const { paths } = pathsOfChanges(diff(old, changed));
         expect(paths.length === 0).toBe(diff(old, changed).length === 0);

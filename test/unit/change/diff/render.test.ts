@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { renderDiff, verifyBody } from '../../../../src/change/index.ts';
@@ -27,7 +27,7 @@ test.each([
   expect(shown({}, { added: value })).toEqual(['@@ /spec/added', ...lines.map((line) => `+ ${line}`)]);
 }); // prettier-ignore
 
-test('what a voter sees of a new value is YAML for exactly that value', () => {
+test('what a voter sees of a new value is YAML for exactly that value', async () => {
   const text = fc.constantFrom('a', 'b', '', 'true', 'no', '1', 'a: b', '- a', '[]');
   const { value } = fc.letrec((tie) => ({
     value: fc.oneof(
@@ -41,7 +41,7 @@ test('what a voter sees of a new value is YAML for exactly that value', () => {
     const lines = shown({}, { added }).slice(1);
     expect(parse(lines.map((line) => line.slice(2)).join('\n'))).toEqual(added);
   });
-  fc.assert(property, { numRuns: 300 });
+  await fc.assert(property, { numRuns: 300 });
 });
 
 test.each([

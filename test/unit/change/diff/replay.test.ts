@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { canonicalText, parseJson } from '../../../../src/codec/index.ts';
 import { verifyBody } from '../../../../src/change/index.ts';
@@ -28,8 +28,8 @@ const object = fc.record({
 });
 
 describe('a change that is requested again from its body', () => {
-  it('gives exactly the approved object', () => {
-    fc.assert(
+  it('gives exactly the approved object', async () => {
+    await fc.assert(
       fc.property(object, object, (old, changed) => {
         const [before, after] = [parsed(old), parsed(changed)];
         const made = withChanges(before, difference(before, after));

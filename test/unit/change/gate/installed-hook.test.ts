@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { installedHook, webhookConfiguration } from '../../../../src/change/index.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
@@ -22,8 +22,8 @@ function isAccepted(entries: readonly JsonObject[], confirmed: GateScope, requir
   return JSON.stringify(hook?.entry) === JSON.stringify(entriesFor(first)[0]);
 }
 
-test('every zone is read back from its entries', () => {
-  fc.assert(
+test('every zone is read back from its entries', async () => {
+  await fc.assert(
     fc.property(randomSelectors, (selectors) => {
       const scope = { zone: zoneFor(...selectors) };
       const hook = installedHook(entriesFor(scope), 'east', { first: {}, confirmed: scope, required: scope }, []);

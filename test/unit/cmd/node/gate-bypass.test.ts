@@ -30,7 +30,9 @@ test.each([
     const kube = new KubeApi(terminalOf(world), {});
     const node = { name: 'acme', namespace: 'chain', values: DEFAULT_VALUES };
     const repair = (mayBypass: boolean) =>
-      throughGate(terminalOf(world), kube, node, mayBypass, async () => void (await kube.run(['scale'])));
+      throughGate(terminalOf(world), kube, node, mayBypass, async () => {
+        await kube.run(['scale']);
+      });
     await expect(repair(false)).rejects.toThrow(stderr.slice(0, 20));
     await repair(true);
     const replacing = (resourceVersion: string) => ({

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { ageOf, humanDuration } from '../../../../cmd/kubectl-chain/core/output/age.ts';
@@ -162,7 +162,7 @@ describe('a list', () => {
       for (const document of read) expect(document).toMatchObject({ items });
     };
     for (const name of [odd, ...words]) await check(name);
-    await fc.assert(fc.asyncProperty(texts, check), { seed: 1, numRuns: 300 });
+    await fc.assert(fc.property(texts, check), { seed: 1, numRuns: 300 });
   });
 
   test('with a template has exact text for a script, and escapes for a terminal', async () => {

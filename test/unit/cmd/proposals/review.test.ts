@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { againstTemplate } from '../../../../cmd/kubectl-chain/core/proposals/review/cron-job-run.ts';
 import { bodyBetween, isSameHook } from '../../../../cmd/kubectl-chain/core/proposals/review/object-change.ts';
@@ -151,7 +151,7 @@ test("P1 a Job differs from its CronJob's template by whatever kubectl and the A
   expect(paths({}, { 'job-name': 'other' })).toEqual(['metadata']);
 });
 
-test('P1 any new value is shown, and no text adds a line or moves the cursor', () => {
+test('P1 any new value is shown, and no text adds a line or moves the cursor', async () => {
   const hostile = 'a\n! b\u001b[2J\u202e';
   const keys = fc.constantFrom(
     'spec',
@@ -174,7 +174,7 @@ test('P1 any new value is shown, and no text adds a line or moves the cursor', (
     ),
   }));
   const resources = fc.constantFrom('deployments', 'pods', 'secrets', 'databases');
-  fc.assert(
+  await fc.assert(
     fc.property(resources, fc.dictionary(keys, value), fc.boolean(), (resource, old, isNew) => {
       const edited = JSON.stringify(old).replace('OLD', 'NEEDLE');
       const text = linesOf(changeOf(resource, hostile, isNew ? null : old, JSON.parse(edited) as Plain)).join('');

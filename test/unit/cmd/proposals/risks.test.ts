@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { proposalMarkdown } from '../../../../cmd/kubectl-chain/core/proposals/markdown.ts';
 import { reviewLines, reviewObjects } from '../../../../cmd/kubectl-chain/core/proposals/review/objects-review.ts';
@@ -85,44 +85,49 @@ const leadingRisks = (text: string): readonly string[] =>
 const missing = { approvals: 1, requiredOrgs: [], notVoted: [], people: [], claim: false, body: false };
 const PROPOSAL = { id: 7, state: 'OPEN', execution: 'OPEN', missing } as const;
 
-test.each(DANGERS)('P1 "%s" of one of the %s of any large release is among the risks', (words, resource, edit) => {
-  const sizes = fc.record({
-    changed: fc.integer({ min: 4, max: 15 }),
-    added: fc.nat(8),
-    removed: fc.nat(8),
-    at: fc.nat(),
-    padding: fc.nat(3_000),
-  });
-  fc.assert(
-    fc.property(sizes, ({ changed, added, removed, at, padding }) => {
-      const object = component('needle', '2.4.0')[resource];
-      if (edit !== 'delete') edit(object);
-      const planted = changeOf(
-        resource,
-        'needle',
-        component('needle', '2.3.0')[resource],
-        edit === 'delete' ? null : object,
-      );
-      const others = [
-        changeOf('configmaps', 'long', null, {
-          data: { text: 'a line that fills the comment of a pull request\n'.repeat(padding) },
-        }),
-        ...release(names('new', added), null, '2.4.0'),
-        ...release(names('old', removed), '2.3.0', null),
-        ...release(names('part', changed), '2.3.0', '2.4.0'),
-      ];
-      const { risks, sections } = reviewObjects(others.toSpliced(at % others.length, 0, planted), false);
-      const textOf = (diffs: readonly (readonly string[])[]): string =>
-        reviewLines({ risks, sections: sections.map(({ title }, i) => ({ title, lines: diffs[i] ?? [] })) }).join('\n');
-      const diffs = sections.map(({ lines }) => lines);
-      for (const text of [textOf(diffs), proposalMarkdown(PROPOSAL, diffs, textOf).split('```diff\n')[1] ?? ''])
-        expect(leadingRisks(text).filter((risk) => risk.includes('needle'))).toContainEqual(
-          expect.stringContaining(words),
+test.each(DANGERS)(
+  'P1 "%s" of one of the %s of any large release is among the risks',
+  async (words, resource, edit) => {
+    const sizes = fc.record({
+      changed: fc.integer({ min: 4, max: 15 }),
+      added: fc.nat(8),
+      removed: fc.nat(8),
+      at: fc.nat(),
+      padding: fc.nat(3_000),
+    });
+    await fc.assert(
+      fc.property(sizes, ({ changed, added, removed, at, padding }) => {
+        const object = component('needle', '2.4.0')[resource];
+        if (edit !== 'delete') edit(object);
+        const planted = changeOf(
+          resource,
+          'needle',
+          component('needle', '2.3.0')[resource],
+          edit === 'delete' ? null : object,
         );
-    }),
-    { numRuns: 4, seed: words.length },
-  );
-});
+        const others = [
+          changeOf('configmaps', 'long', null, {
+            data: { text: 'a line that fills the comment of a pull request\n'.repeat(padding) },
+          }),
+          ...release(names('new', added), null, '2.4.0'),
+          ...release(names('old', removed), '2.3.0', null),
+          ...release(names('part', changed), '2.3.0', '2.4.0'),
+        ];
+        const { risks, sections } = reviewObjects(others.toSpliced(at % others.length, 0, planted), false);
+        const textOf = (diffs: readonly (readonly string[])[]): string =>
+          reviewLines({ risks, sections: sections.map(({ title }, i) => ({ title, lines: diffs[i] ?? [] })) }).join(
+            '\n',
+          );
+        const diffs = sections.map(({ lines }) => lines);
+        for (const text of [textOf(diffs), proposalMarkdown(PROPOSAL, diffs, textOf).split('```diff\n')[1] ?? ''])
+          expect(leadingRisks(text).filter((risk) => risk.includes('needle'))).toContainEqual(
+            expect.stringContaining(words),
+          );
+      }),
+      { numRuns: 4, seed: words.length },
+    );
+  },
+);
 
 const running = (value: string) => ({ containers: [{ name: 'a', args: ['$(TASK)'], env: [{ name: 'TASK', value }] }] });
 

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { highlightsOf } from '../../../../cmd/kubectl-chain/core/proposals/summary/summary.ts';
 import { textAt } from '../../../../src/change/json.ts';
@@ -102,7 +102,7 @@ test.each(['web', 'web:2', 'registry.example:5000/web', 'web@sha256:abc'])('%s i
   expect(highlights(web({ image }), web())[0]).not.toHaveProperty('movableTag');
 });
 
-test('a custom resource with any values in familiar fields can be reviewed', () => {
+test('a custom resource with any values in familiar fields can be reviewed', async () => {
   const fields = ['spec', 'containers', 'image', 'env', 'securityContext', 'volumes', 'volumeMounts', 'rules', 'ports'];
   const { value } = fc.letrec<{ value: Json }>((tie) => ({
     value: fc.oneof(
@@ -112,7 +112,7 @@ test('a custom resource with any values in familiar fields can be reviewed', () 
       fc.dictionary(fc.constantFrom(...fields), tie('value'), { maxKeys: 4 }),
     ),
   }));
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.constantFrom('roles', 'rolebindings', 'services', 'ingresses', 'constructor'),
       value,

@@ -35,10 +35,9 @@ async function open(content: string, javaScriptEnabled = true): Promise<{ page: 
   const events: string[] = [];
   const url = pathToFileURL(file).href;
   // Chromium draws the icon of a date field from a data URL.
-  page.on(
-    'request',
-    (request) => void (request.url() === url || request.url().startsWith('data:') || events.push(request.url())),
-  );
+  page.on('request', (request) => {
+    if (request.url() !== url && !request.url().startsWith('data:')) events.push(request.url());
+  });
   page.on('pageerror', ({ message }) => void events.push(message));
   page.on('console', (message) => void events.push(message.text()));
   await page.goto(url);

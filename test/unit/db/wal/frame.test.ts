@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { frameLength, readFrame, writeFrame, type Expected } from '../../../../src/db/wal/frame.ts';
 
 const logId = new Uint8Array(16).fill(7);
@@ -13,8 +13,8 @@ function frameOf(records: readonly Uint8Array[]): Buffer {
   return bytes;
 }
 
-test('a frame returns its records, its height and its triple', () => {
-  fc.assert(
+test('a frame returns its records, its height and its triple', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.uint8Array({ maxLength: 300 }), { maxLength: 8 }), (records) => {
       const bytes = frameOf(records);
       const frame = readFrame(bytes, 0, expected);

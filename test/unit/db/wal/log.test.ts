@@ -18,7 +18,11 @@ describe('appending', () => {
 
   test('calls that wait together share a write and a sync', async () => {
     const syncs: string[] = [];
-    const disk = new SimulatedDisk({ fail: (operation, path) => void (operation === 'sync' && syncs.push(path)) });
+    const disk = new SimulatedDisk({
+      fail: (operation, path) => {
+        if (operation === 'sync') syncs.push(path);
+      },
+    });
     const { wal } = await open(disk);
     const first = wal.append([record('first')], { height: 1, round: 0, step: 1 });
     await Promise.resolve();

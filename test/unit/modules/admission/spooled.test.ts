@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { decodeLeaf } from '../../../../src/ledger/leaf.ts';
 import { auditEntries } from '../../../../src/ledger/audit-index.ts';
@@ -102,9 +102,9 @@ describe('a spool is in the log without gaps and only once', () => {
     expect(headOf(chain)?.next).toBe(2);
   });
 
-  test('in whatever batches and however often it is sent: each entry once, in order', () => {
+  test('in whatever batches and however often it is sent: each entry once, in order', async () => {
     const batches = fc.array(fc.tuple(fc.nat(12), fc.integer({ min: 1, max: 4 })), { maxLength: 30 });
-    fc.assert(
+    await fc.assert(
       fc.property(batches, (offered) => {
         const chain = alone().ready();
         const entries = Array.from({ length: 20 }, (_, i) => pod(`p${i}`));

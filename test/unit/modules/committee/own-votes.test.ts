@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { versionHash } from '../../../../src/ledger/version-hash.ts';
@@ -32,10 +32,10 @@ function demotion(chain: TestChain): ConfigChange {
 
 const MOVES = ['rotate', 'freeze', 'withdraw', 'reject', 'abstain', 'compete', 'wait'] as const;
 
-test('P1 a member that is demoted or removed neither escapes nor delays the vote, whatever it does and when', () => {
+test('P1 a member that is demoted or removed neither escapes nor delays the vote, whatever it does and when', async () => {
   const moves = fc.array(fc.constantFrom(...MOVES), { maxLength: 2 });
   const rounds = fc.array(moves, { minLength: 4, maxLength: 4 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.boolean(), rounds, (isRemoval, [first = [], ...later]) => {
       const delayMs = 15 * DAY_MS;
       const chain = chainWith({ configPolicy: { delayMs, votingMs: 90 * DAY_MS } });

@@ -1,5 +1,5 @@
 /** Cat resists her removal, or a thief has her key. She has every role, and signs whatever a member can sign. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { canVoteNow } from '../../../../src/governance/electors.ts';
 import { OBJECTION_PERIOD_MS } from '../../../../src/governance/members/frozen-voters.ts';
@@ -99,14 +99,14 @@ test('the adversary has a move for every kind of transaction that a member signs
   expect(KINDS.toSorted()).toEqual(ofMembers.toSorted());
 });
 
-test('P1 colleagues remove a member by one proposal, whatever she does and when, and can vote afterwards', () => {
+test('P1 colleagues remove a member by one proposal, whatever she does and when, and can vote afterwards', async () => {
   const setting = fc.record({
     colleagues: fc.constantFrom(['ann', 'bob'], ['ann', 'bob'], ['ann', 'bob', 'dan']),
     k: fc.constantFrom(2, 2, 3),
     orgs: fc.constantFrom(['alpha'], ['alpha'], ['alpha', 'beta'], ['alpha', 'beta', 'gamma', 'delta']),
     delayMs: fc.constantFrom(0, HOUR_MS),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(
       setting,
       fc.array(moves, { minLength: 6, maxLength: 6 }),
@@ -148,14 +148,14 @@ test('P1 colleagues remove a member by one proposal, whatever she does and when,
   );
 });
 
-test('P1 any two colleagues remove her, and can vote afterwards, although all other keys are lost', () => {
+test('P1 any two colleagues remove her, and can vote afterwards, although all other keys are lost', async () => {
   const setting = fc.record({
     lost: fc.constantFrom([], ['dan'], ['dan'], ['dan', 'eve']),
     // She knows which keys are lost.
     frozen: fc.subarray(['ann', 'bob']),
     delayMs: fc.constantFrom(0, HOUR_MS),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(setting, fc.array(moves, { minLength: 4, maxLength: 4 }), ({ lost, frozen, delayMs }, rounds) => {
       const configPolicy = { delayMs };
       const chain = company(['ann', 'bob', 'cat', ...lost], { configPolicy, policies: [POLICY] });
@@ -181,8 +181,8 @@ test('P1 any two colleagues remove her, and can vote afterwards, although all ot
   );
 });
 
-test('P1 alone, she changes no member, whatever she does', () => {
-  fc.assert(
+test('P1 alone, she changes no member, whatever she does', async () => {
+  await fc.assert(
     fc.property(fc.array(moves, { minLength: 6, maxLength: 6 }), fc.boolean(), (rounds, isFrozen) => {
       const chain = company(undefined, { policies: [POLICY] });
       const cat = adversary(chain);
@@ -197,9 +197,9 @@ test('P1 alone, she changes no member, whatever she does', () => {
   );
 });
 
-test('no sequence of freezes, new keys and removals leaves a company unable to vote', () => {
+test('no sequence of freezes, new keys and removals leaves a company unable to vote', async () => {
   const step = fc.tuple(fc.constantFrom('freeze', 'remove', 'demote', 'add', 'raise'), fc.nat(), fc.nat());
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 8, maxLength: 16 }), (steps) => {
       const chain = company(['ann', 'bob', 'cat', 'dan']);
       for (const [i, [act, a, b]] of steps.entries()) {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { versionHash } from '../../../../src/ledger/version-hash.ts';
 import type { OrgId } from '../../../../src/types/brand.ts';
@@ -236,7 +236,7 @@ describe('the time to use an approval', () => {
   });
 });
 
-test('no sequence of brakes keeps a cluster closed for longer than an hour of each organisation in any 25 hours', () => {
+test('no sequence of brakes keeps a cluster closed for longer than an hour of each organisation in any 25 hours', async () => {
   const STEP_MS = 30 * MINUTE_MS;
   const WINDOW = (25 * HOUR_MS) / STEP_MS;
   /** After so many steps without a transaction, every brake has ended. */
@@ -251,7 +251,7 @@ test('no sequence of brakes keeps a cluster closed for longer than an hour of ea
     restart: fc.boolean(),
     steps: fc.constantFrom(1, 2, 2, 2, 3, 46, 48, 50),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.integer({ min: 1, max: ORGS.length }),
       fc.array(step, { minLength: 8, maxLength: 14, size: 'max' }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Hash, ValidatorId } from '../../../../src/types/brand.ts';
 import type { ExpectedHook } from '../../../../src/modules/findings/types.ts';
@@ -269,9 +269,9 @@ describe('an announced authority', () => {
   });
 });
 
-test('in any order of reports: confirmed and repaired need f+1 observers, nothing else closes a finding, and closed findings stay closed (P4)', () => {
+test('in any order of reports: confirmed and repaired need f+1 observers, nothing else closes a finding, and closed findings stay closed (P4)', async () => {
   const step = fc.record({ org: fc.nat({ max: 3 }), holds: fc.boolean() });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 14 }), (steps) => {
       const chain = alone();
       const sequences = new Map<string, number>();

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { gapsOf, type Gap } from '../../../../src/modules/gaps/gaps.ts';
 import { HEARTBEAT_MS } from '../../../../src/modules/gaps/timeline.ts';
@@ -36,12 +36,12 @@ test('an observer whose heartbeat is overdue vouches for nothing since its last 
   expect(gaps(drawn('++c'), 1, 2 * HEARTBEAT_MS)).toEqual([]);
 });
 
-test('P4 f liars can neither hide a gap nor invent one', () => {
+test('P4 f liars can neither hide a gap nor invent one', async () => {
   const lies = fc.array(fc.array(fc.constantFrom(...CANARY_STATES, undefined), { maxLength: LENGTH }), {
     maxLength: 3,
   });
   const truth = fc.array(fc.constantFrom<CanaryState>('proven', 'unproven'), { minLength: LENGTH, maxLength: LENGTH });
-  fc.assert(
+  await fc.assert(
     fc.property(lies, truth, fc.nat(4), (liars, states, spare) => {
       const needed = liars.length + 1;
       const found = gaps([...liars, ...Array.from({ length: needed + spare }, () => states)], needed);

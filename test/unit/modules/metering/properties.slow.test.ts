@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { canonicalJson } from '../../../../src/codec/index.ts';
 import { faultyMax } from '../../../../src/math/quorum.ts';
@@ -43,8 +43,8 @@ const readingsOf = (all: readonly number[][]) =>
     unpriced: [{ pool: '', resource: `r${i % 2}` }],
   }));
 
-test('f arbitrary readings never move a line out of the honest range', () => {
-  fc.assert(
+test('f arbitrary readings never move a line out of the honest range', async () => {
+  await fc.assert(
     fc.property(committee, ([n, honest, lies]) => {
       const { quantities, gaps } = withWindow(
         NOTHING,
@@ -63,7 +63,7 @@ test('f arbitrary readings never move a line out of the honest range', () => {
   );
 });
 
-test('the order of the readings does not matter', () => {
+test('the order of the readings does not matter', async () => {
   const orders = committee.chain(([n, honest, lies]) => {
     const readings = readingsOf([...honest, ...lies]);
     return fc.tuple(
@@ -72,7 +72,7 @@ test('the order of the readings does not matter', () => {
       fc.shuffledSubarray(readings, { minLength: readings.length }),
     );
   });
-  fc.assert(
+  await fc.assert(
     fc.property(orders, ([n, one, other]) => {
       expect(withWindow(NOTHING, ONE_PAYER, WINDOW, other, committeeOf(n))).toEqual(
         withWindow(NOTHING, ONE_PAYER, WINDOW, one, committeeOf(n)),
@@ -132,8 +132,8 @@ const inputs = fc
     };
   });
 
-test('net positions add up to 0, and at most n-1 transfers settle them', () => {
-  fc.assert(
+test('net positions add up to 0, and at most n-1 transfers settle them', async () => {
+  await fc.assert(
     fc.property(inputs, (given) => {
       const { lines, gross, positions, transfers } = settlementOf(given);
       expect([total(positions), total(gross)]).toEqual([0n, total(lines)]);
@@ -147,8 +147,8 @@ test('net positions add up to 0, and at most n-1 transfers settle them', () => {
   );
 });
 
-test('subsidies change who pays, never what a provider gets, and never exceed the charges', () => {
-  fc.assert(
+test('subsidies change who pays, never what a provider gets, and never exceed the charges', async () => {
+  await fc.assert(
     fc.property(inputs, (given) => {
       const { lines } = settlementOf(given);
       const without = settlementOf({ ...given, tariff: { ...given.tariff, subsidies: [] } }).lines;
@@ -192,8 +192,8 @@ test('subsidies apply in their order, up to their maximum and their last month; 
   expect(paid).toEqual(['beta 100.01', 'capped 10.00', 'whole 70.01', 'rest 20.00']);
 });
 
-test('shares add up to the whole, and each is its exact part rounded up or down', () => {
-  fc.assert(
+test('shares add up to the whole, and each is its exact part rounded up or down', async () => {
+  await fc.assert(
     fc.property(fc.bigInt(0n, 10n ** 20n), fc.array(fc.bigInt(0n, 10n ** 20n), { minLength: 1 }), (whole, weights) => {
       fc.pre(sum(weights) > 0n);
       const shares = apportion(whole, weights);
@@ -205,11 +205,11 @@ test('shares add up to the whole, and each is its exact part rounded up or down'
   expect(apportion(5n, [0n, 0n, 0n])).toEqual([2n, 2n, 1n]);
 });
 
-test('the calendar agrees with Date', () => {
+test('the calendar agrees with Date', async () => {
   const edges = fc
     .tuple(fc.integer({ min: 1, max: 5_400 }), fc.constantFrom(-1, 0))
     .map(([month, ms]) => Date.UTC(1970, month) + ms);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(edges, fc.integer({ min: 0, max: Date.UTC(2500, 0) })), (ms) => {
       const date = new Date(ms);
       const [year, month] = [date.getUTCFullYear(), date.getUTCMonth()];

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { BallotChoice } from '../../../../src/modules/proposals/types.ts';
 import { decideByAll, freeze, votesRequired } from '../committee/member-keys.ts';
@@ -32,14 +32,14 @@ const requirement = fc.record({
   signedAuthor: fc.constantFrom(false, false, true),
 });
 
-test('P1 only signatures that still count admit a change', { timeout: 120_000 }, () => {
+test('P1 only signatures that still count admit a change', { timeout: 120_000 }, async () => {
   let admissions = 0;
   const steps = fc.array(step, { minLength: 4, maxLength: 14, size: 'max' });
   const opening = fc.oneof(
     fc.record({ do: fc.constant('request' as const), user }),
     fc.record({ do: fc.constant('propose' as const), org, member }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(requirement, fc.constantFrom(1, 1, 2), opening, steps, (require, firstK, first, rest) => {
       const policies = [{ name: 'production', spec: { clusters: ['*'], match: [{}], require } }];
       const chain = alone({ policies, votesRequired: firstK }).ready();

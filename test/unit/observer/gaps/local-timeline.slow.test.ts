@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { gapsOf, type Gap } from '../../../../src/modules/gaps/gaps.ts';
 import { HEARTBEAT_MS } from '../../../../src/modules/gaps/timeline.ts';
@@ -98,9 +98,9 @@ test('an observer reports again once its clock is corrected', () => {
   expect(observer.gaps()).toEqual([{ sinceMs, untilMs }]);
 });
 
-test('P4 every outage is inside a gap, whatever happens to the volume and however rarely there is a quorum', () => {
+test('P4 every outage is inside a gap, whatever happens to the volume and however rarely there is a quorum', async () => {
   const event = fc.constantFrom('works', 'report', 'backup', 'fails', 'flaps', 'hangs', 'restart', 'restore', 'loss');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(event, { minLength: 5, maxLength: 20 }), (events) => {
       const observer = new Observer();
       observer.round(CLOSED);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { isChainError } from '../../../../src/errors/chain-error.ts';
 import { fewWaiting, Mempool, orgBytesMax, orgTransactionsMax } from '../../../../src/replica/pool/mempool.ts';
@@ -282,7 +282,7 @@ describe('the mempool', () => {
     expect([pool.neededInMs, pool.batch(1_000, 10, 0).length]).toEqual([0, 2]);
   });
 
-  it('never exceeds the limits of a batch and never repeats a transaction', () => {
+  it('never exceeds the limits of a batch and never repeats a transaction', async () => {
     const property = fc.property(
       fc.array(
         fc.record({
@@ -304,6 +304,6 @@ describe('the mempool', () => {
         expect(pool.size).toBe(txs.length);
       },
     );
-    fc.assert(property);
+    await fc.assert(property);
   });
 });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { decodeMessages, encodeMessages, type Message } from '../../../../webhook/confirm/messages.ts';
 import { overloadedAnswer } from '../../../../webhook/messages.ts';
@@ -28,10 +28,10 @@ test('a refusal in a form that this version cannot read does not turn into an al
   expect(decodeMessages(Buffer.from(JSON.stringify([reply])))).toEqual([]);
 });
 
-test('damaged bytes give no messages or valid ones, and never an exception', () => {
+test('damaged bytes give no messages or valid ones, and never an exception', async () => {
   const valid = encodeMessages(MESSAGES);
   const damaged = fc.tuple(fc.nat(valid.length - 1), fc.nat(255)).map(([at, byte]) => valid.with(at, byte));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(damaged, fc.uint8Array()), (bytes) => {
       const messages = decodeMessages(bytes);
       expect(decodeMessages(encodeMessages(messages))).toEqual(messages);

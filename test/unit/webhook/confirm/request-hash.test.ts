@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { RequestHash } from '../../../../webhook/confirm/request-hash.ts';
 
@@ -15,16 +15,16 @@ function hashed(bytes: Buffer, cuts: readonly number[] = [], route = '/confirm')
 const rests = fc.string({ unit: 'grapheme', maxLength: 2_000, size: 'max' });
 const cuts = fc.array(fc.nat());
 
-test('two calls have the same hash if only their uids differ, however their bytes arrive', () => {
-  fc.assert(
+test('two calls have the same hash if only their uids differ, however their bytes arrive', async () => {
+  await fc.assert(
     fc.property(rests, fc.uuid(), fc.uuid(), cuts, (rest, first, second, where) => {
       expect(hashed(review(second, rest), where)).toEqual({ ...hashed(review(first, rest)), uid: second });
     }),
   );
 });
 
-test('any other difference changes the hash', () => {
-  fc.assert(
+test('any other difference changes the hash', async () => {
+  await fc.assert(
     fc.property(rests, rests, cuts, (one, other, where) => {
       fc.pre(one !== other);
       expect(hashed(review('a', one), where)?.hash).not.toBe(hashed(review('a', other), where)?.hash);
@@ -32,8 +32,8 @@ test('any other difference changes the hash', () => {
   );
 });
 
-test('a field of a newer API server may have a value for each call, but the object may not', () => {
-  const [one, other] = fc.sample(fc.uuid(), 2);
+test('a field of a newer API server may have a value for each call, but the object may not', async () => {
+  const [one, other] = await fc.sample(fc.uuid(), { numRuns: 2 });
   const withField = (uid = '', call = '', entry = 'a') =>
     hashed(
       review(
@@ -50,8 +50,8 @@ test('a decision of the record webhook cannot confirm a call of the gate', () =>
   expect(hashed(review('a', ''), [], '/confirm/record')?.hash).not.toBe(hashed(review('a', ''))?.hash);
 });
 
-test('bytes without a uid near their start have no hash', () => {
-  fc.assert(
+test('bytes without a uid near their start have no hash', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 2_000 }), cuts, (bytes, where) => {
       expect(hashed(Buffer.from(bytes), where)).toBeUndefined();
     }),

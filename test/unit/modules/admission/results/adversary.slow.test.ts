@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { APP_VERSION_NEWEST } from '../../../../../src/ledger/app-version.ts';
 import { SINCE_VERSION } from '../../../../../src/types/rules.ts';
@@ -285,9 +285,9 @@ class Run {
 
 test.each([7, 9, APP_VERSION_NEWEST])(
   'P1 no approval admits more than its review showed, whatever its proposer states, and whenever it is applied: rules %i',
-  (appVersion) => {
+  async (appVersion) => {
     const covered: Record<string, number> = {};
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { minLength: 12, maxLength: 24, size: 'max' }), (steps) => {
         const run = new Run(appVersion, covered);
         for (const s of steps) {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { ClusterId, ValidatorId } from '../../../../../src/types/brand.ts';
 import type { ConfigChange } from '../../../../../src/types/config-change.ts';
@@ -351,9 +351,9 @@ function both(): Pick<ReturnType<typeof genesisOf>, 'clusters' | 'bindings'> {
   };
 }
 
-test('P1 every governed object is as approved, or as somebody left it who needed no vote', () => {
+test('P1 every governed object is as approved, or as somebody left it who needed no vote', async () => {
   const covered = { restored: 0, back: 0, stopped: 0, refused: 0 };
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 15, maxLength: 40, size: 'max' }), (steps) => {
       const run = new Run();
       for (const s of steps) run.apply(s);

@@ -249,7 +249,9 @@ describe.each(['ungovern', 'warn'])('P1 a policy that is enforced again after %s
   ])('adopts an object %s, and the next release rolls back there', (_how, content) => {
     const shop = running({ spec });
     const { chain, web } = shop;
-    const proposal = interrupt(shop, () => void (content === V1 || shop.ask(web, content)));
+    const proposal = interrupt(shop, () => {
+      if (content !== V1) shop.ask(web, content);
+    });
     for (const org of ['beta', 'gamma'])
       chain.run(baselineReport(chain, org, [baseOf(web.change(content, content))], { proposal }));
     shop.release([[web, V3]]);

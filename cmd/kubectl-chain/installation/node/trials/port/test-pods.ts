@@ -118,7 +118,9 @@ export function withTestPods<T>(context: PodContext, mayBypass: boolean, body: (
   const { terminal, kube, node } = context;
   const selector = Object.entries(labelsOf(context)).map((label) => label.join('='));
   const args = ['delete', 'pods,networkpolicies', '-n', node.namespace, '-l', selector.join()];
-  const remove = async (): Promise<void> => void (await kube.run([...args, '--now', '--wait=false']));
+  const remove = async (): Promise<void> => {
+    await kube.run([...args, '--now', '--wait=false']);
+  };
   return uninterrupted(async () => {
     try {
       return await body();
