@@ -50,8 +50,11 @@ export async function post(message: PostRequest, stopped: AbortSignal): Promise<
     failing = proxy === undefined ? '' : 'proxy: ';
     socket = await openSocket(url, proxy, known, signal);
     failing = '';
-    if (url.protocol === 'https:')
+    if (url.protocol === 'https:') {
       socket = tls.connect({ socket, ca: message.ca ?? systemAuthorities(), ...certificateName(url.hostname) });
+      // `http.request` refuses a socket with unread bytes, such as the server's part of the handshake.
+      await once(socket, 'secureConnect', { signal });
+    }
     const status = await statusOf(socket, url, message, signal);
     return status >= 200 && status < 300 ? undefined : `HTTP ${status}`;
   } catch (error) {
