@@ -33,6 +33,7 @@ test('P6: the young generation can grow to its full size, in the process and in 
   const [own = 0, thread = 0] = megabytesOf(`${start}\n${WORK}\n${inThread}`);
   expect(own).toBeGreaterThan(10);
   expect(own).toBeLessThan(70);
-  expect(thread).toBeGreaterThan(30);
+  // V8 reports only the pages in use: about 29 MB, and 16 MB with a limit of half the size.
+  expect(thread).toBeGreaterThan(24);
   expect(thread).toBeLessThan(40);
 });

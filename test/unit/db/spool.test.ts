@@ -214,7 +214,7 @@ test('a full disk, which refuses every new file, does not use up the file handle
 test('P8: after a power failure at any moment all acknowledged entries are there, in order, and none twice', async () => {
   const steps = fc.array(fc.oneof(fc.constant('append' as const), fc.constant('pair' as const), fc.constant('drop' as const), fc.constant('skip' as const)), { minLength: 1, maxLength: 12 });
   await fc.assert(
-    fc.property(steps, fc.nat(60), fc.iterator(fc.nat()), fc.constantFrom(0, 22_000), async (plan, crashAt, choices, entryBytes) => {
+    fc.property(steps, fc.nat(60), fc.iterator(fc.nat(), { minLength: Infinity }), fc.constantFrom(0, 22_000), async (plan, crashAt, choices, entryBytes) => {
       const choose = (below: number): number => (choices.next().value as number) % below;
       const disk = new SimulatedDisk({ crashAt });
       const acknowledged: string[] = [];

@@ -11,6 +11,9 @@ const BEFORE_RIGHTS = 'It is called only if the app version is below SINCE_VERSI
 const STORED_FIELDS = 'It has only the types of fields that earlier blocks stored.';
 
 const IMPORTERS: Importers = {
+  'cmd/kubectl-chain/audit/evidence/verify-baseline.ts': {
+    'earlier-deletions.ts': 'It asks whether a stored baseline is from before rules 12.',
+  },
   'cmd/kubectl-chain/configuration/deployers/leavers.ts': {
     'carried-over.ts': 'The review of the vote for rules 11 asks whether the chain ever ran rules before 10.',
   },
