@@ -66,7 +66,7 @@ test('a custom resource can be exported again after kubectl has applied an expor
   pipeline.write('pools.yaml', poolDefinition('example.org', { v1: { size: { type: 'integer' } } }));
   pipeline.write('pool.yaml', manifest('example.org/v1', 'Pool', { name: 'main' }, { spec: { size: 1 } }));
   await pipeline.oneRound(`${PROPOSE} pools.yaml -f pool.yaml ${APPLY}`);
-  // The annotation of the last apply then contains a resourceVersion. Alice may write it, because she can still roll back.
+  // The annotation of the last apply then contains a resourceVersion. Alice may write it, because she is a deployer.
   await pipeline.passes('kubectl get pool main -n shop -o yaml | kubectl apply -f -');
   await pipeline.passes("kubectl get pool main -n shop -o yaml | sed 's/size: 1/size: 2/' > export.yaml");
   await pipeline.oneRound(`${PROPOSE} export.yaml ${APPLY}`);
