@@ -27,7 +27,7 @@ const world = withPlayground({ controlPlane: 'full', steady: true }, async ({ co
     ],
     require: { approvals: 2, requiredOrgs: [], veto: [], excludeAuthor: 'org' },
     binding: 'result',
-    // Their tools also write last-applied-configuration alone: kubectl when it changes to server-side apply, and Argo CD after it has created a Role.
+    // Their tools, kubectl and Argo CD, also write last-applied-configuration alone.
     deployers: ['carol', 'dave'],
     deadlines: { voting: '24h', execution: '1h' },
   });
