@@ -6,8 +6,11 @@ const HEAP = join(import.meta.dirname, '..', '..', 'src', 'heap.ts');
 /** Creates objects, some of which live for a while, in turns of the event loop; prints the maximum size of the young generation. */
 const WORK = `
   import { getHeapSpaceStatistics } from 'node:v8';
-  import { isMainThread } from 'node:worker_threads';
-  const young = () => getHeapSpaceStatistics().find((space) => space.space_name === 'new_space').space_size;
+  // Its space_size counts only the pages in use, which vary from run to run. The capacity of its two halves does not.
+  const young = () => {
+    const half = getHeapSpaceStatistics().find((space) => space.space_name === 'new_space');
+    return 2 * (half.space_used_size + half.space_available_size);
+  };
   let most = 0;
   const kept = [];
   const work = () => {
@@ -15,8 +18,7 @@ const WORK = `
     if (kept.length > 200_000) kept.splice(0, 100_000);
     most = Math.max(most, young());
   };
-  // V8 reports only the pages that it has used, so a thread may need more turns to show its full size.
-  for (let n = 0; n < 80 || (!isMainThread && most <= 30e6 && n < 2_000); n += 1) {
+  for (let n = 0; n < 80; n += 1) {
     work();
     await new Promise((resolve) => setTimeout(resolve, 1));
   }
