@@ -20,7 +20,7 @@ interface Deps {
   readonly awaitEarlierWrites: AdmissionLedger['awaitEarlierWrites'];
   readonly now: () => number;
   readonly putBody: PutBody;
-  /** Keeps a body for a few minutes, unless the node has it already. */
+  /** Keeps a body for at least a few minutes. */
   readonly lendBody?: PutBody;
   readonly hasCommand: (body: Hash) => boolean;
   /** Counts another refusal for this open proposal. */
@@ -58,7 +58,7 @@ export class KnownRefusals {
 
     refusedAgain(open.proposal.id);
     if (open.code === 'GOVERNANCE_REJECTED') {
-      // The rejection has deleted the body, and the answer may tell the user to propose it again.
+      // The rejection deletes the body, and the answer may tell the user to propose it again.
       if (isDescribedByNoFile(attestation.attributes)) await lendBody?.(change);
     } else if (command !== undefined && !hasCommand(attestation.bodyHash)) {
       // The command line of the first request may be on nodes that are gone, or that did not keep it.

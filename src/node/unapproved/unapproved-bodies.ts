@@ -22,6 +22,9 @@ import { DRAFT_LIFE_MS } from '../../replica/bodies.ts';
 import { stateDocument } from '../../replica/state-document.ts';
 import { archivedProposal, bodiesOfProposal, bodiesOfRecord, type Log } from './named-bodies.ts';
 
+/** The time that a member has for `propose again`, after a rejected request was repeated. */
+export const LENT_LIFE_MS = 600_000;
+
 const STEP_INTERVAL_MS = 200;
 /** The webhook cannot answer during a step, so each of its parts stops after this time. */
 const WORK_MS_MAX = 20;
@@ -51,7 +54,7 @@ interface Due {
 
 interface Deps {
   readonly app: Pick<LedgerReader, 'proposal' | 'liveProposals' | 'stateGet'>;
-  readonly store: Log & Pick<NodeDatabase, 'local' | 'bodyInfo' | 'getBody' | 'deleteBody'>;
+  readonly store: Log & Pick<NodeDatabase, 'local' | 'bodyInfo' | 'getBody' | 'putBody' | 'deleteBody'>;
   readonly logSize: () => number;
   /** False while the node lacks blocks, any of which might need a body. */
   readonly isCurrent: () => boolean;
@@ -72,6 +75,8 @@ export class UnapprovedBodies {
   readonly #due = new Map<Hash, Due>();
   /** How many requests with each body the webhook is deciding. */
   readonly #deciding = new Map<Hash, number>();
+  /** Until when each lent body must stay. */
+  readonly #lent = new Map<Hash, number>();
   /** The bodies of live proposals, until a record mentions the proposal again. A flood of refusals would otherwise read all of them at each step. */
   readonly #ofLive = new Map<number, readonly Hash[]>();
   #seen: Seen;
@@ -113,6 +118,13 @@ export class UnapprovedBodies {
     if (outcome.kind === 'unknown') setTimeout(count, UNCERTAIN_WAIT_MS, -1).unref();
     else count(-1);
     return outcome;
+  }
+
+  /** Keeps the body of a repeated request for `propose again`. The deletion that its rejection causes may still be ahead. */
+  lend(hash: Hash): void {
+    const nowMs = this.#deps.nowMs();
+    for (const [earlier, untilMs] of this.#lent) if (untilMs <= nowMs) this.#lent.delete(earlier);
+    this.#lent.set(hash, nowMs + LENT_LIFE_MS);
   }
 
   /** Call this for every body that is stored. A replica that was away still offers the ones that were deleted here. */
@@ -177,7 +189,7 @@ export class UnapprovedBodies {
   }
 
   #deleteDue(): readonly Promise<unknown>[] {
-    const { app, store, nowMs } = this.#deps;
+    const { app, nowMs } = this.#deps;
     const ready = [...this.#due].filter(
       ([hash, { returnedMs = -Infinity }]) => !this.#deciding.has(hash) && returnedMs + RETURNED_WAIT_MS <= nowMs(),
     );
@@ -187,12 +199,21 @@ export class UnapprovedBodies {
     const writes: Promise<unknown>[] = [];
     for (const [hash, due] of ready) {
       if (!ofLive.has(hash) && !this.#stays(hash, due))
-        writes.push(this.#local.put(`deleted/${hash}`, new Uint8Array(0)), store.deleteBody(hash));
+        writes.push(this.#local.put(`deleted/${hash}`, new Uint8Array(0)), this.#delete(hash));
       this.#due.delete(hash);
       writes.push(this.#local.delete(`due/${hash}`));
       if (performance.now() > endMs) break;
     }
     return writes;
+  }
+
+  /** A lent body expires at the end of its loan instead. */
+  #delete(hash: Hash): Promise<unknown> {
+    const { store, nowMs } = this.#deps;
+    const expiresMs = this.#lent.get(hash) ?? 0;
+    if (expiresMs <= nowMs()) return store.deleteBody(hash);
+    const [bytes, info] = [store.getBody(hash), store.bodyInfo(hash)];
+    return bytes && info ? store.putBody(hash, bytes, { ...info, expiresMs }) : store.deleteBody(hash);
   }
 
   #stays(hash: Hash, { returnedMs }: Due): boolean {

@@ -49,7 +49,9 @@ describe('no dead proposal asks for votes', { timeout: TIMEOUT_MS }, () => {
     const again = `kubectl chain propose again ${first}`;
     expect(await refusal(token)).toMatch(new RegExp(`GOVERNANCE_REJECTED.*${again}.*what for`, 's'));
 
-    const second = proposalIn(await alice.passes(`${again} --yes -o name 2>/dev/null`));
+    const reopened = await alice.run(`${again} --yes -o name`);
+    expect(reopened.code, reopened.stderr).toBe(0);
+    const second = proposalIn(reopened.stdout);
     await committee.approve(second, ['bob', 'carol']);
     expect(await alice.passes(`kubectl chain show proposal/${second}`)).toMatch(
       new RegExp(`proposal/${first}, by beta/bob: "what for.*Valid only for: +user alice`, 's'),

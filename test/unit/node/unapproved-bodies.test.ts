@@ -4,7 +4,7 @@ import { toHex } from '../../../src/codec/index.ts';
 import { openDatabase } from '../../../src/db/index.ts';
 import { encodeDetails } from '../../../src/modules/proposals/details.ts';
 import { committedBlock } from '../../../src/replica/blocks/commit-pipeline.ts';
-import { UnapprovedBodies } from '../../../src/node/unapproved/unapproved-bodies.ts';
+import { LENT_LIFE_MS, UnapprovedBodies } from '../../../src/node/unapproved/unapproved-bodies.ts';
 import type { Hash } from '../../../src/types/brand.ts';
 import type { ChangeAttributes } from '../../../src/types/change.ts';
 import type { ProposedChange } from '../../../src/modules/proposals/types.ts';
@@ -183,6 +183,34 @@ test('a deleted body that another replica sends back is deleted again, but a dra
   await sent('canary', {}, 600_000);
   chain.advance(11_000);
   expect(await has(change)).toBe(true);
+});
+
+test.each(['before', 'after'])(
+  'a rejected request that is repeated just %s its deletion stays for ten minutes, and no longer',
+  async (when) => {
+    const { chain, store, sent, refuse, decide, bodies, has } = await node();
+    const change = await sent('canary');
+    decide(refuse(change), 'reject');
+    if (when === 'after') expect(await has(change)).toBe(false);
+    bodies().lend(change.bodyHash);
+    // Keeping a body never shortens its life.
+    if (when === 'after') await sent('canary', {}, LENT_LIFE_MS);
+    const untilMs = chain.nowMs + 600_000;
+    chain.advance(11_000);
+    expect(await has(change)).toBe(true);
+    expect(store.expiredBodies(untilMs - 1, 10)).toEqual([]);
+    expect(store.expiredBodies(untilMs, 10)).toEqual([change.bodyHash]);
+  },
+);
+
+test('lending a body does not shorten the life of an admitted change with the same content', async () => {
+  const { chain, store, sent, refuse, decide, bodies, has } = await node();
+  const change = await sent('canary');
+  await bodies().whileDeciding(change.bodyHash, () => Promise.resolve({ kind: 'admitted' }));
+  decide(refuse(change), 'reject');
+  bodies().lend(change.bodyHash);
+  expect(await has(change)).toBe(true);
+  expect(store.expiredBodies(chain.nowMs + DAY_MS, 10)).toEqual([]);
 });
 
 test('P9 what an earlier release kept stays, unless its proposal ends after the upgrade', async () => {
