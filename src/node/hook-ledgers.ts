@@ -18,7 +18,7 @@ import { policiesOf } from '../views/current-policies.ts';
 import type { AdmissionLedger, OpenZoneLedger, Outage } from '../ports/admission-ledger.ts';
 import { nodesOfCluster, type Bodies } from '../replica/bodies.ts';
 import { lacksWitness, witnessed } from '../replica/pool/witnesses.ts';
-import { LENT_LIFE_MS, type UnapprovedBodies } from './unapproved/unapproved-bodies.ts';
+import type { UnapprovedBodies } from './unapproved/unapproved-bodies.ts';
 import type { ClusterId, Hash } from '../types/brand.ts';
 import { STORE_KEY } from '../modules/store/state-keys.ts';
 import type { BodyReaders } from './readers/body-readers.ts';
@@ -31,6 +31,9 @@ import { userBindingKey } from '../execution/state-keys.ts';
 import { nativeBackend } from '../crypto/index.ts';
 import { utf8Decode } from '../codec/index.ts';
 import type { UserBinding } from '../types/chain.ts';
+
+/** The time that a member has for `propose again`, after a rejected request was repeated. */
+const LENT_BODY_LIFE_MS = 600_000;
 
 interface Deps extends Pick<NodeCore, 'self' | 'host' | 'own' | 'log'> {
   readonly chain: Hash;
@@ -73,7 +76,7 @@ export function hookLedgers(deps: Deps): {
     readBarrier,
   });
   const putBody = bodyKeeper(deps);
-  const putLentBody = bodyKeeper(deps, LENT_LIFE_MS);
+  const putLentBody = bodyKeeper(deps, LENT_BODY_LIFE_MS);
   const stages: Omit<Parameters<typeof createAdmissionLedger>[0], 'quorum'> = {
     reader: app,
     clusterKey: () => clusterKeys.get(cluster),
@@ -88,7 +91,7 @@ export function hookLedgers(deps: Deps): {
       hasCommand: (hash) => bodies.sealed(hash) !== undefined,
       refusedAgain,
       lendBody: (change) => {
-        deps.unapproved.lend(change.attestation.bodyHash);
+        deps.unapproved.lend(change.attestation.bodyHash, LENT_BODY_LIFE_MS);
         return putLentBody(change);
       },
     }),

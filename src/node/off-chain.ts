@@ -103,7 +103,7 @@ export function offChainParts({ config, self, host, own, duty, log, info, warn, 
     },
     warn,
     onStored: (hash) => unapproved.stored(hash),
-    beforeDraft: () => unapproved.step(),
+    onDraft: (hash, lifeMs) => unapproved.lend(hash, lifeMs),
     copies,
   });
   const commandLines = new CommandLines({

@@ -79,8 +79,8 @@ interface Deps {
   /** Signs and submits that this node has the bodies. Resolves when this is in the log, or its outcome is unknown. */
   readonly publish: (proposal: number, details: Hash) => Promise<void>;
   readonly warn: (message: string, details: object) => void;
-  /** Finishes the deletions that are due, so that none of them hits a new draft of the same change. */
-  readonly beforeDraft?: () => Promise<void>;
+  /** Protects a draft from the deletion of an earlier proposal of the same change. */
+  readonly onDraft?: (hash: Hash, lifeMs: number) => void;
   readonly onStored?: (hash: Hash) => void;
   /** The other replicas of this company, if it can have any. */
   readonly copies?: Pick<BodyCopies, 'stored' | 'share' | 'fetch'>;
@@ -155,7 +155,7 @@ export class Bodies {
 
   /** Keeps what a client is about to propose. Its next request may reach another replica, and this one may be gone by then. */
   async keepDraft(hash: Hash, bytes: Uint8Array, orgs: readonly string[]): Promise<void> {
-    await this.#deps.beforeDraft?.();
+    this.#deps.onDraft?.(hash, DRAFT_LIFE_MS);
     await Promise.all([this.keep(hash, bytes, orgs, DRAFT_LIFE_MS), this.#deps.copies?.share()]);
   }
 

@@ -22,9 +22,6 @@ import { DRAFT_LIFE_MS } from '../../replica/bodies.ts';
 import { stateDocument } from '../../replica/state-document.ts';
 import { archivedProposal, bodiesOfProposal, bodiesOfRecord, type Log } from './named-bodies.ts';
 
-/** The time that a member has for `propose again`, after a rejected request was repeated. */
-export const LENT_LIFE_MS = 600_000;
-
 const STEP_INTERVAL_MS = 200;
 /** The webhook cannot answer during a step, so each of its parts stops after this time. */
 const WORK_MS_MAX = 20;
@@ -52,6 +49,13 @@ interface Due {
   readonly returnedMs?: number;
 }
 
+/** Keeps a body for somebody who is about to propose it. */
+interface Loan {
+  readonly untilMs: number;
+  /** The id of the newest proposal at that time. A later one is what the loan was for. */
+  readonly after: number;
+}
+
 interface Deps {
   readonly app: Pick<LedgerReader, 'proposal' | 'liveProposals' | 'stateGet'>;
   readonly store: Log & Pick<NodeDatabase, 'local' | 'bodyInfo' | 'getBody' | 'putBody' | 'deleteBody'>;
@@ -75,8 +79,8 @@ export class UnapprovedBodies {
   readonly #due = new Map<Hash, Due>();
   /** How many requests with each body the webhook is deciding. */
   readonly #deciding = new Map<Hash, number>();
-  /** Until when each lent body must stay. */
-  readonly #lent = new Map<Hash, number>();
+  /** The oldest first. */
+  readonly #loans = new Map<Hash, Loan>();
   /** The bodies of live proposals, until a record mentions the proposal again. A flood of refusals would otherwise read all of them at each step. */
   readonly #ofLive = new Map<number, readonly Hash[]>();
   #seen: Seen;
@@ -120,11 +124,16 @@ export class UnapprovedBodies {
     return outcome;
   }
 
-  /** Keeps the body of a repeated request for `propose again`. The deletion that its rejection causes may still be ahead. */
-  lend(hash: Hash): void {
+  /** Call this for a body that somebody is about to propose. The deletion that an earlier proposal causes may still be ahead. */
+  lend(hash: Hash, lifeMs: number): void {
     const nowMs = this.#deps.nowMs();
-    for (const [earlier, untilMs] of this.#lent) if (untilMs <= nowMs) this.#lent.delete(earlier);
-    this.#lent.set(hash, nowMs + LENT_LIFE_MS);
+    const untilMs = Math.max(nowMs + lifeMs, this.#loans.get(hash)?.untilMs ?? 0);
+    for (const [earlier, loan] of this.#loans) {
+      if (loan.untilMs > nowMs) break;
+      this.#loans.delete(earlier);
+    }
+    this.#loans.delete(hash);
+    this.#loans.set(hash, { untilMs, after: this.#lastProposal() });
   }
 
   /** Call this for every body that is stored. A replica that was away still offers the ones that were deleted here. */
@@ -185,7 +194,10 @@ export class UnapprovedBodies {
     if (id <= this.#inherited.proposal && !this.#inherited.live.includes(id)) return;
     // A proposed deletion shows only what is in the cluster already, and `propose again` needs it.
     const isDue = ({ operation }: DetailedChange): boolean => operation !== 'DELETE' || proposal.origin === 'refusal';
-    for (const hash of this.#bodiesOf(proposal, isDue)) this.#setDue(hash, {});
+    for (const hash of this.#bodiesOf(proposal, isDue)) {
+      if (id > (this.#loans.get(hash)?.after ?? Infinity)) this.#loans.delete(hash);
+      this.#setDue(hash, {});
+    }
   }
 
   #deleteDue(): readonly Promise<unknown>[] {
@@ -210,7 +222,7 @@ export class UnapprovedBodies {
   /** A lent body expires at the end of its loan instead. */
   #delete(hash: Hash): Promise<unknown> {
     const { store, nowMs } = this.#deps;
-    const expiresMs = this.#lent.get(hash) ?? 0;
+    const expiresMs = this.#loans.get(hash)?.untilMs ?? 0;
     if (expiresMs <= nowMs()) return store.deleteBody(hash);
     const [bytes, info] = [store.getBody(hash), store.bodyInfo(hash)];
     return bytes && info ? store.putBody(hash, bytes, { ...info, expiresMs }) : store.deleteBody(hash);

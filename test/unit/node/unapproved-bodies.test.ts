@@ -4,7 +4,7 @@ import { toHex } from '../../../src/codec/index.ts';
 import { openDatabase } from '../../../src/db/index.ts';
 import { encodeDetails } from '../../../src/modules/proposals/details.ts';
 import { committedBlock } from '../../../src/replica/blocks/commit-pipeline.ts';
-import { LENT_LIFE_MS, UnapprovedBodies } from '../../../src/node/unapproved/unapproved-bodies.ts';
+import { UnapprovedBodies } from '../../../src/node/unapproved/unapproved-bodies.ts';
 import type { Hash } from '../../../src/types/brand.ts';
 import type { ChangeAttributes } from '../../../src/types/change.ts';
 import type { ProposedChange } from '../../../src/modules/proposals/types.ts';
@@ -12,6 +12,7 @@ import { temporaryFolder } from '../db/fixture.ts';
 import { changeOf, ORGS, sha256, TestChain } from '../state-machine/test-chain.ts';
 
 const DAY_MS = 86_400_000;
+const LOAN_MS = 600_000;
 
 /** The real state machine and database, without consensus. */
 async function node() {
@@ -186,16 +187,16 @@ test('a deleted body that another replica sends back is deleted again, but a dra
 });
 
 test.each(['before', 'after'])(
-  'a rejected request that is repeated just %s its deletion stays for ten minutes, and no longer',
+  'a rejected request that is repeated just %s its deletion stays until its loan ends, and no longer',
   async (when) => {
     const { chain, store, sent, refuse, decide, bodies, has } = await node();
     const change = await sent('canary');
     decide(refuse(change), 'reject');
     if (when === 'after') expect(await has(change)).toBe(false);
-    bodies().lend(change.bodyHash);
+    bodies().lend(change.bodyHash, LOAN_MS);
     // Keeping a body never shortens its life.
-    if (when === 'after') await sent('canary', {}, LENT_LIFE_MS);
-    const untilMs = chain.nowMs + 600_000;
+    if (when === 'after') await sent('canary', {}, LOAN_MS);
+    const untilMs = chain.nowMs + LOAN_MS;
     chain.advance(11_000);
     expect(await has(change)).toBe(true);
     expect(store.expiredBodies(untilMs - 1, 10)).toEqual([]);
@@ -203,12 +204,23 @@ test.each(['before', 'after'])(
   },
 );
 
+test('a draft outlasts the withdrawal of an earlier proposal of the same change, but not that of its own', async () => {
+  const { chain, sent, propose, bodies, has } = await node();
+  const change = await sent('canary');
+  const earlier = await propose(change);
+  bodies().lend(change.bodyHash, LOAN_MS);
+  chain.withdraw('alpha', earlier);
+  expect(await has(change)).toBe(true);
+  chain.withdraw('alpha', await propose(change));
+  expect(await has(change)).toBe(false);
+});
+
 test('lending a body does not shorten the life of an admitted change with the same content', async () => {
   const { chain, store, sent, refuse, decide, bodies, has } = await node();
   const change = await sent('canary');
   await bodies().whileDeciding(change.bodyHash, () => Promise.resolve({ kind: 'admitted' }));
   decide(refuse(change), 'reject');
-  bodies().lend(change.bodyHash);
+  bodies().lend(change.bodyHash, LOAN_MS);
   expect(await has(change)).toBe(true);
   expect(store.expiredBodies(chain.nowMs + DAY_MS, 10)).toEqual([]);
 });
