@@ -5,6 +5,7 @@ import { readNodeConfig } from '../../../src/config/config.ts';
 import { initialIdentity } from '../../../src/node/own-validator.ts';
 import { readGenesis } from '../../../src/operate/genesis-command.ts';
 import { filesOf } from '../../../tools/playground/layout.ts';
+import { getApi } from '../../../tools/playground/node-process.ts';
 import type { GapJson } from '../../../cmd/kubectl-chain/installation/status/gaps.ts';
 import { main } from '../../../cmd/kubectl-chain/main.ts';
 import { pipedTerminal } from '../../../tools/playground/run-plugin.ts';
@@ -100,6 +101,9 @@ test.each([
   const { playground } = world;
   await untilHealthy(playground);
   for (const replica of frozen) playground.pause(replica);
+  // A gap begins when the others read the last message of a frozen replica, which they have done once they answer.
+  const running = playground.state.nodes.filter((_, replica) => !frozen.includes(replica));
+  await Promise.all(running.map((node) => getApi(playground.layout, node, '/readyz', WAIT.timeout)));
   const sinceMs = Date.now();
   const write = create('default', `frozen-${forMs}`);
   await sleep(forMs);
