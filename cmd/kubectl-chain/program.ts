@@ -116,7 +116,8 @@ export function buildProgram(terminal: Terminal, run: (handler: Handler) => Prom
         .filter((word) => word !== undefined) as string[];
       const { clusterName: clusterNames, ...others } = withoutEmpty(command);
       // Commands for one cluster use the last one, like other flags that are repeated.
-      const options = { ...others, ...(clusterNames && { clusterNames, clusterName: clusterNames.at(-1) }) };
+      const clusters = clusterNames && { clusterNames, clusterName: clusterNames.at(-1) };
+      const options = { ...others, ...clusters, commandName: nameOf(command) };
       await run(async () => {
         if (options.output !== undefined && options.output !== ownOutput && checksOutput !== true)
           (await import('./core/output/print.ts')).checkOutput(options.output);
@@ -141,6 +142,10 @@ export function buildProgram(terminal: Terminal, run: (handler: Handler) => Prom
   );
   return program.commandsGroup('Other Commands:').helpCommand(true);
 }
+
+/** The words after `kubectl chain`, such as `propose upgrade`. */
+const nameOf = (command: Command): string =>
+  command.parent?.parent ? `${nameOf(command.parent)} ${command.name()}` : command.name();
 
 function addCommand(program: Command, { usage, alias, description, flags }: CommandDefinition): Command {
   const [, parentName, own = usage] = /^([a-z]+) ([a-z].*)$/.exec(usage) ?? [];

@@ -110,6 +110,11 @@ export class Heads {
     return this.#verified === undefined ? [] : (this.#sets?.sets ?? []);
   }
 
+  /** The head of the latest answer; undefined before the first one. */
+  get verifiedHead(): CertifiedHead | undefined {
+    return this.#verified?.head;
+  }
+
   /** All validator sets that the asked node knows. */
   async validatorSets(): Promise<readonly ProvenValidatorSet[]> {
     const history = await this.history();

@@ -109,6 +109,11 @@ export class ChainReader extends LogReader {
     return this.heads.provenSets;
   }
 
+  /** See `Heads`. Unlike `head`, it makes no request. */
+  get verifiedHead(): CertifiedHead | undefined {
+    return this.heads.verifiedHead;
+  }
+
   /** SHA-256 of the TLS certificate that this node uses now. */
   certificate(endpoint: string): Promise<Hash> {
     return this.#options.transport.certificate(endpoint);

@@ -6,6 +6,12 @@ export const cliErrors = {
     (p) => p.problem,
     'See `kubectl chain --help` and `kubectl chain <command> --help`.',
   ),
+  CLI_OLD_RULES: entry<{ version: number; needed: number }>(
+    409,
+    (p) =>
+      `this chain uses version ${p.version} of the chain rules, and this command needs version ${p.needed} or later`,
+    'Until the members vote for newer rules, you can only read, export, verify and back up the chain. Upgrade every node (`kubectl chain node upgrade` for a pod), and run `kubectl chain propose upgrade`. The members then run `kubectl chain approve ID`.',
+  ),
   CLI_UPGRADE_TOO_EARLY: entry<{
     version: number;
     behind: readonly { readonly org: string; readonly reason: string }[];

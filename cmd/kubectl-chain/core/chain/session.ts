@@ -8,6 +8,7 @@ import { clusterKey } from '../../../../src/execution/state-keys.ts';
 import type { ClusterId } from '../../../../src/types/brand.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import { lastVerifiedIn, storeLastVerified } from './last-verified.ts';
+import { BEFORE_UPGRADE, refuseOldRules } from './old-rules.ts';
 import { PublishedNodes } from './published-nodes.ts';
 import { flagsOf } from '../cluster/kube-api.ts';
 import { kubeContext, type KubeContext } from '../cluster/kubeconfig.ts';
@@ -31,6 +32,7 @@ import type { Terminal } from '../terminal/terminal.ts';
 import { usageError } from '../terminal/usage-error.ts';
 import { readDocument, registeredClusters } from './state-documents.ts';
 import { storedPass } from './stored-pass.ts';
+import { isUnavailable } from './tolerant-reader.ts';
 
 const requestTimeoutDefaultMs = 15_000;
 /** A longer timer of Node.js fires at once. */
@@ -113,14 +115,22 @@ export async function followCommittee({ reader, published, options, chain }: Ses
   if (options.endpoint === undefined) reader.useEndpoints(published.endpoints(chain.endpoints));
 }
 
-/** Runs `body` after the read barrier: it sees everything that was acknowledged before, to anybody. If no quorum confirms that, the user is told. */
+/**
+ * Runs `body` after the read barrier: it sees everything that was acknowledged before, to anybody. If no quorum confirms that, the user is told.
+ * Throws CLI_OLD_RULES, unless `options.commandName` is one of the commands that work before an upgrade.
+ */
 export function withSession<T>(
   terminal: Terminal,
-  options: GlobalOptions,
+  options: GlobalOptions & { readonly commandName?: string },
   body: (session: Session) => Promise<T>,
 ): Promise<T> {
   return withUnconfirmedSession(terminal, options, async (session) => {
     const { isFresh, reason, hasNoState = false } = await session.freshness();
+    if (!BEFORE_UPGRADE.has(options.commandName ?? ''))
+      await refuseOldRules(session.reader).catch((error: unknown) => {
+        // Some commands work while no node answers, and the others have their own advice for that.
+        if (isFresh || !isUnavailable(error)) throw error;
+      });
     if (isFresh) {
       // `status` creates the file. Other commands keep it current, or it would miss a vote that this user has seen.
       const file = lastVerifiedFile(session.home, session.chain.genesisHash);
