@@ -10,16 +10,15 @@ import { ChainError, isChainError } from '../errors/chain-error.ts';
 import { openText } from '../files/text.ts';
 import type { PolicySpec } from '../governance/policy.ts';
 import { parsePolicySpec } from '../governance/policy-parse.ts';
-import { checkReceiptsParameter } from '../ledger/genesis-rules.ts';
+import { APP_VERSION_OLDEST_SERVED } from '../ledger/app-version.ts';
 import { APP_VERSION_NEWEST, genesisBytes, loadGenesis, type LoadedGenesis } from '../ledger/index.ts';
 import { PARAM_RANGES } from '../ledger/params-range.ts';
 import { unreachablePartsOf, type UnreachablePart } from '../modules/committee/policy-reach.ts';
 import { gateScopeShape, operatorSchema, replicaAddressesSchema, storeDefinitionShape } from '../schema/chain.ts';
 import type { ChainParams, ConfigPolicy, Genesis } from '../types/chain.ts';
-import { SINCE_VERSION } from '../types/rules.ts';
 import { descriptorLine, documentIn, readText } from '../config/files.ts';
 
-const paramsDefault: ChainParams = {
+export const PARAMS_OF_NEW_CHAIN: ChainParams = {
   timeoutProposeMs: 500,
   timeoutProposeDeltaMs: 250,
   timeoutVoteMs: 250,
@@ -31,13 +30,9 @@ const paramsDefault: ChainParams = {
   messageDelayMs: 2_000,
   bodyRetentionMs: 400 * 86_400_000,
   proposalRetentionMs: 30 * 86_400_000,
+  ungovernedBodyRetentionMs: 30 * 86_400_000,
+  receipts: true,
 };
-
-/** The parameters with which a chain of this version begins. */
-export function paramsOfNewChain(appVersion: number): ChainParams {
-  if (appVersion < SINCE_VERSION.ungovernedRetention) return paramsDefault;
-  return { ...paramsDefault, ungovernedBodyRetentionMs: 30 * 86_400_000 };
-}
 
 export const configPolicyDefault: ConfigPolicy = { rule: 'majority', delayMs: 0, votingMs: 7 * 86_400_000 };
 
@@ -46,8 +41,14 @@ const planSchema = z.strictObject({
   apiVersion: z.literal('kubectl-chain.dev/v1alpha1'),
   kind: z.literal('GenesisPlan'),
   chainName: z.string(),
-  /** Version of the rules. The default is always 1, so that a plan gives the same genesis with every release. */
-  appVersion: z.number().int().min(1).max(APP_VERSION_NEWEST).default(1),
+  appVersion: z
+    .number()
+    .int()
+    .min(APP_VERSION_OLDEST_SERVED, {
+      error: `a new chain cannot use rules older than version ${APP_VERSION_OLDEST_SERVED}; remove this line to get the newest`,
+    })
+    .max(APP_VERSION_NEWEST)
+    .default(APP_VERSION_NEWEST),
   /** RFC 3339. All organisations must use the same time, or their genesis differs. */
   created: z.string().transform((text, context) => {
     const time = parseTime(text);
@@ -88,7 +89,7 @@ const planSchema = z.strictObject({
   params: z
     .strictObject({
       ...Object.fromEntries(Object.keys(PARAM_RANGES).map((name) => [name, parameterSchema(name).exactOptional()])),
-      receipts: z.boolean().exactOptional(),
+      receipts: z.literal(true, { error: 'every new chain has receipts; remove this setting' }).exactOptional(),
     })
     .default({}),
   store: z.strictObject(storeDefinitionShape).exactOptional(),
@@ -106,10 +107,6 @@ export async function makeGenesis(
 ): Promise<LoadedGenesis> {
   const document = documentIn('GenesisPlan', planFile, readText('genesis plan', planFile));
   const plan = document.check(() => decodeWith(planSchema, document.value, 'genesis plan'));
-  if (!Object.hasOwn(document.value as object, 'appVersion'))
-    warn(
-      `${planFile}: the plan has no appVersion, so the chain begins with version 1 of the rules; for a new chain, all organisations should add "appVersion: ${APP_VERSION_NEWEST}"`,
-    );
   const descriptors = descriptorFiles
     .map((file) => openNodeDescriptor(file, descriptorLine('node descriptor', file)))
     .toSorted((a, b) => (a.org < b.org ? -1 : 1));
@@ -127,8 +124,6 @@ export async function makeGenesis(
     if (user !== undefined)
       throw new ChainError('LEDGER_GENESIS_OPERATOR', { path: `/clusters/${i}/operators`, reason });
   });
-  const { receipts, ...params } = plan.params;
-  checkReceiptsParameter(plan.appVersion, receipts);
   const genesis = {
     v: 1,
     chainName: plan.chainName,
@@ -141,16 +136,13 @@ export async function makeGenesis(
     ),
     bindings: plan.bindings,
     // As `propose policy` puts them in force.
-    policies:
-      plan.appVersion < SINCE_VERSION.results
-        ? plan.policies
-        : plan.policies.map(({ name, spec }) => ({ name, spec: { binding: 'result', ...(spec as object) } })),
+    policies: plan.policies.map(({ name, spec }) => ({ name, spec: { binding: 'result', ...(spec as object) } })),
     configPolicy: {
       rule: plan.configPolicy.rule,
       delayMs: plan.configPolicy.delay,
       votingMs: plan.configPolicy.voting,
     },
-    params: { ...paramsOfNewChain(plan.appVersion), ...params, ...(receipts === true && { receipts }) },
+    params: { ...PARAMS_OF_NEW_CHAIN, ...plan.params },
     ...(plan.store && { store: plan.store }),
     ...(plan.replicas && { replicas: plan.replicas }),
   };
@@ -158,7 +150,7 @@ export async function makeGenesis(
   return loadGenesis(genesisBytes(genesis as unknown as Genesis), nativeBackend);
 }
 
-/** Only a warning, never an error: a plan gives the same genesis with every release. */
+/** These are only warnings, because the organisations may compute the genesis with different releases. */
 function deadParts(
   policy: string,
   spec: PolicySpec,

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { PLATFORMS } from '../../cmd/kubectl-chain/configuration/cluster-records/platforms.ts';
-import { firstPolicy } from '../../cmd/kubectl-chain/installation/founding/first-policy.ts';
+import { workloadPolicy } from '../unit/cmd/policies/workload-policy.ts';
 import { webhookConfiguration } from '../../src/change/index.ts';
 import { parsePolicySpec } from '../../src/governance/policy-parse.ts';
 import { requiredScope } from '../../src/governance/zone.ts';
@@ -54,7 +54,7 @@ function zoneOf(spec: object): Zone | undefined {
   return requiredScope(cluster, [{ spec: parsePolicySpec(spec, SINCE_VERSION.zones) }]).zone;
 }
 
-const { spec } = firstPolicy(['a', 'b', 'c', 'd'], ['shop']);
+const { spec } = workloadPolicy(['a', 'b', 'c', 'd'], ['shop']);
 const SUBJECTS: Readonly<Record<string, { readonly edition?: number; readonly zone?: Zone | undefined }>> = {
   [PEER]: { edition: 4 },
   all: {},

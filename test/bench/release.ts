@@ -59,7 +59,7 @@ async function measure(profile: Gate['profile'], options: Options): Promise<void
   const subjects = new Map<Subject, Times[]>();
   try {
     for (const commit of [options.commit, undefined]) {
-      const subject = await startGate(mkdtempSync(join(dir, 'gate-')), 'api', { profile, receipts: true, commit });
+      const subject = await startGate(mkdtempSync(join(dir, 'gate-')), 'api', { profile, commit });
       subjects.set(subject, []);
       await createNamespaces(subject.playground as Playground);
     }

@@ -139,7 +139,6 @@ test('invalid options are reported, and nothing starts', { timeout: TIMEOUT_MS }
     [['up', '--dir', elsewhere, '--profile', 'strict'], /--profile must be one of witnessed, single/],
     [['up', '--dir', elsewhere, '--control-plane', 'all'], /--control-plane must be one of api, full/],
     [['up', '--dir', elsewhere, '--engine', 'raft'], /--engine must be one of embedded, cometbft/],
-    [['up', '--dir', elsewhere, '--engine', 'cometbft', '--rules', '6'], /--engine cometbft needs --rules 7/],
     [['up', '--dir', elsewhere, '--company', '--orgs', '4'], /--company cannot be combined with --orgs/],
     [['up'], /missing flag: --dir/],
     [['fly', '--dir', elsewhere], /unknown command "fly"/],

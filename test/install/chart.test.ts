@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { APP_VERSION_NEWEST } from '../../src/ledger/app-version.ts';
+import { APP_VERSION_NEWEST, APP_VERSION_OLDEST_SERVED } from '../../src/ledger/app-version.ts';
 import { parse } from 'yaml';
 import { Machine } from './machine/machine.ts';
 import { localVolumes } from './machine/volumes.ts';
@@ -269,7 +269,7 @@ describe('the chart', () => {
 
   test('gets the newest version of the rules by vote, under load without one refused change', async () => {
     const rules = (): Promise<string> => kubectl('chain', 'status', '--output=jsonpath={.nodes[*].rules.inForce}');
-    await expectSoon(rules).toBe('5 5 5 5');
+    await expectSoon(rules).toBe(Array(4).fill(APP_VERSION_OLDEST_SERVED).join(' '));
     const { refused } = await underLoad('upgrading', () => decided('upgrade'));
     expect(refused).toEqual([]);
     await kubectl('create', 'configmap', 'upgraded');
@@ -433,7 +433,7 @@ spec:
 const plan = `apiVersion: kubectl-chain.dev/v1alpha1
 kind: GenesisPlan
 chainName: demo
-appVersion: 5
+appVersion: ${APP_VERSION_OLDEST_SERVED}
 created: 2026-01-01T00:00:00Z
 clusters:
   - name: main

@@ -62,14 +62,15 @@ beforeAll(async () => {
 
 afterAll(() => cluster?.stop());
 
+const PEOPLE = ['--me=alice', `--member=${inHome('bob.descriptor.json')}`];
 const DRIVERS = ['calico-system/agent', 'net/unheard-of', 'scaling/karpenter', 'storage/disks', 'disk.example'];
 const driversIn = (text: string) =>
   [...text.matchAll(/(?:driver|provisioner) ([\w-]+[./][\w-]+)/g)].map(([, name]) => name);
 
 test.each([
-  ['one company', ['acme'], 'governed, because the chain runs in the cluster', []],
-  ['one company with all', ['acme', '--fail-closed=all'], 'all: ', DRIVERS],
-  ['a gate for one namespace', ['acme', '--fail-closed=all', '--only-protected'], 'all: ', []],
+  ['one company', ['acme', ...PEOPLE], 'governed, because the chain runs in the cluster', []],
+  ['one company with all', ['acme', ...PEOPLE, '--fail-closed=all'], 'all: ', DRIVERS],
+  ['a gate for one namespace', ['acme', ...PEOPLE, '--fail-closed=all', '--only-protected'], 'all: ', []],
   [
     'three hosts',
     ['--request', ...requests.slice(1)],
@@ -80,21 +81,19 @@ test.each([
 ])(
   'P6: for %s, init names the mode and the drivers that can lock the cluster before it asks',
   async (_what, args, mode, drivers) => {
-    const { code, err } = await world.run('init', ...args, '--protect=shop', '--full');
+    const { code, err } = await world.run('init', ...args, '--govern=shop', '--full');
     expect([code, err]).toEqual([1, expect.stringContaining(`--fail-closed ${mode}`)]);
     expect(driversIn(err)).toEqual(drivers);
     expect(await kube.get('/api/v1/namespaces/chain')).toBeUndefined();
   },
 );
 
-test('P1: before init asks, it shows the roles that colleagues gave themselves, a misspelt namespace, and what --protect leaves open', async () => {
+test('P1: before init asks, it shows the roles that colleagues gave themselves, and a misspelt namespace', async () => {
   await world.run('keys', 'generate', 'bob', '--org=acme', '--role=member', '--role=emergency');
   const bob = inHome('chain/keys/bob.descriptor.json');
-  const { err } = await world.run('init', 'acme', '--me=alice', `--member=${bob}`, '--protect=shpo');
+  const { err } = await world.run('init', 'acme', '--me=alice', `--member=${bob}`, '--govern=shpo');
   expect(err).toContain('the namespace shpo does not exist (did you mean shop?)');
-  expect(err).toMatch(
-    /bob .*on call: may act without a prior vote[^]*governs only workloads.*ConfigMaps[^]*CLI_CONFIRM/,
-  );
+  expect(err).toMatch(/bob .*on call: may act without a prior vote[^]*CLI_CONFIRM/);
   expect(existsSync(inHome('chain/keys/alice.pem'))).toBe(false);
   expect(await kube.get('/api/v1/namespaces/chain')).toBeUndefined();
 });
@@ -103,7 +102,7 @@ const company = [
   'init',
   'acme',
   '--me=alice',
-  '--protect=shop',
+  '--govern=shop',
   '--member',
   ...['bob', 'carol'].map((name) => inHome(`${name}.descriptor.json`)),
 ];
@@ -213,9 +212,6 @@ test('init writes nothing to kube-system, and a repetition keeps the genesis and
       'init',
       '--request',
       ...requests,
-      '--protect',
-      's*',
-      'scaling',
       '--govern=net',
       `--kube-user=beta/beta=${user}`,
       '--mode=warn',
@@ -226,20 +222,17 @@ test('init writes nothing to kube-system, and a repetition keeps the genesis and
   const file = inHome('production.invitation.json');
   const ports = () => kubectl('get deployments -n chain -o jsonpath={..containerPort}');
   const first = await init('governed');
-  expect(first).toMatchObject({ code: 0, err: expect.stringContaining('note: storage contains drivers') });
+  expect(first).toMatchObject({ code: 0 });
   expect(first.err).toMatch(/net\/unheard-of.* would be governed[^]*namespace net: found \d+ objects .*DaemonSet 1/);
   expect(readInvitation(file).genesis.policies).toMatchObject([
-    { name: 'workloads' },
     { name: 'net', spec: { mode: 'warn', baseline: 'adopt' } },
   ]);
   expect(readInvitation(file).genesis.params.receipts).toBe(true);
-  expect(readInvitation(file).genesis.clusters).toMatchObject([
-    { failClosed: 'governed', chainNamespace: 'chain', driverNamespaces: ['storage'] },
-  ]);
+  expect(readInvitation(file).genesis.clusters).toMatchObject([{ failClosed: 'governed', chainNamespace: 'chain' }]);
   expect(await kubectl('get rolebindings -n kube-system -o name')).not.toContain('kubectl-chain');
   expect(await ports()).toBe('10250 10250');
   const joined = await world.run('join', file, '--yes');
-  expect(joined.err).toMatch(/failClosed governed: .*\n.* kube-system, chain, storage\n/);
+  expect(joined.err).toMatch(/failClosed governed: .*\n.* kube-system, chain\n/);
   expect(joined.err).toMatch(
     /You are beta\/beta \(member, emergency\).\nwarning: changes by the Kubernetes user oidc:beta count as yours, but you are logged in as /,
   );

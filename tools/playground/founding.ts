@@ -2,10 +2,12 @@ import { randomBytes } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { stringify } from 'yaml';
 import { writeMemberKey } from '../../cmd/kubectl-chain/keys/key-files.ts';
-import { APP_VERSION_NEWEST } from '../../src/ledger/index.ts';
+import { nativeBackend } from '../../src/crypto/index.ts';
+import { APP_VERSION_NEWEST, genesisBytes, loadGenesis } from '../../src/ledger/index.ts';
 import { makeGenesis as genesisOf, writeGenesis } from '../../src/operate/genesis-command.ts';
 import { keygen } from '../../src/operate/keygen.ts';
-import type { FailClosed } from '../../src/types/chain.ts';
+import type { FailClosed, Genesis } from '../../src/types/chain.ts';
+import { SINCE_VERSION } from '../../src/types/rules.ts';
 import type { OrgId } from '../../src/types/brand.ts';
 import type { PlaygroundLayout } from './layout.ts';
 import type { HookGroup, Organisation } from './organisations.ts';
@@ -68,12 +70,16 @@ export async function runKeyCommands(
   ]);
 }
 
+/** How a stored chain may differ from a new one. No plan can ask for this, so tests change the genesis itself. */
+export interface StoredChain {
+  /** The version of the rules. Default: the newest. */
+  readonly appVersion?: number | undefined;
+  /** Default: false, as on a chain that release 0.6 created from a plan. */
+  readonly receipts?: boolean | undefined;
+}
+
 export interface Plan {
   readonly chainName: string;
-  /** Of the rules. Default: the newest. */
-  readonly appVersion?: number | undefined;
-  /** The parameter of version 7. Default: not set. */
-  readonly receipts?: boolean | undefined;
   /** Parameters that differ from the defaults. */
   readonly params?: Readonly<Record<string, number>>;
   /** The chain takes the place of etcd, and may begin with an import. Default: it does not. */
@@ -95,24 +101,11 @@ export function writePassphrase(layout: PlaygroundLayout): void {
 /** The agreement of the organisations. Changes of the configuration need a majority and have no delay, so that nobody waits. */
 export function writePlan(
   layout: PlaygroundLayout,
-  {
-    chainName,
-    appVersion = APP_VERSION_NEWEST,
-    hooks,
-    orgs,
-    created = new Date(),
-    policies = [],
-    namespaces,
-    failClosed,
-    receipts,
-    params,
-    store,
-  }: Plan,
+  { chainName, hooks, orgs, created = new Date(), policies = [], namespaces, failClosed, params, store }: Plan,
 ): void {
   const plan = {
     apiVersion: 'kubectl-chain.dev/v1alpha1',
     kind: 'GenesisPlan',
-    appVersion,
     chainName,
     created: created.toISOString(),
     clusters: [
@@ -127,7 +120,7 @@ export function writePlan(
     bindings: orgs.map(({ name, person }) => ({ cluster: CLUSTER_NAME, user: person, org: name, member: person })),
     policies,
     configPolicy: { rule: 'majority', delay: '0s', voting: '24h' },
-    ...((receipts ?? params) === undefined ? {} : { params: { ...params, receipts } }),
+    ...(params && { params }),
     ...(store && { store: { cluster: CLUSTER_NAME, ...store } }),
   };
   writeFileSync(layout.planFile, stringify(plan));
@@ -137,11 +130,23 @@ export function writePlan(
 export async function makeGenesis(
   layout: PlaygroundLayout,
   orgs: readonly { readonly name: string }[],
+  stored: StoredChain = {},
 ): Promise<string> {
   const descriptors = orgs.map(({ name }) => layout.org(name).descriptor);
-  const genesis = await genesisOf(layout.planFile, descriptors);
+  const planned = await genesisOf(layout.planFile, descriptors);
+  const genesis = loadGenesis(genesisBytes(asStored(planned.genesis, stored)), nativeBackend);
   for (const { name } of orgs) await writeGenesis(layout.org(name).genesis, genesis);
   return genesis.hash;
+}
+
+function asStored(genesis: Genesis, { appVersion = APP_VERSION_NEWEST, receipts = false }: StoredChain): Genesis {
+  const { receipts: _receipts, ungovernedBodyRetentionMs, ...params } = genesis.params;
+  const retention = appVersion >= SINCE_VERSION.ungovernedRetention && ungovernedBodyRetentionMs !== undefined;
+  return {
+    ...genesis,
+    appVersion,
+    params: { ...params, ...(retention && { ungovernedBodyRetentionMs }), ...(receipts && { receipts }) },
+  };
 }
 
 /** Each organisation makes it with the command. @throws Error unless all have the same hash. */

@@ -1,9 +1,8 @@
 /** `npm run playground -- COMMAND --dir D`: starts a real API server with a chain, which keeps running. */
 import { parseArgs } from 'node:util';
 import { REPLICA_COUNTS } from '../../src/governance/replicas.ts';
-import { APP_VERSION_NEWEST, EMBEDDED_VALIDATORS_MAX } from '../../src/ledger/index.ts';
+import { EMBEDDED_VALIDATORS_MAX } from '../../src/ledger/index.ts';
 import { FAIL_CLOSED_MODES } from '../../src/types/chain.ts';
-import { SINCE_VERSION } from '../../src/types/rules.ts';
 import { findOnPath } from '../control-plane/found-binary.ts';
 import { attachPlayground, startPlayground, stopPlayground } from './playground.ts';
 import { mustRun } from './run-command.ts';
@@ -14,7 +13,6 @@ const USAGE = `usage: npm run playground -- COMMAND --dir D
   up      --company [--control-plane api|full]   start what \`kubectl chain init\` installs: three members, one node, shop governed
           [--replicas 1|4|7]   run the node as replicas, behind one address for the webhook and one for the API
   up      [--orgs 4] [--control-plane api|full] [--profile witnessed|single]   start several organisations, with a node each
-          [--rules N] [--receipts]   found the chain on an older version of its rules, or with receipts
           [--store etcd|chain] [--import FILE]   chain: no etcd, the API server uses node 0; FILE: from \`chain-node store import\`
           [--engine embedded|cometbft]   cometbft: the members vote for the move, and each node runs one
           [--fail-closed all|governed]   governed: without the chain, only what a policy can reach is refused
@@ -42,24 +40,14 @@ const OPTIONS = {
   engine: { type: 'string' },
   'fail-closed': { type: 'string' },
   import: { type: 'string' },
-  rules: { type: 'string' },
+  // Every new chain has receipts, but scripts still pass this flag.
   receipts: { type: 'boolean' },
   'secret-paths': { type: 'boolean' },
   download: { type: 'boolean' },
   help: { type: 'boolean', short: 'h' },
 } as const;
 
-const COMMITTEE_FLAGS = [
-  'orgs',
-  'profile',
-  'store',
-  'import',
-  'engine',
-  'fail-closed',
-  'rules',
-  'receipts',
-  'secret-paths',
-] as const;
+const COMMITTEE_FLAGS = ['orgs', 'profile', 'store', 'import', 'engine', 'fail-closed', 'secret-paths'] as const;
 
 type Values = { [K in keyof typeof OPTIONS]?: string | boolean };
 
@@ -90,11 +78,8 @@ async function up(dir: string, values: Values): Promise<void> {
   const store = oneOf('store', values.store, STORES);
   if (values.import !== undefined && store !== 'chain') throw new UsageError('--import needs --store chain');
   const engine = oneOf('engine', values.engine, ENGINES);
-  if (engine === 'cometbft' && Number(values.rules) < SINCE_VERSION.engines)
-    throw new UsageError(`--engine cometbft needs --rules ${SINCE_VERSION.engines} or later`);
   const failClosed = oneOf('fail-closed', values['fail-closed'], FAIL_CLOSED_MODES);
-  if (failClosed === 'governed' && (store === 'chain' || Number(values.rules) < SINCE_VERSION.zones))
-    throw new UsageError(`--fail-closed governed needs --store etcd, and --rules ${SINCE_VERSION.zones} or later`);
+  if (failClosed === 'governed' && store === 'chain') throw new UsageError('--fail-closed governed needs --store etcd');
   if (Number(values.orgs) > EMBEDDED_VALIDATORS_MAX)
     throw new UsageError(
       `--orgs: a chain is founded with at most ${EMBEDDED_VALIDATORS_MAX}, and the playground lets no more join; npm run soak -- committee does`,
@@ -115,8 +100,6 @@ async function up(dir: string, values: Values): Promise<void> {
     ...(values.company === true ? { company: {} } : {}),
     ...(replicas === undefined ? {} : { replicas: Number(replicas) }),
     ...(values.orgs === undefined ? {} : { orgs: wholeNumber('orgs', values.orgs, EMBEDDED_VALIDATORS_MAX) }),
-    ...(values.rules === undefined ? {} : { appVersion: wholeNumber('rules', values.rules, APP_VERSION_NEWEST) }),
-    ...(values.receipts === true ? { receipts: true } : {}),
     ...(values['secret-paths'] === true ? { secretPaths: true } : {}),
     ...(store === undefined ? {} : { store }),
     ...(failClosed === undefined ? {} : { failClosed }),

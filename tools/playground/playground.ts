@@ -113,9 +113,9 @@ export interface PlaygroundOptions {
   readonly secretPaths?: boolean;
   /** Default: `all`. */
   readonly failClosed?: FailClosed;
-  /** The version of the chain rules that it begins with. Default: the newest. */
+  /** The version of the rules in the genesis. Default, and always with `run`: the newest. */
   readonly appVersion?: number;
-  /** The parameter of version 7. Default: off. */
+  /** Default: false, like a stored chain that has not voted for them. With `run`, the chain always has receipts. */
   readonly receipts?: boolean;
   /** Those of the genesis. Default: none. */
   readonly policies?: readonly { readonly name: string; readonly spec: unknown }[];
@@ -416,19 +416,11 @@ async function foundChain(
 
     say('creating the genesis from the descriptors of all organisations');
     const chainName = 'playground';
-    const { appVersion, receipts, namespaces, failClosed, policies = [] } = options;
-    writePlan(layout, {
-      chainName,
-      appVersion,
-      receipts,
-      store,
-      hooks: groups,
-      orgs,
-      namespaces,
-      failClosed,
-      policies,
-    });
-    const genesisHash = await (run === undefined ? makeGenesis(layout, orgs) : runGenesisCommands(layout, orgs, run));
+    const { namespaces, failClosed, policies = [] } = options;
+    writePlan(layout, { chainName, store, hooks: groups, orgs, namespaces, failClosed, policies });
+    const genesisHash = await (run === undefined
+      ? makeGenesis(layout, orgs, options)
+      : runGenesisCommands(layout, orgs, run));
     const state: PlaygroundState = {
       version: 1,
       ready: false,

@@ -10,13 +10,7 @@ import { startGate, startPeer, startReplicas, startWithoutWebhook, type Gate, ty
 import { addedTimes, webhookTimes } from './webhook-metrics.ts';
 
 const WARM_UP_CLIENTS = 16;
-const GATES: readonly Omit<Gate, 'commit'>[] = [
-  { profile: 'default', receipts: true },
-  { profile: 'witnessed', receipts: true },
-  { profile: 'witnessed', receipts: false },
-  { profile: 'single', receipts: true },
-  { profile: 'single', receipts: false },
-];
+const PROFILES: readonly Gate['profile'][] = ['default', 'witnessed', 'single'];
 
 /**
  * What changes cost through a real API server: without a webhook, with one that does nothing (the peer), and through the gate. The peer of four replicas
@@ -39,11 +33,11 @@ export async function benchAdmission(args: readonly string[]): Promise<void> {
   const profiles = new Set(values.profile);
   if (profiles.has('replicas')) profiles.add('default');
   // The commits of one gate run side by side.
-  const groups = GATES.filter(({ profile }) => profiles.has(profile)).map((gate) =>
+  const groups = PROFILES.filter((profile) => profiles.has(profile)).map((profile) =>
     [...values.commit, undefined].map(
       (commit): typeof startPeer =>
         (dir, controlPlane) =>
-          startGate(dir, controlPlane, { ...gate, commit }),
+          startGate(dir, controlPlane, { profile, commit }),
     ),
   );
   if (profiles.has('none')) groups.push([startWithoutWebhook]);

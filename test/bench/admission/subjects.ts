@@ -20,9 +20,8 @@ export interface Subject {
 }
 
 export interface Gate {
-  /** `default`: the README's installation, which has one node and receipts. */
+  /** `default`: the README's installation, which has one node. */
   readonly profile: Profile | 'default';
-  readonly receipts: boolean;
   /** Undefined: the working tree. */
   readonly commit: string | undefined;
 }
@@ -44,15 +43,14 @@ export async function startPeer(dir: string, controlPlane: ControlPlane): Promis
 }
 
 export async function startGate(dir: string, controlPlane: ControlPlane, gate: Gate): Promise<Subject> {
-  const { profile, receipts, commit } = gate;
-  const name = profile === 'default' ? profile : `${profile} ${receipts ? 'with' : 'without'} receipts`;
+  const { profile, commit } = gate;
+  const name = profile === 'default' ? profile : `${profile} with receipts`;
   if (commit !== undefined) {
-    const layout =
-      profile === 'default' ? ['--company'] : [`--profile=${profile}`, ...(receipts ? ['--receipts'] : [])];
+    const layout = profile === 'default' ? ['--company'] : [`--profile=${profile}`, '--receipts'];
     const flags = [...layout, `--control-plane=${controlPlane}`];
     return { name: `${name} at ${commit}`, ...(await startCommit(dir, commit, flags)) };
   }
-  const layout = profile === 'default' ? { company: {} } : { profile, receipts };
+  const layout = profile === 'default' ? { company: {} } : { profile, receipts: true };
   const playground = await startPlayground({ dir, controlPlane, ...layout });
   return { name, cluster: playground.cluster, playground, stop: playground.stop };
 }

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, test, vi } from 'vitest';
-import { firstPolicy } from '../../../cmd/kubectl-chain/installation/founding/first-policy.ts';
+import { workloadPolicy } from '../../unit/cmd/policies/workload-policy.ts';
 import { proposalIn } from '../harness/committee.ts';
 import { asAdmin, createNamespace } from '../harness/objects.ts';
 import { withPlayground } from '../harness/with-playground.ts';
@@ -65,7 +65,7 @@ describe('holes are named', () => {
   beforeAll(furnish, slow.timeout);
 
   test(
-    'the policy of --protect warns its proposer and voters, and fails check, which also finds misspelt names',
+    'a policy for workloads only warns its proposer and voters, and fails check, which also finds misspelt names',
     slow,
     async () => {
       const exclude = [
@@ -77,7 +77,7 @@ describe('holes are named', () => {
           ],
         },
       ];
-      const proposed = await propose({ ...firstPolicy(['a', 'b', 'c'], [NS, 'poruos']).spec, exclude });
+      const proposed = await propose({ ...workloadPolicy(['a', 'b', 'c'], [NS, 'poruos']).spec, exclude });
       const id = proposalIn(proposed.stdout);
       const shown = await plugin('bob', 'show', `proposal/${id}`);
       await world.committee.approve(id, ['alice', 'bob', 'carol'], 'EXECUTED');

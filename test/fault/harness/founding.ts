@@ -1,7 +1,14 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { stringify } from 'yaml';
 import { createAuthority, issue } from '../../../tools/control-plane/pki.ts';
-import { makeGenesis, makeKeys, writePlan, type Founder, type Plan } from '../../../tools/playground/founding.ts';
+import {
+  makeGenesis,
+  makeKeys,
+  writePlan,
+  type Founder,
+  type Plan,
+  type StoredChain,
+} from '../../../tools/playground/founding.ts';
 import { playgroundLayout, type PlaygroundLayout } from '../../../tools/playground/layout.ts';
 import { hookGroups, organisations, type HookGroup, type Profile } from '../../../tools/playground/organisations.ts';
 import { CLUSTER_NAME } from '../../../tools/playground/paths.ts';
@@ -42,7 +49,7 @@ export interface FoundingOptions {
   readonly isLinked?: boolean;
   /** No cluster names this organisation, so one vote can remove it. */
   readonly outsider?: string;
-  readonly plan?: Pick<Plan, 'appVersion' | 'receipts' | 'params' | 'created' | 'policies' | 'store'>;
+  readonly plan?: StoredChain & Pick<Plan, 'params' | 'created' | 'policies' | 'store'>;
 }
 
 /** Creates keys, genesis and configuration of n nodes below `dir`, in this process: only the nodes themselves must be real. */
@@ -64,7 +71,7 @@ export async function found(
   });
   await Promise.all(orgs.map(({ person }, i) => makeKeys(layout, founderOf(members[i] as Member, person))));
   writePlan(layout, { chainName: 'fault', hooks, orgs: inCluster, ...plan });
-  const genesisHash = await makeGenesis(layout, orgs);
+  const genesisHash = await makeGenesis(layout, orgs, plan);
   const authority = await createAuthority('API server');
   const client = await issue(authority, { commonName: 'apiserver-webhook-client' });
   writeFileSync(`${dir}/client-ca.pem`, authority.certificate);

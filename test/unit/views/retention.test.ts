@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { standardSpec } from '../../../cmd/kubectl-chain/configuration/policies/standard-spec.ts';
 import type { Policy } from '../../../src/governance/policy.ts';
 import { retentionMs } from '../../../src/views/retention.ts';
-import { paramsOfNewChain } from '../../../src/operate/genesis-command.ts';
+import { PARAMS_OF_NEW_CHAIN } from '../../../src/operate/genesis-command.ts';
 import type { ChangeAttributes } from '../../../src/types/change.ts';
 import { changeOf, genesisOf } from '../state-machine/test-chain.ts';
 
@@ -35,7 +35,7 @@ test.each<[string, Partial<ChangeAttributes>, number]>([
     400,
   ],
 ])('P5: how long a new chain keeps the values of a write of %s', (_what, write, expected) => {
-  expect(days(paramsOfNewChain(9), write)).toBe(expected);
+  expect(days(PARAMS_OF_NEW_CHAIN, write)).toBe(expected);
 });
 
 test.each([
@@ -43,11 +43,11 @@ test.each([
   ['an exclusion of the namespace', { clusters: ['*'], match: [{}], exclude: [{ namespaces: ['hr'] }] }],
   ['a policy for cluster-scoped objects', { clusters: ['*'], match: [{ scopes: ['Cluster'] }], exclude: [] }],
 ])('P5: no values of an ungoverned namespace are kept under %s', (_what, spec) => {
-  expect(days(paramsOfNewChain(9), { namespace: 'hr' }, spec)).toBe(0);
+  expect(days(PARAMS_OF_NEW_CHAIN, { namespace: 'hr' }, spec)).toBe(0);
 });
 
 test('a vote keeps them in the namespaces that it names, and never longer than other values', () => {
-  const params = { ...paramsOfNewChain(12), valuesKeptIn: ['tool*'] };
+  const params = { ...PARAMS_OF_NEW_CHAIN, valuesKeptIn: ['tool*'] };
   expect(['tools', 'hr'].map((namespace) => days(params, { namespace }))).toEqual([30, 0]);
   expect(days({ ...params, ungovernedBodyRetentionMs: 500 * DAY_MS }, { namespace: 'tools' })).toBe(400);
 });

@@ -33,7 +33,7 @@ export function committeePlan(
   return `apiVersion: kubectl-chain.dev/v1alpha1
 kind: GenesisPlan
 chainName: production
-appVersion: ${APP_VERSION_NEWEST}                     # version of the chain rules (default: 1)
+appVersion: ${APP_VERSION_NEWEST}                     # version of the chain rules (default: the newest)
 created: ${created}      # any time; all organisations must use the same
 clusters:
   - name: main

@@ -1,4 +1,4 @@
-import type { Command } from 'commander';
+import { Option, type Command } from 'commander';
 import { governFlags } from '../../configuration/govern/commands.ts';
 import type { CommandDefinition } from '../../core/terminal/command-definition.ts';
 import { collect, proposalFlags } from '../../core/terminal/flags.ts';
@@ -100,13 +100,10 @@ export const foundingCommands: readonly CommandDefinition[] = [
           '--direct',
           'for a single node on a host: let the API server call it directly, so that no pod is needed in the cluster',
         )
-        .option(
-          '--protect <namespace...>',
-          'use instead of --govern to require votes only for the workloads in these namespaces, not for their configuration or Services; * is a wildcard',
-        )
+        .addOption(new Option('--protect <namespace...>').hideHelp())
         .option(
           '--only-protected',
-          'limit the webhooks to the namespaces given to --govern or --protect; you can add more later with `propose cluster --add-namespace`',
+          'limit the webhooks to the namespaces given to --govern; you can add more later with `propose cluster --add-namespace`',
         )
         .option(
           '--fail-closed <mode>',

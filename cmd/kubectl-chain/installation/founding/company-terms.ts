@@ -7,7 +7,7 @@ import { parsePolicySpec } from '../../../../src/governance/policy-parse.ts';
 import { replicaCount } from '../../../../src/governance/replicas.ts';
 import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
 import { faultyMax } from '../../../../src/math/quorum.ts';
-import { configPolicyDefault, paramsOfNewChain } from '../../../../src/operate/genesis-command.ts';
+import { configPolicyDefault, PARAMS_OF_NEW_CHAIN } from '../../../../src/operate/genesis-command.ts';
 import type { ClusterRecord, HookGroup, MemberRole } from '../../../../src/types/chain.ts';
 import { PLATFORMS } from '../../configuration/cluster-records/platforms.ts';
 import { hookGroups } from '../../configuration/committee/genesis-plan.ts';
@@ -121,7 +121,7 @@ function usualTerms({ appVersion, orgs, clusters, bindings, policies, replicas }
     bindings: bindings.filter(({ member }) => member !== null),
     policies: governing,
     configPolicy: configPolicyDefault,
-    params: paramsOfNewChain(appVersion),
+    params: PARAMS_OF_NEW_CHAIN,
     ...(replicas && { replicas }),
     namespace: namespaceOf({}),
     podsRewritten: false,

@@ -3,7 +3,7 @@ import { stringify } from 'yaml';
 import { canaryNamespace } from '../../../../src/change/index.ts';
 import { utf8Decode } from '../../../../src/codec/index.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
-import type { LoadedGenesis } from '../../../../src/ledger/index.ts';
+import { genesisBytes, loadGenesis, type LoadedGenesis } from '../../../../src/ledger/index.ts';
 import { makeGenesis } from '../../../../src/operate/genesis-command.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
 import { kubeContext } from '../../core/cluster/kubeconfig.ts';
@@ -24,7 +24,7 @@ import {
   type Request,
   type Terms,
 } from './exchange.ts';
-import { namedNamespaces, type GatePlanOptions } from './gate-plan.ts';
+import type { GatePlanOptions } from './gate-plan.ts';
 import { defaultImage, foundingFolder, namespaceOf } from './layout.ts';
 
 export interface FoundOptions extends GatePlanOptions {
@@ -47,7 +47,7 @@ const folderOf = (terminal: Terminal, name: string): string => join(foundingFold
 export async function checkCluster(terminal: Terminal, options: FoundOptions): Promise<void> {
   const kube = new KubeApi(terminal, options);
   // The roles of the observers will be in these.
-  for (const namespace of options.onlyProtected === true ? namedNamespaces(options) : [])
+  for (const namespace of options.onlyProtected === true ? (options.govern ?? []) : [])
     if ((await kube.get(`/api/v1/namespaces/${namespace}`)) === undefined)
       refuse(`--only-protected: the namespace ${namespace} does not exist`, 'Create it first.');
   if (readIfExists(join(folderOf(terminal, options.name), 'founded.json')) !== undefined) return;
@@ -148,10 +148,10 @@ async function checkRequests(kube: KubeApi, requests: readonly Request[], namesp
       );
 }
 
-function genesisOf(
+async function genesisOf(
   terminal: Terminal,
   requests: readonly Request[],
-  { appVersion, clusters, bindings, policies, params: { receipts }, replicas }: Terms,
+  { appVersion, clusters, bindings, policies, params, replicas }: Terms,
   created: string,
   options: FoundOptions,
 ): Promise<LoadedGenesis> {
@@ -160,12 +160,10 @@ function genesisOf(
     apiVersion: 'kubectl-chain.dev/v1alpha1',
     kind: 'GenesisPlan',
     chainName: name,
-    appVersion,
     created,
     clusters,
     bindings,
     policies,
-    ...(receipts && { params: { receipts } }),
     ...(replicas && { replicas }),
   };
   const written = (file: string, text: string): string => {
@@ -173,8 +171,10 @@ function genesisOf(
     writePrivately(path, text);
     return path;
   };
-  return makeGenesis(
+  const { genesis } = await makeGenesis(
     written('plan.yaml', stringify(plan, { aliasDuplicateObjects: false, compat: 'yaml-1.1' })),
     requests.map(({ node, line }) => written(`${node.org}.descriptor.json`, line)),
   );
+  // If the chain already exists, these two may have values that a plan cannot have.
+  return loadGenesis(genesisBytes({ ...genesis, appVersion, params }), nativeBackend);
 }

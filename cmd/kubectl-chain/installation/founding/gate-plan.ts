@@ -1,7 +1,6 @@
 /** Where the gate of a new chain fails closed, and what its creator must know about that before agreeing. */
 import { utf8Encode } from '../../../../src/codec/index.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
-import { matchesAnyGlob } from '../../../../src/governance/pattern.ts';
 import { APP_VERSION_NEWEST, loadGenesis } from '../../../../src/ledger/index.ts';
 import { faultyMax } from '../../../../src/math/quorum.ts';
 import type { ClusterRecord, FailClosed, Genesis } from '../../../../src/types/chain.ts';
@@ -22,57 +21,37 @@ import { withRoles, type RoleOptions } from '../../configuration/cluster-records
 
 export interface GatePlanOptions extends SigningOptions, RoleOptions {
   readonly name: string;
-  readonly protect?: readonly string[];
   readonly govern?: readonly string[];
   readonly onlyProtected?: boolean;
   readonly full?: boolean;
   readonly failClosed?: FailClosed;
 }
 
-export const namedNamespaces = ({
-  protect = [],
-  govern = [],
-}: Pick<GatePlanOptions, 'protect' | 'govern'>): readonly string[] => [...new Set([...protect, ...govern])];
-
 /** One company gets one screen. */
 export const isBrief = (nodes: readonly unknown[], { full }: Pick<GatePlanOptions, 'full'>): boolean =>
   nodes.length === 1 && full !== true;
 
-type GateFields = Omit<ClusterRecord, 'name' | 'uid' | 'hooks' | 'observers'>;
-
-/** The parts of the genesis that follow from the cluster and from this release. */
-export interface GatePlan {
-  readonly appVersion: number;
-  readonly cluster: GateFields;
-}
+export type GateFields = Omit<ClusterRecord, 'name' | 'uid' | 'hooks' | 'observers'>;
 
 /** Where each node of the committee runs. */
 type Places = readonly ('pod' | 'host')[];
 
 /** Reads the cluster, and prints the choice with its consequences. */
-export async function planGate(terminal: Terminal, places: Places, options: GatePlanOptions): Promise<GatePlan> {
-  const { protect = [] } = options;
-  const covered = options.onlyProtected === true ? { namespaces: namedNamespaces(options) } : {};
-  const joined = joinedGenesis(terminal, options);
-  if (joined?.clusters[0] !== undefined)
-    return { appVersion: joined.appVersion, cluster: { ...keptFields(joined.clusters[0], options), ...covered } };
+export async function planGate(terminal: Terminal, places: Places, options: GatePlanOptions): Promise<GateFields> {
+  const covered = options.onlyProtected === true ? { namespaces: [...new Set(options.govern)] } : {};
+  const [joined] = joinedGenesis(terminal, options)?.clusters ?? [];
+  if (joined !== undefined) return { ...keptFields(joined, options), ...covered };
 
   const [usual, reason] = defaultMode(places);
   const { failClosed = usual } = options;
-  const chainNamespace = namespaceOf(options);
   const kube = new KubeApi(terminal, options);
   const drivers = await detectDrivers((path) => listOf(kube, path));
-  const driverNamespaces = namespacesOf(failClosed === 'governed' ? (drivers ?? []) : []).filter(
-    (namespace) =>
-      matchesAnyGlob(protect, namespace) && ![...protect, 'kube-system', chainNamespace].includes(namespace),
-  );
   const [{ platform }, rbac] = await Promise.all([choosePlatform(terminal, options), clusterRbac(kube)]);
   const cluster = {
     operators: await chooseRoles(terminal, options, platform?.operators ?? [], { rbac }, APP_VERSION_NEWEST),
     ...covered,
     failClosed,
-    chainNamespace,
-    ...(driverNamespaces.length > 0 && { driverNamespaces }),
+    chainNamespace: namespaceOf(options),
   };
   const lines = [
     ...when(
@@ -82,10 +61,10 @@ export async function planGate(terminal: Terminal, places: Places, options: Gate
     ...(drivers === undefined
       ? ['warning: you are not allowed to list workloads, so network and storage drivers were not checked']
       : []),
-    ...(failClosed === 'all' ? lockWarnings(cluster, places, drivers ?? []) : recoveryNotes(cluster, protect)),
+    ...(failClosed === 'all' ? lockWarnings(cluster, places, drivers ?? []) : []),
   ];
   terminal.stderr(lines.map((line) => `${printable(line)}\n`).join(''));
-  return { appVersion: APP_VERSION_NEWEST, cluster };
+  return cluster;
 }
 
 export function describeMode({ failClosed, namespaces }: GateFields): string {
@@ -99,9 +78,6 @@ function defaultMode(places: Places): readonly [FailClosed, reason: string] {
   if (faultyMax(places.length) === 0) return ['governed', 'this chain stops as soon as one node fails'];
   return ['all', 'the nodes run outside the cluster and keep working if one of them fails'];
 }
-
-const namespacesOf = (drivers: readonly Driver[]): readonly string[] =>
-  [...new Set(drivers.flatMap(({ workload }) => workload?.namespace ?? []))].sort();
 
 export function joinedGenesis(terminal: Terminal, options: GatePlanOptions): Genesis | undefined {
   const home = homeFolder(terminal.env);
@@ -146,16 +122,4 @@ function lockWarnings(cluster: GateFields, places: Places, drivers: readonly Dri
   const remedy =
     'To unlock a locked cluster, you must run `kubectl chain uninstall`. Use --fail-closed governed to avoid this risk.';
   return warnings.length === 0 ? [] : [...warnings, remedy];
-}
-
-function recoveryNotes(
-  { chainNamespace = '', driverNamespaces = [] }: GateFields,
-  protect: readonly string[],
-): readonly string[] {
-  const reached = ['kube-system', chainNamespace, ...driverNamespaces].filter((one) => matchesAnyGlob(protect, one));
-  return reached.map((namespace) =>
-    protect.includes(namespace)
-      ? `warning: --protect lists ${namespace}, so nobody can fix the workloads there while the chain is down`
-      : `note: ${namespace} contains ${namespace === chainNamespace ? "the chain's pods" : 'drivers'}, so writes there pass while no node answers, unless --protect lists it by its exact name`,
-  );
 }

@@ -17,7 +17,7 @@ import type { Terminal } from '../../core/terminal/terminal.ts';
 import { usageError } from '../../core/terminal/usage-error.ts';
 import { isOnHost, readInvitation, readRequest, refuse, type Invitation } from './exchange.ts';
 import { checkCluster, found, type FoundOptions } from './found.ts';
-import { joinedGenesis, namedNamespaces, planGate } from './gate-plan.ts';
+import { joinedGenesis, planGate } from './gate-plan.ts';
 import { heartbeatUrlIn } from './heartbeat.ts';
 import { accept } from './join.ts';
 import { checkedLabel, firstPort, foundingFolder, namespaceOf, writePublicly } from './layout.ts';
@@ -31,6 +31,8 @@ import { checkPattern } from '../../../../src/governance/reasons/matcher.ts';
 export interface InitOptions extends NodeOptions, PeopleOptions, GovernOptions, Omit<FoundOptions, 'name'> {
   readonly request?: readonly string[];
   readonly name?: string;
+  /** This flag no longer exists, and is parsed only to name its replacement. */
+  readonly protect?: unknown;
   readonly heartbeatFile?: string;
   readonly replicas?: string;
   readonly dir: string;
@@ -47,6 +49,7 @@ export async function init(
   runtime = kubelet,
 ): Promise<void> {
   const { request, protect, govern, onlyProtected, name } = given;
+  if (protect !== undefined) throw usageError('--protect has been removed; use --govern NAMESPACE instead');
   const hasAny = (...flags: readonly (keyof InitOptions)[]): boolean => flags.some((flag) => given[flag] !== undefined);
   if (given.failClosed !== undefined && !FAIL_CLOSED_MODES.includes(given.failClosed))
     throw usageError(`--fail-closed ${given.failClosed}: must be ${FAIL_CLOSED_MODES.join(' or ')}`);
@@ -67,16 +70,11 @@ export async function init(
     'replicas',
   );
   const isOnlyPlan =
-    !isAboutNode &&
-    !hasAny('request', 'protect', 'govern', 'onlyProtected', 'image', 'name', 'kubeUser', 'mayRepair', 'direct');
+    !isAboutNode && !hasAny('request', 'govern', 'onlyProtected', 'image', 'name', 'kubeUser', 'mayRepair', 'direct');
   if (isOnlyPlan && orgs.length > 0) return writePlan(terminal, orgs, { ...given, chainNamespace: namespaceOf(given) });
   const options = { ...given, name: checkedLabel('--name', name ?? 'production') };
-  for (const namespace of protect ?? [])
-    checkedLabel('--protect', onlyProtected === true ? namespace : namespace.replaceAll('*', 'x'));
   checkGovernable(govern ?? [], [namespaceOf(options)]);
-  const hasPolicy = namedNamespaces(options).length > 0;
-  if (onlyProtected === true && !hasPolicy)
-    throw usageError('--only-protected needs --govern NAMESPACE or --protect NAMESPACE');
+  if (onlyProtected === true && govern === undefined) throw usageError('--only-protected needs --govern NAMESPACE');
   if (options.direct === true && (request?.length !== 1 || !request.map(readRequest).every(isOnHost)))
     throw usageError('--direct is for one node on a host: give one --request, from `prepare --address`');
   if (given.replicas !== undefined && (request !== undefined || orgs.length > 1))
@@ -95,7 +93,8 @@ export async function init(
     throw usageError(
       'give the name of one company, or use --request with the file that `kubectl chain prepare` wrote for each company',
     );
-  if (!hasPolicy) throw usageError('give --govern NAMESPACE: the namespace in which changes need a second person');
+  if (govern === undefined)
+    throw usageError('give --govern NAMESPACE: the namespace in which changes need a second person');
   return initCompany(terminal, org, options, runtime);
 }
 
@@ -195,7 +194,7 @@ async function initCompany(terminal: Terminal, org: string, given: Named, runtim
   await install(withoutOutput(terminal), { ...joined, ...gate, yes: true });
   terminal.stdout(`${file}\n`);
   // Again, because the last lines are those that people read.
-  await warnOfMissing(terminal, kube, namedNamespaces(options));
+  await warnOfMissing(terminal, kube, options.govern ?? []);
   const checklist = await readChecklist(org, {
     kube,
     nowMs: terminal.nowMs(),

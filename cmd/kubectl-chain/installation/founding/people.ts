@@ -13,7 +13,7 @@ import { printable } from '../../core/terminal/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { usageError } from '../../core/terminal/usage-error.ts';
 import { refuse, type Founder, type Terms } from './exchange.ts';
-import { joinedGenesis, type GatePlan, type GatePlanOptions } from './gate-plan.ts';
+import { joinedGenesis, type GateFields, type GatePlanOptions } from './gate-plan.ts';
 import { clusterName } from './layout.ts';
 
 export interface RoleOptions {
@@ -142,7 +142,7 @@ export function planUserBindings(
 /** The part of the cluster record that `--may-repair` chooses. Throws CLI_USAGE, CLI_FOUNDING. */
 export function planRecoveryUsers(
   terminal: Terminal,
-  cluster: GatePlan['cluster'],
+  cluster: GateFields,
   people: Pick<Terms, 'orgs' | 'bindings'>,
   options: PeopleOptions & GatePlanOptions,
 ): Pick<ClusterRecord, 'recoveryUsers'> {

@@ -1,11 +1,10 @@
 import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
-import { configPolicyDefault, paramsOfNewChain } from '../../../../src/operate/genesis-command.ts';
+import { configPolicyDefault, PARAMS_OF_NEW_CHAIN } from '../../../../src/operate/genesis-command.ts';
 import type { ClusterId } from '../../../../src/types/brand.ts';
 import type { ClusterRecord, HookGroup } from '../../../../src/types/chain.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
 import { hookGroups } from '../../configuration/committee/genesis-plan.ts';
 import { standInReview } from '../../core/who-can/stand-in-review.ts';
-import { warnOfMissing } from '../../configuration/govern/namespaces.ts';
 import type { GovernOptions } from '../../configuration/govern/dialogue.ts';
 import { planPolicies } from '../../configuration/govern/plan-policies.ts';
 import { standardSpec } from '../../configuration/policies/standard-spec.ts';
@@ -19,8 +18,7 @@ import { readFacts } from '../../core/who-can/facts.ts';
 import { bypassLines } from '../../core/who-can/summary.ts';
 import { describeCompany } from './company-terms.ts';
 import { refuse, type Founder, type Terms } from './exchange.ts';
-import { firstPolicy } from './first-policy.ts';
-import { isBrief, joinedGenesis, type GatePlan, type GatePlanOptions } from './gate-plan.ts';
+import { isBrief, joinedGenesis, type GateFields, type GatePlanOptions } from './gate-plan.ts';
 import { clusterName, namespaceOf } from './layout.ts';
 import { peopleWarnings, planUserBindings, planRecoveryUsers, type PeopleOptions } from './people.ts';
 import { describeTerms } from './terms.ts';
@@ -31,11 +29,10 @@ type Options = GatePlanOptions & GovernOptions & PeopleOptions;
 export async function planTerms(
   terminal: Terminal,
   founders: readonly Founder[],
-  gate: GatePlan,
+  gate: GateFields,
   options: Options,
   replicas?: readonly string[],
 ): Promise<Terms> {
-  const { protect = [], govern = [] } = options;
   const kube = new KubeApi(terminal, options);
   const orgs = founders.toSorted((a, b) => (a.name < b.name ? -1 : 1));
   const names = orgs.map(({ name }) => name);
@@ -45,25 +42,19 @@ export async function planTerms(
     uid: '',
     hooks: hookGroups(names) as readonly HookGroup[],
     observers: names,
-    ...gate.cluster,
-    ...planRecoveryUsers(terminal, gate.cluster, { orgs, bindings }, options),
+    ...gate,
+    ...planRecoveryUsers(terminal, gate, { orgs, bindings }, options),
   };
-  const { name, spec } = firstPolicy(names, protect);
-  const protecting = protect.length === 0 ? [] : [{ name, spec: { ...spec, binding: 'result' } }];
-  if (protect.length > 0 && govern.includes(name))
-    refuse(`--govern ${name} and --protect both write the policy ${name}`, 'Give all namespaces to --govern.');
-  await warnOfMissing(terminal, kube, protect);
+  // A repeated `init` must make the same genesis, even if an earlier release created the chain.
+  const joined = joinedGenesis(terminal, options);
   const terms = {
-    appVersion: gate.appVersion,
+    appVersion: joined?.appVersion ?? APP_VERSION_NEWEST,
     orgs,
     clusters: [cluster],
     bindings,
-    policies: [...protecting, ...(await governing(terminal, { orgs, bindings }, cluster, options))],
+    policies: await governing(terminal, { orgs, bindings }, cluster, options),
     configPolicy: configPolicyDefault,
-    params: {
-      ...paramsOfNewChain(gate.appVersion),
-      ...(beginsWithReceipts(terminal, options) && { receipts: true as const }),
-    },
+    params: joined?.params ?? PARAMS_OF_NEW_CHAIN,
     ...(replicas && { replicas }),
     namespace: namespaceOf(options),
     podsRewritten: await isOpenShift(kube),
@@ -93,12 +84,6 @@ async function companyScreen(
     describeCompany(terms, [['Bypass', ...(facts === undefined ? [] : bypassLines(facts, govern))]]),
     ...peopleWarnings(terms).map((warning) => hanging('! ', warning)),
   ].join('');
-}
-
-/** A repeated `init` keeps its genesis. `--protect` alone stays as released, because receipts change the annotations that scripts read (P9). */
-function beginsWithReceipts(terminal: Terminal, options: Options): boolean {
-  const joined = joinedGenesis(terminal, options);
-  return joined === undefined ? options.govern !== undefined : joined.params.receipts === true;
 }
 
 async function governing(

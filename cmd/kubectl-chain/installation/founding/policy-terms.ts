@@ -2,7 +2,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { matchesAnyGlob } from '../../../../src/governance/pattern.ts';
 import { parsePolicySpec } from '../../../../src/governance/policy-parse.ts';
-import type { PolicySpec } from '../../../../src/governance/policy.ts';
 import { when } from '../../core/config/change-review.ts';
 import { holeLines } from '../../core/coverage/hole-lines.ts';
 import { standardSpec } from '../../configuration/policies/standard-spec.ts';
@@ -11,7 +10,6 @@ import { freeWrites, governsAll } from '../../configuration/policies/namespace-p
 import { policyWeakenings, selectorText } from '../../configuration/policies/policy-weakenings.ts';
 import { zoneNotes } from '../../configuration/policies/zone-notes.ts';
 import type { Terms } from './exchange.ts';
-import { firstPolicy } from './first-policy.ts';
 
 type Named = Terms['policies'][number];
 
@@ -19,7 +17,6 @@ type Named = Terms['policies'][number];
 export function policyText(terms: Terms, { name, spec }: Named): string {
   const parsed = parsePolicySpec(spec, terms.appVersion);
   const votes = votesText(parsed.require, terms.orgs);
-  if (isFirstPolicy(terms, parsed)) return `in ${parsed.match[0]?.namespaces?.join(', ')}, requires ${votes}`;
   if (!governsAll(parsed, name)) return `differs from the policy that init writes: ${JSON.stringify(spec)}`;
   const { match } = standardSpec(name, terms.orgs);
   const added = parsed.match.filter((selector) => !match.some((one) => isDeepStrictEqual(one, selector)));
@@ -29,10 +26,6 @@ export function policyText(terms: Terms, { name, spec }: Named): string {
 /** What passes without votes, or with fewer than `--govern` asks for. */
 export function policyGaps(terms: Terms, { name, spec }: Named): readonly string[] {
   const parsed = parsePolicySpec(spec, terms.appVersion);
-  if (isFirstPolicy(terms, parsed))
-    return [
-      'it governs only workloads, so not even their ConfigMaps, Secrets and Services need votes; --govern covers a whole namespace',
-    ];
   const standard = standardSpec(name, terms.orgs, terms.appVersion);
   const isWhole = governsAll(parsed, name);
   const reference = isWhole ? standard : { ...standard, match: parsed.match, exclude: [] };
@@ -64,12 +57,4 @@ export function holesOf({ clusters, policies: named, appVersion }: Terms): reado
     const { warnings, notes } = holeLines({ cluster, policies });
     return [...warnings, ...notes].map((line) => `cluster ${cluster.name}: ${line}`);
   });
-}
-
-function isFirstPolicy({ orgs, appVersion }: Terms, spec: PolicySpec): boolean {
-  const usual = firstPolicy(
-    orgs.map(({ name }) => name),
-    spec.match[0]?.namespaces ?? ['*'],
-  );
-  return isDeepStrictEqual(spec, { ...parsePolicySpec(usual.spec, appVersion), binding: 'result' });
 }

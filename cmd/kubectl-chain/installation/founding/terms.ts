@@ -1,7 +1,7 @@
 /** What somebody agrees to by founding or joining a chain. The founder writes all of it, so no free text of the file is shown. */
 import { keyIdOf } from '../../../../src/crypto/index.ts';
 import { recoveryNamespaces } from '../../../../src/governance/zone.ts';
-import { paramsOfNewChain } from '../../../../src/operate/genesis-command.ts';
+import { PARAMS_OF_NEW_CHAIN } from '../../../../src/operate/genesis-command.ts';
 import type { ChainParams, ClusterRecord } from '../../../../src/types/chain.ts';
 import { dateOf, when } from '../../core/config/change-review.ts';
 import { exactDuration } from '../../core/output/age.ts';
@@ -49,13 +49,14 @@ export function describeInvitation({ genesis, hash, nodes, content, fingerprint 
 
 export function describeTerms(terms: Terms): string {
   const { rule, delayMs, votingMs } = terms.configPolicy;
-  const defaults = paramsOfNewChain(terms.appVersion);
   return textOf([
     ...terms.orgs.flatMap(orgLines),
     ...terms.clusters.flatMap(clusterLines),
     ...terms.policies.map((policy) => `  policy ${policy.name}: ${policyText(terms, policy)}`),
     ...Object.entries(terms.params)
-      .filter(([name, value]) => name in defaults && value !== defaults[name as keyof ChainParams])
+      .filter(
+        ([name, value]) => name in PARAMS_OF_NEW_CHAIN && value !== PARAMS_OF_NEW_CHAIN[name as keyof ChainParams],
+      )
       .map(([name, value]) => `  parameter ${name}: ${value}, which is not the default`),
     ...when(
       terms.params.receipts === true,

@@ -1,7 +1,7 @@
 /** What a genesis and its invitation leave unprotected. Each table has one entry for each field, so that a new field does not compile without its words. */
 import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
 import { faultyMax } from '../../../../src/math/quorum.ts';
-import { configPolicyDefault, paramsOfNewChain } from '../../../../src/operate/genesis-command.ts';
+import { configPolicyDefault, PARAMS_OF_NEW_CHAIN } from '../../../../src/operate/genesis-command.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import { recoveryUserWeakening } from '../../configuration/cluster-records/recovery-users.ts';
 import { exemption } from '../../configuration/cluster-records/review-cluster.ts';
@@ -99,7 +99,7 @@ const TERMS: Checks<Terms> = {
   ],
   configPolicy: ({ configPolicy }) =>
     configPolicyWeakenings(configPolicyDefault, configPolicy).map((line) => `votes on the configuration: ${line}`),
-  params: ({ appVersion, params }) => paramsWeakenings(paramsOfNewChain(appVersion), params),
+  params: ({ params }) => paramsWeakenings(PARAMS_OF_NEW_CHAIN, params),
   store: ({ store }) => {
     if (store === undefined) return [];
     const { title, weakenings = [], notes = [] } = reviewStore({ type: 'store-put', ...store });

@@ -1,7 +1,6 @@
 import { mkdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { stringify } from 'yaml';
-import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
 import { makeGenesis, writeGenesis } from '../../../../src/operate/genesis-command.ts';
 import { keygen } from '../../../../src/operate/keygen.ts';
 import type { OrgId } from '../../../../src/types/brand.ts';
@@ -89,7 +88,6 @@ function planOf({ namespace }: Trial, user: string, guarded: readonly string[]):
     apiVersion: 'kubectl-chain.dev/v1alpha1',
     kind: 'GenesisPlan',
     chainName: namespace,
-    appVersion: APP_VERSION_NEWEST,
     created: new Date().toISOString(),
     clusters: [{ name: clusterName, hooks, observers: organisations, namespaces: guarded }],
     bindings: [{ cluster: clusterName, user, org: ownOrganisation, member: ownOrganisation }],

@@ -7,7 +7,6 @@ import {
   sealSecrets,
   type InvitationFile,
 } from '../../../../cmd/kubectl-chain/installation/founding/exchange.ts';
-import { firstPolicy } from '../../../../cmd/kubectl-chain/installation/founding/first-policy.ts';
 import { prepareNode, requestOf } from '../../../../cmd/kubectl-chain/installation/founding/prepare.ts';
 import { committeePlan } from '../../../../cmd/kubectl-chain/configuration/committee/genesis-plan.ts';
 import { namespacePolicy } from '../../../../cmd/kubectl-chain/configuration/policies/namespace-policy.ts';
@@ -97,16 +96,16 @@ test('join shows what a founder has changed in the plan, and who is no founder',
   const gamma = await host('gamma');
   const shown = async (change: object, params: object = {}): Promise<string> => {
     const genesis = JSON.parse(invitation.genesis) as { params: object };
-    const { name, spec } = firstPolicy(['alpha', 'beta'], ['shop', 'bank']);
-    const policies = [{ name, spec: { binding: 'result', ...spec, ...change } }];
+    const { name, spec } = namespacePolicy('shop', { approvals: 2, excludeAuthor: 'none' });
+    const policies = [{ name, spec: { ...spec, ...change } }];
     const text = canonicalText({ ...genesis, policies, params: { ...genesis.params, ...params } });
     return (await gamma.accept({ ...invitation, genesis: text })).err;
   };
   const usual = await shown({});
-  expect(usual).toMatch(/policy workloads: in (shop, bank|bank, shop), requires/);
+  expect(usual).toContain('policy shop: everything in shop requires');
   expect(usual).not.toMatch(/not the default|NOT an initial organisation/);
-  const changed = await shown({ exclude: [{ namespaces: ['bank'] }] }, { blockTxsMax: 1_000 });
-  expect(changed).toMatch(/differs from the policy that init writes: .*"exclude":\[\{"namespaces":\["bank"\]/);
+  const changed = await shown({ match: [{ namespaces: ['bank'] }] }, { blockTxsMax: 1_000 });
+  expect(changed).toMatch(/differs from the policy that init writes: .*"match":\[\{"namespaces":\["bank"\]/);
   expect(changed).toContain('parameter blockTxsMax: 1000');
   const descriptors = [...invitation.descriptors, gamma.request.line];
   expect((await gamma.accept({ ...invitation, descriptors })).err).toContain('gamma is NOT an initial organisation');
@@ -236,12 +235,13 @@ test.each([
   ['init acme --me ann', 'give --govern NAMESPACE'],
   ['init acme --govern prod-*', 'is not the name of a namespace'],
   ['init acme --govern chain', 'cannot govern chain'],
-  ['init acme --protect shop --mode warn', 'need --govern'],
-  ['init acme --protect shop --require-reason SHOP', 'needs --govern'],
+  ['init acme --mode warn', 'need --govern'],
+  ['init acme --require-reason SHOP', 'needs --govern'],
   ['init acme --govern shop --require-reason SHOP-[0-9', 'a [ is not closed'],
-  ['init acme --protect shop --fail-closed some', 'must be governed or all'],
-  ['init acme other --protect shop', 'give the name of one company'],
-  ['init acme --protect prod-* --only-protected', 'must be an RFC 1123 label'],
+  ['init acme --govern shop --fail-closed some', 'must be governed or all'],
+  ['init acme other --govern shop', 'give the name of one company'],
+  ['init acme --protect shop', 'use --govern NAMESPACE instead'],
+  ['init acme --only-protected', 'needs --govern'],
   [`init --request ${alpha.descriptor}`, 'is not a file of the kind NodeRequest'],
   [`join ${join(alpha.world.home, 'request.json')}`, 'is not a file of the kind Invitation'],
 ])('%s says what to do, and creates nothing', async (line, problem) => {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { firstPolicy } from '../../../../cmd/kubectl-chain/installation/founding/first-policy.ts';
+import { standardSpec } from '../../../../cmd/kubectl-chain/configuration/policies/standard-spec.ts';
 import { versionHash } from '../../../../src/ledger/version-hash.ts';
 import type { OrgId } from '../../../../src/types/brand.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
@@ -18,7 +18,7 @@ const org = 'alpha' as OrgId;
 
 /** As `init` founds it: ann, bob and eve vote, and two of them make the vote of the company. */
 function company(): TestChain {
-  const policies = [firstPolicy([org], ['prod-*'])] as never;
+  const policies = [{ name: 'prod-web', spec: standardSpec('prod-web', [{ name: org, votesRequired: 2 }]) }] as never;
   const genesis = genesisOf({ orgs: [org], votesRequired: 2, policies });
   const orgs = genesis.orgs.map((one) => ({
     ...one,
@@ -33,7 +33,7 @@ const eve = sample.genesis.orgs[0]?.members[2];
 const zoe = { name: 'zoe', key: signerOf('zoe').publicKey, roles: ['member' as const] };
 
 test.each<ConfigChange>([
-  { type: 'policy-delete', name: 'workloads', replaces: policy!.digest },
+  { type: 'policy-delete', name: 'prod-web', replaces: policy!.digest },
   { type: 'member-put', org, member: zoe, replaces: null },
   { type: 'member-delete', org, name: 'eve', replaces: versionHash(sha256, eve!) },
   { type: 'votes-required-put', org, from: 2, votesRequired: 1 },
