@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 
 const root = join(import.meta.dirname, '..', '..', '..');
 const core = join(root, 'src', 'consensus');
-const page = readFileSync(join(root, 'docs', 'internals', 'consensus.md'), 'utf8');
+const page = readFileSync(join(core, 'README.md'), 'utf8');
 const rows = page
   .split('\n')
   .map((line) => line.split('|').map((cell) => cell.trim()))
@@ -26,7 +26,7 @@ const transcript = (name: string): string => readFileSync(transcriptFile(name), 
 const isThere = (name: string): boolean =>
   existsSync(name.endsWith('.test.ts') ? join(import.meta.dirname, name) : transcriptFile(name));
 
-describe('the tables in docs/internals/consensus.md', () => {
+describe('the tables in src/consensus/README.md', () => {
   it('name files and tests that exist, at least one of each in a row', () => {
     expect(rows.length).toBeGreaterThan(20);
     for (const [, what, , where, tests] of rows) {
