@@ -15,7 +15,6 @@ import {
 import type { BreakGlass, BreakGlassPayload, Scope } from '../../../src/modules/emergency/types.ts';
 import { readProposal } from '../../../src/modules/proposals/proposals.ts';
 import {
-  BREAK_GLASS_USES_MAX,
   EMERGENCY_MS_MAX,
   INCIDENT_MS_MAX,
   INCIDENT_USES_MAX,
@@ -23,8 +22,6 @@ import {
   SCOPE_LIST_MAX,
 } from '../../../src/schema/limits.ts';
 import type { ClusterId } from '../../../src/types/brand.ts';
-import { SINCE_VERSION } from '../../../src/types/rules.ts';
-import { appVersionInForce } from '../core/chain/app-version.ts';
 import type { Identity } from '../core/chain/identity.ts';
 import { durationOption, type Session } from '../core/chain/session.ts';
 import { evaluateOnState } from '../core/chain/state-documents.ts';
@@ -75,11 +72,6 @@ export async function planOpening(
   asked: Asked & { readonly cluster: ClusterId },
   options: BreakGlassOptions,
 ): Promise<{ readonly open: Opening; readonly warnings: readonly string[] }> {
-  const isLong = asked.forMs > EMERGENCY_MS_MAX || asked.uses > BREAK_GLASS_USES_MAX;
-  if (isLong && (await appVersionInForce(reader)) < SINCE_VERSION.incidents)
-    throw usageError(
-      `the rules of this chain allow --for of at most 1h, and --uses from 1 to ${BREAK_GLASS_USES_MAX}; to allow more, upgrade the rules: kubectl chain propose upgrade`,
-    );
   const nowMs = reader.requestTimeMs();
   const { glass, running, vote } = await evaluateOnState(reader, (docs) => {
     const own = breakGlassOf(docs, org);

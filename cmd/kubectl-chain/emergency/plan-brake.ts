@@ -5,8 +5,6 @@ import { timesProblem } from '../../../src/modules/emergency/planned-brake.ts';
 import { PLANNED_BRAKES_KEY } from '../../../src/modules/emergency/state-keys.ts';
 import type { Scope } from '../../../src/modules/emergency/types.ts';
 import type { ConfigChange } from '../../../src/types/config-change.ts';
-import { SINCE_VERSION } from '../../../src/types/rules.ts';
-import { requireRules } from '../core/chain/app-version.ts';
 import { clusterNameOf, durationOption, type Session } from '../core/chain/session.ts';
 import { readDocument } from '../core/chain/state-documents.ts';
 import { proposeConfig } from '../core/config/propose-config.ts';
@@ -62,10 +60,9 @@ export function planBrake(
     until === undefined ? fromMs + durationOption('--for', options.for, 0) : momentOf('--until', until, fromMs);
   checkTimes(fromMs, untilMs, nowMs);
   const plan = { type: 'brake-plan', match, reason: reason(), fromMs, untilMs } as const;
-  return proposeConfig(terminal, options, async (session) => {
-    await requireRules(session.reader, SINCE_VERSION.plannedBrakes, 'cannot plan a brake yet');
-    return [{ ...plan, clusters: options.allClusters === true ? ['*'] : [await clusterNameOf(session)] }];
-  });
+  return proposeConfig(terminal, options, async (session) => [
+    { ...plan, clusters: options.allClusters === true ? ['*'] : [await clusterNameOf(session)] },
+  ]);
 }
 
 /** Ends a planned brake, now or at `until`. With `moreMs`, plans another one that follows it. Throws GOVERNANCE_BRAKE_UNKNOWN, CLI_USAGE. */

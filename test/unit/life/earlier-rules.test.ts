@@ -1,65 +1,12 @@
-import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { APP_VERSION_NEWEST } from '../../../src/ledger/app-version.ts';
 import { SINCE_VERSION } from '../../../src/types/rules.ts';
-import { lives, type Life } from '../../life/acts.ts';
+import type { Life } from '../../life/acts.ts';
 import { live } from '../../life/life.ts';
 import { content, release } from './short-acts.ts';
 import { StateMachineWorld } from './state-machine-world.ts';
 
-/** After a change of the acts, look for another such seed. */
-const SEED = 5;
-
-test('random lives find the known faults of rules 9', async () => {
-  const found = new Set<string>();
-  const drawing = { seed: SEED, numRuns: 10, plugins: [fc.unbiased()] };
-  for (const life of await fc.sample<Life>(lives(14, { hasNights: false }), drawing)) {
-    const { violations } = await live(new StateMachineWorld(SINCE_VERSION.grants), life);
-    for (const { claim, kind } of violations) found.add(`${claim}: ${kind}`);
-  }
-  expect([...found]).toEqual(
-    expect.arrayContaining([
-      'promised: roll back is refused (web)',
-      'nothing else: apply: the time of the restart is other text',
-      'nothing else: repair drift: it undoes a write that no record explains',
-      'nothing else: repair drift: the user is no deployer',
-
-      'nothing else: roll back: the user may not roll back',
-
-      'one truth: the state of a ratification is not accepted (db)',
-    ]),
-  );
-});
-
 const helm = { hook: false, test: false };
-
-/** Those that the lives above miss. */
-const FAULTS_OF_RULES_9: Readonly<Record<string, Life>> = {
-  'the review has no rollback to an approval (agent)': {
-    founded: [],
-    acts: [release([content('agent')]), release([content('agent', 3)])],
-  },
-  'retry: another state is accepted': {
-    founded: ['db'],
-    acts: [release([{ name: 'db', what: 'label', value: 2 }]), release([content('db')], { isOfEarlierPlugin: true })],
-  },
-  'retry: it lists no grants': {
-    founded: ['db'],
-    acts: [
-      release([content('db')], { isOfEarlierPlugin: true }),
-      { act: 'bypass', name: 'db', what: 'content', isRatified: true },
-    ],
-  },
-  'Helm storage: it outlasts the deadlines, and who-can does not list the user': {
-    founded: ['db'],
-    acts: [release([content('db')], { helm, applier: 'pipeline' }), { act: 'wait', for: 'all deadlines' }],
-  },
-};
-
-test.each(Object.entries(FAULTS_OF_RULES_9))('a short life finds this fault of rules 9: %s', async (fault, life) => {
-  const { violations } = await live(new StateMachineWorld(SINCE_VERSION.grants), life);
-  expect(violations.map(({ kind }) => kind)).toContain(fault);
-});
 
 /** Each life, with the fault that it shows. */
 const FAULTS_OF_RULES_10: Readonly<Record<string, readonly [string, Life]>> = {

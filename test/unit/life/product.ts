@@ -1,8 +1,8 @@
 /** All that the life knows of the product's internals: what its webhook, its observer and its plugin would send and read. */
 import { namespacePolicy } from '../../../cmd/kubectl-chain/configuration/policies/namespace-policy.ts';
 import { userOf } from '../../../cmd/kubectl-chain/core/cluster/rbac.ts';
-import { grantLines, type GrantLine } from '../../../cmd/kubectl-chain/core/proposals/grant-lines.ts';
 import { heldRights as rightsInReview } from '../../../cmd/kubectl-chain/core/proposals/rights/held.ts';
+import type { GrantLine } from '../../../cmd/kubectl-chain/core/proposals/rights/lines.ts';
 import { describeRights } from '../../../cmd/kubectl-chain/core/proposals/rights/rows.ts';
 import { heldRights } from '../../../cmd/kubectl-chain/core/who-can/approval-rights.ts';
 import {
@@ -100,10 +100,6 @@ export class Product {
     this.#context = { cluster: CLUSTER, keys, sha256, hmacSha256, appVersion, policies: [] };
   }
 
-  get #hasRights(): boolean {
-    return this.#context.appVersion >= SINCE_VERSION.rights;
-  }
-
   get nowMs(): number {
     return this.#chain.nowMs;
   }
@@ -175,7 +171,7 @@ export class Product {
     if (!isOpen) this.#episodes += 1;
     const found = objects.map(({ before, after, now: request }): FoundObject => {
       const { group, resource, namespace, name, uid, resourceVersion } = this.attest(request).attributes;
-      const content = this.#hasRights ? this.#contentOf(request) : undefined;
+      const content = this.#contentOf(request);
       return {
         group,
         resource,
@@ -261,13 +257,11 @@ export class Product {
     return this.#voter.read(id);
   }
 
-  #linesOf(id: number): readonly Pick<GrantLine, 'name' | 'objects' | 'who'>[] {
+  #linesOf(id: number): readonly GrantLine[] {
     const chain = this.#chain;
     const proposal = { ...chain.proposal(id), details: this.#bodies.get(id)!, uses: [] };
-    const { grants, details } = proposal;
     const now = { docs: committedDocuments(chain.app), timeMs: this.nowMs, appVersion: this.#context.appVersion };
-    if (this.#hasRights) return describeRights(proposal, rightsInReview(now, chain.policies(), proposal)).grants;
-    return grants ? grantLines({ ...proposal, grants }, details) : [{ name: 'apply', objects: [], who: 'anybody' }];
+    return describeRights(proposal, rightsInReview(now, chain.policies(), proposal)).grants;
   }
 
   approve(id: number): void {
@@ -431,7 +425,6 @@ export class Product {
     const exempt = policies.flatMap(({ spec }) =>
       [...spec.exclude, ...deployersOf(spec)].flatMap(({ users = [] }) => users),
     );
-    if (!this.#hasRights) return exempt;
     const recent = [...this.#bodies].flatMap(([id, details]) => {
       const proposal = chain.app.proposal(id);
       return proposal === undefined ? [] : [{ proposal, details, isRecreating: false }];

@@ -5,8 +5,6 @@ import { checkWindow } from '../../../../src/modules/proposals/propose.ts';
 import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import { USER_MAX } from '../../../../src/schema/limits.ts';
 import type { Terms } from '../../../../src/types/grant.ts';
-import { SINCE_VERSION } from '../../../../src/types/rules.ts';
-import { appVersionInForce } from '../../core/chain/app-version.ts';
 import type { Session } from '../../core/chain/session.ts';
 import { zonedTime } from '../../core/output/zoned-time.ts';
 import { askedSource, type SourceFlags } from '../../core/proposals/source.ts';
@@ -84,21 +82,13 @@ function checkFuture(flag: string, ms: number | undefined, nowMs: number): void 
     throw usage(`${flag}: ${zonedTime(ms)} is in the past; it is now ${zonedTime(nowMs)}`);
 }
 
-/** Throws CLI_USAGE, GOVERNANCE_BRAKE_UNKNOWN. */
-export async function checkRulesHaveTerms({ reader }: Session, { terms, ...flags }: TermFlags): Promise<void> {
-  if (askedSource(flags) !== undefined && (await appVersionInForce(reader)) < SINCE_VERSION.pullRequests)
-    throw usage(
-      `--source needs version ${SINCE_VERSION.pullRequests} of the rules: run \`kubectl chain propose upgrade\` first`,
-    );
-  if (terms?.passesBrakes !== undefined) {
-    const planned = (await readDocument(reader, PLANNED_BRAKES_KEY)) ?? [];
-    const brake = terms.passesBrakes.find((id) => planned.every((one) => one.id !== id));
-    if (brake !== undefined) throw new ChainError('GOVERNANCE_BRAKE_UNKNOWN', { brake });
-  }
-  if (isRestricted(terms) && (await appVersionInForce(reader)) < SINCE_VERSION.grants)
-    throw usage(
-      `--not-before, --not-after and --applier need version ${SINCE_VERSION.grants} of the rules: run \`kubectl chain propose upgrade\` first`,
-    );
+/** Finds a wrong --source or --pass-brake before the slow prediction starts. Throws CLI_USAGE, GOVERNANCE_BRAKE_UNKNOWN. */
+export async function checkTermFlags({ reader }: Session, { terms, ...flags }: TermFlags): Promise<void> {
+  askedSource(flags);
+  if (terms?.passesBrakes === undefined) return;
+  const planned = (await readDocument(reader, PLANNED_BRAKES_KEY)) ?? [];
+  const brake = terms.passesBrakes.find((id) => planned.every((one) => one.id !== id));
+  if (brake !== undefined) throw new ChainError('GOVERNANCE_BRAKE_UNKNOWN', { brake });
 }
 
 /** Only one live proposal may contain a change, and its terms cannot be edited. Throws CLI_OTHER_TERMS, CLI_USAGE. */

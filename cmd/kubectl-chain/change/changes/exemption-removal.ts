@@ -10,7 +10,6 @@ import { configProposal } from '../../../../src/modules/proposals/config-proposa
 import { EXEMPTION_DELAY_MAX_MS, REASON_MAX } from '../../../../src/schema/limits.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import type { Terms } from '../../../../src/types/grant.ts';
-import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import {
   accountsAmong,
   exemptAccounts,
@@ -84,8 +83,7 @@ async function chooseInCluster(release: ClusterRequests, options: RemovalOptions
   const tasks = await lastTasks(release, leaving, options);
   for (const user of leaving) {
     const why = await reasonToKeep(session, rules, user, options);
-    const blocker = why ?? (rules.appVersion < SINCE_VERSION.delayedExemptions ? tasks.get(user) : undefined);
-    if (blocker !== undefined) kept.set(user, blocker);
+    if (why !== undefined) kept.set(user, why);
   }
   const users = leaving.filter((user) => !kept.has(user));
   const busy = users.find((user) => tasks.has(user));
@@ -144,8 +142,6 @@ async function reasonToKeep(
   options: RemovalOptions,
 ): Promise<string | undefined> {
   if (namedUsers(options).includes(user)) return 'you named it with --exempt';
-  if (rules.appVersion < SINCE_VERSION.exemptions)
-    return 'under this version of the rules, removing the exemption would cancel this approval';
   const others = (await registeredClusters(reader)).filter((name) => name !== rules.cluster.name);
   const own = policiesOf(rules).filter(({ spec }) => exemptUsersIn(spec.exclude).includes(user));
   const other = others.find((name) => own.some(({ spec }) => matchesAnyGlob(spec.clusters, name)));

@@ -13,7 +13,6 @@ import { heldFor } from '../../../../src/modules/admission/held-digest.ts';
 import { useOf } from '../../../../src/modules/proposals/proposals.ts';
 import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import type { Terms } from '../../../../src/types/grant.ts';
-import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import { appVersionInForce } from '../../core/chain/app-version.ts';
 import type { Identity } from '../../core/chain/identity.ts';
 import { attestRulesInForce } from '../../core/chain/policies-in-force.ts';
@@ -71,9 +70,7 @@ export async function predictAdmissions(
       const at = (timeMs: number, sent = change): ApprovalStatus =>
         approvalStatus(docs, sha256, matchedPolicies(policies, change.attributes), sent, timeMs, appVersion);
       const now = at(nowMs);
-      // Under earlier rules, anybody may write an approved state again.
-      const { sent, isCertain } =
-        appVersion < SINCE_VERSION.rights ? { sent: change, isCertain: true } : asApplied(docs, change, applying);
+      const { sent, isCertain } = asApplied(docs, change, applying);
       const later = sent === change ? now : at(nowMs, sent);
       if (later.kind === 'valid-result') {
         // Such as the deletion of a hook, which an open proposal lists beside its CREATE.

@@ -19,7 +19,7 @@ import { allBodies } from '../../core/records/bodies.ts';
 import { printable } from '../../core/terminal/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { usageError } from '../../core/terminal/usage-error.ts';
-import { checkRulesHaveTerms } from './asked-terms.ts';
+import { checkTermFlags } from './asked-terms.ts';
 import { printTitles, shortTitle, ungovernedChange } from './governed-changes.ts';
 import { proposeChanges, type ProposeOptions } from './propose-requests.ts';
 import type { ProposalPlan, ShownChange, ShownFollowUp } from './submit-proposal.ts';
@@ -45,7 +45,7 @@ export async function proposeAgain(
 ): Promise<void> {
   const id = Number(proposalNumber(word));
   await withSession(terminal, given, async (session) => {
-    await checkRulesHaveTerms(session, given);
+    await checkTermFlags(session, given);
     const options = await withReasonBeforePassphrase(
       session,
       await withKeptReason(session, id, given),

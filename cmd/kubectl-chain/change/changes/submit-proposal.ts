@@ -30,8 +30,6 @@ import { callerOf } from '../../../../src/codec/caller.ts';
 import { targetsOf } from '../../../../src/modules/proposals/targets.ts';
 import { grantsOf, mixesOperations } from '../../../../src/modules/admission/grants/list.ts';
 import type { FollowUpGrant, Terms } from '../../../../src/types/grant.ts';
-import { SINCE_VERSION } from '../../../../src/types/rules.ts';
-import { appVersionInForce } from '../../core/chain/app-version.ts';
 
 /** What a transaction holds in base64, without room for the longest reason and the other fields. */
 const PARTS_BYTES_MAX = 32_000;
@@ -87,10 +85,8 @@ export async function submitProposals(
   source?: ProposalSource,
 ): Promise<{ readonly record: number; readonly ids: readonly number[] }> {
   const contents: StatedPart[] = [];
-  const appVersion = await appVersionInForce(session.reader);
-  for (const part of parts) contents.push(await contentOf(session, identity, part, appVersion));
-  const stated = appVersion < SINCE_VERSION.deadProposals ? contents : withTargets(contents, parts);
-  const [first, ...also] = await withPagedReviews(session, identity, stated);
+  for (const part of parts) contents.push(await contentOf(session, identity, part));
+  const [first, ...also] = await withPagedReviews(session, identity, withTargets(contents, parts));
   const [caller] = parts.flatMap(({ fresh }) => fresh.map(({ change }) => callerOf(change.attributes)));
   const { index, result } = await signAndSubmit(session, identity, {
     kind: 'proposal',
@@ -99,7 +95,7 @@ export async function submitProposals(
     ...(source && { source }),
     ...(first as ReleasePart),
     config: [],
-    ...(caller !== undefined && appVersion >= SINCE_VERSION.boundCallers && { caller }),
+    ...(caller !== undefined && { caller }),
     ...(release && { release: { also, ...release } }),
   });
   // The chain gives consecutive numbers to the proposals of a release.
@@ -117,19 +113,13 @@ function withTargets(parts: readonly StatedPart[], plans: readonly ProposalPlan[
 }
 
 /** Gives the body to the nodes, and returns what the chain stores of a proposal. */
-async function contentOf(
-  session: Session,
-  identity: Identity,
-  plan: ProposalPlan,
-  appVersion: number,
-): Promise<StatedPart> {
-  const { cluster, fresh, outdated } = plan;
+async function contentOf(session: Session, identity: Identity, plan: ProposalPlan): Promise<StatedPart> {
+  const { cluster, outdated } = plan;
   const ungoverned = plan.ungoverned && {
     ...plan.ungoverned,
     changes: await withChainDigests(plan.ungoverned.changes),
   };
-  const hasGrants = appVersion >= SINCE_VERSION.grants;
-  const details = hasGrants ? bodyOf({ ...plan, ...(ungoverned && { ungoverned }) }) : detailsOfAll(fresh);
+  const details = bodyOf({ ...plan, ...(ungoverned && { ungoverned }) });
   const reviews = reviewsOf(details, sha256);
   await uploadDetails(session, identity, details);
   return {
@@ -139,7 +129,7 @@ async function contentOf(
     digests: digestsOf(details, sha256),
     policies: policiesOf(details, await policiesInForce(session), sha256),
     ...(reviews.length > 0 && { reviews }),
-    ...(hasGrants && { grants: grantsOf(details, sha256) }),
+    grants: grantsOf(details, sha256),
     ...(outdated.length > 0 && { outdated: outdated.map(partsOf) }),
   };
 }
@@ -165,7 +155,6 @@ function partsOf({ change: { attributes, commitment } }: ShownChange): Omit<Resu
 export const detailsOfAll = (found: readonly ShownChange[]): ProposalDetails =>
   detailsOf(found.map(({ change }) => change)) as ProposalDetails;
 
-/** The body under rules that have grants. */
 export function bodyOf({ fresh, terms: asked, followUps = [], ungoverned }: ProposalPlan): ProposalDetails {
   const details = detailsOfAll(fresh);
   const terms: Terms = {

@@ -3,10 +3,7 @@ import { organisationsOf } from '../../../../src/governance/replicas.ts';
 import { RBAC_GROUP } from '../../../../src/governance/rights.ts';
 import { ungovernedRequests } from '../../../../src/modules/proposals/details.ts';
 import { CHANGES_MAX } from '../../../../src/schema/limits.ts';
-import { SINCE_VERSION } from '../../../../src/types/rules.ts';
-import { appVersionInForce } from '../../core/chain/app-version.ts';
 import { validatorsNow } from '../../core/chain/committee-nodes.ts';
-import { counted } from '../../core/config/change-review.ts';
 import { someOf } from '../../core/coverage/listing.ts';
 import type { ClusterRequests } from '../../core/prediction/cluster-requests.ts';
 import { loadProposals } from '../../core/proposals/proposal.ts';
@@ -20,10 +17,6 @@ export async function withUngoverned(
   plan: ProposalPlan,
 ): Promise<ProposalPlan> {
   if (changes.length === 0 || plan.fresh.length === 0 || (await isPrivate(release))) return plan;
-  if ((await appVersionInForce(release.session.reader)) < SINCE_VERSION.ungovernedChanges) {
-    const warning = `voters will not see ${counted(changes.length, 'ungoverned change')} until the rules are upgraded: kubectl chain propose upgrade`;
-    return { ...plan, warnings: [...(plan.warnings ?? []), warning] };
-  }
   const listed = changes.toSorted((a, b) => rankOf(a) - rankOf(b)).slice(0, CHANGES_MAX);
   return { ...plan, ungoverned: { changes: listed, omitted: changes.length - listed.length } };
 }
@@ -40,7 +33,6 @@ export async function warnOfUnstated(
 ): Promise<void> {
   const { reader, terminal } = release.session;
   if (changes.length === 0 || ids.length === 0 || (await isPrivate(release))) return;
-  if ((await appVersionInForce(reader)) < SINCE_VERSION.ungovernedChanges) return;
   const keyOf = ({ digest }: ShownChange['change']): string => digest.result ?? digest.diff;
   const stated = (await loadProposals(reader, ids, true)).flatMap(({ details }) =>
     details === undefined ? [] : ungovernedRequests(details, nativeBackend.sha256).map(keyOf),

@@ -1,4 +1,5 @@
 import { ChainError } from '../../../../src/errors/chain-error.ts';
+import { isStoppable } from '../../../../src/governance/progress/later-votes.ts';
 import { isRenounceable } from '../../../../src/governance/transitions.ts';
 import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import { identityOf, type Identity } from '../../core/chain/identity.ts';
@@ -14,7 +15,7 @@ import { loadWithRights } from '../../core/proposals/rights/load.ts';
 import { isWithdrawableRefusal } from '../../core/proposals/of-source.ts';
 import { confirm } from '../../core/terminal/confirm.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
-import { canBeStopped, stopNote } from './stopping.ts';
+import { stopNote } from './stopping.ts';
 import { review } from './vote.ts';
 import { grantOf } from '../../../../src/modules/access/coverage.ts';
 import { submitAndPrint } from '../../core/chain/submit-and-print.ts';
@@ -23,8 +24,6 @@ import { isSamePerson, countsOnlySignatures } from '../../../../src/governance/a
 import { awaitsReason, missingReason, lackingBeforePassphrase, personOf } from './give-reason.ts';
 import { matchingReason } from '../../core/proposals/required-reason.ts';
 import { checkReasonIsOpen } from '../../../../src/modules/proposals/claim.ts';
-import { SINCE_VERSION } from '../../../../src/types/rules.ts';
-import { appVersionInForce } from '../../core/chain/app-version.ts';
 import { printable } from '../../core/terminal/printable.ts';
 import { usageError } from '../../core/terminal/usage-error.ts';
 
@@ -59,7 +58,7 @@ async function claimOne(session: Session, identity: Identity, id: number, option
   const isClaim = options.withdraw !== true;
   const name = `proposal/${id}`;
   const outcome = isClaim ? 'claimed' : 'unclaimed';
-  const reason = isClaim ? await reasonOfClaim(session, identity, proposal, options) : '';
+  const reason = isClaim ? await reasonOfClaim(terminal, identity, proposal, options) : '';
   // Then the claim is consent, so the member must see what a voter sees.
   const isConsent =
     isClaim &&
@@ -89,16 +88,12 @@ async function claimOne(session: Session, identity: Identity, id: number, option
 
 /** Empty if the claim leaves the reason as it is. Throws CLI_USAGE, GOVERNANCE_REASON_FIXED, GOVERNANCE_REASON_MISSING, GOVERNANCE_REASON_REQUIRED. */
 async function reasonOfClaim(
-  { terminal, reader }: Session,
+  terminal: Terminal,
   identity: Identity,
   proposal: Proposal,
   options: ClaimOptions,
 ): Promise<string> {
   if (!awaitsReason(proposal) && (options.reason || proposal.reason) === proposal.reason) return '';
-  if ((await appVersionInForce(reader)) < SINCE_VERSION.requiredReasons)
-    throw usageError(
-      `--reason needs version ${SINCE_VERSION.requiredReasons} of the rules: run \`kubectl chain propose upgrade\` first`,
-    );
   const { requester } = proposal;
   if (awaitsReason(proposal) && requester.member !== null && !isSamePerson(requester, personOf(identity)))
     throw missingReason(proposal);
@@ -115,7 +110,7 @@ export async function withdraw(terminal: Terminal, word: string, options: Signin
       return closeAccess(session, identity, id, options);
     // The chain would refuse a second withdrawal only as a repeated transaction, which does not explain the problem.
     // The owner of a key that is not lost can still end the vote that replaces it.
-    const isStop = await canBeStopped(session, proposal);
+    const isStop = isStoppable(proposal);
     const mayEnd =
       isStop ||
       proposal.state === 'OPEN' ||
@@ -130,7 +125,7 @@ export async function withdraw(terminal: Terminal, word: string, options: Signin
     const { org, member } = identity;
     if (options.dryRun === true)
       return printOutcome(terminal, options, `proposal/${id}`, `would be withdrawn as ${org}/${member.name} (dry run)`);
-    if (proposal.origin === 'refusal' && !(await isWithdrawableRefusal(session.reader, proposal, identity)))
+    if (proposal.origin === 'refusal' && !isWithdrawableRefusal(proposal, identity))
       throw new ChainError('GOVERNANCE_WITHDRAWAL_NOT_POSSIBLE', {
         proposal: id,
         reason: 'it was opened automatically, when the gate refused a change',

@@ -1,7 +1,5 @@
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { COMMENT_MAX } from '../../../../src/schema/limits.ts';
-import { SINCE_VERSION } from '../../../../src/types/rules.ts';
-import { appVersionInForce } from '../../core/chain/app-version.ts';
 import { freshNonce, identityOf, type Identity } from '../../core/chain/identity.ts';
 import { withSession, type Session } from '../../core/chain/session.ts';
 import { submitAndPrint } from '../../core/chain/submit-and-print.ts';
@@ -18,8 +16,8 @@ export async function comment(
   options: SigningOptions & { readonly message: string },
 ): Promise<void> {
   const id = Number(proposalNumber(word));
+  const text = checkedComment(options.message);
   await withSession(terminal, options, async (session) => {
-    const text = await checkedComment(session, options.message);
     const identity = await identityOf(session, options);
     const { proposal, lastInState } = await loadProposal(session.reader, id, false);
     if (lastInState !== null)
@@ -33,12 +31,10 @@ export async function comment(
 }
 
 /** The text as it is signed. Throws CLI_USAGE. */
-export async function checkedComment({ reader }: Session, given: string): Promise<string> {
+export function checkedComment(given: string): string {
   const text = given.replaceAll('\r\n', '\n').trim();
   if (text === '' || text.length > COMMENT_MAX)
     throw usageError(`a comment must have 1 to ${COMMENT_MAX} characters, not ${text.length}`);
-  if ((await appVersionInForce(reader)) < SINCE_VERSION.comments)
-    throw usageError('this chain does not support comments yet: run `kubectl chain propose upgrade` first');
   return text;
 }
 

@@ -1,13 +1,6 @@
-import { isStoppable } from '../../../../src/governance/progress/later-votes.ts';
 import { STOP_ENDS, STOP_LEAVES } from '../../../../src/governance/progress/stop.ts';
 import type { Proposal } from '../../../../src/modules/proposals/types.ts';
-import { SINCE_VERSION } from '../../../../src/types/rules.ts';
-import { appVersionInForce } from '../../core/chain/app-version.ts';
-import type { Session } from '../../core/chain/session.ts';
 import { executionOf } from '../../core/proposals/proposal-json.ts';
-
-export const canBeStopped = async ({ reader }: Session, proposal: Proposal): Promise<boolean> =>
-  isStoppable(proposal) && (await appVersionInForce(reader)) >= SINCE_VERSION.rights;
 
 /** Shown before a member signs a ballot or a withdrawal that may stop an approval. */
 export function stopNote(proposal: Proposal, command: 'reject' | 'withdraw'): string {

@@ -1,6 +1,7 @@
 import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts';
 import type { BallotChoice } from '../../../../src/modules/proposals/types.ts';
 import { identityOf, type Identity } from '../../core/chain/identity.ts';
+import { isUpgrade, oldRulesOf, refuseOldRules } from '../../core/chain/old-rules.ts';
 import { withSession, type Session } from '../../core/chain/session.ts';
 import { awaitsVoteOf, loadProposals, proposalIds } from '../../core/proposals/proposal.ts';
 import { exitCode } from '../../core/terminal/exit-code.ts';
@@ -34,8 +35,10 @@ export async function voteInTurn(terminal: Terminal, options: VoteOptions): Prom
       throw new ChainError('GOVERNANCE_ROLE', { org, member: member.name, role: 'member' });
     const who = printable(`${org}/${member.name}`);
     let left = await stillWaiting(session, identity, (await proposalIds(session.reader)).live);
-    if (left.length === 0) terminal.stderr(`No proposal is waiting for the vote of ${who}\n`);
-    else if (!terminal.isInteractive && options.dryRun !== true)
+    if (left.length === 0) {
+      await refuseOldRules(session.reader);
+      terminal.stderr(`No proposal is waiting for the vote of ${who}\n`);
+    } else if (!terminal.isInteractive && options.dryRun !== true)
       throw usageError(
         `without a terminal, you must specify the proposals and your vote. These are waiting for ${who}: ${left.flat().join(' ')}`,
       );
@@ -56,15 +59,17 @@ export async function voteInTurn(terminal: Terminal, options: VoteOptions): Prom
   });
 }
 
-/** The proposals of one release are one entry, because they are decided together. */
+/** The proposals of one release are one entry, because they are decided together. On an old chain, only an upgrade can be voted on. */
 async function stillWaiting(
   { reader }: Session,
   { org, member }: Identity,
   ids: readonly number[],
 ): Promise<readonly (readonly number[])[]> {
+  const isOld = (await oldRulesOf(reader)) !== undefined;
   const waiting = (await loadProposals(reader, ids, false))
     .map(({ proposal }) => proposal)
-    .filter((proposal) => awaitsVoteOf(proposal, { org, member: member.name }));
+    .filter((proposal) => awaitsVoteOf(proposal, { org, member: member.name }))
+    .filter(({ config }) => !isOld || isUpgrade(config));
   const releases = Map.groupBy(waiting, ({ id, release }) => release?.proposals[0] ?? id);
   return [...releases.values()].map((parts) => parts.map(({ id }) => id));
 }
@@ -100,8 +105,7 @@ async function decide(
     if (action === 'skip' || action === 'quit') return action;
     if (action === 'comment') {
       const text = await terminal.ask('Comment (empty for none): ', false);
-      if (text.trim() !== '')
-        await sendComment(session, identity, ids[0] ?? 0, await checkedComment(session, text), options);
+      if (text.trim() !== '') await sendComment(session, identity, ids[0] ?? 0, checkedComment(text), options);
       continue;
     }
     const reason =

@@ -5,11 +5,13 @@
 import { changeTitle } from '../../../../src/codec/change-title.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts';
+import { isStoppable } from '../../../../src/governance/progress/later-votes.ts';
 import { checkDetails, digestsOf, reviewedRequests } from '../../../../src/modules/proposals/details.ts';
 import type { BallotChoice, Proposal } from '../../../../src/modules/proposals/types.ts';
 import { REASON_MAX } from '../../../../src/schema/limits.ts';
 import type { Hash } from '../../../../src/types/brand.ts';
 import { identityOf, signAndSubmit, type Identity } from '../../core/chain/identity.ts';
+import { isUpgrade, refuseOldRules } from '../../core/chain/old-rules.ts';
 import { policiesInForce } from '../../core/chain/policies-in-force.ts';
 import { withSession, type Session } from '../../core/chain/session.ts';
 import { reviewConfig } from '../../core/config/change-views.ts';
@@ -28,7 +30,8 @@ import { describeProposal } from '../../core/proposals/proposal-json.ts';
 import { proposalReview } from '../../core/proposals/proposal-review.ts';
 import { checkedTerms, missingBody, proposalNumber, type LoadedProposal } from '../../core/proposals/proposal.ts';
 import { loadWithRights } from '../../core/proposals/rights/load.ts';
-import { checkedBases, type CheckedBase } from '../../core/proposals/stated-base.ts';
+import type { CheckedBase } from '../../core/proposals/bases/checked-base.ts';
+import { checkedBases } from '../../core/proposals/stated-base.ts';
 import { allBodies } from '../../core/records/bodies.ts';
 import { confirm } from '../../core/terminal/confirm.ts';
 import { printable } from '../../core/terminal/printable.ts';
@@ -36,7 +39,7 @@ import type { Terminal } from '../../core/terminal/terminal.ts';
 import { usageError } from '../../core/terminal/usage-error.ts';
 import { readAccounts } from '../../core/who-can/review-accounts.ts';
 import { ballotEffect } from './ballot-effect.ts';
-import { canBeStopped, stopNote } from './stopping.ts';
+import { stopNote } from './stopping.ts';
 import { awaitsReason, checkApprovable, giveReason, lackingBeforePassphrase, personOf } from './give-reason.ts';
 import { mayVote } from '../../../../src/governance/author.ts';
 
@@ -115,6 +118,7 @@ export async function review(
   const { reader, chain } = session;
   const loaded = await loadWithRights(reader, id);
   const { proposal } = loaded;
+  if (!isUpgrade(proposal.config)) await refuseOldRules(reader);
   if (
     proposal.state === 'SUPERSEDED' &&
     proposal.overtaken !== undefined &&
@@ -128,7 +132,7 @@ export async function review(
   if (proposal.kind === 'configuration')
     return { proposal, termsHash, ...(await configReview(session, identity, loaded, isFull)) };
   const { text, note: ofContent, bases } = await reviewFor(session, identity, loaded, choice, isFull);
-  if (choice !== 'approve' && (await canBeStopped(session, proposal)))
+  if (choice !== 'approve' && isStoppable(proposal))
     return { proposal, termsHash, text, note: stopNote(proposal, 'reject') };
   const outdated = await outdatedChanges(reader, loaded, bases);
   // Normally there is no point in approving a proposal whose objects have all changed since. But the other clusters of

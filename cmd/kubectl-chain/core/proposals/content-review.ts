@@ -11,7 +11,7 @@ import { bodyBetween, isSamePlace, type ObjectChange, type Precedent } from './r
 import { reviewObjects, type ObjectsReview } from './review/objects-review.ts';
 import { commandsOf } from './review/program-risks.ts';
 import type { Risk } from './review/risk.ts';
-import type { BoundChange, CheckedBase } from './stated-base.ts';
+import type { BoundChange, CheckedBase } from './bases/checked-base.ts';
 import { objectFacts } from './summary/object-facts.ts';
 
 /** A change or a follow-up. */

@@ -18,7 +18,7 @@ import {
   withoutGoverned,
   type Ungoverned,
 } from './review/ungoverned.ts';
-import type { CheckedBase } from './stated-base.ts';
+import type { CheckedBase } from './bases/checked-base.ts';
 
 interface ReviewInput {
   readonly contents: readonly Content[];

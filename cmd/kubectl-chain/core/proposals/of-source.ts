@@ -3,8 +3,6 @@ import { isSamePerson, isUnclaimedAutomatic } from '../../../../src/governance/a
 import { isUnusedApproval } from '../../../../src/governance/transitions.ts';
 import { proposalKey } from '../../../../src/modules/proposals/state-keys.ts';
 import type { Proposal } from '../../../../src/modules/proposals/types.ts';
-import { SINCE_VERSION } from '../../../../src/types/rules.ts';
-import { appVersionInForce } from '../chain/app-version.ts';
 import type { Identity } from '../chain/identity.ts';
 import { documentOf } from '../chain/state-documents.ts';
 import { proposalIds } from './proposal.ts';
@@ -18,15 +16,10 @@ export const isOwn = ({ origin, requester }: Proposal, { org, member }: Identity
 export const isWithdrawable = (proposal: Proposal): boolean => proposal.state === 'OPEN' || isUnusedApproval(proposal);
 
 /** A refusal opened it, for this member's user or for one who is nobody in person, and nobody has voted on it or claimed it. */
-export async function isWithdrawableRefusal(
-  reader: ChainReader,
-  proposal: Proposal,
-  { org, member }: Identity,
-): Promise<boolean> {
+export function isWithdrawableRefusal(proposal: Proposal, { org, member }: Identity): boolean {
   const { kind, state, votes, requester } = proposal;
   if (kind !== 'change' || state !== 'OPEN' || !isUnclaimedAutomatic(proposal) || votes.length > 0) return false;
-  if (requester.member !== null && !isSamePerson(requester, { org, member: member.name })) return false;
-  return (await appVersionInForce(reader)) >= SINCE_VERSION.withdrawnRefusals;
+  return requester.member === null || isSamePerson(requester, { org, member: member.name });
 }
 
 /** The live and the recent proposals of this member for a URL, newest first. Anybody can name any source, so those of others never count. */

@@ -6,7 +6,7 @@ import { changesOf } from '../../../../src/modules/proposals/details.ts';
 import { digestKey } from '../../../../src/modules/proposals/state-keys.ts';
 import { evaluateOnState } from '../chain/state-documents.ts';
 import type { LoadedProposal } from './proposal.ts';
-import type { CheckedBase } from './stated-base.ts';
+import type { CheckedBase } from './bases/checked-base.ts';
 import { printable } from '../terminal/printable.ts';
 
 const { sha256 } = nativeBackend;

@@ -19,9 +19,9 @@ import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import type { FollowUpGrant } from '../../../../src/types/grant.ts';
 import type { Progress } from '../../../../src/types/progress.ts';
 import { describeComments, type CommentJson } from './comments.ts';
-import { grantLines, type GrantLine } from './grant-lines.ts';
 import type { LoadedProposal } from './proposal.ts';
 import type { Subject } from '../records/transaction-views.ts';
+import type { GrantLine } from './rights/lines.ts';
 import type { RightRows } from './rights/rows.ts';
 import { describeRejection, type RejectionJson } from './rejections.ts';
 import { lacksReason } from '../../../../src/governance/reasons/required.ts';
@@ -87,9 +87,9 @@ export interface ProposalJson {
   readonly stop?: Omit<Stop, 'atMs'> & { readonly time: string };
   /** Oldest first. */
   readonly comments: readonly CommentJson[];
-  /** All that its approval admits. Absent under earlier rules; empty if the body is unavailable. */
+  /** All that its approval admits. Absent until an old chain is upgraded; empty if the body is unavailable. */
   readonly grants?: readonly GrantLine[];
-  /** The same as the three rows of a review. From version 10 of the rules on. */
+  /** The same as the three rows of a review. */
   readonly rights?: RightRows;
   /** The planned brakes that do not stop it. */
   readonly passesBrakes?: readonly number[];
@@ -273,12 +273,11 @@ function grantsJson({
   ProposalJson,
   'grants' | 'rights' | 'notBefore' | 'notAfter' | 'applier' | 'passesBrakes' | 'brakeWarnings'
 > {
-  const { grants, caller } = proposal;
+  const { grants } = proposal;
   if (grants === undefined) return { ...admits };
   const { notBeforeMs, notAfterMs, applier, passesBrakes } = grants;
-  const served = caller === undefined ? grants : { ...grants, applier: caller };
   return {
-    ...(admits ?? { grants: details === undefined ? [] : grantLines({ ...proposal, grants: served }, details) }),
+    ...(details === undefined ? { grants: [] } : admits),
     ...(notBeforeMs !== undefined && { notBefore: timeOf(notBeforeMs) }),
     ...(notAfterMs !== undefined && { notAfter: timeOf(notAfterMs) }),
     ...(applier !== undefined && { applier }),

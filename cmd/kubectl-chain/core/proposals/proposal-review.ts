@@ -1,7 +1,6 @@
 import { printable } from '../terminal/printable.ts';
 import { paintDiff, type Terminal } from '../terminal/terminal.ts';
 import { commentsText } from './comments.ts';
-import { grantsText } from './grant-lines.ts';
 import type { ProposalJson } from './proposal-json.ts';
 import { headingText } from './review/heading.ts';
 import { reviewLines, reviewObjects, type ObjectsReview } from './review/objects-review.ts';
@@ -36,7 +35,6 @@ export function proposalReview(
     // Between the two, so that no comment pushes the risks off the first screen, or the changes off the last.
     reasons,
     commentsText(proposal.comments),
-    rights ? '' : grantsText(grants, isFull),
     paintDiff(terminal, reviewLines({ risks: [], sections: objects.sections })),
     unnamed,
     rights ? rightsText({ grants, rights }, isFull) : '',

@@ -1,33 +1,14 @@
 import { makesRevision, type VerifiedBody } from '../../../../src/change/index.ts';
 import { at, listAt, textAt } from '../../../../src/change/json.ts';
-import { matchedPolicies } from '../../../../src/governance/match.ts';
-import type { Policy } from '../../../../src/governance/policy.ts';
 import {
   isFormOf,
   acceptedState,
   type AcceptedStates,
 } from '../../../../src/modules/admission/results/accepted-state.ts';
-import { isRunnable } from '../../../../src/modules/admission/grants/rules.ts';
-import { hasBaseline, isSecret } from '../../../../src/modules/admission/results/leads-to.ts';
-import type { Proposal, ProposedChange } from '../../../../src/modules/proposals/types.ts';
+import { isSecret } from '../../../../src/modules/admission/results/leads-to.ts';
+import type { ProposedChange } from '../../../../src/modules/proposals/types.ts';
 import type { GrantName } from '../../../../src/types/grant.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
-import { exactDuration } from '../output/age.ts';
-import type { ProposalJson } from './proposal-json.ts';
-
-/** Before app version 10: what an approval without a list of grants admits besides its changes; empty if it replaces no object. */
-export function rollbackNote({ state, changes, executionMs, grants }: ProposalJson): string {
-  const replaces = changes.some(
-    ({ operation, subresource, binding }) => binding === 'result' && operation === 'UPDATE' && subresource === '',
-  );
-  if (grants !== undefined || !replaces || (state !== 'OPEN' && state !== 'APPROVED')) return '';
-  const adds = changes.some(({ operation }) => operation === 'CREATE');
-  return (
-    `for ${exactDuration(executionMs)} after an object changes, anybody may roll back to its previous approval or baseline without votes. ` +
-    'WARNING: this proposal lists no rights, so the replica count at the time it is applied can count as approved' +
-    (adds ? ', and even a failed rollback can let anybody delete what it adds' : '')
-  );
-}
 
 /** To show after the diff of a change that can be rolled back: what only its content says about that. */
 export function rollbackLines(
@@ -106,28 +87,4 @@ function stopsOfContent(
         `${stops} if you apply the old file, because Kubernetes keeps the service account: add serviceAccount: "" to its Pod spec`,
       ]
     : [];
-}
-
-/** Before app version 10: to show after the diff of an adopted object. `all`: the changes of the proposal. */
-export function baselineLines(
-  { executionMs, grants }: Pick<Proposal, 'executionMs' | 'grants'>,
-  all: readonly ProposedChange[],
-  { attributes, commitment }: ProposedChange,
-  { approved }: AcceptedStates,
-  policies: readonly Policy[],
-): readonly string[] {
-  const current = approved.find((one) => isFormOf(one, commitment.base)) ?? approved[0];
-  const operations = all.map((one) => one.attributes.operation);
-  if (current?.adopted === undefined || commitment.passing) return [];
-  if (!hasBaseline(attributes, matchedPolicies(policies, attributes))) return [];
-  const isDeleted = attributes.operation === 'DELETE';
-  if (isDeleted && (isRunnable(attributes) || operations.every((operation) => operation === 'DELETE'))) return [];
-  const action = isDeleted
-    ? 'recreate it as it was when it became governed'
-    : 'roll it back to how it was when it became governed';
-  const differs = isFormOf(current, commitment.base) ? '' : ', which differs from the old object above';
-  if (grants !== undefined)
-    return differs === '' ? [] : [`@@ a rollback restores the state in which it became governed${differs}`];
-  const added = operations.includes('CREATE') ? ', and then, even if that fails, delete what this proposal adds' : '';
-  return [`@@ for ${exactDuration(executionMs)} afterwards, anybody may ${action}${differs}${added}`];
 }

@@ -8,7 +8,6 @@ import { clusterKey, KEY } from '../../../../src/execution/state-keys.ts';
 import { AMENDED_KEY, amendmentKey } from '../../../../src/modules/amendments/state-keys.ts';
 import type { Amendment } from '../../../../src/modules/amendments/types.ts';
 import type { OtherCompany } from '../../../../src/types/grant.ts';
-import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import type { Payload, TxResult } from '../../../../src/types/transaction.ts';
 import { orgOfNode } from '../chain/replicas.ts';
 import { documentOf } from '../chain/state-documents.ts';
@@ -93,8 +92,8 @@ export async function describeRecords(
   // One after the other: parallel requests would each open a connection, which costs more time than it saves.
   const times = await reader.times(records);
   const witnesses = await reader.leaves([...new Set(missing)]);
-  const { values, head } = await reader.state([...asked]);
-  const fields = head.header.appVersion < SINCE_VERSION.grants ? [] : await proposalFields(proposals, records);
+  const { values } = await reader.state([...asked]);
+  const fields = await proposalFields(proposals, records);
   const amended = new Set(documentOf(values, AMENDED_KEY));
   const amendments = records.flatMap(({ index }) => (amended.has(index) ? [amendmentKey(index)] : []));
   const state: State = new Map([

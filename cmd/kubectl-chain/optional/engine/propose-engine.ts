@@ -1,6 +1,4 @@
 import { ChainError } from '../../../../src/errors/chain-error.ts';
-import { SINCE_VERSION } from '../../../../src/types/rules.ts';
-import { appVersionInForce } from '../../core/chain/app-version.ts';
 import { refuseWithReplicas } from '../../core/chain/replicas.ts';
 import { proposeConfig } from '../../core/config/propose-config.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
@@ -13,9 +11,6 @@ export function proposeEngine(terminal: Terminal, engine: string, options: Signi
   if (engine !== 'cometbft' && engine !== 'embedded')
     throw usageError(`unknown engine "${engine}": use cometbft or embedded`);
   return proposeConfig(terminal, options, async ({ reader }) => {
-    const appVersion = await appVersionInForce(reader);
-    if (appVersion < SINCE_VERSION.engines)
-      throw new ChainError('LEDGER_RULES', { needed: SINCE_VERSION.engines, appVersion });
     const { name, periods } = await readEngine(reader);
     if (name === engine) throw new ChainError('CLI_NOTHING', { what: `the engine is already ${engine}` });
     await refuseWithReplicas(reader, 'run on CometBFT');

@@ -6,8 +6,6 @@ import type { Pool } from '../../../../src/modules/metering/types.ts';
 import type { ClusterId, Hash } from '../../../../src/types/brand.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
-import { SINCE_VERSION } from '../../../../src/types/rules.ts';
-import { appVersionInForce } from '../../core/chain/app-version.ts';
 import { clusterNameOf, sessionForWrite, type Session } from '../../core/chain/session.ts';
 import { evaluateOnState } from '../../core/chain/state-documents.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
@@ -27,9 +25,6 @@ interface TariffOptions extends FileOptions {
 export function proposeTariff(terminal: Terminal, options: TariffOptions): Promise<void> {
   if (options.end === true && options.filename !== undefined) throw usageError('use either --end or -f');
   return proposeConfig(terminal, options, async (session) => {
-    const appVersion = await appVersionInForce(session.reader);
-    if (appVersion < SINCE_VERSION.metering)
-      throw new ChainError('LEDGER_RULES', { needed: SINCE_VERSION.metering, appVersion });
     if (options.end === true) return ending(session);
     const files = (await documentsOf(terminal, requiredFiles(options), 'tariff', 'as-text')).map(tariffIn);
     const changes: ConfigChange[] = [];

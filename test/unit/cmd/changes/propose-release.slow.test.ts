@@ -3,7 +3,6 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { definitionsIn } from '../../../../cmd/kubectl-chain/core/prediction/helm-release.ts';
-import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { decide } from '../../modules/committee/set-changes.ts';
 import { decodeDetails } from '../../../../src/modules/proposals/details.ts';
 import type { Hash } from '../../../../src/types/brand.ts';
@@ -73,40 +72,34 @@ test('a colleague can propose what the only one of the named approvers was refus
 });
 
 describe('where results are approved', () => {
-  /** Admits another change of the object, with votes if the user needs them. Only before rules 7 does one without votes outdate a proposal. */
-  const fix = (user: string): string => {
+  /** Admits another change of the object, with votes. */
+  const fix = (): string => {
     const { chain } = made;
-    const { change } = attested(updateRequest('v1', 'fixed', user), chain.genesis.appVersion);
-    const { decision, proposal } = chain.review(change).result;
-    if (decision === 'ADMITTED') return decision;
+    const { change } = attested(updateRequest('v1', 'fixed', 'ann@delta'));
+    const { proposal } = chain.review(change).result;
     chain.held(proposal ?? 0);
     for (const org of ['beta', 'gamma']) chain.vote(org, proposal ?? 0);
     return chain.review(change).result.decision;
   };
 
   test.each([
-    ['open', APP_VERSION_NEWEST, 'ann@delta', 3, 'SUPERSEDED OPEN'],
-    ['approved', APP_VERSION_NEWEST, 'ann@delta', 3, 'APPROVED REVOKED'],
-    ['open', 3, 'admin', 2, 'SUPERSEDED OPEN'],
-    ['approved', 3, 'admin', 2, 'APPROVED REVOKED'],
-  ])(
-    'a change in an %s proposal can be proposed again once, under rules %i, a write by %s has outdated it',
-    async (state, appVersion, user, next, after) => {
-      begin({ ...APPROVED_RESULTS, appVersion });
-      const release = [deployment('v2')];
-      expect((await propose(release, 'ann of alpha')).out).toBe('proposal/1 proposed\n');
-      expect((await propose(release)).out).toBe('proposal/1 unchanged\n');
-      made.chain.held(1);
-      if (state === 'approved') for (const org of ['beta', 'gamma']) made.chain.vote(org, 1);
-      expect(fix(user)).toBe('ADMITTED');
-      if (state === 'open') {
-        const voted = await world.run('vote', '1', '--approve', '--yes', '--key', keyFile(world, 'ann of beta'));
-        expect([voted.code === 0, voted.err]).toEqual([false, expect.stringContaining('has changed since') as string]);
-      }
-      expect((await propose(release)).out).toBe(`proposal/${next} proposed\n`);
-      expect(made.chain.state(1)).toBe(after);
-    },
-  );
+    ['open', 'SUPERSEDED OPEN'],
+    ['approved', 'APPROVED REVOKED'],
+  ])('a change in an %s proposal can be proposed again once another vote has outdated it', async (state, after) => {
+    begin(APPROVED_RESULTS);
+    const release = [deployment('v2')];
+    expect((await propose(release, 'ann of alpha')).out).toBe('proposal/1 proposed\n');
+    expect((await propose(release)).out).toBe('proposal/1 unchanged\n');
+    made.chain.held(1);
+    if (state === 'approved') for (const org of ['beta', 'gamma']) made.chain.vote(org, 1);
+    expect(fix()).toBe('ADMITTED');
+    if (state === 'open') {
+      const voted = await world.run('vote', '1', '--approve', '--yes', '--key', keyFile(world, 'ann of beta'));
+      expect([voted.code === 0, voted.err]).toEqual([false, expect.stringContaining('has changed since') as string]);
+    }
+    expect((await propose(release)).out).toBe('proposal/3 proposed\n');
+    expect(made.chain.state(1)).toBe(after);
+  });
 
   test('each object is read once', async () => {
     begin(APPROVED_RESULTS);
@@ -573,7 +566,7 @@ describe('the changes of a release that no policy governs', () => {
   };
 
   test('are in its proposal, also in a repeated one, and the author is told when they differ from it', async () => {
-    begin({ ...APPROVED_RESULTS, appVersion: APP_VERSION_NEWEST });
+    begin(APPROVED_RESULTS);
     await propose(release('v1'), 'bob of alpha', ...OF_HELM);
     expect([await proposed(), await stated(1)]).toEqual([['UPDATE web'], ['prod-web', 'agent']]);
     expect((await propose(release('v1'), 'bob of alpha', ...OF_HELM)).err).not.toContain('does not show');
@@ -589,7 +582,7 @@ describe('the changes of a release that no policy governs', () => {
     (await world.run('approve', `${id}`, '--dry-run', '--key', keyFile(world, 'bob of gamma'))).err;
 
   test('P1 are not taken on trust if a policy governs them', async () => {
-    begin({ ...APPROVED_RESULTS, appVersion: APP_VERSION_NEWEST });
+    begin(APPROVED_RESULTS);
     await propose(release('v1'), 'bob of alpha', ...OF_HELM);
     expect(await reviewOf(1)).toContain('+ deployment elsewhere/agent');
     const spec = { clusters: ['*'], match: [{ namespaces: ['elsewhere'] }], require: { approvals: 2 } };
@@ -600,7 +593,7 @@ describe('the changes of a release that no policy governs', () => {
   });
 
   test('have their risks above a long reason', async () => {
-    begin({ ...APPROVED_RESULTS, appVersion: APP_VERSION_NEWEST });
+    begin(APPROVED_RESULTS);
     await propose(release('v1'), 'bob of alpha', ...OF_HELM, `--reason=${'routine '.repeat(200)}end`);
     const text = await reviewOf(1);
     expect(text.slice(0, text.indexOf('\n! '))).not.toContain('routine');
@@ -608,7 +601,7 @@ describe('the changes of a release that no policy governs', () => {
   });
 
   test('have their risks above an exemption that is approved with them', async () => {
-    begin({ ...APPROVED_RESULTS, appVersion: APP_VERSION_NEWEST });
+    begin(APPROVED_RESULTS);
     made.chain.configure('alpha', [
       { type: 'exemption-put', policy: 'production', added: [{ users: ['robot'] }], removed: [] },
     ]);
@@ -618,16 +611,8 @@ describe('the changes of a release that no policy governs', () => {
   });
 
   test('are not shown to other companies if they are only in the same files', async () => {
-    begin({ ...APPROVED_RESULTS, appVersion: APP_VERSION_NEWEST });
+    begin(APPROVED_RESULTS);
     await propose(release('v1'));
-    expect(await stated(1)).toBeUndefined();
-  });
-
-  test('P9 are left out under rules 9, whose nodes may not read them', async () => {
-    begin({ ...APPROVED_RESULTS, appVersion: 9 });
-    expect((await propose(release('v1'), 'bob of alpha', ...OF_HELM)).err).toContain(
-      'voters will not see 2 ungoverned',
-    );
     expect(await stated(1)).toBeUndefined();
   });
 });

@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { noticeOf } from '../../../../src/notify/notices.ts';
 import type { OrgId } from '../../../../src/types/brand.ts';
 import { FakeTransport } from '../../client/fake-node.ts';
@@ -16,9 +15,9 @@ const at = (minutes: number): string => new Date(START_MS + minutes * MINUTE_MS)
 const WINDOW = [`--not-before=${at(120)}`, `--not-after=${at(128)}`];
 cleanUp();
 
-function committee(appVersion = APP_VERSION_NEWEST) {
+function committee() {
   const world = newWorld();
-  const made = newChain({ appVersion, policies: [{ name: 'production', spec: SPEC }] });
+  const made = newChain({ policies: [{ name: 'production', spec: SPEC }] });
   const { chain } = made;
   const stored = new Map([[PATH, deployment('v1')]]);
   world.transport = new FakeTransport().add(ENDPOINT, made.node);
@@ -51,8 +50,7 @@ test.each([
     expect((await newWorld().run('propose', ...words.split(' '), ...flags)).err).toContain(said);
 });
 
-test('earlier rules, and --apply for another user or from a past time, propose nothing', async () => {
-  expect((await committee(8).propose(...WINDOW)).err).toContain('kubectl chain propose upgrade');
+test('--apply for another user or from a past time proposes nothing', async () => {
   const { propose, chain } = committee();
   expect((await propose('--apply', '--applier=ci')).err).toContain(
     'only user ci may apply this, and you are ann@alpha',

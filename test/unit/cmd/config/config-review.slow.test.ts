@@ -232,12 +232,12 @@ describe('the base of a difference', () => {
   });
 
   test('is reported as no longer in force, and is still the one that the proposal names', async () => {
-    // Later rules close such a proposal.
+    // Today's rules close such a proposal, but an old chain may still have one.
     world = newWorld();
     made = samples.committee(world, 7);
     propose(policy(1));
     expect(decide(made.chain, [policy(3)])).toBe('EXECUTED');
-    const text = await voted(1);
+    const text = await shown(1);
     expect(text).toContain('! warning: policy production has changed since this was proposed');
     expect(text).toContain('2 approvals -> 1');
   });
@@ -279,9 +279,7 @@ describe('the base of a difference', () => {
     expect(await voted(2)).toContain('production: beta loses its veto\n');
   });
 
-  test.each([4, APP_VERSION_NEWEST])('still holds under version %i if the member rotated its key', async (version) => {
-    world = newWorld();
-    made = samples.committee(world, version);
+  test('still holds if the member rotated its key', async () => {
     propose(sampleOf('member-delete', made));
     const rotate = ['keys', 'rotate', '--yes', '--passphrase-file', keyFile(world, 'x')];
     expect((await world.run(...rotate, '--key', keyFile(world, 'bob of beta'))).code).toBe(0);
@@ -335,6 +333,9 @@ test('each upgrade is named with what it adds, also on the first version', async
       new RegExp(`upgrade to version ${version} of the chain rules\n(! .*\n)*note: version ${version} adds `),
     );
   expect(text).not.toContain('tombstone');
+});
+
+test('an upgrade to an unknown version is named as such', async () => {
   const unknown = { type: 'tombstone', body: upgradeMark(sha256, APP_VERSION_NEWEST + 1), replaces: null };
   expect(await reviewed(unknown)).toContain('this release does not know version');
 });

@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { genesisOf } from '../../state-machine/test-chain.ts';
 import { FakeTransport } from '../../client/fake-node.ts';
 import { restart } from '../../modules/access/grants.ts';
@@ -9,9 +8,9 @@ import { cleanUp, keyFile, newWorld, pin } from '../fake-terminal.ts';
 cleanUp();
 const ASK = ['propose', 'access', '-n=prod-web', '--reason=INC-7'];
 
-function scene(appVersion = APP_VERSION_NEWEST) {
+function scene() {
   const world = newWorld();
-  const { chain, node } = newChain(genesisOf({ appVersion }));
+  const { chain, node } = newChain(genesisOf({}));
   world.transport = new FakeTransport().add('https://a.example', node);
   world.nowMs = () => chain.nowMs;
   pin(world, chain, ['https://a.example']);
@@ -84,9 +83,8 @@ test.each([
   expect(chain.app.liveProposals()).toEqual([]);
 });
 
-test('a member without a user, and a chain with earlier rules, learn what to vote on first', async () => {
+test('a member without a user learns what to vote on first', async () => {
   expect((await scene().run('bob of alpha', ...ASK)).err).toContain(
     'propose binding --kube-user USER --member alpha/bob',
   );
-  expect((await scene(7).run('ann of alpha', ...ASK)).err).toContain('propose upgrade');
 });

@@ -17,9 +17,9 @@ const SERVICE = { group: '', resource: 'services' };
 cleanUp();
 
 /** Bob is on call in a company of three. */
-function night(appVersion = APP_VERSION_NEWEST, userOf?: (name: string) => string) {
+function night(userOf?: (name: string) => string) {
   const spec = { clusters: ['*'], match: [{ namespaces: ['prod-web'] }], require: { approvals: 1 } };
-  const chain = company(undefined, { policies: [{ name: 'production', spec }], appVersion }, userOf);
+  const chain = company(undefined, { policies: [{ name: 'production', spec }] }, userOf);
   const world = newWorld();
   world.transport = new FakeTransport().add(ENDPOINT, new FakeNode(chain));
   world.nowMs = () => chain.nowMs;
@@ -44,7 +44,7 @@ function night(appVersion = APP_VERSION_NEWEST, userOf?: (name: string) => strin
     write: (more: Partial<ChangeAttributes> = {}): string => {
       const change = changeOf(`fix-${chain.blocks.length}`, { user: 'bob@alpha', ...more });
       const tell = chain.review(change).result.decision === 'ADMITTED' ? breakGlassWarning : breakGlassLine;
-      return String(tell(change.attributes, chain.app.senderOf(change.attributes), appVersion));
+      return String(tell(change.attributes, chain.app.senderOf(change.attributes), APP_VERSION_NEWEST));
     },
   };
 }
@@ -163,14 +163,6 @@ test('the name of an incident stays one word of a printed command', async () => 
   expect((await run(`${OPEN} other`)).err).toContain("use --incident '$(reboot)'");
 });
 
-test('P9 under rules 9 a namespace can be opened within the limits of those rules', async () => {
-  const { run, write } = night(9);
-  expect((await run(`${OPEN} INC-7 --for 2h`)).err).toContain('kubectl chain propose upgrade');
-  await run(`${OPEN} INC-7`);
-  expect(write()).toContain('19 changes');
-  expect(write(SERVICE)).toMatch(/kubectl chain breakglass close$/);
-});
-
 test('while the node is down, it names the way out', async () => {
   const { world, run } = night();
   world.transport = new FakeTransport();
@@ -200,7 +192,7 @@ test.each([
 });
 
 test('without a login, it does not open for a name that changes at each login', async () => {
-  const { chain, run } = night(10, (name) => `arn:aws:sts::1:assumed-role/${name}/botocore-session-1767340800`);
+  const { chain, run } = night((name) => `arn:aws:sts::1:assumed-role/${name}/botocore-session-1767340800`);
   expect((await run(`${OPEN} INC-7`)).err).toContain('kubectl auth whoami');
   expect(chain.app.emergencies().breakglass).toBe(0);
 });

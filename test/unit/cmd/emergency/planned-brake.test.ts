@@ -56,10 +56,6 @@ test.each([
   expect([code === 0, err]).toEqual([false, expect.stringContaining(text) as string]);
 });
 
-test('on rules 10, it asks for the upgrade', async () => {
-  expect((await run(Audited.found({ appVersion: 10 }), `${PLAN} --for=1d`)).err).toContain('propose upgrade');
-});
-
 test.each([
   ['is running', 0, 'prod-web', 'even if it is approved'],
   ['begins during the vote', HOUR_MS, 'prod-web', 'unless it is applied before the brake begins'],

@@ -9,8 +9,8 @@ import { cleanUp, keyFile, newWorld, pin } from '../fake-terminal.ts';
 
 cleanUp();
 
-function begin(appVersion = APP_VERSION_NEWEST) {
-  const { chain, node } = newChain({ appVersion });
+function begin() {
+  const { chain, node } = newChain();
   const world = newWorld();
   world.transport = new FakeTransport().add('https://a.example', node);
   world.nowMs = () => chain.nowMs;
@@ -27,8 +27,6 @@ test('propose engine signs nothing that the chain would refuse, and says why', a
   expect((await propose('raft', '--yes')).err).toContain('use cometbft or embedded');
   expect((await propose('embedded', '--yes')).err).toContain('the engine is already embedded');
   expect((await propose('cometbft', '--dry-run')).err).toMatch(/gamma has not reported .*; delta has not reported/);
-  // Older rules have one engine.
-  expect((await begin(5).propose('cometbft', '--yes')).err).toContain('LEDGER_RULES');
   expect(chain.app.info().height).toBe(height);
 });
 

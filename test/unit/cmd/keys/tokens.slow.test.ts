@@ -191,22 +191,6 @@ test('a FIDO key that needs no touch is refused before anybody votes on it', asy
   expect(err).toContain('without -O no-touch-required');
 });
 
-test('under rules 7, the plugin says that tokens and cards need the upgrade', async () => {
-  const upgrade = 'kubectl chain propose upgrade';
-  const file = token.newKey('ecdsa');
-  const card = token.newKey('ed25519');
-  token.messageBytesMax = 200;
-  for (const key of [file, card]) expect((await scene({ appVersion: 7 }).proposeZoe(key)).err).toContain(upgrade);
-  // Enough for a descriptor and the proof of a rotation, but not for a proposal.
-  token.messageBytesMax = 476;
-  const { world, addZoe } = scene({ appVersion: 7 });
-  await addZoe(token.newKey('ed25519'));
-  for (const key of [file, card])
-    expect((await world.run('keys', 'rotate', '--ssh', key, '--yes')).err).toContain(upgrade);
-  expect((await world.run('propose', 'member', '--delete=beta/eve', '--yes')).err).toContain(upgrade);
-  expect(token.signatures).toBe(0);
-});
-
 test('a rotation can be run again and moves the default key, but the key of another member is no finished rotation', async () => {
   const { world, at, run } = scene();
   const rotate = ['keys', 'rotate', '--ssh', token.newKey('ecdsa'), '--yes'];

@@ -2,7 +2,6 @@ import { expect, test } from 'vitest';
 import type { ProposalJson } from '../../../../cmd/kubectl-chain/core/proposals/proposal-json.ts';
 import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { encodeDetails, hashOfDetails } from '../../../../src/modules/proposals/details.ts';
-import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import { FakeNode, FakeTransport } from '../../client/fake-node.ts';
 import { DAY_MS, HELM, HOOK, MINUTE_MS, NEEDS_VOTES, Shop, V1, V2 } from '../../modules/admission/grants/shop.ts';
 import { Pod, type PodRequest } from '../../modules/admission/grants/pod.ts';
@@ -123,11 +122,13 @@ test('on an idle chain, the second step of a recreation is shown as ready only u
   expect((await json(id)).changes[1]?.state).toBe('LAPSED');
 });
 
-test('under earlier rules it lists the grants above the change', async () => {
-  const { shop, show } = reviewed({}, SINCE_VERSION.grants);
-  const text = await show(shop.approve([[shop.web, V2]]));
-  expect(text).toMatch(/^Grants:\n {2}anybody may apply the change once[^]*^~ /m);
-  expect(text).not.toContain('Drift');
+test('P9 before an old chain is upgraded, show has the change and the votes, and promises no rights', async () => {
+  const { shop, show, json } = reviewed({}, 9);
+  const id = shop.approve([[shop.web, V2]]);
+  const text = await show(id);
+  expect(text).toMatch(/^Vote: +beta\/ann: approve$[^]*^~ .*prod-web\/web/m);
+  expect(text).not.toMatch(/^(Apply|Roll back|Drift) /m);
+  expect(await json(id)).not.toHaveProperty('grants');
 });
 
 test('the review of a Helm release names the data that its rollback deletes, its hooks, its tests and its Secrets', async () => {
@@ -186,25 +187,6 @@ test("the review says that another company's deployer can undo the release", asy
     Roll back  ann@alpha or ann@beta may undo it for 1h afterwards
                ann@beta of beta can undo this alone, as a deployer for any company
     Drift      ann@beta or ann@gamma may restore this state
-    "
-  `);
-});
-
-test('P9 under rules 10 anybody may retry and run a hook again, and a controller of any company may roll back', async () => {
-  const { shop, rows } = reviewed({}, SINCE_VERSION.rights);
-  expect(
-    await rows(
-      shop.approve([
-        [shop.migration, HOOK],
-        [shop.web, V2],
-      ]),
-    ),
-  ).toMatchInlineSnapshot(`
-    "Apply      anybody may apply it within 1h; retries are allowed for 1h after applying
-               anybody may delete and run job prod-web/migration again (up to 10 times), for 1h after
-                 applying
-    Roll back  ann@alpha or a controller that applies it may undo it for 1h afterwards
-    Drift      a controller that applies it may restore this state
     "
   `);
 });
@@ -272,17 +254,12 @@ test('a restart promises nothing but itself', async () => {
   expect(await names(id)).toEqual(['apply']);
 });
 
-test('P9 under rules 10 the review of a restart names the accepted replicas, which its use may set', async () => {
-  for (const [appVersion, row] of [
-    [SINCE_VERSION.rights, 'anybody may apply it within 1h (replicas: 3)'],
-    [SINCE_VERSION.fewerRights, 'anybody may apply it within 1h'],
-  ] as const) {
-    const { shop, json } = reviewed({}, appVersion);
-    shop.release([[shop.web, { ...V2, replicas: 3 }]]);
-    shop.web.control({ ...V2, replicas: 7 });
-    const id = shop.approve([[shop.web, { ...V2, replicas: 7, restartedAt: '2025-10-09T10:00:00Z' }]]);
-    expect((await json(id)).rights.apply).toEqual([row]);
-  }
+test('the review of a restart names no replicas, because its use may set none', async () => {
+  const { shop, json } = reviewed();
+  shop.release([[shop.web, { ...V2, replicas: 3 }]]);
+  shop.web.control({ ...V2, replicas: 7 });
+  const id = shop.approve([[shop.web, { ...V2, replicas: 7, restartedAt: '2025-10-09T10:00:00Z' }]]);
+  expect((await json(id)).rights.apply).toEqual(['anybody may apply it within 1h']);
 });
 
 test('a stopped proposal keeps only its rollback and drift repair', async () => {

@@ -13,7 +13,6 @@ import { policyOf } from '../../governance/policy-fixtures.ts';
 const CRDS = 'apiextensions.k8s.io/customresourcedefinitions';
 
 interface Options {
-  readonly rules?: number;
   readonly isHelm?: boolean;
   readonly isGoverned?: boolean;
   readonly policies?: readonly Policy[];
@@ -24,9 +23,9 @@ function limits(
   of: string,
   old: Plain | null,
   changed: Plain,
-  { rules, isHelm = false, isGoverned = true, policies = [] }: Options = {},
+  { isHelm = false, isGoverned = true, policies = [] }: Options = {},
 ): string {
-  const { attestation, body } = vectorOf({ name: '', of, old, new: changed }, rules);
+  const { attestation, body } = vectorOf({ name: '', of, old, new: changed });
   const change = attestation as ProposedChange;
   const names = old === null ? (['remove-data'] as const) : (['restore'] as const);
   const rights = {
@@ -46,18 +45,10 @@ const workload = (image: string, metadata: Plain = {}, pod: Plain = {}): Plain =
   metadata,
   spec: { replicas: image === 'v1' ? 1 : 2, template: { spec: { image, ...pod } } },
 });
-const [LABELLED, ANNOTATED] = [{ labels: { version: '2' } }, { annotations: { version: '2' } }];
+const LABELLED = { labels: { version: '2' } };
 
-test.each([
-  ['apps/deployments', 11, LABELLED, true],
-  ['apps/deployments', 10, LABELLED, false],
-  ['apps/deployments', 10, ANNOTATED, true],
-  ['apps/statefulsets', 10, ANNOTATED, false],
-  ['apps/statefulsets', 10, { labels: { 'app.kubernetes.io/managed-by': 'Helm' } }, true],
-])('kubectl rollout undo of %s under rules %i, after a new image and %j, works: %s', (of, rules, metadata, works) => {
-  expect(limits(of, workload('v1'), workload('v2', metadata), { rules })).toMatch(
-    works ? /^$/ : /^kubectl rollout undo will not roll back .*web: .* needs version 11 .* Apply the old file$/,
-  );
+test('kubectl rollout undo works after a new image and a new label', () => {
+  expect(limits('apps/deployments', workload('v1'), workload('v2', LABELLED))).toBe('');
 });
 
 test('kubectl rollout undo is not the way back from a release that keeps the Pod template', () => {

@@ -5,7 +5,6 @@ import { encodeDetails, hashOfDetails } from '../../../../src/modules/proposals/
 import type { Hash } from '../../../../src/types/brand.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import type { Terms } from '../../../../src/types/grant.ts';
-import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import { emergencyGenesis, openBreakGlass } from '../../modules/emergency/acts.ts';
 import { findingBy, found } from '../../modules/findings/findings.ts';
 import { FakeTransport } from '../../client/fake-node.ts';
@@ -84,9 +83,9 @@ function shop(appVersion = APP_VERSION_NEWEST) {
   return { kind, chain, node, world, stored, written, propose, approve, store, release, run, review };
 }
 
-describe.each([5, APP_VERSION_NEWEST])('P1 under version %i, a review', (appVersion) => {
+describe('P1 a review', () => {
   test('shows only the difference if the old object is the approved one', async () => {
-    const { release, propose, review } = shop(appVersion);
+    const { release, propose, review } = shop();
     release(null, web('v1'));
     const { code, err } = await review(propose(web('v1'), web('v1', { team: 'shop' })));
     expect([code, err]).toEqual([0, expect.stringContaining('label team: (none) -> shop')]);
@@ -94,7 +93,7 @@ describe.each([5, APP_VERSION_NEWEST])('P1 under version %i, a review', (appVers
   });
 
   test('shows what a false old object hides, and so does show', async () => {
-    const { release, propose, review, run } = shop(appVersion);
+    const { release, propose, review, run } = shop();
     release(null, web('v1'));
     const id = propose(web('evil', {}, 9), web('evil', { team: 'shop' }, 9));
     const shown = await run('show', `proposal/${id}`);
@@ -108,14 +107,14 @@ describe.each([5, APP_VERSION_NEWEST])('P1 under version %i, a review', (appVers
   });
 
   test('shows the whole result for an object that is older than the log', async () => {
-    const { propose, review } = shop(appVersion);
+    const { propose, review } = shop();
     const { err } = await review(propose(web('evil'), web('evil', { team: 'shop' })));
     expect(err).toMatch(/ also approved: the (whole resulting object|rest of the object)[^]*image: evil/);
     expect(err).toMatch(/^! runs .* new image evil [^]*risks may be missing/m);
   });
 
   test('shows all of a status that the change writes, because nobody checks the old one', async () => {
-    const { release, propose, review, kind } = shop(appVersion);
+    const { release, propose, review, kind } = shop();
     Object.assign(kind, { version: 'v2' });
     const reporting = (status: JsonObject): JsonObject => ({ ...web('v1'), apiVersion: 'apps/v2', status });
     release(null, reporting({ paid: 'no' }));
@@ -124,7 +123,7 @@ describe.each([5, APP_VERSION_NEWEST])('P1 under version %i, a review', (appVers
   });
 
   test('refuses to approve a draft whose old object a vote has replaced', async () => {
-    const { release, propose, review } = shop(appVersion);
+    const { release, propose, review } = shop();
     release(null, web('v1'));
     release(web('v1'), web('v2', {}, 2));
     const { code, err } = await review(propose(web('v1'), web('v1', { team: 'shop' })));
@@ -132,20 +131,23 @@ describe.each([5, APP_VERSION_NEWEST])('P1 under version %i, a review', (appVers
   });
 });
 
+test('P9 show has the whole result of a stored proposal that binds no old object', async () => {
+  const { release, propose, run } = shop(5);
+  release(null, web('v1'));
+  const { out, err } = await run('show', `proposal/${propose(web('evil', {}, 9), web('evil', { team: 'shop' }, 9))}`);
+  expect(out).toMatch(/ also approved: the whole resulting object[^]*image: evil/);
+  expect(err).toContain('only the proposer vouches for an old object');
+});
+
 describe('P1 a rollback that may never be stored', () => {
-  function proposedAfterRollback(appVersion?: number) {
-    const made = shop(appVersion);
+  function proposedAfterRollback() {
+    const made = shop();
     const { chain, written, release, propose } = made;
     release(null, web('evil'));
     release(web('evil'), web('v2', {}, 2));
     expect(chain.review(written(null, web('evil')).change).result.decision).toBe('ADMITTED');
     return { ...made, id: propose(web('evil', {}, 9), web('evil', { team: 'shop' }, 9)) };
   }
-
-  test.each([5, 7, 8])('is not trusted by a review under rules %i, which have no grants', async (appVersion) => {
-    const { review, id } = proposedAfterRollback(appVersion);
-    expect((await review(id)).err).toMatch(/ also approved[^]*evil/);
-  });
 
   test.each([
     ['v2', 'REFUSED'],
@@ -264,15 +266,17 @@ describe('verify names the accepted state', () => {
   });
 });
 
-describe.each([5, APP_VERSION_NEWEST])('P1 under version %i, the author reads what the voters will', (appVersion) => {
+describe('P1 the author reads what the voters will', () => {
   const diffsIn = (text: string): string | undefined =>
-    /^~ [^]*?(?=\n*^(?:warning|note|Grants|Apply)|$(?![^]))/m.exec(text)?.[0].trimEnd();
+    /^~ [^]*?(?=\n*^(?:warning|note|Apply)|$(?![^]))/m.exec(text)?.[0].trimEnd();
 
   test.each(['is older than the log', 'has changed without votes'])('of an object that %s', async (past) => {
-    const { release, store, stored, world, run, review } = shop(appVersion);
+    const { release, store, stored, world, run, review } = shop();
     const drifted = web('evil', {}, 2);
-    if (past === 'has changed without votes') release(null, web('v1'));
-    if (past === 'has changed without votes' && appVersion > 5) store(web('v1'), drifted, 'admin');
+    if (past === 'has changed without votes') {
+      release(null, web('v1'));
+      store(web('v1'), drifted, 'admin');
+    }
     stored.set(`${PATH}/web`, drifted);
     world.stdin = JSON.stringify(web('evil', { team: 'shop' }, 2));
     const { out, err } = await run('propose', 'change', '-f=-', '--yes', '-o=jsonpath={.proposal}');
@@ -287,14 +291,6 @@ describe('propose change', () => {
     const { out, err } = await run('propose', 'change', '-f=-', '--yes', '-o=json');
     return out === '' ? { err } : (JSON.parse(out) as object);
   };
-
-  test.each([5, SINCE_VERSION.grants])('opens nothing for what the gate of version %i admits', async (appVersion) => {
-    const made = shop(appVersion);
-    made.release(null, web('v1'));
-    made.store(web('v1'), web('drift'), 'admin');
-    expect(await proposed(made, web('v1'))).toMatchObject({ outcome: 'unchanged', proposals: [] });
-    expect(await proposed(made, web('v1'), web('v1', {}, 1, 'api'))).toMatchObject({ proposals: [2], changes: 1 });
-  });
 
   test('leaves out a drift repair only if whoever applies the proposal may make it', async () => {
     const made = shop();

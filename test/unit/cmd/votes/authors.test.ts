@@ -64,7 +64,7 @@ function refusedChange({ chain, node }: ReturnType<typeof newChain>) {
   return change;
 }
 
-test('propose policy says what one person can still do alone, and what needs an upgrade', async () => {
+test('propose policy says what one person can still do alone', async () => {
   const policy = (require: object): string =>
     JSON.stringify({
       apiVersion: 'kubectl-chain.dev/v1alpha1',
@@ -75,8 +75,6 @@ test('propose policy says what one person can still do alone, and what needs an 
   const sole = committee({}, { orgs: ['alpha'] });
   expect((await sole.propose('policy', policy({}))).err).toContain('write excludeAuthor: person');
   expect((await sole.propose('policy', policy({ excludeAuthor: 'person' }))).err).toContain('--votes-required 2');
-  const old = committee({}, { appVersion: 5 });
-  expect((await old.propose('policy', policy({ signedAuthor: true }))).err).toContain('propose upgrade');
 });
 
 test('votesRequired is proposed with a flag, or in printed members', async () => {
@@ -160,12 +158,6 @@ test('teams are proposed, named by a policy and listed, and reviews say what tha
   chain.configure('beta', [newKey(chain, 'beta', 'bob', 'next')]);
   const { out } = await as('ann of alpha', 'show', `proposal/${chain.app.liveProposals().at(-1)!.id}`);
   expect(out).toContain('whoever has this key counts as an approver for team database');
-});
-
-test('before rules 8, propose team names the upgrade', async () => {
-  expect(
-    (await committee({}, { appVersion: 7 }).as('ann of alpha', 'propose', 'team', 'a', '--add=bob')).err,
-  ).toContain('propose upgrade');
 });
 
 test('the review of a change names its approvers, and never says that the author may vote', async () => {

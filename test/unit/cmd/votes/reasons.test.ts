@@ -162,10 +162,9 @@ test('propose govern adds, keeps, changes and removes the pattern, and the revie
   expect(chain.policies()[0]?.spec.require).not.toHaveProperty('reason');
 });
 
-test('propose govern refuses an invalid pattern without a key, and names the rules that it needs', async () => {
-  const { as, world } = begin({}, { policies: [], appVersion: 10 });
+test('propose govern refuses an invalid pattern without a key', async () => {
+  const { world } = begin({}, { policies: [] });
   expect((await world.run('propose', 'govern', 'shop', '--require-reason', 'SHOP-[0-9')).err).toContain(
     'a [ is not closed',
   );
-  expect((await as('ann', 'propose govern shop --require-reason SHOP --yes')).err).toContain('propose upgrade');
 });

@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest';
 import { encodeDetails } from '../../../../src/modules/proposals/details.ts';
-import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import { refusedAnswer } from '../../../../webhook/refusal/answer.ts';
 import { FakeTransport, type FakeNode } from '../../client/fake-node.ts';
 import { persisted } from '../../state-machine/test-chain.ts';
@@ -10,22 +9,22 @@ import { cleanUp, keyFile, newWorld, pin } from '../fake-terminal.ts';
 const endpoint = 'https://a.example';
 cleanUp();
 
-function written(node: FakeNode, appVersion: number, namespace: string) {
-  const { change, body } = attested(updateRequest('v1', 'v2', 'ci', namespace), appVersion);
+function written(node: FakeNode, namespace: string) {
+  const { change, body } = attested(updateRequest('v1', 'v2', 'ci', namespace));
   node.bodies.set(change.bodyHash, body);
   return change;
 }
 
 /** Ann of alpha has proposed two changes, and the first is stored. */
-function begun(approvers: readonly string[], appVersion: number = SINCE_VERSION.rights) {
+function begun(approvers: readonly string[]) {
   const world = newWorld();
   const spec = { clusters: ['*'], match: [{}], require: { approvals: 2 } };
-  const { chain, node } = newChain({ appVersion, policies: [{ name: 'production', spec }] });
+  const { chain, node } = newChain({ policies: [{ name: 'production', spec }] });
   world.transport = new FakeTransport().add(endpoint, node);
   world.nowMs = () => chain.nowMs;
   pin(world, chain, [endpoint]);
-  const first = written(node, appVersion, 'prod-web');
-  const second = written(node, appVersion, 'prod-api');
+  const first = written(node, 'prod-web');
+  const second = written(node, 'prod-api');
   chain.propose('alpha', [first, second]);
   node.bodies.set(chain.proposal(1).details, encodeDetails(chain.details([first, second])));
   chain.held(1);
@@ -76,11 +75,4 @@ test('the proposer stops it by a withdrawal, once', async () => {
     err: expect.stringContaining('This stops it for good') as unknown,
   });
   expect((await as('alpha', 'withdraw', '1')).err).toContain('it has already been stopped');
-});
-
-test('under rules 9, the plugin promises no stop', async () => {
-  const { as } = begun(['beta', 'gamma'], SINCE_VERSION.grants);
-  const { err } = await as('gamma', 'reject', '1');
-  expect([err.includes('GOVERNANCE_BALLOT_IN_USE'), err.includes('Remains')]).toEqual([true, false]);
-  expect((await as('alpha', 'withdraw', '1')).err).toContain('its changes are READY 1, EXECUTED 1');
 });

@@ -2,13 +2,12 @@ import { timeOf } from '../../../../../src/client/time-text.ts';
 import { changeTitle } from '../../../../../src/codec/change-title.ts';
 import { nativeBackend } from '../../../../../src/crypto/index.ts';
 import { ChainError } from '../../../../../src/errors/chain-error.ts';
-import { approvalStatus, type ApprovalStatus } from '../../../../../src/modules/admission/approval-status.ts';
+import { approvalStatus } from '../../../../../src/modules/admission/approval-status.ts';
 import { goesBack } from '../../../../../src/modules/admission/grants/rules.ts';
 import { brakeOn } from '../../../../../src/modules/emergency/brake.ts';
 import type { Proposal } from '../../../../../src/modules/proposals/types.ts';
 import type { ChangeAttributes } from '../../../../../src/types/change.ts';
 import type { UsedGrant } from '../../../../../src/types/grant.ts';
-import { SINCE_VERSION } from '../../../../../src/types/rules.ts';
 import type { Identity } from '../../../core/chain/identity.ts';
 import { attestRulesInForce } from '../../../core/chain/policies-in-force.ts';
 import { clusterOf } from '../../../core/chain/session.ts';
@@ -51,14 +50,8 @@ export async function planSteps(
     changed.map(({ change, request }) => {
       const { attributes } = change;
       const matched = governingPolicies(cluster, rules.policies, attributes);
-      const at = (timeMs: number): ApprovalStatus =>
-        approvalStatus(docs, nativeBackend.sha256, matched, change, timeMs, rules.appVersion);
-      const status = at(nowMs);
-      const isRollback =
-        status.kind === 'valid-result' &&
-        !goesForward(status) &&
-        // From these rules on, each rollback has a grant, and drift repair can end too.
-        (rules.appVersion >= SINCE_VERSION.rights ? status.grant !== undefined : at(Infinity).kind !== 'valid-result');
+      const status = approvalStatus(docs, nativeBackend.sha256, matched, change, nowMs, rules.appVersion);
+      const isRollback = status.kind === 'valid-result' && status.grant !== undefined && isWayBack(status.grant);
       const brake = matched.length === 0 ? undefined : brakeOn(docs, attributes, nowMs);
       const planned = plannedStopFor(docs, nativeBackend.sha256, status, attributes, nowMs);
       return { request, attributes, status, isRollback, brake, planned };
@@ -93,8 +86,7 @@ export async function planSteps(
   });
 }
 
-const goesForward = ({ grant }: { readonly grant?: UsedGrant }): boolean =>
-  grant !== undefined && grant.name !== 'revert' && !goesBack(grant.name);
+const isWayBack = ({ name }: UsedGrant): boolean => name === 'revert' || goesBack(name);
 
 function covers(seen: ChangeAttributes, now: ChangeAttributes): boolean {
   if (seen.name !== now.name || changeTitle(seen) !== changeTitle(now)) return false;

@@ -16,7 +16,7 @@ import { checkApplier } from '../../../core/proposals/window.ts';
 import { confirm } from '../../../core/terminal/confirm.ts';
 import { usageError } from '../../../core/terminal/usage-error.ts';
 import { showReviews } from '../../votes/vote.ts';
-import { checkRulesHaveTerms } from '../asked-terms.ts';
+import { checkTermFlags } from '../asked-terms.ts';
 import { proposerOf } from '../change-counter.ts';
 import { announceMigrations, migrateInAdvance } from '../migrate-in-advance.ts';
 import { proposeTogether, type ProposeOptions } from '../propose-requests.ts';
@@ -59,7 +59,7 @@ export async function proposeSource(
   source: Source,
   options: ApplyOptions,
 ): Promise<void> {
-  await checkRulesHaveTerms(sessions[0] as Session, options);
+  await checkTermFlags(sessions[0] as Session, options);
   const targets: Target[] = [];
   for (const given of sessions) {
     const session = options.apply === true ? await pinned(given) : given;

@@ -127,7 +127,7 @@ async function withdrawOpened(
     const isOwn = openedLeaf >= since && changeCount === added.filter((one) => one === id).length;
     const isWithdrawn =
       isOwn &&
-      (await isWithdrawableRefusal(reader, proposal, identity)) &&
+      isWithdrawableRefusal(proposal, identity) &&
       (await signAndSubmit(session, identity, { kind: 'withdrawal', proposal: id }).then(
         () => true,
         (error: unknown) => (isChainError(error) ? false : Promise.reject(error as Error)),

@@ -3,8 +3,6 @@ import { matchedPolicies } from '../../../../../src/governance/match.ts';
 import { leadsTo } from '../../../../../src/modules/admission/results/leads-to.ts';
 import { FOLLOW_UPS_MAX } from '../../../../../src/schema/limits.ts';
 import type { FollowUpGrant } from '../../../../../src/types/grant.ts';
-import { SINCE_VERSION } from '../../../../../src/types/rules.ts';
-import { appVersionInForce } from '../../../core/chain/app-version.ts';
 import type { Identity } from '../../../core/chain/identity.ts';
 import { policiesInForce } from '../../../core/chain/policies-in-force.ts';
 import { clusterOf, type Session } from '../../../core/chain/session.ts';
@@ -31,7 +29,7 @@ export async function withHelmGrants(
   found: readonly GovernedChange[],
   plan: ProposalPlan,
 ): Promise<ProposalPlan> {
-  if (helm === undefined || (await appVersionInForce(session.reader)) < SINCE_VERSION.grants) return plan;
+  if (helm === undefined) return plan;
   const terms = { ...plan.terms, helm: helm.terms };
   if (helm.aftermath === undefined) return { ...plan, terms };
   const fresh = new Set(plan.fresh.map(({ change }) => change));

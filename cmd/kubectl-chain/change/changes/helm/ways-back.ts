@@ -10,13 +10,10 @@ import {
 } from '../../../../../src/modules/admission/results/accepted-state.ts';
 import type { Moment } from '../../../../../src/modules/admission/results/explained.ts';
 import { objectStateOf, type ObjectState } from '../../../../../src/modules/admission/results/reviewed-base.ts';
-import { hasBaseline, isSecret } from '../../../../../src/modules/admission/results/leads-to.ts';
-import { isMet } from '../../../../../src/governance/requirement.ts';
+import { isSecret } from '../../../../../src/modules/admission/results/leads-to.ts';
 import { hasWayBack, wayBackOf } from '../../../../../src/modules/admission/results/way-back.ts';
-import { replacesUnvoted } from '../../../../../src/modules/admission/legacy/record.ts';
 import type { Hash } from '../../../../../src/types/brand.ts';
-import { SINCE_VERSION } from '../../../../../src/types/rules.ts';
-import { attestRulesInForce } from '../../../core/chain/policies-in-force.ts';
+import { policiesInForce } from '../../../core/chain/policies-in-force.ts';
 import type { Session } from '../../../core/chain/session.ts';
 import { evaluateOnState } from '../../../core/chain/state-documents.ts';
 import { requestKey } from '../../../core/prediction/helm-aftermath.ts';
@@ -40,8 +37,7 @@ interface WaysBack {
 
 /** What the gate will admit by itself after these changes of a release. */
 export async function waysBack(session: Session, forward: readonly GovernedChange[]): Promise<WaysBack> {
-  const { policies, appVersion } = await attestRulesInForce(session);
-  const hasRights = appVersion >= SINCE_VERSION.rights;
+  const policies = await policiesInForce(session);
   const timeMs = session.reader.requestTimeMs();
   return evaluateOnState(session.reader, (docs) => {
     const [restorable, tainted] = [new Map<string, Restorable>(), new Map<string, readonly Hash[]>()];
@@ -49,11 +45,9 @@ export async function waysBack(session: Session, forward: readonly GovernedChang
       const { attributes, commitment } = one.change;
       const state = objectStateOf(docs, nativeBackend.sha256, attributes);
       const matched = matchedPolicies(policies, attributes);
-      const way = hasRights
-        ? restorableOf({ docs, timeMs }, state, matched, one)
-        : earlierRestorableOf(state, matched, one);
+      const way = restorableOf({ docs, timeMs }, state, matched, one);
       if (way !== undefined && listsRestore(one)) restorable.set(requestKey(one.request), way);
-      const clean = hasRights && commitment.base ? formsWithoutTaint(state, commitment.base) : undefined;
+      const clean = commitment.base ? formsWithoutTaint(state, commitment.base) : undefined;
       if (clean !== undefined) tainted.set(requestKey(one.request), clean);
     }
     return { restorable, tainted };
@@ -88,22 +82,6 @@ function restorableOf(
     undo: isDeletion ? undefined : undo,
     isLive: hasReplicas && isFormOf(previous, base),
   };
-}
-
-function earlierRestorableOf(
-  { results, witnessed }: ObjectState,
-  matched: readonly Policy[],
-  { request, change }: GovernedChange,
-): Restorable | undefined {
-  const { attributes, commitment } = change;
-  const previous = acceptedState(results);
-  if (previous === undefined || !matched.every((policy) => isMet(policy, previous.requirements))) return undefined;
-  if (previous.adopted !== undefined && !hasBaseline(attributes, matched)) return undefined;
-  const undo = request.object === null || replacesUnvoted(witnessed, change) ? undefined : commitment.undo;
-  const [was, asked] = [request.old, request.object].map((object) => at(object, 'spec', 'replicas'));
-  const hasReplicas = was === asked || was === previous.replicas;
-  const isLive = hasReplicas && (undo !== undefined || isFormOf(previous, commitment.base));
-  return { targets: [previous], undo, isLive };
 }
 
 /** Undefined if the old object has neither a bypass nor an unratified emergency write. */

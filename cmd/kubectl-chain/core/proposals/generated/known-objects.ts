@@ -21,7 +21,7 @@ import { orUndefined } from '../../terminal/or-undefined.ts';
 import { approvedObjects } from '../approved-object.ts';
 import { sessionIn } from '../dependents.ts';
 import type { LoadedProposal } from '../proposal.ts';
-import type { BoundChange } from '../stated-base.ts';
+import type { BoundChange } from '../bases/checked-base.ts';
 import type { KnownObject } from './replacement.ts';
 
 const { sha256, hmacSha256 } = nativeBackend;

@@ -3,7 +3,6 @@ import { STOP_ENDS, STOP_LEAVES, stopText } from '../../../../../src/governance/
 import { idOf } from '../../../../../src/governance/teams/roster.ts';
 import { exactDuration, humanDuration } from '../../output/age.ts';
 import type { ProposalJson } from '../proposal-json.ts';
-import { rollbackNote } from '../rollback-notes.ts';
 import { sourceText } from '../source.ts';
 import { printable } from '../../terminal/printable.ts';
 import { rejectionLines } from '../rejections.ts';
@@ -60,7 +59,6 @@ export function headingText(proposal: ProposalJson, counts: string, now: number,
       'Valid only for',
       proposal.caller === undefined ? '' : `user ${proposal.caller}, and whoever may impersonate this user`,
     ],
-    ['Rollback', rollbackNote(proposal)],
     ...proposal.requirements
       .filter((one) => isFull || !isOnlyACount(one, proposal))
       .map((requirement) => ['Policy', requirementText(requirement, proposal.electors.length === 1)] as const),

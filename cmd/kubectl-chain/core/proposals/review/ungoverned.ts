@@ -11,7 +11,7 @@ import type { Session } from '../../chain/session.ts';
 import { readDocument } from '../../chain/state-documents.ts';
 import { diffOrReason } from '../../records/bodies.ts';
 import { printable } from '../../terminal/printable.ts';
-import type { BoundChange } from '../stated-base.ts';
+import type { BoundChange } from '../bases/checked-base.ts';
 import { highlightsOf } from '../summary/summary.ts';
 import type { ObjectChange } from './object-change.ts';
 import type { Risk } from './risk.ts';

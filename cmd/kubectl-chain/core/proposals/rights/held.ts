@@ -16,12 +16,11 @@ import { reviewedRequests } from '../../../../../src/modules/proposals/details.t
 import type { Proposal, ProposalDetails } from '../../../../../src/modules/proposals/types.ts';
 import type { AttestedChange } from '../../../../../src/types/change.ts';
 import { isSessionGrant, type GrantList, type GrantName } from '../../../../../src/types/grant.ts';
-import { SINCE_VERSION } from '../../../../../src/types/rules.ts';
 import type { Use } from '../archived-uses.ts';
 import { companyOf, firstUsersOf } from './holders.ts';
 import { withSessions } from './sessions.ts';
 
-// From app version 10 on, a list of grants is only an upper bound. The state of each object decides which of them hold, and for whom.
+// A list of grants is only an upper bound. The state of each object decides which of them hold, and for whom.
 
 const { sha256 } = nativeBackend;
 
@@ -115,12 +114,9 @@ export function heldRights(
       outsiders: outsidersOf(scene),
     };
     if (followUp) return held;
+    if (change.binding === 'result' && onlyRestarts(change)) return { ...held, names: ['apply'] };
     const accepted = acceptedState(state.results);
-    const replicas = group?.replicas === undefined ? undefined : accepted?.adopted ? null : accepted?.replicas;
-    if (change.binding === 'result' && onlyRestarts(change)) {
-      const mayScale = appVersion < SINCE_VERSION.fewerRights && !isUsed && typeof replicas === 'number';
-      return { ...held, names: ['apply'], ...(mayScale && { replicas }) };
-    }
+    const replicas = accepted?.adopted ? null : accepted?.replicas;
     return withoutLapsed({
       ...held,
       ...withSessions(docs, unvoted, change, listed, isUsed ? id : undefined),

@@ -1,14 +1,20 @@
 import { isObservedOnly } from '../../../../../src/change/index.ts';
 import { digestName } from '../../../../../src/codec/change-digest.ts';
 import { changeTitle } from '../../../../../src/codec/change-title.ts';
+import { anyOf } from '../../../../../src/codec/english.ts';
 import { ACCOUNT_PREFIX, shortUser } from '../../../../../src/governance/accounts.ts';
 import type { Holder } from '../../../../../src/modules/admission/holder.ts';
-import { GRANTS, isCustom, MONTH_MS } from '../../../../../src/modules/admission/grants/rules.ts';
-import { GRANT_NAMES, isSessionGrant, type GrantName, type SessionGrant } from '../../../../../src/types/grant.ts';
+import { GRANTS, isCustom, MONTH_MS, type Right } from '../../../../../src/modules/admission/grants/rules.ts';
+import {
+  GRANT_NAMES,
+  isSessionGrant,
+  type GrantList,
+  type GrantName,
+  type SessionGrant,
+} from '../../../../../src/types/grant.ts';
 import { SINCE_VERSION } from '../../../../../src/types/rules.ts';
 import { exactDuration } from '../../output/age.ts';
 import { zonedTime } from '../../output/zoned-time.ts';
-import { storageOf, timeToFinish, whenOf, type GrantLine } from '../grant-lines.ts';
 import { objectNames } from '../review/names.ts';
 import type { Granting, Held, HeldRights } from './held.ts';
 import { namesOf } from './holders.ts';
@@ -43,10 +49,21 @@ const UNNAMED: Partial<Record<Holder['why'], string>> = {
   'any-controller': 'any controller',
 };
 
+/** One line of a review, also in JSON: fields may be added, never removed. */
+export interface GrantLine {
+  readonly name: GrantName;
+  readonly right: Right;
+  /** All that it covers, also if the text only counts them. */
+  readonly objects: readonly string[];
+  readonly text: string;
+  /** The parts of the text. */
+  readonly who: string;
+  readonly what: string;
+  readonly when: string;
+}
+
 /** `brief`: its holders for the three rows. */
 export type RightLine = GrantLine & { readonly brief: string };
-
-const or = new Intl.ListFormat('en-GB', { type: 'disjunction' });
 
 export const titlesOf = (held: readonly Held[]): readonly string[] => [
   ...new Set(held.map(({ change }) => changeTitle({ ...change.attributes, operation: '' }).trimStart())),
@@ -54,6 +71,9 @@ export const titlesOf = (held: readonly Held[]): readonly string[] => [
 
 export const namedOrCounted = (titles: readonly string[]): string =>
   titles.length <= NAMED_MAX ? titles.join(', ') : `${titles.length} objects`;
+
+const storageOf = ({ helm }: GrantList): readonly string[] =>
+  helm === undefined ? [] : [`the Secrets of Helm release ${helm.namespace}/${helm.name}`];
 
 /** A line for each grant that somebody holds. */
 export function rightLines(proposal: Granting, rights: HeldRights): readonly RightLine[] {
@@ -124,7 +144,7 @@ function holdersText(
   if (name === 'clear') users.push('whoever may apply its next approval');
   const isUnchecked = covered.some((held) => held.holders(name).some(({ why }) => why === 'unchecked'));
   const unchecked = isUnchecked ? ' (for webhooks and admission policies: anybody)' : '';
-  return (or.format(users) || (unchecked && 'nobody')) + unchecked;
+  return (anyOf(users) || (unchecked && 'nobody')) + unchecked;
 }
 
 export function labelsOf(holder: Holder, isBrief: boolean): readonly string[] {
@@ -161,21 +181,36 @@ export function storageTime(proposal: Granting, { list, appVersion }: HeldRights
   return `for ${exactDuration(hasDeadline ? Math.min(executionMs, rollbackMs) : executionMs)}`;
 }
 
+/** When the changes may first be applied. */
+export function windowOf({ executionMs }: Granting, { notBeforeMs, notAfterMs }: GrantList): string {
+  const from = notBeforeMs === undefined ? 'the approval' : zonedTime(notBeforeMs);
+  return notAfterMs === undefined
+    ? `within ${exactDuration(executionMs)} of ${from}`
+    : `from ${from} until ${zonedTime(notAfterMs)}`;
+}
+
+function timeToFinish({ executionMs, rollbackMs = 0 }: Granting, { helm }: GrantList): string {
+  if (helm === undefined) return '';
+  const longestMs = Math.min(helm.finishMs, Math.max(executionMs, rollbackMs));
+  return ` (a Helm command that begins in time gets up to ${exactDuration(longestMs)} to finish)`;
+}
+
 function periodOf(name: GrantName, proposal: Granting, rights: HeldRights): string {
-  const { list, changes, appVersion } = rights;
-  const terms = { ...proposal, grants: list };
-  if (name === 'apply') return whenOf('window', terms) + timeToFinish(terms);
+  const { list, changes } = rights;
+  if (name === 'apply') return windowOf(proposal, list) + timeToFinish(proposal, list);
   if (name === 'recreate' || name === 'test' || name === 'discard')
     return `for ${exactDuration(MONTH_MS)} after applying`;
   if (name === 'helm-storage')
     return `while the changes may be applied, and then ${storageTime(proposal, rights) ?? 'until its next release'}`;
   switch (GRANTS[name].right) {
     case 'apply':
-      return whenOf('retry', terms);
+      return list.notAfterMs === undefined
+        ? `for ${exactDuration(proposal.executionMs)} after applying`
+        : `until ${zonedTime(list.notAfterMs)}`;
     case 'roll-back':
       return `for ${rollbackTime(proposal)} after ${changes.length === 1 ? 'applying' : 'a deployer starts applying, or everything is applied'}`;
     case 'repair':
-      return name === 'keep' && appVersion >= SINCE_VERSION.fewerRights && changes.some(isOfCustomKind)
+      return name === 'keep' && changes.some(isOfCustomKind)
         ? 'until another state is accepted; only a ServiceAccount, or a deployer who is not a voter, may create a missing custom resource'
         : 'until another state is accepted';
   }

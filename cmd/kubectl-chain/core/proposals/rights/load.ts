@@ -1,5 +1,5 @@
 import type { ChainReader } from '../../../../../src/client/reader.ts';
-import { SINCE_VERSION } from '../../../../../src/types/rules.ts';
+import { APP_VERSION_OLDEST_SERVED } from '../../../../../src/ledger/app-version.ts';
 import { appVersionInForce } from '../../chain/app-version.ts';
 import { policiesInForce } from '../../chain/policies-in-force.ts';
 import { evaluateOnState } from '../../chain/state-documents.ts';
@@ -8,11 +8,11 @@ import { heldRights, type Granting } from './held.ts';
 import { describeRights, type Rights } from './rows.ts';
 import { brakeWarnings } from '../planned-brakes.ts';
 
-/** By the proven state. Empty on a chain whose rules are older than the three rights. */
+/** By the proven state. Empty on a chain that must first be upgraded, because its approvals admit other things than these rows would say. */
 export async function rightsOf(reader: ChainReader, proposals: readonly Granting[]): Promise<readonly Rights[]> {
   if (proposals.length === 0) return [];
   const appVersion = await appVersionInForce(reader);
-  if (appVersion < SINCE_VERSION.rights) return [];
+  if (appVersion < APP_VERSION_OLDEST_SERVED) return [];
   const policies = await policiesInForce({ reader });
   return evaluateOnState(reader, (docs) => {
     const now = { docs, timeMs: reader.requestTimeMs(), appVersion };

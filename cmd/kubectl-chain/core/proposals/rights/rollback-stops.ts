@@ -1,4 +1,4 @@
-import { contentPaths, rolloutUndoFields } from '../../../../../src/change/index.ts';
+import { rolloutUndoFields } from '../../../../../src/change/index.ts';
 import { changeTitle } from '../../../../../src/codec/change-title.ts';
 import { matchedPolicies } from '../../../../../src/governance/match.ts';
 import type { Policy } from '../../../../../src/governance/policy.ts';
@@ -70,16 +70,10 @@ function irreversible({ attributes, commitment }: Change): string | undefined {
   return isResized ? 'Kubernetes does not shrink a volume. Keep the new size when you roll back' : undefined;
 }
 
-function whyNoRolloutUndo({ attributes, commitment }: Change): string | undefined {
-  const restored = rolloutUndoFields(attributes).map((field) => `/${field.join('/')}`);
-  if (attributes.operation !== 'UPDATE' || restored.length === 0 || commitment.rolloutUndo !== undefined)
-    return undefined;
+function whyNoRolloutUndo({ attributes }: Change): string | undefined {
+  if (attributes.operation !== 'UPDATE' || rolloutUndoFields(attributes).length === 0) return undefined;
   // The command would go to the template of an earlier release.
-  if (!changesPath(attributes, '/spec/template') && !attributes.pathsTruncated)
-    return 'the Pod template does not change';
-  const admitted = ['/spec/replicas', ...restored, ...(commitment.ignored ?? [])];
-  const leavesSome = contentPaths(attributes).some((path) => !admitted.some((one) => `${path}/`.startsWith(`${one}/`)));
-  return leavesSome
-    ? 'more than the Pod template changes, and a partial rollback needs version 11 of the rules'
-    : undefined;
+  return changesPath(attributes, '/spec/template') || attributes.pathsTruncated
+    ? undefined
+    : 'the Pod template does not change';
 }

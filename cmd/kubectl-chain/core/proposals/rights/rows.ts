@@ -1,18 +1,26 @@
 import { goesBack, GRANTS, type Right } from '../../../../../src/modules/admission/grants/rules.ts';
 import { isRun } from '../../../../../src/modules/admission/results/leads-to.ts';
 import { SESSION_GRANTS, type GrantName } from '../../../../../src/types/grant.ts';
-import { SINCE_VERSION } from '../../../../../src/types/rules.ts';
 import { wrap } from '../../output/wrap.ts';
 import { printable } from '../../terminal/printable.ts';
-import { grantsText, whenOf, type GrantLine } from '../grant-lines.ts';
 import type { Granting, Held, HeldRights } from './held.ts';
-import { labelsOf, namedOrCounted, rightLines, rollbackTime, titlesOf, storageTime, type RightLine } from './lines.ts';
+import {
+  labelsOf,
+  namedOrCounted,
+  rightLines,
+  rollbackTime,
+  storageTime,
+  titlesOf,
+  windowOf,
+  type GrantLine,
+  type RightLine,
+} from './lines.ts';
 import { rollbackLimits } from './no-rollback.ts';
 
 /** The sentences of each right, also in JSON. */
 export type RightRows = Readonly<Record<Right, readonly string[]>>;
 
-/** All that an approval admits, from app version 10 on. */
+/** All that an approval admits. */
 export interface Rights {
   readonly grants: readonly GrantLine[];
   readonly rights: RightRows;
@@ -46,7 +54,8 @@ export function rightsText({ grants, rights }: Rights, isFull: boolean): string 
       .flatMap((sentence) => wrapped(printable(sentence)))
       .map((row, i) => `${(i === 0 ? LABELS[right] : '').padEnd(LABEL_COLUMNS)}${row.trimEnd()}\n`),
   );
-  return `\n${rows.join('')}${isFull ? grantsText(grants, true) : ''}`;
+  const lines = isFull ? grants.map(({ name, text }) => `  ${name.padEnd(16)}${printable(text)}\n`) : [];
+  return `\n${rows.join('')}${lines.length === 0 ? '' : `Grants:\n${lines.join('')}`}`;
 }
 
 function wrapped(sentence: string): readonly string[] {
@@ -69,9 +78,9 @@ function spelledOut(lines: readonly RightLine[], first: RightLine | undefined, n
 }
 
 function applyRow(lines: readonly RightLine[], proposal: Granting, held: HeldRights): readonly string[] {
-  const { list, changes, appVersion } = held;
-  const [apply, repeat, storage] = [lineOf(lines, 'apply'), lineOf(lines, 'repeat'), lineOf(lines, 'helm-storage')];
-  const window = whenOf('window', { ...proposal, grants: list }).replace(/ of the approval$/, '');
+  const { list, changes } = held;
+  const [apply, storage] = [lineOf(lines, 'apply'), lineOf(lines, 'helm-storage')];
+  const window = windowOf(proposal, list).replace(/ of the approval$/, '');
   const hasDrift = lineOf(lines, 'keep') !== undefined;
   const replicas = replicasText(changes.filter(({ names }) => !hasDrift || !names.includes('keep')));
   // The proposer states this name, and no diff shows it.
@@ -81,8 +90,6 @@ function applyRow(lines: readonly RightLine[], proposal: Granting, held: HeldRig
     changes.some(({ holders }) => holders('apply').length > 0)
       ? `${apply?.brief} may apply it ${window}${replicas}`
       : apply?.brief,
-    // Under later rules, only those who may repair drift can retry a change that is stored.
-    ...(repeat && appVersion < SINCE_VERSION.fewerRights ? [`retries are allowed ${repeat.when}`] : []),
     ...(storage ? [`${storage.brief} may write the Helm Secrets of ${release} ${kept}`] : []),
   ];
   return [

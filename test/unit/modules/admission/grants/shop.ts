@@ -1,5 +1,4 @@
 import { APP_VERSION_NEWEST } from '../../../../../src/ledger/app-version.ts';
-import { grantLines, type GrantLine } from '../../../../../cmd/kubectl-chain/core/proposals/grant-lines.ts';
 import type { ProposalDetails } from '../../../../../src/modules/proposals/types.ts';
 import { FOLLOW_UP_GRANTS, type FollowUpGrant, type Terms } from '../../../../../src/types/grant.ts';
 import { alone, changeOf, type TestChain } from '../../../state-machine/test-chain.ts';
@@ -125,11 +124,6 @@ export class Shop {
 
   store(...request: Parameters<Shop['requestSecret']>): string {
     return outcomeOf(this.requestSecret(...request));
-  }
-
-  lines(id: number): readonly GrantLine[] {
-    const proposal = this.chain.proposal(id);
-    return grantLines({ ...proposal, grants: proposal.grants! }, this.bodies.get(id)!);
   }
 
   /** Observers first report what was never stored. */
