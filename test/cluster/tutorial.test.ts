@@ -6,20 +6,23 @@ import { onTestFinished, test } from 'vitest';
 import { NODE, ROOT } from '../../tools/playground/paths.ts';
 import { stopPlayground } from '../../tools/playground/playground.ts';
 import { onTerminal, screenOf } from '../cli/on-terminal.ts';
+import { section } from '../install/pages.ts';
 import { expectAsPrinted, scriptOf } from '../transcript.ts';
 
 const TIMEOUT_MS = 390_000;
 
-const PAGES = ['docs/start/tutorial.md', 'docs/start/four-companies.md'];
+const TUTORIALS = [
+  { name: 'one company', page: readFileSync(join(ROOT, 'docs/start/tutorial.md'), 'utf8') },
+  { name: 'four companies', page: section('several-companies', 'Try it') },
+];
 
-test.each(PAGES)('the commands of %s print what it shows', { timeout: TIMEOUT_MS }, async (path) => {
+test.each(TUTORIALS)('the tutorial for $name shows what is printed', { timeout: TIMEOUT_MS }, async ({ page }) => {
   const folder = mkdtempSync(join(tmpdir(), 'kubectl-chain-tutorial-'));
   const dir = join(folder, 'p');
   onTestFinished(async () => {
     await stopPlayground(dir);
     rmSync(folder, { recursive: true, force: true });
   }, 90_000);
-  const page = readFileSync(join(ROOT, path), 'utf8');
   const script = scriptOf(page)
     .replaceAll('/tmp/tutorial', dir)
     // npm could install the packages again, under the other tests.

@@ -41,7 +41,7 @@ async function pods(machine: Machine, dir: string): Promise<void> {
   await signInColleagues(people);
   for (const title of ['Set it up', 'Change something', 'At night, alone', 'Pipelines and auditors'])
     await play(people, section('one-company', title));
-  await play(people, section('grow', 'Grow to four organisations'));
+  await play(people, section('several-companies', 'Grow to four organisations'));
   await assertAllObserve(people, 'bob', 4);
   const gate = await people.must('alice', GATE);
   const proposal = await people.must('ida', 'kubectl chain proposals 5 -o json');

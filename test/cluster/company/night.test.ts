@@ -155,9 +155,9 @@ describe('the node is down', () => {
   });
 });
 
-describe('docs/install/one-host.md', () => {
+describe('docs/install/hosts.md', () => {
   const site = withHostSite();
   test.each(['Set it up', 'What a cluster-admin cannot remove'])('P3: %s', LONG, (title) =>
-    expect(play(site, section('one-host', title))).resolves.toBeUndefined(),
+    expect(play(site, section('hosts', title))).resolves.toBeUndefined(),
   );
 });

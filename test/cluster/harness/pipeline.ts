@@ -7,8 +7,8 @@ import type { World } from './with-playground.ts';
 
 export const TIMEOUT_MS = 400_000;
 const POLL_MS = 300;
-const GUIDES = ['gitops', 'helm', 'argo-cd', 'flux', 'opentofu']
-  .map((page) => readFileSync(join(import.meta.dirname, `../../../docs/guides/${page}.md`), 'utf8'))
+const GUIDES = ['guides/gitops', 'guides/helm', 'reference/tools']
+  .map((page) => readFileSync(join(import.meta.dirname, `../../../docs/${page}.md`), 'utf8'))
   .join('\n');
 
 /** The first block of commands, or in this language, under a heading of the tools' guides. */

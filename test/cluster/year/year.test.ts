@@ -9,7 +9,7 @@ import { playYear } from './year.ts';
 test('the manual and the chart name the oldest version that is tested', () => {
   const minor = RELEASES[0].replace(/\.\d+$/, '');
   const read = (path: string): string => readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8');
-  expect(read('docs/operate/upgrade-kubernetes.md')).toContain(`supports Kubernetes ${minor} and later`);
+  expect(read('docs/operate/upgrade.md')).toContain(`supports Kubernetes ${minor} and later`);
   expect(read('manifests/chart/Chart.yaml')).toContain(`>=${minor}.0-0`);
 });
 

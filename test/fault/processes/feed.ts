@@ -11,7 +11,7 @@ import { waitFor } from '../harness/wait-for.ts';
 import { committee } from './one-committee.ts';
 
 const root = resolve(import.meta.dirname, '../../..');
-const page = readFileSync(join(root, 'docs/audit/feed.md'), 'utf8');
+const page = readFileSync(join(root, 'docs/operate/monitoring.md'), 'utf8');
 const printed = (language: string): string => new RegExp(`\`\`\`${language}\n([^]*?)\`\`\``).exec(page)?.[1] ?? '';
 const PLUGIN = `process.exitCode = await (await import(${JSON.stringify(join(root, 'cmd/kubectl-chain/node-terminal.ts'))})).runOnTerminal(process.argv.slice(1));`;
 

@@ -8,9 +8,9 @@ const root = fileURLToPath(new URL('../../../', import.meta.url));
 const pages = new Set(globSync('**/*.md', { cwd: join(root, 'tools/site/dist') }));
 const asIndex = (path) => path.replace(/README\.md/, 'index.md');
 
-/** The manual's table of contents is the sidebar, without its table of earlier names. */
+/** The manual's table of contents is the sidebar. */
 function sidebar() {
-  const [, ...sections] = readFileSync(join(root, 'docs/README.md'), 'utf8').split(/^### /m, 1)[0].split(/^## /m);
+  const [, ...sections] = readFileSync(join(root, 'docs/README.md'), 'utf8').split(/^## /m);
   return sections.map((section, i) => ({
     text: section.split('\n', 1)[0],
     collapsed: i > 1,
