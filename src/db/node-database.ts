@@ -7,7 +7,6 @@ import { buckets } from './lmdb/bucket-registry.ts';
 import { nodeKey, numberKey, localKey, leafOf, stateBucketKey, stateSpaces, type StateSpace } from './lmdb/key.ts';
 import { decodeLeaf, encodeLeaf, plainLeaf } from './lmdb/leaf-record.ts';
 import { LocalValues } from './lmdb/local.ts';
-import { isCompact, SCHEMA, schemaWrite } from './lmdb/schema.ts';
 import { freeSpace, spacesOf, spacesWrite, type HistoryGap, type Spaces } from './lmdb/spaces.ts';
 import { decodeStateRow, encodeStateRow, type StateRow } from './lmdb/state-row.ts';
 import type { Table, Write } from './lmdb/table.ts';
@@ -78,11 +77,6 @@ export class NodeDatabase implements TreeSource {
   /** Call this after reading everything that the binary needs to start. */
   opened(): void {
     this.#onOpened();
-  }
-
-  /** From this call on, new data is stored in the compact forms, and releases before 0.4 refuse the database. */
-  async useCompactSchema(): Promise<void> {
-    if (!isCompact(this.table)) await this.table.write([schemaWrite(SCHEMA.compact)]);
   }
 
   /** Height of the last commit, durable or not; -1 if there is none. */
@@ -334,23 +328,22 @@ export class NodeDatabase implements TreeSource {
   #writesOf(block: CommittedBlock, space: StateSpace): Write[] {
     const { height, writes: changed } = block;
     const previousCertificate = height > 1 ? this.certificate(height - 1) : undefined;
-    const compact = isCompact(this.table);
     const sources = { chain: this.chain, leaves: changed.leaves, previousCertificate };
     const { blockBytes } = block;
     const writes: Write[] = [
-      [numberKey('block', height), plainBlock(blockBytes), () => encodeBlock(height, blockBytes, sources, compact)],
+      [numberKey('block', height), plainBlock(blockBytes), () => encodeBlock(height, blockBytes, sources)],
       [numberKey('certificate', height), block.certificateBytes],
       [numberKey('state', height), encodeStateRow({ blockId: block.blockId, state: block.state })],
     ];
     for (const [bucket, bytes] of changed.buckets)
       writes.push(
-        compact && bytes !== null
+        bytes !== null
           ? [stateBucketKey(bucket, space), bytes, () => encodeStateBucket(bytes)]
           : [stateBucketKey(bucket, space), bytes],
       );
     for (const [level, index, hash] of changed.nodes) writes.push([nodeKey(level, index), hash]);
     for (const [index, bytes] of changed.leaves)
-      writes.push([numberKey('leaf', index), plainLeaf(bytes), () => encodeLeaf(bytes, this.chain, compact)]);
+      writes.push([numberKey('leaf', index), plainLeaf(bytes), () => encodeLeaf(bytes, this.chain)]);
     writes.push(...this.#indexes.writes(changed.indexes));
     for (const [key, bytes] of changed.archive) writes.push([localKey(archiveName(key)), bytes]);
     for (const [name, value] of block.local ?? []) writes.push([localKey(name), value]);

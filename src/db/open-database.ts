@@ -147,11 +147,12 @@ function prepareFolder(dataDir: string): void {
 async function prepareTable(table: Table, dataDir: string, { chain, local = [] }: NewDatabase): Promise<boolean> {
   if (schemaOf(table) === undefined) {
     const first: Write[] = local.map(([name, value]) => [localKey(name), value]);
-    await table.write([schemaWrite(SCHEMA.first), [chainKey, Buffer.from(chain, 'ascii')], ...first]);
+    await table.write([schemaWrite(SCHEMA.compact), [chainKey, Buffer.from(chain, 'ascii')], ...first]);
     return true;
   }
   requireKnownSchema(table);
   assertChain(dataDir, chain, chainOf(table) ?? ('' as Hash));
+  if (schemaOf(table) !== SCHEMA.compact) await table.write([schemaWrite(SCHEMA.compact)]);
   return false;
 }
 

@@ -35,7 +35,6 @@ import { lackedHeights, type HistoryGap, type NodeDatabase } from '../db/index.t
 import type { ClusterId, Hash, OrgId } from '../types/brand.ts';
 import type { Certificate, Member } from '../types/chain.ts';
 import type { Json } from '../types/json.ts';
-import { SINCE_VERSION } from '../types/rules.ts';
 import { policiesOf } from '../views/current-policies.ts';
 import { memberAsReader } from '../views/readers.ts';
 import { ANYBODY, type Bodies } from '../replica/bodies.ts';
@@ -380,8 +379,7 @@ export class NodeApiBackend implements ApiBackend {
   /** Throws GOVERNANCE_ROLE. */
   #checkReader(org: OrgId, { name, roles }: Member): void {
     const mayRead = roles.includes('member') || roles.includes('proposer') || roles.includes('auditor');
-    if (!mayRead && this.#deps.reader.info().appVersion >= SINCE_VERSION.readers)
-      throw new ChainError('GOVERNANCE_ROLE', { org, member: name, role: 'member or auditor' });
+    if (!mayRead) throw new ChainError('GOVERNANCE_ROLE', { org, member: name, role: 'member or auditor' });
   }
 }
 

@@ -172,7 +172,6 @@ function refusedControllersOf({ host: { app }, cluster }: Deps): RefusedControll
     },
     policies: policiesOf(app),
     operators: () => operators().voted,
-    appVersion: () => app.info().appVersion,
     now: () => Date.now(),
   });
 }

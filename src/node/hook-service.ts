@@ -5,6 +5,7 @@ import type { Logger } from 'pino';
 import type { Webhook, WebhookMetrics, WebhookOptions } from '../../webhook/index.ts';
 import { nativeBackend } from '../crypto/index.ts';
 import { ChainError } from '../errors/chain-error.ts';
+import { isServed } from '../ledger/app-version.ts';
 import type { AdmissionLedger } from '../ports/admission-ledger.ts';
 import type { NodeStatus } from '../ports/api-backend.ts';
 import { Spool } from '../db/index.ts';
@@ -27,7 +28,6 @@ import { policiesOf } from '../views/current-policies.ts';
 import type { OwnTransactions } from '../replica/signing/own-transactions.ts';
 import { KubeHttp } from '../kube/kube-http.ts';
 import { expectedHooksKey } from '../modules/findings/state-keys.ts';
-import { SINCE_VERSION } from '../types/rules.ts';
 import { hasReplicas, replicaNumber } from '../governance/replicas.ts';
 import { accessTo, isObserving } from './observer-service.ts';
 import { InstalledPathKeys } from './path-keys.ts';
@@ -280,7 +280,7 @@ export class HookService {
       local: host.store.local,
       mayHaveKey: () => {
         const hasGate = host.app.stateGet(expectedHooksKey(cluster.name as ClusterId)) !== undefined;
-        if (hasGate && host.app.info().appVersion >= SINCE_VERSION.confirmedEntries) return 'yes';
+        if (hasGate && isServed(host.app.info().appVersion)) return 'yes';
         if (host.notReadyReason() === null && host.catchingUpTo === null) return 'no';
         // A new replica begins at the genesis, however old the gate is.
         return replicaNumber(self) > 0 ? 'yes' : 'unlikely';
@@ -295,7 +295,6 @@ export class HookService {
       cluster,
       org: self.org,
       reader: host.app,
-      appVersion: () => host.app.info().appVersion,
       local: host.store.local,
       notReadyReason: () => host.notReadyReason(),
       submit: (content) => own.submit(content),
@@ -307,8 +306,6 @@ export class HookService {
   async #openRecords(cluster: ClusterId, bounds: SpoolBounds = SPOOL_BOUNDS_DEFAULT): Promise<RecordService> {
     const { config, chain, self, host, own, reserve, metrics, log, ports } = this.#deps;
     const newId = (): string => randomBytes(16).toString('hex');
-    // Queries of earlier releases name it.
-    metrics.records.inc({ outcome: 'committed' }, 0);
     const records = new RecordService({
       chain,
       node: self.id,

@@ -5,9 +5,9 @@ import { ChainError } from '../errors/chain-error.ts';
 import type { StoreService } from '../etcd/service.ts';
 import type { LoadedGenesis } from '../ledger/index.ts';
 import type { ExecutedBlock } from '../ports/application.ts';
+import { checkRules } from '../state-machine/admit-tx.ts';
 import type { ClusterId } from '../types/brand.ts';
 import type { Validator } from '../types/chain.ts';
-import { SINCE_VERSION } from '../types/rules.ts';
 import type { EpochPayload } from '../modules/receipts/types.ts';
 import { StartupSyncCheck } from '../replica/signing/startup-sync-check.ts';
 import type { NodeConfig } from '../config/config.ts';
@@ -146,7 +146,7 @@ export class ChainNode {
     });
     this.#readiness = new Readiness(host, this.#startupSync, replica);
 
-    const own = new OwnTransactions({ chain, self: self.id, key: identity.tx, app, submitter, log });
+    const own = new OwnTransactions({ chain, self: self.id, key: identity.tx, app, submitter, checkRules, log });
     this.#own = own;
 
     const duty = new Duty({
@@ -206,7 +206,6 @@ export class ChainNode {
     await this.clock.check();
     await listening('the mesh', config.peer.listen, this.#host.start());
     void this.#startupSync.resolve();
-    await this.#followSchema();
     // The only validator records its loss before any other block, so no reader gets the new history without it.
     await this.#validator.losses.check();
     this.#offChain.copies.start();
@@ -264,12 +263,6 @@ export class ChainNode {
     this.#store.start();
   }
 
-  /** Until the chain has rules that no earlier release knows, a rollback to such a release must find data that it can read. */
-  async #followSchema(): Promise<void> {
-    const { app, store } = this.#host;
-    if (app.info().appVersion >= SINCE_VERSION.compactSchema) await store.useCompactSchema();
-  }
-
   async #observe(): Promise<void> {
     await Promise.all(this.#services.observers.map((observer) => observer.start()));
   }
@@ -288,7 +281,6 @@ export class ChainNode {
     this.#offChain.retention.onCommitted(executed);
     const { validatorsHash, nextValidatorsHash } = executed.block.header;
     if (validatorsHash !== nextValidatorsHash) void markReplicated(this.#options.config, this.#host.app.validators());
-    this.#followSchema().catch(this.#options.fatal);
     for (const observer of this.#services.observers) observer.poke();
     this.#services.hook.onCommitted().catch(this.#options.fatal);
   }

@@ -4,6 +4,7 @@ import { readKubeconfig, readServiceAccount, type ClusterConfig } from '../kube/
 import { DetectorHealth } from '../observer/health.ts';
 import { ONLY_DRAINS } from '../governance/free-writes.ts';
 import { nativeBackend } from '../crypto/index.ts';
+import { isServed } from '../ledger/app-version.ts';
 import { observerKey } from '../modules/admission/state-keys.ts';
 import { OBSERVER_HEARTBEAT_MS } from '../modules/admission/observation.ts';
 import { expectedHooksKey } from '../modules/findings/state-keys.ts';
@@ -133,9 +134,13 @@ export class ObserverService {
 
   /** Starts the observer. Throws CLUSTER_KUBECONFIG, also if a kubeconfig that worked before is gone. */
   async #follow(cluster: ClusterSettings): Promise<void> {
+    const { store, app, catchingUpTo } = this.#deps.host;
+    const isOld = !isServed(app.info().appVersion);
     // Without its record, which is not here yet, an object would look like one that avoided the log.
-    if (this.#deps.host.store.gap !== null)
+    if (store.gap !== null || (isOld && catchingUpTo !== null))
       throw new Error('it is waiting until this node has all blocks of the chain');
+    // Older rules would refuse its reports. Until the vote, the node says that it is blind, as after any other failure.
+    if (isOld) throw new Error('it is waiting for newer rules of the chain; run: kubectl chain propose upgrade');
     const access = (): ClusterConfig => accessTo(cluster);
     access();
     const { startObserver } = await this.#deps.ports.loadObserver();
@@ -194,11 +199,7 @@ export class ObserverService {
   /** A gate could be removed unnoticed now. Reports show that time anyway if it is before the first gate, or a gap of an open zone. */
   #mustTellBlindness(cluster: ClusterId): boolean {
     const { app } = this.#deps.host;
-    return (
-      app.info().appVersion >= SINCE_VERSION.blindObservers &&
-      app.cluster(cluster)?.failClosed !== 'governed' &&
-      app.stateGet(expectedHooksKey(cluster)) !== undefined
-    );
+    return app.cluster(cluster)?.failClosed !== 'governed' && app.stateGet(expectedHooksKey(cluster)) !== undefined;
   }
 
   /** A rolling restart stops the next replica as soon as this one is ready, so this one must have taken up the watch by then. */

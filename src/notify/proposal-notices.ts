@@ -1,6 +1,5 @@
 import { personText, type Wording } from '../client/sentences/wording.ts';
 import { timeOf } from '../client/time-text.ts';
-import { KEY } from '../execution/state-keys.ts';
 import { awaitsClaim, isSamePerson, mayVote, type Person } from '../governance/author.ts';
 import { voters } from '../governance/electors.ts';
 import { isSupportedRatification } from '../governance/members/supported-ratification.ts';
@@ -16,7 +15,6 @@ import { decodeDetails } from '../modules/proposals/details.ts';
 import type { Proposal } from '../modules/proposals/types.ts';
 import { stateDocument } from '../replica/state-document.ts';
 import type { OrgId } from '../types/brand.ts';
-import { SINCE_VERSION } from '../types/rules.ts';
 import { chatWording } from './chat-wording.ts';
 import { namespacesOfProposal } from './concerned.ts';
 import type { LocalDetails, Message, Notice, NoticeReader } from './notice.ts';
@@ -157,12 +155,10 @@ function aboutProposal(
   const end = deadline === null ? '' : w.time(deadline);
   const verb = state === 'OPEN' ? 'approve' : eventType === 'unused' ? 'apply' : 'show';
   const command = `kubectl chain ${verb} proposal/${id}`;
-  const staysOpen =
-    isSupportedRatification(proposal) && (stateDocument(reader, KEY.meta)?.appVersion ?? 0) >= SINCE_VERSION.incidents;
   const status = {
     ...OUTCOMES,
     waiting: `is waiting for ${w.namesOrgs ? `the vote of ${org}` : 'votes'} until ${end}`,
-    lapsing: staysOpen ? 'is still not decided' : `is not decided, and its vote ends at ${end}`,
+    lapsing: isSupportedRatification(proposal) ? 'is still not decided' : `is not decided, and its vote ends at ${end}`,
     approved: 'is approved',
     unopposed: `was approved only with frozen keys. If one of them was stolen, reject the proposal by ${end}, or that key may become valid again`,
     unused: `is approved but not applied, and expires at ${end}`,

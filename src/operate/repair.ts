@@ -11,7 +11,6 @@ import { createApplication } from '../state-machine/application.ts';
 import { decodeBlock, decodeCertificate, type LoadedGenesis } from '../ledger/index.ts';
 import type { Application, ExecutedBlock } from '../ports/application.ts';
 import type { Block, Certificate } from '../types/chain.ts';
-import { SINCE_VERSION } from '../types/rules.ts';
 import {
   databaseFolder,
   openDatabase,
@@ -206,7 +205,6 @@ async function replay({ app, store, old, peers, genesis, say }: Replay): Promise
     if (next === null) break;
     if (own?.decided === null && fetched !== null) healed.push({ height, reason: own.reason, from: fetched.peer });
     const { executed, certificate } = next;
-    if (app.info().appVersion >= SINCE_VERSION.compactSchema) await store.useCompactSchema();
     written = store.commitBlock(committedBlock(executed, certificate));
     app.commit(executed);
     if (height % progressBlocks !== 0) continue;

@@ -1,11 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ByteReader, ByteWriter } from '../codec/index.ts';
-import { ChainError, isChainError } from '../errors/chain-error.ts';
+import { ChainError } from '../errors/chain-error.ts';
 import { isQuorum } from '../math/quorum.ts';
 import type { Application } from '../ports/application.ts';
 import type { PeerNetwork } from '../ports/network.ts';
 import type { ValidatorId } from '../types/brand.ts';
-import { heightOfProgress } from './signing/signing-fence.ts';
 
 const requestTimeoutMs = 5_000;
 const retryMs = 100;
@@ -99,14 +98,6 @@ export class ReadIndex {
   async #heightOf(id: ValidatorId): Promise<number | null> {
     const { self, network, reached } = this.#deps;
     if (id === self) return reached();
-    const request = (method: string): Promise<Uint8Array> =>
-      network.request(id, method, new Uint8Array(), requestTimeoutMs);
-    try {
-      return new ByteReader(await request('read-index')).u64();
-    } catch (error) {
-      if (!isChainError(error, 'NET_REFUSED') || error.payload.code !== 'API_NOT_FOUND') throw error;
-      // Releases before 0.4 tell only what they have applied.
-      return heightOfProgress(await request('progress'));
-    }
+    return new ByteReader(await network.request(id, 'read-index', new Uint8Array(), requestTimeoutMs)).u64();
   }
 }

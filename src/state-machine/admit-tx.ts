@@ -7,7 +7,7 @@ import { hasReceipts } from '../modules/receipts/epoch.ts';
 import type { Execution } from '../execution/execution.ts';
 import { isHeightBound } from '../modules/receipts/height-bound.ts';
 import { checkInclusionWindow, hasTimeLimit } from '../modules/receipts/time-limit.ts';
-import { kindOf } from './kinds.ts';
+import { configKinds, kindOf } from './kinds.ts';
 import type { TxSigner } from '../execution/kind.ts';
 
 /**
@@ -23,10 +23,10 @@ const HORIZON_MS = 86_400_000;
 export const EXPIRED_RECORDED_MS = 60_000;
 
 /** Throws LEDGER_RULES for a transaction that binaries which know only the rules in force cannot read. */
-export function checkRules({ appVersion, chain }: Execution, payload: Payload): void {
+export function checkRules(appVersion: number, payload: Payload): void {
   const { since } = kindOf(payload);
   const needed = Math.max(
-    typeof since === 'number' ? since : since(payload, chain.configKinds),
+    typeof since === 'number' ? since : since(payload, configKinds),
     payload.alg === 'sshsig' ? SINCE_VERSION.sshSignatures : 1,
   );
   if (needed > appVersion) throw new ChainError('LEDGER_RULES', { needed, appVersion });

@@ -20,7 +20,7 @@ const SPOOLED_POOL_MS = 30_000;
  */
 export function checkTransaction(x: Execution, tx: DecodedTransaction, known: Omit<MempoolCheck, 'execute'>): TxSigner {
   const { payload } = tx;
-  checkRules(x, payload);
+  checkRules(x.appVersion, payload);
   checkTerms(x, payload, 0, BLOCKS_AHEAD_MAX);
   const signer = signerOf(x.docs, x.validators, payload);
   x.chain.verifyTx(tx, signer.key);

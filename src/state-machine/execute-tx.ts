@@ -18,7 +18,7 @@ import { kindOf } from './kinds.ts';
  */
 export function executeTx(x: Execution, tx: DecodedTransaction, leaf: LeafIndex): Outcome {
   const { payload } = tx;
-  checkRules(x, payload);
+  checkRules(x.appVersion, payload);
   checkTerms(x, payload, EXPIRED_RECORDED_MS, 0);
   const { key: signerKey, isFrozen } = signerOf(x.docs, x.validators, payload);
   x.chain.verifyTx(tx, signerKey);

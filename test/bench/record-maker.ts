@@ -15,7 +15,6 @@ import { openDatabase, type NodeDatabase } from '../../src/db/index.ts';
 import type { ClusterId, Hash, Height, Round, ValidatorId } from '../../src/types/brand.ts';
 import type { Certificate } from '../../src/types/chain.ts';
 import type { ChangeAttestation, ChangeAttributes } from '../../src/types/change.ts';
-import { SINCE_VERSION } from '../../src/types/rules.ts';
 import type { Payload } from '../../src/types/transaction.ts';
 import type { Committee } from '../fault/harness/committee.ts';
 import { CLUSTER_NAME } from '../../tools/playground/paths.ts';
@@ -85,7 +84,6 @@ export class RecordMaker {
       return { id, vote: read('vote'), tx: read('tx') };
     });
     const store = await openDatabase(files.dataDir, { chain: genesis.hash });
-    if (genesis.genesis.appVersion >= SINCE_VERSION.compactSchema) await store.useCompactSchema();
     const maker = new RecordMaker(genesis, keys, store);
     if (maker.#app.info().height === 0) maker.#register(files.dataDir);
     return maker;

@@ -5,10 +5,10 @@ import { hasRole, roleEntry, roleShownBy } from '../../src/governance/controller
 import { matchedPolicies } from '../../src/governance/match.ts';
 import { operatorProblem } from '../../src/governance/operators.ts';
 import type { Policy } from '../../src/governance/policy.ts';
+import { APP_VERSION_NEWEST } from '../../src/ledger/app-version.ts';
 import type { AdmissionOutcome } from '../../src/ports/admission-ledger.ts';
 import type { ControlPlaneRole, OperatorWrites } from '../../src/types/chain.ts';
 import type { ChangeAttributes } from '../../src/types/change.ts';
-import { SINCE_VERSION } from '../../src/types/rules.ts';
 import type { RefusedController } from '../../src/types/refused-controller.ts';
 
 /** The work queues of Kubernetes retry after 1,000 s at the latest, so a write that stays away longer was given up. */
@@ -30,7 +30,6 @@ interface Deps {
   readonly isMember: (user: string) => boolean;
   readonly policies: () => readonly Policy[];
   readonly operators: () => readonly OperatorWrites[];
-  readonly appVersion: () => number;
   readonly now: () => number;
 }
 
@@ -92,12 +91,11 @@ export class RefusedControllers {
   }
 
   #needOf(user: string, writes: readonly ChangeAttributes[]): RefusedController['needs'] {
-    const appVersion = this.#deps.appVersion();
-    if (appVersion >= SINCE_VERSION.addOns && accountOf(user) && !writes.some(({ credential }) => credential))
-      return 'impersonated';
+    if (accountOf(user) && !writes.some(({ credential }) => credential)) return 'impersonated';
     const canGet = (role: ControlPlaneRole): boolean =>
       !hasRole(this.#deps.operators(), role, user) &&
-      (operatorProblem(roleEntry(role, user), appVersion) ?? builtInOperator([roleEntry(role, user)])) === undefined;
+      (operatorProblem(roleEntry(role, user), APP_VERSION_NEWEST) ?? builtInOperator([roleEntry(role, user)])) ===
+        undefined;
     if (writes.some((write) => roleShownBy(write) === 'scheduler') && canGet('scheduler')) return 'scheduler';
     const scales = this.#autoscalers.has(user) && writes.some(({ subresource }) => subresource === 'scale');
     return scales && canGet('autoscaler') ? 'autoscaler' : 'exemption';

@@ -10,7 +10,6 @@ import type { ClusterId, OrgId } from '../../src/types/brand.ts';
 import type { ChangeAttestation, ChangeAttributes } from '../../src/types/change.ts';
 import type { TicketRequest, TicketUse } from '../../src/modules/emergency/types.ts';
 import type { MutationPayload } from '../../src/modules/admission/types.ts';
-import { SINCE_VERSION } from '../../src/types/rules.ts';
 import { TICKETS_KEY } from '../../src/modules/emergency/state-keys.ts';
 
 /** Soon after a quorum is back: until then, a tool could undo the change with an earlier approval. */
@@ -34,7 +33,6 @@ interface Deps {
   readonly cluster: ClusterId;
   readonly org: OrgId;
   readonly reader: Pick<LedgerReader, 'ticketsFor' | 'ticketProblem' | 'stateGet'>;
-  readonly appVersion: () => number;
   readonly local: {
     get(name: string): Uint8Array | undefined;
     /** Durable when resolved. */
@@ -103,13 +101,7 @@ export class TicketService {
     return last !== undefined && this.#deps.now() <= last.untilMs ? last : undefined;
   }
 
-  /** The nodes of all webhooks must record the same request, and earlier releases continue only an UPDATE, within the minute of the ticket. */
-  get #hasRepeatedReviews(): boolean {
-    return this.#deps.appVersion() >= SINCE_VERSION.repeatedReviews;
-  }
-
   #isRepeat(first: ChangeAttestation, again: ChangeAttestation): boolean {
-    if (!this.#hasRepeatedReviews && again.attributes.operation !== 'UPDATE') return false;
     const key = repeatKeyOf(again);
     return key !== undefined && key === repeatKeyOf(first);
   }
@@ -143,8 +135,7 @@ export class TicketService {
     // This change may undo that of another person, whose next request is then a new change.
     for (const [other, { attestation: before }] of this.#last)
       if (before.attributes.uid === attributes.uid) this.#last.delete(other);
-    const untilMs = this.#hasRepeatedReviews ? this.#deps.now() + REPEAT_MS : use.timeMs + READY_MS;
-    this.#last.set(user, { name, attestation, ticket: use, untilMs });
+    this.#last.set(user, { name, attestation, ticket: use, untilMs: this.#deps.now() + REPEAT_MS });
     await keepBody();
     await this.#deps.local.put(name, canonicalJson({ attestation, ticket: use } satisfies Used));
     this.#deps.warn('a change was admitted without a quorum', { ticket, user });

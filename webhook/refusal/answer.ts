@@ -9,10 +9,10 @@ import { registry } from '../../src/errors/registry.ts';
 import { shellWord } from '../../src/errors/shell-word.ts';
 import { totalForPrograms } from '../../src/governance/progress/progress.ts';
 import { progressText } from '../../src/governance/progress/text.ts';
+import { isServed } from '../../src/ledger/app-version.ts';
 import type { Proposal } from '../../src/modules/proposals/types.ts';
 import type { Count, Refused, Sender } from '../../src/ports/admission-ledger.ts';
 import type { ChangeAttestation, ChangeAttributes } from '../../src/types/change.ts';
-import { SINCE_VERSION } from '../../src/types/rules.ts';
 import type { Answer, Cause } from '../answer.ts';
 import { annotationsOf, cause, FORBIDDEN, linesOf, plural, refusal, TOO_MANY } from '../messages.ts';
 import { accessLine, breakGlassLine } from './emergency-line.ts';
@@ -69,18 +69,18 @@ function messageLines(
   const { attributes } = change;
   const { code, proposal, leaf } = outcome;
   const first = headline(attributes, outcome);
-  const breakGlass = breakGlassLine(attributes, sender, appVersion);
+  if (!isServed(appVersion))
+    return [first, 'The rules of this chain are too old. A member must first run: kubectl chain propose upgrade'];
+  const breakGlass = breakGlassLine(attributes, sender);
   // Some refusals mention break-glass only to a member who is already in an incident. We do not want to invite anybody
   // else to override a colleague's brake, or to force a Helm release through.
   const ofIncident = sender?.breakGlass === undefined ? [] : breakGlass;
   if (outcome.brake && 'id' in outcome.brake)
     return [first, ...plannedBrakeLines(outcome.brake, sender), ...breakGlass].slice(0, LINES_MAX);
   if (outcome.brake) {
-    // From rules 10 on, each member can have a brake. The command must then name the member, because the company's name
-    // alone would release all of its brakes.
+    // The command must name the member, because the company's name alone would release all of its brakes.
     const { org, member } = outcome.brake;
-    const whose = appVersion < SINCE_VERSION.incidents ? org : shellWord(`${org}/${member}`);
-    const release = `kubectl chain propose brake --release ${whose}`;
+    const release = `kubectl chain propose brake --release ${shellWord(`${org}/${member}`)}`;
     return [first, memberCommand(sender, 'To ask for a vote that releases the brake', release), ...ofIncident];
   }
   if (outcome.plannedStop) {
@@ -93,10 +93,7 @@ function messageLines(
   }
   const isUndecided = proposal === null || proposal.state === 'OPEN';
   if (isUndecided && isHelmRecord(attributes))
-    return [
-      ...helmLines(attributes, outcome, appVersion, sender).slice(0, LINES_MAX - ofIncident.length),
-      ...ofIncident,
-    ];
+    return [...helmLines(attributes, outcome, sender).slice(0, LINES_MAX - ofIncident.length), ...ofIncident];
 
   const repeated = repeatedApprovalLine(attributes, outcome, sender);
   if (repeated !== undefined) return [first, repeated, ...ofIncident];
@@ -111,7 +108,7 @@ function messageLines(
   const hasRoom = 1 + steps.length + special.length < LINES_MAX;
   const lines = [first, ...steps, ...(after && (hasRoom || !after.isObvious) ? [after.line] : []), ...special];
   const offersAccess = isUndecided && breakGlass.length === 0 && lines.length < LINES_MAX;
-  return offersAccess ? [...lines, ...accessLine(change, sender, appVersion)] : lines;
+  return offersAccess ? [...lines, ...accessLine(change, sender)] : lines;
 }
 
 function proposalCauses(

@@ -6,7 +6,6 @@ import { isGuardedSecret, isPermitted, USUAL_RESOURCES } from '../../src/governa
 import type { Obstacle } from '../../src/modules/emergency/types.ts';
 import type { OwnBreakGlass, Sender } from '../../src/ports/admission-ledger.ts';
 import type { AttestedChange, ChangeAttributes } from '../../src/types/change.ts';
-import { SINCE_VERSION } from '../../src/types/rules.ts';
 import { plural } from '../messages.ts';
 import { memberCommand } from './member-command.ts';
 
@@ -21,11 +20,11 @@ const STATES: Readonly<Record<OwnBreakGlass['state'], string>> = {
 export function breakGlassLine(
   attributes: ChangeAttributes,
   sender: Sender | undefined,
-  appVersion: number,
+  _appVersion?: number,
 ): readonly string[] {
   if (sender?.isOnCall !== true) return [];
   const { breakGlass, obstacle } = sender;
-  const isGuarded = appVersion >= SINCE_VERSION.incidents && isGuardedSecret(attributes);
+  const isGuarded = isGuardedSecret(attributes);
   if (isGuarded || !isPermitted([{}], attributes)) {
     const what = isGuarded ? "token Secrets or Helm's release records" : attributes.resource;
     return breakGlass === undefined ? [] : [`Break-glass never covers ${what}.`];
@@ -37,14 +36,10 @@ export function breakGlassLine(
 }
 
 /** For a write that break-glass has admitted. */
-export function breakGlassWarning(
-  attributes: ChangeAttributes,
-  sender: Sender | undefined,
-  appVersion: number,
-): string {
+export function breakGlassWarning(attributes: ChangeAttributes, sender: Sender | undefined): string {
   const admitted = 'kubectl-chain: admitted by break-glass';
   if (sender?.breakGlass?.state !== 'open') {
-    const step = sender && appVersion >= SINCE_VERSION.incidents ? `. ${nextStep(attributes, sender)}` : '';
+    const step = sender ? `. ${nextStep(attributes, sender)}` : '';
     return visibleText(`${admitted}, which has now ended (0 changes left)${step}`);
   }
   const { usesLeft, leftMs } = sender.breakGlass;
@@ -77,16 +72,10 @@ function openCommand(attributes: ChangeAttributes, incident: string): string {
 }
 
 /** For a member who may propose. In an incident one such request is rarely the last, and each would need its own vote. */
-export function accessLine(change: AttestedChange, sender: Sender | undefined, appVersion: number): readonly string[] {
+export function accessLine(change: AttestedChange, sender: Sender | undefined): readonly string[] {
   const { attributes } = change;
   const verb = verbOf(attributes);
-  if (
-    sender?.mayPropose !== true ||
-    verb === undefined ||
-    appVersion < SINCE_VERSION.access ||
-    accountOf(attributes.user)
-  )
-    return [];
+  if (sender?.mayPropose !== true || verb === undefined || accountOf(attributes.user)) return [];
   const { min, max } = DEFAULT_REPLICAS;
   const asked = verb === 'scale' ? (attestedReplicas(change) ?? min) : min;
   const range = min <= asked && asked <= max ? '' : ` --replicas ${Math.min(min, asked)}-${Math.max(max, asked)}`;

@@ -1,7 +1,6 @@
 import { helmReleaseIn } from '../../src/governance/rights.ts';
 import type { Refused, Sender } from '../../src/ports/admission-ledger.ts';
 import type { ChangeAttributes } from '../../src/types/change.ts';
-import { SINCE_VERSION } from '../../src/types/rules.ts';
 import { memberCommand } from './member-command.ts';
 
 /** Helm's record of a release contains the time, so an approval of its write never matches the next attempt. */
@@ -19,7 +18,6 @@ export const helmCommand = ({ name, namespace }: ChangeAttributes): string =>
 export function helmLines(
   attributes: ChangeAttributes,
   { code, proposal }: Refused,
-  appVersion: number,
   sender: Sender | undefined,
 ): readonly string[] {
   const { resource, namespace, name } = attributes;
@@ -33,16 +31,6 @@ export function helmLines(
         ]),
   ];
   const propose = memberCommand(sender, 'Instead', helmCommand(attributes));
-  if (appVersion < SINCE_VERSION.grants)
-    return [
-      ...lines,
-      propose,
-      memberCommand(
-        sender,
-        'That needs a newer version of the chain rules. To upgrade first',
-        'kubectl chain propose upgrade',
-      ),
-    ];
   if (resource !== 'secrets')
     return [...lines, propose, 'For that, Helm must store its releases in Secrets: unset HELM_DRIVER.'];
   return [

@@ -23,7 +23,6 @@ import {
 } from '../../src/change/index.ts';
 import { isChainError } from '../../src/errors/chain-error.ts';
 import type { OperatorWrites } from '../../src/types/chain.ts';
-import { SINCE_VERSION } from '../../src/types/rules.ts';
 import type { Owner } from '../../src/modules/admission/types.ts';
 
 /** The webhook that was called; it allows changes of other classes. */
@@ -142,10 +141,9 @@ function isOfRole(review: DecodedAdmissionReview, { operators = [] }: ReadContex
   return classOf(review, roles.flatMap(votedExclusions)) !== 'gate';
 }
 
-/** A configuration before edition 5 sends scrapes to the gate. Under earlier rules, a webhook of an earlier release waits for this one's attestation. */
+/** An installed configuration before edition 5 sends scrapes to the gate. */
 function isFreeScrape(review: DecodedAdmissionReview, context: ReadContext): boolean {
-  if (context.attest === undefined) return false;
-  return context.attest.appVersion >= SINCE_VERSION.governedNamespaces && classOf(review, [KUBELET_METRICS]) === 'none';
+  return context.attest !== undefined && classOf(review, [KUBELET_METRICS]) === 'none';
 }
 
 /** Valid JSON that is not an AdmissionReview may still have a uid, and so may an AdmissionReview beyond a limit of the parser. Invalid JSON is not from an API server. */

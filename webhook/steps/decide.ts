@@ -24,7 +24,7 @@ export function answerOf(
       const { attributes } = attestation;
       const answer = admittedAnswer(attestation, outcome, ledger.warnedBy(attributes));
       if (!outcome.byBreakGlass) return answer;
-      const warning = breakGlassWarning(attributes, ledger.senderOf(attributes), ledger.appVersion());
+      const warning = breakGlassWarning(attributes, ledger.senderOf(attributes));
       return { ...answer, warnings: [warning, ...(answer.warnings ?? [])] };
     }
     case 'refused':

@@ -5,7 +5,6 @@ import { LAST_APPLIED_PATH, type AttestedChange } from '../../src/change/index.t
 import { ChainError } from '../../src/errors/chain-error.ts';
 import type { AdmissionLedger } from '../../src/ports/admission-ledger.ts';
 import type { ChangeAttestation, ChangeAttributes } from '../../src/types/change.ts';
-import { SINCE_VERSION } from '../../src/types/rules.ts';
 import type { Step } from './step.ts';
 
 /** Whole names, because whoever may create a ServiceAccount or a namespace could make one that fits a pattern. */
@@ -15,8 +14,7 @@ const GITOPS_ACCOUNTS = [
 ];
 
 export const lastApplied: Step = ({ review: { change }, deadlineMs }, { ledger }) => {
-  if (change?.lastApplied === undefined || change.dryRun || ledger.appVersion() < SINCE_VERSION.rights)
-    return undefined;
+  if (change?.lastApplied === undefined || change.dryRun) return undefined;
   const { kind, forgotten } = change.lastApplied;
   const isAlone = change.empty || change.attestation.attributes.subresource !== '';
   if (!isAlone && kind !== 'malformed' && forgotten === undefined) return undefined;

@@ -1,4 +1,3 @@
-import { SINCE_VERSION } from '../../src/types/rules.ts';
 import type { Step } from './step.ts';
 
 /** The rest of the time is for the usual steps. */
@@ -6,10 +5,10 @@ const BARRIER_MAX_MS = 500;
 
 /**
  * Reading the chain is no change, so the connection to a node gets no record, unless a policy is about it. A node that may have missed such a policy
- * leaves the request to the chain. So does one under earlier rules, where the node of another webhook may wait for its attestation.
+ * leaves the request to the chain.
  */
 export const nodeConnection: Step = ({ review: { change }, deadlineMs }, { ledger }) => {
-  if (change === undefined || ledger.appVersion() < SINCE_VERSION.nodeConnections) return undefined;
+  if (change === undefined) return undefined;
   const { attestation } = change;
   const isFree = (): boolean =>
     ledger.isNodeConnection?.(attestation.attributes) === true &&

@@ -17,7 +17,7 @@ import { digestsIn, joinDigests, SPLIT_BYTES_MAX, splitDigests } from './digests
  *
  *     0x00 pieces
  *     0x01 leaf u48, deflate of the pieces
- *     0x02 leaf u48, the pieces as digests.ts splits them, without the chain's hash and the digests of that leaf; needs the compact schema
+ *     0x02 leaf u48, the pieces as digests.ts splits them, without the chain's hash and the digests of that leaf
  */
 const plain = 0;
 const deflated = 1;
@@ -55,7 +55,7 @@ interface StoredSources {
 export const plainBlock = (block: Uint8Array): Uint8Array =>
   Buffer.concat([Buffer.of(plain), literalHead(block.length), block]);
 
-export function encodeBlock(height: number, block: Uint8Array, sources: BlockSources, isCompact = false): Uint8Array {
+export function encodeBlock(height: number, block: Uint8Array, sources: BlockSources): Uint8Array {
   const bytes = viewOf(block);
   const pieces: Buffer[] = [];
   let done = 0;
@@ -79,13 +79,13 @@ export function encodeBlock(height: number, block: Uint8Array, sources: BlockSou
     if (at >= 0) take(at, end - offset, () => leafReference(index, offset, end - offset));
   }
   if (done < bytes.length) pieces.push(literalHead(bytes.length - done), bytes.subarray(done));
-  return deflatedRecord(Buffer.concat(pieces), sources, isCompact);
+  return deflatedRecord(Buffer.concat(pieces), sources);
 }
 
-function deflatedRecord(pieces: Buffer, { chain, leaves }: BlockSources, isCompact: boolean): Uint8Array {
+function deflatedRecord(pieces: Buffer, { chain, leaves }: BlockSources): Uint8Array {
   const last = leaves.at(-1);
   if (last !== undefined && last[1].length > 0) {
-    const splits = isCompact && pieces.length <= SPLIT_BYTES_MAX;
+    const splits = pieces.length <= SPLIT_BYTES_MAX;
     const head = Buffer.alloc(7, splits ? SPLIT : deflated);
     head.writeUIntBE(last[0], 1, 6);
     const deflate = (dictionary: Uint8Array) => (text: Buffer) => deflateRawSync(text, { ...settings, dictionary });

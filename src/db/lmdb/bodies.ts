@@ -1,12 +1,11 @@
 import { hash as digest } from 'node:crypto';
 import { ChainError } from '../../errors/chain-error.ts';
-import { chunksIn, decodePieces, encodeBody, encodePieces, PACKED_BYTES_MAX } from './body-record.ts';
+import { chunksIn, decodePieces, encodePieces, PACKED_BYTES_MAX } from './body-record.ts';
 import { buckets } from './bucket-registry.ts';
 import { Chunks } from './chunks.ts';
 import { hashKey, localKey, u48Bytes, writeU48 } from './key.ts';
 import { abbreviate, expand } from './phrases.ts';
 import { fitsRun } from './runs.ts';
-import { isCompact } from './schema.ts';
 import type { Table, Write } from './table.ts';
 import type { Hash } from '../../types/brand.ts';
 
@@ -44,9 +43,9 @@ export class Bodies {
     const { record, writes } = kept === undefined ? this.#encode(bytes) : { record: kept, writes: this.#removal(hash) };
     const { orgs, expiresMs, sealed } = info;
     const json = Buffer.from(JSON.stringify({ orgs, expiresMs, sealed }));
-    writes.push([hashKey('bodyInfo', hash), isCompact(this.#table) ? abbreviate(json) : json]);
+    writes.push([hashKey('bodyInfo', hash), abbreviate(json)]);
     // In the order of their expiry, short bodies fill their pages, and free whole ones.
-    const isWithExpiry = expiresMs !== null && isCompact(this.#table) && fitsRun(record);
+    const isWithExpiry = expiresMs !== null && fitsRun(record);
     if (!isWithExpiry) writes.push([hashKey('body', hash), record]);
     if (expiresMs !== null) writes.push([expiryKey(expiresMs, hash), isWithExpiry ? record : new Uint8Array(0)]);
     // An admission waits for this, and would otherwise wait for all rows of the last blocks too.
@@ -139,7 +138,7 @@ export class Bodies {
   }
 
   #encode(bytes: Uint8Array): { readonly record: Uint8Array; readonly writes: Write[] } {
-    if (!isCompact(this.#table) || bytes.length > PACKED_BYTES_MAX) return { record: encodeBody(bytes), writes: [] };
+    if (bytes.length > PACKED_BYTES_MAX) return { record: bytes, writes: [] };
     if (bytes.length < CHUNKED_FROM_BYTES) return { record: encodePieces([bytes]), writes: [] };
     const { pieces, writes } = this.#chunks.share(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length));
     return { record: encodePieces(pieces), writes };
@@ -154,7 +153,7 @@ export class Bodies {
   }
 
   #isListDamaged(hash: Hash, ids: ReadonlySet<number>): boolean {
-    if (!isCompact(this.#table) || !this.has(hash)) return false;
+    if (!this.has(hash)) return false;
     const bytes = this.get(hash);
     if (bytes !== undefined) return digest('sha256', bytes, 'hex') !== hash;
     // One damaged chunk may spoil thousands of bodies, whose lists are sound.

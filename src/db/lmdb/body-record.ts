@@ -10,12 +10,11 @@ import { joinDigests, splitDigests } from './digests.ts';
  *     0xfe the body bytes as digests.ts splits them, deflated with the dictionary
  *     0xff, then in one of the two forms above: count u32, count times (length of the literal before the chunk u32, chunk u48), all literals
  *
- * The last two need the compact schema. No UTF-8 text has their first bytes.
+ * No UTF-8 text has the first bytes of the last two.
  */
 const FORM = { brotli: 0x01, deflate: 0xfe, pieces: 0xff } as const;
 const COUNT_BYTES = 4;
 const REFERENCE_BYTES = 10;
-const BROTLI_FROM_BYTES = 4096;
 /** Beyond this, deflate's window of 32 KiB no longer reaches from the second object to the first. */
 const DEFLATE_BYTES_MAX = 32 * 1024;
 /** To pack more would take too much time from consensus. Also the limit for what a corrupt value may become. */
@@ -27,13 +26,6 @@ const DEFLATE = { dictionary: BODY_DICTIONARY, level: 6, memLevel: 6, chunkSize:
 
 /** Bytes of a body, or the number of a chunk that has them. */
 export type Piece = Uint8Array | number;
-
-/** In a form that every release reads. */
-export function encodeBody(bytes: Uint8Array): Uint8Array {
-  if (bytes.length < BROTLI_FROM_BYTES || bytes.length > PACKED_BYTES_MAX) return bytes;
-  const small = brotli(bytes);
-  return small.length < bytes.length ? small : bytes;
-}
 
 /** The pieces of a body of at most `PACKED_BYTES_MAX`. */
 export function encodePieces(pieces: readonly Piece[]): Uint8Array {

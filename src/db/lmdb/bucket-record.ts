@@ -12,7 +12,6 @@ const SPLIT = 0xff;
 /** Larger ones are few, and not worth the time. */
 const SPLIT_BUCKET_BYTES_MAX = 4096;
 
-/** For the compact schema. */
 export function encodeStateBucket(bytes: Uint8Array): Uint8Array {
   if (bytes.length > SPLIT_BUCKET_BYTES_MAX) return bytes;
   const split = Buffer.concat([Buffer.of(SPLIT), splitDigests(bytes, abbreviate)]);

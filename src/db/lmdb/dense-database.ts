@@ -1,7 +1,6 @@
 import type { Database, DatabaseRange } from './database.ts';
 import type { Row } from './run-record.ts';
 import { fitsRun, isBucketInRuns, mayBeInRun, Runs, type Change } from './runs.ts';
-import { isCompact } from './schema.ts';
 
 interface Entry {
   readonly key: Buffer;
@@ -12,15 +11,14 @@ interface Entry {
 const RECENT_RUNS_MAX = 48;
 
 /**
- * Under the compact schema, keeps the small rows of growing buckets in runs; callers see rows as before. LMDB splits a full page in the middle unless the
+ * Keeps the small rows of growing buckets in runs; callers see rows as before. LMDB splits a full page in the middle unless the
  * new row is its very last, so such buckets would leave their pages half empty, and repeat their keys in every row.
  *
- * A row is in a run, or on its own if it is large or older than the schema, but never both. Runs change in the transaction of their rows.
+ * A row is in a run, or on its own if it is large or from the first schema, but never both. Runs change in the transaction of their rows.
  */
 export class DenseDatabase implements Database {
   readonly #db: Database;
   readonly #runs: Runs;
-  #isCompact: boolean | undefined;
   /** The last that were read: most readers go through neighbours. */
   #recent: Row[][] = [];
   #writes: (readonly [key: Buffer, value: Buffer | null])[] = [];
@@ -52,7 +50,7 @@ export class DenseDatabase implements Database {
     action();
     const rows = this.#writes;
     this.#writes = [];
-    const writes = this.#usesRuns() ? this.#withRuns(rows) : rows;
+    const writes = this.#withRuns(rows);
     const result = await this.#db.batch(() => {
       for (const [key, value] of writes) {
         if (value === null) this.#db.remove(key);
@@ -60,7 +58,6 @@ export class DenseDatabase implements Database {
       }
     });
     this.#recent = [];
-    if (this.#isCompact === false) this.#isCompact = undefined;
     return result;
   }
 
@@ -84,12 +81,8 @@ export class DenseDatabase implements Database {
     return this.#db.close();
   }
 
-  #usesRuns(): boolean {
-    return (this.#isCompact ??= isCompact(this.#db));
-  }
-
   #hasRuns({ start, end, reverse }: DatabaseRange): boolean {
-    return isBucketInRuns((reverse === true ? end : start)[0]) && this.#usesRuns();
+    return isBucketInRuns((reverse === true ? end : start)[0]);
   }
 
   #withRuns(rows: readonly (readonly [Buffer, Buffer | null])[]): (readonly [Buffer, Buffer | null])[] {
@@ -105,7 +98,7 @@ export class DenseDatabase implements Database {
   }
 
   #fromRun(key: Buffer): Buffer | undefined {
-    if (!mayBeInRun(key) || !this.#usesRuns()) return undefined;
+    if (!mayBeInRun(key)) return undefined;
     const name = key.toString('latin1');
     const spans = (run: Row[]): boolean => (run[0] as Row)[0] <= name && name <= (run.at(-1) as Row)[0];
     const at = this.#recent.findIndex(spans);

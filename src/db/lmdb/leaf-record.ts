@@ -7,8 +7,8 @@ import { joinDigests, splitDigests } from './digests.ts';
  * 2,038 bytes in whole pages. So the payload is decoded, and everything is deflated with a dictionary:
  *
  *     0x00 leaf bytes
- *     0x01 deflate with dictionary 1 of: payload offset u16, payload length u16, leaf bytes with the payload decoded
- *     0x02 the same with dictionary 2, and split as digests.ts says, without the hash of the chain; needs the compact schema
+ *     0x01 deflate with dictionary 1 of: payload offset u16, payload length u16, leaf bytes with the payload decoded; only read
+ *     0x02 the same with dictionary 2, and split as digests.ts says, without the hash of the chain
  *
  * A packed form is taken only if it is smaller and gives back the identical bytes.
  */
@@ -74,14 +74,12 @@ export const SPLIT_DICTIONARY = Buffer.concat([
 /** Level 3 stops at the first match, and would miss the long ones. */
 const SPLIT_SETTINGS = { ...settings, level: 6, dictionary: SPLIT_DICTIONARY };
 
-export function encodeLeaf(leaf: Uint8Array, chain: string, isCompact = false): Uint8Array {
+export function encodeLeaf(leaf: Uint8Array, chain: string): Uint8Array {
   const bytes = Buffer.from(leaf.buffer, leaf.byteOffset, leaf.length);
   const packed = unpackPayload(bytes);
   if (packed.length <= leafBytesMax) {
-    const small = isCompact
-      ? splitDigests(packed, (text) => deflateRawSync(text, SPLIT_SETTINGS), [chain])
-      : deflateRawSync(packed, { ...settings, dictionary });
-    if (small.length < bytes.length) return Buffer.concat([Buffer.of(isCompact ? SPLIT : deflated), small]);
+    const small = splitDigests(packed, (text) => deflateRawSync(text, SPLIT_SETTINGS), [chain]);
+    if (small.length < bytes.length) return Buffer.concat([Buffer.of(SPLIT), small]);
   }
   return plainLeaf(leaf);
 }

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 
-/** Content of the file `lock`. Releases without the kernel's lock read and write it too, and need all of these fields but the last. */
+/** Content of the file `lock`. */
 export interface Holder {
   readonly pid: number;
   readonly host: string;

@@ -19,7 +19,7 @@ const SQLITE_BUSY = 5;
  * Two nodes on one data directory would sign twice. So the kernel holds a lock on a file in it, which every process that sees the file respects, in
  * whatever namespaces, and which ends with its process.
  *
- * A second file names the holder. It is for the message, and for holders that the kernel cannot answer for: those of earlier releases, of another
+ * A second file names the holder. It is for the message, and for holders that the kernel cannot answer for: one on another
  * machine, and one whose locked file was deleted.
  */
 export class ProcessLock {

@@ -2,8 +2,8 @@ import { ChainError } from '../../errors/chain-error.ts';
 import { nameKey } from './key.ts';
 
 /**
- * A schema only adds buckets and forms of values, so this release reads every earlier one as it is, and nothing is converted. The number keeps out
- * earlier releases, which would misread the additions.
+ * A schema only adds buckets and forms of values, so this release reads every earlier one as it is, and nothing is converted. It writes only the
+ * newest forms, and raises the number first, which keeps out the releases that would misread them.
  */
 export const SCHEMA = {
   first: 1,
@@ -22,8 +22,6 @@ export function schemaOf(table: Rows): number | undefined {
   const bytes = table.get(schemaKey);
   return bytes === undefined ? undefined : Buffer.from(bytes).readUInt32BE(0);
 }
-
-export const isCompact = (table: Rows): boolean => schemaOf(table) === SCHEMA.compact;
 
 export function schemaWrite(version: number): readonly [Buffer, Buffer] {
   const bytes = Buffer.alloc(4);

@@ -3,7 +3,6 @@ import { userBindingKey } from '../../execution/state-keys.ts';
 import type { BreakGlassRefundPayload } from '../../modules/emergency/types.ts';
 import { stateDocument } from '../../replica/state-document.ts';
 import type { ClusterId } from '../../types/brand.ts';
-import { SINCE_VERSION } from '../../types/rules.ts';
 import type { Key } from '../ports.ts';
 import type { MainState } from './governance.ts';
 import { BUILT_IN, parseKey, REGISTRY } from './keys.ts';
@@ -17,7 +16,7 @@ export function lastBreakGlassUse(
   key: Key,
 ): Pick<BreakGlassRefundPayload, 'owner' | 'record'> | undefined {
   const parsed = key.startsWith(REGISTRY) ? parseKey(key) : undefined;
-  if (parsed === undefined || main.info().appVersion < SINCE_VERSION.storeUsers) return undefined;
+  if (parsed === undefined) return undefined;
   const { folder, namespace, name } = parsed;
   const [customGroup = '', plural = ''] = folder.split('/');
   const { group, resource } = BUILT_IN.get(folder) ?? { group: customGroup, resource: plural };

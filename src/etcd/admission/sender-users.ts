@@ -10,7 +10,6 @@ import { stateDocument } from '../../replica/state-document.ts';
 import type { OrgId } from '../../types/brand.ts';
 import type { ChangeAttributes } from '../../types/change.ts';
 import type { UsedGrant } from '../../types/grant.ts';
-import { SINCE_VERSION } from '../../types/rules.ts';
 import type { Governance, MainState } from './governance.ts';
 import type { RecentRecord } from './recent-records.ts';
 import { rolloutKey } from '../../modules/admission/grants/rollout.ts';
@@ -28,7 +27,7 @@ export function foreignUserReason(
   main: MainState,
   { policies }: Governance,
 ): string | undefined {
-  const byToken = main.info().appVersion >= SINCE_VERSION.storeUsers ? withTokenGroups(attributes) : undefined;
+  const byToken = withTokenGroups(attributes);
   const needsBinding = policies.some(
     (policy) =>
       !policyMatches(policy.spec, attributes) &&
@@ -86,7 +85,7 @@ function isPersonal(
   // It goes by the user's name alone, and outlasts the rollout.
   if (name === 'helm-storage') return byToken === undefined;
   // The next release begins by deleting a finished hook, whoever applies it.
-  if (name === 'clear' || (name === 'keep' && main.info().appVersion < SINCE_VERSION.rights)) return false;
+  if (name === 'clear') return false;
   if (isObservedOnly(request.group)) return false;
   const { right, isNamed } = GRANTS[name];
   const terms = stateDocument(main, rolloutKey(proposal)) ?? main.proposal(proposal)?.grants;

@@ -4,7 +4,6 @@ import { HELM_RELEASE } from '../../governance/rights.ts';
 import { FORMS_MAX } from '../../schema/limits.ts';
 import type { AttestedContent, ChangeAttributes } from '../../types/change.ts';
 import type { JsonObject } from '../../types/json.ts';
-import { SINCE_VERSION } from '../../types/rules.ts';
 import { objectNameOf, type WatchedObject } from '../drift/tracked-object.ts';
 import { requestOf } from '../watch/normalised-object.ts';
 
@@ -19,7 +18,7 @@ export function attestStored(
     const request = { ...(requestOf(resource, 'UPDATE', object, object) as JsonObject), namespace };
     const { attributes, commitment } = attestRequest(request, context).attestation;
     // Others than the deployers could then restore an earlier state of a release's history.
-    if (attributes.secretType === HELM_RELEASE && context.appVersion >= SINCE_VERSION.addOns) return undefined;
+    if (attributes.secretType === HELM_RELEASE) return undefined;
     const { base, replicas, ignored } = commitment;
     if (typeof base !== 'string') return undefined;
     const content = {

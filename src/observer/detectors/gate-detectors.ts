@@ -157,10 +157,8 @@ function secretHistory({ local, nodeLocal, findings, appVersion }: Deps): Secret
       nodeLocal.json<{ readonly exposed: readonly string[] }>(pathKeysName(secret, sha256))?.exposed ?? [],
     latest: (hook) => findings.latest('webhook', hook),
     // The observer of another company may still run a release that would report this finding as repaired, again and again.
-    isInForce: () => {
-      const isAlone = findings.record()?.observers.length === 1;
-      return (appVersion() ?? Infinity) >= (isAlone ? SINCE_VERSION.confirmedEntries : SINCE_VERSION.stricterFindings);
-    },
+    isInForce: () =>
+      findings.record()?.observers.length === 1 || (appVersion() ?? Infinity) >= SINCE_VERSION.stricterFindings,
     sha256,
   });
 }

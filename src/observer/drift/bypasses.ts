@@ -5,7 +5,6 @@ import { revisionOf } from '../../kube/resource-version.ts';
 import { onlyRestarts } from '../../modules/admission/results/leads-to.ts';
 import type { FoundReason, FoundSnapshots } from '../../modules/findings/types.ts';
 import type { Hash } from '../../types/brand.ts';
-import { SINCE_VERSION } from '../../types/rules.ts';
 import { objectPairOf } from '../watch/normalised-object.ts';
 import type { AcceptedContents } from './accepted-contents.ts';
 import { isBootstrapVersion } from './bootstrap-versions.ts';
@@ -53,7 +52,7 @@ export class Bypasses {
     const [before, after] = version.isDeleted ? [seen ?? earlier, undefined] : [earlier, seen];
     if (version.isDeleted) this.#forget(uid);
     else if (reason === 'no-record' || reason === 'other-content') this.#save(tracked, version, before, after);
-    if (context === undefined || context.appVersion < SINCE_VERSION.rights) return undefined;
+    if (context === undefined) return undefined;
     const kept = async (bytes: Uint8Array): Promise<Hash> => {
       const hash = toHex(context.sha256(bytes)) as Hash;
       await keepBody(hash, bytes, tracked.name);

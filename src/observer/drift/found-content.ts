@@ -1,7 +1,6 @@
 import type { AttestContext } from '../../change/index.ts';
 import { foundContent } from '../../modules/findings/formats.ts';
 import type { AttestedContent } from '../../types/change.ts';
-import { SINCE_VERSION } from '../../types/rules.ts';
 import { attestStored, inAllVersions } from '../baseline/attested-content.ts';
 import type { ObjectVersion } from './tracked-object.ts';
 
@@ -10,7 +9,7 @@ export function contentToRatify(
   { objects, isDeleted }: ObjectVersion,
   context: AttestContext | undefined,
 ): AttestedContent | undefined {
-  if (isDeleted || context === undefined || context.appVersion < SINCE_VERSION.rights) return undefined;
+  if (isDeleted || context === undefined) return undefined;
   // The watches of the served versions answer each observer in another order.
   const served = [...objects].toSorted(([a], [b]) => (a < b ? -1 : 1));
   const content = inAllVersions(served.flatMap(([, shown]) => attestStored(shown, context)?.content ?? []));

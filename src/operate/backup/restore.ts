@@ -76,7 +76,7 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
   release?.();
   if (loss === undefined || options.asReplica === true) return;
   console.log(
-    `All blocks after height ${loss.height} are lost. The node records this loss if the chain has version 8 of the rules or later. Members who have seen one of these blocks must run: kubectl chain trust accept-loss`,
+    `All blocks after height ${loss.height} are lost. The node records this loss in the log as soon as the rules of the chain allow it. Members who have seen one of these blocks must run: kubectl chain trust accept-loss`,
   );
   if (config.engine !== undefined)
     console.log(`If the chain runs on CometBFT, set engine.restartHeight to ${loss.height + 1}.`);
@@ -160,7 +160,7 @@ function planOf(backup: StoredHead, present: PresentHead | undefined, options: R
     throw unsafe(
       'other validators have joined since the backup, and the restored node would extend the log without them',
     );
-  // Before 0.3, --through was the way to let the only node sign again. No peer can decide the heights up to it.
+  // On the only node, --through also accepts the loss, because no peer can decide the heights up to it.
   const accepted = reason ?? (through === undefined ? undefined : `restore --through ${through}`);
   if (accepted !== undefined)
     return { ...withoutLoss, through: height, loss: { height, untilMs: Date.now(), reason: accepted } };

@@ -7,7 +7,6 @@ import type { Application } from '../../ports/application.ts';
 import type { LedgerReader } from '../../ports/ledger-reader.ts';
 import type { Validator } from '../../types/chain.ts';
 import type { Json } from '../../types/json.ts';
-import { SINCE_VERSION } from '../../types/rules.ts';
 import type { SubmitOutcome } from '../pool/submitter.ts';
 import type { PolledDuty } from './poller.ts';
 
@@ -37,8 +36,8 @@ export class EngineReport implements PolledDuty {
 
   async check(): Promise<void> {
     const { app, identity, registered, isCatchingUp, publish, now, warn } = this.#deps;
-    const { height, appVersion } = app.info();
-    if (appVersion < SINCE_VERSION.engines || now() < this.#notBeforeMs || isCatchingUp()) return;
+    const { height } = app.info();
+    if (now() < this.#notBeforeMs || isCatchingUp()) return;
     const self = registered();
     if (self?.voteKey !== identity.vote.publicKey) return;
     const cometbft = this.#configured(self);
@@ -46,7 +45,7 @@ export class EngineReport implements PolledDuty {
     if (canonicalText(cometbft as Json) === canonicalText(reported as Json)) return;
     const outcome = await publish({ height, voteKey: self.voteKey, cometbft });
     this.#notBeforeMs = now() + retryMs;
-    if (outcome.kind === 'rejected')
+    if (outcome.kind === 'rejected' && outcome.code !== 'LEDGER_RULES')
       warn("could not record this node's CometBFT settings on the chain yet", { reason: outcome.message });
   }
 

@@ -2,12 +2,10 @@ import { canonicalJson } from '../../codec/index.ts';
 import { decodeBlock } from '../../ledger/index.ts';
 import { lossClaimKey } from '../../modules/gaps/state-keys.ts';
 import type { LossClaim } from '../../modules/gaps/types.ts';
-import type { Application } from '../../ports/application.ts';
 import type { LedgerReader } from '../../ports/ledger-reader.ts';
 import { parseDocument } from '../../execution/documents.ts';
 import type { NodeDatabase } from '../../db/index.ts';
 import type { ValidatorId } from '../../types/brand.ts';
-import { SINCE_VERSION } from '../../types/rules.ts';
 import type { PolledDuty } from './poller.ts';
 
 /** Node-local value: the losses that the operator accepted and the log does not have yet, oldest first. */
@@ -26,7 +24,7 @@ export const forgetPendingLosses = (local: NodeDatabase['local']): Promise<void>
 
 interface Deps {
   readonly self: ValidatorId;
-  readonly app: Pick<Application, 'info'> & Pick<LedgerReader, 'stateGet'>;
+  readonly app: Pick<LedgerReader, 'stateGet'>;
   readonly store: Pick<NodeDatabase, 'local' | 'block'>;
   readonly publish: (claim: LossClaim) => Promise<unknown>;
 }
@@ -44,7 +42,7 @@ export class LossReport implements PolledDuty {
   async check(): Promise<void> {
     const { self, app, store, publish } = this.#deps;
     const [loss, ...later] = this.#pending;
-    if (loss === undefined || app.info().appVersion < SINCE_VERSION.dataLosses) return;
+    if (loss === undefined) return;
     const claimed = app.stateGet(lossClaimKey(self));
     if (claimed !== undefined && parseDocument<LossClaim>(claimed).height >= loss.height) {
       this.#pending = later;

@@ -25,6 +25,8 @@ interface Deps {
   readonly key: RotatingKey;
   readonly app: Pick<Application, 'info' | 'signedHere'> & Pick<LedgerReader, 'joiners'>;
   readonly submitter: Pick<Submitter, 'submit'>;
+  /** Throws LEDGER_RULES if these rules do not know the transaction. */
+  readonly checkRules: (appVersion: number, payload: Payload) => void;
   readonly log: Logger;
 }
 
@@ -45,7 +47,7 @@ export class OwnTransactions {
   async submit(content: Unsigned<Payload>): Promise<SubmitOutcome> {
     // While the key changes, only the change itself is signed; everything else waits and is signed with the next key.
     if (content.kind !== 'key-rotation') await this.gate.opened;
-    const { chain, self, app, submitter, log } = this.#deps;
+    const { chain, self, app, submitter, checkRules, log } = this.#deps;
     const nowMs = Date.now();
     const payload = {
       v: 1,
@@ -57,9 +59,11 @@ export class OwnTransactions {
     } as Payload;
     let outcome: SubmitOutcome;
     try {
+      // The duties of a node do not ask for the version of the rules, so what these cannot read yet is held back here.
+      checkRules(app.info().appVersion, payload);
       outcome = await submitter.submit(this.sign(payload), nowMs + waitMs, 'inclusion');
     } catch (error) {
-      if (!isChainError(error, 'NODE_NOT_READY')) throw error;
+      if (!isChainError(error, 'NODE_NOT_READY') && !isChainError(error, 'LEDGER_RULES')) throw error;
       outcome = { kind: 'rejected', code: error.code, message: error.message };
     }
     if (outcome.kind === 'rejected')

@@ -24,12 +24,6 @@ function update(version: number, data: object = BUNDLE, oldData = data): string 
   return JSON.stringify({ change, salts: hashOf(`salt ${version}`) });
 }
 
-async function compactStore(dir = temporaryFolder()): Promise<NodeDatabase> {
-  const store = await opened(dir);
-  await store.useCompactSchema();
-  return store;
-}
-
 let lastExpiryMs = 0;
 const put = (store: NodeDatabase, text: string): Promise<void> =>
   store.putBody(hashOf(text), Buffer.from(text), { orgs: [], expiresMs: (lastExpiryMs += 1) });
@@ -59,7 +53,7 @@ test.each([
   ['other alphabets', update(1, { text: `${noise('x', 5_000)}äö€😀`.repeat(3) })],
   ['more than is packed', 'a'.repeat(4 * 1024 * 1024 + 1)],
 ])('a body of %s is read as it was written', async (_what, text) => {
-  const store = await compactStore();
+  const store = await opened(temporaryFolder());
   await put(store, text);
   expect(isWhole(store, text)).toBe(true);
   expect([...chunkProblems(store.table)]).toEqual([]);
@@ -73,7 +67,7 @@ test.each([
     8_000,
   ],
 ])('%s of a large object stores only what has changed', async (_what, data, bytesMax) => {
-  const store = await compactStore();
+  const store = await opened(temporaryFolder());
   await put(store, update(1));
   const before = storedBytes(store);
   await put(store, update(2, data, BUNDLE));
@@ -82,7 +76,7 @@ test.each([
 });
 
 test('a chunk stays for the last body that has it, also if writes share a transaction or repeat', async () => {
-  const store = await compactStore();
+  const store = await opened(temporaryFolder());
   const other = update(4, { other: noise('other', 20_000) });
   const texts = [update(1), update(2), update(3), other];
   await Promise.all([...texts, ...texts].map((text) => put(store, text)));
@@ -95,7 +89,7 @@ test('a chunk stays for the last body that has it, also if writes share a transa
 
 test('an erasure leaves no byte that only the erased bodies had, and all that others have', async () => {
   const dir = temporaryFolder();
-  const store = await compactStore(dir);
+  const store = await opened(dir);
   await put(store, update(1));
   const kept = valuesOf(store, 'body', 'bodyExpiry', 'chunk', 'chunkUse');
   const erased = [2, 3].map((version) => update(version, { ...BUNDLE, personal: noise('personal', 20_000) }));
@@ -115,7 +109,7 @@ test('an erasure leaves no byte that only the erased bodies had, and all that ot
 });
 
 test('a damaged chunk spoils no later body, which repairs it', async () => {
-  const store = await compactStore();
+  const store = await opened(temporaryFolder());
   await put(store, update(1));
   await store.table.write([[numberKey('chunk', 3), Buffer.from('damaged')]]);
   expect(store.getBody(hashOf(update(1)))).toBeUndefined();
@@ -124,7 +118,7 @@ test('a damaged chunk spoils no later body, which repairs it', async () => {
 });
 
 test('a body that is stored again after damage is counted once', async () => {
-  const store = await compactStore();
+  const store = await opened(temporaryFolder());
   await put(store, update(1));
   await store.table.write([[numberKey('chunk', 3), null]]);
   await put(store, update(1));
@@ -140,7 +134,7 @@ test.each<[string, TableWrite]>([
   ],
   ['no chunk has this hash', [hashKey('chunkId', hashOf('other')), Buffer.of(0, 0, 0, 0, 0, 3)]],
 ])('fsck says of a chunk: %s', async (detail, damage) => {
-  const store = await compactStore();
+  const store = await opened(temporaryFolder());
   await Promise.all([put(store, update(1)), put(store, update(2))]);
   await store.table.write([damage]);
   expect([...chunkProblems(store.table)].map((problem) => problem.detail)).toContain(detail);
@@ -150,7 +144,7 @@ test.each([
   ['cannot be decoded', Buffer.of(0xff, 0xfe, 0xff)],
   ['names a chunk of another body', encodePieces([1])],
 ])('a body whose list of pieces %s releases its own chunks, and no others', async (_what, record) => {
-  const store = await compactStore();
+  const store = await opened(temporaryFolder());
   const damaged = update(2, { personal: noise('personal', 20_000) });
   await put(store, update(1));
   await store.putBody(hashOf(damaged), Buffer.from(damaged), { orgs: [], expiresMs: null });

@@ -86,25 +86,15 @@ test('any bytes come back from their digests and the rest', async () => {
   await fc.assert(property, { seed: 53, numRuns: 30 });
 });
 
-async function chainOf(blocks: number, compactFrom: number): Promise<NodeDatabase> {
+async function chainOf(blocks: number): Promise<NodeDatabase> {
   const store = await opened(temporaryFolder());
   const chain = new RealChain(store);
-  for (let height = 1; height <= blocks; height++) {
-    if (height === compactFrom) await store.useCompactSchema();
-    await chain.commit(1);
-  }
+  for (let height = 1; height <= blocks; height++) await chain.commit(1);
   return store;
 }
 
-test('a chain that changes its schema has the same blocks, and fsck finds nothing', async () => {
-  const [first, mixed] = await Promise.all([chainOf(30, Infinity), chainOf(30, 10)]);
-  const blocks = (store: NodeDatabase) => Array.from({ length: 30 }, (_, i) => hex(store.block(i + 1)));
-  expect(blocks(mixed)).toEqual(blocks(first));
-  expect([...checkDatabase(mixed, ledgerFunctions)]).toEqual([]);
-});
-
 test('fsck names a damaged run and what is lost with it, and nothing is written over it', async () => {
-  const store = await chainOf(3, 1);
+  const store = await chainOf(3);
   const key = Buffer.concat([Buffer.of(buckets.run.number), numberKey('certificate', 1)]);
   await store.table.write([[key, store.table.get(key)?.subarray(0, -1) ?? null]]);
   const problems = [...checkDatabase(store, ledgerFunctions)].map(({ code, where }) => `${code} ${where}`);

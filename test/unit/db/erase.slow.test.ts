@@ -3,13 +3,15 @@ import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { copyDatabase, openDatabaseForReading, type NodeDatabase } from '../../../src/db/index.ts';
-import { encodeBody } from '../../../src/db/lmdb/body-record.ts';
+import { encodePieces } from '../../../src/db/lmdb/body-record.ts';
 import { blockOf, chain, hashOf, opened, temporaryFolder } from './fixture.ts';
 import { runAndKill } from './killed-child.ts';
 
 /** The files below `dir` that have any part of the stored form of a body. */
-function filesWith(dir: string, text: string): string[] {
-  const stored = Buffer.from(encodeBody(Buffer.from(text)));
+const filesWith = (dir: string, text: string): string[] =>
+  filesWithBytes(dir, Buffer.from(encodePieces([Buffer.from(text)])));
+
+function filesWithBytes(dir: string, stored: Buffer): string[] {
   const parts = [0, stored.length >> 1, stored.length - 32].map((at) => stored.subarray(at, at + 32));
   const files = readdirSync(dir, { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.mdb'));
   return files.filter((name) => parts.some((part) => readFileSync(join(dir, name)).includes(part)));
@@ -37,10 +39,11 @@ test.each([
   await put(store, text);
   const others = await fill(store);
   await store.putBody(hashOf(text), Buffer.from(text), { orgs: ['beta'], expiresMs: 5, sealed });
-  expect([text, sealed].map((each) => filesWith(dir, each))).toEqual([['db/data.mdb'], ['db/data.mdb']]);
+  const files = (): string[][] => [filesWith(dir, text), filesWithBytes(dir, Buffer.from(sealed))];
+  expect(files()).toEqual([['db/data.mdb'], ['db/data.mdb']]);
   await store.eraseBodies([hashOf(text)]);
   await fill(store);
-  expect([text, sealed].flatMap((each) => filesWith(dir, each))).toEqual([]);
+  expect(files().flat()).toEqual([]);
   expect([store.getBody(hashOf(text)), store.expiredBodies(9, 9)]).toEqual([undefined, []]);
   await store.close();
   const again = await opened(dir);
@@ -120,9 +123,10 @@ test('P3: after kill -9 during erasures every durable block is there, and the er
     const heights = said.map(Number).filter(Number.isInteger);
     expect(store.lastHeight()).toBeGreaterThanOrEqual(Math.max(...heights));
     for (let at = 1; at <= store.lastHeight(); at++) expect(store.state(at)).toEqual(blockOf(at).state);
-    await store.eraseBodies(said.filter((line) => line.startsWith('personal')).map(hashOf));
+    const texts = said.filter((line) => line.startsWith('personal'));
+    await store.eraseBodies(texts.map(hashOf));
     expect(readdirSync(join(dir, 'db'))).toEqual(['data.mdb', 'lock.mdb']);
-    expect(readFileSync(join(dir, 'db', 'data.mdb')).includes('personal data')).toBe(false);
+    expect(texts.flatMap((text) => filesWith(dir, text))).toEqual([]);
     await store.close();
   }
 });

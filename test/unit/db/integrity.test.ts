@@ -22,7 +22,7 @@ beforeAll(async () => {
   const store = await openDatabase(healthy, { chain });
   const blocks = new RealChain(store);
   for (let height = 1; height <= heights; height++) await blocks.commit(2);
-  await store.putBody(hashOf('a body'), Buffer.from('a body'), { orgs: ['alpha'], expiresMs: 5 });
+  await store.putBody(hashOf('a body'), Buffer.from('a body'), { orgs: ['alpha'], expiresMs: null });
   await store.putBody(hashOf(longBody), Buffer.from(longBody), { orgs: ['alpha'], expiresMs: 5 });
   await store.close();
 });

@@ -33,8 +33,8 @@ test('the leaf of a mutation takes about half of its bytes, far from the size th
   }
 });
 
-test('a compact leaf does not repeat the hash of its chain', () => {
-  const record = encodeLeaf(leafOf(1), CHAIN, true);
+test('a stored leaf does not repeat the hash of its chain', () => {
+  const record = encodeLeaf(leafOf(1), CHAIN);
   expect(Buffer.from(record).includes(CHAIN, 'hex')).toBe(false);
   expect(Buffer.from(decodeLeaf(1, record, CHAIN))).toEqual(Buffer.from(leafOf(1)));
 });

@@ -22,14 +22,14 @@ const HEADER_BYTES = 24;
 /** Distinguishes a slow read from one that never ends. */
 const SILENCE_MS = 5_000;
 
-/** A valid store of some hundred pages. */
+/** A valid store of some hundred pages. The keys are in no bucket whose rows are packed into runs. */
 async function filled(): Promise<{ dir: string; db: string; file: string }> {
   const dir = temporaryFolder();
   const store = await openDatabase(dir, { chain });
   for (let i = 0; i < ENTRIES; i += 500)
     await store.table.write(
       Array.from({ length: 500 }, (_, j) => [
-        Buffer.from(`\u0005key-${String(i + j).padStart(6, '0')}`),
+        Buffer.from(`\u007fkey-${String(i + j).padStart(6, '0')}`),
         Buffer.alloc(100, j),
       ]),
     );

@@ -96,7 +96,6 @@ describe('a committed block', () => {
 
   test('is packed on the disk, and reads the same before and after', async () => {
     const store = await opened(temporaryFolder());
-    await store.useCompactSchema();
     const [block, bytes] = [blockOf(1), Buffer.from(`"${hashOf('repeated')}",`.repeat(20))];
     const writes = { ...block.writes, leaves: [[0, bytes]] as const, buckets: [[1, bytes]] as const };
     const read = () => [store.block(1), store.readLeaf(0), store.readBucket(1)].map((one) => Buffer.from(one ?? []));

@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import { APP_VERSION_NEWEST } from '../../../src/ledger/app-version.ts';
 import { encodeEnvelope, preAuthEncoding } from '../../../src/codec/index.ts';
 import { keyIdOf } from '../../../src/crypto/index.ts';
 import { signRequest } from '../../../src/client/signed-request.ts';
@@ -12,8 +11,8 @@ const certificate = hashOf('certificate');
 const content = new Uint8Array([1]);
 
 /** A node that has every body; eve is an operator. */
-function nodeOf(appVersion = APP_VERSION_NEWEST) {
-  const genesis = genesisOf({ appVersion });
+function nodeOf() {
+  const genesis = genesisOf();
   const orgs = genesis.orgs.map((one) => ({
     ...one,
     members: one.members.map((member) =>
@@ -38,8 +37,7 @@ function nodeOf(appVersion = APP_VERSION_NEWEST) {
   return { chain, read, backend };
 }
 
-test('P5: contents are for members and auditors from version 4 of the rules on, and never for a frozen key', async () => {
-  expect(await nodeOf(3).read('eve')).toBe(content);
+test('P5: contents are for members and auditors, and never for a frozen key', async () => {
   const { chain, read } = nodeOf();
   await expect(read('eve')).rejects.toMatchObject({ code: 'GOVERNANCE_ROLE' });
   expect(await read('ann')).toBe(content);

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import pino from 'pino';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { APP_VERSION_NEWEST } from '../../../src/ledger/app-version.ts';
+import { APP_VERSION_NEWEST, APP_VERSION_OLDEST_SERVED } from '../../../src/ledger/app-version.ts';
 import { ONLY_DRAINS } from '../../../src/governance/free-writes.ts';
 import { expectedHooksKey } from '../../../src/modules/findings/state-keys.ts';
 import { createMetrics } from '../../../src/replica/metrics.ts';
@@ -59,7 +59,7 @@ beforeEach(() => {
     config: { cluster },
     cluster,
     self: { id: 'alpha', org: 'alpha' },
-    host: { app, store, mesh },
+    host: { app, store, mesh, catchingUpTo: null },
     duty,
     own: { submit: async (payload: unknown) => said.push(payload) },
     clusterKeys: { get: () => undefined },
@@ -92,6 +92,19 @@ test('a node without its kubeconfig runs, reports this, and observes when the fi
   writeFileSync(join(folder, 'config'), 'clusters: [');
   await service.start();
   expect(looks()[0]).toContain('observer kubeconfig');
+  expect(looks().length).toBeGreaterThan(5);
+});
+
+test('P4 under old rules the observer waits for the vote, and then starts without a restart', async () => {
+  appVersion = APP_VERSION_OLDEST_SERVED - 1;
+  writeFileSync(join(folder, 'config'), kubeconfig('https://127.0.0.1:1'));
+  await startWithFakeClock();
+  await vi.advanceTimersByTimeAsync(30_000);
+  expect(looks()).toEqual([expect.stringMatching(/^observer .*kubectl chain propose upgrade$/)]);
+  expect(service.problems()).toHaveLength(1);
+  appVersion = APP_VERSION_OLDEST_SERVED;
+  await vi.advanceTimersByTimeAsync(10_000);
+  await vi.waitFor(() => expect(looks()[0]).toBe('observer '), { timeout: 20_000 });
   expect(looks().length).toBeGreaterThan(5);
 });
 
@@ -145,7 +158,7 @@ test('while the cluster has a release, the log says whether this observer sees i
 
 test.each([
   ['all', APP_VERSION_NEWEST, [{ sees: false }]],
-  ['all', 8, []],
+  ['all', APP_VERSION_OLDEST_SERVED - 1, [{ sees: false }]],
   ['governed', APP_VERSION_NEWEST, []],
 ] as const)(
   'P4 without a release, a blind observer with failClosed %s under rules %i says %j',

@@ -2,7 +2,6 @@ import { expect, test, vi } from 'vitest';
 import { ByteReader, ByteWriter } from '../../../src/codec/index.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import { ReadIndex } from '../../../src/replica/read-index.ts';
-import { encodeProgress } from '../../../src/replica/signing/signing-fence.ts';
 import type { ValidatorId } from '../../../src/types/brand.ts';
 import { alone } from '../state-machine/test-chain.ts';
 import { hosted } from './hosted.ts';
@@ -19,7 +18,6 @@ const hung: Peer = () => new Promise(() => undefined);
 const refusing =
   (code: string): Peer =>
   async (method) => {
-    if (method === 'progress') return encodeProgress(undefined);
     throw new ChainError('NET_REFUSED', { peer: '', method, code, detail: '' });
   };
 
@@ -38,7 +36,6 @@ function alphaWith(beta: Peer, gamma: Peer, delta: Peer) {
 test.each([
   ['one peer hangs', true, at(0), hung],
   ['one peer names a height that does not exist', true, at(0), at(1e9)],
-  ['the quorum needs a peer of an earlier release', true, refusing('API_NOT_FOUND'), hung],
   ['the quorum needs a peer that has lost its data', false, refusing('NODE_NOT_READY'), hung],
   ['only one peer denies that there are newer blocks', false, at(9), at(9)],
 ])('a read is confirmed if %s: %s', async (_, isCurrent, gamma, delta) => {

@@ -36,7 +36,7 @@ function request(user: string, value: string | undefined, image = 'v1', namespac
 async function outcomeOf({ app }: TestChain, sent: Plain): Promise<string> {
   const { appVersion } = app.info();
   const change = attestRequest(sent, { ...context, keys, cluster: CLUSTER, appVersion });
-  const ledger = { ...app, appVersion: () => appVersion, readBarrier: async () => true };
+  const ledger = { ...app, readBarrier: async () => true };
   const shared = { ledger, records: new ScriptedRecords() } as unknown as StepContext;
   const state = { review: { change } as ReadReview, deadlineMs: Infinity };
   try {
@@ -103,11 +103,9 @@ describe('P1 a write of only the annotation', () => {
     expect(await outcomeOf(made.chain, request('ci', '{}'))).toBe(IN_USE);
   });
 
-  test.each(['{', '[]'])('with the value %s is refused for a governed object, from rules 10 on', async (value) => {
-    const earlier = newChain({ appVersion: SINCE_VERSION.rights - 1 }).chain;
+  test.each(['{', '[]'])('with the value %s is refused for a governed object', async (value) => {
     expect(await outcomeOf(governed().chain, request('ci', value))).toBe('WEBHOOK_LAST_APPLIED_MALFORMED');
     expect(await outcomeOf(governed().chain, request('ci', value, 'v1', 'dev'))).toBe(RECORDED);
-    expect(await outcomeOf(earlier, request('mallory', value))).toBe(RECORDED);
   });
 });
 

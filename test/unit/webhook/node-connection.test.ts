@@ -1,6 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { isNodeConnection } from '../../../src/change/index.ts';
-import { APP_VERSION_NEWEST } from '../../../src/ledger/app-version.ts';
 import type { OrgId, ValidatorId } from '../../../src/types/brand.ts';
 import type { ChangeAttributes } from '../../../src/types/change.ts';
 import { review } from '../change/reviews.ts';
@@ -13,7 +12,6 @@ const VALIDATORS = [
 ];
 const USUAL = {
   isNodeConnection: (request: ChangeAttributes) => isNodeConnection(request, { chainNamespace: 'chain' }, VALIDATORS),
-  appVersion: () => APP_VERSION_NEWEST,
 };
 
 let certificates: Certificates;
@@ -41,7 +39,6 @@ test.each<[string, boolean, object, Partial<ScriptedLedger>]>([
   ],
   ['a pod that a policy warns of', true, {}, { warned: [{ policy: 'p', approvals: 1 }] }],
   ['a node that may have missed a policy', true, {}, { readBarrier: () => Promise.resolve(false) }],
-  ['a node under rules 8', true, {}, { appVersion: () => 8 }],
 ])('P1 the chain decides on a connection to %s: %s', async (_, isDecided, target, state) => {
   const { ledger, port } = running;
   const { evaluation, warned, readBarrier } = new ScriptedLedger();

@@ -82,7 +82,6 @@ test("with an applier, a rollback and Helm's Secret count only for the deployer'
 });
 
 test.each([
-  ['ann@alpha', SINCE_VERSION.grants, 'recorded'],
   ['ann@alpha', SINCE_VERSION.rights, 'keep grant of ann@alpha, who is not bound to gamma'],
   [ACCOUNT, SINCE_VERSION.rights, 'recorded'],
 ])("drift repair by %s under rules %i, at another organisation's API server: %s", async (user, appVersion, verdict) => {
@@ -102,13 +101,12 @@ test.each([
 });
 
 test.each([
-  ['its name', { users: [ACCOUNT] }, SINCE_VERSION.storeUsers, 'recorded'],
-  ['its name', { users: [ACCOUNT] }, SINCE_VERSION.storeUsers - 1, 'not bound to gamma'],
-  ['a group that no token has', { groups: ['admins'] }, SINCE_VERSION.storeUsers, 'not bound to gamma'],
+  ['its name', { users: [ACCOUNT] }, 'recorded'],
+  ['a group that no token has', { groups: ['admins'] }, 'not bound to gamma'],
 ])(
-  "a ServiceAccount that is exempt by %s (%j), under rules %i, at another organisation's API server: %s",
-  async (_what, exempt, appVersion, verdict) => {
-    const signer = await Signer.start([{ match: [{ namespaces: ['shop'] }], exclude: [exempt] }], { appVersion });
+  "a ServiceAccount that is exempt by %s (%j), at another organisation's API server: %s",
+  async (_what, exempt, verdict) => {
+    const signer = await Signer.start([{ match: [{ namespaces: ['shop'] }], exclude: [exempt] }]);
     expect(await signer.review('configmaps', null, map, { user: ACCOUNT, groups: ['admins'] })).toBe('ADMITTED');
     expect(await signer.verdict(MAP, map)).toContain(verdict);
   },

@@ -3,7 +3,6 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { createStoreRules } from '../../../../src/etcd/admission/rules.ts';
 import type { CheckedStore, StoreRules } from '../../../../src/etcd/ports.ts';
 import type { OrgId } from '../../../../src/types/brand.ts';
-import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import { decideByAll } from '../../modules/committee/member-keys.ts';
 import { CLUSTER, hashOf, ORGS } from '../../state-machine/test-chain.ts';
 import { objectOf, Signer } from './signer.ts';
@@ -65,12 +64,11 @@ test('a new policy governs at once, but for 15 seconds no sender is reported', a
 });
 
 test.each([
-  ['a use of break-glass', SINCE_VERSION.storeUsers, 'shop', false, 1],
-  ['no use that another write has stored', SINCE_VERSION.storeUsers, 'shop', true, 0],
-  ['nothing for a change that needed no break-glass', SINCE_VERSION.storeUsers, 'other', false, 0],
-  ['nothing under earlier rules', SINCE_VERSION.storeUsers - 1, 'shop', false, 0],
-])('a refused write gives back %s', async (_what, appVersion, namespace, isUsed, refunds) => {
-  const signer = await Signer.start([SHOP], { appVersion });
+  ['a use of break-glass', 'shop', false, 1],
+  ['no use that another write has stored', 'shop', true, 0],
+  ['nothing for a change that needed no break-glass', 'other', false, 0],
+])('a refused write gives back %s', async (_what, namespace, isUsed, refunds) => {
+  const signer = await Signer.start([SHOP]);
   const match = [{ resources: [{ group: '', resource: 'configmaps' }], namespaces: ['shop'] }];
   const open = { cluster: CLUSTER, match, incident: 'INC-7', forMs: 1_800_000, uses: 1 };
   signer.chain.run({ kind: 'breakglass', org: 'alpha' as OrgId, member: 'ann', nonce: 'open', open });

@@ -1,15 +1,15 @@
 import { expect, test } from 'vitest';
 import { attestRequest, deriveClusterKeys, type AttestContext } from '../../../../src/change/index.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { contentToRatify } from '../../../../src/observer/drift/found-content.ts';
 import type { ObjectVersion, WatchedObject } from '../../../../src/observer/drift/tracked-object.ts';
 import { requestOf } from '../../../../src/observer/watch/normalised-object.ts';
 import type { ClusterId } from '../../../../src/types/brand.ts';
-import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 
 const { sha256, hmacSha256 } = nativeBackend;
 const keys = deriveClusterKeys(new Uint8Array(32).fill(7), sha256, hmacSha256);
-const appVersion = SINCE_VERSION.rights;
+const appVersion = APP_VERSION_NEWEST;
 const context: AttestContext = { cluster: 'main' as ClusterId, keys, sha256, hmacSha256, appVersion };
 
 const widget = (version: string): WatchedObject => ({
@@ -39,7 +39,6 @@ test('the content of a found version is what a write of it in any served version
   expect(contentToRatify(versionOf('v2', 'v1'), context)).toEqual({ forms: forms.map(String).toSorted(), replicas: 3 });
 });
 
-test('a deletion has no content, and nothing has one before rules 10', () => {
+test('a deletion has no content', () => {
   expect(contentToRatify({ ...versionOf('v1'), isDeleted: true }, context)).toBeUndefined();
-  expect(contentToRatify(versionOf('v1'), { ...context, appVersion: appVersion - 1 })).toBeUndefined();
 });

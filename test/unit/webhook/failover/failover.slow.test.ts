@@ -17,7 +17,7 @@ import {
 } from '../../../../webhook/failover/failover.ts';
 
 const CHILD = fileURLToPath(new URL('child-backend.ts', import.meta.url));
-const MAIN = fileURLToPath(new URL('../../../../webhook/failover-main.ts', import.meta.url));
+const MAIN = fileURLToPath(new URL('../../../../cmd/chain-node.ts', import.meta.url));
 let certificates: ServerCertificates;
 let others: ServerCertificates;
 
@@ -450,13 +450,13 @@ test('invalid options are refused', async () => {
   await expect(start([backendAt(1)], { probeIntervalMs: 10, probeTimeoutMs: 20 })).rejects.toThrowError(RangeError);
 });
 
-test('P9: webhook/failover-main.ts with a file prints where it listens, forwards, and ends on SIGTERM', async () => {
+test('chain-node failover with a file prints where it listens, forwards, and ends on SIGTERM', async () => {
   const node = await startNode('node');
   const directory = mkdtempSync(join(tmpdir(), 'failover-'));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   const file = join(directory, 'config.json');
   writeFileSync(file, JSON.stringify({ listenHost: '127.0.0.1', listenPort: 0, backends: [node.backend] }));
-  const child = spawn(process.execPath, [MAIN, file], { stdio: ['ignore', 'pipe', 'inherit'] });
+  const child = spawn(process.execPath, [MAIN, 'failover', '--config', file], { stdio: ['ignore', 'pipe', 'inherit'] });
   onTestFinished(() => void child.kill('SIGKILL'));
   let output = '';
   child.stdout.on('data', (chunk: Buffer) => (output += chunk.toString()));
@@ -468,7 +468,9 @@ test('P9: webhook/failover-main.ts with a file prints where it listens, forwards
   child.kill('SIGTERM');
   expect(await once(child, 'exit')).toEqual([0, null]);
   writeFileSync(file, '{"listenHost":"127.0.0.1","listenPort":0}');
-  const refused = spawn(process.execPath, [MAIN, file], { stdio: ['ignore', 'ignore', 'pipe'] });
+  const refused = spawn(process.execPath, [MAIN, 'failover', '--config', file], {
+    stdio: ['ignore', 'ignore', 'pipe'],
+  });
   let complaint = '';
   refused.stderr.on('data', (chunk: Buffer) => (complaint += chunk.toString()));
   expect(await once(refused, 'exit')).toEqual([1, null]);

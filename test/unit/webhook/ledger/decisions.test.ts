@@ -7,7 +7,7 @@ import { refusedAnswer } from '../../../../webhook/refusal/answer.ts';
 import { decideByAll, removal } from '../../modules/committee/member-keys.ts';
 import { emergencyGenesis, engageBrake } from '../../modules/emergency/acts.ts';
 import { applied, chainOf, leading, SPEC } from '../../modules/admission/results/results.ts';
-import { alone, hashOf, ORGS, type TestChain } from '../../state-machine/test-chain.ts';
+import { alone, changeOf, hashOf, ORGS, type TestChain } from '../../state-machine/test-chain.ts';
 import { hookOf, type Deps } from './test-ledger.ts';
 
 const tx = hashOf('tx');
@@ -146,4 +146,15 @@ test('an applier who has left is told that the change needs a new proposal', asy
   expect(answer && answer.refusal?.message).toContain(
     'needs a new proposal: user ann@delta has lost the right to apply it, because a member has left (GOVERNANCE_OTHER_APPLIER)',
   );
+});
+
+test('the gate of a chain on the first rules still decides, and its refusal names only the upgrade', async () => {
+  const chain = alone({ appVersion: 1 }).ready();
+  const { decide } = hookOf(chain);
+  expect(await decide(changeOf('v1', { namespace: 'dev' }))).toMatchObject({ kind: 'admitted' });
+  const change = changeOf('v1');
+  const outcome = await decide(change);
+  const answer =
+    outcome.kind === 'refused' && refusedAnswer({ ...change, admissionUid: '' }, outcome, chain.app.info());
+  expect(answer && answer.refusal?.message.match(/kubectl chain .*/g)).toEqual(['kubectl chain propose upgrade']);
 });

@@ -1,5 +1,4 @@
 import { beforeEach, expect, test } from 'vitest';
-import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { refusedControllerWarnings } from '../../../../cmd/kubectl-chain/installation/status/refused-controllers.ts';
 import { roleEntry } from '../../../../src/governance/controllers/roles.ts';
 import type { Policy } from '../../../../src/governance/policy.ts';
@@ -7,7 +6,6 @@ import { refusedCondition } from '../../../../src/notify/refused-controllers.ts'
 import type { AdmissionOutcome } from '../../../../src/ports/admission-ledger.ts';
 import type { OperatorWrites } from '../../../../src/types/chain.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
-import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import { RefusedControllers } from '../../../../webhook/ledger/refused-controllers.ts';
 import { governing } from '../../governance/governed-namespace.ts';
 import { attributesOf } from '../../state-machine/test-chain.ts';
@@ -16,15 +14,14 @@ type Write = Partial<ChangeAttributes>;
 const BINDING: Write = { operation: 'CREATE', group: '', resource: 'pods', subresource: 'binding' };
 const KEDA = 'system:serviceaccount:keda:operator';
 
-let state: { policies: readonly Policy[]; operators: OperatorWrites[]; appVersion: number; nowMs: number };
+let state: { policies: readonly Policy[]; operators: OperatorWrites[]; nowMs: number };
 let controllers: RefusedControllers;
 beforeEach(() => {
-  state = { policies: [governing('shop')], operators: [], appVersion: APP_VERSION_NEWEST, nowMs: 0 };
+  state = { policies: [governing('shop')], operators: [], nowMs: 0 };
   controllers = new RefusedControllers({
     isMember: (user) => user === 'alice',
     policies: () => state.policies,
     operators: () => state.operators,
-    appVersion: () => state.appVersion,
     now: () => state.nowMs,
   });
 });
@@ -79,12 +76,10 @@ test.each<[string, Write, string?]>([
   expect(commands()).toEqual([]);
 });
 
-test('the role of autoscaler is for whoever reports on autoscalers, under rules that have it', () => {
+test('the role of autoscaler is for whoever reports on autoscalers', () => {
   decide({ group: 'autoscaling', resource: 'horizontalpodautoscalers', subresource: 'status' }, 1, 'admitted');
   decide({}, 10);
   expect(commands()).toEqual(['propose cluster --autoscaler cloud']);
-  state.appVersion = 9;
-  expect(commands()).toEqual(['propose exemption --actor cloud --refused']);
 });
 
 test.each<[string, () => unknown]>([
@@ -128,13 +123,9 @@ test('a rejection ends the report of its write, unless a scheduler sent it', () 
   expect(controllers.current().map(({ user }) => user)).toEqual(['cloud']);
 });
 
-test.each([
-  [SINCE_VERSION.addOns - 1, 'exemption'],
-  [SINCE_VERSION.addOns, 'impersonated'],
-])('under rules %i, a ServiceAccount without a token is reported with the need %s', (appVersion, needs) => {
-  state.appVersion = appVersion;
+test('a ServiceAccount without a token is reported as impersonated', () => {
   decide({ user: KEDA });
-  expect(controllers.current()).toMatchObject([{ needs }]);
+  expect(controllers.current()).toMatchObject([{ needs: 'impersonated' }]);
 });
 
 test('whoever reports on autoscalers needs an exemption for any write but a scaling', () => {

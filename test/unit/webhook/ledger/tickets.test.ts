@@ -1,7 +1,6 @@
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { readTicketReply, readTicketRequest, ticketRequest } from '../../../../src/codec/ticket-request.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
-import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import type { OrgId, ValidatorId } from '../../../../src/types/brand.ts';
 import type { ProposedChange } from '../../../../src/modules/proposals/types.ts';
 import { TicketService } from '../../../../webhook/ledger/tickets.ts';
@@ -42,7 +41,6 @@ function node(org: string, disk = new Disk()) {
     cluster: CLUSTER,
     org: org as OrgId,
     reader: chain.app,
-    appVersion: () => chain.app.info().appVersion,
     local: disk,
     notReadyReason: () => (isLost ? lost : null),
     submit: async (content) => {
@@ -171,11 +169,9 @@ describe('a node without a quorum', () => {
     expect(glassOf(chain).unratified).toHaveLength(1);
   });
 
-  test.each([
-    ['a creation', APP_VERSION_NEWEST, fix('x', { operation: 'CREATE' })],
-    ['a deletion under earlier rules, as nodes of earlier releases do', 5, deletion()],
-  ])('admits only one review of %s', async (_what, appVersion, one) => {
-    chain = ticketed({ appVersion });
+  test('admits only one review of a creation', async () => {
+    const one = fix('x', { operation: 'CREATE' });
+    chain = ticketed();
     const { say, change } = node('alpha');
     say();
     expect([await change(one), await change(one)]).toEqual([{ ticket: '1.1', problem: null }, undefined]);
