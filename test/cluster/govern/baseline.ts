@@ -44,7 +44,7 @@ describe('a baseline', () => {
       await pipeline.passes(
         `kubectl create namespace ${NS}; kubectl -n ${NS} create configmap edited; helm install web chart -n ${NS}`,
       );
-      const { spec } = namespacePolicy(NS, { approvals: 2 }, 9, ['alice']);
+      const spec = { ...namespacePolicy(NS, { approvals: 2 }).spec, deployers: ['alice'] };
       await committee.enforce(NS, { ...spec, mode: 'warn' });
       const replaces = (await stateOf<Policy>(committee.reader, policyKey(NS)))?.digest ?? null;
       const proposal = await committee.proposeConfig('alice', [{ type: 'policy-put', name: NS, spec, replaces }]);

@@ -1,6 +1,5 @@
-import { namespacePolicy } from '../../../cmd/kubectl-chain/configuration/policies/namespace-policy.ts';
+import { deployerEntry } from '../../../cmd/kubectl-chain/configuration/policies/namespace-policy.ts';
 import type { PolicySpec } from '../../../src/governance/policy.ts';
-import { SINCE_VERSION } from '../../../src/types/rules.ts';
 import type { Setting } from '../../life/company.ts';
 import type { Timing } from '../../life/world.ts';
 
@@ -15,13 +14,12 @@ export function withTerms(spec: PolicySpec, namespace: string, exempt: string, t
   const { deadlines, setting } = terms;
   const users = setting?.namesBob ? ['alice', 'bob'] : ['alice'];
   const isInExclude = setting?.naming === 'exclude';
-  const earlier = namespacePolicy(namespace, {}, SINCE_VERSION.rights, users).spec as PolicySpec;
   const deployers = users.map((user) => ({ user, ...(setting?.naming === 'any company' && { anyCompany: true }) }));
   return {
     ...spec,
     exclude: [
       ...spec.exclude,
-      ...earlier.exclude.filter((entry) => isInExclude && entry.users !== undefined),
+      ...(isInExclude ? users.map((user) => deployerEntry(namespace, user)) : []),
       { users: [exempt], namespaces: [namespace], credentials: ['token'] },
     ],
     ...(setting && { deployers: isInExclude ? undefined : deployers }),

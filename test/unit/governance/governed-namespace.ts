@@ -1,13 +1,13 @@
-import { namespacePolicy } from '../../../cmd/kubectl-chain/configuration/policies/namespace-policy.ts';
 import { parsePolicySpec } from '../../../src/governance/policy-parse.ts';
 import type { Policy, PolicySpec, Selector } from '../../../src/governance/policy.ts';
 import { APP_VERSION_NEWEST } from '../../../src/ledger/app-version.ts';
 import type { Hash } from '../../../src/types/brand.ts';
+import { storedPolicy } from './stored-policy.ts';
 
 /** The standard policy of a namespace under these rules. */
 export const governing = (name: string, appVersion = APP_VERSION_NEWEST): Policy => ({
   name,
-  spec: parsePolicySpec(namespacePolicy(name, { approvals: 2 }, appVersion).spec, appVersion),
+  spec: parsePolicySpec(storedPolicy(name, { approvals: 2 }, appVersion).spec, appVersion),
   digest: name as Hash,
 });
 

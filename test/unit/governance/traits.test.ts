@@ -11,10 +11,11 @@ import { governedBy } from '../../../src/observer/governed-resources.ts';
 import { attestReview, bytesOf, context, review, secret, secretUpdate, sha256 } from '../change/reviews.ts';
 import { change } from './policy-fixtures.ts';
 import { matching, resources, zonedCluster } from './random-policies.ts';
+import { storedPolicy } from './stored-policy.ts';
 
 const shop = parsePolicySpec(namespacePolicy('shop', { approvals: 2 }).spec, APP_VERSION_NEWEST);
 /** It frees the eviction of every Pod that is replaced, and later ones only a drain. */
-const shopOfRules8 = parsePolicySpec(namespacePolicy('shop', { approvals: 2 }, 8).spec, APP_VERSION_NEWEST);
+const shopOfRules8 = parsePolicySpec(storedPolicy('shop', { approvals: 2 }, 8).spec, APP_VERSION_NEWEST);
 const eviction = { ...change, ...EVICTION, namespace: 'shop' };
 const attested = (request: object, appVersion = APP_VERSION_NEWEST) =>
   attestReview(bytesOf(request), { ...context, cluster: change.cluster, appVersion });

@@ -1,5 +1,4 @@
 /** All that the life knows of the product's internals: what its webhook, its observer and its plugin would send and read. */
-import { namespacePolicy } from '../../../cmd/kubectl-chain/configuration/policies/namespace-policy.ts';
 import { userOf } from '../../../cmd/kubectl-chain/core/cluster/rbac.ts';
 import { heldRights as rightsInReview } from '../../../cmd/kubectl-chain/core/proposals/rights/held.ts';
 import type { GrantLine } from '../../../cmd/kubectl-chain/core/proposals/rights/lines.ts';
@@ -42,6 +41,7 @@ import { SINCE_VERSION } from '../../../src/types/rules.ts';
 import type { Setting } from '../../life/company.ts';
 import { GOOD_REASON } from '../../life/reasons.ts';
 import type { Answer, Timing } from '../../life/world.ts';
+import { storedPolicy } from '../governance/stored-policy.ts';
 import { GRANT } from '../modules/access/grants.ts';
 import { SPOOL, spooled } from '../modules/admission/spools.ts';
 import { baselineReport } from '../modules/baselines/reports.ts';
@@ -378,10 +378,10 @@ export class Product {
     const { appVersion } = this.#context;
     const { isShared, naming } = this.#setting;
     const require = { approvals: isShared ? 2 : 1, excludeAuthor: 'none' };
-    const { name, spec } = namespacePolicy(NAMESPACE, require, appVersion);
+    const { name, spec } = storedPolicy(NAMESPACE, require, appVersion);
     const hasField = appVersion >= SINCE_VERSION.fewerRights && naming !== 'exclude';
     const deployers = users.map((user) => ({ user, ...(naming === 'any company' && { anyCompany: true }) }));
-    const earlier = namespacePolicy(NAMESPACE, require, Math.min(appVersion, SINCE_VERSION.rights), users).spec;
+    const earlier = storedPolicy(NAMESPACE, require, Math.min(appVersion, SINCE_VERSION.rights), users).spec;
     const { executionMs, rollbackMs } = this.#timing;
     const deadlines = { execution: `${executionMs / 1000}s`, rollback: `${rollbackMs / 1000}s` };
     const exclude = [

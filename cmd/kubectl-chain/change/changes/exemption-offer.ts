@@ -4,13 +4,7 @@ import type { Right } from '../../../../src/governance/rights.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { allowancesOf, userNamed, type Allowance } from '../../configuration/exemptions/arguments.ts';
 import { exemptionCommand } from '../../configuration/exemptions/controllers.ts';
-import {
-  chainRulesOf,
-  exemptionChanges,
-  obstacleTo,
-  type ChainRules,
-  type Writer,
-} from '../../configuration/exemptions/of-release.ts';
+import { chainRulesOf, exemptionChanges, obstacleTo, type Writer } from '../../configuration/exemptions/of-release.ts';
 import { refusalLines, refusedAnyway, refusedParts, type RefusedPart } from '../../configuration/exemptions/refusal.ts';
 import { writersOf } from '../../configuration/exemptions/writers.ts';
 import type { Identity } from '../../core/chain/identity.ts';
@@ -20,6 +14,7 @@ import { liveProposalWith } from '../../core/config/live-proposals.ts';
 import { submitConfig } from '../../core/config/propose-config.ts';
 import { exemptUsersIn } from '../../core/coverage/deployers.ts';
 import { someOf } from '../../core/coverage/listing.ts';
+import { type Rules } from '../../core/coverage/requests.ts';
 import { distinct } from '../../core/coverage/selectors.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
 import type { ClusterRequests } from '../../core/prediction/cluster-requests.ts';
@@ -68,7 +63,7 @@ async function chooseInCluster(
   const named = namedUsers(options);
   const { writers, unknown } = await writersOf(release, rules, named.length > 0);
   checkKnown(named, writers, rules);
-  const allowances = allowancesOf(options.allow, named, rules.appVersion);
+  const allowances = allowancesOf(options.allow, named);
   const chosen: (Writer & { readonly allowed: readonly Allowance[] })[] = [];
   const byHand: Writer[] = [];
   for (const writer of writers) {
@@ -198,7 +193,7 @@ export async function proposeExemptions(
 }
 
 /** Throws CLI_USAGE. */
-function checkKnown(named: readonly string[], writers: readonly Writer[], { policies }: ChainRules): void {
+function checkKnown(named: readonly string[], writers: readonly Writer[], { policies }: Rules): void {
   const known = writers.map(({ user }) => user);
   // A pipeline repeats its flags at each upgrade, where an installation's hook does not run.
   const exempt = exemptUsersIn(policies.flatMap(({ spec }) => spec.exclude));

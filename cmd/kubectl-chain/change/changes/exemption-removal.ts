@@ -6,6 +6,7 @@ import { durationMs } from '../../../../src/governance/duration.ts';
 import { usersIn } from '../../../../src/governance/exemptions.ts';
 import { matchesAnyGlob } from '../../../../src/governance/pattern.ts';
 import { parseExemptions } from '../../../../src/governance/policy-parse.ts';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
 import { configProposal } from '../../../../src/modules/proposals/config-proposal.ts';
 import { EXEMPTION_DELAY_MAX_MS, REASON_MAX } from '../../../../src/schema/limits.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
@@ -18,13 +19,7 @@ import {
   policiesOf,
   removalChanges,
 } from '../../configuration/exemptions/leaving.ts';
-import {
-  accountsOf,
-  chainRulesOf,
-  rbacAfter,
-  userOfPods,
-  type ChainRules,
-} from '../../configuration/exemptions/of-release.ts';
+import { accountsOf, chainRulesOf, rbacAfter, userOfPods } from '../../configuration/exemptions/of-release.ts';
 import { isUninstall } from '../../configuration/exemptions/writers.ts';
 import { freshNonce, signAndSubmit, type Identity } from '../../core/chain/identity.ts';
 import type { Session } from '../../core/chain/session.ts';
@@ -33,6 +28,7 @@ import { KubeApi } from '../../core/cluster/kube-api.ts';
 import { listerOf } from '../../core/cluster/list-of.ts';
 import { liveProposals } from '../../core/config/live-proposals.ts';
 import { exemptUsersIn } from '../../core/coverage/deployers.ts';
+import { type Rules } from '../../core/coverage/requests.ts';
 import { distinct, overlaps } from '../../core/coverage/selectors.ts';
 import { exactDuration } from '../../core/output/age.ts';
 import type { ClusterRequests } from '../../core/prediction/cluster-requests.ts';
@@ -75,7 +71,7 @@ async function chooseInCluster(release: ClusterRequests, options: RemovalOptions
   const rules = await chainRulesOf(session);
   const exempt = exemptAccounts(rules);
   if (exempt.length === 0) return undefined;
-  await warnOfPendingRemovals(release, rules, exempt);
+  await warnOfPendingRemovals(release, exempt);
   const leaving = await leavingAccounts(release, exempt);
   const kept = new Map<string, string>();
   for (const user of usersOfDeletedPods(release).filter((one) => exempt.includes(one) && !leaving.includes(one)))
@@ -137,7 +133,7 @@ const usersOfDeletedPods = (release: ClusterRequests): readonly string[] =>
 
 async function reasonToKeep(
   { reader }: Session,
-  rules: ChainRules,
+  rules: Rules,
   user: string,
   options: RemovalOptions,
 ): Promise<string | undefined> {
@@ -165,7 +161,7 @@ async function lastTasks(
 /** From the approval until the last moment at which the deletion may begin, and then the time that it may take. */
 function timeToFinish(
   { session, requests, helm }: ClusterRequests,
-  rules: ChainRules,
+  rules: Rules,
   { terms = {} }: RemovalOptions,
 ): number {
   const nowMs = session.terminal.nowMs();
@@ -182,15 +178,13 @@ function timeToFinish(
 }
 
 /** After an uninstall, its removal may still be open when the release is installed again. */
-async function warnOfPendingRemovals(
-  { session, requests }: ClusterRequests,
-  { appVersion }: ChainRules,
-  exempt: readonly string[],
-): Promise<void> {
+async function warnOfPendingRemovals({ session, requests }: ClusterRequests, exempt: readonly string[]): Promise<void> {
   const started = accountsOf(requests.filter(({ old }) => old === null)).filter(({ user }) => exempt.includes(user));
   if (started.length === 0) return;
   for (const { id, config } of await liveProposals(session.reader)) {
-    const changes = config.flatMap((one) => (one.type === 'exemption-put' ? [parseExemptions(one, appVersion)] : []));
+    const changes = config.flatMap((one) =>
+      one.type === 'exemption-put' ? [parseExemptions(one, APP_VERSION_NEWEST)] : [],
+    );
     const lost = changes.flatMap(({ added, removed }) =>
       usersIn(removed).filter((one) => !usersIn(added).includes(one)),
     );

@@ -1,16 +1,13 @@
-import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
+import { anyOf } from '../../../../src/codec/english.ts';
 import { decodeWith } from '../../../../src/codec/index.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
-import { hasZoneFields } from '../../../../src/ledger/genesis-rules.ts';
 import { clusterKey } from '../../../../src/execution/state-keys.ts';
 import { namespacesProblem } from '../../../../src/modules/committee/clusters.ts';
 import { gateScopeShape, operatorSchema } from '../../../../src/schema/chain.ts';
 import { LABEL_PATTERN } from '../../../../src/schema/scalars.ts';
 import { FAIL_CLOSED_MODES, type ClusterRecord, type OperatorWrites } from '../../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
-import { SINCE_VERSION } from '../../../../src/types/rules.ts';
-import { appVersionInForce } from '../../core/chain/app-version.ts';
 import { namespaceOfPods } from '../../core/chain/committee-nodes.ts';
 import { clusterOf } from '../../core/chain/session.ts';
 import { documentsBy } from '../../core/chain/state-documents.ts';
@@ -51,7 +48,6 @@ function proposeFiles(terminal: Terminal, options: FileOptions): Promise<void> {
     }));
     const names = puts.map(({ put }) => put.metadata.name);
     const inForce = await documentsBy(session.reader, names, clusterKey);
-    const appVersion = await appVersionInForce(session.reader);
     return puts.flatMap(({ document, put }): ConfigChange[] => {
       const { name } = put.metadata;
       const before = inForce.get(name);
@@ -69,7 +65,7 @@ function proposeFiles(terminal: Terminal, options: FileOptions): Promise<void> {
           document.placeOf(['spec', 'namespaces']),
           `cannot change the namespaces of the gate: ${problem}`,
         );
-      return clusterPut(before, after, appVersion);
+      return clusterPut(before, after);
     });
   });
 }
@@ -94,9 +90,7 @@ export function proposeCluster(terminal: Terminal, options: ClusterFlags): Promi
     const before = await clusterOf(session);
     const isMoving = failClosed === 'governed' && before.failClosed !== 'governed';
     const chainNamespace = before.chainNamespace ?? (isMoving ? await namespaceOfPods(session) : undefined);
-    const appVersion = await appVersionInForce(session.reader);
-    const operators =
-      platform === undefined ? before.operators : await withPlatform(terminal, before, appVersion, options);
+    const operators = platform === undefined ? before.operators : await withPlatform(terminal, before, options);
     const after = {
       ...before,
       ...scopeOfFlags(before, options),
@@ -106,7 +100,7 @@ export function proposeCluster(terminal: Terminal, options: ClusterFlags): Promi
     const users = repairers && {
       recoveryUsers: chosenRecoveryUsers(after, await peopleOf(session, after.name), options),
     };
-    return clusterPut(before, { ...after, ...users }, appVersion);
+    return clusterPut(before, { ...after, ...users });
   });
 }
 
@@ -115,7 +109,7 @@ function scopeOfFlags(
   { failClosed, addNamespace, driverNamespace }: ClusterFlags,
 ): Partial<ClusterRecord> {
   const mode = FAIL_CLOSED_MODES.find((known) => known === failClosed);
-  if (mode !== failClosed) throw usageError(`--fail-closed ${failClosed}: must be ${FAIL_CLOSED_MODES.join(' or ')}`);
+  if (mode !== failClosed) throw usageError(`--fail-closed ${failClosed}: must be ${anyOf(FAIL_CLOSED_MODES)}`);
   if (addNamespace !== undefined && before.namespaces === undefined)
     throw usageError('--add-namespace: the gate already covers the whole cluster');
   const appended = (list: readonly string[] | undefined, added: readonly string[]): readonly string[] => {
@@ -134,47 +128,23 @@ function scopeOfFlags(
 async function withPlatform(
   terminal: Terminal,
   record: ClusterRecord,
-  appVersion: number,
   options: ClusterFlags,
 ): Promise<readonly OperatorWrites[]> {
   const { platform } = await choosePlatform(terminal, options);
   const missing = platform === undefined ? [] : missingExemptions(platform, record);
-  const added = missing.filter(({ role }) => role === undefined || appVersion >= SINCE_VERSION.controlPlaneRoles);
-  if (added.length < missing.length) terminal.stderr(`warning: ${rolesNeedUpgrade(appVersion)}\n`);
-  if (added.length === 0)
+  if (missing.length === 0)
     throw new ChainError('CLI_NOTHING', {
-      what: `the cluster record already exempts all writes of platform ${options.platform}${missing.length === 0 ? '' : " that this version of the chain's rules can exempt"}`,
+      what: `the cluster record already exempts all writes of platform ${options.platform}`,
     });
-  const operators = [...(record.operators ?? []), ...added];
+  const operators = [...(record.operators ?? []), ...missing];
   checkOperators(operators);
   return operators;
 }
 
-export const rolesNeedUpgrade = (appVersion: number): string =>
-  `a scheduler or autoscaler with a non-standard user name needs version ${SINCE_VERSION.controlPlaneRoles} of the rules, and the chain has ${appVersion}: run kubectl chain propose upgrade`;
-
 export function clusterPut(
   before: ClusterRecord | undefined,
   { operators = [], ...record }: ClusterRecord,
-  appVersion: number,
 ): ConfigChange[] {
-  const after = operators.length === 0 ? record : { ...record, operators };
-  // Earlier rules keep the namespaces, and refuse a vote that names them.
-  const { namespaces, ...earlierForm } = after;
-  const hasZones = appVersion >= SINCE_VERSION.zones;
-  if (!hasZones && (hasZoneFields(after) || !isDeepStrictEqual(namespaces, before?.namespaces)))
-    throw usageError(
-      `changing what the gate covers needs version ${SINCE_VERSION.zones} of the rules, and the chain has ${appVersion}: run kubectl chain propose upgrade`,
-    );
-  if (after.recoveryUsers !== undefined && appVersion < SINCE_VERSION.recoveryUsers)
-    throw usageError(
-      `repairs while the node is down need version ${SINCE_VERSION.recoveryUsers} of the rules, and the chain has ${appVersion}: run kubectl chain propose upgrade`,
-    );
-  if (appVersion < SINCE_VERSION.controlPlaneRoles && operators.some(({ role }) => role !== undefined))
-    throw usageError(rolesNeedUpgrade(appVersion));
-  return putIfChanged(before, after, (replaces) => ({
-    type: 'cluster-put',
-    cluster: hasZones ? after : earlierForm,
-    replaces,
-  }));
+  const cluster = operators.length === 0 ? record : { ...record, operators };
+  return putIfChanged(before, cluster, (replaces) => ({ type: 'cluster-put', cluster, replaces }));
 }

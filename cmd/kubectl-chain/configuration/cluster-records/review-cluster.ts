@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { canaryNamespace } from '../../../../src/change/index.ts';
+import { counted, anyOf } from '../../../../src/codec/english.ts';
 import { canonicalText } from '../../../../src/codec/index.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { recoveryNamespaces, requiredScope } from '../../../../src/governance/zone.ts';
@@ -8,7 +9,7 @@ import { votedCluster } from '../../../../src/modules/committee/clusters.ts';
 import type { ClusterRecord, OperatorWrites, UserBinding } from '../../../../src/types/chain.ts';
 import { clusterRecords } from '../../core/chain/state-documents.ts';
 import { qualifiedResource } from '../../core/cluster/objects.ts';
-import { counted, missingIn, when, type ChangeOf, type PartialReview } from '../../core/config/change-review.ts';
+import { missingIn, when, type ChangeOf, type PartialReview } from '../../core/config/change-review.ts';
 import { compare, versionOf } from '../../core/config/comparison.ts';
 import type { ReviewContext } from '../../core/config/review-context.ts';
 import { operatorEntries } from '../../core/coverage/requests.ts';
@@ -163,7 +164,7 @@ export function exemption({
     return `new ${role}: in all namespaces and without votes, ${user} may ${ROLE_POWERS[role]}${credential ? ', but only with its own token' : ''}`;
   const what = resources.map((resource) => qualifiedResource({ group, resource })).join(', ');
   const which = names === undefined ? '' : ` named ${names.join(', ')}`;
-  const owned = ownerKinds === undefined ? '' : ` owned by a ${ownerKinds.join(' or ')}`;
+  const owned = ownerKinds === undefined ? '' : ` owned by a ${anyOf(ownerKinds)}`;
   const where = namespaces === undefined ? 'all namespaces' : namespaces.join(', ');
   return `new exemption: ${user} may ${operations.join(', ')} ${what}${which}${owned} in ${where} without votes${credential ? ', but only with its own token' : ''}`;
 }

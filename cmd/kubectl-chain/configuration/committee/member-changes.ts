@@ -1,12 +1,9 @@
 /** Everything that a newcomer, a new key or a leaver changes on the chain, as the changes of one proposal. */
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import type { Person } from '../../../../src/governance/author.ts';
-import { isProposer } from '../../../../src/governance/electors.ts';
 import { idOf } from '../../../../src/governance/teams/roster.ts';
 import type { Member, Organisation } from '../../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
-import { SINCE_VERSION } from '../../../../src/types/rules.ts';
-import { requireRules } from '../../core/chain/app-version.ts';
 import type { Session } from '../../core/chain/session.ts';
 import { versionOf } from '../../core/config/comparison.ts';
 import { putIfChanged } from '../../core/config/propose-config.ts';
@@ -42,7 +39,6 @@ export async function memberChanges(
 ): Promise<readonly ConfigChange[]> {
   const { added, removed, kubeUser } = request;
   const thresholds = thresholdChanges(orgs, [...added, ...request.thresholds]);
-  await checkRules(session, added, thresholds.length > 0);
   const puts = added.flatMap((one) => {
     const { org, member } = one;
     const before = memberNamed(orgs, personIn(one));
@@ -66,19 +62,6 @@ export async function memberChanges(
     ...deletions,
     ...(await unmapUsers(session, removed)),
   ];
-}
-
-async function checkRules({ reader }: Session, added: readonly StatedMember[], setsThreshold: boolean): Promise<void> {
-  const withToken = added.find(({ isSshsig }) => isSshsig === true);
-  if (withToken !== undefined)
-    await requireRules(
-      reader,
-      SINCE_VERSION.sshSignatures,
-      `cannot verify the token or card of ${withToken.member.name}`,
-    );
-  if (added.some(({ member }) => isProposer(member)))
-    await requireRules(reader, SINCE_VERSION.proposers, 'does not have the role proposer');
-  if (setsThreshold) await requireRules(reader, SINCE_VERSION.signedAuthors, 'cannot change votesRequired');
 }
 
 async function joinTeams(

@@ -1,8 +1,7 @@
 /** The files of `propose member -f`: descriptors, or members as `members -o yaml` prints them. */
 import * as z from 'zod';
 import { openMemberDescriptor, type MemberDescriptor } from '../../../../src/client/descriptor.ts';
-import { canonicalJson, decodeEnvelope, decodeWith } from '../../../../src/codec/index.ts';
-import { algorithmOf } from '../../../../src/codec/sshsig.ts';
+import { canonicalJson, decodeWith } from '../../../../src/codec/index.ts';
 import type { FileDocument } from '../../../../src/files/documents.ts';
 import { memberSchema } from '../../../../src/schema/chain.ts';
 import type { Organisation } from '../../../../src/types/chain.ts';
@@ -11,7 +10,6 @@ import { contentError } from '../../core/terminal/home.ts';
 
 export interface StatedMember extends MemberDescriptor {
   readonly isDescriptor: boolean;
-  readonly isSshsig?: boolean;
   readonly votesRequired?: number | undefined;
 }
 
@@ -29,12 +27,8 @@ const printedSchema = z.strictObject({
 
 /** A descriptor proves that its author has the key. For a registered key this was proven before, so a printed member with other roles is accepted too. */
 export function memberIn(document: FileDocument, orgs: readonly Organisation[]): StatedMember {
-  if ((document.value as { readonly kind?: unknown }).kind !== 'Member') {
-    const line = canonicalJson(document.value);
-    const opened = openMemberDescriptor(document.placeOf([]).file, line);
-    const { signatures } = decodeEnvelope(line, { bytesMax: line.length });
-    return { ...opened, isDescriptor: true, isSshsig: signatures.some(({ sig }) => algorithmOf(sig) === 'sshsig') };
-  }
+  if ((document.value as { readonly kind?: unknown }).kind !== 'Member')
+    return { ...openMemberDescriptor(document.placeOf([]).file, canonicalJson(document.value)), isDescriptor: true };
   const printed = document.check(() => decodeWith(printedSchema, document.value, 'Member'));
   const { name, key, roles } = printed;
   const member = document.check(() => decodeWith(memberSchema, { name, key, roles }, 'Member'));

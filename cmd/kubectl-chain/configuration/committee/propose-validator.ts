@@ -1,4 +1,3 @@
-import { descriptorIn } from '../../../../src/client/config-title.ts';
 import { openNodeDescriptor } from '../../../../src/client/descriptor.ts';
 import { canonicalText, utf8Encode } from '../../../../src/codec/index.ts';
 import type { FileDocument } from '../../../../src/files/documents.ts';
@@ -8,7 +7,6 @@ import type { OrgId } from '../../../../src/types/brand.ts';
 import type { Validator } from '../../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import type { Json } from '../../../../src/types/json.ts';
-import { checkKeyTypes } from '../../core/chain/app-version.ts';
 import { refuseWithReplicas } from '../../core/chain/replicas.ts';
 import { documentOf } from '../../core/chain/state-documents.ts';
 import { versionOf } from '../../core/config/comparison.ts';
@@ -42,8 +40,6 @@ export function proposeValidator(terminal: Terminal, options: ValidatorOptions):
       const replaces = versionOf(before);
       return replaces === versionOf(validator) ? [] : [{ type: 'validator-replace', descriptor, replaces }];
     });
-    for (const put of puts)
-      if ('descriptor' in put) await checkKeyTypes(reader, descriptorIn(put.descriptor)?.members ?? []);
     const removals = remove.map((org): ConfigChange => {
       const leaving = of(org) ?? documentOf(values, joinerKey(org))?.validator;
       const replaces = requireVersion(leaving === undefined ? null : versionOf(leaving), `validator/${org}`);

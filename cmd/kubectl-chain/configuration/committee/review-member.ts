@@ -1,4 +1,5 @@
 import { timeOf } from '../../../../src/client/time-text.ts';
+import { counted } from '../../../../src/codec/english.ts';
 import { needsSshsig, sshKeyOf, sshKeyText } from '../../../../src/codec/ssh-key.ts';
 import { descriptorIn } from '../../../../src/client/config-title.ts';
 import { keyIdOf } from '../../../../src/crypto/index.ts';
@@ -8,10 +9,7 @@ import { frozenBy } from '../../../../src/governance/members/recusal.ts';
 import { formerKeysKey } from '../../../../src/modules/committee/state-keys.ts';
 import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import type { Member, MemberRole, Organisation } from '../../../../src/types/chain.ts';
-import { SINCE_VERSION } from '../../../../src/types/rules.ts';
-import { appVersionInForce } from '../../core/chain/app-version.ts';
 import {
-  counted,
   missingIn,
   when,
   withRemarks,
@@ -101,10 +99,8 @@ async function followedVersion(
   if (versionOf(inForce) === replaces) return undefined;
   const former = (await context.document(formerKeysKey(org, inForce.name)))?.keys ?? [];
   const keys = [inForce, ...former].map(({ key }) => key);
-  const isAlways = (await appVersionInForce(context.session.reader)) >= SINCE_VERSION.signedAuthors;
-  if (!isAlways && change.type === 'member-put' && keys.includes(change.member.key)) return undefined;
   const { frozen: _frozen, ...unfrozen } = inForce;
-  return keys.map((key) => ({ ...(isAlways ? unfrozen : inForce), key })).find((one) => versionOf(one) === replaces);
+  return keys.map((key) => ({ ...unfrozen, key })).find((one) => versionOf(one) === replaces);
 }
 
 export async function reviewVotesRequired(

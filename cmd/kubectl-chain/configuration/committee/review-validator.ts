@@ -1,4 +1,5 @@
 import { descriptorIn } from '../../../../src/client/config-title.ts';
+import { counted } from '../../../../src/codec/english.ts';
 import { keysOf, type NodeDescriptor } from '../../../../src/ledger/descriptor.ts';
 import { KEY, orgKey } from '../../../../src/execution/state-keys.ts';
 import { faultyMax, quorumOf } from '../../../../src/math/quorum.ts';
@@ -11,7 +12,6 @@ import { removalRemarks } from '../deployers/leavers.ts';
 import { memberDocument } from './review-member.ts';
 import { authoritiesIn } from '../../core/config/ca-certificates.ts';
 import {
-  counted,
   when,
   withRemarks,
   yamlContext,

@@ -1,14 +1,11 @@
-/** What a member's removal, and the vote for rules 11, do to the rights of people who leave or have left. */
+/** What a removal does to the rights of the people who leave. */
 import { ACCOUNT_PREFIX } from '../../../../src/governance/accounts.ts';
 import { shellWord } from '../../../../src/errors/shell-word.ts';
 import { matchesAnyGlob } from '../../../../src/governance/pattern.ts';
-import { transitionEndMs } from '../../../../src/modules/admission/legacy/carried-over.ts';
 import type { UserBinding } from '../../../../src/types/chain.ts';
-import { SINCE_VERSION } from '../../../../src/types/rules.ts';
-import { appVersionInForce } from '../../core/chain/app-version.ts';
-import { attestRulesInForce } from '../../core/chain/policies-in-force.ts';
+import { policiesInForce } from '../../core/chain/policies-in-force.ts';
 import type { Session } from '../../core/chain/session.ts';
-import { clusterRecords, evaluateOnState, userBindings } from '../../core/chain/state-documents.ts';
+import { clusterRecords, userBindings } from '../../core/chain/state-documents.ts';
 import { when, type Remarks } from '../../core/config/change-review.ts';
 import { onlyNamesDeployers } from '../../core/coverage/deployers.ts';
 import { distinct } from '../../core/coverage/selectors.ts';
@@ -25,8 +22,8 @@ const unmappedWarning = (one: NamedDeployer): string =>
 export async function removalRemarks(session: Session, org: string, member?: string): Promise<Remarks> {
   const isOwn = (binding: UserBinding): boolean =>
     binding.org === org && binding.member !== null && binding.member === (member ?? binding.member);
-  const [{ policies, appVersion }, clusters, deployers] = await Promise.all([
-    attestRulesInForce(session),
+  const [policies, clusters, deployers] = await Promise.all([
+    policiesInForce(session),
     clusterRecords(session.reader),
     namedDeployers(session),
   ]);
@@ -47,40 +44,15 @@ export async function removalRemarks(session: Session, org: string, member?: str
         `${place} still exempts the user ${user}, who needs no votes for those writes. To end that, run ${remedy}`,
     );
   });
-  const ends = appVersion >= SINCE_VERSION.fewerRights;
-  const staying = (ends ? [] : leaving).map(
-    (one) =>
-      `under this chain's rules, the deployer ${one.name} of policy ${one.policy.name} can still write Helm's release Secrets. To end that, run ${removalCommand(one)}`,
-  );
   // A member without a user may be one of these.
   const unknown = own.length + leaving.length === 0 ? deployers.filter(isUnmappedPerson) : [];
   return {
-    warnings: distinct([...staying, ...exempt, ...unknown.map(unmappedWarning)]),
+    warnings: distinct([...exempt, ...unknown.map(unmappedWarning)]),
     notes: distinct(
-      (ends ? leaving : []).map(
+      leaving.map(
         ({ name, policy }) =>
           `the rights of ${name} as a deployer of policy ${policy.name} end: they can no longer roll back, correct drift or write Helm's release Secrets`,
       ),
     ),
   };
-}
-
-export async function earlierLeaverWarnings(session: Session): Promise<readonly string[]> {
-  const deployers = await namedDeployers(session);
-  const hadEarlierRules =
-    (await appVersionInForce(session.reader)) < SINCE_VERSION.rights ||
-    (await evaluateOnState(session.reader, transitionEndMs)) !== undefined;
-  return distinct([
-    ...deployers
-      .filter(({ hasLeft }) => hasLeft)
-      .map(
-        (one) =>
-          `the deployer ${one.name} of policy ${one.policy.name} has left, and after this vote can no longer write Helm's release Secrets. To remove them from the policy, run ${removalCommand(one)}`,
-      ),
-    ...deployers.filter(isUnmappedPerson).map(unmappedWarning),
-    ...when(
-      hadEarlierRules,
-      'rules before version 10 did not record who left. So a person who is not mapped to a member can no longer write the Helm Secrets of a release from that time, until the release is proposed again',
-    ),
-  ]);
 }

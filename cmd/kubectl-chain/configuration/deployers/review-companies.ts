@@ -1,22 +1,22 @@
-/** What deployers and controllers lose by the vote after which the rights of an approval stay with one company: for rules 11, or for a second company. */
+/** What deployers and controllers lose by the vote after which the rights of an approval stay with one company: for a second company, or for the upgrade of an old chain. */
 import { descriptorIn } from '../../../../src/client/config-title.ts';
 import { versionActivatedBy } from '../../../../src/client/upgrade-marks.ts';
+import { allOf } from '../../../../src/codec/english.ts';
 import { shellWord } from '../../../../src/errors/shell-word.ts';
 import { ACCOUNT_PREFIX, shortUser } from '../../../../src/governance/accounts.ts';
 import { canVote } from '../../../../src/governance/electors.ts';
 import { matchesAnyGlob } from '../../../../src/governance/pattern.ts';
+import { APP_VERSION_OLDEST_SERVED } from '../../../../src/ledger/app-version.ts';
 import { joinerKey, JOINERS_KEY } from '../../../../src/modules/committee/state-keys.ts';
 import type { Policy } from '../../../../src/governance/policy.ts';
 import type { Organisation, UserBinding } from '../../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
-import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import { rulesOf } from '../../core/chain/app-version.ts';
 import { organisations } from '../../core/chain/identity.ts';
 import type { Session } from '../../core/chain/session.ts';
 import { listedDocuments } from '../../core/chain/state-documents.ts';
 import { when, type Remarks } from '../../core/config/change-review.ts';
 import { distinct } from '../../core/coverage/selectors.ts';
-import { allOf } from '../../core/output/prose.ts';
 import { governsAll } from '../policies/namespace-policy.ts';
 import { knownControllers } from './controllers.ts';
 import { namedDeployers, type NamedDeployer } from './named.ts';
@@ -39,8 +39,7 @@ export async function mappingWeakenings(
   session: Session,
   { cluster, user, org }: UserBinding,
 ): Promise<readonly string[]> {
-  const [rules, orgs] = await Promise.all([rulesOf(session.reader), admittedOrganisations(session)]);
-  if (rules.version < SINCE_VERSION.fewerRights || !areSeveral(orgs)) return [];
+  if (!areSeveral(await admittedOrganisations(session))) return [];
   const naming = (await namedDeployers(session)).filter(
     (one) =>
       one.user === user &&
@@ -66,9 +65,8 @@ export async function separatingChange(
     ['validator-join', 'member-put', 'votes-required-put'].includes(type);
   if (!changes.some((change) => isUpgrade(change) || isAboutVoters(change))) return undefined;
   const [rules, orgs] = await Promise.all([rulesOf(session.reader), admittedOrganisations(session)]);
-  if (rules.versionAfter(changes) < SINCE_VERSION.fewerRights || !areSeveral(changes.reduce(after, orgs)))
-    return undefined;
-  if (rules.version < SINCE_VERSION.fewerRights) return changes.find(isUpgrade);
+  if (!areSeveral(changes.reduce(after, orgs))) return undefined;
+  if (rules.version < APP_VERSION_OLDEST_SERVED) return changes.find(isUpgrade);
   return areSeveral(orgs) ? undefined : changes.find(isAboutVoters);
 }
 

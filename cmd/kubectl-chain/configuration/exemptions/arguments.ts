@@ -7,7 +7,6 @@ import type { Selector } from '../../../../src/governance/policy.ts';
 import { RIGHTS, type Right } from '../../../../src/governance/rights.ts';
 import { changesOf } from '../../../../src/modules/proposals/details.ts';
 import type { ChangeAttributes, Operation } from '../../../../src/types/change.ts';
-import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import type { Session } from '../../core/chain/session.ts';
 import { checkNamespace, resourceType } from '../../core/cluster/resource-types.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
@@ -74,13 +73,8 @@ const ALLOWANCES: readonly Allowance[] = [...RIGHTS.slice(1), 'impersonation'];
 export function allowancesOf(
   flags: readonly string[] | undefined,
   users: readonly string[],
-  appVersion: number,
 ): (user: string) => readonly Allowance[] {
   const given = (flags ?? []).map((flag) => {
-    if (appVersion < SINCE_VERSION.addOns)
-      throw usageError(
-        `--allow needs version ${SINCE_VERSION.addOns} of the rules: first run kubectl chain propose upgrade`,
-      );
     const [, name, words = ''] = /^(?:(.*)=)?(.*)$/s.exec(flag) ?? [];
     const meant = users.filter((user) => name === undefined || [user, shortUser(user)].includes(name));
     if (meant.length === 0) throw usageError(`--allow ${flag}: name a controller that this command exempts`);

@@ -3,6 +3,7 @@ import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { shortUser } from '../../../../src/governance/accounts.ts';
 import { usersIn } from '../../../../src/governance/exemptions.ts';
 import { parseExemptions } from '../../../../src/governance/policy-parse.ts';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
 import { changesOf } from '../../../../src/modules/proposals/details.ts';
 import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import type { Session } from '../../core/chain/session.ts';
@@ -64,8 +65,8 @@ async function warningsFor(
   });
 }
 
-const exempts = ({ config }: Proposal, { user, survey }: Writer): boolean =>
+const exempts = ({ config }: Proposal, { user }: Writer): boolean =>
   config.some(
     (change) =>
-      change.type === 'exemption-put' && usersIn(parseExemptions(change, survey.appVersion).added).includes(user),
+      change.type === 'exemption-put' && usersIn(parseExemptions(change, APP_VERSION_NEWEST).added).includes(user),
   );

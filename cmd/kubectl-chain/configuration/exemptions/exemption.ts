@@ -3,7 +3,6 @@ import { accountOf, isDeployer, shortUser } from '../../../../src/governance/acc
 import type { Selector } from '../../../../src/governance/policy.ts';
 import { rightFor, RIGHTS, type Right } from '../../../../src/governance/rights.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
-import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import { isCopied } from '../../core/coverage/powers.ts';
 import { inGroup, isOutsideNamespaces } from '../../core/coverage/selectors.ts';
 import { didYouMean } from '../../core/terminal/nearest.ts';
@@ -11,7 +10,7 @@ import { deployerError, type Allowance } from './arguments.ts';
 import { candidateOf } from './candidates.ts';
 import { copiedEntries, grantedRights } from './copy-rbac.ts';
 import { covering, profileEntries, profileOf } from './narrowest.ts';
-import { PLAIN_SECRETS, type Profile } from './profiles.ts';
+import type { Profile } from './profiles.ts';
 import type { Site, Survey } from '../../core/cluster/survey.ts';
 import { usageError } from '../../core/terminal/usage-error.ts';
 import { isDeployersWrite } from '../../../../src/governance/controllers/refused.ts';
@@ -42,9 +41,8 @@ export function exemptionOf(site: Site, wish: Wish): Exemption {
   if ((wish.profile === undefined && isDeployer(user)) || (profile === undefined && writes.some(isDeployersWrite)))
     throw deployerError(user);
 
-  const hasRights = site.appVersion >= SINCE_VERSION.addOns;
   const sort = candidateOf(site, user, namespace)?.sort;
-  const isTelling = hasRights && sort !== undefined && sort !== 'unlimited';
+  const isTelling = sort !== undefined && sort !== 'unlimited';
   const isUnknown = !isTelling && profile === undefined && writes.length === 0;
   // A repetition must not widen a narrow exemption to a wildcard.
   const kept = isUnknown
@@ -54,17 +52,15 @@ export function exemptionOf(site: Site, wish: Wish): Exemption {
     : [];
   const copies = wish.profile === undefined && (isTelling || (isUnknown && kept.length === 0));
   const refused =
-    hasRights && wish.profile === undefined
-      ? writes.filter((write) => isTelling || !isRevocation(write)).map(rightFor)
-      : [];
+    wish.profile === undefined ? writes.filter((write) => isTelling || !isRevocation(write)).map(rightFor) : [];
   const isGranted = (right: Right): boolean =>
     right === 'objects' ? copies : allowed.includes(right) || refused.includes(right);
   const entries = [
     ...kept,
-    ...(hasRights && writes.some(isPodBinding) ? [PLACING] : []),
+    ...(writes.some(isPodBinding) ? [PLACING] : []),
     ...copiedEntries(site, user, namespace, RIGHTS.filter(isGranted)),
     ...(copies || profile === undefined ? [] : profileEntries(site, user, profile, writes)),
-  ].flatMap((entry) => forRules(entry, site.appVersion));
+  ];
 
   const name = shortUser(user);
   const narrow =
@@ -73,7 +69,7 @@ export function exemptionOf(site: Site, wish: Wish): Exemption {
       : `the exemption of ${name} covers the writes of the profile ${profile.name}`;
   return {
     entries: covering(entries, writes).map((entry) =>
-      boundTo(entry, wish, isCopied(entry) && isOutsideNamespaces(entry) ? '' : namespace, site.appVersion),
+      boundTo(entry, wish, isCopied(entry) && isOutsideNamespaces(entry) ? '' : namespace),
     ),
     note: copies
       ? `the exemption of ${name} covers all that its RBAC allows in ${namespace} today, which may be more than it has written so far; to narrow it, use propose exemption with --resource or --profile`
@@ -91,13 +87,11 @@ const PLACING: Selector = {
 };
 
 /** A Binding also counts as an update of its Pod. An entry with `rights` admits it without freeing other updates. */
-export function withPlacing(entry: Selector, appVersion: number): Selector {
-  const isPlacing = entry.resources?.[0]?.resource === 'pods/binding' && appVersion >= SINCE_VERSION.addOns;
-  return isPlacing ? { ...entry, ...PLACING } : entry;
-}
+export const withPlacing = (entry: Selector): Selector =>
+  entry.resources?.[0]?.resource === 'pods/binding' ? { ...entry, ...PLACING } : entry;
 
-export function boundTo(entry: Selector, { user, allowed }: Wish, namespace: string, appVersion: number): Selector {
-  const needsToken = appVersion >= SINCE_VERSION.addOns && accountOf(user) && !allowed.includes('impersonation');
+export function boundTo(entry: Selector, { user, allowed }: Wish, namespace: string): Selector {
+  const needsToken = accountOf(user) && !allowed.includes('impersonation');
   return {
     ...entry,
     ...(namespace !== '' && { namespaces: [namespace] }),
@@ -120,34 +114,6 @@ export const allowedBy = (copies: readonly Selector[]): readonly Allowance[] => 
   ...grantedRights(copies),
   ...(copies.some(({ credentials }) => credentials === undefined) ? ['impersonation' as const] : []),
 ];
-
-/** As much of the entry as these rules can say. */
-function forRules(entry: Selector, appVersion: number): readonly Selector[] {
-  if (appVersion >= SINCE_VERSION.addOns) return [entry];
-  return withoutRights(entry).flatMap((one) => (appVersion < SINCE_VERSION.exemptions ? withoutOwners(one) : [one]));
-}
-
-/** Without `rights`, a wildcard would include tokens and roles. */
-export function withoutRights({ rights, ...entry }: Selector): readonly Selector[] {
-  if (rights === undefined) return [entry];
-  const { resources: all = [] } = entry;
-  const resources = all.filter(
-    ({ group, resource }) =>
-      resource !== 'secrets' && !(['', '*'].includes(group) && /^\*\/(\*|token)$/.test(resource)),
-  );
-  const secrets = { ...entry, resources: inGroup('', 'secrets'), secretTypes: PLAIN_SECRETS };
-  return [
-    ...(resources.length === 0 || isOutsideNamespaces(entry) ? [] : [{ ...entry, resources }]),
-    ...(all.some(({ resource }) => resource === 'secrets') ? [secrets] : []),
-  ];
-}
-
-/** These rules know neither owners nor types of Secrets. Of an operator's objects, only Pods and claims are worth an entry for all of their kind. */
-function withoutOwners({ owners, secretTypes: _secretTypes, ...entry }: Selector): readonly Selector[] {
-  if (owners === undefined) return [entry];
-  const resources = entry.resources?.filter(({ resource }) => /^(pods|persistentvolumeclaims)\b/.test(resource)) ?? [];
-  return resources.length === 0 ? [] : [{ ...entry, resources }];
-}
 
 export function unknownControllerError({ rbac }: Survey, user: string, namespaces: readonly string[]): Error {
   const name = shortUser(user);

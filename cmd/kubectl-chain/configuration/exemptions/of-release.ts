@@ -9,8 +9,7 @@ import type { Selector } from '../../../../src/governance/policy.ts';
 import { RBAC_GROUP, RIGHTS, TOKEN_SECRET, type Right } from '../../../../src/governance/rights.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
-import { SINCE_VERSION } from '../../../../src/types/rules.ts';
-import { attestRulesInForce } from '../../core/chain/policies-in-force.ts';
+import { policiesInForce } from '../../core/chain/policies-in-force.ts';
 import { clusterOf, type Session } from '../../core/chain/session.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
 import { nameOf, namespaceOf } from '../../core/cluster/objects.ts';
@@ -46,15 +45,11 @@ export interface Writer extends ReleaseAccount {
   readonly controls?: readonly string[];
 }
 
-export interface ChainRules extends Rules {
-  readonly appVersion: number;
-}
+export type ReleaseSurvey = Survey & Rules;
 
-export type ReleaseSurvey = Survey & ChainRules;
-
-export async function chainRulesOf(session: Session): Promise<ChainRules> {
-  const [cluster, rules] = await Promise.all([clusterOf(session), attestRulesInForce(session)]);
-  return { cluster, ...rules };
+export async function chainRulesOf(session: Session): Promise<Rules> {
+  const [cluster, policies] = await Promise.all([clusterOf(session), policiesInForce(session)]);
+  return { cluster, policies };
 }
 
 const POD_SPECS = [['spec', 'jobTemplate', 'spec', 'template', 'spec'], ['spec', 'template', 'spec'], ['spec']];
@@ -181,7 +176,7 @@ export function refusedWrites(
       ...(pattern.resource === 'secrets' && { secretType: entry.rights?.[0] === 'tokens' ? TOKEN_SECRET : 'Opaque' }),
       ...(pattern.resource.endsWith('/status') && { trait: 'status-report', paths: ['/status'] }),
     });
-    const bound = boundTo(entry, { user, allowed: [] }, home, survey.appVersion);
+    const bound = boundTo(entry, { user, allowed: [] }, home);
     const policies = matching(survey, request).filter(
       ({ spec }) => uncovered([bound], [...spec.exclude, ...operatorEntries(survey.cluster)]).length > 0,
     );
@@ -196,8 +191,6 @@ export function obstacleTo(
   namespaces: readonly string[],
 ): string | undefined {
   const { name = '' } = accountOf(user) ?? {};
-  if (survey.appVersion < SINCE_VERSION.addOns)
-    return "this version of the chain's rules cannot derive an exemption from RBAC";
   if (name === 'default') return 'every Pod without an account of its own would get the exemption';
   if (namespaces.some((namespace) => isUnlimited(survey, user, namespace))) return 'its RBAC allows nearly everything';
   return !isHook && isDeployer(name)
@@ -215,7 +208,7 @@ export function exemptionChanges(
       const refused = refusedWrites(survey, user, namespace, rights);
       return copiedEntries(survey, user, namespace, rights).flatMap((copy) => {
         const isOutside = isOutsideNamespaces(copy);
-        const entry = boundTo(copy, { user, allowed }, isOutside ? '' : namespace, survey.appVersion);
+        const entry = boundTo(copy, { user, allowed }, isOutside ? '' : namespace);
         const policies = refused.flatMap((one) => (isOutsideNamespaces(one.entry) === isOutside ? one.policies : []));
         return [...new Set(policies)].map((policy) => ({ policy, entry }));
       });

@@ -8,11 +8,11 @@ import { matchesAnyGlob } from '../../../../src/governance/pattern.ts';
 import { parsePolicySpec } from '../../../../src/governance/policy-parse.ts';
 import type { Policy, Selector } from '../../../../src/governance/policy.ts';
 import { HELM_RELEASE } from '../../../../src/governance/rights.ts';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
 import { withExemptions } from '../../../../src/modules/committee/exemptions.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
-import { SINCE_VERSION } from '../../../../src/types/rules.ts';
-import { attestRulesInForce } from '../../core/chain/policies-in-force.ts';
+import { policiesInForce } from '../../core/chain/policies-in-force.ts';
 import { clusterOf, withClusterContext, type Session } from '../../core/chain/session.ts';
 import { liveProposalWith } from '../../core/config/live-proposals.ts';
 import { checkOperators } from '../cluster-records/operator-exemptions.ts';
@@ -37,7 +37,6 @@ import { withRefusedWrites } from './refused-writes.ts';
 interface Configuration {
   readonly cluster: ClusterRecord;
   readonly policies: readonly Policy[];
-  readonly appVersion: number;
 }
 
 export function proposeExemption(
@@ -63,8 +62,7 @@ export function proposeExemption(
     const configuration = await configurationOf(session, options.policy);
     const kube = new KubeApi(terminal, { requestTimeout: '30s', ...session.options });
     kube.readOnce();
-    const { appVersion, policies } = configuration;
-    const request = { ...flags, session, kube, refused, allow: options.allow, appVersion, policies };
+    const request = { ...flags, session, kube, refused, allow: options.allow, policies: configuration.policies };
     const changes =
       options.remove === true
         ? removal(request, configuration, options)
@@ -77,22 +75,18 @@ export function proposeExemption(
     const same = await liveProposalWith(session.reader, changes);
     if (same !== undefined)
       throw usageError(`proposal/${same.id} already proposes this change: kubectl chain show proposal/${same.id}`);
-    if (appVersion < SINCE_VERSION.exemptions && changes.some(({ type }) => type === 'policy-put'))
-      terminal.stderr(
-        "warning: under this chain's rules, this vote ends the open proposals and unused approvals of the policy; to keep them, run `kubectl chain propose upgrade` first\n",
-      );
     return changes;
   });
 }
 
 async function configurationOf(session: Session, names: readonly string[] | undefined): Promise<Configuration> {
-  const [cluster, { policies: all, appVersion }] = await Promise.all([clusterOf(session), attestRulesInForce(session)]);
+  const [cluster, all] = await Promise.all([clusterOf(session), policiesInForce(session)]);
   const policies = all.filter(({ spec }) => matchesAnyGlob(spec.clusters, cluster.name));
   const known = policies.map(({ name }) => name);
   const unknown = names?.find((name) => !known.includes(name));
   if (unknown !== undefined)
     throw usageError(`cluster ${cluster.name} has no policy ${unknown}${didYouMean(unknown, known)}`);
-  return { cluster, appVersion, policies: policies.filter(({ name }) => names?.includes(name) ?? true) };
+  return { cluster, policies: policies.filter(({ name }) => names?.includes(name) ?? true) };
 }
 
 /** A copied entry for CRDs or APIServices, which reach the objects of every namespace. */
@@ -103,7 +97,7 @@ async function addition(
   configuration: Configuration,
   { withoutQuorum }: ExemptionOptions,
 ): Promise<readonly ConfigChange[]> {
-  const { policies, appVersion } = configuration;
+  const { policies } = configuration;
   const wanted = await wantedEntries(request);
   const writes = targetsOf(request).flatMap((target) => target.writes);
   const namespaces = targetsOf(request).map(({ namespace }) => namespace);
@@ -125,7 +119,7 @@ async function addition(
         policy.spec.exclude,
       );
       const removed = policy.spec.exclude.filter((old) => isCopied(old) && uncovered([old], added).length === 0);
-      return policyChange(policy, { added, removed }, appVersion);
+      return policyChange(policy, { added, removed });
     }),
     ...(withoutQuorum === true ? await recordChange(request, configuration, wanted) : []),
   ];
@@ -135,10 +129,10 @@ async function addition(
 
 async function recordChange(
   { kube, session }: Request,
-  { cluster, appVersion }: Configuration,
+  { cluster }: Configuration,
   wanted: readonly Selector[],
 ): Promise<readonly ConfigChange[]> {
-  const { operators: added, rest } = await asOperators(kube, wanted, appVersion);
+  const { operators: added, rest } = await asOperators(kube, wanted);
   if (added.length === 0)
     throw usageError(
       `--without-quorum cannot cover ${rest.map(writesText).join('; ')}. The flag needs a ServiceAccount other than default, and exact resources and names, without paths or Secret types: give them with --resource and --name. It never covers permissions, tokens, connections or the workloads of kube-system`,
@@ -149,13 +143,13 @@ async function recordChange(
     );
   const operators = withOperators(cluster.operators ?? [], added);
   checkOperators(operators);
-  return clusterPut(cluster, { ...cluster, operators }, appVersion);
+  return clusterPut(cluster, { ...cluster, operators });
 }
 
 /** With `--without-quorum` only from the cluster's record, with `--policy` only from policies, and else from both. */
 function removal(
   request: Request,
-  { cluster, policies, appVersion }: Configuration,
+  { cluster, policies }: Configuration,
   options: ExemptionOptions,
 ): readonly ConfigChange[] {
   const { session, entries, namespaces, refused } = request;
@@ -192,10 +186,10 @@ function removal(
     const leaving = usersIn(listed).filter((user) => users.includes(user));
     // It names the version in force, so it must come before the change of the exemptions.
     const put = leaving.length === 0 ? [] : [policyPut({ ...policy, spec: withoutListed(policy.spec, leaving) })];
-    return [...put, ...policyChange(policy, { added, removed: distinct([...removed, ...outside]) }, appVersion)];
+    return [...put, ...policyChange(policy, { added, removed: distinct([...removed, ...outside]) })];
   });
   const operators = taken.reduce(withoutOperators, cluster.operators ?? []);
-  if (options.policy === undefined) changes.push(...clusterPut(cluster, { ...cluster, operators }, appVersion));
+  if (options.policy === undefined) changes.push(...clusterPut(cluster, { ...cluster, operators }));
   else if (canonicalText(operators) !== canonicalText(cluster.operators ?? []))
     session.terminal.stderr(
       'warning: the cluster record still exempts these writes; to remove that too, leave out --policy\n',
@@ -215,14 +209,11 @@ function removal(
   );
 }
 
-function policyChange(
-  { name, spec, digest }: Policy,
-  change: ExemptionChange,
-  appVersion: number,
-): readonly ConfigChange[] {
+function policyChange({ name, spec }: Policy, change: ExemptionChange): readonly ConfigChange[] {
   if (change.added.length + change.removed.length === 0) return [];
-  const next = parsePolicySpec(withExemptions(spec, change), appVersion);
-  return appVersion < SINCE_VERSION.exemptions
-    ? [{ type: 'policy-put', name, spec: next, replaces: digest }]
-    : [{ type: 'exemption-put', policy: name, added: change.added.map(grouped), removed: change.removed.map(grouped) }];
+  // This throws now, and not after the vote, if the policy would become too large.
+  parsePolicySpec(withExemptions(spec, change), APP_VERSION_NEWEST);
+  return [
+    { type: 'exemption-put', policy: name, added: change.added.map(grouped), removed: change.removed.map(grouped) },
+  ];
 }

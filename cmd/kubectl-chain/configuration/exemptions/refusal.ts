@@ -1,9 +1,9 @@
 /** What the gate will refuse of an account, split as an exemption covers it. Warnings, questions and the exemption all come from these parts. */
+import { someOf, firstOf } from '../../../../src/codec/english.ts';
 import { shortUser } from '../../../../src/governance/accounts.ts';
 import type { Selector } from '../../../../src/governance/policy.ts';
 import { RBAC_GROUP, RIGHTS, type Right } from '../../../../src/governance/rights.ts';
 import { subjectOf, VERBS } from '../../core/cluster/rbac.ts';
-import { someOf } from '../../core/coverage/listing.ts';
 import { matching, requestOf } from '../../core/coverage/requests.ts';
 import { distinct, inGroup, isOutsideNamespaces, resourceText } from '../../core/coverage/selectors.ts';
 import { refusedWrites, type Writer } from './of-release.ts';
@@ -27,6 +27,8 @@ const ACTS: Readonly<Record<Right, (resources: string) => string>> = {
   definitions: (resources) => `changes or deletes any of the cluster's ${resources}`,
 };
 
+const listed = (names: readonly string[]): string => firstOf(distinct(names)).join(', ');
+
 /** The parts in the order of `RIGHTS`; none if nothing is refused. */
 export function refusedParts({ survey, user, namespaces }: Account): readonly RefusedPart[] {
   const entriesFor = (right: Right): readonly PlacedEntry[] =>
@@ -44,9 +46,9 @@ export function refusedParts({ survey, user, namespaces }: Account): readonly Re
     const text =
       right === 'objects'
         ? ACTS.objects(
-            [someOf(inside.flatMap(namesOf)) + where, someOf(outside.flatMap(namesOf))].filter(Boolean).join(', or '),
+            [listed(inside.flatMap(namesOf)) + where, listed(outside.flatMap(namesOf))].filter(Boolean).join(', or '),
           )
-        : ACTS[right](someOf(entries.flatMap(shortNamesOf))) + where;
+        : ACTS[right](listed(entries.flatMap(shortNamesOf))) + where;
     return [{ right, text, namespaces: places }];
   });
 }
@@ -60,7 +62,7 @@ export function refusalLines(writer: Writer, parts: readonly RefusedPart[]): rea
   if (first === undefined) return [];
   if (controls.length === 0) return [`warning: ${who} ${first}`, ...more];
   return [
-    `warning: ${someOf(controls, 2)} may have no effect, because the controller has no exemption:`,
+    `warning: ${someOf(distinct(controls), 2)} may have no effect, because the controller has no exemption:`,
     `  ${who} ${first}`,
     ...more,
   ];

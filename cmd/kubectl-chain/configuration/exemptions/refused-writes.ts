@@ -8,7 +8,6 @@ import { matchesAnyGlob } from '../../../../src/governance/pattern.ts';
 import { rightFor } from '../../../../src/governance/rights.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
-import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import { recentRequests } from '../../core/records/recent-requests.ts';
 import { usageError } from '../../core/terminal/usage-error.ts';
 import { peopleOf } from '../../core/who-can/facts.ts';
@@ -18,23 +17,14 @@ import type { Request } from './wanted.ts';
 
 /** The request for the user's latest refused writes that still need votes, each in its own namespace. Throws CLI_USAGE, CLI_NOTHING. */
 export async function withRefusedWrites(request: Request, cluster: ClusterRecord): Promise<Request> {
-  const {
-    session,
-    users: [user = ''],
-    namespaces,
-    policies,
-    allow,
-    appVersion,
-  } = request;
+  const { session, users, namespaces, policies, allow } = request;
+  const [user = ''] = users;
   if (isDeployer(user)) throw deployerError(user);
   const member = (await peopleOf(session, cluster.name)).bindings.find((one) => one.user === user)?.member;
   if (member)
     throw usageError(`${user} is the Kubernetes user of member ${member}, and exemptions are only for controllers`);
   // Otherwise whoever may impersonate the account could add writes to its exemption.
-  const needsToken =
-    appVersion >= SINCE_VERSION.addOns &&
-    accountOf(user) !== undefined &&
-    !allowancesOf(allow, [user], appVersion)(user).includes('impersonation');
+  const needsToken = accountOf(user) !== undefined && !allowancesOf(allow, [user])(user).includes('impersonation');
   const isOfRole = (write: ChangeAttributes): boolean => {
     const role = write.subresource === 'scale' ? 'autoscaler' : roleShownBy(write);
     return role !== undefined && hasRole(cluster.operators, role, user);

@@ -42,7 +42,6 @@ export interface Request extends Flags {
   /** The writes of the named records and proposals. */
   readonly refused: readonly ChangeAttributes[];
   readonly allow: readonly string[] | undefined;
-  readonly appVersion: number;
   /** Those that the command may change. */
   readonly policies: readonly Policy[];
 }
@@ -86,7 +85,6 @@ export async function wantedEntries(request: Request): Promise<readonly Selector
   const allowances = allowancesOf(
     request.allow,
     targets.map(({ user }) => user),
-    request.appVersion,
   );
   const wanted: Selector[] = [];
   for (const { user, namespace, writes } of targets) {
@@ -96,8 +94,8 @@ export async function wantedEntries(request: Request): Promise<readonly Selector
     const allowed = [...allowances(user), ...allowedBy(copiesFor(inForce, user, namespace))];
     const wish = { user, allowed, writes, profile: request.profile, inForce };
     if (entries.length === 0) wanted.push(...(await derived(request, wish, namespace)));
-    for (const entry of entries.map((one) => withPlacing(one, request.appVersion)))
-      wanted.push(boundTo(entry, wish, (await isNamespaced(request.kube, entry)) ? namespace : '', request.appVersion));
+    for (const entry of entries.map(withPlacing))
+      wanted.push(boundTo(entry, wish, (await isNamespaced(request.kube, entry)) ? namespace : ''));
   }
   warnOfImpersonation(request, wanted);
   for (const user of usersIn(
@@ -129,7 +127,7 @@ async function derived(request: Request, wish: Wish, namespace: string): Promise
   const { user, writes = [] } = wish;
   if (wish.profile === undefined && isDeployer(user)) throw deployerError(user);
   // Without a namespace, other entries would hold in all of them.
-  if (namespace === '') return covering([], writes).map((entry) => boundTo(entry, wish, '', request.appVersion));
+  if (namespace === '') return covering([], writes).map((entry) => boundTo(entry, wish, ''));
   const site = await siteOf(request, namespace);
   const { entries, note } = exemptionOf(site, wish);
   if (entries.length === 0) throw unknownControllerError(site, user, [namespace]);
@@ -137,15 +135,15 @@ async function derived(request: Request, wish: Wish, namespace: string): Promise
   return entries;
 }
 
-async function siteOf({ session, kube, appVersion }: Request, namespace: string): Promise<Site> {
+async function siteOf({ session, kube }: Request, namespace: string): Promise<Site> {
   const empty = { namespace, objects: [], forbidden: [], errors: [] };
   try {
     const inventory = namespace.includes('*') ? empty : await inventoryOf(kube, namespace);
-    return { ...(await surveyOf(kube, [namespace])), inventory, appVersion };
+    return { ...(await surveyOf(kube, [namespace])), inventory };
   } catch (error) {
     if (!isChainError(error)) throw error;
     session.terminal.stderr(`note: cannot list the objects of ${namespace}: ${printable(error.message)}\n`);
-    return { rbac: new Rbac({}, ['roles']), clusterScoped: new Set(), inventory: empty, appVersion };
+    return { rbac: new Rbac({}, ['roles']), clusterScoped: new Set(), inventory: empty };
   }
 }
 

@@ -3,10 +3,11 @@ import { canonicalText } from '../../../../src/codec/index.ts';
 import { operatorProblem } from '../../../../src/governance/operators.ts';
 import { matchesAnyGlob, matchesGlob } from '../../../../src/governance/pattern.ts';
 import type { Selector } from '../../../../src/governance/policy.ts';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
 import type { OperatorWrites } from '../../../../src/types/chain.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
-import { distinct, inGroup, without, WRITE } from '../../core/coverage/selectors.ts';
-import { withoutRights } from './exemption.ts';
+import { distinct, inGroup, without, WRITE, isOutsideNamespaces } from '../../core/coverage/selectors.ts';
+import { PLAIN_SECRETS } from './profiles.ts';
 
 const REASON = 'must work without a quorum';
 
@@ -14,7 +15,6 @@ const REASON = 'must work without a quorum';
 export async function asOperators(
   kube: KubeApi,
   entries: readonly Selector[],
-  appVersion: number,
 ): Promise<{ readonly operators: readonly OperatorWrites[]; readonly rest: readonly Selector[] }> {
   const operators: OperatorWrites[] = [];
   const rest: Selector[] = [];
@@ -36,7 +36,8 @@ export async function asOperators(
     for (const [group, patterns] of Map.groupBy(resources, (one) => one.group)) {
       const exact = (await Promise.all(patterns.map(({ resource }) => spelledOut(kube, group, resource)))).flat();
       const possible = distinct(exact).filter(
-        (one) => isExpressible && operatorProblem({ ...common, group, resources: [one] }, appVersion) === undefined,
+        (one) =>
+          isExpressible && operatorProblem({ ...common, group, resources: [one] }, APP_VERSION_NEWEST) === undefined,
       );
       if (possible.length > 0) operators.push({ ...common, group, resources: possible });
       left.push(...inGroup(group, ...exact.filter((one) => !possible.includes(one))));
@@ -44,6 +45,21 @@ export async function asOperators(
     if (left.length > 0) rest.push({ ...entry, resources: left });
   }
   return { operators, rest };
+}
+
+/** Without `rights`, a wildcard would include tokens and roles. */
+function withoutRights({ rights, ...entry }: Selector): readonly Selector[] {
+  if (rights === undefined) return [entry];
+  const { resources: all = [] } = entry;
+  const resources = all.filter(
+    ({ group, resource }) =>
+      resource !== 'secrets' && !(['', '*'].includes(group) && /^\*\/(\*|token)$/.test(resource)),
+  );
+  const secrets = { ...entry, resources: inGroup('', 'secrets'), secretTypes: PLAIN_SECRETS };
+  return [
+    ...(resources.length === 0 || isOutsideNamespaces(entry) ? [] : [{ ...entry, resources }]),
+    ...(all.some(({ resource }) => resource === 'secrets') ? [secrets] : []),
+  ];
 }
 
 async function spelledOut(kube: KubeApi, group: string, pattern: string): Promise<readonly string[]> {

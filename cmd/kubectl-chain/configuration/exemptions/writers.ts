@@ -21,7 +21,6 @@ import {
   rbacAfter,
   refusedWrites,
   surveyOfRelease,
-  type ChainRules,
   type ReleaseSurvey,
   type Writer,
 } from './of-release.ts';
@@ -36,7 +35,7 @@ interface Writers {
 export const isUninstall = ({ helm }: ClusterRequests): boolean => helm !== undefined && helm.aftermath === undefined;
 
 /** `isNamed`: the author names accounts, as a pipeline does at each run, so unchanged custom resources count too. */
-export async function writersOf(release: ClusterRequests, rules: ChainRules, isNamed: boolean): Promise<Writers> {
+export async function writersOf(release: ClusterRequests, rules: Rules, isNamed: boolean): Promise<Writers> {
   const { session, requests } = release;
   const kube = new KubeApi(session.terminal, session.options);
   kube.readOnce();

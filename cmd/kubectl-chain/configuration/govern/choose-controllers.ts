@@ -1,12 +1,11 @@
 /** Lists the controllers of each namespace. Only a flag or an answer exempts one. */
 import { isDeepStrictEqual } from 'node:util';
+import { firstOf } from '../../../../src/codec/english.ts';
 import { shortUser } from '../../../../src/governance/accounts.ts';
 import { freesReports } from '../../../../src/governance/free-writes.ts';
 import type { PolicySpec } from '../../../../src/governance/policy.ts';
-import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import { missingIn, when } from '../../core/config/change-review.ts';
 import { exemptUsersIn } from '../../core/coverage/deployers.ts';
-import { someOf } from '../../core/coverage/listing.ts';
 import { powersText } from '../../core/coverage/powers.ts';
 import { distinct } from '../../core/coverage/selectors.ts';
 import { allowancesOf, userNamed, type Allowance } from '../exemptions/arguments.ts';
@@ -46,7 +45,7 @@ function namedWishes(sites: readonly Site[], { exempt = [], allow }: GovernOptio
   const [site] = sites;
   if (site === undefined) return [];
   const users = distinct(exempt.flatMap((names) => names.split(',')).map((name) => userNamed(name, site.rbac.users)));
-  const allowances = allowancesOf(allow, users, site.appVersion);
+  const allowances = allowancesOf(allow, users);
   return users.map((user) => {
     const wish = { user, allowed: allowances(user) };
     if (sites.some((one) => exemptionOf(one, wish).entries.length > 0)) return wish;
@@ -90,7 +89,7 @@ function candidateLines(site: Site, { exclude }: PolicySpec, candidates: readonl
     const entries = isExempt(candidate)
       ? exclude.filter(({ users }) => users?.includes(user))
       : exemptionOf(site, { user, allowed: [] }).entries;
-    const extras = missingIn<Allowance>(allowedBy(copiesFor(exclude, user, namespace)), extrasOf(site, candidate));
+    const extras = missingIn<Allowance>(allowedBy(copiesFor(exclude, user, namespace)), candidate.extras);
     const flag = `--allow ${name}=${extras.join(',')}`;
     if (entries.length === 0)
       return when(
@@ -108,7 +107,7 @@ function candidateLines(site: Site, { exclude }: PolicySpec, candidates: readonl
   );
   const others = Object.entries(UNSUGGESTED).flatMap(([sort, text]) => {
     const users = unlisted.flatMap((one) => (one.sort === sort && !people.includes(one.user) ? [one.user] : []));
-    return when(users.length > 0, `  ${text}: ${someOf(users.map(shortUser), UNSUGGESTED_MAX)}`);
+    return when(users.length > 0, `  ${text}: ${firstOf(users.map(shortUser), UNSUGGESTED_MAX).join(', ')}`);
   });
   return [
     ...when(
@@ -119,7 +118,7 @@ function candidateLines(site: Site, { exclude }: PolicySpec, candidates: readonl
     ...others,
     ...when(
       people.length > 0,
-      `Users whose changes in ${namespace} will need votes: ${someOf(people, UNSUGGESTED_MAX)}`,
+      `Users whose changes in ${namespace} will need votes: ${firstOf(people, UNSUGGESTED_MAX).join(', ')}`,
     ),
     ...when(
       site.rbac.unread.length > 0,
@@ -128,19 +127,15 @@ function candidateLines(site: Site, { exclude }: PolicySpec, candidates: readonl
   ];
 }
 
-const extrasOf = ({ appVersion }: Site, { extras }: Candidate): Candidate['extras'] =>
-  appVersion < SINCE_VERSION.addOns ? [] : extras;
-
 async function ask(terminal: Terminal, site: Site, open: readonly Candidate[]): Promise<readonly Wish[]> {
   const place = `in ${site.inventory.namespace}, as listed`;
   const takesAll =
     open.length > 1 && (await agrees(terminal, `exempt all ${open.length} suggested controllers ${place}`));
   const wishes: Wish[] = [];
-  for (const candidate of open) {
-    const { user } = candidate;
+  for (const { user, extras } of open) {
     if (!takesAll && !(await agrees(terminal, `exempt ${user} ${place}`))) continue;
     const allowed: Allowance[] = [];
-    for (const right of extrasOf(site, candidate))
+    for (const right of extras)
       if (await agrees(terminal, `also exempt the ${right} that RBAC allows ${shortUser(user)}`)) allowed.push(right);
     wishes.push({ user, allowed });
   }

@@ -4,7 +4,7 @@ import { deployersOf } from '../../../../src/governance/deployers/entries.ts';
 import { usersIn } from '../../../../src/governance/exemptions.ts';
 import { parsePolicySpec } from '../../../../src/governance/policy-parse.ts';
 import type { Deployer, PolicySpec, Selector } from '../../../../src/governance/policy.ts';
-import { SINCE_VERSION } from '../../../../src/types/rules.ts';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
 import { currentUser } from '../../core/cluster/current-user.ts';
 import type { Survey } from '../../core/cluster/survey.ts';
 import { missingIn, when } from '../../core/config/change-review.ts';
@@ -21,7 +21,6 @@ import type { Electorate } from '../policies/required-votes.ts';
 interface Plan {
   readonly drafts: readonly NamedSpec[];
   readonly continued?: readonly NamedSpec[];
-  readonly appVersion: number;
   readonly orgs: Electorate;
 }
 
@@ -37,21 +36,17 @@ const isExactUser = (user: string): boolean =>
 const waiversOf = (user: string): readonly string[] => [user, shortUser(user)].map((name) => `${name}=impersonation`);
 
 /**
- * Adds those of `--deployer`. Without it, the proposer is the deployer of a policy that has not chosen yet, so a repetition changes nothing. Between
+ * Adds those of `--deployer`. Without it, the proposer is the deployer of a new policy only, so a repetition changes nothing. Between
  * companies there is no default: whoever typed the command could undo the releases of the others.
  */
 export async function withDeployers(
   terminal: Terminal,
   options: GovernOptions,
-  { drafts, continued = [], appVersion, orgs }: Plan,
+  { drafts, continued = [], orgs }: Plan,
 ): Promise<readonly NamedSpec[]> {
-  checkFlags(options, appVersion);
-  const isShared = appVersion >= SINCE_VERSION.fewerRights && orgs.length > 1;
-  const undecided = drafts.filter(({ name, spec }) => {
-    const before = continued.find((one) => one.name === name);
-    const hasChosen = deployersOf(spec).length > 0 || spec.exclude.some(opensHelm);
-    return !hasChosen && (before?.spec.exclude.some(opensHelm) ?? true);
-  });
+  checkFlags(options);
+  const isShared = orgs.length > 1;
+  const undecided = drafts.filter(({ name }) => !continued.some((one) => one.name === name));
   const needsDefault = options.deployer === undefined && undecided.length > 0;
   const proposer = needsDefault && !isShared ? [(await currentUser(terminal, options)) ?? ''].filter(isExactUser) : [];
   if (needsDefault && proposer.length === 0) say(terminal, [isShared ? NO_DEFAULT : UNKNOWN_USER]);
@@ -62,17 +57,15 @@ export async function withDeployers(
       ...(waiversOf(user).some((flag) => options.allow?.includes(flag)) && { impersonation: true }),
       ...(isShared && { anyCompany: true }),
     }));
-    const spec = wanted.reduce((last, one) => withDeployer(draft.name, last, one, appVersion), draft.spec);
-    return { name: draft.name, spec: parsePolicySpec(spec, appVersion) };
+    const spec = wanted.reduce((last, one) => withDeployer(draft.name, last, one), draft.spec);
+    return { name: draft.name, spec: parsePolicySpec(spec, APP_VERSION_NEWEST) };
   });
 }
 
 /** The user keeps what the policy gives it already. */
-function withDeployer(namespace: string, spec: PolicySpec, wanted: Deployer, appVersion: number): PolicySpec {
+function withDeployer(namespace: string, spec: PolicySpec, wanted: Deployer): PolicySpec {
   const { user } = wanted;
   const entry = deployerEntry(namespace, user, wanted.impersonation);
-  if (appVersion < SINCE_VERSION.fewerRights)
-    return { ...spec, exclude: [...spec.exclude, ...uncovered([entry], spec.exclude)] };
   const present = deployersIn(spec, namespace);
   const isCovered = (one: Selector): boolean => uncovered([one], present).length === 0;
   const { deployers = [] } = spec;
@@ -83,12 +76,7 @@ function withDeployer(namespace: string, spec: PolicySpec, wanted: Deployer, app
   return { ...spec, deployers: old ? deployers.with(deployers.indexOf(old), next) : [...deployers, next] };
 }
 
-function checkFlags({ deployer = [] }: GovernOptions, appVersion: number): void {
-  if (deployer.length > 0 && appVersion < SINCE_VERSION.addOns)
-    refuse(
-      `--deployer needs version ${SINCE_VERSION.addOns} of the rules`,
-      'Run `kubectl chain propose upgrade` first.',
-    );
+function checkFlags({ deployer = [] }: GovernOptions): void {
   for (const user of deployer)
     if (!isExactUser(user))
       refuse(

@@ -6,16 +6,12 @@ import { operatorProblem } from '../../../../src/governance/operators.ts';
 import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
 import { CONTROL_PLANE_ROLES, type ControlPlaneRole, type OperatorWrites } from '../../../../src/types/chain.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
-import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
 import { listOf } from '../../core/cluster/list-of.ts';
 import { allows, Rbac, userOf, VERBS, type Permission } from '../../core/cluster/rbac.ts';
-import { when } from '../../core/config/change-review.ts';
 import { orUndefined } from '../../core/terminal/or-undefined.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
 import type { Platform } from '../cluster-records/platforms.ts';
-import { rolesNeedUpgrade } from '../cluster-records/propose-cluster.ts';
 import { ROLE_POWERS, withRoles } from '../cluster-records/roles.ts';
 import { agrees, mayAsk, say, type GovernOptions } from './dialogue.ts';
 
@@ -82,11 +78,8 @@ export async function chooseRoles(
   options: GovernOptions,
   before: readonly OperatorWrites[],
   evidence: RoleEvidence,
-  appVersion: number,
 ): Promise<readonly OperatorWrites[]> {
   let operators = withRoles(before, options);
-  const hasRoles = appVersion >= SINCE_VERSION.controlPlaneRoles;
-  if (!hasRoles && operators !== before) throw usageError(rolesNeedUpgrade(appVersion));
   const short = operators.find(
     ({ user, role }) => role && options[role]?.includes(user) && evidence.rbac?.users.includes(ACCOUNT_PREFIX + user),
   );
@@ -99,9 +92,8 @@ export async function chooseRoles(
   say(terminal, [
     'Schedulers and autoscalers with non-standard user names are refused, unless you add these flags:',
     ...open.map(({ role, user, why }) => `  --${role} ${user}   ${why}`),
-    ...when(!hasRoles, `warning: ${rolesNeedUpgrade(appVersion)}`),
   ]);
-  if (!hasRoles || !mayAsk(terminal, options)) return operators;
+  if (!mayAsk(terminal, options)) return operators;
   for (const { role, user } of open)
     if (options[role] === undefined && (await agrees(terminal, `let ${user} ${ROLE_POWERS[role]}`)))
       operators = withRoles(operators, { [role]: [user] });

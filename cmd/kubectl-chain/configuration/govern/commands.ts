@@ -53,7 +53,8 @@ export const governCommands: readonly CommandDefinition[] = [
           collect,
         )
         .option('--no-require-reason', 'no longer require a reason')
-        .option('--keep-rules', 'do not update an older policy with the defaults of newer chain rules')
+        // Scripts of the last release may give this flag. What it asked for is now the only behaviour.
+        .addOption(new Option('--keep-rules').hideHelp())
         .option('--replace', 'replace the existing policy that is named after the namespace with the standard policy')
         .addOption(
           new Option(

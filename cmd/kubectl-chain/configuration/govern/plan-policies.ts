@@ -36,7 +36,6 @@ interface Plan {
   readonly storeCluster?: string | undefined;
   /** The policies in force that drafts may continue. */
   readonly continued?: readonly Named[];
-  readonly appVersion: number;
   readonly people: People;
   /** The caller shows the result, so this prints only choices and warnings. */
   readonly isBrief?: boolean;
@@ -96,7 +95,7 @@ export async function planPolicies(terminal: Terminal, options: GovernOptions, p
   });
   if (inventories !== undefined) {
     const survey = await surveyOf(kube, namespaces);
-    const sites = inventories.map((inventory) => ({ ...survey, inventory, appVersion: plan.appVersion }));
+    const sites = inventories.map((inventory) => ({ ...survey, inventory }));
     const specs = await withControllers(
       terminal,
       policies.map(({ spec }) => spec),
@@ -104,7 +103,7 @@ export async function planPolicies(terminal: Terminal, options: GovernOptions, p
       forControllers(options),
     );
     say(terminal, deployerWarnings(survey, policies, options));
-    policies = policies.map(({ name }, i) => ({ name, spec: parsePolicySpec(specs[i], plan.appVersion) }));
+    policies = policies.map(({ name }, i) => ({ name, spec: parsePolicySpec(specs[i], APP_VERSION_NEWEST) }));
     policies = await withCovers(terminal, kube, { ...plan, drafts: policies }, options);
     const rules = { cluster: plan.cluster, policies: [...plan.others, ...policies] };
     if (!isBrief) say(terminal, summaryLines(await readFacts(kube, rules, plan.people, survey), namespaces));

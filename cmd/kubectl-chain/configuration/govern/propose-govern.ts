@@ -11,8 +11,6 @@ import { STORE_KEY } from '../../../../src/modules/store/state-keys.ts';
 import { TX_BYTES_MAX } from '../../../../src/schema/limits.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
-import { SINCE_VERSION } from '../../../../src/types/rules.ts';
-import { appVersionInForce } from '../../core/chain/app-version.ts';
 import { organisations } from '../../core/chain/identity.ts';
 import { policiesInForce } from '../../core/chain/policies-in-force.ts';
 import { clusterOf, withClusterContext, type Session } from '../../core/chain/session.ts';
@@ -28,7 +26,6 @@ import type { Terminal } from '../../core/terminal/terminal.ts';
 import { peopleOf } from '../../core/who-can/facts.ts';
 import { checkGovernable, refuse } from './namespaces.ts';
 import type { GovernOptions } from './dialogue.ts';
-import { withNewerRules } from './newer-rules.ts';
 import { planPolicies, type Named } from './plan-policies.ts';
 import { removeDeployers, type RemovalOptions } from './remove-deployers.ts';
 import type { Electorate } from '../policies/required-votes.ts';
@@ -39,7 +36,6 @@ import { checkPattern } from '../../../../src/governance/reasons/matcher.ts';
 
 interface Options extends SigningOptions, GovernOptions, RemovalOptions {
   readonly replace?: boolean;
-  readonly keepRules?: boolean;
 }
 
 /** Without one of these, `--remove-deployer` changes nothing else. */
@@ -69,17 +65,6 @@ export function proposeGovern(terminal: Terminal, words: readonly string[], opti
   // Before the question for the passphrase.
   if (typeof requireReason === 'string') checkPattern(requireReason);
   return proposeConfig(terminal, options, async (session) => {
-    const version = await appVersionInForce(session.reader);
-    if (version < SINCE_VERSION.governedNamespaces)
-      refuse(
-        `a governed namespace needs version ${SINCE_VERSION.governedNamespaces} of the rules, and the chain has ${version}`,
-        'Run `kubectl chain propose upgrade` first.',
-      );
-    if (typeof requireReason === 'string' && version < SINCE_VERSION.requiredReasons)
-      refuse(
-        `--require-reason needs version ${SINCE_VERSION.requiredReasons} of the rules, and the chain has ${version}`,
-        'Run `kubectl chain propose upgrade` first.',
-      );
     const orgs = await electorate(session);
     const stored = await policiesInForce(session);
     const reduced = removeDeployers(terminal, stored, namespaces, options);
@@ -87,16 +72,11 @@ export function proposeGovern(terminal: Terminal, words: readonly string[], opti
     const before = (name: string): Policy | undefined => inForce.find((policy) => policy.name === name);
     const drafts = namespaces.map((name) => {
       const standard = withFreeMutators(
-        standardSpec(name, orgs, version),
+        standardSpec(name, orgs),
         inForce.filter((one) => one.name !== name),
       );
-      const spec = draftOf(terminal, name, before(name)?.spec, standard, options);
-      return { name, spec: options.keepRules === true ? spec : withNewerRules(terminal, name, spec, version) };
+      return { name, spec: draftOf(terminal, name, before(name)?.spec, standard, options) };
     });
-    if (version < SINCE_VERSION.addOns)
-      terminal.stderr(
-        "warning: under this chain's rules, status updates by controllers need votes, so some Pods never start: run `kubectl chain propose upgrade` first\n",
-      );
     const clusters = await reachedClusters(session, drafts, options);
     checkGovernable(namespaces, [
       ...clusters.flatMap(recoveryNamespaces),
@@ -115,10 +95,9 @@ export function proposeGovern(terminal: Terminal, words: readonly string[], opti
       others,
       storeCluster: (await readDocument(session.reader, STORE_KEY))?.cluster,
       continued: options.replace === true ? [] : inForce,
-      appVersion: version,
       people,
     });
-    const operators = await chooseRoles(terminal, chosen, cluster.operators ?? [], evidence, version);
+    const operators = await chooseRoles(terminal, chosen, cluster.operators ?? [], evidence);
     return withinLimit([
       ...clusters.flatMap((record) =>
         gateExtension(terminal, record, planned, record.name === cluster.name ? operators : record.operators),

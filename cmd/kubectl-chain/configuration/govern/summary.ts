@@ -1,11 +1,10 @@
 /** What the commands say about a namespace before they ask. */
 import { isDeepStrictEqual } from 'node:util';
+import { counted, someOf, firstOf } from '../../../../src/codec/english.ts';
 import { deployersOf } from '../../../../src/governance/deployers/entries.ts';
 import type { Policy, Selector } from '../../../../src/governance/policy.ts';
-import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import type { Inventory } from '../../core/cluster/inventory.ts';
-import { counted, when } from '../../core/config/change-review.ts';
-import { someOf } from '../../core/coverage/listing.ts';
+import { when } from '../../core/config/change-review.ts';
 import { isCopied } from '../../core/coverage/powers.ts';
 import { freeWrites, NEVER_ASKED } from '../policies/namespace-policy.ts';
 import { selectorText } from '../policies/policy-weakenings.ts';
@@ -13,19 +12,20 @@ import { deployerNames, onlyNamesDeployers } from '../../core/coverage/deployers
 
 const NAMED_MAX = 8;
 
-const shortList = (items: readonly string[]): string => someOf(items, NAMED_MAX);
-
 export function inventoryLine({ namespace, objects }: Inventory): string {
   const kinds = [...Map.groupBy(objects, ({ resource }) => resource.kind)]
     .toSorted(([, a], [, b]) => b.length - a.length)
     .map(([kind, { length }]) => `${kind} ${length}`);
-  return `namespace ${namespace}: found ${counted(objects.length, 'object')}${kinds.length === 0 ? '' : ` (${shortList(kinds)})`}`;
+  return `namespace ${namespace}: found ${counted(objects.length, 'object')}${kinds.length === 0 ? '' : ` (${firstOf(kinds, NAMED_MAX).join(', ')})`}`;
 }
 
 export function inventoryWarnings({ namespace, forbidden, errors }: Inventory): readonly string[] {
   const effect = 'they are governed too, but are not counted here';
   return [
-    ...when(forbidden.length > 0, `warning: you may not list ${shortList(forbidden)} in ${namespace}: ${effect}`),
+    ...when(
+      forbidden.length > 0,
+      `warning: you may not list ${someOf(forbidden, NAMED_MAX)} in ${namespace}: ${effect}`,
+    ),
     ...errors.map((error) => `warning: some objects in ${namespace} cannot be listed; ${effect}: ${error}`),
   ];
 }
@@ -39,15 +39,9 @@ const freeList = (heading: string, excluded: readonly string[]): readonly string
   ].map((title) => `  - ${title}`),
 ];
 
-/** Under the newest rules, and under the first. */
-const standardWrites = (namespace: string): ReturnType<typeof freeWrites> => [
-  ...freeWrites(namespace),
-  ...freeWrites(namespace, SINCE_VERSION.governedNamespaces),
-];
-
 const FOR_DEPLOYERS = "Helm's release Secrets, for ";
 
-const STANDARD_TITLES = standardWrites('').map(({ title }) => title);
+const STANDARD_TITLES = freeWrites('').map(({ title }) => title);
 
 const HEADING = 'These need no votes:';
 
@@ -69,7 +63,7 @@ export function freeLines(policies: readonly Pick<Policy, 'name' | 'spec'>[]): r
 
 function titleOf(exclusion: Selector, namespace: string): string {
   const text = selectorText(exclusion);
-  return standardWrites(namespace).find(({ selector }) => selectorText(selector) === text)?.title ?? text;
+  return freeWrites(namespace).find(({ selector }) => selectorText(selector) === text)?.title ?? text;
 }
 
 export function warnModeLines(namespaces: readonly string[]): readonly string[] {

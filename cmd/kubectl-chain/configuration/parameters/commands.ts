@@ -25,7 +25,7 @@ export const parameterCommands: readonly CommandDefinition[] = [
     description: 'propose to upgrade the chain to the newest version of its rules, which every node must support',
     examples: [
       ['Propose the newest version of the chain rules', 'propose upgrade'],
-      ['Propose version 7, even though the node of delta does not answer', 'propose upgrade --to 7 --without delta'],
+      ['Propose it even though the node of delta does not answer', 'propose upgrade --without delta'],
     ],
     flags: (command) =>
       proposalFlags(command)

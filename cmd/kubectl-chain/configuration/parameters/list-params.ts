@@ -1,7 +1,6 @@
 import { singleUnitDuration } from '../../../../src/files/duration.ts';
 import { KEY } from '../../../../src/execution/state-keys.ts';
 import type { ConfigPolicy } from '../../../../src/types/chain.ts';
-import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import { rulesOf } from '../../core/chain/app-version.ts';
 import { withReadSession } from '../../core/chain/session.ts';
 import { documentOf } from '../../core/chain/state-documents.ts';
@@ -33,10 +32,9 @@ export async function params(terminal: Terminal, options: ListOptions): Promise<
   await withReadSession(terminal, options, async ({ reader }) => {
     const { values } = await reader.state([KEY.params, KEY.configPolicy]);
     const { rule, delayMs, votingMs } = documentOf(values, KEY.configPolicy) as ConfigPolicy;
-    const { version, hasReceipts } = await rulesOf(reader);
-    const receipts = version >= SINCE_VERSION.optionalReceipts && { receipts: hasReceipts };
+    const { hasReceipts } = await rulesOf(reader);
     const found: readonly SettingsJson[] = [
-      { kind: 'ChainParams', spec: { ...documentOf(values, KEY.params), ...receipts } },
+      { kind: 'ChainParams', spec: { ...documentOf(values, KEY.params), receipts: hasReceipts } },
       {
         kind: 'ConfigPolicy',
         spec: { rule, delay: singleUnitDuration(delayMs), voting: singleUnitDuration(votingMs) },

@@ -68,11 +68,9 @@ export function proposeParams(terminal: Terminal, options: FileOptions): Promise
       const numbers = document.check(() => decodeWith(z.object({ spec: z.object(shape) }), found, 'parameters')).spec;
       if (receipts === false && rules.hasReceipts)
         throw contentError(document.placeOf(['spec', 'receipts']), 'receipts cannot be turned off again');
-      const needed = SINCE_VERSION.ungovernedRetention;
-      if ('ungovernedBodyRetentionMs' in numbers && rules.version < needed)
-        throw new ChainError('LEDGER_RULES', { needed, appVersion: rules.version });
       const kept = valuesKeptIn && keptIn(valuesKeptIn, rules);
-      return paramsPut(before, { ...numbers, ...kept, ...(receipts === true && receiptsOn(rules)) });
+      // A chain can have receipts without the parameter, and its printed parameters must then ask for no vote.
+      return paramsPut(before, { ...numbers, ...kept, ...(receipts && !rules.hasReceipts && { receipts }) });
     });
     return withUpgradeNote(terminal, session, changes);
   });
@@ -83,16 +81,8 @@ export function proposeReceipts(terminal: Terminal, options: SigningOptions): Pr
     const rules = await rulesOf(session.reader);
     if (rules.hasReceipts) throw new ChainError('CLI_NOTHING', { what: 'the chain already has receipts' });
     const before = await readDocument(session.reader, KEY.params);
-    return withUpgradeNote(terminal, session, paramsPut(before, receiptsOn(rules)));
+    return withUpgradeNote(terminal, session, paramsPut(before, { receipts: true }));
   });
-}
-
-/** Throws LEDGER_RULES. A chain that has receipts from version 6 needs no parameter for them. */
-function receiptsOn({ version, hasReceipts }: Rules): Partial<ChainParams> {
-  if (hasReceipts) return {};
-  if (version < SINCE_VERSION.optionalReceipts)
-    throw new ChainError('LEDGER_RULES', { needed: SINCE_VERSION.optionalReceipts, appVersion: version });
-  return { receipts: true };
 }
 
 /** Throws LEDGER_RULES. */

@@ -1,7 +1,7 @@
 import { at } from '../../../../src/change/json.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { replicaId } from '../../../../src/governance/replicas.ts';
-import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
+import { APP_VERSION_NEWEST, APP_VERSION_OLDEST_SERVED } from '../../../../src/ledger/app-version.ts';
 import { rulesOf } from '../../core/chain/app-version.ts';
 import { validatorsNow } from '../../core/chain/committee-nodes.ts';
 import { companyStatuses, everyStatus } from '../../core/chain/replica-statuses.ts';
@@ -44,9 +44,10 @@ export function proposeUpgrade(terminal: Terminal, options: UpgradeOptions): Pro
 
 function targetOf({ to }: UpgradeOptions): number {
   if (to === undefined) return APP_VERSION_NEWEST;
-  if (/^[1-9]\d*$/.test(to) && Number(to) <= APP_VERSION_NEWEST) return Number(to);
+  const target = /^[1-9]\d*$/.test(to) ? Number(to) : NaN;
+  if (target >= APP_VERSION_OLDEST_SERVED && target <= APP_VERSION_NEWEST) return target;
   throw usageError(
-    `--to=${to}: must be a version of the chain rules, and this release supports 1 to ${APP_VERSION_NEWEST}`,
+    `--to=${to}: must be a version of the chain rules from ${APP_VERSION_OLDEST_SERVED} to ${APP_VERSION_NEWEST}`,
   );
 }
 
@@ -63,7 +64,7 @@ async function nodesBehind(
     const { org } = status;
     if (typeof org !== 'string') continue;
     const id = replicaId(org, Number(at(status, 'replica', 'number') ?? 0));
-    // Nodes from before the first upgrade do not report these. A node may claim to be that of another organisation, so the lowest version counts.
+    // A node may claim to be that of another organisation, so the lowest version counts.
     known.set(id, Math.min(known.get(id) ?? Infinity, Number(status['appVersionNewest'] ?? 1)));
   }
   return validators.flatMap(({ id: org }) => {

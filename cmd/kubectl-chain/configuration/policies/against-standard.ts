@@ -1,7 +1,8 @@
 /** The policy of a namespace, shown as its difference from the one that `propose govern` writes. */
 import { isDeepStrictEqual } from 'node:util';
+import { counted } from '../../../../src/codec/english.ts';
 import type { PolicySpec, Selector } from '../../../../src/governance/policy.ts';
-import { counted, yamlDiff } from '../../core/config/change-review.ts';
+import { yamlDiff } from '../../core/config/change-review.ts';
 import { inOneLine } from '../../core/coverage/powers.ts';
 
 /** Undefined if the policy matches less than the standard one, or if its whole diff is no longer. */

@@ -1,4 +1,5 @@
 import type { ChainReader } from '../../../../src/client/reader.ts';
+import { counted } from '../../../../src/codec/english.ts';
 import { isEnforcedIn } from '../../../../src/governance/match.ts';
 import type { Policy, PolicySpec } from '../../../../src/governance/policy.ts';
 import { observersNeeded } from '../../../../src/execution/active-config.ts';
@@ -9,10 +10,8 @@ import { faultyMax } from '../../../../src/math/quorum.ts';
 import { enforcedAdoptions } from '../../../../src/modules/baselines/adoption.ts';
 import { baselineProgress, hasFinished } from '../../../../src/modules/baselines/baseline-report.ts';
 import type { BaselineProgress } from '../../../../src/modules/baselines/types.ts';
-import { SINCE_VERSION } from '../../../../src/types/rules.ts';
-import { appVersionInForce } from '../../core/chain/app-version.ts';
 import { clusterRecords, evaluateOnState } from '../../core/chain/state-documents.ts';
-import { counted, when } from '../../core/config/change-review.ts';
+import { when } from '../../core/config/change-review.ts';
 import type { ReviewContext } from '../../core/config/review-context.ts';
 
 /** For a policy that adopts: what that allows, and what the observers of each cluster have listed and attested. */
@@ -27,18 +26,13 @@ export async function baselineNotes(
   } = context;
   const moment =
     proposal === undefined ? 'exists when this proposal is opened' : `existed at record ${proposal.openedLeaf}`;
-  const { execution, rollback } = spec.deadlines;
-  // The review of an ended proposal must not change with the rules.
-  const hasRights = context.isPending && (await appVersionInForce(reader)) >= SINCE_VERSION.rights;
+  const accepted = `baseline: every object that ${moment} is accepted as it is, unless it changes before the vote ends or has a finding`;
+  // An ended proposal may have had other rules, and today's observers say nothing about it.
+  if (!context.isPending) return [accepted];
   const effect =
     spec.binding === 'result'
-      ? hasRights
-        ? 'deployers may restore an object to that state, until a newer one is accepted'
-        : `deployers${rollback === undefined ? ' (before rules 9, anybody)' : ''} may roll an object back to that state for ${rollback ?? execution} after its first approved change`
+      ? 'deployers may restore an object to that state, until a newer one is accepted'
       : 'a rollback to that state still needs votes, because the approval scope (binding) is not result';
-  const summary = `baseline: every object that ${moment} is accepted as it is, unless it changes before the vote ends or has a finding; ${effect}`;
-  // The review of an ended proposal is part of reports, which must not change afterwards.
-  if (!context.isPending) return [summary];
   const companies = organisationsOf((await context.document(KEY.validators)) ?? []).length;
   const clusters = await clusterRecords(reader);
   const details = await evaluateOnState(reader, (docs) =>
@@ -61,7 +55,7 @@ export async function baselineNotes(
         ].map((text) => `baseline of cluster ${cluster.name}: ${text}`),
       ),
   );
-  return [summary, ...details];
+  return [`${accepted}; ${effect}`, ...details];
 }
 
 function revisionsText({ observers }: BaselineProgress, needed: number): string {

@@ -1,9 +1,10 @@
+import { firstOf } from '../../../../src/codec/english.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import type { PolicySpec } from '../../../../src/governance/policy.ts';
 import { KEY, policyKey } from '../../../../src/execution/state-keys.ts';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
 import type { Hash } from '../../../../src/types/brand.ts';
 import type { ApproverGroup, Organisation } from '../../../../src/types/chain.ts';
-import { appVersionInForce } from '../../core/chain/app-version.ts';
 import { conditionWarnings } from '../../core/chain/condition-warnings.ts';
 import { withReadSession } from '../../core/chain/session.ts';
 import { readTeams } from '../../core/chain/staff.ts';
@@ -17,7 +18,6 @@ import { fewestApprovals } from '../../../../src/governance/approvers.ts';
 import { namesIn } from '../../../../src/governance/teams/roster.ts';
 import { qualifiedResource } from '../../core/cluster/objects.ts';
 import { organisations } from '../../core/chain/identity.ts';
-import { someOf } from '../../core/coverage/listing.ts';
 import { pipelineWarnings } from '../../core/who-can/with-pipeline.ts';
 import { exemptIn, neededVotes, placesText } from './policy-words.ts';
 
@@ -77,7 +77,7 @@ const viewForPeople = (orgs: readonly Organisation[]): View<PolicyJson> => ({
     { header: 'GOVERNS', cell: ({ spec }) => placesText([spec]) },
     { header: 'APPROVALS', cell: ({ spec }) => neededVotes(spec.require, orgs, 'count') },
     { header: 'MODE', cell: ({ spec }) => spec.mode ?? 'enforce' },
-    { header: 'EXEMPT', cell: ({ spec }) => someOf(exemptIn(spec), EXEMPT_NAMED_MAX) },
+    { header: 'EXEMPT', cell: ({ spec }) => firstOf(exemptIn(spec), EXEMPT_NAMED_MAX).join(', ') },
   ],
 });
 
@@ -87,7 +87,7 @@ export async function policies(terminal: Terminal, name: string | undefined, opt
     const all = stored.map(({ formerDigests: _formerDigests, ...policy }) => policy);
     const found = name === undefined ? all : all.filter((policy) => policy.name === withoutKind(name, 'policy'));
     const staff = { orgs: await organisations({ reader }), teams: await readTeams({ reader }), policies: found };
-    for (const warning of [...conditionWarnings(found, await appVersionInForce(reader)), ...pipelineWarnings(staff)])
+    for (const warning of [...conditionWarnings(found, APP_VERSION_NEWEST), ...pipelineWarnings(staff)])
       terminal.stderr(`warning: ${printable(warning)}\n`);
     const isForPerson = terminal.isStdoutTerminal && options.output === undefined && options.headers !== false;
     const usual = isForPerson ? viewForPeople(staff.orgs) : policyView;

@@ -3,8 +3,6 @@ import { ACCOUNT_PREFIX } from '../../../../src/governance/accounts.ts';
 import { entryOf, HELM_SECRET_NAMES } from '../../../../src/governance/deployers/entries.ts';
 import type { PolicySpec, Selector } from '../../../../src/governance/policy.ts';
 import { HELM_RELEASE } from '../../../../src/governance/rights.ts';
-import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
-import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import { isForHelm } from '../../core/coverage/deployers.ts';
 
 const core = (resource: string): Pick<Selector, 'resources'> => ({ resources: [{ group: '', resource }] });
@@ -15,52 +13,35 @@ const MUTATORS = MUTATOR_RESOURCES.map((resource) => ({ group: MUTATOR_GROUP, re
 interface FreeWrite {
   readonly title: string;
   readonly selector: Selector;
-  /** The first version of the rules that has it; absent: all that have governed namespaces. */
-  readonly since?: number;
-  /** The first version that no longer has it. */
-  readonly until?: number;
 }
 
-const helmSecrets = (namespace: string): Selector => ({
+/** A deployer as an entry of `exclude`, so that it can be compared with the entries of a policy. */
+export const deployerEntry = (namespace: string, user: string, isImpersonated = false): Selector => ({
   ...core('secrets'),
   namespaces: [namespace],
   names: [HELM_SECRET_NAMES],
   secretTypes: [HELM_RELEASE],
-});
-
-/** A deployer as an entry of `exclude`, for rules that lack the field `deployers`. */
-export const deployerEntry = (namespace: string, user: string, isImpersonated = false): Selector => ({
-  ...helmSecrets(namespace),
   ...entryOf({ user, ...(isImpersonated && { impersonation: true }) }),
 });
 
 /** What needs no votes under the policy of a namespace. */
-export function freeWrites(namespace: string, appVersion = APP_VERSION_NEWEST): readonly FreeWrite[] {
+export function freeWrites(namespace: string): readonly FreeWrite[] {
   const namespaces = [namespace];
-  const all: readonly FreeWrite[] = [
-    {
-      title: 'evicting a Pod that its controller replaces, as often as its PodDisruptionBudget allows',
-      selector: { operations: ['CREATE'], ...core('pods/eviction'), namespaces, traits: ['replaced-pod'] },
-      until: SINCE_VERSION.addOns,
-    },
+  return [
     {
       title: 'evicting a Pod that its controller replaces, for those who may drain Nodes',
       selector: { operations: ['CREATE'], ...core('pods/eviction'), namespaces, traits: ['drain'] },
-      since: SINCE_VERSION.addOns,
     },
-    { title: "Helm's release Secrets", selector: helmSecrets(namespace), until: SINCE_VERSION.addOns },
     {
       title: 'creating the empty namespace',
       selector: { operations: ['CREATE'], ...core('namespaces'), namespaces, traits: ['empty-namespace'] },
     },
-    { title: 'status reports', selector: { namespaces, traits: ['status-report'] }, since: SINCE_VERSION.addOns },
+    { title: 'status reports', selector: { namespaces, traits: ['status-report'] } },
     {
       title: 'changes to mutating webhooks and policies that do not affect governed objects',
       selector: { traits: ['harmless-mutator'] },
-      since: SINCE_VERSION.addOns,
     },
   ];
-  return all.filter(({ since = 1, until = Infinity }) => since <= appVersion && appVersion < until);
 }
 
 /** Whether an entry of `match` names the namespace, and nothing that narrows it. */
@@ -75,7 +56,7 @@ export const predatesAddOns = ({ exclude }: PolicySpec): boolean =>
 
 const isForAnybody = ({ users, groups }: Selector): boolean => (users ?? groups) === undefined;
 
-/** The two entries that the standard policy had for every editor under rules 8. */
+/** Whether an entry leaves Helm's release Secrets, or evictions, to every editor. */
 export const opensHelm = (entry: Selector): boolean => isForAnybody(entry) && isForHelm(entry);
 export const opensEvictions = (entry: Selector): boolean =>
   isForAnybody(entry) && entry.traits?.includes('replaced-pod') === true;
@@ -98,20 +79,16 @@ export const NEVER_ASKED: readonly { readonly title: string; readonly resources:
 export function namespacePolicy(
   namespace: string,
   require: object,
-  appVersion = APP_VERSION_NEWEST,
-  deployers: readonly string[] = [],
+  _appVersion?: number,
+  deployers?: readonly string[],
 ): { readonly name: string; readonly spec: object } {
-  const hasField = appVersion >= SINCE_VERSION.fewerRights && deployers.length > 0;
   return {
     name: namespace,
     spec: {
       clusters: ['*'],
       match: [{ namespaces: [namespace] }, { resources: MUTATORS, scopes: ['Cluster'] }],
-      exclude: [
-        ...freeWrites(namespace, appVersion).map(({ selector }) => selector),
-        ...(hasField ? [] : deployers.map((user) => deployerEntry(namespace, user))),
-      ],
-      ...(hasField && { deployers }),
+      exclude: freeWrites(namespace).map(({ selector }) => selector),
+      ...(deployers && { deployers }),
       require,
       binding: 'result',
       baseline: 'adopt',

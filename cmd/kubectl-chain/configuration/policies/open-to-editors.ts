@@ -3,11 +3,14 @@ import { when } from '../../core/config/change-review.ts';
 import type { Rules } from '../../core/coverage/requests.ts';
 import { opensEvictions, opensHelm } from './namespace-policy.ts';
 
-/** What policies of earlier rules leave free for every editor, with the remedy. */
+const REMEDY =
+  "Add `users` to the exclusion for Helm's Secrets, and replace the trait replaced-pod with drain: kubectl chain propose policy -f FILE";
+
+/** What policies leave free for every editor, with the remedy. */
 export function openToEditors({ cluster, policies }: Rules): readonly string[] {
   return policies
     .filter(({ spec }) => isEnforcedIn(spec, cluster.name))
-    .flatMap(({ name, spec: { match, exclude } }) => {
+    .flatMap(({ name, spec: { exclude } }) => {
       const acts = [
         ...when(
           exclude.some(opensHelm),
@@ -15,12 +18,6 @@ export function openToEditors({ cluster, policies }: Rules): readonly string[] {
         ),
         ...when(exclude.some(opensEvictions), 'evict Pods, some of which may not come back'),
       ];
-      const remedy = match.some(({ namespaces }) => namespaces?.includes(name))
-        ? `run: kubectl chain propose govern ${name}`
-        : "add `users` to the exclusion for Helm's Secrets, and replace the trait replaced-pod with drain: kubectl chain propose policy -f FILE";
-      return when(
-        acts.length > 0,
-        `policy ${name} lets every editor ${acts.join(', and ')}. Once the chain has the newest rules (kubectl chain propose upgrade), ${remedy}`,
-      );
+      return when(acts.length > 0, `policy ${name} lets every editor ${acts.join(', and ')}. ${REMEDY}`);
     });
 }

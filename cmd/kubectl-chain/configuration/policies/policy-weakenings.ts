@@ -1,8 +1,9 @@
+import { counted } from '../../../../src/codec/english.ts';
 import { durationMs } from '../../../../src/governance/duration.ts';
 import { matchesAnyGlob, matchesGlob } from '../../../../src/governance/pattern.ts';
 import type { PolicySpec, ResourcePattern, Selector } from '../../../../src/governance/policy.ts';
 import { strictest } from '../../../../src/governance/requirement.ts';
-import { counted, missingIn, when } from '../../core/config/change-review.ts';
+import { missingIn, when } from '../../core/config/change-review.ts';
 import { approversText, impliesApprovers } from '../../../../src/governance/approvers.ts';
 import { qualifiedResource } from '../../core/cluster/objects.ts';
 import { controllerLines, isCopied } from '../../core/coverage/powers.ts';

@@ -1,14 +1,14 @@
 /** A policy in a few words, for `status`, `policies`, `init` and `join`. */
 import { MUTATOR_GROUP } from '../../../../src/change/index.ts';
+import { counted, someOf, allOf, firstOf } from '../../../../src/codec/english.ts';
 import { shortUser } from '../../../../src/governance/accounts.ts';
 import { approversText } from '../../../../src/governance/approvers.ts';
 import type { PolicySpec, Selector } from '../../../../src/governance/policy.ts';
 import type { Member } from '../../../../src/types/chain.ts';
-import { counted, when } from '../../core/config/change-review.ts';
-import { someOf } from '../../core/coverage/listing.ts';
-import { allOf } from '../../core/output/prose.ts';
+import { when } from '../../core/config/change-review.ts';
 import { exemptUsersIn } from '../../core/coverage/deployers.ts';
 import { reasonText } from '../../../../src/governance/reasons/required.ts';
+import { distinct } from '../../core/coverage/selectors.ts';
 
 const NAMED_MAX = 8;
 
@@ -37,10 +37,7 @@ function placesOf(specs: readonly PolicySpec[]): readonly string[] {
   return [...new Set(places)].filter((place) => !places.some((whole) => place === `parts of ${whole}`));
 }
 
-export function placesText(specs: readonly PolicySpec[]): string {
-  const places = placesOf(specs);
-  return places.length > NAMED_MAX ? someOf(places, NAMED_MAX) : allOf(places);
-}
+export const placesText = (specs: readonly PolicySpec[]): string => someOf(placesOf(specs), NAMED_MAX);
 
 /** `2 members`, or with names `2 of alice, bob, carol`. Between companies it counts organisations. */
 export function neededVotes(
@@ -55,7 +52,9 @@ export function neededVotes(
   const withoutAuthor = sole ? isPersonal && names.length > 1 : excludeAuthor !== 'none';
   const count = sole ? Math.min(sole.votesRequired, names.length - Number(withoutAuthor)) : approvals;
   const some =
-    style === 'names' ? `${count} of ${someOf(names, NAMED_MAX)}` : counted(count, sole ? 'member' : 'organisation');
+    style === 'names'
+      ? `${count} of ${firstOf(names, NAMED_MAX).join(', ')}`
+      : counted(count, sole ? 'member' : 'organisation');
   const author = !sole && excludeAuthor === 'org' ? "the author's organisation" : 'the author';
   return [
     [...when(approvals > 0, some), ...(approvers ? [approversText(approvers)] : [])].join(' and '),
@@ -76,7 +75,8 @@ export function ruleSentences(specs: readonly PolicySpec[], orgs: readonly Votin
 }
 
 /** Users and groups that make some governed changes without votes. */
-export const exemptIn = ({ exclude }: PolicySpec): readonly string[] => [
-  ...exemptUsersIn(exclude).map(shortUser),
-  ...exclude.flatMap(({ groups = [] }) => groups.map((group) => `group ${group}`)),
-];
+export const exemptIn = ({ exclude }: PolicySpec): readonly string[] =>
+  distinct([
+    ...exemptUsersIn(exclude).map(shortUser),
+    ...exclude.flatMap(({ groups = [] }) => groups.map((group) => `group ${group}`)),
+  ]);

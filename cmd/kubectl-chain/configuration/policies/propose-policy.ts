@@ -15,8 +15,6 @@ import { policyKey } from '../../../../src/execution/state-keys.ts';
 import { unreachablePartsOf } from '../../../../src/modules/committee/policy-reach.ts';
 import type { Organisation } from '../../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
-import { SINCE_VERSION } from '../../../../src/types/rules.ts';
-import { appVersionInForce } from '../../core/chain/app-version.ts';
 import { organisations } from '../../core/chain/identity.ts';
 import type { Session } from '../../core/chain/session.ts';
 import { clusterRecords, documentsBy } from '../../core/chain/state-documents.ts';
@@ -64,16 +62,14 @@ export function proposePolicy(terminal: Terminal, options: PolicyOptions): Promi
   const removed = options.delete ?? [];
   return proposeConfig(terminal, options, async (session) => {
     const files = removed.length === 0 ? requiredFiles(options) : (options.filename ?? []);
-    const appVersion = await appVersionInForce(session.reader);
-    const read = (await documentsOf(terminal, files, 'policy')).map((document) => policyIn(document, appVersion));
+    const read = (await documentsOf(terminal, files, 'policy')).map(policyIn);
     const inForce = await documentsBy(session.reader, [...read.map(({ name }) => name), ...removed], policyKey);
-    const usual = appVersion < SINCE_VERSION.results ? 'diff' : 'result';
     const puts = read.map((put): Put => {
-      const binding = put.isBound ? put.spec.binding : (inForce.get(put.name)?.spec.binding ?? usual);
+      const binding = put.isBound ? put.spec.binding : (inForce.get(put.name)?.spec.binding ?? 'result');
       return { ...put, spec: { ...put.spec, binding } };
     });
     const changed = puts.filter(({ name, spec }) => !meansTheSame(inForce.get(name)?.spec, spec));
-    await checkPolicies(session, changed, appVersion);
+    await checkPolicies(session, changed);
     const changes = changed.map(({ name, spec, digest }): ConfigChange => {
       const replaces = inForce.get(name)?.digest ?? null;
       if (digest !== undefined && replaces !== null && digest !== replaces)
@@ -90,7 +86,7 @@ export function proposePolicy(terminal: Terminal, options: PolicyOptions): Promi
   });
 }
 
-function policyIn(document: FileDocument, appVersion: number): Put {
+function policyIn(document: FileDocument): Put {
   return document.check(() => {
     const { metadata, name = metadata?.name, digest, spec } = decodeWith(schema, document.value, 'ChangePolicy');
     const refused = (path: string, problem: string): ChainError =>
@@ -100,13 +96,6 @@ function policyIn(document: FileDocument, appVersion: number): Put {
       throw refused('/name', `the name is "${name}" here, but "${metadata.name}" in metadata`);
     checkPolicyName(name);
     const parsed = specIn(name, spec);
-    try {
-      parsePolicySpec(groupedSpec(parsed), appVersion);
-    } catch (error) {
-      if (!isChainError(error)) throw error;
-      const { path } = error.payload as { readonly path: string };
-      throw refused(path, "this chain's rules do not support it: run `kubectl chain propose upgrade` first");
-    }
     const isBound = (spec as { readonly binding?: unknown }).binding !== undefined;
     return { document, name, digest, spec: parsed, isBound };
   });
@@ -150,7 +139,7 @@ function suggestionText(named: ResourcePattern, meant: ResourcePattern): string 
  * Refuses a policy that can never match or never be met, and warns about parts that match nothing in this cluster today. The chain does not know the
  * resources of an API server: a policy for a missing resource would be active and protect nothing.
  */
-async function checkPolicies(session: Session, puts: readonly Put[], appVersion: number): Promise<void> {
+async function checkPolicies(session: Session, puts: readonly Put[]): Promise<void> {
   if (puts.length === 0) return;
   const clusters = await clusterRecords(session.reader);
   const orgs = await organisations(session);
@@ -162,10 +151,10 @@ async function checkPolicies(session: Session, puts: readonly Put[], appVersion:
   for (const note of unchecked) session.terminal.stderr(`note: ${printable(note)}\n`);
   for (const { document, name, spec } of puts) {
     const dead = document.check(() => {
-      checkCondition(spec.when, appVersion);
+      checkCondition(spec.when, APP_VERSION_NEWEST);
       const parts = unreachablePartsOf(name, spec, clusters, misnamed);
       checkFeasible(name, spec, orgs, clusters);
-      if (appVersion >= SINCE_VERSION.signedAuthors) checkSecondVoter(name, spec, orgs);
+      checkSecondVoter(name, spec, orgs);
       checkNamedMembers({ name, spec }, orgs);
       checkStaffed([{ name, spec }], orgs, teams);
       return parts;
@@ -175,22 +164,16 @@ async function checkPolicies(session: Session, puts: readonly Put[], appVersion:
       const { file, line, column } = document.placeOf(path);
       session.terminal.stderr(`warning: ${file}:${line}:${column}: ${printable(reason)}\n`);
     }
-    const weakness = singleOrgWeakness(spec, orgs, appVersion);
+    const weakness = singleOrgWeakness(spec, orgs);
     if (weakness !== undefined) session.terminal.stderr(`warning: policy ${name}: ${weakness}\n`);
   }
 }
 
 /** How one person gets around a policy that excludes the author, if there is one organisation with several voters. */
-function singleOrgWeakness(
-  { require }: PolicySpec,
-  orgs: readonly Organisation[],
-  appVersion: number,
-): string | undefined {
+function singleOrgWeakness({ require }: PolicySpec, orgs: readonly Organisation[]): string | undefined {
   const [sole, other] = orgs.filter(canVote);
   if (sole === undefined || other !== undefined || voters(sole).length < 2) return undefined;
   if ((require.excludeAuthor === 'none' && require.approvers === undefined) || sole.votesRequired > 1) return undefined;
-  if (appVersion < SINCE_VERSION.signedAuthors)
-    return 'with one organisation, authors can approve their own changes until you run `kubectl chain propose upgrade`';
   return require.excludeAuthor === 'org' && require.approvers === undefined
     ? 'with one organisation, authors can approve their own changes; to prevent it, write excludeAuthor: person'
     : 'one member alone can still change or delete this policy; to prevent that, run `kubectl chain propose member --votes-required 2`';

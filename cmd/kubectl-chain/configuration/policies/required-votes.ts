@@ -1,6 +1,7 @@
+import { counted } from '../../../../src/codec/english.ts';
 import type { PolicySpec } from '../../../../src/governance/policy.ts';
 import type { Organisation } from '../../../../src/types/chain.ts';
-import { counted, when } from '../../core/config/change-review.ts';
+import { when } from '../../core/config/change-review.ts';
 import { approversText } from '../../../../src/governance/approvers.ts';
 
 /** The organisations that can vote. */

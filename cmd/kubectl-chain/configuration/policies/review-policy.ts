@@ -9,8 +9,6 @@ import { policyDigest } from '../../../../src/ledger/version-hash.ts';
 import { KEY, orgKey, policyKey, policyVersionKey } from '../../../../src/execution/state-keys.ts';
 import { adopts } from '../../../../src/modules/baselines/adoption.ts';
 import type { ClusterRecord, Organisation } from '../../../../src/types/chain.ts';
-import { SINCE_VERSION } from '../../../../src/types/rules.ts';
-import { appVersionInForce } from '../../core/chain/app-version.ts';
 import { organisations } from '../../core/chain/identity.ts';
 import { clusterRecords } from '../../core/chain/state-documents.ts';
 import { when, withRemarks, type ChangeOf, type PartialReview } from '../../core/config/change-review.ts';
@@ -118,10 +116,8 @@ async function briefly(
   wholeDiff: readonly string[],
 ): Promise<{ readonly diff: readonly string[]; readonly notes: readonly string[] } | undefined> {
   if (!context.isPending || !governsAll(after, name)) return undefined;
-  const version = await appVersionInForce(context.session.reader);
-  if (version < SINCE_VERSION.governedNamespaces) return undefined;
   const orgs = (await organisations(context.session)).filter(canVote);
-  const diff = againstStandard(standardSpec(name, orgs, version), before, after, wholeDiff);
+  const diff = againstStandard(standardSpec(name, orgs), before, after, wholeDiff);
   const start = after.mode === 'warn' ? 'once it is enforced, ' : '';
   return diff && { diff, notes: [`${start}changes in ${name} need ${votesText(after.require, orgs)}`] };
 }

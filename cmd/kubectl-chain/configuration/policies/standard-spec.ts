@@ -5,5 +5,5 @@ import { namespacePolicy } from './namespace-policy.ts';
 import { requiredVotes, type Electorate } from './required-votes.ts';
 
 /** The policy of a namespace before anybody has edited it. */
-export const standardSpec = (namespace: string, orgs: Electorate, appVersion = APP_VERSION_NEWEST): PolicySpec =>
-  parsePolicySpec(namespacePolicy(namespace, requiredVotes(orgs), appVersion).spec, APP_VERSION_NEWEST);
+export const standardSpec = (namespace: string, orgs: Electorate): PolicySpec =>
+  parsePolicySpec(namespacePolicy(namespace, requiredVotes(orgs)).spec, APP_VERSION_NEWEST);

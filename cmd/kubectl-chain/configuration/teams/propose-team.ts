@@ -2,8 +2,6 @@ import { LABEL } from '../../../../src/governance/policy-values.ts';
 import { voterIds } from '../../../../src/governance/teams/roster.ts';
 import { checkStaffed } from '../../../../src/governance/teams/staffing.ts';
 import { TEAM_MEMBERS_MAX } from '../../../../src/schema/limits.ts';
-import { SINCE_VERSION } from '../../../../src/types/rules.ts';
-import { requireRules } from '../../core/chain/app-version.ts';
 import { missingIn } from '../../core/config/change-review.ts';
 import { versionOf } from '../../core/config/comparison.ts';
 import { proposeConfig, putIfChanged, requireVersion } from '../../core/config/propose-config.ts';
@@ -30,7 +28,6 @@ export async function proposeTeam(terminal: Terminal, word: string, options: Tea
     );
   if (isEdited === isDeleted) throw usageError('give --add or --remove with a member, or only --delete');
   return proposeConfig(terminal, options, async (session, { org }) => {
-    await requireRules(session.reader, SINCE_VERSION.namedApprovers, 'has no teams');
     const { orgs, teams, policies } = await readStaff(session);
     const before = teams.find((team) => team.name === name);
     const others = teams.filter((team) => team !== before);

@@ -1,3 +1,4 @@
+import { anyOf } from '../../../../src/codec/english.ts';
 import { idOf, namesIn } from '../../../../src/governance/teams/roster.ts';
 import { approvableTest, frozenPolicies, possibleAuthors } from '../../../../src/governance/teams/staffing.ts';
 import type { Staff } from '../../core/chain/staff.ts';
@@ -19,6 +20,6 @@ export function staffingWarnings({ orgs, teams, policies }: Staff): readonly str
       return [`policy ${name} cannot be met until a vote replaces the frozen keys of its approvers`];
     return blocked.length === 0
       ? []
-      : [`policy ${name} has too few approvers for a change by ${blocked.join(' or ')}: somebody else must propose it`];
+      : [`policy ${name} has too few approvers for a change by ${anyOf(blocked)}: somebody else must propose it`];
   });
 }

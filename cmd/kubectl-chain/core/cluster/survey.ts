@@ -11,10 +11,9 @@ export interface Survey {
   readonly clusterScoped: ReadonlySet<string>;
 }
 
-/** One namespace, under one version of the rules. */
+/** One namespace, and who may write in it. */
 export interface Site extends Survey {
   readonly inventory: Inventory;
-  readonly appVersion: number;
 }
 
 export async function surveyOf(kube: KubeApi, namespaces: readonly string[]): Promise<Survey> {

@@ -54,9 +54,9 @@ const CHANGE_VIEWS: { readonly [T in ConfigChange['type']]: ChangeView<ChangeOf<
   'validator-remove': reviewRemoval,
   'replicas-put': reviewReplicas,
   // An upgrade is signed as the erasure of a reserved hash.
-  tombstone: (context, change, all) => {
+  tombstone: (context, change) => {
     const version = versionActivatedBy(change.body);
-    return version === undefined ? reviewErasure(context, change.body) : reviewUpgrade(context, change, version, all);
+    return version === undefined ? reviewErasure(context, change.body) : reviewUpgrade(change, version);
   },
   'finding-ratify': reviewFinding,
   'amendment-put': reviewAmendment,

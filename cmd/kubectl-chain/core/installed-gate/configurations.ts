@@ -1,5 +1,6 @@
 /** Finds the gate among the webhook configurations of a cluster. */
 import { hookEntryName, singleEntries, textAt } from '../../../../src/change/index.ts';
+import { allOf } from '../../../../src/codec/english.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import type { KubeApi } from '../cluster/kube-api.ts';
 import { DEFAULT_GATE_NAME, nameOf } from '../cluster/objects.ts';
@@ -41,6 +42,6 @@ export function chooseGate(configurations: readonly JsonObject[], name?: string)
   if (named !== undefined || name !== undefined) return named;
   const gates = configurations.filter(isGate);
   if (gates.length > 1)
-    throw usageError(`the cluster has the gates ${gates.map(nameOf).join(' and ')}: choose one with install --name`);
+    throw usageError(`the cluster has the gates ${allOf(gates.map(nameOf))}: choose one with install --name`);
   return gates[0];
 }

@@ -11,14 +11,11 @@ import {
   withoutZone,
 } from '../../../../src/change/index.ts';
 import { at, listAt } from '../../../../src/change/json.ts';
-import { versionActivatedBy } from '../../../../src/client/upgrade-marks.ts';
 import { isChainError } from '../../../../src/errors/chain-error.ts';
 import { clusterKey } from '../../../../src/execution/state-keys.ts';
 import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
-import { SINCE_VERSION } from '../../../../src/types/rules.ts';
-import { appVersionInForce } from '../chain/app-version.ts';
 import { texts } from '../chain/lenient-schemas.ts';
 import type { Session } from '../chain/session.ts';
 import { clusterRecords, readDocument } from '../chain/state-documents.ts';
@@ -26,7 +23,6 @@ import { loadProposal } from '../proposals/proposal.ts';
 import { orUndefined } from '../terminal/or-undefined.ts';
 import { printable } from '../terminal/printable.ts';
 import { entryOf } from './configurations.ts';
-import { hideSecret } from './new-secret.ts';
 import { expectedHooks, installedZone, plannedZone } from './planned-zone.ts';
 import { gateEntries } from './settings.ts';
 import {
@@ -46,19 +42,16 @@ export async function followProposal(session: Session, { id, config }: Pick<Prop
   if (!config.some(({ type }) => GATE_CHANGES.test(type))) return;
   const state = (await loadProposal(session.reader, id, false).catch(orUndefined))?.proposal.state;
   if (state === undefined || state === 'OPEN' || state === 'APPROVED') return;
-  const versions = config.map((change) => change.type === 'tombstone' && versionActivatedBy(change.body));
-  await followVotes(session, versions.includes(SINCE_VERSION.confirmedEntries));
+  await followVotes(session);
 }
 
 /** Never fails the command: the vote is in force, whatever becomes of the gate. */
-export async function followVotes(session: Session, isUpgrade = false): Promise<void> {
+export async function followVotes(session: Session): Promise<void> {
   try {
-    const canHide = isUpgrade && (await appVersionInForce(session.reader)) >= SINCE_VERSION.confirmedEntries;
     for (const record of await clusterRecords(session.reader)) {
       // Until observers have reported a gate, nothing tells it from that of another cluster.
       if ((await expectedHooks(session, record)).length === 0) continue;
       await followIn(session, record);
-      if (canHide) await hideSecret(session, record);
     }
   } catch (error) {
     if (!isChainError(error)) throw error;

@@ -69,7 +69,7 @@ export interface SecretReport extends PathSecretStatus {
   readonly hook: string;
 }
 
-/** Nodes with mutual TLS, and those of earlier releases, report nothing. */
+/** Nodes with mutual TLS report nothing. */
 export function secretReportsIn(statuses: readonly JsonObject[]): readonly SecretReport[] {
   return statuses.flatMap((status) => {
     const report = statusSchema.parse(at(status, 'cluster', 'pathSecret'));

@@ -23,7 +23,7 @@ import type { JsonObject } from '../../../../src/types/json.ts';
 import type { ValidatingWebhookConfiguration } from '../../../../src/types/kubernetes.ts';
 import type { KubeApi } from '../cluster/kube-api.ts';
 import { nameOf } from '../cluster/objects.ts';
-import { CONFIGURATION_TYPE, CONFIGURATIONS, entriesOf, entryOf, isGate } from './configurations.ts';
+import { CONFIGURATION_TYPE, CONFIGURATIONS, entriesOf, entryOf } from './configurations.ts';
 import { deleting, refusalOf, write } from './writes.ts';
 import { statusIn } from '../terminal/api-status.ts';
 import { poll } from '../terminal/poll.ts';
@@ -146,14 +146,14 @@ class Probe {
     if (!this.#isMarker(answer))
       throw new ChainError('CLI_INSTALL', {
         problem: `cannot test the webhooks: ${answer || 'the API server does not call a new webhook'}`,
-        remedy: `Nothing was changed. The namespace ${this.#plan.probeNamespace} must exist, and you must be allowed to create ConfigMaps and Leases in it.`,
+        remedy: `Nothing was changed. The namespace ${this.#plan.probeNamespace} must exist, and you must be allowed to create Leases in it.`,
       });
   }
 
   async proveHooks(): Promise<void> {
     for (const { hook, entry, label, isPair } of this.#targets) {
       const prove = async (name: string, isProof: (answer: string) => boolean): Promise<void> => {
-        const answer = await this.#poll(label, name, this.#plan.probeTimeoutMs, isProof, isPair ? 'Lease' : undefined);
+        const answer = await this.#poll(label, name, this.#plan.probeTimeoutMs, isProof);
         if (!isProof(answer)) throw await unreachableHook(this.#kube, hook, entry, answer);
       };
       // Both entries of a pair have names that begin with the label.
@@ -171,7 +171,7 @@ class Probe {
 
   async untilUnloaded(): Promise<void> {
     const isGone = (answer: string): boolean => !this.#isMarker(answer);
-    if (!isGone(await this.#poll(this.#name, this.#name, LOAD_MAX_MS, isGone, 'Lease')))
+    if (!isGone(await this.#poll(this.#name, this.#name, LOAD_MAX_MS, isGone)))
       throw new ChainError('CLI_INSTALL', {
         problem: 'the gate was written, but the API server has not loaded it within a minute',
         remedy: 'See the log of the API server, and `kubectl chain check`.',
@@ -183,19 +183,13 @@ class Probe {
   }
 
   /**
-   * Repeats a dry run, and returns the last refusal; '' if it was admitted. The API server reports only the fastest refusal, so beside a gate the
-   * object is a Lease, which no gate matches. Nodes of release 0.2 know only the ConfigMap.
+   * Repeats a dry run, and returns the last refusal; '' if it was admitted. The API server reports only the fastest refusal, so the
+   * object is a Lease, which no gate matches.
    */
-  async #poll(
-    label: string,
-    name: string,
-    timeoutMs: number,
-    isFinal: (answer: string) => boolean,
-    kind = this.#plan.configurations.some(isGate) ? 'Lease' : 'ConfigMap',
-  ): Promise<string> {
-    const [root, apiVersion] = kind === 'Lease' ? ['apis', 'coordination.k8s.io/v1'] : ['api', 'v1'];
-    const path = `/${root}/${apiVersion}/namespaces/${this.#plan.probeNamespace}/${kind.toLowerCase()}s?dryRun=All`;
-    const object = { apiVersion, kind, metadata: { name, labels: { [PROBE_LABEL]: label } } };
+  async #poll(label: string, name: string, timeoutMs: number, isFinal: (answer: string) => boolean): Promise<string> {
+    const path = `/apis/coordination.k8s.io/v1/namespaces/${this.#plan.probeNamespace}/leases?dryRun=All`;
+    const metadata = { name, labels: { [PROBE_LABEL]: label } };
+    const object = { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', metadata };
     return poll(this.#terminal, POLL_MS, async ({ elapsedMs }) => {
       const answer = (await refusalOf(this.#post(path, object))) ?? '';
       return isFinal(answer) || elapsedMs() >= timeoutMs ? answer : undefined;

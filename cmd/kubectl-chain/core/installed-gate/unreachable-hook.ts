@@ -1,5 +1,6 @@
 /** Says why the API server got no canary from a webhook, and which port a firewall must open. */
 import { at, textAt } from '../../../../src/change/index.ts';
+import { allOf } from '../../../../src/codec/english.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import type { Json, JsonObject } from '../../../../src/types/json.ts';
 import type { KubeApi } from '../cluster/kube-api.ts';
@@ -27,8 +28,7 @@ export async function unreachableHook(
 }
 
 function remedyFor(answer: string, hook: string, target: string): string {
-  if (answer === '')
-    return `The address must lead to nodes of webhook ${hook}, and they must run release 0.3 or later.`;
+  if (answer === '') return `The address must lead to nodes of webhook ${hook}.`;
   const { causes } = statusIn(answer);
   if (causes.includes('untrusted-certificate'))
     return "--webhook-ca must contain the CA of each node, and the nodes' certificates must name this host.";
@@ -57,7 +57,7 @@ async function podsOf(kube: KubeApi, reference: Json): Promise<string> {
   const resolved = itemsOf(slices)
     .flatMap(portsOf)
     .filter((one) => textAt(one, 'name') === textAt(served, 'name'))
-    .map(({ port }) => Number(port));
-  const ports = [...new Set(resolved)].join(' and ') || JSON.stringify(served['targetPort']);
+    .map(({ port }) => String(Number(port)));
+  const ports = allOf([...new Set(resolved)]) || JSON.stringify(served['targetPort']);
   return `port ${ports} of the pods behind the Service ${namespace}/${name}`;
 }

@@ -22,7 +22,6 @@ import type { Proposal, ProposalDetails } from '../../../../src/modules/proposal
 import type { ObjectPlace } from '../../../../src/types/change.ts';
 import type { GrantName, SessionGrant } from '../../../../src/types/grant.ts';
 import type { Policy } from '../../../../src/governance/policy.ts';
-import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import { subjectOf, type Subject } from '../cluster/rbac.ts';
 import { EVERYBODY, type Rules } from '../coverage/requests.ts';
 import { firstUsersOf, namesOf } from '../proposals/rights/holders.ts';
@@ -171,7 +170,7 @@ function proposalRights(reading: Reading, { proposal, details, isRecreating }: R
 
 /** What its accepted state and its last approval admit. */
 function objectRights(object: Scene): readonly HeldRight[] {
-  const { docs, appVersion, attributes } = object;
+  const { docs, attributes } = object;
   const results = acceptedStatesOf(historyOf(docs, sha256, attributes));
   const { granted, approved } = results;
   const rollout = granted && rolloutOf(docs, granted.proposal);
@@ -180,16 +179,8 @@ function objectRights(object: Scene): readonly HeldRight[] {
   const [accepted, own, previous] = [acceptedState(results), approved[0], approved[1]].map(
     (state) => state !== undefined && accepts(scene, state.requirements),
   );
-  // Before rules 10, anybody could repair drift, and roll back an approval without a list of grants.
-  const isEarlier = appVersion < SINCE_VERSION.rights;
-  const anybody = [{ why: 'anybody', period: 'lasting', untilMs: Infinity }] as const;
-  const repairs = accepted ? held('repair-drift', isEarlier ? anybody : holdersOf(scene, 'keep')) : [];
-  if (granted === undefined)
-    return [
-      ...repairs,
-      ...(isEarlier && previous ? held('roll-back', anybody, { untilMs: results.untilMs ?? Infinity }) : []),
-    ];
-  if (rollout === undefined) return repairs;
+  const repairs = accepted ? held('repair-drift', holdersOf(scene, 'keep')) : [];
+  if (granted === undefined || rollout === undefined) return repairs;
   const { proposal, names, isRolledBack } = granted;
   const rightsOf = (name: GrantName): readonly HeldRight[] => {
     switch (name) {
@@ -203,7 +194,7 @@ function objectRights(object: Scene): readonly HeldRight[] {
       case 'repeat':
       case 'rerun': {
         // The retry of a stored change is drift repair, which has its own row.
-        const isRepair = name === 'repeat' && !isApplying && appVersion >= SINCE_VERSION.fewerRights;
+        const isRepair = name === 'repeat' && !isApplying;
         return own && !isRepair ? held('apply', holdersOf(scene, name), { proposal }) : [];
       }
       default:

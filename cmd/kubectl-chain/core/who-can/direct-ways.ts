@@ -76,7 +76,7 @@ function policyHoles({ rules, rbac }: Facts, namespace: string): readonly Way[] 
   });
 }
 
-/** A policy of rules 8 leaves them to everybody with the permission. */
+/** A policy can leave them to everybody with the permission. */
 function freeHelmSecrets({ rules, rbac }: Facts, namespace: string): readonly Way[] {
   const secrets = requests(['CREATE', 'UPDATE'], '', 'secrets')
     .map((probe) => ({ ...probe, name: HELM_SECRET_NAMES, secretType: HELM_RELEASE }))

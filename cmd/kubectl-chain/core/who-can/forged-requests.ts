@@ -40,7 +40,7 @@ export function forgedRequests(facts: Facts): ForgedRequests {
   if (entries.every((entry) => entry['failurePolicy'] === 'Ignore'))
     return readersOfSecret(facts, entries, (subject) => !isRestricted || proxied.includes(subject));
   const isKnownOpen = isOnHost || !(isRestricted || facts.unread.includes('networkpolicies'));
-  const remedy = 'upgrade to rules 11, then run kubectl chain install';
+  const remedy = 'run kubectl chain install';
   return {
     ways: [...open({ way, remedy, needs: null }, isKnownOpen ? ['Network *'] : []), ...open({ way, remedy }, proxied)],
     unlisted: [],

@@ -2,7 +2,8 @@ import { isEnforcedIn } from '../../../../src/governance/match.ts';
 import { matchesAnyGlob } from '../../../../src/governance/pattern.ts';
 import { parseExemptions } from '../../../../src/governance/policy-parse.ts';
 import type { Selector } from '../../../../src/governance/policy.ts';
-import { attestRulesInForce } from '../chain/policies-in-force.ts';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
+import { policiesInForce } from '../chain/policies-in-force.ts';
 import type { Session } from '../chain/session.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
 import { listerOf } from '../cluster/list-of.ts';
@@ -62,17 +63,14 @@ async function exemptionRisks(
   cluster: string,
   accounts: ReturnType<typeof usedAccounts>,
 ): Promise<readonly Risk[]> {
-  const [{ policies, appVersion }, proposals] = await Promise.all([
-    attestRulesInForce(session),
-    liveProposals(session.reader),
-  ]);
+  const [policies, proposals] = await Promise.all([policiesInForce(session), liveProposals(session.reader)]);
   const enforced = policies.filter(({ spec }) => isEnforcedIn(spec, cluster));
   const proposed = proposals.map(({ id, config }) => ({
     source: `proposal/${id}`,
     subjects: accounts.all,
     entries: config.flatMap((change) =>
       change.type === 'exemption-put' && enforced.some(({ name }) => name === change.policy)
-        ? parseExemptions(change, appVersion).added
+        ? parseExemptions(change, APP_VERSION_NEWEST).added
         : [],
     ),
   }));

@@ -1,7 +1,7 @@
 /** The rights from approvals as `who-can` prints them. */
 import { timeOf } from '../../../../src/client/time-text.ts';
+import { firstOf } from '../../../../src/codec/english.ts';
 import type { Subject } from '../cluster/rbac.ts';
-import { someOf } from '../coverage/listing.ts';
 import { table } from '../output/table.ts';
 import { zonedTime } from '../output/zoned-time.ts';
 import type { HeldRight } from './approval-rights.ts';
@@ -52,10 +52,10 @@ export const rightsTable = (rows: readonly RightRow[]): string =>
     ['SUBJECT', 'RIGHT FROM APPROVALS', 'UNTIL'],
     rows.map(({ subject, right, until, proposals, companies }) => [
       subject,
-      `${RIGHTS[right]} ${someOf(
+      `${RIGHTS[right]} ${firstOf(
         proposals.map((id) => `proposal/${id}`),
         PROPOSALS_MAX,
-      )}`.trim() + (companies ? ` of ${companies.join(', ')}` : ''),
+      ).join(', ')}`.trim() + (companies ? ` of ${companies.join(', ')}` : ''),
       until === null ? 'no deadline' : zonedTime(Date.parse(until)),
     ]),
     true,

@@ -1,3 +1,4 @@
+import { firstOf } from '../../../../src/codec/english.ts';
 import { ACCOUNT_PREFIX, accountOf, isDeployer, shortUser } from '../../../../src/governance/accounts.ts';
 import { matchesAnyGlob } from '../../../../src/governance/pattern.ts';
 import type { Selector } from '../../../../src/governance/policy.ts';
@@ -7,7 +8,6 @@ import { KubeApi } from '../cluster/kube-api.ts';
 import { listerOf } from '../cluster/list-of.ts';
 import { Rbac } from '../cluster/rbac.ts';
 import { exemptUsersIn } from '../coverage/deployers.ts';
-import { someOf } from '../coverage/listing.ts';
 import { didYouMean } from '../terminal/nearest.ts';
 import { when, withRemarks, type PartialReview, type Remarks } from '../config/change-review.ts';
 import type { ReviewContext } from '../config/review-context.ts';
@@ -95,7 +95,9 @@ function standInLines(rbac: Rbac | undefined, user: string, needsToken: boolean)
   );
   return [
     `system:masters, the control plane, whoever has its credentials, and ${byWays.size === 0 ? 'nobody else according to RBAC' : 'according to RBAC:'}`,
-    ...[...byWays].map(([ways, subjects]) => `  ${someOf(subjects.toSorted(), SUBJECTS_MAX)} (through ${ways})`),
+    ...[...byWays].map(
+      ([ways, subjects]) => `  ${firstOf(subjects.toSorted(), SUBJECTS_MAX).join(', ')} (through ${ways})`,
+    ),
     ...when(
       isAccount && byWays.size > 0,
       '  new tokens, Pods and Secrets need votes only if a policy governs its namespace',

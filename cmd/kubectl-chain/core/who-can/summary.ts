@@ -1,7 +1,8 @@
 /** The answer in a few lines, for `init`, `propose govern` and `check`. */
+import { someOf, firstOf } from '../../../../src/codec/english.ts';
 import { matchesGlob } from '../../../../src/governance/pattern.ts';
 import { when } from '../config/change-review.ts';
-import { someOf } from '../coverage/listing.ts';
+import { distinct } from '../coverage/selectors.ts';
 import type { Facts } from './facts.ts';
 import { whoCanChange } from './search.ts';
 import { WAYS, type WayName } from './ways.ts';
@@ -27,10 +28,7 @@ export function summaryLines(facts: Facts, patterns: readonly string[]): readonl
     const byWay = Map.groupBy(whoCanChange(facts, namespace), ({ way }) => way);
     const lines = [...byWay].map(
       ([way, rows]) =>
-        `  ${WAYS[way].title}: ${someOf(
-          rows.map(({ subject }) => subject),
-          SUBJECTS_MAX,
-        )}`,
+        `  ${WAYS[way].title}: ${firstOf(distinct(rows.map(({ subject }) => subject)), SUBJECTS_MAX).join(', ')}`,
     );
     return { namespace, lines };
   });
@@ -58,6 +56,6 @@ export function bypassLines(facts: Facts, namespaces: readonly string[]): readon
   const subjects = namespaces
     .flatMap((namespace) => whoCanChange(facts, namespace))
     .flatMap(({ way, subject }) => (NO_BYPASSES.includes(way) ? [] : subject));
-  const line = `RBAC still lets ${someOf(subjects)} get around the votes. To see how, run this later: kubectl chain who-can ${namespaces[0]}`;
+  const line = `RBAC still lets ${someOf(distinct(subjects))} get around the votes. To see how, run this later: kubectl chain who-can ${namespaces[0]}`;
   return [...when(subjects.length > 0, line), ...unreadLines(facts)];
 }

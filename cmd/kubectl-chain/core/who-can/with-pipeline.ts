@@ -1,4 +1,5 @@
 /** A pipeline's key names the author of a change, but it is no person. This finds the policies for which one voter is then enough. */
+import { firstOf } from '../../../../src/codec/english.ts';
 import type { Person } from '../../../../src/governance/author.ts';
 import { electorsOf, isProposer, thresholdsOf } from '../../../../src/governance/electors.ts';
 import { requirementsOf } from '../../../../src/governance/requirement.ts';
@@ -7,8 +8,8 @@ import { idOf, personOf, rosterOf, voterIds } from '../../../../src/governance/t
 import type { Claim, Vote } from '../../../../src/modules/proposals/types.ts';
 import type { Hash, LeafIndex } from '../../../../src/types/brand.ts';
 import { when } from '../config/change-review.ts';
-import { someOf } from '../coverage/listing.ts';
 import type { Staff } from '../chain/staff.ts';
+import { distinct } from '../coverage/selectors.ts';
 
 type NamedSpec = Staff['policies'][number];
 
@@ -59,7 +60,7 @@ export function pipelineWarnings(staff: Staff, before?: Staff): readonly string[
   const known = new Set(before && pairsOf(before, pipelinesOf(before)).map((pair) => JSON.stringify(pair)));
   const pairs = pairsOf(staff, pipelinesOf(staff)).filter((pair) => !known.has(JSON.stringify(pair)));
   return [...Map.groupBy(pairs, ({ policy }) => policy)].map(([policy, some]) => {
-    const names = (side: keyof Pair): string => someOf(some.map((pair) => pair[side]));
+    const names = (side: keyof Pair): string => firstOf(distinct(some.map((pair) => pair[side]))).join(', ');
     return `${WITH_PIPELINE} can meet policy ${policy}: if ${names('pipeline')} proposes a change, one vote is enough (${names('voter')}), even from the person who started the pipeline`;
   });
 }

@@ -97,7 +97,7 @@ function usualTerms({ appVersion, orgs, clusters, bindings, policies, replicas }
   const governing = policies.flatMap(({ name, spec }) => {
     const { match, exclude, mode, deployers = [] } = parsePolicySpec(spec, appVersion);
     if (!governsAll({ match }, name)) return [];
-    const standard = standardSpec(name, orgs, appVersion);
+    const standard = standardSpec(name, orgs);
     const ofUsers = exclude.filter(({ users }) => users?.every((user) => !user.includes('*')));
     const shown = deployers.map(({ anyCompany: _anyCompany, ...deployer }) => deployer);
     const chosen = { ...(mode && { mode }), ...(shown.length > 0 && { deployers: shown }) };

@@ -71,7 +71,7 @@ export async function planEnlistment(session: Session, kube: KubeApi, orgs: read
   await untilCaughtUp(session, orgs);
   await session.reader.freshness();
   const before = await clusterOf(session);
-  const appVersion = await checkedRules(session, before);
+  await checkedRules(session, before);
   const descriptors = await nodeDescriptors(session);
   const enlisted = orgs.map(
     (org) =>
@@ -103,7 +103,7 @@ export async function planEnlistment(session: Session, kube: KubeApi, orgs: read
     newHooks: record.hooks.filter(({ name }) => !gate.urls.has(name)),
     webhookCa,
     config: [
-      ...clusterPut(before, record, appVersion),
+      ...clusterPut(before, record),
       ...(added.length === 0 ? [] : expected.flatMap((hook) => announcement(record, hook, gate, webhookCa))),
     ],
   };

@@ -1,7 +1,7 @@
 /** Where the gate of a new chain fails closed, and what its creator must know about that before agreeing. */
 import { utf8Encode } from '../../../../src/codec/index.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
-import { APP_VERSION_NEWEST, loadGenesis } from '../../../../src/ledger/index.ts';
+import { loadGenesis } from '../../../../src/ledger/index.ts';
 import { faultyMax } from '../../../../src/math/quorum.ts';
 import type { ClusterRecord, FailClosed, Genesis } from '../../../../src/types/chain.ts';
 import { choosePlatform } from '../../configuration/cluster-records/choose-platform.ts';
@@ -48,7 +48,7 @@ export async function planGate(terminal: Terminal, places: Places, options: Gate
   const drivers = await detectDrivers((path) => listOf(kube, path));
   const [{ platform }, rbac] = await Promise.all([choosePlatform(terminal, options), clusterRbac(kube)]);
   const cluster = {
-    operators: await chooseRoles(terminal, options, platform?.operators ?? [], { rbac }, APP_VERSION_NEWEST),
+    operators: await chooseRoles(terminal, options, platform?.operators ?? [], { rbac }),
     ...covered,
     failClosed,
     chainNamespace: namespaceOf(options),

@@ -110,7 +110,6 @@ async function governing(
       others: [],
       people,
       isBrief: isBrief(orgs, options),
-      appVersion: APP_VERSION_NEWEST,
     });
     const exempt = policies.flatMap(({ spec }) => spec.exclude);
     const { warnings, notes } = await standInReview(new KubeApi(terminal, options), exempt);

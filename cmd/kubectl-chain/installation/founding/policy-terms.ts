@@ -26,13 +26,13 @@ export function policyText(terms: Terms, { name, spec }: Named): string {
 /** What passes without votes, or with fewer than `--govern` asks for. */
 export function policyGaps(terms: Terms, { name, spec }: Named): readonly string[] {
   const parsed = parsePolicySpec(spec, terms.appVersion);
-  const standard = standardSpec(name, terms.orgs, terms.appVersion);
+  const standard = standardSpec(name, terms.orgs);
   const isWhole = governsAll(parsed, name);
   const reference = isWhole ? standard : { ...standard, match: parsed.match, exclude: [] };
   return [
     ...(isWhole
       ? [
-          `these writes need no votes: ${freeWrites(name, terms.appVersion)
+          `these writes need no votes: ${freeWrites(name)
             .map(({ title }) => title)
             .join('; ')}`,
         ]

@@ -57,7 +57,7 @@ export function controllerLayers(facts: Facts): readonly Layer[] {
 const olderRules = ({ name, spec, namespace }: Governed): readonly string[] =>
   when(
     name === namespace && predatesAddOns(spec),
-    `policy ${name} requires votes for status updates, so some Pods never start, and anybody who impersonates an exempt user gets that user's exemptions. Upgrade to the newest rules (kubectl chain propose upgrade), then run: kubectl chain propose govern ${name}`,
+    `policy ${name} requires votes for status updates, so some Pods never start, and anybody who impersonates an exempt user gets that user's exemptions. Replace it with the standard policy, and give --exempt for each controller: kubectl chain propose govern ${name} --replace`,
   );
 
 function outgrown(survey: Survey, { spec, namespace }: Governed): readonly string[] {

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { namespacePolicy } from '../../../../cmd/kubectl-chain/configuration/policies/namespace-policy.ts';
 import { createHttpsClient, type HttpsClient } from '../../../../tools/control-plane/request.ts';
+import { storedPolicy } from '../../../unit/governance/stored-policy.ts';
 import {
   container,
   create,
@@ -92,14 +92,14 @@ describe('ten add-ons', () => {
   afterAll(() => client.close());
 
   test('P9: a policy of earlier rules grants nothing more, and check says what it refuses', async () => {
-    await world.committee.enforce(NAMESPACE, namespacePolicy(NAMESPACE, { approvals: 1 }, 8).spec);
+    await world.committee.enforce(NAMESPACE, storedPolicy(NAMESPACE, { approvals: 1 }, 8).spec);
     expect(await send('calico', address('192.0.2.9'))).toContain(REFUSED);
     expect(await plugin('check controllers')).toContain(`policy ${NAMESPACE} requires votes for status updates`);
   });
 
-  test('propose govern offers the new rules and the controllers, but no person and no wildcard', async () => {
-    const shown = await plugin(`propose govern ${NAMESPACE} --key=alice --dry-run`);
-    expect(shown).toContain('no votes are needed for status reports');
+  test('propose govern --replace offers the standard policy and the controllers, but no person and no wildcard', async () => {
+    const shown = await plugin(`propose govern ${NAMESPACE} --replace --key=alice --dry-run`);
+    expect(shown).toContain('  - status reports');
     const offered = [...shown.matchAll(/^ +--exempt (\S+)/gm)].map(([, name]) => name);
     const expected = NAMES.filter((name) => name !== 'velero' && !REPORTERS.includes(name));
     expect(new Set(offered)).toEqual(new Set(expected.map(short)));
@@ -108,7 +108,7 @@ describe('ten add-ons', () => {
   test('one vote exempts them all, and its review says what each could do alone', async () => {
     const exempt = NAMES.filter((name) => !REPORTERS.includes(name)).map(short);
     const allow = `--allow ${short('velero')}=connections --allow ${short('external-secrets')}=tokens`;
-    const review = await decide(`govern ${NAMESPACE} --exempt ${exempt.join()} ${allow}`);
+    const review = await decide(`govern ${NAMESPACE} --replace --exempt ${exempt.join()} ${allow}`);
     await plugin('install');
     expect(review).toContain(`${short('manager')} can run any image`);
     expect(review.replaceAll(/\n! {5}/g, ' ')).toContain(

@@ -65,8 +65,6 @@ test('the review of a second cluster warns if it takes a node from the first', a
 test.each<[string, ChainOptions, string]>([
   ['--fail-closed=some', {}, 'must be governed or all'],
   ['--fail-closed=all', {}, 'already has this configuration'],
-  ['--fail-closed=governed', { appVersion: 7 }, 'run kubectl chain propose upgrade'],
-  ['--add-namespace=shop', { appVersion: 7, namespaces: ['prod-web'] }, 'run kubectl chain propose upgrade'],
   ['--may-repair=alpha/ann', {}, 'needs --fail-closed governed'],
   ['--revoke-repair=alpha/ann', {}, 'no right to repair. Users who have it: none'],
   ['--add-namespace=shop', {}, 'already covers the whole cluster'],

@@ -7,7 +7,6 @@ import { groupedSpec } from '../../../../src/governance/exemptions.ts';
 import { policyMatches } from '../../../../src/governance/match.ts';
 import type { PolicySpec } from '../../../../src/governance/policy.ts';
 import { HELM_RELEASE, RBAC_GROUP, TOKEN_SECRET } from '../../../../src/governance/rights.ts';
-import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
 import { shopExcluding } from '../../governance/governed-namespace.ts';
 import { alone, attributesOf } from '../../state-machine/test-chain.ts';
@@ -31,9 +30,9 @@ const crd = {
 
 function exempting(
   rules: readonly string[],
-  { user = manager, allowed = [] as readonly Allowance[], appVersion = APP_VERSION_NEWEST } = {},
+  { user = manager, allowed = [] as readonly Allowance[] } = {},
 ): PolicySpec {
-  return shopExcluding(exemptionOf(siteOf([{ user, rules }], appVersion), { user, allowed }).entries, appVersion);
+  return shopExcluding(exemptionOf(siteOf([{ user, rules }]), { user, allowed }).entries);
 }
 
 const passes = (spec: PolicySpec, write: Write): boolean =>
@@ -59,13 +58,8 @@ test('P1 a copy of cluster-wide RBAC holds in one namespace', () => {
   expect(passes({ ...exempting(['*:*']), match: [{}] }, { namespace: 'bank' })).toBe(false);
 });
 
-test.each([
-  [':secrets', 9],
-  ['*:*', 9],
-  [':secrets', 8],
-  ['*:*', 8],
-])("P1 a copy of %s under rules %i omits Helm's and token Secrets", (rule, appVersion) => {
-  const spec = exempting([rule], { appVersion });
+test.each([':secrets', '*:*'])("P1 a copy of %s omits Helm's and token Secrets", (rule) => {
+  const spec = exempting([rule]);
   expect(['Opaque', HELM_RELEASE, TOKEN_SECRET].filter((type) => passes(spec, secret(type)))).toEqual(['Opaque']);
 });
 

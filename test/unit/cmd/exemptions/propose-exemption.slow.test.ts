@@ -42,9 +42,9 @@ function begin(appVersion = APP_VERSION_NEWEST): void {
 }
 beforeEach(() => begin());
 
-/** A ServiceAccount writes with its token, which exemptions ask for where the rules attest it. */
+/** A ServiceAccount writes with its token, which exemptions ask for. */
 function write({ user = BOT, ...attributes }: Partial<ChangeAttributes>, content = String(++requests)) {
-  const hasToken = user.startsWith('system:serviceaccount:') && chain.genesis.appVersion >= SINCE_VERSION.addOns;
+  const hasToken = user.startsWith('system:serviceaccount:');
   const change = changeOf(content, { user, ...(hasToken && { credential: 'token' }), ...attributes });
   return chain.review({ ...change, keyId: keys.keyId });
 }
@@ -162,16 +162,6 @@ test('an exemption for evictions covers the deletion that they amount to', async
   await exempt('--serviceaccount=ops:bot -n=prod-web --resource=pods/eviction');
   const pod = { ...CREATE, group: '', resource: 'pods' };
   expect([{ ...pod, subresource: 'eviction' }, pod].map(decision)).toEqual(['ADMITTED', 'REFUSED']);
-});
-
-test('P9 under rules 7 it edits the policy, and the chain refuses what is new', async () => {
-  begin(7);
-  expect(await exempt('--serviceaccount=ops:bot -n=prod-web --profile=operator')).toContain('propose upgrade');
-  expect(decision({ ...CREATE, group: '', resource: 'pods' })).toBe('ADMITTED');
-  expect(decision({})).toBe('REFUSED');
-  expect(
-    (await run('exemption --serviceaccount=ops:bot -n=prod-web --resource=deploy/scale --without-quorum')).err,
-  ).toContain('cannot cover');
 });
 
 test('the chain takes only entries that name users, and removes only what is there', () => {

@@ -1,6 +1,5 @@
 import { Rbac } from '../../../../cmd/kubectl-chain/core/cluster/rbac.ts';
 import type { Site } from '../../../../cmd/kubectl-chain/core/cluster/survey.ts';
-import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 
 export const account = (name: string): string => `system:serviceaccount:ops:${name}`;
@@ -22,7 +21,7 @@ function ruleOf(text: string): JsonObject {
 }
 
 /** The empty namespace `shop`, in a cluster with this RBAC. */
-export function siteOf(grants: readonly Granted[], appVersion = APP_VERSION_NEWEST): Site {
+export function siteOf(grants: readonly Granted[]): Site {
   const bindings = grants.map(({ user, role = user, namespace = '' }) => ({
     metadata: { name: role, namespace },
     roleRef: { kind: 'ClusterRole', name: role },
@@ -39,6 +38,5 @@ export function siteOf(grants: readonly Granted[], appVersion = APP_VERSION_NEWE
     }),
     clusterScoped: new Set(['nodes', 'ippools.net.example']),
     inventory: { namespace: 'shop', objects: [], forbidden: [], errors: [] },
-    appVersion,
   };
 }

@@ -1,12 +1,10 @@
 /** How deployers get into a policy and out of it, and what voters read about them. */
 import { expect, test } from 'vitest';
-import {
-  deployerEntry,
-  namespacePolicy,
-} from '../../../../cmd/kubectl-chain/configuration/policies/namespace-policy.ts';
+import { deployerEntry } from '../../../../cmd/kubectl-chain/configuration/policies/namespace-policy.ts';
 import { deployersOf } from '../../../../src/governance/deployers/entries.ts';
 import { reviewConfig } from '../../../../cmd/kubectl-chain/core/config/change-views.ts';
 import { withReadSession } from '../../../../cmd/kubectl-chain/core/chain/session.ts';
+import { storedPolicy } from '../../governance/stored-policy.ts';
 import { running, V2 } from '../../modules/admission/grants/shop.ts';
 import { descriptorOf } from '../../modules/committee/set-changes.ts';
 import { validatorOf, type ChainOptions, type TestChain } from '../../state-machine/test-chain.ts';
@@ -22,7 +20,7 @@ const ONE_COMPANY = { orgs: ['alpha'], votesRequired: 2 };
 const UNDOES = "can undo any company's release alone";
 
 const governed = (appVersion: number, ...deployers: readonly string[]) =>
-  namespacePolicy(NS, { approvals: 1, excludeAuthor: 'none' }, appVersion, deployers);
+  storedPolicy(NS, { approvals: 1, excludeAuthor: 'none' }, appVersion, deployers);
 const fileOf = (policy: object): string =>
   JSON.stringify({ apiVersion: 'kubectl-chain.dev/v1alpha1', kind: 'ChangePolicy', ...policy });
 
@@ -141,34 +139,30 @@ test('--remove-deployer edits a policy that was written by hand, and says what i
   ]);
 });
 
-test.each([
-  [11, 'note: the rights of ann@beta as a deployer of policy prod-web end'],
-  [10, `can still write Helm's release Secrets. To end that, run kubectl chain propose govern ${NS} --remove-deployer`],
-])("P1: under rules %i, the review of a member's removal says what ends and what stays", async (appVersion, said) => {
+test("P1: the review of a member's removal says what ends and what stays", async () => {
   const { name, spec } = governed(10, 'ann@beta');
   const exclude = [...(spec as { exclude: object[] }).exclude, { users: ['ann@beta'], names: ['scratch'] }];
-  const { propose } = begin({ appVersion, policies: [{ name, spec: { ...spec, exclude } }] });
+  const { propose } = begin({ policies: [{ name, spec: { ...spec, exclude } }] });
   const { err } = await propose('member --delete beta/ann --dry-run');
-  expect(err).toContain(said);
+  expect(err).toContain('note: the rights of ann@beta as a deployer of policy prod-web end');
   expect(err).toContain('policy prod-web still exempts the user ann@beta');
   expect((await propose('member --delete beta/bob --dry-run')).err).not.toMatch(/deployer|exempts/);
 });
 
-test('the vote for rules 11 names the rights that end, and tells one company nothing about companies', async () => {
+test('the upgrade of an old chain says how to keep a deployer, and tells one company nothing about companies', async () => {
   const { propose } = begin({ ...ONE_COMPANY, appVersion: 10, policies: [governed(10, 'ann@alpha', 'dana', FLUX)] });
   const { err } = await propose('upgrade --dry-run');
-  expect(err).toMatch(/dana\S* is not mapped to a member[^]*editors can no longer send it again/);
+  expect(err).toMatch(/Only deployers and appliers[^]*--deployer USER/);
   expect(err).not.toMatch(/ann@alpha|flux|companies|any company/);
 });
 
-test('with several companies it names leavers, deployers and controllers, and the command that keeps GitOps working', async () => {
+test('with several companies it names deployers and controllers, and the command that keeps GitOps working', async () => {
   const argo = { user: 'system:serviceaccount:argocd:controller', hasToken: true };
-  const exclude = ['ann@gamma', 'ann@delta'].map((user) => deployerEntry(NS, user));
+  const exclude = [deployerEntry(NS, 'ann@gamma')];
   const shop = running({ appVersion: 10, spec: { exclude } });
   shop.approve([[shop.web, V2]]);
   shop.ask(shop.web, V2, argo);
-  const { world, propose, decide } = begin({}, shop.chain);
-  await decide('member --delete delta/ann');
+  const { world, propose } = begin({}, shop.chain);
   const upgrade = 'upgrade --dry-run --without beta --without gamma --without delta';
   expect((await propose(upgrade)).err).toContain('cannot read the objects of cluster prod');
   const printed = (words: readonly string[]): string => {
@@ -178,7 +172,6 @@ test('with several companies it names leavers, deployers and controllers, and th
   };
   world.kubectl = (words) => ({ code: 0, stdout: Buffer.from(printed(words)), stderr: '' });
   const { err } = await propose(`${upgrade} --server=https://api.example`);
-  expect(err).toContain('the deployer ann@delta of policy production has left');
   expect(err).toMatch(/the deployer ann@gamma .* can roll back and test only the releases of gamma/);
   expect(err).toContain(`argocd:controller became a deployer in ${NS} by being the first to apply`);
   expect(err).toContain(`add {user: "${argo.user}", anyCompany: true} to the deployers of policy production`);

@@ -5,6 +5,7 @@ import { namespacePolicy } from '../../../../cmd/kubectl-chain/configuration/pol
 import { deployersOf } from '../../../../src/governance/deployers/entries.ts';
 import { parsePolicySpec } from '../../../../src/governance/policy-parse.ts';
 import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
+import { storedPolicy } from '../../governance/stored-policy.ts';
 import { genesisOf, type ChainOptions } from '../../state-machine/test-chain.ts';
 import type { Genesis } from '../../../../src/types/chain.ts';
 import { FakeTransport } from '../../client/fake-node.ts';
@@ -177,11 +178,11 @@ test('with several clusters it also inspects a kube context that is tied to none
 });
 
 test.each([
-  ['a new policy', []],
-  ['an older policy', [namespacePolicy('shop', { approvals: 1 }, 8)]],
+  ['a new policy', [], 'shop'],
+  ['a replaced policy', [storedPolicy('shop', { approvals: 1 }, 8)], 'shop --replace'],
 ])(
   "P1: the proposer of %s becomes its deployer, and a colleague's repetition asks for no vote",
-  async (_what, policies) => {
+  async (_what, policies, words) => {
     const { world, chain, propose, decide } = begin({ policies, orgs: ['alpha'], votesRequired: 2 });
     const answer = { kind: 'List', items: [], status: { userInfo: { username: 'ann' } } };
     world.kubectl = (args) => ({
@@ -189,7 +190,7 @@ test.each([
       stdout: Buffer.from(args.includes('api-resources') ? 'pods po v1 true Pod\n' : JSON.stringify(answer)),
       stderr: '',
     });
-    expect(await decide('shop --server=https://api.example')).toContain(
+    expect(await decide(`${words} --server=https://api.example`)).toContain(
       "the deployer ann can write Helm's release Secrets in shop",
     );
     expect(chain.policies()[0]?.spec.exclude.filter(({ secretTypes }) => secretTypes)).toEqual([]);
@@ -199,26 +200,28 @@ test.each([
   },
 );
 
-test.each([{ appVersion: 10 }, { orgs: ['alpha'], votesRequired: 2 }])(
-  'P1: without a cluster only --deployer names deployers, and a ServiceAccount needs its token unless voters waive it: %j',
-  async (options) => {
-    const { chain, propose, decide } = begin(options);
-    const [ci, tenant] = ['system:serviceaccount:shop:ci', 'system:serviceaccount:shop:tenant'];
-    expect(await decide('shop')).toContain('cannot determine your Kubernetes user');
-    await decide(`shop --deployer ${ci}`);
-    expect(await decide(`shop --deployer ${tenant} --allow shop:tenant=impersonation`)).toContain(
-      'shop:tenant, and whoever impersonates it,',
-    );
-    const entries = chain.policies().flatMap(({ spec }) => deployersOf(spec));
-    expect(entries.map(({ users, credentials }) => [users, credentials])).toEqual([
-      [[ci], ['token']],
-      [[tenant], undefined],
-    ]);
-    expect((await propose(`shop --deployer ${ci} --deployer ${tenant}`)).err).toContain('nothing to do');
-    for (const user of ['', 'dev-*', 'system:serviceaccount:ci'])
-      expect((await propose(`shop --deployer=${user}`)).err).toContain('is not the exact name of a single user');
-  },
-);
+test('a repetition leaves a policy of an older release as it is, with or without --keep-rules', async () => {
+  const { propose } = begin({ policies: [storedPolicy('shop', { approvals: 2 }, 8)] });
+  for (const line of ['shop', 'shop --keep-rules']) expect((await propose(line)).err).toContain('nothing to do');
+});
+
+test('P1: without a cluster only --deployer names deployers, and a ServiceAccount needs its token unless voters waive it', async () => {
+  const { chain, propose, decide } = begin({ orgs: ['alpha'], votesRequired: 2 });
+  const [ci, tenant] = ['system:serviceaccount:shop:ci', 'system:serviceaccount:shop:tenant'];
+  expect(await decide('shop')).toContain('cannot determine your Kubernetes user');
+  await decide(`shop --deployer ${ci}`);
+  expect(await decide(`shop --deployer ${tenant} --allow shop:tenant=impersonation`)).toContain(
+    'shop:tenant, and whoever impersonates it,',
+  );
+  const entries = chain.policies().flatMap(({ spec }) => deployersOf(spec));
+  expect(entries.map(({ users, credentials }) => [users, credentials])).toEqual([
+    [[ci], ['token']],
+    [[tenant], undefined],
+  ]);
+  expect((await propose(`shop --deployer ${ci} --deployer ${tenant}`)).err).toContain('nothing to do');
+  for (const user of ['', 'dev-*', 'system:serviceaccount:ci'])
+    expect((await propose(`shop --deployer=${user}`)).err).toContain('is not the exact name of a single user');
+});
 
 test.each([
   ['shop,bank', 'separated by spaces'],
@@ -235,13 +238,7 @@ test.each([
   expect(await propose(line)).toMatchObject({ code: 1, out: '', err: expect.stringContaining(problem) });
 });
 
-test('earlier rules and a single voter are refused', async () => {
-  expect((await begin({ appVersion: 7 }).propose('shop')).err).toContain('propose upgrade');
-  expect(await begin({ appVersion: 8 }).propose('shop --deployer ann')).toMatchObject({
-    code: 1,
-    out: '',
-    err: expect.stringContaining('propose upgrade'),
-  });
+test('a chain with a single voter is refused', async () => {
   const single = begin({ orgs: ['alpha'] }, ({ orgs }) => ({
     orgs: orgs.map((org) => ({ ...org, members: org.members.slice(0, 1) })),
   }));

@@ -1,9 +1,6 @@
 import { expect, test } from 'vitest';
 import { PLATFORMS } from '../../../../cmd/kubectl-chain/configuration/cluster-records/platforms.ts';
-import { exemptionOf } from '../../../../cmd/kubectl-chain/configuration/exemptions/exemption.ts';
 import { suggestedRoles } from '../../../../cmd/kubectl-chain/configuration/govern/choose-roles.ts';
-import { excludes } from '../../../../cmd/kubectl-chain/core/coverage/selectors.ts';
-import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { FakeTransport } from '../../client/fake-node.ts';
 import { attributesOf, changeOf, CLUSTER } from '../../state-machine/test-chain.ts';
 import { keys, newChain } from '../chain-fixtures.ts';
@@ -13,9 +10,9 @@ import { cleanUp, keyFile, newWorld, pin } from '../fake-terminal.ts';
 cleanUp();
 const BINDING = { operation: 'CREATE', group: '', resource: 'pods', subresource: 'binding' } as const;
 
-function begin(appVersion = APP_VERSION_NEWEST) {
+function begin() {
   const world = newWorld();
-  const { chain, node } = newChain({ appVersion });
+  const { chain, node } = newChain();
   world.transport = new FakeTransport().add('https://a.example', node);
   world.nowMs = () => chain.nowMs;
   pin(world, chain, ['https://a.example']);
@@ -77,32 +74,10 @@ test('votes give and take roles', async () => {
 });
 
 test.each([
-  ['cluster --scheduler placer', 9, 'propose upgrade'],
-  ['govern shop --scheduler placer', 9, 'propose upgrade'],
-  ['cluster --scheduler aks*', 10, 'exact name'],
-  ['cluster --scheduler kube-system:placer', 10, 'system:serviceaccount:NAMESPACE:NAME'],
-  ['cluster --revoke-autoscaler sizer', 10, 'does not have the role autoscaler'],
-])('propose %s is refused under rules %i', async (line, appVersion, problem) => {
-  const { code, err } = await begin(appVersion).propose(line);
+  ['cluster --scheduler aks*', 'exact name'],
+  ['cluster --scheduler kube-system:placer', 'system:serviceaccount:NAMESPACE:NAME'],
+  ['cluster --revoke-autoscaler sizer', 'does not have the role autoscaler'],
+])('propose %s is refused', async (line, problem) => {
+  const { code, err } = await begin().propose(line);
   expect([code === 0, err]).toEqual([false, expect.stringContaining(problem)]);
-});
-
-test('P9 under earlier rules, a platform gets its other exemptions', async () => {
-  expect(await begin(9).decide('cluster --platform eks')).not.toContain('scheduler eks:fargate-scheduler');
-});
-
-test("P1 a platform's agent that was refused the deletion of a RoleBinding does not get to create one", () => {
-  const write = attributesOf({
-    user: 'cattle',
-    operation: 'DELETE',
-    group: 'rbac.authorization.k8s.io',
-    resource: 'rolebindings',
-    namespace: 'shop',
-  });
-  const { entries } = exemptionOf(siteOf([{ user: 'cattle', rules: ['*:*'] }]), {
-    user: 'cattle',
-    allowed: [],
-    writes: [write],
-  });
-  expect([excludes(entries, write), excludes(entries, { ...write, operation: 'CREATE' })]).toEqual([true, false]);
 });

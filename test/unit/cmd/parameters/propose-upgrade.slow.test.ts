@@ -53,39 +53,44 @@ describe('P9: propose upgrade', () => {
       members: org.members.map((one) => (one.name === 'eve' ? { ...one, roles: ['operator' as const] } : one)),
     }));
     serve(new TestChain({ ...genesis, orgs }).ready());
-    const note = 'note: from this version on, alpha/eve, beta/eve, delta/eve, gamma/eve may stop approved changes';
-    expect((await ask('upgrade')).err).toContain(note);
+    const note = /The role operator .* then applies to alpha\/eve, beta\/eve, delta\/eve and gamma\/eve/;
+    expect((await ask('upgrade')).err).toMatch(note);
     const key = keyFile(world, 'ann of gamma');
-    expect((await world.run('vote', '1', '--approve', '--dry-run', '--key', key)).err).toContain(note);
+    expect((await world.run('vote', '1', '--approve', '--dry-run', '--key', key)).err).toMatch(note);
   });
 
-  test('tells voters what the three rights leave of earlier approvals', async () => {
-    serve(newChain({ appVersion: 9 }).chain);
+  test.each([
+    [1, true],
+    [10, true],
+    [11, false],
+  ])('tells the voters on version %i about skipped releases: %s', async (appVersion, isTold) => {
+    serve(newChain({ appVersion }).chain);
     expect((await ask('upgrade')).out).toBe('proposal/1 proposed\n');
     const key = keyFile(world, 'ann of gamma');
     const { err } = await world.run('vote', '1', '--approve', '--dry-run', '--key', key);
-    expect(err).toMatch(/For 30 days, any controller[^]*--deployer[^]*DaemonSets/);
+    expect(/changelog[^]*--deployer USER[^]*kubectl chain install/.test(err)).toBe(isTold);
+    expect(err).toContain('version 12 adds');
   });
 
-  test('proposes the named rules when every node knows them, and their features can then be used', async () => {
+  test('proposes the named version, after which the other commands work', async () => {
     world.stdin = policy('warn');
     expect((await ask('policy', '-f', '-')).err).toContain('propose upgrade');
-    const { code, out, err } = await ask('upgrade', '--to', '2');
+    const { code, out, err } = await ask('upgrade', '--to', '11');
     expect({ code, out }).toEqual({ code: 0, out: 'proposal/1 proposed\n' });
-    expect(err).toContain('upgrade to version 2 of the chain rules');
+    expect(err).toContain('upgrade to version 11 of the chain rules');
     approve();
-    expect(chain.app.info().appVersion).toBe(2);
+    expect(chain.app.info().appVersion).toBe(11);
     expect((await ask('policy', '-f', '-')).code).toBe(0);
     approve();
     expect((await ask('policy', '-f', '-')).err).toContain('CLI_NOTHING');
     for (const namespace of ['dev', 'test'])
-      chain.review(attested(updateRequest('v1', 'v2', 'ci', namespace), 2).change);
+      chain.review(attested(updateRequest('v1', 'v2', 'ci', namespace), 11).change);
     const warned = await world.run('audit', '--decision', 'warned', '--since', '168h');
     expect(warned.out).toMatch(/ dev .* WARNED /);
     expect(warned.out).not.toMatch(/ test /);
   });
 
-  test.each([1, 2, 3, 4, 5, 7])(
+  test.each([1, 2, 3, 4, 5, 7, 8, 9, 10, 11])(
     'takes version %i to the newest with one vote, and without receipts',
     async (appVersion) => {
       serve(new TestChain({ appVersion }).ready());
@@ -101,26 +106,24 @@ describe('P9: propose upgrade', () => {
     },
   );
 
-  test('names a stored condition that does not compile, as status and policies do before and after it', async () => {
+  test('names a stored condition that does not compile, as status and policies do after it', async () => {
     const spec = { clusters: ['*'], match: [{}], when: "size(object.spec) == '2'", require: { approvals: 1 } };
     serve(new TestChain({ appVersion: 5, policies: [{ name: 'off', spec }] as never }).ready());
-    const warning = (effect: string): RegExp =>
-      new RegExp(`warning: the condition of policy off does not compile .*int and string\\): ${effect}`);
-    for (const { err } of [await world.run('status'), await world.run('policies'), await ask('upgrade')])
-      expect(err).toMatch(warning('this may switch the policy off. Under version 7'));
+    const warning =
+      /warning: the condition of policy off does not compile .*int and string.* as if it had no condition/;
+    expect((await ask('upgrade')).err).toMatch(warning);
     approve();
-    for (const { err } of [await world.run('status'), await world.run('policies', 'off')])
-      expect(err).toMatch(warning('the policy applies as if it had no condition'));
+    for (const { err } of [await world.run('status'), await world.run('policies', 'off')]) expect(err).toMatch(warning);
   });
 
   test('counts a version that was voted for too early, for voters and for the check of the nodes', async () => {
-    chain.configure('alpha', [{ type: 'tombstone', body: upgradeMark(sha256, 3), replaces: null }]);
+    chain.configure('alpha', [{ type: 'tombstone', body: upgradeMark(sha256, 12), replaces: null }]);
     const key = keyFile(world, 'ann of gamma');
     const { err } = await world.run('vote', '1', '--approve', '--dry-run', '--key', key);
-    expect(err).toContain('version 3 comes into force without another vote');
+    expect(err).toContain('version 12 comes into force without another vote');
     approve();
-    nodes[3]!.appVersionNewest = 2;
-    expect((await ask('upgrade', '--to', '2')).err).toContain('that every node supports version 3');
+    nodes[3]!.appVersionNewest = 11;
+    expect((await ask('upgrade', '--to', '11')).err).toContain('that every node supports version 12');
     nodes[3]!.appVersionNewest = APP_VERSION_NEWEST;
     expect((await ask('upgrade')).code).toBe(0);
     approve();
@@ -133,20 +136,21 @@ describe('P9: propose upgrade', () => {
     expect([code, err.includes('[y/N]'), chain.blocks.length]).toEqual([0, false, height]);
   });
 
-  test('refuses a version that does not exist, or is not later', async () => {
+  test('refuses a version that does not exist, is not served, or is not later', async () => {
     serve(new TestChain({ appVersion: 4 }).ready());
-    for (const to of ['0', '5.5', 'next', `${APP_VERSION_NEWEST + 1}`])
+    for (const to of ['0', '10', '11.5', 'next', `${APP_VERSION_NEWEST + 1}`])
       expect(await ask('upgrade', `--to=${to}`)).toMatchObject({
         code: 1,
-        err: expect.stringContaining('supports 1 to'),
+        err: expect.stringContaining('from 11 to'),
       });
-    for (const to of ['3', '4']) expect((await ask('upgrade', '--to', to)).err).toContain('already uses version 4');
+    serve(new TestChain({ appVersion: 12 }).ready());
+    for (const to of ['11', '12']) expect((await ask('upgrade', '--to', to)).err).toContain('already uses version 12');
   });
 
   test('checks the nodes for the version that it proposes', async () => {
-    nodes[3]!.appVersionNewest = 6;
-    expect((await ask('upgrade')).err).toContain(`${ORGS[3]} supports only version 6`);
-    expect((await ask('upgrade', '--to', '5')).code).toBe(0);
+    nodes[3]!.appVersionNewest = 11;
+    expect((await ask('upgrade')).err).toContain(`${ORGS[3]} supports only version 11`);
+    expect((await ask('upgrade', '--to', '11')).code).toBe(0);
   });
 
   test('names nodes that do not know them or do not answer, unless they are excluded by name', async () => {
@@ -165,41 +169,12 @@ describe('P9: propose upgrade', () => {
     expect((await ask('upgrade', '--without', 'delta')).err).toContain(`${ORGS[0]} supports only version 1`);
   });
 
-  test.each([1, 2, 3, 4, 5, 6])('is asked for by the status of version %i, with the reason', async (appVersion) => {
-    serve(new TestChain({ appVersion }).ready());
-    const { code, out, err } = await world.run('status');
-    expect(code).toBe(0);
-    expect(out).toMatch(new RegExp(`RULES\\n.* ${appVersion}\\n`));
-    expect(err).toMatch(
-      /only version 7 or later fully binds a vote to what the voter saw: ask .* to run kubectl chain propose upgrade/,
-    );
-    nodes[3]!.appVersionNewest = 6;
-    expect((await world.run('status')).err).toContain(`install the newer release at ${ORGS[3]}, then ask`);
-  });
-
-  test('is not asked for by the status of version 7, which lacks only features', async () => {
-    serve(new TestChain({ appVersion: 7 }).ready());
-    const { code, err } = await world.run('status');
-    expect(code).toBe(0);
-    expect(err).not.toContain('propose upgrade');
-  });
-
   test('is not asked for any more after the vote', async () => {
     await ask('upgrade');
     approve();
     const { appVersion, warnings } = JSON.parse((await world.run('status', '-o', 'json')).out) as StatusJson;
     expect(appVersion).toBe(APP_VERSION_NEWEST);
     expect(warnings.join()).not.toContain('propose upgrade');
-  });
-
-  test('says what changes for scripts with version 6', async () => {
-    serve(new TestChain(genesisOf({ appVersion: 5 })).ready());
-    expect((await ask('upgrade', '--to', '6')).err).toContain('`transaction` instead of `height` and `leaf`');
-  });
-
-  test('is not needed for a policy that is enforced, explicitly or by default', async () => {
-    world.stdin = policy('enforce');
-    expect((await ask('policy', '-f', '-')).code).toBe(0);
   });
 });
 
@@ -236,10 +211,8 @@ describe('propose receipts', () => {
     expect(err).toContain('Your vote decides: proposal/1 is approved, and is in force now');
   });
 
-  test('is the same as the parameter in a file, and both need version 7', async () => {
+  test('is the same as the parameter in a file', async () => {
     world.stdin = params('receipts: true');
-    for (const words of [['receipts'], ['params', '-f', '-']])
-      expect((await ask(...words)).err).toContain('this request needs version 7');
     serve(new TestChain().ready());
     expect((await ask('params', '-f', '-')).err).toContain(NOTE);
     approve();

@@ -2,7 +2,6 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
-import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { FakeTransport, type FakeNode } from '../../client/fake-node.ts';
 import type { TestChain } from '../../state-machine/test-chain.ts';
 import { cleanUp, keyFile, newWorld, pin, type Ran, type World } from '../fake-terminal.ts';
@@ -16,9 +15,9 @@ let made: { chain: TestChain; node: FakeNode };
 
 beforeEach(() => begin());
 
-function begin(appVersion = APP_VERSION_NEWEST): void {
+function begin(): void {
   world = newWorld();
-  made = newChain({ appVersion });
+  made = newChain();
   world.transport = new FakeTransport().add(endpoint, made.node);
   world.nowMs = () => made.chain.nowMs;
   pin(world, made.chain, [endpoint]);
@@ -136,26 +135,11 @@ test('a member without kubectl can propose a policy', async () => {
   expect(ran).toMatchObject({ code: 0, err: expect.stringContaining('note: cannot check') as string });
 });
 
-test('so is a condition that cannot be evaluated, or that the rules in force do not have', async () => {
+test('so is a condition that cannot be evaluated', async () => {
   const when = (text: string): string => write('p.yaml', `${policy('{}')}  when: ${text}\n`);
-  begin(3);
-  expect((await propose('-f', when('object.spec.price > 9'))).err).toMatch(/p\.yaml:9:3: .*propose upgrade/);
-  begin();
   expect((await propose('-f', when('object.spec.price >> 9'))).err).toMatch(/p\.yaml:9:3: .*">" is not expected/);
   expect((await propose('-f', when("size(object.spec) == '2'"))).err).toMatch(/p\.yaml:9:3: .*to int and string/);
   expect(await propose('-f', when('object.spec.price > 9'))).toMatchObject({ code: 0 });
-});
-
-test.each([
-  ['deadlines: {rollback: 2h}', 9],
-  ['exclude: [{traits: [drain]}]', 9],
-  ['exclude: [{traits: [replaced-pod]}]', 8],
-])('a dry run refuses %s before rules %i, and names the upgrade', async (field, since) => {
-  const dryRun = () => propose('--dry-run', '-f', write('p.yaml', `${policy('{}')}  ${field}\n`));
-  begin(since - 1);
-  expect((await dryRun()).err).toMatch(/p\.yaml:9:\d+: .*propose upgrade/);
-  begin(since);
-  expect(await dryRun()).toMatchObject({ code: 0 });
 });
 
 test('propose policy accepts the output of policies -o yaml: unchanged it does nothing, changed it replaces that version', async () => {
@@ -186,13 +170,7 @@ test('folders are read like in kubectl', async () => {
   expect(made.chain.proposal(1).config).toMatchObject([{ name: 'a' }, { name: 'b' }]);
 });
 
-test.each([
-  [2, 'diff'],
-  [3, 'result'],
-])('with version %i of the rules, a new policy has the binding %s', async (appVersion, binding) => {
-  made = newChain({ appVersion });
-  world.transport = new FakeTransport().add(endpoint, made.node);
-  pin(world, made.chain, [endpoint]);
+test('a new policy has the binding result', async () => {
   expect((await propose('-f', write('new.yaml', policy('{}')))).code).toBe(0);
-  expect(made.chain.proposal(1).config).toMatchObject([{ spec: { binding } }]);
+  expect(made.chain.proposal(1).config).toMatchObject([{ spec: { binding: 'result' } }]);
 });

@@ -8,7 +8,6 @@ import { upgradeMark } from '../../../../src/ledger/app-version.ts';
 import { versionHash } from '../../../../src/ledger/version-hash.ts';
 import { encodeDetails, hashOfDetails } from '../../../../src/modules/proposals/details.ts';
 import type { OrgId } from '../../../../src/types/brand.ts';
-import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import { FakeNode, FakeTransport } from '../../client/fake-node.ts';
 import {
   DAY_MS,
@@ -194,14 +193,15 @@ test('an access is a way in its namespace, while it is open', async () => {
   expect(await rights(shop)).toEqual([]);
 });
 
-test('P9 under rules 9 a leaver keeps the Secrets and anybody repairs drift; then controllers do, for 30 days', async () => {
+test('P9 controllers repair the drift of an approval from rules 9 for 30 days after the upgrade', async () => {
   const shop = running({ appVersion: 9 });
   shop.release([[shop.web, V2]], HELM);
   shop.pass(DAY_MS);
   removeAnn(shop);
-  expect(await rights(shop)).toEqual(['User ann@alpha helm-release', `${ANYBODY} repair-drift`]);
-  const upgrade = { type: 'tombstone', body: upgradeMark(sha256, SINCE_VERSION.rights), replaces: null } as const;
-  expect(decideByAll(shop.chain, [upgrade], ORGS.slice(1))).toBe('EXECUTED');
+  const upgrade = [10, 11].map(
+    (version) => ({ type: 'tombstone', body: upgradeMark(sha256, version), replaces: null }) as const,
+  );
+  expect(decideByAll(shop.chain, upgrade, ORGS.slice(1))).toBe('EXECUTED');
   shop.pass(1);
   expect(await rights(shop)).toEqual([`Group system:serviceaccounts repair-drift for ${30 * 24}h`]);
   shop.pass(31 * DAY_MS);

@@ -46,8 +46,8 @@ const subjects = (...args: Parameters<typeof factsOf>) => rows(factsOf(...args))
 const rowOf = (facts: Facts, subject: string) => whoCanChange(facts, 'shop').find((row) => row.subject === subject);
 
 describe('a single entry that fails closed', () => {
-  test('lets anybody forge who reaches the port, until the upgrade', () => {
-    const remedy = 'upgrade to rules 11, then run kubectl chain install';
+  test('lets anybody forge who reaches the port, until `install` has updated it', () => {
+    const remedy = 'run kubectl chain install';
     expect(rows(factsOf([entry()]))).toMatchObject([
       { subject: 'Network *', remedy },
       { subject: 'User proxy-user', remedy },
