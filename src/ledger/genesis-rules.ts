@@ -94,7 +94,7 @@ export function storeHooksProblem({ name, hooks, failClosed }: ClusterRecord, va
 }
 
 /** Earlier versions leave no choice. Throws LEDGER_GENESIS_RECEIPTS. */
-export function checkReceiptsParameter(appVersion: number, receipts: boolean | undefined): void {
+function checkReceiptsParameter(appVersion: number, receipts: boolean | undefined): void {
   if (receipts !== undefined && appVersion < SINCE_VERSION.optionalReceipts)
     throw new ChainError('LEDGER_GENESIS_RECEIPTS', { path: '/params/receipts', appVersion });
 }

@@ -1,4 +1,4 @@
-import { chmodSync, existsSync, writeFileSync } from 'node:fs';
+import { chmodSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { NODE } from '../../tools/playground/paths.ts';
 import { mustRun } from '../../tools/playground/run-command.ts';
@@ -15,9 +15,6 @@ export async function buildRelease({ commit, version }: Release, dir: string, bi
   const [programs, image, plugin] = [join(dir, 'programs'), join(dir, 'image.tar'), join(bin, 'old-plugin')];
   await checkOut(commit, dir);
   await mustRun(NODE, ['cmd/compile.mjs', programs], { cwd: dir, timeoutMs: 600_000 });
-  // Today's image lists the bundled packages, which the builds before 0.3 did not record.
-  for (const list of ['chain-node', 'kubectl-chain'].map((name) => join(programs, name, 'packages.json')))
-    if (!existsSync(list)) writeFileSync(list, '[]');
   writeFileSync(plugin, `#!/bin/sh\nexec ${NODE} ${programs}/kubectl-chain/kubectl-chain.mjs "$@"\n`);
   chmodSync(plugin, 0o755);
   writeFileSync(image, imageArchive(await makeImage({ programs, version, arch: process.arch })));

@@ -57,12 +57,10 @@ beforeAll(async () => {
 
 afterAll(() => cluster?.stop());
 
-const genesis = (appVersion: number): string =>
-  JSON.stringify({
-    appVersion,
-    clusters: [{ name: 'main' }],
-    validators: ['a.chain.svc:7000', 'b.chain.svc:7000', 'c.example:7000'].map((peerAddress) => ({ peerAddress })),
-  });
+const GENESIS = JSON.stringify({
+  clusters: [{ name: 'main' }],
+  validators: ['a.chain.svc:7000', 'b.chain.svc:7000', 'c.example:7000'].map((peerAddress) => ({ peerAddress })),
+});
 
 const RECIPIENT = await identityToRecipient(await generateIdentity());
 
@@ -77,7 +75,7 @@ const RICH = {
   imagePullSecrets: [{ name: 'pull' }],
   members: { bob: 'b\n', alice: 'a' },
   votesRequired: 2,
-  genesis: genesis(8),
+  genesis: GENESIS,
   joining: true,
   cluster: { name: 'shop', hook: 'a', canaries: 'default', podsRewritten: true, apply: true },
   observe: { clusters: [{ name: 'depot', kubeconfig: '/observe/depot' }], secret: 'files' },
@@ -129,7 +127,12 @@ const FOUR = {
 
 const CASES = {
   defaults: { org: 'acme' },
-  'an earlier genesis': { org: 'acme', genesis: genesis(7), cluster: { hook: 'a' }, engine: { cometbft: true } },
+  'the default port and CometBFT': {
+    org: 'acme',
+    genesis: GENESIS,
+    cluster: { hook: 'a' },
+    engine: { cometbft: true },
+  },
   'no cluster': { org: 'acme', cluster: { name: '' }, monitoring: { alerts: true }, resources: { limits: null } },
   'existing keys on OpenShift': {
     org: 'acme',
@@ -180,7 +183,6 @@ const CASES = {
     extraVolumes: [{ name: 'vault', emptyDir: {} }],
     extraVolumeMounts: [{ name: 'vault', mountPath: '/notify' }],
   },
-  'receivers of an earlier release': { org: 'acme', image: { tag: '0.5.0' }, notify: RICH.notify },
   'a limited webhook port': {
     org: 'acme',
     cluster: { hook: 'a' },
@@ -257,12 +259,16 @@ test('the cluster has all settings, and Helm adopts the node without restarting 
   expect([refused.code, refused.err]).toEqual([1, expect.stringMatching(/helm upgrade acme .*'logLevel="warn"'/)]);
 });
 
-test('P9: a pod of 2611a59 keeps its ports and what was added by hand, until a setting is removed', async () => {
-  await kubectl('create namespace old');
-  await kubectl(
-    'apply --server-side --field-manager=kubectl-chain -f',
-    join(import.meta.dirname, 'pod-of-2611a59.json'),
-  );
+test('a pod keeps its image, its ports and what was added by hand, until a setting is removed', async () => {
+  const values = valuesWith({
+    org: 'acme',
+    genesis: GENESIS,
+    image: { tag: '0.6.0' },
+    webhookPort: 7003,
+    cluster: { hook: 'a' },
+    service: { webhook: true },
+  });
+  await applyNode(terminalOf(world), kube, { name: 'acme', namespace: 'old', values });
   const config = () => kubectl('get configmap/acme -n old -o jsonpath={.data.node\\.yaml}');
   const edited = `${await config()}notify: [{url: "https://chat.example"}]\ncatchUp: {snapshotFromBlocks: 50}\n`;
   await kubectl('patch configmap/acme -n old -p', JSON.stringify({ data: { 'node.yaml': edited } }));
@@ -274,7 +280,7 @@ test('P9: a pod of 2611a59 keeps its ports and what was added by hand, until a s
   const pod = async () => (await findNode(kube, { chainNamespace: 'old' })).statefulSet.spec?.template.spec;
 
   expect((await change('old', 'upgrade', '--dry-run')).err).toBe(
-    `  image: "kubectl-chain:0.2.0" -> "kubectl-chain:${version}"\n`,
+    `  image: "kubectl-chain:0.6.0" -> "kubectl-chain:${version}"\n`,
   );
   expect(await change('old', 'set', 'resources.limits.memory=2Gi', 'monitoring.dashboard=true')).toMatchObject({
     code: 0,
@@ -282,7 +288,7 @@ test('P9: a pod of 2611a59 keeps its ports and what was added by hand, until a s
   expect(parse(await config())).toEqual(parse(edited));
   expect(await pod()).toMatchObject(added);
   expect((await pod())?.containers).toMatchObject([
-    { image: 'kubectl-chain:0.2.0', resources: { limits: { memory: '2Gi' } } },
+    { image: 'kubectl-chain:0.6.0', resources: { limits: { memory: '2Gi' } } },
   ]);
   expect(await kubectl('get service/acme -n old -o jsonpath={..port}')).toBe('7000 7001 7003');
 

@@ -69,16 +69,17 @@ async function restore(file: string, reason: string): Promise<void> {
   for (const who of [alice, bob]) await who('kubectl chain trust accept-loss --yes');
 }
 
-test('a node of the last release is told what it needs first', async () => {
+test('a node on old rules is backed up and upgraded, and needs the vote before it can grow', async () => {
   await bob('old-plugin keys generate bob --org acme');
   const users = '--kube-user alice=alice@acme.example bob=bob@acme.example';
   await alice(`old-plugin init acme --me alice --govern shop --member bob.descriptor.json ${users} --yes`);
   await bob('old-plugin join production.invitation.json --yes');
-  expect(await alice('! kubectl chain node scale 3 --yes')).toContain('worse than a single node');
-  expect(await alice('! kubectl chain node scale 4 --yes')).toContain('kubectl chain node upgrade');
-  await alice('kubectl chain node upgrade --yes && kubectl chain install --yes');
-  expect(await alice('! kubectl chain node scale 4 --yes')).toContain('run `kubectl chain propose upgrade` first');
+  expect(await alice('kubectl chain status')).toContain('kubectl chain propose upgrade');
+  await alice('kubectl chain node backup old.tar.gz && kubectl chain node upgrade --yes');
+  expect(await alice('! kubectl chain node scale 4 --yes')).toContain('CLI_OLD_RULES');
   await approve(await alice('kubectl chain propose upgrade --yes'));
+  await alice('kubectl chain install --yes');
+  expect(await alice('! kubectl chain node scale 3 --yes')).toContain('worse than a single node');
   await alice('kubectl chain node backup one.tar.gz');
 });
 

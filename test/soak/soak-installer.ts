@@ -11,14 +11,14 @@ import { localVolumes } from '../install/machine/volumes.ts';
 import { People } from '../install/people.ts';
 import { compiledPrograms } from '../install/programs.ts';
 
-const RELEASE = { commit: '2611a59', version: '0.2.0' };
+const RELEASE = { commit: 'fb6b2fdd', version: '0.6.0' };
 const CHART = join(ROOT, 'manifests', 'chart');
 /** Passes every check, and ends the node when it starts. */
 const FATAL_SETTING = 'config.keys.passphraseFile=/tmp/absent';
 const DIAGNOSIS = 'kubectl get pods,events -A; kubectl logs acme-0 -n chain --all-containers --tail=30';
 
 /**
- * P6, P9: the second day of a pod that release 0.2.0 installed, on a real node. Its gate fails closed for everything, so the only node gates its own
+ * P6, P9: the second day of a pod that the last release installed, on a real node. Its gate fails closed for everything, so the only node gates its own
  * repair. The administrator `new` has nothing but a kubeconfig.
  */
 export async function soak(): Promise<Readonly<Record<string, number>>> {
@@ -78,7 +78,10 @@ async function expectRecording(people: People, name: string): Promise<void> {
 
 async function oldInit(people: People): Promise<void> {
   await people.must('bob', 'old-plugin keys generate bob --org acme');
-  await people.must('alice', 'old-plugin init acme --me alice --member bob.descriptor.json --protect shop --yes');
+  await people.must(
+    'alice',
+    'old-plugin init acme --me alice --member bob.descriptor.json --govern shop --fail-closed all --yes',
+  );
   await expectRecording(people, 'first');
   const edit = `sed 's|^    org: acme|&\\n    notify: [{url: "http://127.0.0.1:9/by-hand"}]|'`;
   await people.must('alice', `kubectl get configmap/acme -n chain -o yaml | ${edit} | kubectl replace -f -`);

@@ -1,10 +1,16 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { withUnconfirmedSession } from '../../cmd/kubectl-chain/core/chain/session.ts';
+import { KubeApi } from '../../cmd/kubectl-chain/core/cluster/kube-api.ts';
+import { installedZone } from '../../cmd/kubectl-chain/core/installed-gate/planned-zone.ts';
+import { gateEntries } from '../../cmd/kubectl-chain/core/installed-gate/settings.ts';
+import { applyPlan } from '../../cmd/kubectl-chain/installation/gate/apply-plan.ts';
+import { planInstall } from '../../cmd/kubectl-chain/installation/gate/install-plan.ts';
 import type { Cluster } from '../control-plane/cluster.ts';
 import { nodeAgents } from './full-control-plane.ts';
 import type { PlaygroundLayout } from './layout.ts';
 import { reviewsAnswered } from './node-process.ts';
-import { mustRunPlugin } from './run-plugin.ts';
+import { mustRunPlugin, pipedTerminal } from './run-plugin.ts';
 import type { HookState, NodeState, PlaygroundState } from './state.ts';
 
 const ACTIVE_TIMEOUT_MS = 30_000;
@@ -77,6 +83,33 @@ export async function installHooks(
 ): Promise<void> {
   const [, ...install] = installArguments(layout, state);
   await mustRunPlugin([...install, `--context=${cluster.adminContext}`], { env });
+}
+
+/** `install` refuses a chain on old rules. This writes the gate that such a chain has, with a single entry for each webhook. */
+export async function installOldGate(
+  layout: PlaygroundLayout,
+  cluster: Cluster,
+  state: PlaygroundState,
+  env: Readonly<Record<string, string>>,
+): Promise<void> {
+  const { hooks, controlPlane } = state;
+  const ignore = (): void => {};
+  const terminal = pipedTerminal(env, ignore, ignore);
+  const options = {
+    context: cluster.adminContext,
+    hook: hooks.map((hook) => `${hook.name}=${hookUrl(hook)}`),
+    nodeAgent: nodeAgents(controlPlane),
+    webhookCa: layout.webhookCaFile,
+    mirrors: true,
+  };
+  const kube = new KubeApi(terminal, options);
+  await withUnconfirmedSession(terminal, options, async (session) => {
+    const plan = await planInstall(session, kube, options);
+    const settings = { ...plan.settings, isConfirmed: false };
+    const webhooks = gateEntries(plan.record, settings, installedZone(plan.gate));
+    await applyPlan(session, kube, { ...plan, settings, gate: { ...plan.gate, webhooks } }, ignore);
+  });
+  await waitUntilHooked(cluster, state);
 }
 
 /**

@@ -1,4 +1,4 @@
-// The steps before and after rclone, for a single node. The script is an argument of the container, so it also runs in the image of an earlier release.
+// The steps before and after rclone, for a single node. The script is an argument of the container.
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 
@@ -20,7 +20,7 @@ if (step === 'request') {
   const [before, startedMs] = [newest(), Date.now()];
   rmSync(failure, { force: true });
   writeFileSync(request, '');
-  // A node that is down, or of an earlier release, leaves the request there. Its newest backup must do then.
+  // A node that is down leaves the request there. Its newest backup must do then.
   const isIgnored = () => before !== undefined && existsSync(request) && Date.now() - startedMs > 20_000;
   while (newest() === before && !isIgnored()) {
     if (existsSync(failure)) fail(readFileSync(failure, 'utf8'));

@@ -68,8 +68,8 @@ spec:
       annotations:
         {{- $readAtStart := include "kubectl-chain.nodeConfig" . | fromYaml }}
         {{- include "kubectl-chain.checkReceivers" ($readAtStart.notify | default list) }}
-        {{- /* Since release 0.6.0, the node reloads its receivers. */}}
-        {{- if not (regexMatch "^v?0\\.[0-5]\\." (toString .Values.image.tag)) }}{{ $readAtStart = omit $readAtStart "notify" }}{{ end }}
+        {{- /* The node reloads its receivers while it runs. */}}
+        {{- $readAtStart = omit $readAtStart "notify" }}
         kubectl-chain.dev/configuration: {{ list $readAtStart .Values.genesis .Values.members | toJson | sha256sum | quote }}
         {{- $annotations := deepCopy (.Values.podAnnotations | default dict) }}
         {{- if and (include "kubectl-chain.doNotDisrupt" .) (or (not $isReplicated) (kindIs "bool" .Values.doNotDisrupt)) }}

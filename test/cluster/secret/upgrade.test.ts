@@ -24,19 +24,18 @@ import {
 const world = withPlayground({ orgs: 2, profile: 'witnessed', secretPaths: true, appVersion: 10, steady: true });
 const secrets = (): Promise<string[]> => Promise.all(['a', 'b'].map((hook) => installedSecret(world.playground, hook)));
 
-test('under rules 10 the gate keeps its single entries, and `status` asks for the vote', LONG, async () => {
+test('before the vote the gate keeps its single entries, and `status` warns of its secret', LONG, async () => {
   const { playground } = world;
-  await asAlice(playground, 'install');
   expect(entriesOf(await installedGate(playground)).some(isDecidingEntry)).toBe(false);
   expect(await createConfigMap(playground, 'alice', 'default', 'before')).toMatchObject({ status: 201 });
   await expect
     .poll(() => secretWarnings(playground), WAIT)
-    .toEqual([expect.stringMatching(/kubectl chain propose upgrade.*kubectl chain install$/)]);
+    .toEqual([expect.stringMatching(/shows the gate's secret.*kubectl chain install$/)]);
   const { stderr } = await playground.chain(null, ['install', '--new-secret', '--context=alice']);
-  expect(stderr).toContain('run `kubectl chain propose upgrade` first');
+  expect(stderr).toContain('CLI_OLD_RULES');
 });
 
-test('P6: the deciding vote for the newest rules replaces both secrets, and no write fails', LONG, async () => {
+test('P6: after the vote for the newest rules, `install` replaces both secrets, and no write fails', LONG, async () => {
   const { playground, committee } = world;
   const before = await secrets();
   const results = new Map<string, string>();
@@ -50,9 +49,8 @@ test('P6: the deciding vote for the newest rules replaces both secrets, and no w
   try {
     await asAlice(playground, 'propose', 'upgrade', '--yes');
     await playground.chain('alice', ['approve', '1', '--yes', '--context=alice']);
-    const { shown } = await playground.chain('bob', ['approve', '1', '--yes', '--context=bob'], { timeoutMs: 180_000 });
-    expect(shown).toContain("no longer show the gate's secret");
-    expect(shown).toContain('Replaced the secret of the gate');
+    await playground.chain('bob', ['approve', '1', '--yes', '--context=bob'], { timeoutMs: 180_000 });
+    await asAlice(playground, 'install');
   } finally {
     writes.abort();
     await writing;

@@ -1,5 +1,6 @@
 /** The terms of one company on one screen. It leaves out only what holds for every installation; `--full` prints all (terms.ts). */
 import { isDeepStrictEqual } from 'node:util';
+import { allOf } from '../../../../src/codec/english.ts';
 import { keyIdOf } from '../../../../src/crypto/index.ts';
 import { shortUser } from '../../../../src/governance/accounts.ts';
 import { deployersOf } from '../../../../src/governance/deployers/entries.ts';
@@ -16,7 +17,7 @@ import { governsAll } from '../../configuration/policies/namespace-policy.ts';
 import { exemptIn, ruleSentences } from '../../configuration/policies/policy-words.ts';
 import { missingIn, when } from '../../core/config/change-review.ts';
 import { deployerNames } from '../../core/coverage/deployers.ts';
-import { allOf, hanging, labelled, type LabelledRow } from '../../core/output/prose.ts';
+import { hanging, labelled, type LabelledRow } from '../../core/output/prose.ts';
 import type { Founder, Terms } from './exchange.ts';
 import { namespaceOf } from './layout.ts';
 import { weakeningsOf } from './weakenings.ts';

@@ -5,13 +5,11 @@ import { versionHash } from '../../../../src/ledger/version-hash.ts';
 import { faultyMax } from '../../../../src/math/quorum.ts';
 import { JOINERS_KEY } from '../../../../src/modules/committee/state-keys.ts';
 import type { ExpectedHook } from '../../../../src/modules/findings/types.ts';
-import { STORE_KEY } from '../../../../src/modules/store/state-keys.ts';
 import { HOOKS_MAX } from '../../../../src/schema/limits.ts';
 import type { OrgId } from '../../../../src/types/brand.ts';
+import { STORE_KEY } from '../../../../src/modules/store/state-keys.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
-import { SINCE_VERSION } from '../../../../src/types/rules.ts';
-import { appVersionInForce } from '../../core/chain/app-version.ts';
 import { nodeDescriptors } from '../../core/chain/node-descriptors.ts';
 import type { SignedDescriptor } from '../../core/chain/published-nodes.ts';
 import { clusterOf, type Session } from '../../core/chain/session.ts';
@@ -71,7 +69,11 @@ export async function planEnlistment(session: Session, kube: KubeApi, orgs: read
   await untilCaughtUp(session, orgs);
   await session.reader.freshness();
   const before = await clusterOf(session);
-  await checkedRules(session, before);
+  if ((await readDocument(session.reader, STORE_KEY))?.cluster === before.name)
+    refuse(
+      `cluster ${before.name} uses the store in place of etcd, and this command cannot set up a node for that`,
+      'See docs/optional/store.md.',
+    );
   const descriptors = await nodeDescriptors(session);
   const enlisted = orgs.map(
     (org) =>
@@ -121,22 +123,6 @@ async function untilCaughtUp({ terminal, reader }: Session, orgs: readonly strin
     reported = behind;
     return undefined;
   });
-}
-
-/** Neither the store nor observers of earlier releases know concealed addresses. Returns the version of the rules. */
-async function checkedRules({ reader }: Session, { name }: ClusterRecord): Promise<number> {
-  if ((await readDocument(reader, STORE_KEY))?.cluster === name)
-    refuse(
-      `cluster ${name} uses the store in place of etcd, and this command cannot set up a node for that`,
-      'See docs/optional/store.md.',
-    );
-  const appVersion = await appVersionInForce(reader);
-  if (appVersion < SINCE_VERSION.zones)
-    refuse(
-      `this command needs version ${SINCE_VERSION.zones} of the rules, but the chain uses version ${appVersion}`,
-      'Vote for `kubectl chain propose upgrade` first.',
-    );
-  return appVersion;
 }
 
 async function installedSettings(

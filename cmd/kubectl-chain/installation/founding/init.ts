@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { anyOf } from '../../../../src/codec/english.ts';
 import { replicaCount } from '../../../../src/governance/replicas.ts';
 import { FAIL_CLOSED_MODES } from '../../../../src/types/chain.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
@@ -52,7 +53,7 @@ export async function init(
   if (protect !== undefined) throw usageError('--protect has been removed; use --govern NAMESPACE instead');
   const hasAny = (...flags: readonly (keyof InitOptions)[]): boolean => flags.some((flag) => given[flag] !== undefined);
   if (given.failClosed !== undefined && !FAIL_CLOSED_MODES.includes(given.failClosed))
-    throw usageError(`--fail-closed ${given.failClosed}: must be ${FAIL_CLOSED_MODES.join(' or ')}`);
+    throw usageError(`--fail-closed ${given.failClosed}: must be ${anyOf(FAIL_CLOSED_MODES)}`);
   if (govern === undefined && hasAny('deployer', 'mode', 'exempt', 'allow', 'cover'))
     throw usageError('--deployer, --allow, --mode, --exempt and --cover need --govern NAMESPACE');
   if (govern === undefined && hasAny('requireReason')) throw usageError('--require-reason needs --govern NAMESPACE');

@@ -28,7 +28,7 @@ export interface NodeSettings {
   /** An IPv6 address is in brackets. */
   readonly host: string;
   readonly port: number;
-  /** Absent on hosts, and for pods prepared before 0.3.0: firewalls are open for the port that they have. */
+  /** If absent, the webhook listens on the third port after `port`, as it does on hosts. */
   readonly webhookPort?: number;
   readonly votesRequired: number;
   /** Their descriptors. */

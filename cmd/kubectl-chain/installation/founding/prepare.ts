@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { counted } from '../../../../src/codec/english.ts';
 import { openMemberDescriptor, openNodeDescriptor, withGrantedRoles } from '../../../../src/client/descriptor.ts';
 import { utf8Decode, utf8Encode } from '../../../../src/codec/index.ts';
 import { descriptorLine } from '../../../../src/config/files.ts';
@@ -196,7 +197,7 @@ function plannedMembers(
   const voters = all.filter(({ roles }) => roles.includes('member')).length;
   if (voters < votesRequired)
     refuse(
-      `${org} needs ${votesRequired} voting ${votesRequired === 1 ? 'member' : 'members'}, but has ${voters}`,
+      `${org} needs ${counted(votesRequired, 'voting member')}, but has ${voters}`,
       `Give your name with --me. Each colleague runs \`kubectl chain keys generate NAME --org ${org}\` and sends you the descriptor; pass these files to --member.`,
     );
   return all.toSorted((a, b) => (a.name < b.name ? -1 : 1));

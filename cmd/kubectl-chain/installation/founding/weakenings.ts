@@ -1,4 +1,5 @@
 /** What a genesis and its invitation leave unprotected. Each table has one entry for each field, so that a new field does not compile without its words. */
+import { counted } from '../../../../src/codec/english.ts';
 import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
 import { faultyMax } from '../../../../src/math/quorum.ts';
 import { configPolicyDefault, PARAMS_OF_NEW_CHAIN } from '../../../../src/operate/genesis-command.ts';
@@ -7,7 +8,7 @@ import { recoveryUserWeakening } from '../../configuration/cluster-records/recov
 import { exemption } from '../../configuration/cluster-records/review-cluster.ts';
 import { hookGroups } from '../../configuration/committee/genesis-plan.ts';
 import { POWERS } from '../../configuration/committee/review-member.ts';
-import { counted, missingIn, when } from '../../core/config/change-review.ts';
+import { missingIn, when } from '../../core/config/change-review.ts';
 import { configPolicyWeakenings, paramsWeakenings } from '../../configuration/parameters/review-params.ts';
 import { ADDS } from '../../configuration/parameters/review-upgrade.ts';
 import { reviewStore } from '../../optional/store/review-store.ts';

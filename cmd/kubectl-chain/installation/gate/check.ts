@@ -1,3 +1,4 @@
+import { allOf } from '../../../../src/codec/english.ts';
 import { clusterOperators } from '../../../../src/change/index.ts';
 import { observersNeeded } from '../../../../src/execution/active-config.ts';
 import { organisationsOf } from '../../../../src/governance/replicas.ts';
@@ -36,7 +37,7 @@ import { usageError } from '../../core/terminal/usage-error.ts';
 import { organisations } from '../../core/chain/identity.ts';
 import { votedReplicas } from '../../core/chain/replicas.ts';
 import { when } from '../../core/config/change-review.ts';
-import { allOf, hanging, labelled } from '../../core/output/prose.ts';
+import { hanging, labelled } from '../../core/output/prose.ts';
 import { readChecklist, type CheckedItem } from '../production/checklist.ts';
 import { itemJson, itemSentences, missingText, stateWords, type ItemJson } from '../production/item-text.ts';
 import { SETTINGS_OF } from '../production/trial-results.ts';

@@ -1,3 +1,4 @@
+import { someOf } from '../../../../src/codec/english.ts';
 import { shortUser } from '../../../../src/governance/accounts.ts';
 import { freesReports } from '../../../../src/governance/free-writes.ts';
 import { isEnforcedIn, matchesWholeNamespaces } from '../../../../src/governance/match.ts';
@@ -5,7 +6,6 @@ import type { Selector } from '../../../../src/governance/policy.ts';
 import { isClosed, requiredScope } from '../../../../src/governance/zone.ts';
 import { when } from '../../core/config/change-review.ts';
 import { exemptUsersIn } from '../../core/coverage/deployers.ts';
-import { someOf } from '../../core/coverage/listing.ts';
 import type { NamedSpec } from '../../core/coverage/requests.ts';
 import { merged, writesText } from '../../core/coverage/selectors.ts';
 import { candidatesIn } from '../../configuration/exemptions/candidates.ts';
@@ -86,7 +86,7 @@ function unexempt(survey: Survey, { spec, namespace }: Governed): readonly strin
     .map(({ user }) => shortUser(user));
   return when(
     names.length > 0,
-    `RBAC lets ${someOf(names)} write in ${namespace}, where their writes need votes. See: kubectl chain propose govern ${namespace} --dry-run`,
+    `RBAC lets ${someOf([...new Set(names)])} write in ${namespace}, where their writes need votes. See: kubectl chain propose govern ${namespace} --dry-run`,
   );
 }
 
@@ -110,6 +110,6 @@ function closedReports({ gate, rules }: Facts, governed: readonly Governed[]): r
     );
   return when(
     closed.length > 0,
-    `the installed gate refuses status updates in ${someOf(closed)} while the chain is down: run kubectl chain install`,
+    `the installed gate refuses status updates in ${someOf([...new Set(closed)])} while the chain is down: run kubectl chain install`,
   );
 }

@@ -1,3 +1,4 @@
+import { counted } from '../../../../src/codec/english.ts';
 import {
   announcedClient,
   confirmedEntries,
@@ -17,11 +18,9 @@ import { HOOKS_MAX } from '../../../../src/schema/limits.ts';
 import type { ExpectedHooks } from '../../../../src/modules/findings/types.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
-import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import type { GateScopes } from '../../../../src/types/zone.ts';
 import { describeWrites } from '../../configuration/cluster-records/operator-exemptions.ts';
 import type { List } from '../../core/cluster/list-of.ts';
-import { counted } from '../../core/config/change-review.ts';
 import { CONFIGURATIONS, entriesOf } from '../../core/installed-gate/configurations.ts';
 import type { Layer } from './layer.ts';
 
@@ -129,7 +128,7 @@ function caller(entries: readonly JsonObject[]): Layer {
         'the API server calls the webhooks at a secret path, but reveals that path in its error messages while no node answers',
       notCovered: `${readers}, and so does anybody who has seen such an error`,
       warnings: [
-        `while no node answers, the API server shows the webhook's secret path to everybody whose change fails. Once version ${SINCE_VERSION.confirmedEntries} of the rules is in force, a cluster-admin can stop this with: kubectl chain install`,
+        `while no node answers, the API server shows the webhook's secret path to everybody whose change fails. A cluster-admin can stop this with: kubectl chain install`,
       ],
     };
   if (isSecret)

@@ -1,15 +1,9 @@
-/** Reads what a node reports about its observers, in the form of any release. */
+/** Reads what a node reports about its observers. */
 import * as z from 'zod';
-import { OPERATORS_NOT_INSTALLED } from '../../../../src/change/index.ts';
 import { textAt } from '../../../../src/change/json.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import type { ObserverStatus } from '../../../../src/types/observing.ts';
 import { count, flag, objects, orNull, text, texts } from '../../core/chain/lenient-schemas.ts';
-
-/** Used for a node that reports all webhooks together. */
-const EVERY_HOOK = '*';
-/** Maximum age of the last successful test that such a node reports. */
-const provenSecondsMax = 150;
 
 /** What a node reports about its cluster and its observer. */
 export interface ClusterReport {
@@ -53,7 +47,6 @@ const observingSchema = z.object({
 const ownClusterSchema = z.object({
   name: text,
   askedSinceMs: orNull(z.number()),
-  observer: text,
   observing: observingSchema.nullish().catch(() => observingSchema.parse({})),
 });
 
@@ -72,25 +65,8 @@ export function clusterReports(status: JsonObject | null): readonly ClusterRepor
 export function ownClusterReport(status: JsonObject | null): ClusterReport | undefined {
   const { data } = ownClusterSchema.safeParse(status?.['cluster']);
   if (data === undefined) return undefined;
-  const { name, askedSinceMs, observer, observing = legacyStatus(observer) } = data;
+  const { name, askedSinceMs, observing = null } = data;
   return { org: textAt(status, 'org'), cluster: name, askedSinceMs, observing };
-}
-
-/** Nodes of the first version report their observer in a sentence, which does not name the webhooks. */
-function legacyStatus(sentence: string): ObserverStatus | null {
-  if (sentence === '' || sentence === 'off') return null;
-  const provenSecondsAgo = Number(/canaries: all hooks proven (\d+) s ago/.exec(sentence)?.[1] ?? Infinity);
-  const look = { secondsAgo: 0, late: false, reason: '' };
-  return {
-    looks: [
-      { name: 'observer', ...look },
-      ...(sentence.includes('audit stream read') ? [{ name: 'audit-log' as const, ...look }] : []),
-    ],
-    coverage: null,
-    hooks: [{ name: EVERY_HOOK, proven: provenSecondsAgo <= provenSecondsMax }],
-    operatorsInstalled: !sentence.includes(OPERATORS_NOT_INSTALLED),
-    templatesCompared: !sentence.includes('templates not compared'),
-  };
 }
 
 /** What nodes could not apply of approved releases. */
@@ -124,5 +100,5 @@ export function isReadingAudit({ observing }: ClusterReport): boolean {
 }
 
 export function isProvenBy({ observing }: ClusterReport, hook: string): boolean {
-  return observing?.hooks.some(({ name, proven }) => proven && (name === hook || name === EVERY_HOOK)) ?? false;
+  return observing?.hooks.some(({ name, proven }) => proven && name === hook) ?? false;
 }

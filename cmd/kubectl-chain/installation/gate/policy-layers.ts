@@ -1,13 +1,14 @@
+import { counted, someOf } from '../../../../src/codec/english.ts';
 import { at } from '../../../../src/change/json.ts';
 import type { Policy } from '../../../../src/governance/policy.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import type { Session } from '../../core/chain/session.ts';
 import { readStaff } from '../../core/chain/staff.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
-import { counted, when } from '../../core/config/change-review.ts';
+import { when } from '../../core/config/change-review.ts';
 import { BEYOND_POLICIES, holeLines, isEvictionFree } from '../../core/coverage/hole-lines.ts';
 import { coveredNamespaces, isCircumvented } from '../../core/coverage/holes.ts';
-import { listedIn, someOf, workloadsIn } from '../../core/coverage/listing.ts';
+import { listedIn, workloadsIn } from '../../core/coverage/listing.ts';
 import type { Rules } from '../../core/coverage/requests.ts';
 import { waysIn } from '../../core/coverage/ways-in.ts';
 import { openToEditors } from '../../configuration/policies/open-to-editors.ts';
@@ -89,7 +90,10 @@ async function workloadsLayer(kube: KubeApi, rules: Rules, covered: readonly str
   );
   const notes = [
     ...general,
-    ...when(exposed.length > 0, `evictions can stop all pods of ${someOf(exposed)}: add a PodDisruptionBudget`),
+    ...when(
+      exposed.length > 0,
+      `evictions can stop all pods of ${someOf([...new Set(exposed)])}: add a PodDisruptionBudget`,
+    ),
   ];
   const told = { ...layer, warnings, notes, notCovered: notes.join(' | ') };
   if (warnings.length === 0)
@@ -135,6 +139,6 @@ async function waysInLayer(kube: KubeApi, rules: Rules, covered: readonly string
     ({ name, title, cost, match }) =>
       `${title}; ${match.length === 0 ? cost : `to require votes: ${command} --cover ${name}`}`,
   );
-  const summary = `open from outside: ${someOf(ways.map(({ name }) => name))}`;
+  const summary = `open from outside: ${someOf([...new Set(ways.map(({ name }) => name))])}`;
   return { ...layer, state: 'missing', summary, found: notes.join(' | '), notes };
 }

@@ -3,7 +3,6 @@ import { concealedUrl, hookClientHash, RECORD_HOOK, textAt, withUrl } from '../.
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { expectedHooksKey } from '../../../../src/modules/findings/state-keys.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
-import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import { caBundleOf, clusterOf } from '../../core/chain/session.ts';
 import { documentOf } from '../../core/chain/state-documents.ts';
 import { versionOf } from '../../core/config/comparison.ts';
@@ -28,22 +27,16 @@ export function proposeAuthority(terminal: Terminal, options: AuthorityOptions):
     const record = await clusterOf(session);
     const urls = hookUrls(record, options.hook);
     const bundles = options.webhookCa.map((file) => Buffer.from(caBundleOf(file, 'webhookCa')).toString('base64'));
-    const { head, values } = await session.reader.state([expectedHooksKey(record.name)]);
+    const { values } = await session.reader.state([expectedHooksKey(record.name)]);
     const guard = documentOf(values, expectedHooksKey(record.name));
     const isRecordExpected = guard?.hooks.some((hook) => hook.name === RECORD_HOOK) ?? false;
     const names = [...record.hooks.map(({ name }) => name), ...(isRecordExpected ? [RECORD_HOOK] : [])];
-    const mayConceal = head.header.appVersion >= SINCE_VERSION.concealedPaths;
     return names.flatMap((name): ConfigChange[] => {
       const expected = guard?.hooks.find((hook) => hook.name === name);
       const url = name === RECORD_HOOK ? recordUrl(urls, options.recordHook) : urls.get(name);
       if (url === undefined) throw usageError(`missing flag: --hook ${name}=URL`);
       const address = textAt(withUrl({ ...addressOf(url) }), 'url');
-      const shown = mayConceal ? concealedUrl(address, sha256) : address;
-      if (!mayConceal && concealedUrl(address, sha256) !== address)
-        terminal.stderr(
-          `warning: this proposal writes the secret path of webhook ${name} into the log. To hide it, first run: kubectl chain propose upgrade\n`,
-        );
-      const announced = bundles.map((caBundle) => ({ url: shown, caBundle }));
+      const announced = bundles.map((caBundle) => ({ url: concealedUrl(address, sha256), caBundle }));
       const hashes = announced.map((client) => hookClientHash(client, sha256));
       if (isDeepStrictEqual(hashes, expected?.announced)) return [];
       const replaces = requireVersion(

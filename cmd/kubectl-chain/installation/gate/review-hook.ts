@@ -1,6 +1,7 @@
+import { counted } from '../../../../src/codec/english.ts';
 import { expectedHooksKey } from '../../../../src/modules/findings/state-keys.ts';
 import { authoritiesIn } from '../../core/config/ca-certificates.ts';
-import { counted, when, yamlDiff, type ChangeOf, type PartialReview } from '../../core/config/change-review.ts';
+import { when, yamlDiff, type ChangeOf, type PartialReview } from '../../core/config/change-review.ts';
 import { staleWarning, versionOf } from '../../core/config/comparison.ts';
 import type { ReviewContext } from '../../core/config/review-context.ts';
 

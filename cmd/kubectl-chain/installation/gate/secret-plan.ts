@@ -3,8 +3,6 @@ import { fileSecretOf, keyOf } from '../../../../src/change/index.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
-import { SINCE_VERSION } from '../../../../src/types/rules.ts';
-import { appVersionInForce } from '../../core/chain/app-version.ts';
 import type { Session } from '../../core/chain/session.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
 import { blindNode, secretObstacle } from '../../core/installed-gate/new-secret.ts';
@@ -46,19 +44,21 @@ export async function planSecret(
   chosen: Omit<GateSettings, 'isConfirmed'>,
   { record, installed, isRepair, newSecret }: Situation,
 ): Promise<SecretPlan> {
-  const isConfirmed = (await appVersionInForce(session.reader)) >= SINCE_VERSION.confirmedEntries;
   const urls = [...chosen.urls.values()];
-  if (newSecret === true) checkReplaceable(urls, isConfirmed);
+  if (newSecret === true && urls.every((url) => fileSecretOf(url) === ''))
+    throw usageError(
+      '--new-secret: no webhook of this gate has a secret path. To replace certificates, see docs/operate/certificates.md',
+    );
   const withKeys = (keys: Keys): GateSettings => ({
     ...chosen,
-    isConfirmed,
+    isConfirmed: true,
     urls: new Map([...chosen.urls].map(([hook, url]) => [hook, keyed(url, keys)])),
     recordUrl: chosen.recordUrl && keyed(chosen.recordUrl, keys),
   });
   // People and scripts give the URL that they first installed, which has no key.
   const before = installedKeys(installed);
   const kept = new Map([...keysIn(urls)].map(([secret, key]) => [secret, key || (before.get(secret) ?? '')]));
-  if (kept.size === 0 || !isConfirmed) return { settings: withKeys(kept), changesKey: false };
+  if (kept.size === 0) return { settings: withKeys(kept), changesKey: false };
 
   const hasChosenKey = urls.some((url) => keyOf(url) !== '');
   const reports = await secretReports(session, record);
@@ -91,15 +91,4 @@ export async function planSecret(
     });
   const secretWarning = found && `the gate keeps its secret, which may have leaked: ${found.obstacle}. ${found.remedy}`;
   return { settings, changesKey, ...(secretWarning && { secretWarning }) };
-}
-
-function checkReplaceable(urls: readonly string[], hasRules: boolean): void {
-  if (urls.every((url) => fileSecretOf(url) === ''))
-    throw usageError(
-      '--new-secret: no webhook of this gate has a secret path. To replace certificates, see docs/operate/certificates.md',
-    );
-  if (!hasRules)
-    throw usageError(
-      `--new-secret needs version ${SINCE_VERSION.confirmedEntries} of the rules: run \`kubectl chain propose upgrade\` first`,
-    );
 }

@@ -1,3 +1,4 @@
+import { anyOf } from '../../../../src/codec/english.ts';
 import { canaryNamespace, GUARD_NAME, hookEntryName } from '../../../../src/change/index.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
@@ -38,7 +39,7 @@ export async function uninstall(terminal: Terminal, options: UninstallOptions): 
   const configurations = await webhookConfigurations(kube).catch(() => []);
   const gates = configurations.filter(isGate).map(nameOf);
   if (gates.length > 0 && !gates.includes(options.name))
-    throw usageError(`--name ${options.name}: the gate of this cluster is named ${gates.join(' or ')}`);
+    throw usageError(`--name ${options.name}: the gate of this cluster is named ${anyOf(gates)}`);
   // kubectl's own dry run would list objects that do not exist, or be refused by the guard.
   const removing = (...args: readonly string[]): Write =>
     isDryRun ? { args: ['get', '--output=name', '--ignore-not-found', ...args] } : deleting(...args);

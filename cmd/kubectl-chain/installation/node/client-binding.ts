@@ -73,7 +73,7 @@ async function usersOfMembers(
     if (!(await reader.freshness()).isFresh)
       throw new ChainError('CLI_NOT_FOUND', { what: 'the current list of members', isUnconfirmed: true });
     const [orgs, mappings] = [await organisations({ reader }), await userMappings({ reader })];
-    // Earlier plugins removed a member, and left his mapping.
+    // The chain may still have the mapping of a member who has left.
     const members = orgs.flatMap(({ name: org, members: all }) => all.map(({ name }) => `${org}/${name}`));
     return mappings
       .filter((one) => one.cluster === cluster && members.includes(`${one.org}/${one.member ?? ''}`))

@@ -1,15 +1,12 @@
 /** Finds the nodes that run as pods of a cluster. It needs a kubeconfig, but no trusted chain, and no node that answers. */
-import { at, textAt } from '../../../../src/change/json.ts';
-import { canonicalText, utf8Decode } from '../../../../src/codec/index.ts';
+import { utf8Decode } from '../../../../src/codec/index.ts';
 import type { ConfigMap, Service, StatefulSet } from '../../../../src/kube/objects.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
-import { storedHelmRelease } from '../../core/prediction/helm-release.ts';
-import { failedWith, ifPermitted } from '../../core/terminal/api-status.ts';
+import { failedWith } from '../../core/terminal/api-status.ts';
 import { documentIn, liveValues } from './live-values.ts';
-import { mergePatch } from './merge.ts';
 import { MANAGER_LABEL, type KubeObject } from './objects/parts.ts';
 import { refuse } from './refuse.ts';
-import { DEFAULT_VALUES, type NodeSpec } from './values.ts';
+import type { NodeSpec } from './values.ts';
 
 export interface InstalledNode extends NodeSpec {
   /** Also if Flux or Argo CD renders the chart. */
@@ -59,30 +56,15 @@ export async function installedNodes(
     const files = own.find((one) => one.kind === 'ConfigMap');
     const service = own.find((one) => one.kind === 'Service');
     if (statefulSet === undefined || files === undefined) continue;
-    const stored = documentIn(files, 'values.json') ?? (await earlierValues(kube, statefulSet));
     nodes.push({
       name: statefulSet.metadata.name,
       namespace: statefulSet.metadata.namespace ?? '',
-      values: liveValues(stored, statefulSet, files, service),
-      isHelmManaged: isHelmManaged(statefulSet),
+      values: liveValues(documentIn(files, 'values.json') ?? {}, statefulSet, files, service),
+      isHelmManaged: statefulSet.metadata.labels?.[MANAGER_LABEL] === 'Helm',
       statefulSet,
     });
   }
   return nodes;
-}
-
-const isHelmManaged = ({ metadata }: StatefulSet): boolean => metadata.labels?.[MANAGER_LABEL] === 'Helm';
-
-/** Before 0.3.0, `init` created no NetworkPolicy, and only Helm's own record had the values for the broker and for monitoring. */
-async function earlierValues(kube: KubeApi, set: StatefulSet): Promise<unknown> {
-  if (!isHelmManaged(set)) return { networkPolicy: { enabled: false } };
-  const { name, namespace = '', annotations } = set.metadata;
-  const release = await ifPermitted(
-    storedHelmRelease(kube, annotations?.['meta.helm.sh/release-name'] ?? name, namespace),
-  );
-  // The values of a parent chart have another shape.
-  if (textAt(release, 'chart', 'metadata', 'name') !== 'kubectl-chain') return {};
-  return mergePatch(DEFAULT_VALUES, JSON.parse(canonicalText(at(release, 'config') ?? {})));
 }
 
 /** Throws CLI_NODE unless exactly one node fits. */

@@ -1,7 +1,4 @@
-/**
- * Reads a node's settings from its objects. What runs counts more than `values.json`: so a manual edit becomes a setting, and a pod from before
- * 0.3.0, which has no such file, needs no migration.
- */
+/** Reads a node's settings from its objects. What runs counts more than `values.json`, so a manual edit becomes a setting. */
 import { isDeepStrictEqual } from 'node:util';
 import { parse } from 'yaml';
 import type { NodeConfig } from '../../../../src/config/config.ts';
@@ -54,7 +51,7 @@ export function liveValues(
   return withDefaults({ ...values, ...additions(set, values), config: edits });
 }
 
-/** Earlier releases included /notify only with the setting `notify.secret`. */
+/** A stored list may lack /notify. If that counted as a manual edit, an upgraded node would never back up its receivers. */
 function hasGeneratedIncludes(values: NodeValues, config: unknown): boolean {
   const generated = valueAt(nodeConfig({ ...values, config: {} }), ['backup', 'include']) as string[] | undefined;
   const earlier = generated?.filter((dir) => dir !== '/notify');

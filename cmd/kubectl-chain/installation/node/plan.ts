@@ -10,7 +10,7 @@ import { mergePatch, mergeThreeWay, omit } from './merge.ts';
 import { nodeObjects } from './objects/all.ts';
 import { priorityClasses } from './objects/disruption.ts';
 import { PROMETHEUS_API } from './objects/monitoring.ts';
-import { NODE_LABEL, VERSION_LABEL, when, type KubeObject } from './objects/parts.ts';
+import { NODE_LABEL, when, type KubeObject } from './objects/parts.ts';
 import { replicasOf } from './objects/replicas.ts';
 import { disruptionBudget, hookObjects, newHookPath } from './objects/shared.ts';
 import { refuse } from './refuse.ts';
@@ -78,9 +78,7 @@ export async function planNode(kube: KubeApi, node: NodeSpec, scale: { readonly 
       const [from, to, before] = [base, wanted, live].map((objects) => sameIn(objects, object));
       if (to === undefined || before === undefined) return { before, after: to };
       const after = mergeThreeWay(from, withLiveClaim(to, before), before, (path) => {
-        // In a pod from before 0.3.0, `init` gave the same arguments in another order.
-        const isReordered = before.metadata.labels?.[VERSION_LABEL] === undefined && path.endsWith('[keys].args');
-        if (from !== undefined && !DERIVED.test(path) && !isReordered)
+        if (from !== undefined && !DERIVED.test(path))
           warnings.push(`${titleOf(object)}: this resets ${path}, which differs from the node's settings`);
       });
       return { before, after: after as KubeObject };

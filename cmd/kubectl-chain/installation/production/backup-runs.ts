@@ -40,7 +40,7 @@ export interface Run {
 
 export const msOf = (time: string | undefined): number => Date.parse(time ?? '') || 0;
 
-/** A checksum of the settings of the upload. Earlier releases wrote none. */
+/** A checksum of the settings of the upload. */
 export const settingsOf = (job: Pick<Job, 'spec'> | undefined): string | undefined =>
   job?.spec?.template.metadata?.annotations?.[SETTINGS_ANNOTATION];
 
@@ -49,14 +49,9 @@ export const cronJobPath = (namespace: string, name: string, replicas: number): 
 
 /** Undefined if its runs can show that an archive has arrived. */
 export function cronJobProblem(cronJob: CronJob | undefined): Problem | undefined {
-  const remedy = 'kubectl chain node upgrade';
-  if (cronJob === undefined) return { summary: 'The CronJob for the upload does not exist.', remedy };
+  if (cronJob === undefined)
+    return { summary: 'The CronJob for the upload does not exist.', remedy: 'kubectl chain node upgrade' };
   const { name, namespace } = cronJob.metadata ?? {};
-  if (settingsOf(cronJob.spec?.jobTemplate) === undefined)
-    return {
-      summary: `The CronJob ${name} is from an earlier release, and does not report what it has uploaded.`,
-      remedy,
-    };
   if (cronJob.spec?.suspend !== true) return undefined;
   return {
     summary: `The CronJob ${name} is suspended.`,

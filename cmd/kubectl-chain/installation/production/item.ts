@@ -42,7 +42,7 @@ export interface ItemContext {
   readonly replicas: number;
   /** The node's `node.yaml`. */
   readonly config: Json;
-  /** The values of the chart, as they were last applied. Empty before release 0.3. */
+  /** The values of the chart, as they were last applied. */
   readonly values: Json;
   /** The last trial of each item, unless its settings have changed since. */
   readonly trials: Partial<Record<ItemName, TrialResult>>;

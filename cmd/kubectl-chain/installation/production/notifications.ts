@@ -47,10 +47,6 @@ export function stateOf(
   const remedy = `kubectl chain node try ${item}`;
   if (reports?.length === 0) return { state: 'unknown', summary: 'The node does not answer.' };
   const known = reports?.filter((report) => report !== undefined) ?? [];
-  if (reports !== undefined && known.length === 0) {
-    const summary = 'The node is older than release 0.6.0, and does not report whether its messages are delivered.';
-    return { state: 'untried', summary, remedy: 'kubectl chain node upgrade' };
-  }
   const configProblem = known.find((report) => report.configProblem !== null)?.configProblem;
   if (configProblem) return { state: 'failing', summary: configProblemText(configProblem), remedy };
 

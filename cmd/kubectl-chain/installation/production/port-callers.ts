@@ -23,7 +23,7 @@ export interface Caller {
 /** Also the way out when the API server is locked out. */
 export const OPEN_PORT = `${NODE_SET} networkPolicy.webhookFrom=null --bypass-gate`;
 
-/** `statuses`: of each replica. Empty if they name no caller, like those of earlier releases. */
+/** `statuses`: of each replica. Empty if they name no caller. */
 export async function readCallers(
   kube: KubeApi,
   namespace: string,

@@ -1,7 +1,7 @@
+import { allOf } from '../../../../src/codec/english.ts';
 import { at } from '../../../../src/change/json.ts';
 import { companyStatuses, everyStatus } from '../../core/chain/replica-statuses.ts';
 import { listOf } from '../../core/cluster/list-of.ts';
-import { allOf } from '../../core/output/prose.ts';
 import { portRulesOf, type PortRules } from '../../core/who-can/webhook-port.ts';
 import type { Item, ItemContext, TrialResult } from './item.ts';
 import { leftOut, OPEN_PORT, readCallers, restrictCommand, type Caller } from './port-callers.ts';

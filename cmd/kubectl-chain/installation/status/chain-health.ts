@@ -1,6 +1,5 @@
 import { replicaNumber } from '../../../../src/governance/replicas.ts';
 import { quorumOf } from '../../../../src/math/quorum.ts';
-import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import { appVersionInForce } from '../../core/chain/app-version.ts';
 import { nodeStatuses, validatorsNow } from '../../core/chain/committee-nodes.ts';
 import { conditionWarnings } from '../../core/chain/condition-warnings.ts';
@@ -51,8 +50,7 @@ export async function checkHealth(
   const memory = memoryHealth(reports);
   const reasons = [...own.reasons, ...memory.reasons, ...ofStore.reasons, ...proven.reasons];
   const appVersion = proven.height === null ? genesis.appVersion : await appVersionInForce(reader);
-  const mayMove = proven.height !== null && appVersion >= SINCE_VERSION.engines;
-  const engine = mayMove ? await readEngine(reader) : engineJson({ get: () => undefined });
+  const engine = proven.height === null ? engineJson({ get: () => undefined }) : await readEngine(reader);
   const lacksQuorum = facts?.statuses.size && replicas && replicas.signing < replicas.needed;
   const warnings = [
     ...reasons,
@@ -64,7 +62,7 @@ export async function checkHealth(
     ...ofStore.warnings,
     ...engineWarnings(engine),
     ...upgradeWarnings(appVersion, nodes),
-    ...secretWarnings(statuses, appVersion),
+    ...secretWarnings(statuses),
     ...conditionWarnings(proven.height === null ? [] : await policiesInForce(session), appVersion),
     ...own.warnings,
     ...new Set(notAppliedLines(statuses.flatMap(clusterReports))),

@@ -1,3 +1,4 @@
+import { counted } from '../../../../src/codec/english.ts';
 import { gateLagText } from '../../../../src/change/index.ts';
 import { clusterKey } from '../../../../src/execution/state-keys.ts';
 import { faultyMax } from '../../../../src/math/quorum.ts';
@@ -8,7 +9,7 @@ import { gateScopesOf, missingScopeLine } from '../../core/chain/gate-scopes.ts'
 import type { Session } from '../../core/chain/session.ts';
 import { documentOf } from '../../core/chain/state-documents.ts';
 import type { FindingJson } from '../../audit/findings/findings.ts';
-import { counted, when } from '../../core/config/change-review.ts';
+import { when } from '../../core/config/change-review.ts';
 import { assessObservers, type ObserverAssessment } from '../gate/observer-assessment.ts';
 import type { ClusterReport } from '../gate/observer-reports.ts';
 import type { StatusJson } from './status-json.ts';

@@ -1,3 +1,4 @@
+import { someOf } from '../../../../src/codec/english.ts';
 import { quantityText } from '../../../../src/files/disk-space.ts';
 import type { ObserverMemory } from '../../../../src/types/observing.ts';
 import type { ClusterReport } from '../gate/observer-reports.ts';
@@ -21,7 +22,7 @@ export function memoryHealth(reports: readonly ClusterReport[]): Record<'reasons
     const rest = `${sizes}. ${remedy(observing.memory)}`;
     if (uncompared.length > 0)
       reasons.add(
-        `the node of ${org} does not have enough memory to check ${shortList(uncompared)} for bypasses: ${rest}`,
+        `the node of ${org} does not have enough memory to check ${someOf(uncompared, NAMED_MAX)} for bypasses: ${rest}`,
       );
     else if (governedBytes > WARNING_SHARE * governedBytesMax)
       warnings.add(`the node of ${org} is running out of memory: ${rest}`);
@@ -35,9 +36,4 @@ function remedy({ limitBytes, neededLimitBytes }: ObserverMemory): string {
   if (leastGib > USEFUL_LIMIT_GIB_MAX)
     return `It needs a memory limit of ${gib}Gi, and also NODE_OPTIONS=--max-old-space-size=${gib * HEAP_MIB_PER_GIB}: see docs/install/sizing.md`;
   return `Raise its memory limit. If it runs as a pod: kubectl chain node set resources.limits.memory=${Math.min(gib, USEFUL_LIMIT_GIB_MAX)}Gi`;
-}
-
-function shortList(titles: readonly string[]): string {
-  const more = titles.length - NAMED_MAX;
-  return titles.slice(0, NAMED_MAX).join(', ') + (more > 0 ? ` and ${more} more` : '');
 }

@@ -1,9 +1,8 @@
 import * as z from 'zod';
-import { OPERATORS_NOT_INSTALLED } from '../../../../src/change/index.ts';
+import { allOf } from '../../../../src/codec/english.ts';
 import { at, listAt, textAt } from '../../../../src/change/json.ts';
 import type { NodeAnswer } from '../../../../src/client/reader.ts';
-import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
-import { SINCE_VERSION } from '../../../../src/types/rules.ts';
+import { APP_VERSION_NEWEST, APP_VERSION_OLDEST_SERVED } from '../../../../src/ledger/app-version.ts';
 import type { ObserverCoverage, ObserverStatus } from '../../../../src/types/observing.ts';
 import { count, orNull, texts } from '../../core/chain/lenient-schemas.ts';
 import { ownClusterReport, stateOf, stateText, type ObserverState } from '../gate/observer-reports.ts';
@@ -49,13 +48,11 @@ export function nodeJson({ endpoint, status, error }: NodeAnswer): NodeJson {
     status ?? {};
   const report = ownClusterReport(status);
   const peers = listAt(status, 'peers');
-  // Nodes from before the first upgrade report no rules.
-  const rules = (value: unknown): number => (typeof value === 'number' ? value : 1);
   return {
     endpoint,
     org: textAt(status, 'org'),
     version: textAt(status, 'version'),
-    rules: reachable ? { inForce: rules(appVersion), newest: rules(appVersionNewest) } : null,
+    rules: reachable ? { inForce: count.parse(appVersion), newest: count.parse(appVersionNewest) } : null,
     reachable,
     ready: ready === true,
     notReady: [...texts.parse(notReady), ...(typeof halted === 'string' ? [halted] : [])],
@@ -79,45 +76,25 @@ export function notReadyReasons({ endpoint, org, reachable, ready, notReady, err
 }
 
 export function nodeWarnings(nodes: readonly NodeJson[]): readonly string[] {
-  return [
-    ...earlierGateWarnings(nodes.filter(({ observing }) => observing?.gateLag === undefined)),
-    ...nodes.flatMap(({ org, ready, notReady, spool, volume }) => [
-      // A ready node may still wait before it signs, or fetch history.
-      ...(ready ? notReady.map((lack) => `${org}: ${lack}`) : []),
-      ...(spool === null || spool.gapSince === null
-        ? []
-        : [
-            `the spool of ${org} (its queue of control plane writes for the log) has accepted nothing since ${spool.gapSince}, so ${spool.lost} writes are not recorded`,
-          ]),
-      ...(volume?.warnings ?? []),
-    ]),
-  ];
-}
-
-/** From nodes of earlier versions, which report no `gateLag`. */
-function earlierGateWarnings(nodes: readonly NodeJson[]): readonly string[] {
-  const outdated = nodes.filter(({ observing }) => observing?.operatorsInstalled === false).map(({ org }) => org);
-  const refused = [...new Set(nodes.flatMap(({ observing }) => observing?.recoveryUsersMissing ?? []))];
-  return [
-    ...refused.map(
-      (user) =>
-        `the gate does not yet let ${user} make repairs while the node is down: a cluster-admin must run kubectl chain install`,
-    ),
-    // Observers see webhooks that were installed before the last vote on operators.
-    ...(outdated.length === 0
+  return nodes.flatMap(({ org, ready, notReady, spool, volume }) => [
+    // A ready node may still wait before it signs, or fetch history.
+    ...(ready ? notReady.map((lack) => `${org}: ${lack}`) : []),
+    ...(spool === null || spool.gapSince === null
       ? []
-      : [`${OPERATORS_NOT_INSTALLED}, according to ${outdated.join(', ')}: run kubectl chain install`]),
-  ];
+      : [
+          `the spool of ${org} (its queue of control plane writes for the log) has accepted nothing since ${spool.gapSince}, so ${spool.lost} writes are not recorded`,
+        ]),
+    ...(volume?.warnings ?? []),
+  ]);
 }
 
-/** Why a chain on earlier rules should upgrade, and which nodes need a newer version first. */
+/** Says that a chain on old rules must be upgraded, and which nodes need a newer version first. */
 export function upgradeWarnings(appVersion: number, nodes: readonly NodeJson[]): readonly string[] {
-  // Later versions only add features, so a committee that does without them gets no warning.
-  if (appVersion >= SINCE_VERSION.reviewedBases) return [];
+  if (appVersion >= APP_VERSION_OLDEST_SERVED) return [];
   const behind = nodes.filter(({ rules }) => rules !== null && rules.newest < APP_VERSION_NEWEST).map(({ org }) => org);
-  const first = behind.length === 0 ? '' : `install the newer release at ${behind.join(', ')}, then `;
+  const first = behind.length === 0 ? '' : `install the newer release at ${allOf(behind)}, then `;
   return [
-    `the chain follows version ${appVersion} of its rules, and only version 7 or later fully binds a vote to what the voter saw: ${first}run kubectl chain propose upgrade`,
+    `the chain uses version ${appVersion} of the rules, which is too old for most commands: ${first}run kubectl chain propose upgrade`,
   ];
 }
 

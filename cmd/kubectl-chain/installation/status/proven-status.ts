@@ -1,3 +1,4 @@
+import { counted } from '../../../../src/codec/english.ts';
 import { timeOf } from '../../../../src/client/time-text.ts';
 import { KEY } from '../../../../src/execution/state-keys.ts';
 import { organisationsOf } from '../../../../src/governance/replicas.ts';
@@ -25,7 +26,6 @@ import {
   type EmergenciesJson,
 } from '../../emergency/emergencies.ts';
 import { describeFinding, findingLine, openFindings } from '../../audit/findings/findings.ts';
-import { counted } from '../../core/config/change-review.ts';
 import type { ClusterReport } from '../gate/observer-reports.ts';
 import { loadProposals } from '../../core/proposals/proposal.ts';
 import { releasesNow } from '../../optional/releases/releases.ts';

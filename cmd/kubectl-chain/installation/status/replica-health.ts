@@ -1,10 +1,11 @@
 /** The replicas of a company as one node: how many are there, and what to do about the others. */
+import { counted } from '../../../../src/codec/english.ts';
 import { textAt } from '../../../../src/change/json.ts';
 import { replicaId, replicaNumber } from '../../../../src/governance/replicas.ts';
 import { quorumOf } from '../../../../src/math/quorum.ts';
 import type { Validator } from '../../../../src/types/chain.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
-import { counted, when } from '../../core/config/change-review.ts';
+import { when } from '../../core/config/change-review.ts';
 import type { View } from '../../core/output/print.ts';
 import { stateText } from '../gate/observer-reports.ts';
 import { nodeJson, type NodeJson } from './node-json.ts';

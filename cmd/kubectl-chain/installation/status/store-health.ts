@@ -15,7 +15,7 @@ const reportSchema = z.object({
   quotaBytes: z.number(),
 });
 
-/** The states of `StoreStatus`; also `not-configured`, and `unknown` for a node of an earlier release. */
+/** The states of `StoreStatus`; also `not-configured`, and `unknown` if the report is malformed. */
 type ReplicaJson = { readonly org: string; readonly state: string } & Partial<z.infer<typeof reportSchema>>;
 
 export interface StoreJson {

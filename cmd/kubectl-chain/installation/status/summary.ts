@@ -1,9 +1,10 @@
 /** `status` for a person: what is protected, and what needs somebody. */
+import { counted } from '../../../../src/codec/english.ts';
 import { quantityText } from '../../../../src/files/disk-space.ts';
 import { UNIT_MS } from '../../../../src/files/duration.ts';
 import { placesText, ruleSentences } from '../../configuration/policies/policy-words.ts';
 import { signersWith, whomToAsk } from '../../core/chain/who-may.ts';
-import { counted, missingIn, when } from '../../core/config/change-review.ts';
+import { missingIn, when } from '../../core/config/change-review.ts';
 import { ageOf, humanDuration } from '../../core/output/age.ts';
 import { hanging, labelled } from '../../core/output/prose.ts';
 import { withLocalTimes } from '../../core/output/zoned-time.ts';

@@ -24,7 +24,7 @@ export interface VolumeJson extends Omit<z.infer<typeof reportSchema>, 'lastBack
   readonly lastBackup: string | null;
 }
 
-/** Null for a node of an earlier release. */
+/** Null if the node reports nothing valid. */
 export function volumeJson(reported: unknown): VolumeJson | null {
   const { data } = reportSchema.safeParse(reported);
   if (data === undefined) return null;

@@ -1,7 +1,12 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
-import { confirmedEntries, hookEntryHash, webhookConfiguration } from '../../../../src/change/index.ts';
+import {
+  confirmedEntries,
+  hookEntryHash,
+  OUTDATED_EXEMPTIONS,
+  webhookConfiguration,
+} from '../../../../src/change/index.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { versionHash } from '../../../../src/ledger/version-hash.ts';
 import type { ValidatorId } from '../../../../src/types/brand.ts';
@@ -198,10 +203,10 @@ describe('check', () => {
     for (const org of ['alpha', 'beta', 'gamma']) made.chain.vote(org, 1);
     expect((await layersOf()).get('webhook hook-0')?.state).toBe('ok');
     expect((await world.run('check')).err).toContain('operators: not installed as voted, run kubectl chain install; these writes are recorded, but never wait for a decision: cni (CREATE blocks.x.io: addresses)');
-    const observing = { looks: [], hooks: [], operatorsInstalled: false, templatesCompared: true };
+    const observing = { looks: [], hooks: [], operatorsInstalled: false, templatesCompared: true, gateLag: [OUTDATED_EXEMPTIONS] };
     const telling = tampering('/v1/status', (said: object) => ({ ...said, cluster: { name: 'prod', observing } }));
     world.transport = new FakeTransport().add(endpoint, made.node, telling);
-    expect((await world.run('status')).err).toContain('operators not installed as voted, according to alpha: run kubectl chain install');
+    expect((await world.run('status')).err).toContain(`${OUTDATED_EXEMPTIONS}. A cluster-admin must run: kubectl chain install`);
     const ca = join(world.home, 'ca.crt');
     writeFileSync(ca, '-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n');
     const { out } = await world.run('install', '--hook=hook-0=https://east.example/admit', `--webhook-ca=${ca}`, '--dry-run', '-o=json');

@@ -13,6 +13,7 @@ import { namespacePolicy } from '../../../../cmd/kubectl-chain/configuration/pol
 import { canonicalText } from '../../../../src/codec/index.ts';
 import { readNodeConfig } from '../../../../src/config/config.ts';
 import { makeGenesis } from '../../../../src/operate/genesis-command.ts';
+import type { Genesis } from '../../../../src/types/chain.ts';
 import { FakeTransport } from '../../client/fake-node.ts';
 import { cleanUp, newWorld, terminalOf } from '../fake-terminal.ts';
 
@@ -109,6 +110,17 @@ test('join shows what a founder has changed in the plan, and who is no founder',
   expect(changed).toContain('parameter blockTxsMax: 1000');
   const descriptors = [...invitation.descriptors, gamma.request.line];
   expect((await gamma.accept({ ...invitation, descriptors })).err).toContain('gamma is NOT an initial organisation');
+});
+
+test('a member can join a stored chain of rules 1 without receipts, and is told what it lacks', async () => {
+  const { clusters, params, ...rest } = JSON.parse(invitation.genesis) as Genesis;
+  const { receipts: _receipts, ungovernedBodyRetentionMs: _retention, ...oldParams } = params;
+  const oldClusters = clusters.map(({ failClosed: _mode, chainNamespace: _namespace, ...cluster }) => cluster);
+  const genesis = canonicalText({ ...rest, appVersion: 1, clusters: oldClusters, params: oldParams });
+  const file = alpha.file('old.json', invitationText({ ...invitation, genesis, secrets: {} }));
+  const { code, err } = await newWorld().run('join', file, '--yes');
+  expect([code, err]).toEqual([0, expect.stringContaining('the chain uses version 1 of the rules')]);
+  expect(err).not.toMatch(/receipts are on|not the default/);
 });
 
 const planned = JSON.parse(invitation.genesis) as { clusters: object[]; params: object };

@@ -2,15 +2,11 @@ import { describe, expect, test } from 'vitest';
 import {
   ownClusterReport,
   clusterReports,
-  isProvenBy,
-  isReadingAudit,
   notAppliedLines,
 } from '../../../../cmd/kubectl-chain/installation/gate/observer-reports.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import type { ExpectedHooks } from '../../../../src/modules/findings/types.ts';
-import { observerSummary } from '../../../../src/node/status.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
-import type { ObserverStatus } from '../../../../src/types/observing.ts';
 import { assessObservers } from '../../../../cmd/kubectl-chain/installation/gate/observer-assessment.ts';
 
 const record = { name: 'prod', uid: '', hooks: [], observers: ['a', 'b', 'c', 'd'] } as unknown as ClusterRecord;
@@ -26,8 +22,6 @@ const unproven = observing(false, look(false));
 const blind = observing(false, look(true, 'HTTP 403'));
 const starts = observing(false, look(false, '', null));
 const off = { observing: null };
-const sentence = (canaries: string): string =>
-  `nothing is governed; 2 hooks expected, 0 objects compared, ${canaries}, audit stream read`;
 
 /** Health of a cluster with these reports of its nodes, in the order of the observers. */
 function healthOf(reported: readonly object[], expected: ExpectedHooks | undefined): readonly [string, string] {
@@ -53,9 +47,6 @@ describe('P4 with expected hooks, a cluster is healthy only with proof', () => {
     ['all lost their rights', [blind, blind, blind, blind], 'unprotected', '(no node has seen webhook east refuse a test request): run kubectl chain install'],
     ['nobody has a kubeconfig', [off, off, off, off], 'unprotected', 'NOT GOVERNED'],
     ['what they say has another form', [{ observing: 7 }, { observing: { looks: 'all', hooks: 'all' } }], 'unprotected', 'NOT GOVERNED'],
-    ['released nodes say it in a sentence', [{ observer: sentence('canaries: all hooks proven 3 s ago') }, { observer: sentence('canaries: all hooks proven 29 s ago') }], 'healthy', ''],
-    ['such nodes have no proof', [{ observer: sentence('canaries: 0 of 1 hooks proven') }, { observer: sentence('canaries: all hooks proven 200 s ago') }], 'degraded', 'fewer than 2 observers have seen webhook east refuse'],
-    ['such a node does not observe', [{ observer: 'off' }, { observer: 'off' }], 'unprotected', ''],
     ['only one node was asked', [looks], 'healthy', ''],
     ['only one was asked, which is blind', [blind], 'unprotected', 'HTTP 403'],
     ['no node serves the cluster', [], 'healthy', 'none of the nodes that were asked observes it'],
@@ -107,32 +98,4 @@ describe('P4 without expected hooks', () => {
   ])('%s', (_what, expected, reported, health) => {
     expect(healthOf(reported, expected)[0]).toBe(health);
   }); // prettier-ignore
-});
-
-test('P9 the status text for older plugins agrees with the structured fields', () => {
-  const wordOf = (cluster: object) =>
-    ownClusterReport({ org: 'a', cluster: { name: 'prod', ...cluster } } as JsonObject)!;
-  const coverage = { resources: 2, synced: 2, sinceMs: nowMs, compared: 7, comparedByRecord: 1 };
-  const look = { secondsAgo: 3, late: false, reason: '' };
-  const all: ObserverStatus = {
-    looks: [{ name: 'canaries', ...look }, { name: 'audit-log', ...look }],
-    coverage,
-    hooks: [{ name: 'east', proven: true }],
-    operatorsInstalled: true,
-    templatesCompared: true,
-  }; // prettier-ignore
-  const lacking: ObserverStatus = {
-    ...all,
-    looks: [],
-    hooks: [{ name: 'east', proven: false }],
-    operatorsInstalled: false,
-    templatesCompared: false,
-  };
-  for (const status of [all, lacking]) {
-    const [typed, read] = [wordOf({ observing: status }), wordOf({ observer: observerSummary(status) })];
-    expect(typed.observing).toEqual(status);
-    const facts = (report: typeof typed) => [isProvenBy(report, 'east'), isReadingAudit(report), report.observing?.operatorsInstalled, report.observing?.templatesCompared]; // prettier-ignore
-    expect(facts(read)).toEqual(facts(typed));
-  }
-  expect(wordOf({ observer: observerSummary({ ...all, coverage: null }) }).observing).toBeNull();
 });

@@ -11,7 +11,7 @@ import { holeLines } from '../../../../cmd/kubectl-chain/core/coverage/hole-line
 import { coveredNamespaces, isCircumvented } from '../../../../cmd/kubectl-chain/core/coverage/holes.ts';
 import { enforcer, requestOf, type Probe, type Rules } from '../../../../cmd/kubectl-chain/core/coverage/requests.ts';
 import { reviewHoles } from '../../../../cmd/kubectl-chain/core/coverage/review-holes.ts';
-import { firstPolicy } from '../../../../cmd/kubectl-chain/installation/founding/first-policy.ts';
+import { workloadPolicy } from './workload-policy.ts';
 import { namespacePolicy } from '../../../../cmd/kubectl-chain/configuration/policies/namespace-policy.ts';
 import { parsePolicySpec } from '../../../../src/governance/policy-parse.ts';
 import { isClosed, requiredScope } from '../../../../src/governance/zone.ts';
@@ -33,7 +33,7 @@ const excluding = (...exclude: readonly object[]): object => ({ ...governed, exc
 const deployments = (more: object = {}): object => ({
   match: [{ ...of('deployments', 'apps'), namespaces: ['shop'], ...more }],
 });
-const protect = firstPolicy(['a', 'b', 'c'], ['shop']).spec;
+const protect = workloadPolicy(['a', 'b', 'c'], ['shop']).spec;
 
 describe('what one person can still do', () => {
   test('is nothing in a governed namespace, whatever other policies leave out', () => {
@@ -51,7 +51,7 @@ describe('what one person can still do', () => {
     expect([coveredNamespaces(rulesOf(spec)), warned(spec)]).toEqual([['prod-*'], '']);
   });
 
-  test('under the policy of --protect', () => {
+  test('under a policy for workloads only', () => {
     expect(warned(protect)).toMatchInlineSnapshot(`
       "in shop, one person can still change what runs: configmaps, secrets, controllerrevisions
       in shop, one person can still enter pods or act as them: pods/portforward, pods/proxy, services/proxy, serviceaccounts/token, token secrets, roles, rolebindings

@@ -20,7 +20,6 @@ test.each([
   ['gets none from a sick node', [report({ withheld: 'no quorum' })], 'failing', /sends no heartbeat.*no quorum/],
   ['got its last one long ago', [report({ acceptedMs: 1 })], 'failing', /overdue/],
   ['is in a file that the node rejects', [report({}, 'line 3')], 'failing', /earlier receivers.*line 3/],
-  ['belongs to an earlier release', [undefined], 'untried', /older than release 0.6.0/],
   ['belongs to a node that is down', [], 'unknown', /does not answer/],
 ])('the state of a heartbeat whose receiver %s', (_what, reports, state, summary) => {
   expect(stateOf('heartbeat', [{ name: 'switch' }], reports, NOW_MS)).toMatchObject({

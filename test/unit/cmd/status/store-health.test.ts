@@ -10,7 +10,7 @@ const replica = (state: string, sizeBytes = 1) => ({
 
 test.each<[string, JsonObject[], boolean, number, number]>([
   ['ready', [replica('ready'), replica('ready')], false, 0, 0],
-  ['on nodes of an earlier release', [{}, {}], false, 0, 0],
+  ['on nodes that do not report it', [{}, {}], false, 0, 0],
   ['not configured on one node', [replica('ready'), { store: null }], false, 1, 0],
   ['configured nowhere', [{ store: null }, { store: null }], false, 0, 1],
   ['nearly full', [replica('ready', 81), replica('ready', 80)], false, 0, 1],

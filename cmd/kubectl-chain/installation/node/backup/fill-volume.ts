@@ -31,9 +31,7 @@ export async function fillVolume(
   const helper = { name: `${name}-restore`, namespace, values, spec, volumeMounts };
   await withHelperPod(terminal, kube, helper, async (exec) => {
     const command = ['chain-node', 'restore', '--config=/config/node.yaml', '--from=-', ...flags];
-    // An image from before 0.5.0 checks no author, and rejects the flag.
-    const help = async () => Buffer.from(await kube.run([...exec, '--', 'chain-node', 'restore', '--help']));
-    if (signer !== undefined && (await help()).includes('--signer')) command.push(`--signer=${signer}`);
+    if (signer !== undefined) command.push(`--signer=${signer}`);
     const onLine = (line: string): void => terminal.stderr(`${printable(line)}\n`);
     const output = await kube.run([...exec, '--stdin', '--', ...command], undefined, { stdin: open(), onLine });
     // kubectl may exit with 0 when a proxy closes an idle stream.

@@ -1,7 +1,6 @@
 /** Takes a new backup: in the node's container, or, if that does not run, in a helper pod on its volume. */
 import type { Writable } from 'node:stream';
 import { nodeConfigSchema } from '../../../../../src/config/config.ts';
-import { isChainError } from '../../../../../src/errors/chain-error.ts';
 import type { Pod } from '../../../../../src/kube/objects.ts';
 import type { KubeApi } from '../../../core/cluster/kube-api.ts';
 import { ifPermitted } from '../../../core/terminal/api-status.ts';
@@ -34,7 +33,7 @@ export async function fromNode(
   const { namespace, values } = node;
   const state = JSON.stringify(await clusterStateOf(kube, node));
   const configured = valueAt(nodeConfig(values), ['backup', 'recipients']);
-  // The pod of an earlier release may lack /notify.
+  // A pod that has not been upgraded yet may lack /notify.
   const mounts = node.statefulSet.spec?.template.spec?.containers.flatMap(({ volumeMounts = [] }) => volumeMounts);
   const isMounted = (dir: string): boolean => mounts?.some(({ mountPath }) => mountPath === dir) === true;
   const saveFrom = (exec: readonly string[], config: string): Promise<void> => {
@@ -42,7 +41,7 @@ export async function fromNode(
     // The plugin encrypts, because it could not verify an encrypted archive.
     const flags = [`--config=${config}`, '--archive=-', ...includes, ...when(configured !== undefined, '--no-encrypt')];
     const send = (stdout: Writable) =>
-      kube.run([...exec, '--stdin', '--', 'chain-node', 'backup', ...flags], state, { stdout }).catch(explainOldImage);
+      kube.run([...exec, '--stdin', '--', 'chain-node', 'backup', ...flags], state, { stdout });
     return save({ send, recipients: recipientsOf(values) });
   };
   await throughGateIfAsked(terminal, kube, node, options.bypassGate, async () => {
@@ -57,14 +56,6 @@ export async function fromNode(
       saveFrom(exec, await usableConfig(kube, exec, values)),
     );
   });
-}
-
-function explainOldImage(error: unknown): never {
-  if (!isChainError(error, 'CLI_KUBECTL') || !error.payload.reason.includes("required option '--out")) throw error;
-  refuse(
-    'the image of the node is older than 0.3.0, and cannot write an archive',
-    'Run `kubectl chain node upgrade` first; until then, take snapshots of its volume.',
-  );
 }
 
 /** A ready one if there is any, because it has the newest state. */

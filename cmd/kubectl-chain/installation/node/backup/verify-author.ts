@@ -63,7 +63,7 @@ async function laterValidators({ reader }: Session): Promise<readonly Validator[
 const runsHere = async (terminal: Terminal, chain: string, options: RestoreOptions): Promise<boolean> =>
   (await installedNodes(new KubeApi(terminal, options))).some((node) => chainOf(node) === chain);
 
-/** A forger can sign for a chain of their own. Only an unencrypted backup is restored without any trust, as in earlier releases. */
+/** A forger can sign for a chain of their own. Only an unencrypted backup is restored without any trust. */
 function warnOfMissingTrust(terminal: Terminal, file: string, options: RestoreOptions): void {
   const problem = `this machine trusts no chain, so it cannot tell whether your node wrote ${file}`;
   if (options.identity !== undefined)

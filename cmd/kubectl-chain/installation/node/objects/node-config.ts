@@ -100,10 +100,9 @@ const documents = ({ genesis, members }: NodeValues): Labels => ({
   ...Object.fromEntries(Object.entries(members).map(([name, descriptor]) => [`member-${name}.json`, descriptor])),
 });
 
-/** Covers what the node reads only when it starts. Before release 0.6.0, that included its receivers. */
+/** Covers what the node reads only when it starts. It reloads its receivers while it runs. */
 export function configChecksum(values: NodeValues): string {
-  const reloaded = /^v?0\.[0-5]\./.test(values.image.tag) ? [] : ['notify'];
-  return checksum([omit(nodeConfig(values), reloaded), values.genesis, values.members]);
+  return checksum([omit(nodeConfig(values), ['notify']), values.genesis, values.members]);
 }
 
 export const configMap = (node: NodeSpec): ConfigMap => ({

@@ -46,8 +46,7 @@ export const cometbftPortFrom = (peer: number): number => peer + 6;
 
 export const genesisOf = ({ genesis }: NodeValues): Partial<Genesis> => JSON.parse(genesis || '{}') as Partial<Genesis>;
 
-export const webhookPortOf = (values: NodeValues): number =>
-  values.webhookPort || ((genesisOf(values).appVersion ?? 8) < 8 ? 7003 : podWebhookPort);
+export const webhookPortOf = (values: NodeValues): number => values.webhookPort || podWebhookPort;
 
 /** The webhook's name is in the certificate of each node that answers it. */
 export const hookHost = (hook: string, namespace: string): string => `${hookName(hook)}.${namespace}.svc`;

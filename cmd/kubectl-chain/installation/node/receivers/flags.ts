@@ -1,5 +1,6 @@
 /** The flags of `node set` that add, change or remove one receiver, and leave the others alone. A URL is a secret, so it goes from a file into a Secret. */
 import { posix } from 'node:path';
+import { allOf } from '../../../../../src/codec/english.ts';
 import { isSafeAddress, receiverName, type Receiver } from '../../../../../src/config/receiver.ts';
 import { ChainError } from '../../../../../src/errors/chain-error.ts';
 import { firstLineOf } from '../../../../../src/files/text.ts';
@@ -116,7 +117,7 @@ export async function secretWrite(
 ): Promise<Write | undefined> {
   const { namespace } = node;
   const name = notifySecretOf({ ...node, values });
-  const keys = [...added.keys()].join(' and ');
+  const keys = allOf(added.keys());
   if (node.isHelmManaged && added.size > 0)
     refuse(
       `Helm manages the node ${node.name}, and its next upgrade would undo this change`,

@@ -1,5 +1,6 @@
 /** Reads the files of the receivers as the node will, but from their Secrets. */
 import { posix } from 'node:path';
+import { anyOf } from '../../../../../src/codec/english.ts';
 import { nodeConfigSchema } from '../../../../../src/config/config.ts';
 import { addressOf, type Receiver } from '../../../../../src/config/receiver.ts';
 import { isChainError } from '../../../../../src/errors/chain-error.ts';
@@ -39,7 +40,7 @@ export async function addressInPod(
   } catch (error) {
     const problem = isChainError(error, 'NODE_RECEIVER_UNUSABLE')
       ? `${error.payload.file}: ${error.payload.problem}`
-      : `${[...files.keys()].join(' or ')}: ${(error as Error).message}`;
+      : `${anyOf(files.keys())}: ${(error as Error).message}`;
     return refuse(`the node cannot use the file ${problem}`, 'Nothing was changed. Correct the file in its Secret.');
   }
 }

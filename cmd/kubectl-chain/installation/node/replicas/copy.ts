@@ -154,12 +154,7 @@ export async function copyToEmpty(
   return filled.includes(true);
 }
 
-/** Also shows that the user may run commands in the pods. Throws CLI_NODE. */
-export async function checkImageCopies(kube: KubeApi, node: NodeSpec, replica: number): Promise<void> {
-  const help = await kube.run([...execIn(node, replica, 'node'), '--', 'chain-node', 'backup', '--help']);
-  if (!Buffer.from(help).includes('--for-replica'))
-    refuse(
-      `the image of the node ${node.name} is too old for replicas`,
-      'Nothing was changed. First run `kubectl chain node upgrade`, and then `kubectl chain propose upgrade`.',
-    );
+/** Fails unless the user may run commands in the pods, which a copy needs. */
+export async function checkMayExec(kube: KubeApi, node: NodeSpec, replica: number): Promise<void> {
+  await kube.run([...execIn(node, replica, 'node'), '--', 'node', '--version']);
 }

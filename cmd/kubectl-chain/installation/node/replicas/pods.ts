@@ -1,4 +1,5 @@
 /** The pods and the claims of a node's replicas. */
+import { counted } from '../../../../../src/codec/english.ts';
 import { REPLICAS_MAX } from '../../../../../src/governance/replicas.ts';
 import type { PersistentVolumeClaim, Pod } from '../../../../../src/kube/objects.ts';
 import type { KubeApi } from '../../../core/cluster/kube-api.ts';
@@ -75,7 +76,7 @@ export async function removeClaims(
 export async function describeMachines(kube: KubeApi, node: NodeSpec): Promise<string> {
   const pods = [...(await podsOf(kube, node))].flatMap(([n, pod]) => (n < node.values.replicas ? [pod] : []));
   const machines = new Set(pods.map(({ spec }) => spec?.nodeName)).size;
-  const where = `${pods.length} replicas run on ${machines} ${machines === 1 ? 'machine' : 'machines'}`;
+  const where = `${pods.length} replicas run on ${counted(machines, 'machine')}`;
   return machines < pods.length
     ? `warning: ${where}, so the loss of a machine can stop more than one of them\n`
     : `${where}\n`;

@@ -14,7 +14,7 @@ import { podName, replicaNumbers } from '../objects/replicas.ts';
 import { refuse } from '../refuse.ts';
 import { failureOf, lastWarning, START_TIMEOUT_MS } from '../rollout.ts';
 import { untilPodIsGone } from '../volume/stop.ts';
-import { checkImageCopies, copyIfEmpty, hasEmptyVolume } from './copy.ts';
+import { checkMayExec, copyIfEmpty, hasEmptyVolume } from './copy.ts';
 import { freshMembership, refuseWithLeftPods } from './membership.ts';
 import { allClaimsOf, deleteClaims, describeMachines, isServing, podsOf } from './pods.ts';
 
@@ -38,7 +38,7 @@ export async function rebuild(terminal: Terminal, word: string, options: Rebuild
   const isValidator = await checkRebuild(terminal, options, node, replica);
   const source = [...(await podsOf(kube, node))].find(([n, other]) => n !== replica && isServing(other))?.[0];
   // Nothing is deleted unless a copy can follow.
-  await checkImageCopies(kube, node, source ?? 0);
+  await checkMayExec(kube, node, source ?? 0);
   if (options.dryRun === true) return terminal.stdout(`pod/${pod} rebuilt (dry run)\n`);
   if (!(await hasEmptyVolume(kube, node, replica).catch(orUndefined))) {
     await confirm(

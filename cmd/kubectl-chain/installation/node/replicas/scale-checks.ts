@@ -2,8 +2,6 @@
 import { textAt } from '../../../../../src/change/json.ts';
 import { KEY } from '../../../../../src/execution/state-keys.ts';
 import { STORE_KEY } from '../../../../../src/modules/store/state-keys.ts';
-import { SINCE_VERSION } from '../../../../../src/types/rules.ts';
-import { requireRules } from '../../../core/chain/app-version.ts';
 import type { Session } from '../../../core/chain/session.ts';
 import { readDocument } from '../../../core/chain/state-documents.ts';
 import type { KubeApi } from '../../../core/cluster/kube-api.ts';
@@ -17,7 +15,7 @@ import { planNode } from '../plan.ts';
 import { refuse } from '../refuse.ts';
 import { isDefaultClass, refuseNetworkStorage, STORAGE_CLASSES } from '../storage-class.ts';
 import { patched } from '../values.ts';
-import { checkImageCopies } from './copy.ts';
+import { checkMayExec } from './copy.ts';
 import type { Membership } from './membership.ts';
 import { isServing, podsOf } from './pods.ts';
 
@@ -49,8 +47,7 @@ export async function checkScaling(
       'Nothing was changed. `kubectl chain status` says how to fix it.',
     );
   if (count > validators.length) {
-    await checkImageCopies(kube, node, 0);
-    await requireRules(reader, SINCE_VERSION.replicas, 'cannot have replicas yet');
+    await checkMayExec(kube, node, 0);
     await checkStorage(kube, node);
   }
   const mayDelete = await kube.attempt([

@@ -100,11 +100,6 @@ async function tryReceivers(context: TrialContext, targets: readonly Target[], i
         receiverReports(reader, node.values.org),
       );
       const known = reports.filter((report) => report !== undefined);
-      if (reports.length > 0 && known.length === 0)
-        return untried(
-          'a node before release 0.6.0 sends no test message, and reads its receivers only when it starts',
-          'Run `kubectl chain node upgrade`.',
-        );
       const results = expected.map((one) => resultOf(one, known, id));
       const isLate = elapsedMs() > Math.min(timeoutMs, FILES_TIMEOUT_MS);
       if (!isLate && results.some(({ isFinal }) => !isFinal)) return undefined;

@@ -2,7 +2,7 @@
 export const COPY_DONE = 'done';
 
 /**
- * For `node - check|clear|copy FROM TO`; `clear` empties TO before the check. The image has no `cp`, and this is no command of `chain-node`, so that a node of an earlier release can move too.
+ * For `node - check|clear|copy FROM TO`; `clear` empties TO before the check. The image has no `cp`.
  * It copies every file, also the consensus log and the spool, so the node continues as after a restart. It never writes to FROM.
  */
 export const COPY_SCRIPT = `

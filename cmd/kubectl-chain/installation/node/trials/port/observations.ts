@@ -1,9 +1,9 @@
 /** What is asked both before and after a change of the port's sources. Each function returns the problem that it has found, if any. */
+import { allOf } from '../../../../../../src/codec/english.ts';
 import { utf8Decode } from '../../../../../../src/codec/index.ts';
 import { isChainError } from '../../../../../../src/errors/chain-error.ts';
 import type { Pod } from '../../../../../../src/kube/objects.ts';
 import type { Json } from '../../../../../../src/types/json.ts';
-import { allOf } from '../../../../core/output/prose.ts';
 import { failedWith, ifReadable } from '../../../../core/terminal/api-status.ts';
 import type { PortRules } from '../../../../core/who-can/webhook-port.ts';
 import { isInBlock, leftOut, readCallers, restrictCommand } from '../../../production/port-callers.ts';
