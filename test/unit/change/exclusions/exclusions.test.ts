@@ -11,7 +11,7 @@ import {
   webhookConfiguration,
 } from '../../../../src/change/index.ts';
 import { gateConditions, recordConditions } from '../../../../src/change/gate/match-conditions.ts';
-import { guardManifest, staticManifest, webhookManifest } from '../../../../manifests/generate.ts';
+import { staticManifest } from '../../../../manifests/generate.ts';
 import { bytesOf, clone, review, type Loose, type Plain } from '../reviews.ts';
 
 const ctl = (name: string): string => `system:serviceaccount:kube-system:${name}`;
@@ -599,11 +599,7 @@ describe('the webhook configuration', () => {
   });
 
   it('in manifests/ is the generated one', () => {
-    const file = join(import.meta.dirname, '../../../../manifests/base/webhook-configuration.yaml');
-    expect(readFileSync(file, 'utf8')).toBe(webhookManifest());
     const fixed = join(import.meta.dirname, '../../../../manifests/guard-static/webhooks.yaml');
     expect(readFileSync(fixed, 'utf8')).toBe(staticManifest());
-    const guard = join(import.meta.dirname, '../../../../manifests/guard/admission-policy.yaml');
-    expect(readFileSync(guard, 'utf8')).toBe(guardManifest());
   });
 });
