@@ -31,7 +31,7 @@ import { removeDeployers, type RemovalOptions } from './remove-deployers.ts';
 import type { Electorate } from '../policies/required-votes.ts';
 import { standardSpec } from '../policies/standard-spec.ts';
 import { chooseRoles } from './choose-roles.ts';
-import { exemptAsRoles, roleEvidence } from './role-evidence.ts';
+import { roleEvidence } from './role-evidence.ts';
 import { checkPattern } from '../../../../src/governance/reasons/matcher.ts';
 
 interface Options extends SigningOptions, GovernOptions, RemovalOptions {
@@ -86,9 +86,7 @@ export function proposeGovern(terminal: Terminal, words: readonly string[], opti
     const others = inForce.filter(({ name }) => !namespaces.includes(name));
     const there = { ...(isRemoval && { deployer: [] }), ...options, ...withClusterContext(session).options };
     const people = await peopleOf(session, cluster.name);
-    const evidence = await roleEvidence(session, there, cluster.name, people);
-    const chosen = exemptAsRoles(there, evidence);
-    const planned = await planPolicies(terminal, chosen, {
+    const planned = await planPolicies(terminal, there, {
       drafts,
       orgs,
       cluster: withNamespaces(cluster, drafts),
@@ -97,7 +95,8 @@ export function proposeGovern(terminal: Terminal, words: readonly string[], opti
       continued: options.replace === true ? [] : inForce,
       people,
     });
-    const operators = await chooseRoles(terminal, chosen, cluster.operators ?? [], evidence);
+    const evidence = await roleEvidence(session, there, cluster.name, people);
+    const operators = await chooseRoles(terminal, there, cluster.operators ?? [], evidence);
     return withinLimit([
       ...clusters.flatMap((record) =>
         gateExtension(terminal, record, planned, record.name === cluster.name ? operators : record.operators),

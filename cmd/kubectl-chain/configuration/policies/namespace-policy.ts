@@ -1,5 +1,4 @@
 import { MUTATOR_GROUP, MUTATOR_RESOURCES } from '../../../../src/change/index.ts';
-import { ACCOUNT_PREFIX } from '../../../../src/governance/accounts.ts';
 import { entryOf, HELM_SECRET_NAMES } from '../../../../src/governance/deployers/entries.ts';
 import type { PolicySpec, Selector } from '../../../../src/governance/policy.ts';
 import { HELM_RELEASE } from '../../../../src/governance/rights.ts';
@@ -60,10 +59,6 @@ const isForAnybody = ({ users, groups }: Selector): boolean => (users ?? groups)
 export const opensHelm = (entry: Selector): boolean => isForAnybody(entry) && isForHelm(entry);
 export const opensEvictions = (entry: Selector): boolean =>
   isForAnybody(entry) && entry.traits?.includes('replaced-pod') === true;
-
-/** An exemption of ServiceAccounts that their impersonation gets too, although no vote has said so. */
-export const isByAccountName = ({ users, credentials, rights }: Selector): boolean =>
-  (credentials ?? rights) === undefined && users?.every((user) => user.startsWith(ACCOUNT_PREFIX)) === true;
 
 /** What anybody with the permission may do there without a record, under any policy: no webhook is called. Resources are globs of `GROUP/RESOURCE`. */
 export const NEVER_ASKED: readonly { readonly title: string; readonly resources: readonly string[] }[] = [

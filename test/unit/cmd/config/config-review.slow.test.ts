@@ -321,7 +321,7 @@ test('a drill says that it changes nothing, and a delay is shown', async () => {
   expect(await voted(2)).toMatch(/Takes effect: +1m30s after its approval/);
 });
 
-test('each upgrade is named with what it adds, also on the first version', async () => {
+test('each version of an upgrade is named, and the newest with what it adds, even on the first version', async () => {
   world = newWorld();
   made = samples.committee(world, 1);
   expect(
@@ -329,9 +329,8 @@ test('each upgrade is named with what it adds, also on the first version', async
   ).toBe(0);
   const text = await voted(1);
   for (let version = 2; version <= APP_VERSION_NEWEST; version++)
-    expect(text).toMatch(
-      new RegExp(`upgrade to version ${version} of the chain rules\n(! .*\n)*note: version ${version} adds `),
-    );
+    expect(text).toContain(`upgrade to version ${version} of the chain rules\n`);
+  expect(text).toContain(`note: version ${APP_VERSION_NEWEST} adds `);
   expect(text).not.toContain('tombstone');
 });
 

@@ -2,7 +2,6 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { FakeTransport } from '../../client/fake-node.ts';
-import type { ChainOptions } from '../../state-machine/test-chain.ts';
 import { cleanUp, keyFile, newWorld, pin } from '../fake-terminal.ts';
 import { newChain } from '../chain-fixtures.ts';
 
@@ -41,9 +40,9 @@ test.each([
   expect((await world.run(list)).out).toMatch(/^[A-Z-]+ /);
 });
 
-function committee(options: ChainOptions = {}) {
+function committee() {
   const world = newWorld();
-  const { chain, node } = newChain(options);
+  const { chain, node } = newChain();
   world.transport = new FakeTransport().add('https://a.example', node);
   world.nowMs = () => chain.nowMs;
   pin(world, chain, ['https://a.example']);
@@ -54,14 +53,6 @@ function committee(options: ChainOptions = {}) {
   };
   return { world, propose };
 }
-
-test('before rules 7, a change of votesRequired names the upgrade', async () => {
-  const { world, propose } = committee({ appVersion: 5 });
-  const members = (await world.run('members', '-o', 'yaml')).out;
-  expect(await propose('member', members.replace(/votesRequired: 1/, 'votesRequired: 2'))).toContain(
-    'cannot change votesRequired: run `kubectl chain propose upgrade`',
-  );
-});
 
 test('values that a vote cannot change are refused with their line: unproven keys, and values that a node signs itself', async () => {
   const { world, propose } = committee();

@@ -49,16 +49,13 @@ test('the platform, RBAC and the log suggest roles, but not for administrators o
   ]);
 });
 
-test.each(['--scheduler', '--exempt'])(
-  'propose govern offers the scheduler of the log, and only %s names it',
-  async (flag) => {
-    const { chain, propose, decide } = begin();
-    chain.review({ ...changeOf('binding', { ...BINDING, user: 'placer' }), keyId: keys.keyId });
-    expect((await propose('govern shop --dry-run')).err).toContain('--scheduler placer');
-    expect(await decide('govern shop')).toBeUndefined();
-    expect(await decide(`govern bank ${flag} placer`)).toEqual(['scheduler placer']);
-  },
-);
+test('propose govern offers the scheduler of the log, and only --scheduler names it', async () => {
+  const { chain, propose, decide } = begin();
+  chain.review({ ...changeOf('binding', { ...BINDING, user: 'placer' }), keyId: keys.keyId });
+  expect((await propose('govern shop --dry-run')).err).toContain('--scheduler placer');
+  expect(await decide('govern shop')).toBeUndefined();
+  expect(await decide('govern bank --scheduler placer')).toEqual(['scheduler placer']);
+});
 
 test('votes give and take roles', async () => {
   const { propose, decide } = begin();

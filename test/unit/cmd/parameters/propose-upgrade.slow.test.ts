@@ -106,6 +106,11 @@ describe('P9: propose upgrade', () => {
     },
   );
 
+  test.each(['params', 'policies', 'clusters', 'bindings', 'members', 'validators'])(
+    'is not needed for the command %s',
+    async (command) => expect(await world.run(command)).toMatchObject({ code: 0 }),
+  );
+
   test('names a stored condition that does not compile, as status and policies do after it', async () => {
     const spec = { clusters: ['*'], match: [{}], when: "size(object.spec) == '2'", require: { approvals: 1 } };
     serve(new TestChain({ appVersion: 5, policies: [{ name: 'off', spec }] as never }).ready());
