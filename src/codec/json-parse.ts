@@ -1,7 +1,7 @@
 import { ChainError } from '../errors/chain-error.ts';
 import type { Json } from '../types/json.ts';
 import { exactNumber, NUMBER_CHARS_MAX, NUMBER_EXPONENT_MAX } from './json-number.ts';
-import { utf8Decode, utf8LengthOfPrefix } from './utf8.ts';
+import { utf8Decode, utf8Encode } from './utf8.ts';
 
 export interface JsonLimits {
   readonly bytesMax: number;
@@ -249,6 +249,6 @@ class Parser {
 
   /** Byte offset of a position in the decoded text. */
   #offset(at: number): number {
-    return utf8LengthOfPrefix(this.#text, at);
+    return utf8Encode(this.#text.slice(0, at).toWellFormed()).length;
   }
 }

@@ -6,9 +6,9 @@ export const codecErrors = {
     (p) => `${p.what} has ${p.bytes} bytes; the limit is ${p.bytesMax} bytes`,
     'Send less data, or split it.',
   ),
-  CODEC_UTF8: entry<{ offset: number }>(
+  CODEC_UTF8: entry<Record<string, never>>(
     400,
-    (p) => `invalid UTF-8 at byte ${p.offset}`,
+    () => 'the text is not valid UTF-8',
     'Send UTF-8 without overlong forms, surrogates or truncated characters.',
   ),
   CODEC_SURROGATE: entry<{ offset: number }>(

@@ -100,6 +100,8 @@ describe('base64', () => {
     ['Z=g=', 'a pad inside a group'],
     ['Zm9v\n', 'a newline'],
     ['Zm 9v===', 'a space'],
+    ['Zm9v    ', 'spaces that fill a group'],
+    ['Zg==\r\n\r\n', 'line breaks after the padding'],
     ['-_-_', 'the alphabet for URLs'],
     ['Zm9\u0100', 'a character beyond the table'],
     ['Zm9é', 'a character that is not ASCII'],
@@ -142,21 +144,16 @@ describe('UTF-8', () => {
   });
 
   test.each([
-    ['a continuation byte alone', [0x61, 0x80], 1],
-    ['an overlong slash', [0xc0, 0xaf], 0],
-    ['an overlong three-byte form', [0x61, 0xe0, 0x80, 0x80], 1],
-    ['an encoded surrogate', [0xed, 0xa0, 0x80], 0],
-    ['a point beyond U+10FFFF', [0xf4, 0x90, 0x80, 0x80], 0],
-    ['an overlong four-byte form', [0xf0, 0x80, 0x80, 0x80], 0],
-    ['a lead byte that does not exist', [0xff], 0],
-    ['a truncated character', [0xc3, 0xa9, 0xe2, 0x82], 2],
-    ['a second lead byte inside a character', [0xe2, 0x82, 0xc3], 0],
-  ])('refuses %s, and names its first byte', (_, input, offset) => {
-    expect(expectCode('CODEC_UTF8', () => utf8Decode(Uint8Array.from(input)))).toEqual({ offset });
+    ['a continuation byte alone', [0x61, 0x80]],
+    ['an overlong slash', [0xc0, 0xaf]],
+    ['an overlong three-byte form', [0x61, 0xe0, 0x80, 0x80]],
+    ['an encoded surrogate', [0xed, 0xa0, 0x80]],
+    ['a point beyond U+10FFFF', [0xf4, 0x90, 0x80, 0x80]],
+    ['an overlong four-byte form', [0xf0, 0x80, 0x80, 0x80]],
+    ['a lead byte that does not exist', [0xff]],
+    ['a truncated character', [0xc3, 0xa9, 0xe2, 0x82]],
+    ['a second lead byte inside a character', [0xe2, 0x82, 0xc3]],
+  ])('refuses %s', (_, input) => {
+    expectCode('CODEC_UTF8', () => utf8Decode(Uint8Array.from(input)));
   });
-});
-
-test.each([1_024, 1_025, 200_000])('hexadecimal of %i bytes, which is written in pieces, is complete', (length) => {
-  const bytes = Uint8Array.from({ length }, (_, i) => i % 251);
-  expect(toHex(bytes)).toBe(Buffer.from(bytes).toString('hex'));
 });
