@@ -17,6 +17,6 @@ export async function buildRelease({ commit, version }: Release, dir: string, bi
   await mustRun(NODE, ['cmd/compile.mjs', programs], { cwd: dir, timeoutMs: 600_000 });
   writeFileSync(plugin, `#!/bin/sh\nexec ${NODE} ${programs}/kubectl-chain/kubectl-chain.mjs "$@"\n`);
   chmodSync(plugin, 0o755);
-  writeFileSync(image, imageArchive(await makeImage({ programs, version, arch: process.arch })));
+  writeFileSync(image, await imageArchive(await makeImage({ programs, version, arch: process.arch })));
   return image;
 }

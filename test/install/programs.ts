@@ -27,10 +27,10 @@ export async function compiledPrograms(folder: string): Promise<CompiledPrograms
     chmodSync(file, 0o755);
   }
   const plain = await makeImage({ programs, version, arch: process.arch });
-  writeFileSync(image, imageArchive(plain));
+  writeFileSync(image, await imageArchive(plain));
   const imageWithCometbft = async (): Promise<string> => {
     const file = join(folder, 'cometbft-image.tar');
-    writeFileSync(file, imageArchive(await withCometbft(plain)));
+    writeFileSync(file, await imageArchive(await withCometbft(plain)));
     return file;
   };
   return { bin, image, imageWithCometbft };

@@ -14,5 +14,5 @@ export async function chartArchive(version: string): Promise<Buffer> {
     chart.set('appVersion', version);
     return { path, content: chart.toString({ lineWidth: 0 }) };
   });
-  return promisify(gzip)(tar(entries));
+  return promisify(gzip)(await tar(entries));
 }

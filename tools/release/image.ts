@@ -78,7 +78,7 @@ export async function withCometbft({ version, manifest: { platform }, layers }: 
 }
 
 async function layerOf({ entries, components }: Contents): Promise<Layer> {
-  const archive = tar(entries);
+  const archive = await tar(entries);
   const compressed = await promisify(gzip)(archive);
   return {
     ...blob('application/vnd.oci.image.layer.v1.tar+gzip', compressed),
@@ -118,7 +118,7 @@ function imageOf(version: string, tag: string, architecture: string, layers: rea
 }
 
 /** An archive for `ctr images import`, `kind load image-archive`, `minikube image load`, `docker load` and `podman load`. */
-export function imageArchive({ tag, manifest, config, layers, blobs }: Image): Buffer {
+export function imageArchive({ tag, manifest, config, layers, blobs }: Image): Promise<Buffer> {
   // For Docker, which reads no OCI layout unless containerd stores its images.
   const docker = [
     { Config: pathOf(config), RepoTags: [`kubectl-chain:${tag}`], Layers: layers.map(({ entry }) => entry.path) },
@@ -127,7 +127,7 @@ export function imageArchive({ tag, manifest, config, layers, blobs }: Image): B
 }
 
 /** An OCI archive of one image for several platforms. */
-export function imageIndexArchive(images: readonly [Image, ...Image[]]): Buffer {
+export function imageIndexArchive(images: readonly [Image, ...Image[]]): Promise<Buffer> {
   const manifests = images.map(({ manifest }) => manifest);
   const { descriptor, entry } = blob(INDEX, json({ schemaVersion: 2, mediaType: INDEX, manifests }));
   // Images may share a blob.

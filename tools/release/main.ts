@@ -74,21 +74,21 @@ async function writeImages({ programs, aside, only, arch, wants, write }: Build)
     const other = process.arch === 'x64' ? 'arm64' : 'x64';
     images.push(...(await make(other).catch(skip(`the image for ${other}`))));
   }
-  if (wants('image')) writeTag(images, write);
+  if (wants('image')) await writeTag(images, write);
   if (wants('cometbft-image'))
-    writeTag(await Promise.all(images.map(withCometbft)).catch(skip('the images with CometBFT')), write);
+    await writeTag(await Promise.all(images.map(withCometbft)).catch(skip('the images with CometBFT')), write);
 }
 
 /** An archive for each architecture, and one for both. */
-function writeTag(images: readonly Image[], write: Build['write']): void {
+async function writeTag(images: readonly Image[], write: Build['write']): Promise<void> {
   const componentsOf = ({ layers }: Image) => layers.flatMap(({ components }) => components);
   for (const image of images) {
     const name = `kubectl-chain-${image.tag}-image-linux-${image.manifest.platform.architecture}.tar`;
-    write(name, { content: imageArchive(image), components: componentsOf(image) });
+    write(name, { content: await imageArchive(image), components: componentsOf(image) });
   }
   const [first, second] = images;
   if (first === undefined || second === undefined) return;
-  const content = imageIndexArchive([first, second]);
+  const content = await imageIndexArchive([first, second]);
   write(`kubectl-chain-${first.tag}-image.tar`, { content, components: images.flatMap(componentsOf) });
 }
 

@@ -42,7 +42,7 @@ export async function npmPackage(programs: string, aside: string): Promise<Artif
     ...lmdbFiles(NATIVE_PLATFORMS, 'dist', aside),
   ];
   return {
-    content: await promisify(gzip)(tar(entries.map((entry) => ({ ...entry, path: `package/${entry.path}` })))),
+    content: await promisify(gzip)(await tar(entries.map((entry) => ({ ...entry, path: `package/${entry.path}` })))),
     components: [
       ...[...bundled, ...lmdbPackages(NATIVE_PLATFORMS)].map(npmComponent),
       ETCD_DEFINITIONS,

@@ -52,7 +52,7 @@ export async function pluginArchive(programs: string, aside: string, nodePackage
     entries.push(file('node', join(node, 'bin', 'node'), 0o755), file('LICENSE.node', join(node, 'LICENSE')));
     components.push(nodeComponent(nodePackage));
   }
-  return { content: await promisify(gzip)(tar(entries)), components };
+  return { content: await promisify(gzip)(await tar(entries)), components };
 }
 
 export interface PublishedArchive {

@@ -51,7 +51,7 @@ export class Machine {
     const binaries = await ensureBinaries(MACHINE_BINARIES);
     mkdirSync(dir, { recursive: true });
     const pause = join(dir, 'pause.tar');
-    writeProgramImage('pause', binaries.pause, pause);
+    await writeProgramImage('pause', binaries.pause, pause);
     const folders = [...path, dirname(kubectl), dirname(binaries.helm), process.env['PATH']];
     const machine = new Machine(dir, [pause, ...images], folders.join(delimiter), store);
     await machine.up();

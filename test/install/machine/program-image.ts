@@ -3,8 +3,13 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { tar } from '../../../src/files/tar.ts';
 
 /** The image `localhost/NAME:1` of one binary and these files of this machine, in the format of `docker save`, which containerd can import. */
-export function writeProgramImage(name: string, program: string, file: string, others: readonly string[] = []): void {
-  const layer = tar([
+export async function writeProgramImage(
+  name: string,
+  program: string,
+  file: string,
+  others: readonly string[] = [],
+): Promise<void> {
+  const layer = await tar([
     { path: name, content: readFileSync(program), mode: 0o755 },
     ...others.map((path) => ({ path: path.slice(1), content: readFileSync(path), mode: 0o755 })),
   ]);
@@ -18,7 +23,7 @@ export function writeProgramImage(name: string, program: string, file: string, o
   const manifest = [{ Config: 'config.json', RepoTags: [`localhost/${name}:1`], Layers: ['layer.tar'] }];
   writeFileSync(
     file,
-    tar([
+    await tar([
       { path: 'config.json', content: JSON.stringify(config) },
       { path: 'layer.tar', content: layer },
       { path: 'manifest.json', content: JSON.stringify(manifest) },

@@ -26,7 +26,7 @@ secret_access_key = ${CREDENTIALS.secretKey}
 
 export async function prepareRclone(dir: string): Promise<{ readonly bin: string; readonly image: string }> {
   const [bin, image] = [join(await ensurePackage('rclone', '1.73.3'), 'bin'), join(dir, 'rclone.tar')];
-  writeProgramImage('rclone', join(bin, 'rclone'), image, [LOADER]);
+  await writeProgramImage('rclone', join(bin, 'rclone'), image, [LOADER]);
   return { bin, image };
 }
 
