@@ -1,6 +1,8 @@
+import { eastAsianWidth } from 'get-east-asian-width';
+
 /**
  * A line as rows of at most `columnsMax`. If possible, a row ends with a word, and keeps the space after it. Terminals disagree on which characters
- * take two columns, so all outside ASCII count as two.
+ * they join, so even a combining mark counts as a column.
  */
 export function wrap(line: string, columnsMax: number): readonly string[] {
   const rows: string[] = [];
@@ -8,7 +10,7 @@ export function wrap(line: string, columnsMax: number): readonly string[] {
   do {
     let [end, columns] = [0, 0];
     for (const character of rest) {
-      columns += character <= '~' ? 1 : 2;
+      columns += eastAsianWidth(character.codePointAt(0) ?? 0);
       if (columns > columnsMax) break;
       end += character.length;
     }

@@ -131,6 +131,17 @@ test('a diff of lines contains both texts', () => {
     }
 });
 
+test('a diff of long texts finds edits that are far apart, and says so if there are too many', () => {
+  const old = many(30_000, (i) => `line ${i}`);
+  const changed = lineDiff(old, old.with(0, 'first').with(-1, 'last')).filter((line) => !line.startsWith(' '));
+  expect(changed).toEqual(['- line 0', '+ first', '- line 29999', '+ last']);
+  const replaced = lineDiff(
+    old,
+    old.map((line) => `other ${line}`),
+  );
+  expect([replaced[0], replaced.length]).toEqual([expect.stringContaining('more than 8000 lines differ'), 60_001]);
+});
+
 describe('the defaults of a workload', () => {
   const place = { group: 'apps', resource: 'deployments', subresource: '', namespace: 'prod-web', name: 'web' };
   const defaults = { dnsPolicy: 'ClusterFirst', schedulerName: 'default-scheduler', securityContext: {} };
