@@ -15,6 +15,8 @@ export type Refusal = (place: FilePlace, problem: string) => ChainError;
 /** `as-text`: a number is the text that was written, for values that must not pass through floating point. */
 export type Numbers = 'parsed' | 'as-text';
 
+const HAS_NUL = 'the file contains NUL bytes, as UTF-16 without a byte order mark does: save it in UTF-8';
+
 /** One document of a file, with the positions of its fields. */
 export class FileDocument {
   readonly value: unknown;
@@ -58,14 +60,14 @@ export function documentsIn(
     const { line, col } = counter.linePos(offset);
     return { file, line: Math.max(1, line), column: Math.max(1, col) };
   };
-  const yaml = asYaml(text);
+  // The library does not take a carriage return alone for a line break.
+  const yaml = text.replaceAll(/\r\n?/g, '\n');
   const refusalAt = (offset: number, problem: string): ChainError => refusal(at(offset), problem);
+  if (yaml.includes('\0'))
+    throw refusal({ file, line: yaml.slice(0, yaml.indexOf('\0')).split('\n').length, column: 1 }, HAS_NUL);
   return parseLimited(yaml, counter.addNewLine, refusalAt).flatMap((document) => {
     const [error] = document.errors;
-    if (error !== undefined) {
-      const cause = causeOf(yaml) ?? { offset: error.pos[0], problem: error.message.split('\n', 1)[0] ?? '' };
-      throw refusalAt(cause.offset, cause.problem);
-    }
+    if (error !== undefined) throw refusalAt(error.pos[0], error.message);
     resolveAliases(document, refusalAt);
     visit(document, {
       Map: (_key, node) => checkKeys(node, refusalAt),
@@ -87,15 +89,6 @@ export function onlyDocumentIn(file: string, text: string, refusal: Refusal): Fi
   if (second !== undefined)
     throw refusal(second.placeOf([]), 'a second YAML document starts here, but only one is allowed');
   return document;
-}
-
-/** Objects that follow each other without `---`, as `kubectl get -o json` shows several; lines stay where they are. */
-function asYaml(text: string): string {
-  // Above a JSON document, people also write comments with slashes.
-  const lines = text
-    .replaceAll(/\r\n?/g, '\n')
-    .replace(/^(?:[ \t]*\/\/.*\n)+(?=\s*\{)/, (comments) => comments.replaceAll('//', '##'));
-  return /^\s*\{/.test(lines) ? lines.replaceAll(/(?<=\}[ \t]*\n)(?=\{)/g, '--- ') : lines;
 }
 
 function checkKeys({ items, range }: YAMLMap, refusalAt: RefusalAt): void {
@@ -131,16 +124,6 @@ const QUOTES = '\u00ab\u00b4\u00bb\u2018-\u201f\u2032\u2033\u2039\u203a\uff02\uf
 const INVISIBLE = '\u00a0\u00ad\u2000-\u200f\u2028-\u202f\u205f-\u206f\u3000\ufeff';
 const quoted = new RegExp(`^[${QUOTES}]\\S*$|^\\S*[${QUOTES}]$`);
 const padded = new RegExp(`^[${INVISIBLE}]|[${INVISIBLE}]$`);
-
-/** Finds characters that were copied together with the YAML and break it; the parser would report only a consequence. */
-function causeOf(yaml: string): { readonly offset: number; readonly problem: string } | undefined {
-  const fence = /^ *```/m.exec(yaml);
-  if (fence !== null) return { offset: fence.index, problem: '``` is Markdown, not YAML: remove the lines with ```' };
-  const found = new RegExp(`(?:^|[-:,[{]) *([${INVISIBLE}])`, 'm').exec(yaml);
-  if (found === null) return undefined;
-  const offset = found.index + found[0].length - 1;
-  return { offset, problem: `invisible character ${codeOf(found[1] ?? '')} instead of a space` };
-}
 
 /** Characters that word processors, chats and web pages add to copied text. YAML treats them as part of the value, which is then wrong. */
 function oddityOf({ value, type }: Scalar): string | undefined {

@@ -6,8 +6,7 @@ export type Forms = Readonly<Record<string, (text: string) => string | Uint8Arra
 export const textForms: Forms = {
   'UTF-8 with a mark, CRLF': (text) => `\ufeff${crlf(text)}`,
   "UTF-16 with a mark, CRLF, as PowerShell's > writes it": (text) => Buffer.from(`\ufeff${crlf(text)}`, 'utf16le'),
-  'UTF-16, big end first, padded with NULs': (text) => Buffer.from(`\ufeff${text}\0\0`, 'utf16le').swap16(),
-  'NULs, Ctrl-Z and spaces at the end': (text) => `${text.trimEnd()}  \n\x1a\0\0`,
+  'UTF-16, big end first': (text) => Buffer.from(`\ufeff${text}`, 'utf16le').swap16(),
 };
 
 /** For YAML or JSON. */
