@@ -49,9 +49,9 @@ const planSchema = z.strictObject({
     })
     .max(APP_VERSION_NEWEST)
     .default(APP_VERSION_NEWEST),
-  /** RFC 3339. All organisations must use the same time, or their genesis differs. */
+  /** Without a zone it is UTC, because a plan must give the same genesis on every machine. */
   created: z.string().transform((text, context) => {
-    const time = parseTime(text);
+    const time = parseTime(text, 'UTC');
     if ('firstMs' in time) return time.firstMs;
     context.addIssue({ code: 'custom', message: `${text}: ${time.problem}` });
     return z.NEVER;

@@ -1,6 +1,5 @@
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import { parseDuration } from '../../../src/files/duration.ts';
-import { parseInstant } from '../../../src/files/instant.ts';
 import { timesProblem } from '../../../src/modules/emergency/planned-brake.ts';
 import { PLANNED_BRAKES_KEY } from '../../../src/modules/emergency/state-keys.ts';
 import type { Scope } from '../../../src/modules/emergency/types.ts';
@@ -10,8 +9,8 @@ import { readDocument } from '../core/chain/state-documents.ts';
 import { proposeConfig } from '../core/config/propose-config.ts';
 import type { SigningOptions } from '../core/output/options.ts';
 import { brakeTime } from '../core/proposals/planned-brakes.ts';
-import { printable } from '../core/terminal/printable.ts';
 import type { Terminal } from '../core/terminal/terminal.ts';
+import { timeOption } from '../core/terminal/time-option.ts';
 import { usageError } from '../core/terminal/usage-error.ts';
 
 export interface PlanOptions extends SigningOptions {
@@ -21,19 +20,13 @@ export interface PlanOptions extends SigningOptions {
   readonly for?: string;
 }
 
-const DATE = /^(\d{4})-(\d\d)-(\d\d)$/;
-
 /** A duration counts from `baseMs`. A date alone means that whole day, so `--until` takes its end. Throws CLI_USAGE. */
 function momentOf(flag: '--from' | '--until', given: string, baseMs: number): number {
   const text = given.trim();
   const laterMs = flag === '--from' && text === 'now' ? 0 : parseDuration(text);
   if (laterMs !== undefined) return baseMs + laterMs;
-  const [, year, month, day] = DATE.exec(text) ?? [];
-  const parsed = parseInstant(day === undefined ? text : `${text}T12:00Z`, 'local');
-  if ('problem' in parsed) throw usageError(printable(`${flag} ${given}: ${parsed.problem}`));
-  if (day === undefined) return parsed.ms;
-  // Where the clocks go forward at midnight, this is still the first moment of the day.
-  return new Date(Number(year), Number(month) - 1, Number(day) + (flag === '--until' ? 1 : 0)).getTime();
+  const { firstMs, endMs } = timeOption(flag, given);
+  return flag === '--from' ? firstMs : endMs;
 }
 
 /** Throws CLI_USAGE. */

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { generateIdentity, identityToRecipient } from 'age-encryption';
 import type { Command } from 'commander';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { kubeContext } from '../../../cmd/kubectl-chain/core/cluster/kubeconfig.ts';
 import { readRequest, requestText } from '../../../cmd/kubectl-chain/installation/founding/exchange.ts';
@@ -356,9 +356,17 @@ test.each([
   ['ChainParams', { spec: { blockTxsMax: '1s' } }, 'blockTxsMax'],
   ['GenesisPlan', { configPolicy: configPolicy(5, '1d') }, 'must be a duration'],
   ['GenesisPlan', { configPolicy: configPolicy(0, '31d') }, 'at most 30d'],
-  ['GenesisPlan', { created: '01.02.2026' }, '01.02.2026: day and month are ambiguous'],
+  ['GenesisPlan', { created: '01.02.2026' }, '01.02.2026: not a time'],
   ['NodeConfig', canary('1d'), '60000'],
 ])('%s with %j is refused: %s', async (kind, fields, said) => {
   const answer = await withFields(kind, fields).then(JSON.stringify, String);
   expect(answer).toContain(said);
+});
+
+test('the time of a plan gives the same genesis in every time zone', async ({ onTestFinished }) => {
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const expected = await withFields('GenesisPlan', {});
+  vi.stubEnv('TZ', 'Asia/Tokyo');
+  for (const created of ['2026-01-01', '2026-01-01 00:00', '2026-01-01 01:00 Europe/Berlin'])
+    expect(await withFields('GenesisPlan', { created })).toBe(expected);
 });

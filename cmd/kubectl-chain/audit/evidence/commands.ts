@@ -66,11 +66,11 @@ export const evidenceCommands: readonly CommandDefinition[] = [
         )
         .option(
           '--since <time>',
-          'instead of INDEX: export all records since this time: a duration before now (7d), a date (UTC) or an RFC 3339 time',
+          'instead of INDEX: export all records since this time: a duration before now (7d), a day or a time, local unless you add a time zone',
         )
         .option(
           '--until <time>',
-          'instead of INDEX: export all records up to this time: a duration before now, a date (UTC, inclusive) or an RFC 3339 time',
+          'instead of INDEX: export all records up to this time: a duration before now, a day (inclusive) or a time, local unless you add a time zone',
         )
         .option(
           '--layout <number>',

@@ -16,7 +16,7 @@ import { blocksIn, type LoggedBlock } from '../../../../src/client/log-range.ts'
 import { timeOf } from '../../../../src/client/time-text.ts';
 import { isChainError } from '../../../../src/errors/chain-error.ts';
 import type { CertifiedHead } from '../../../../src/ledger/index.ts';
-import { periodOf } from '../history/audit-filters.ts';
+import { notePeriod, periodOf } from '../history/period.ts';
 import type { Session } from '../../core/chain/session.ts';
 import { printOutcome } from '../../core/output/outcome.ts';
 import { Report } from '../report/collect.ts';
@@ -46,6 +46,7 @@ export async function exportPeriod(
   const { out } = options;
   const progress = new Progress(terminal);
   const asked = periodOf(options, terminal.nowMs());
+  notePeriod(terminal, asked);
   const { timeMs: confirmedMs } = await freshness();
   const head = await reader.head();
   if (head === undefined) throw usageError('the chain has no block yet');

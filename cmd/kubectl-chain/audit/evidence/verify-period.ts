@@ -8,7 +8,7 @@ import { timeOf } from '../../../../src/client/time-text.ts';
 import { isWarned } from '../../../../src/governance/basis.ts';
 import { actorOf } from '../../../../src/ledger/audit-index.ts';
 import { subjectNameOf } from '../../../../src/ledger/index.ts';
-import { periodOf } from '../history/audit-filters.ts';
+import { notePeriod, periodOf } from '../history/period.ts';
 import { counted, when } from '../../core/config/change-review.ts';
 import { jsonText } from '../../core/output/json.ts';
 import { isTable, type OutputOptions } from '../../core/output/print.ts';
@@ -46,6 +46,7 @@ export async function verifyPeriod(
   options: Options,
 ): Promise<Verification> {
   const asked = periodOf(options, terminal.nowMs());
+  notePeriod(terminal, asked);
   const sinceMs = Math.max(asked.sinceMs ?? 0, period.sinceMs);
   const untilMs = Math.min(asked.untilMs ?? Infinity, period.untilMs);
   const leaves = (): AsyncGenerator<readonly RawLeaf[]> => linesIn(join(folder, PERIOD.log), period.first.index);

@@ -21,7 +21,7 @@ export const feedCommands: readonly CommandDefinition[] = [
         )
         .option(
           '--since <time>',
-          'start at this time: a duration before now (30m, 7d), a date (UTC) or an RFC 3339 time; ignored if the files in --out already have lines',
+          'start at this time: a duration before now (30m, 7d), a day or a time, local unless you add a time zone; ignored if the files in --out already have lines',
         )
         .option('-f, --follow', 'wait for new records, until interrupted'),
     run: async (terminal, _words, options) => (await import('./feed.ts')).feed(terminal, options),

@@ -1,6 +1,6 @@
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import type { CertifiedHead } from '../../../../src/ledger/index.ts';
-import { periodOf } from '../history/audit-filters.ts';
+import { notePeriod, periodOf } from '../history/period.ts';
 import { tolerantReader } from '../../core/chain/tolerant-reader.ts';
 import { followCommittee, withSession, type Session } from '../../core/chain/session.ts';
 import type { GlobalOptions } from '../../core/output/options.ts';
@@ -48,6 +48,7 @@ export async function feed(terminal: Terminal, options: FeedOptions): Promise<vo
     const folder = out === undefined ? undefined : new FeedFolder(out);
     const cursor = folder?.cursor ?? given;
     const fromMs = cursor !== undefined || sinceMs === null ? null : (folder?.beginAt(sinceMs) ?? sinceMs);
+    notePeriod(terminal, { sinceMs: fromMs, untilMs: null });
     const write = async (lines: readonly Line[]): Promise<void> => {
       if (folder !== undefined) return folder.append(lines);
       terminal.stdout(lines.map(({ text }) => text).join(''));

@@ -6,16 +6,8 @@ import { namespaceKey, objectKey } from '../../../../src/modules/admission/state
 import { auditKey } from '../../../../src/schema/audit-keys.ts';
 import type { ClusterId } from '../../../../src/types/brand.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
-import {
-  actorsOf,
-  checkProposal,
-  fullActorName,
-  hasActed,
-  oneOf,
-  operationOf,
-  periodOf,
-  type Actor,
-} from './audit-filters.ts';
+import { actorsOf, checkProposal, fullActorName, hasActed, oneOf, operationOf, type Actor } from './audit-filters.ts';
+import { notePeriod, periodOf } from './period.ts';
 import { auditTargetOf, type Named } from './audit-target.ts';
 import { clusterNameOf, type Session } from '../../core/chain/session.ts';
 import { qualifiedResource } from '../../core/cluster/objects.ts';
@@ -81,6 +73,7 @@ export async function queryOf(
   isLog: boolean,
 ): Promise<Query> {
   const { sinceMs, untilMs } = periodOf(options, session.terminal.nowMs());
+  notePeriod(session.terminal, { sinceMs, untilMs });
   const operation = operationOf(options.operation, options.raw === true);
   const decision = oneOf('--decision', options.decision, decisions);
   const persisted = oneOf('--persisted', options.persisted, ['yes', 'no', 'unknown']) ?? null;

@@ -40,11 +40,11 @@ export const auditCommands: readonly CommandDefinition[] = [
         )
         .option(
           '--since <time>',
-          'only records since this time: a duration before now (30m, 7d), a date (UTC) or an RFC 3339 time',
+          'only records since this time: a duration before now (30m, 7d), a day or a time, local unless you add a time zone',
         )
         .option(
           '--until <time>',
-          'only records up to this time: a duration before now, a date (UTC, inclusive) or an RFC 3339 time',
+          'only records up to this time: a duration before now, a day (inclusive) or a time, local unless you add a time zone',
         )
         .option('--limit <n>', 'maximum number of lines (default 50)')
         .option('--raw', 'show the unprocessed records of the log')

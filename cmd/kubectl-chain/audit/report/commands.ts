@@ -19,11 +19,11 @@ export const reportCommands: readonly CommandDefinition[] = [
       keyFlags(namespaceFlags(command))
         .option(
           '--since <time>',
-          'start of the period: a duration before now (30d), a date (UTC) or an RFC 3339 time (default: the start of the log)',
+          'start of the period: a duration before now (30d), a day or a time, local unless you add a time zone (default: the start of the log)',
         )
         .option(
           '--until <time>',
-          'end of the period: a duration before now, a date (UTC, inclusive) or an RFC 3339 time (default: now)',
+          'end of the period: a duration before now, a day (inclusive) or a time, local unless you add a time zone (default: now)',
         )
         .option('-o, --output <format>', 'output format: table, csv, html or jsonl')
         .option('--no-headers', 'print the table or CSV without headers')

@@ -2,7 +2,7 @@ import { timeOf } from '../../../../src/client/time-text.ts';
 import type { CertifiedHead } from '../../../../src/ledger/index.ts';
 import { KEY } from '../../../../src/execution/state-keys.ts';
 import { auditKey } from '../../../../src/schema/audit-keys.ts';
-import { periodOf, spanOf } from '../history/audit-filters.ts';
+import { notePeriod, periodOf, spanOf } from '../history/period.ts';
 import { clusterNameOf, type Session } from '../../core/chain/session.ts';
 import { readDocument } from '../../core/chain/state-documents.ts';
 import { checkNamespace } from '../../core/cluster/resource-types.ts';
@@ -17,6 +17,8 @@ export interface ScopeOptions extends ListOptions {
   readonly until?: string;
   readonly asOf?: string;
   readonly all?: boolean;
+  /** The file of an earlier report, which names its own period. */
+  readonly verify?: string;
 }
 
 /** What a report is about. The same scope gives the same report, however the log has grown since. */
@@ -50,6 +52,7 @@ export async function scopeOf(
   const { reader, terminal } = session;
   const nowMs = terminal.nowMs();
   const asked = periodOf(options, nowMs);
+  if (options.verify === undefined) notePeriod(terminal, asked);
   checkNamespace(options.namespace);
   const { genesis } = await reader.genesis();
   const { isFresh, timeMs: confirmedMs } = await freshnessFor(session, asked.sinceMs);

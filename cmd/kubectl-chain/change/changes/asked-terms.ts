@@ -1,6 +1,5 @@
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { parseDuration } from '../../../../src/files/duration.ts';
-import { parseInstant } from '../../../../src/files/instant.ts';
 import { checkWindow } from '../../../../src/modules/proposals/propose.ts';
 import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import { USER_MAX } from '../../../../src/schema/limits.ts';
@@ -10,6 +9,7 @@ import { zonedTime } from '../../core/output/zoned-time.ts';
 import { askedSource, type SourceFlags } from '../../core/proposals/source.ts';
 import { isRestricted, restrictionText } from '../../core/proposals/window.ts';
 import { printable } from '../../core/terminal/printable.ts';
+import { timeOption } from '../../core/terminal/time-option.ts';
 import { usageError } from '../../core/terminal/usage-error.ts';
 import type { ProposalPlan } from './submit-proposal.ts';
 import { passesAll } from '../../../../src/modules/emergency/passing.ts';
@@ -34,7 +34,7 @@ const usage = (problem: string): ChainError => usageError(printable(problem));
 export function askedTerms({ notBefore, notAfter, applier, passBrake, apply }: TermFlags, nowMs: number): Terms {
   if (applier !== undefined && !isUserName(applier))
     throw usage('--applier must be the name of a Kubernetes user, as `kubectl auth whoami` prints it');
-  const notBeforeMs = notBefore === undefined ? undefined : instantOf('--not-before', notBefore);
+  const notBeforeMs = notBefore === undefined ? undefined : timeOption('--not-before', notBefore).firstMs;
   const terms = {
     ...(notBeforeMs !== undefined && { notBeforeMs }),
     ...(notAfter !== undefined && { notAfterMs: endOf(notAfter, notBeforeMs ?? nowMs) }),
@@ -57,15 +57,9 @@ function brakeOf(text: string): number {
   return id;
 }
 
-function instantOf(flag: string, text: string): number {
-  const parsed = parseInstant(text);
-  if ('problem' in parsed) throw usage(`${flag} ${text}: ${parsed.problem}`);
-  return parsed.ms;
-}
-
 function endOf(text: string, beginMs: number): number {
   const lastsMs = parseDuration(text);
-  return lastsMs === undefined ? instantOf('--not-after', text) : beginMs + lastsMs;
+  return lastsMs === undefined ? timeOption('--not-after', text).endMs : beginMs + lastsMs;
 }
 
 /** Without terms, any will do. A duration ends later in each run, so it accepts the end that a proposal has. */

@@ -10,7 +10,7 @@ function termFlags(command: Command): Command {
   return proposalFlags(command)
     .option(
       '--not-before <time>',
-      'make the approval valid only from this time; include the time zone, as in 2027-01-02T22:00+01:00 or "2027-01-02 22:00 Europe/Berlin"',
+      'make the approval valid only from this time, such as "2027-01-02 22:00"; local time unless you add a time zone, such as +01:00 or Europe/Berlin',
     )
     .option(
       '--not-after <time>',

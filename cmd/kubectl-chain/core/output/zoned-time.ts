@@ -1,22 +1,13 @@
+import { localZone } from '../../../../src/files/time.ts';
+
+const WEEKDAYS = ['Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat', 'Sun'];
+
 /** In the reader's time zone, with the weekday: `Sat 2027-01-02 22:00:00 +01:00 Europe/Berlin`. */
-export function zonedTime(ms: number, timeZone?: string): string {
-  const format = new Intl.DateTimeFormat('en-GB', {
-    timeZone,
-    weekday: 'short',
-    year: 'numeric',
-    month: '2-digit',
-    day: '2-digit',
-    hour: '2-digit',
-    minute: '2-digit',
-    second: '2-digit',
-    hourCycle: 'h23',
-    timeZoneName: 'longOffset',
-  });
-  const parts = Object.fromEntries(format.formatToParts(ms).map(({ type, value }) => [type, value]));
-  const { weekday, year, month, day, hour, minute, second, timeZoneName = '' } = parts;
-  const zone = format.resolvedOptions().timeZone;
-  const where = zone === 'UTC' ? zone : `${timeZoneName.replace('GMT', '') || '+00:00'} ${zone}`;
-  return `${weekday} ${year}-${month}-${day} ${hour}:${minute}:${second} ${where}`;
+export function zonedTime(ms: number, timeZone = localZone() ?? 'UTC'): string {
+  const time = Temporal.Instant.fromEpochMilliseconds(Math.floor(ms)).toZonedDateTimeISO(timeZone);
+  const clock = time.toPlainDateTime().toString({ smallestUnit: 'second' }).replace('T', ' ');
+  const where = timeZone === 'UTC' || timeZone === time.offset ? timeZone : `${time.offset} ${timeZone}`;
+  return `${WEEKDAYS[time.dayOfWeek - 1]} ${clock} ${where}`;
 }
 
 /** Rewrites the RFC 3339 times of a sentence for the reader's clock, to the minute. The value of a flag stays. */

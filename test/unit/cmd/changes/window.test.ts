@@ -39,7 +39,7 @@ function committee() {
 }
 
 test.each([
-  [['--not-before=2027-01-02T22:00'], 'the time zone is missing'],
+  [['--not-before=2027-01-02 22:00 BST'], 'the time zone BST is unknown or ambiguous'],
   [[`--not-before=${at(-1)}`], 'is in the past'],
   [[`--not-after=${at(-1)}`], 'is in the past'],
   [[`--not-before=${at(2)}`, `--not-after=${at(1)}`], 'does not end after it begins'],
