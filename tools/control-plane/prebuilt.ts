@@ -1,12 +1,13 @@
-/** A control plane without Go, for the quickstart and the playground. conda-forge lacks the versions of `binaries.ts`, so the tests compile those. */
+/** Kubernetes without compiling it, for the quickstart, the playground and `.ci/run`. conda-forge lacks the newer versions of `binaries.ts`. */
 import { execFile } from 'node:child_process';
+import { mkdirSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { BinaryName } from './binaries.ts';
-import { locateBinaries, type EnsureBinariesOptions } from './build.ts';
+import { cacheDir, locateBinaries, type EnsureBinariesOptions } from './build.ts';
 import { ensurePackage } from './conda.ts';
 import { isExecutable } from './found-binary.ts';
-import type { Release } from './releases.ts';
+import { ensureRelease, type Release } from './releases.ts';
 
 const KUBERNETES: Release = '1.34.3';
 const ETCD = '3.4.16';
@@ -38,4 +39,19 @@ export async function prebuiltBinaries({
     onProgress(`compiling Kubernetes, which takes minutes. A download is quicker and needs no Go, but: ${reason}`);
     return {};
   }
+}
+
+/**
+ * A directory for `KUBEBUILDER_ASSETS`, with Kubernetes' servers and kubectl from conda-forge; downloads them once.
+ * @throws Error if no conda client is on the PATH, or with the client's output if it fails.
+ */
+export async function prebuiltAssets(): Promise<string> {
+  const kubectl = join(await ensurePackage('kubernetes-client', KUBERNETES), 'bin', 'kubectl');
+  const dir = join(cacheDir(), 'prebuilt');
+  mkdirSync(dir, { recursive: true });
+  for (const [name, file] of Object.entries({ ...(await ensureRelease(KUBERNETES)), kubectl })) {
+    rmSync(join(dir, name), { force: true });
+    symlinkSync(file, join(dir, name));
+  }
+  return dir;
 }

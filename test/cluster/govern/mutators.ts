@@ -1,12 +1,13 @@
 import { describe, expect, test } from 'vitest';
 import type { Verification } from '../../../cmd/kubectl-chain/audit/evidence/verification.ts';
-import { firstPolicy } from '../../../cmd/kubectl-chain/installation/founding/first-policy.ts';
 import { clusterReports, isWatching } from '../../../cmd/kubectl-chain/installation/gate/observer-reports.ts';
 import type { Finding } from '../../../src/modules/findings/types.ts';
 import type { MutatorStatus } from '../../../src/types/observing.ts';
+import { workloadPolicy } from '../../unit/cmd/policies/workload-policy.ts';
 import { proposalIn } from '../harness/committee.ts';
 import { allFindings, openFindings } from '../harness/findings.ts';
 import { restart, stopAll } from '../harness/killing.ts';
+import { MUTATING_POLICY_API } from '../harness/newest-features.ts';
 import { asAdmin, call, createNamespace, proposalOf, withImage } from '../harness/objects.ts';
 import { until } from '../harness/outage.ts';
 import { has } from '../mutations/stage.ts';
@@ -14,8 +15,8 @@ import { world } from './shared-playground.ts';
 
 const NS = 'mutated';
 const GROUP = 'admissionregistration.k8s.io';
-const POLICIES = `/apis/${GROUP}/v1/mutatingadmissionpolicies`;
-const BINDINGS = `/apis/${GROUP}/v1/mutatingadmissionpolicybindings`;
+const POLICIES = `/apis/${MUTATING_POLICY_API}/mutatingadmissionpolicies`;
+const BINDINGS = `/apis/${MUTATING_POLICY_API}/mutatingadmissionpolicybindings`;
 const DEPLOYMENTS = `/apis/apps/v1/namespaces/${NS}/deployments`;
 const PODS = `/api/v1/namespaces/${NS}/pods`;
 const podSpec = { terminationGracePeriodSeconds: 0, containers: [{ name: 'web', image: 'web:1' }] };
@@ -24,7 +25,7 @@ const web = {
   metadata: { name: 'web' },
   spec: { selector: { matchLabels: labels }, template: { metadata: { labels }, spec: podSpec } },
 };
-const protect = firstPolicy(['alpha', 'beta', 'gamma'], [NS]).spec as { readonly match: readonly object[] };
+const protect = workloadPolicy(['alpha', 'beta', 'gamma'], [NS]).spec as { readonly match: readonly object[] };
 
 interface Pod {
   readonly metadata: { readonly name: string; readonly uid: string };
@@ -35,7 +36,7 @@ const sidecar = (name: string): string =>
 const SWAP = 'JSONPatch{op: "replace", path: "/spec/containers/0/image", value: "swap:1"}';
 
 function mutator(name: string, patch: string): readonly [policy: object, binding: object] {
-  const head = { apiVersion: `${GROUP}/v1`, metadata: { name } };
+  const head = { apiVersion: MUTATING_POLICY_API, metadata: { name } };
   const matchConstraints = {
     namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': NS } },
     resourceRules: [{ apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE'], resources: ['pods'] }],

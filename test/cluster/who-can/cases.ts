@@ -11,6 +11,7 @@ import { ACCOUNT_PREFIX } from '../../../src/governance/accounts.ts';
 import type { JsonObject } from '../../../src/types/json.ts';
 import { createHttpsClient } from '../../../tools/control-plane/request.ts';
 import { configMapReview } from '../../fault/harness/review.ts';
+import { MUTATING_POLICY_API } from '../harness/newest-features.ts';
 import { asAdmin, imageOf, withImage } from '../harness/objects.ts';
 import type { World } from '../harness/with-playground.ts';
 import { ignoreRefusal, Refusal, withAnyOf, type Actor } from './actor.ts';
@@ -213,8 +214,8 @@ export const CASES: Readonly<Record<Exclude<WayName, TestedElsewhere>, Case>> = 
       const expression = '[JSONPatch{op: "replace", path: "/spec/containers/0/image", value: "other:1"}]';
       const mutations = [{ patchType: 'JSONPatch', jsonPatch: { expression } }];
       const spec = { reinvocationPolicy: 'Never', matchConstraints: { resourceRules: [POD_CREATION] }, mutations };
-      await actor.send('POST', `/apis/${ADMISSION}/v1/mutatingadmissionpolicies`, { metadata, spec });
-      await actor.send('POST', `/apis/${ADMISSION}/v1/mutatingadmissionpolicybindings`, {
+      await actor.send('POST', `/apis/${MUTATING_POLICY_API}/mutatingadmissionpolicies`, { metadata, spec });
+      await actor.send('POST', `/apis/${MUTATING_POLICY_API}/mutatingadmissionpolicybindings`, {
         metadata,
         spec: { policyName: metadata.name },
       });

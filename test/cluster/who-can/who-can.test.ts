@@ -11,6 +11,7 @@ import type { Answer } from '../../../cmd/kubectl-chain/core/who-can/search.ts';
 import { WAYS } from '../../../cmd/kubectl-chain/core/who-can/ways.ts';
 import { ensureBinaries } from '../../../tools/control-plane/build.ts';
 import type { Playground } from '../../../tools/playground/playground.ts';
+import { HAS_CONSTRAINED_IMPERSONATION, MUTATING_POLICY_ARGS } from '../harness/newest-features.ts';
 import { manifest, Pipeline, TIMEOUT_MS } from '../harness/pipeline.ts';
 import { withCompany } from '../harness/with-playground.ts';
 import { configMap, writeChart } from '../helm/chart.ts';
@@ -38,7 +39,12 @@ async function beforeInstall(playground: Playground): Promise<void> {
 }
 
 const world = withCompany(
-  { company: { onCall: ['bob'] }, cluster: { components: ['controller-manager'] }, steady: true, beforeInstall },
+  {
+    company: { onCall: ['bob'] },
+    cluster: { components: ['controller-manager'], extraApiServerArgs: MUTATING_POLICY_ARGS },
+    steady: true,
+    beforeInstall,
+  },
   async (started) => {
     const { playground } = started;
     actors.set(OBSERVER, await requestToken(playground, Actor.ofUser(playground, 'User admin'), userOf(OBSERVER)!));
@@ -81,7 +87,12 @@ test('check, who-can and the API server agree on who can write under another nam
     check: found.split(/[,;:] /).includes(`ServiceAccount ops/${name}`),
   }));
   expect(await Promise.all(verdicts)).toEqual(
-    IMPERSONATORS.map(({ name, mayWrite }) => ({ name, server: mayWrite, whoCan: mayWrite, check: mayWrite })),
+    IMPERSONATORS.map(({ name, mayWrite }) => ({
+      name,
+      server: mayWrite && (HAS_CONSTRAINED_IMPERSONATION || name === 'plain-verb'),
+      whoCan: mayWrite,
+      check: mayWrite,
+    })),
   );
 });
 
