@@ -12,6 +12,7 @@ import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
 import { ensureBinaries } from '../tools/control-plane/build.ts';
+import { prebuiltAssets } from '../tools/control-plane/prebuilt.ts';
 import { faults } from './mutants/faults.ts';
 import { binariesFor, type Batch, type Environment, type Job, type Soak } from './plan/jobs.ts';
 import { jobsOf } from './plan/parts.ts';
@@ -56,15 +57,11 @@ function run(command: string, args: readonly string[], { env, onOutput }: RunOpt
 }
 
 async function runStaticChecks(): Promise<void> {
-  const waiting = staticChecks.values();
-  const work = async (): Promise<void> => {
-    for (const [name, command, args] of waiting) {
-      const code = await run(join(root, 'node_modules', '.bin', command), args);
-      console.log(`${code === 0 ? 'ok' : 'FAILED'}: ${name}`);
-      count(name, code === 0);
-    }
-  };
-  await Promise.all([work(), work()]);
+  for (const [name, command, args] of staticChecks) {
+    const code = await run(join(root, 'node_modules', '.bin', command), args, { env: { GOMAXPROCS: '1' } });
+    console.log(`${code === 0 ? 'ok' : 'FAILED'}: ${name}`);
+    count(name, code === 0);
+  }
 }
 
 async function runSoak({ name, env }: Soak): Promise<void> {
@@ -157,6 +154,25 @@ function runJob(job: Job): Promise<void> {
   }
 }
 
+async function runQueue(jobs: readonly Job[]): Promise<void> {
+  // A build has the lowest priority, so the binaries of later jobs use the CPU time that earlier ones leave.
+  let builds: Promise<unknown> = Promise.resolve();
+  const queue = jobs.map((job) => {
+    builds = builds.then(() => ensureBinaries(binariesFor(job)));
+    return { job, built: builds };
+  });
+  // Awaited below: a failed build must not end the tests that need none.
+  builds.catch(() => {});
+  for (const { job, built } of queue) {
+    await built;
+    const title = 'name' in job ? job.name : job.kind;
+    const startedMs = performance.now();
+    console.log(`\n== ${title}`);
+    await runJob(job);
+    console.log(`== ${title}: ${Math.round((performance.now() - startedMs) / 1_000)} s`);
+  }
+}
+
 function chosenJobs(args: readonly string[]): readonly Job[] {
   try {
     return jobsOf(args);
@@ -174,22 +190,14 @@ if (args.join(' ') === 'shard --list') {
   process.exit(0);
 }
 
-// A build has the lowest priority, so the binaries of later jobs use the CPU time that earlier ones leave.
-let builds: Promise<unknown> = Promise.resolve();
-const queue = chosenJobs(args).map((job) => {
-  builds = builds.then(() => ensureBinaries(binariesFor(job)));
-  return { job, built: builds };
-});
-// Awaited below: a failed build must not end the tests that need none.
-builds.catch(() => {});
-for (const { job, built } of queue) {
-  await built;
-  const title = 'name' in job ? job.name : job.kind;
-  const startedMs = performance.now();
-  console.log(`\n== ${title}`);
-  await runJob(job);
-  console.log(`== ${title}: ${Math.round((performance.now() - startedMs) / 1_000)} s`);
+const jobs = chosenJobs(args);
+if (args[0] === 'rest') {
+  // Compiling Kubernetes would take a new machine six minutes.
+  process.env['KUBEBUILDER_ASSETS'] ||= await prebuiltAssets();
+  // Go's compiler and the API servers then spend less of the two cores on collecting garbage.
+  process.env['GOGC'] ??= '300';
 }
+await Promise.all([runQueue(jobs.filter((job) => job.isBeside)), runQueue(jobs.filter((job) => !job.isBeside))]);
 for (const what of failures) console.log(`failed: ${what}`);
 console.log(`${total.passed} passed, ${total.failed} failed, ${total.skipped} skipped`);
 process.exit(total.failed === 0 && total.skipped === 0 ? 0 : 1);

@@ -27,13 +27,15 @@ const tier = (name: Tier, testTimeoutMs: number, options: Options = {}) => ({
 });
 
 /** Vitest starts large files first, because they take longest. These take long although they are small. */
-const longFiles = /\/(?:approvals|founding|nodes|operations|outage|peers|processes|trial|year)\.test\.ts$/;
+const longFiles =
+  /\/(?:approvals|bypass|commands|founding|govern|helm|night|nodes|operations|outage|peers|processes|trial|tutorial|year|zones)\.test\.ts$/;
 
 class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const byProject = Map.groupBy(await super.sort(files), ({ project }) => project.name);
-    const isLong = ({ moduleId }: TestSpecification): number => Number(longFiles.test(moduleId));
-    return [...byProject.values()].flatMap((ofOne) => ofOne.toSorted((a, b) => isLong(b) - isLong(a)));
+    const isLong = ({ moduleId, project }: TestSpecification): number =>
+      Number(project.config.isolate && longFiles.test(moduleId));
+    return [...byProject.values()].flat().toSorted((a, b) => isLong(b) - isLong(a));
   }
 }
 

@@ -30,7 +30,7 @@ jobs:
       image: golang:1.27-bookworm
       options: --privileged --init
       volumes: ['/usr/share/miniconda:/usr/share/miniconda']
-    # Up to 50 minutes of tests; with a cold cache, Kubernetes is compiled too.
+    # About 40 minutes on two cores.
     timeout-minutes: 90
     env:
       CACHE_NAME: without-kubelet

@@ -23,13 +23,18 @@ export interface Soak {
   readonly env?: Environment | undefined;
 }
 
-/** Each job can fill two cores, so they run one after the other. */
-export type Job = Batch | Soak | { readonly kind: 'static checks' } | { readonly kind: 'planted faults' };
+/** Jobs run one after the other. Those that are `isBeside` form a second queue, which uses the core that the first one leaves idle. */
+export type Job = (Batch | Soak | { readonly kind: 'static checks' } | { readonly kind: 'planted faults' }) & {
+  readonly isBeside?: true;
+};
 
-/** No other test runs beside one of these. */
+/** It overloads the machine on purpose, so nothing runs beside it. */
+const OVERLOADING_FILES = testFiles('cluster/attribution');
+
+/** No other nodes or API servers run beside one of these. */
 const EXCLUSIVE_FILES = testFiles(
   // They use both cores.
-  'cluster/{attribution,quickstart,store-signers}',
+  'cluster/{quickstart,store-signers}',
   'cluster/{company/replicas,replicas/*}',
   'cluster/confirm/*',
   'cli/four-companies',
@@ -38,8 +43,8 @@ const EXCLUSIVE_FILES = testFiles(
   // They have limits of the product to keep: a finding within five or ten seconds, an answer of the record hook or a decision in the open zone within
   // two, a decision on a review of 12 MiB within eight, the store's signatures within four, the renewal of a leader's Lease within ten although the API
   // server compiles match conditions.
-  'cluster/{bypass,confirm,govern,histories/histories,lying-observed,mutations,store}',
-  'cluster/{taken-names,webhook-configuration,year/year,zones}',
+  'cluster/{confirm,histories/histories,lying-observed,mutations,store}',
+  'cluster/{taken-names,webhook-configuration,year/year}',
   'cli/screens',
   'install/default',
   'fault/record-hook',
@@ -47,12 +52,15 @@ const EXCLUSIVE_FILES = testFiles(
   'released/*',
 );
 
-/** In the order in which they run. The first ones need no Kubernetes, which a new machine compiles meanwhile. */
+const COMPUTING_FILES = without(filesOf('unit', 'sim', 'released', 'smoke'), EXCLUSIVE_FILES);
+const PAIRED_FILES = without(filesOf('cluster', 'cli', 'install', 'fault'), [...EXCLUSIVE_FILES, ...OVERLOADING_FILES]);
+
+/** In the order in which they run. The first one needs no binaries, which a new machine compiles meanwhile. */
 const GROUPS = [
-  { name: 'computing', workers: 2, files: without(filesOf('unit', 'sim', 'released', 'smoke'), EXCLUSIVE_FILES) },
-  { name: 'nodes', workers: 2, files: without(filesOf('fault'), EXCLUSIVE_FILES) },
-  { name: 'clusters', workers: 2, files: without(filesOf('cluster', 'cli', 'install'), EXCLUSIVE_FILES) },
+  { name: 'computing', workers: 2, files: COMPUTING_FILES },
   { name: 'one at a time', workers: 1, files: EXCLUSIVE_FILES },
+  { name: 'two at a time', workers: 2, files: PAIRED_FILES },
+  { name: 'alone', workers: 1, files: OVERLOADING_FILES },
 ];
 
 /** Runs each of the files once, and never more than two at a time. */
@@ -68,6 +76,7 @@ export function batchesOf(chosen: readonly string[], env?: Environment): readonl
 const BINARIES: readonly (readonly [files: RegExp, names: readonly BinaryName[]])[] = [
   [/^test\/(?:cli|cluster|tools|install(?!\/default))\//, ['kube-apiserver', 'etcd', 'kubectl']],
   [/^test\/(?:cluster|tools)\//, ['kube-controller-manager', 'kube-scheduler', 'kwok', 'helm']],
+  [/^test\/released\/api-server/, ['kube-apiserver', 'etcd', 'kubectl']],
   [/^test\/cli\/screens/, ['helm']],
   [/^test\/cluster\/controllers\//, ['keda', 'reloader']],
   [/^test\/cluster\/(?:helm|twins)\//, ['helm4']],

@@ -15,7 +15,13 @@ const REST_FILES = without(testFiles('**/*'), [...QUICK_FILES, ...SHARDED_FILES]
 /** Those of them that start the machine of ../install. It needs cgroup v1, which GitHub's runners lack. */
 const KUBELET_FILES = testFiles('install/default');
 
-const restWith = (files: readonly string[]): readonly Job[] => [{ kind: 'static checks' }, ...batchesOf(files)];
+/** The files that run one at a time mostly wait, so those that only compute run beside them, on one core. */
+const restWith = (files: readonly string[]): readonly Job[] => [
+  { kind: 'static checks', isBeside: true },
+  ...batchesOf(files).map((batch): Job =>
+    batch.name === 'computing' ? { ...batch, workers: 1, isBeside: true } : batch,
+  ),
+];
 
 /** What `.ci/run` adds: among it, every file that no shard names. */
 export const REST = restWith(REST_FILES);

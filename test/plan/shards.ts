@@ -6,7 +6,7 @@ const FILE_SHARDS = {
   consensus: testFiles(
     'sim/{large,recovered,replicas}.slow',
     'fault/{bad-start,lying-node,notify,receivers,recovery,set-change,snapshot}',
-    'cluster/{replicas/{backups,notifications,scaling},upgrade}',
+    'cluster/replicas/{backups,notifications,scaling}',
   ),
   'four-nodes': testFiles('cli/{four-companies,story}'),
   admission: testFiles(
@@ -43,6 +43,9 @@ const ON_STORE = testFiles('cluster/{approvals,mutations,peers,taken-names}');
 /** What depends on the engine: votes and admission, nodes that lie or are killed, and the loss of the quorum. */
 const ON_COMETBFT = testFiles('cluster/{approvals,nodes,outage}');
 
+/** `.ci/run` has these on the prebuilt Kubernetes, which is older than the one that we compile. */
+const ON_NEWEST = without(testFiles('cluster/**/*', 'cli/*'), SHARDED_FILES);
+
 const soak = (name: string, env?: Environment): Soak => ({ kind: 'soak', name, env });
 
 /** Its 10,000 acts are five rounds. */
@@ -75,6 +78,7 @@ const SOAK_SHARDS = {
 export const SHARDS: ReadonlyMap<string, readonly Job[]> = new Map<string, readonly Job[]>([
   ...Object.entries(FILE_SHARDS).map(([name, files]) => [name, batchesOf(files)] as const),
   ['mutants', [{ kind: 'planted faults' }]],
+  ['on-newest', batchesOf(ON_NEWEST, { KUBEBUILDER_ASSETS: '' })],
   ['on-store', batchesOf(ON_STORE, VARIANTS.store)],
   ['on-cometbft', batchesOf(ON_COMETBFT, VARIANTS.cometbft)],
   ...Object.entries(SOAK_SHARDS),

@@ -11,7 +11,7 @@ const cwd = join(import.meta.dirname, '..', '..', '..');
 const read = (path: string): string => readFileSync(join(cwd, path), 'utf8');
 const all = globSync('{cmd,manifests,src,test,tools,webhook}/**/*.test.ts', { cwd }).sort();
 const jobs = [QUICK, REST, ...SHARDS.values()].flat();
-/** Without the repetitions on the store and on CometBFT. */
+/** Without the repetitions on the newest Kubernetes, on the store and on CometBFT. */
 const filesIn = (some: readonly Job[]): string[] =>
   some.flatMap((job) => (job.kind === 'batch' && job.env === undefined ? job.files : [])).sort();
 const soaksIn = (some: readonly Job[]): string[] =>
@@ -25,7 +25,7 @@ test('every test file is in exactly one part or shard, and in `test:all`', () =>
 
 test('so are the static checks and the planted faults', () => {
   for (const some of [jobs, jobsOf(['all'])])
-    expect(some.filter((job) => !('name' in job))).toEqual([{ kind: 'static checks' }, { kind: 'planted faults' }]);
+    expect(some.filter((job) => !('name' in job)).map((job) => job.kind)).toEqual(['static checks', 'planted faults']);
 });
 
 test('every soak is in a shard', () => {

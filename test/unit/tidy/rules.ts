@@ -195,7 +195,6 @@ export function wrongImports(path: string, text: string): string[] {
     const file = resolveImport(path, target);
     const other = folderOf(file);
     if (/^cmd\/kubectl-chain\/installation\/(founding|trial)\//.test(path) && foundersFiles.includes(file)) return [];
-    if (path === 'webhook/failover-main.ts' && file === 'cmd/chain-node.ts') return [];
     if (folder === 'plugin' && isUpwards(path, file)) return [`${path} imports ${file}, which is above it`];
     if (other === folder || allowed.includes(other)) return [];
     return [`${path} imports ${other}`];
