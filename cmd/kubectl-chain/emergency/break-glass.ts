@@ -1,3 +1,4 @@
+import { anyOf, counted } from '../../../src/codec/english.ts';
 import { ChainError, isChainError } from '../../../src/errors/chain-error.ts';
 import { breakGlassOf } from '../../../src/modules/emergency/break-glass.ts';
 import { endedBreakGlasses } from '../../../src/modules/emergency/incident.ts';
@@ -6,7 +7,6 @@ import { clusterNameOf, withSession, type Session } from '../core/chain/session.
 import { evaluateOnState } from '../core/chain/state-documents.ts';
 import { submitAndPrint } from '../core/chain/submit-and-print.ts';
 import { scopeText } from '../core/cluster/scope.ts';
-import { counted } from '../core/config/change-review.ts';
 import { humanDuration } from '../core/output/age.ts';
 import type { SigningOptions } from '../core/output/options.ts';
 import { printOutcome } from '../core/output/outcome.ts';
@@ -55,7 +55,7 @@ export async function openBreakGlass(
     );
     const { index } = await signAndSubmit(session, identity, { kind: 'breakglass', nonce: freshNonce(), open });
     terminal.stderr(
-      `run your commands now as ${users.map(printable).join(' or ')}; when done: kubectl chain breakglass close\n`,
+      `run your commands now as ${anyOf(users.map(printable))}; when done: kubectl chain breakglass close\n`,
     );
     const fields = { org, member: member.name, users, record: index, usesLeft: open.uses };
     await printOutcome(terminal, options, `breakglass/${open.continues ?? index}`, 'opened', fields);

@@ -1,3 +1,4 @@
+import { anyOf } from '../../../src/codec/english.ts';
 import { shellWord } from '../../../src/errors/shell-word.ts';
 import type { Identity } from '../core/chain/identity.ts';
 import { withClusterContext, type Session } from '../core/chain/session.ts';
@@ -23,12 +24,12 @@ export async function checkLogin(
   if (user === undefined && mapped.every(changesAtEachLogin))
     throw usageError(
       printable(
-        `cannot tell which Kubernetes user you are, and ${mapped.join(' or ')} may be left over from an earlier login. Log in, and check that this command works: kubectl auth whoami`,
+        `cannot tell which Kubernetes user you are, and ${anyOf(mapped)} may be left over from an earlier login. Log in, and check that this command works: kubectl auth whoami`,
       ),
     );
   if (user === undefined) return flaws(mapped);
   if (mapped.includes(user)) return flaws([user]);
-  const mismatch = `you are logged in as ${user}, but break-glass admits only ${mapped.join(' or ')}`;
+  const mismatch = `you are logged in as ${user}, but break-glass admits only ${anyOf(mapped)}`;
   const bindings = await Promise.all((await registeredClusters(reader)).map((name) => userBindings(reader, name)));
   const isForeign = isInstallerUser(user) || bindings.flat().some((one) => one.user === user && one.member !== null);
   if (isForeign && !mapped.every(changesAtEachLogin)) return [mismatch];

@@ -1,7 +1,8 @@
 import { accessText, configTitle } from '../../../src/client/config-title.ts';
+import { counted } from '../../../src/codec/english.ts';
 import { accessKey } from '../../../src/modules/access/state-keys.ts';
 import type { AccessGrant } from '../../../src/modules/access/types.ts';
-import { counted, dateOf, when, yamlDiff, type PartialReview } from '../core/config/change-review.ts';
+import { dateOf, when, yamlDiff, type PartialReview } from '../core/config/change-review.ts';
 import type { ReviewContext } from '../core/config/review-context.ts';
 import { exactDuration } from '../core/output/age.ts';
 import { matchesAnyGlob } from '../../../src/governance/pattern.ts';

@@ -1,7 +1,8 @@
 import { configTitle } from '../../../src/client/config-title.ts';
+import { counted } from '../../../src/codec/english.ts';
 import { BRAKES_KEY } from '../../../src/modules/emergency/state-keys.ts';
 import { scopeText } from '../core/cluster/scope.ts';
-import { counted, dateOf, when, yamlDiff, type ChangeOf, type PartialReview } from '../core/config/change-review.ts';
+import { dateOf, when, yamlDiff, type ChangeOf, type PartialReview } from '../core/config/change-review.ts';
 import { staleWarning, versionOf } from '../core/config/comparison.ts';
 import type { ReviewContext } from '../core/config/review-context.ts';
 

@@ -1,3 +1,4 @@
+import { allOf } from '../../../src/codec/english.ts';
 import { sshKeyOf, type SshKey } from '../../../src/codec/ssh-key.ts';
 import { decodeSshsig, FIDO_BYTES, SIGNATURE_BYTES } from '../../../src/codec/sshsig.ts';
 import { toHex } from '../../../src/codec/index.ts';
@@ -101,7 +102,7 @@ export async function useTicket(
     const [first = '', ...others] = offers.map(({ text }) => text);
     const ticket = first.split(' ').find((one) => others.every((text) => text.split(' ').includes(one)));
     if (ticket === undefined || ticket === '')
-      throw refuse(`this Kubernetes user has no unused ticket at the nodes of ${orgs.join(' and ')}`);
+      throw refuse(`this Kubernetes user has no unused ticket at the nodes of ${allOf(orgs)}`);
     if (options.dryRun === true)
       return printOutcome(terminal, options, `ticket/${ticket}`, 'would be made ready (dry run)');
     await confirm(terminal, options, `use ticket ${ticket} for your next change`);
@@ -119,7 +120,7 @@ export async function useTicket(
   });
 }
 
-/** The type of the key decides the algorithm: without a quorum the version of the rules is unknown, and a ticket is short enough for a card. */
+/** The type of the key decides the algorithm, because a ticket is short enough for a card. */
 async function bareSignature(
   { sign, publicKey, algorithms: [algorithm] }: SigningKey,
   message: Uint8Array,

@@ -1,13 +1,11 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { signMemberDescriptor } from '../../../src/client/descriptor.ts';
-import { toBase64, utf8Encode } from '../../../src/codec/index.ts';
+import { toBase64 } from '../../../src/codec/index.ts';
 import { encodePrivateKeyPem, generateSeed, keyIdOf, signerFromSeed } from '../../../src/crypto/index.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import { createDurableFile, renameDurably, replaceDurableFile } from '../../../src/files/durable-file.ts';
 import { rotationBytes } from '../../../src/modules/committee/key-rotation.ts';
-import { TX_BYTES_MAX } from '../../../src/schema/limits.ts';
-import { acceptsSshsig, checkKeyTypes } from '../core/chain/app-version.ts';
 import { memberWithAnyKey, memberWithKey, signAndSubmit, type Identity } from '../core/chain/identity.ts';
 import { withSession, type Session } from '../core/chain/session.ts';
 import { keyOfPublicFile, keyOfSigner, signedWith, signingKey, type SigningKey } from '../core/chain/signing-key.ts';
@@ -43,7 +41,6 @@ export async function rotateKey(terminal: Terminal, options: RotateOptions): Pro
     const identity = await memberWithKey(session, key, existing);
     const { org, member } = identity;
     const owner = `${org}/${member.name}`;
-    if (existing !== undefined) await checkKeyTypes(session.reader, [{ ...member, key: existing.publicKey }]);
     if (options.dryRun === true) return printOutcome(terminal, options, `key/${owner}`, 'would be replaced (dry run)');
     await confirm(terminal, options, `replace the key of ${owner}`);
     const next = await obtain();
@@ -66,7 +63,7 @@ export async function rotateKey(terminal: Terminal, options: RotateOptions): Pro
 
 /** Returns the index of the record. */
 async function register(session: Session, identity: Identity, next: SigningKey): Promise<number> {
-  const { terminal, chain, reader } = session;
+  const { terminal, chain } = session;
   const { org, member } = identity;
   const { publicKey: to } = next;
   terminal.stderr(`The new key is in ${printable(next.origin)}. If this command does not finish, run it again.\n`);
@@ -77,12 +74,7 @@ async function register(session: Session, identity: Identity, next: SigningKey):
     from: member.key,
     to,
   });
-  const proof = await signedWith(
-    next,
-    'prove that you have the new key',
-    (signer) => toBase64(signer.sign(bytes)),
-    () => acceptsSshsig(reader),
-  );
+  const proof = await signedWith(next, 'prove that you have the new key', (signer) => toBase64(signer.sign(bytes)));
   return (await signAndSubmit(session, identity, { kind: 'member-key', to, proof })).index;
 }
 
@@ -120,7 +112,7 @@ async function inFile(
 
 /** A key in ssh-agent. It takes the name that the old key has in the keys directory; files elsewhere, such as in ~/.ssh, stay as they are. */
 async function inAgent(session: Session, old: SigningKey, publicFile: string): Promise<Successor> {
-  const { terminal, home, reader } = session;
+  const { terminal, home } = session;
   const existing = await keyOfPublicFile(terminal, publicFile);
   if (existing.publicKey === old.publicKey)
     throw new ChainError('CLI_NOTHING', { what: `you already sign with the key of ${publicFile}` });
@@ -135,18 +127,7 @@ async function inAgent(session: Session, old: SigningKey, publicFile: string): P
     throw new ChainError('CLI_FILE', { file, reason: 'the file contains a different key; nothing was overwritten' });
   return {
     existing,
-    async obtain() {
-      // A card that signs the proof but no whole transaction would lock its member out.
-      const probe = utf8Encode('kubectl-chain/probe/v1\0'.padEnd(TX_BYTES_MAX));
-      if (!(await acceptsSshsig(reader)))
-        await signedWith(
-          existing,
-          'test the new key',
-          ({ sign }) => sign(probe),
-          () => false,
-        );
-      return existing;
-    },
+    obtain: () => Promise.resolve(existing),
     async install(descriptor) {
       if (isInFolder) {
         writeFileSync(descriptorOfKey(file), await descriptor());

@@ -26,7 +26,7 @@ export function advised(attempt: Attempt, shown: string): Attempt | undefined {
   const unwanted =
     /^warning: the files contain (.*), which can make .*; remove this metadata from the files/m.exec(shown) ??
     /^error: .* for an empty (.*)\. Leave the field out/m.exec(shown);
-  const names = unwanted?.[1]?.split(' and ').map((field) => field.replace('metadata.', '')) ?? [];
+  const names = unwanted?.[1]?.split(/, | and /).map((field) => field.replace('metadata.', '')) ?? [];
   if (names.some((name) => !removed.includes(name))) return { ...attempt, removed: [...removed, ...names] };
 
   // Without flags, the plugin guesses the tool. An author who will run a plain `kubectl apply` corrects that.

@@ -1,6 +1,7 @@
 import { replayRequest, type VerifiedBody } from '../../../../src/change/index.ts';
 import { textAt } from '../../../../src/change/json.ts';
 import { changeTitle } from '../../../../src/codec/change-title.ts';
+import { counted } from '../../../../src/codec/english.ts';
 import { canonicalText } from '../../../../src/codec/index.ts';
 import { pathOf } from '../../../../src/codec/object-path.ts';
 import { visibleLines } from '../../../../src/codec/visible-text.ts';
@@ -12,7 +13,6 @@ import { identityOf } from '../../core/chain/identity.ts';
 import { sessionForWrite, withSession } from '../../core/chain/session.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
-import { counted } from '../../core/config/change-review.ts';
 import { printOutcome } from '../../core/output/outcome.ts';
 import { optionsApproved } from '../../core/prediction/deletion.ts';
 import { checkedTerms, loadProposal, missingBody, proposalNumber } from '../../core/proposals/proposal.ts';

@@ -1,3 +1,4 @@
+import { someOf } from '../../../../src/codec/english.ts';
 import { isChainError } from '../../../../src/errors/chain-error.ts';
 import { shortUser } from '../../../../src/governance/accounts.ts';
 import type { Right } from '../../../../src/governance/rights.ts';
@@ -13,7 +14,6 @@ import { qualifiedResource } from '../../core/cluster/objects.ts';
 import { liveProposalWith } from '../../core/config/live-proposals.ts';
 import { submitConfig } from '../../core/config/propose-config.ts';
 import { exemptUsersIn } from '../../core/coverage/deployers.ts';
-import { someOf } from '../../core/coverage/listing.ts';
 import { type Rules } from '../../core/coverage/requests.ts';
 import { distinct } from '../../core/coverage/selectors.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
@@ -96,7 +96,7 @@ async function chooseInCluster(
     say(terminal, [`note: you can exempt individual writes, for example: ${singleWrites(byHand[0])}`]);
   if (unknown.length > 0)
     say(terminal, [
-      `note: you are not allowed to read all RBAC objects, so this command cannot check whether the controller of ${someOf(unknown.map(qualifiedResource), 2)} is exempt`,
+      `note: you are not allowed to read all RBAC objects, so this command cannot check whether the controller of ${someOf(distinct(unknown.map(qualifiedResource)), 2)} is exempt`,
     ]);
   return exemptionChanges(chosen);
 }

@@ -1,6 +1,7 @@
 import { isGated, recreationHint, type VerifiedBody } from '../../../../src/change/index.ts';
 import { textAt } from '../../../../src/change/json.ts';
 import { changeTitle } from '../../../../src/codec/change-title.ts';
+import { someOf } from '../../../../src/codec/english.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { bindingOf, matchedPolicies } from '../../../../src/governance/match.ts';
 import type { Policy } from '../../../../src/governance/policy.ts';
@@ -153,10 +154,7 @@ export async function classifyChanges(
   if (found.length > 0 && unchanged.length > ABOVE_REVIEW_MAX)
     session.terminal.stderr(`${unchanged.length} objects are unchanged\n`);
   else printTitles(session.terminal, unchanged, 'unchanged');
-  for (const [text, [first, ...others]] of idle)
-    session.terminal.stderr(
-      `warning: ${first}${others.length > 0 ? ` and ${others.length} more` : ''}: ${printable(text)}\n`,
-    );
+  for (const [text, titles] of idle) session.terminal.stderr(`warning: ${someOf(titles, 1)}: ${printable(text)}\n`);
   if (isIdle && !formed.every(isUnchanged))
     session.terminal.stderr(
       'note: Argo CD will not start a sync; to propose its hooks for a manual sync, leave out --previous\n',
@@ -170,14 +168,14 @@ export async function classifyChanges(
 /** Otherwise the author would learn only after the vote that `kubectl apply` ends with an error. */
 function warnOfAnnotations(terminal: Terminal, unchanged: readonly FormedRequest[]): void {
   const annotationOf = (object: JsonObject | null): string => textAt(object, 'metadata', 'annotations', LAST_APPLIED);
-  const [first, ...others] = unchanged.filter(
+  const annotated = unchanged.filter(
     ({ request: { mayBeClientSide, manifest, old, object } }) =>
       mayBeClientSide ?? (manifest !== undefined && annotationOf(old) !== annotationOf(object)),
   );
-  if (first === undefined) return;
-  const titles = `${shortTitle(first.change)}${others.length > 0 ? ` and ${others.length} more` : ''}`;
+  if (annotated.length === 0) return;
+  const titles = annotated.map(({ change }) => shortTitle(change));
   terminal.stderr(
-    `warning: ${titles}: kubectl apply would change only the last-applied-configuration, which only a deployer may do. If you are not one, it will make the approved changes, and then end with an error; to avoid that, run this command with --apply\n`,
+    `warning: ${someOf(titles, 1)}: kubectl apply would change only the last-applied-configuration, which only a deployer may do. If you are not one, it will make the approved changes, and then end with an error; to avoid that, run this command with --apply\n`,
   );
 }
 

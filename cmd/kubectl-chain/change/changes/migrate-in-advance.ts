@@ -1,6 +1,6 @@
+import { someOf } from '../../../../src/codec/english.ts';
 import { isChainError } from '../../../../src/errors/chain-error.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
-import { someOf } from '../../core/coverage/listing.ts';
 import type { ClusterRequests } from '../../core/prediction/cluster-requests.ts';
 import { migrateOwnership } from '../../core/prediction/server-side-migration.ts';
 import { printable } from '../../core/terminal/printable.ts';
@@ -12,7 +12,7 @@ export function announceMigrations({ session, requests }: ClusterRequests): void
   );
   if (titles.length > 0)
     session.terminal.stderr(
-      `note: ${someOf(titles)}: this is the first server-side apply. Proposing it transfers the fields to the new field manager right away, without changing any value. Otherwise kubectl would first write an intermediate state that nobody has approved\n`,
+      `note: ${someOf([...new Set(titles)])}: this is the first server-side apply. Proposing it transfers the fields to the new field manager right away, without changing any value. Otherwise kubectl would first write an intermediate state that nobody has approved\n`,
     );
 }
 

@@ -1,3 +1,4 @@
+import { counted, someOf } from '../../../../src/codec/english.ts';
 import { areRivals, mayEnd, repeatsHelmRelease, type Successor } from '../../../../src/modules/proposals/succession.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
@@ -10,7 +11,6 @@ import type { Terms } from '../../../../src/types/grant.ts';
 import type { Identity } from '../../core/chain/identity.ts';
 import { policiesInForce } from '../../core/chain/policies-in-force.ts';
 import { clusterOf, type Session } from '../../core/chain/session.ts';
-import { counted } from '../../core/config/change-review.ts';
 import { checkPlannedTerms, type TermFlags } from './asked-terms.ts';
 import { checkEarlierProposals, existingHolder, type Holder } from './author-apply/holders.ts';
 import { proposerOf, tooManyChanges } from './change-counter.ts';
@@ -43,8 +43,6 @@ import { reasonUnder } from '../../core/proposals/required-reason.ts';
 import { lacksReason } from '../../../../src/governance/reasons/required.ts';
 
 const { sha256 } = nativeBackend;
-/** Number of objects that a note lists before it only counts the others. */
-const namedMax = 5;
 
 /** The changes of one cluster that need votes. */
 interface ClusterChanges extends RenderedPart {
@@ -200,7 +198,7 @@ async function proposeParts(
   for (const { proposal, others } of earlier)
     if (replaces.includes(proposal.id) && others.length > 0)
       terminal.stderr(
-        `note: this also cancels the changes of proposal/${proposal.id} that are not yet applied in cluster ${proposal.cluster}: ${firstOf(others)}; to keep them, add these objects to the release\n`,
+        `note: this also cancels the changes of proposal/${proposal.id} that are not yet applied in cluster ${proposal.cluster}: ${printable(someOf(others))}; to keep them, add these objects to the release\n`,
       );
   const removal = await chooseRemoval(wanted, options);
   const what = `${counted(changes, 'change')} of ${fresh.map(({ cluster }) => cluster).join(', ')}`;
@@ -341,10 +339,6 @@ function planProposal({ cluster, found }: ClusterChanges, replaces: readonly num
   return { cluster, fresh, outdated: fresh.filter((one) => replaced.has(one)), elsewhere };
 }
 
-const firstOf = (titles: readonly string[]): string =>
-  printable(titles.slice(0, namedMax).join(', ')) +
-  (titles.length > namedMax ? ` and ${titles.length - namedMax} more` : '');
-
 /** Prints the changes that other proposals already contain, with the next step for each. Returns the ids of these proposals, ascending. */
 function printExisting(
   terminal: Terminal,
@@ -363,7 +357,7 @@ function printExisting(
       ? `its reason: kubectl chain claim ${id} --reason TEXT`
       : `votes: kubectl chain approve ${id}`;
     const what = state === 'OPEN' ? `is waiting for ${awaited}` : `is approved${left}`;
-    terminal.stderr(`proposal/${id} already contains ${firstOf([...new Set(titles)])}, and ${what}\n`);
+    terminal.stderr(`proposal/${id} already contains ${someOf([...new Set(titles)])}, and ${what}\n`);
     if (isRestricted(grants)) terminal.stderr(`note: proposal/${id} may be applied ${restrictionText(grants)}\n`);
   }
   return proposals.map(({ id }) => id);

@@ -1,6 +1,6 @@
+import { someOf } from '../../../../src/codec/english.ts';
 import type { Identity } from '../../core/chain/identity.ts';
 import type { Session } from '../../core/chain/session.ts';
-import { someOf } from '../../core/coverage/listing.ts';
 import { printPaged, type PagerOptions } from '../../core/output/pager.ts';
 import { loadReview } from '../../core/proposals/load-review.ts';
 import { reviewLines } from '../../core/proposals/review/objects-review.ts';
@@ -50,7 +50,7 @@ export async function showPlans(
     notes += review.note + contents.flatMap(({ remarks }) => remarks.map((line) => `${printable(line)}\n`)).join('');
     for (const [warning, alike] of Map.groupBy(contents, (one) => one.warning))
       if (warning !== undefined)
-        notes += `warning: ${someOf(alike.map(({ change }) => shortTitle(change)))}: ${printable(warning)}\n`;
+        notes += `warning: ${someOf([...new Set(alike.map(({ change }) => shortTitle(change)))])}: ${printable(warning)}\n`;
   }
   const below = notes + rights;
   terminal.stderr(below.match(WARNING)?.join('') ?? '');

@@ -1,10 +1,10 @@
+import { someOf } from '../../../../src/codec/english.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { organisationsOf } from '../../../../src/governance/replicas.ts';
 import { RBAC_GROUP } from '../../../../src/governance/rights.ts';
 import { ungovernedRequests } from '../../../../src/modules/proposals/details.ts';
 import { CHANGES_MAX } from '../../../../src/schema/limits.ts';
 import { validatorsNow } from '../../core/chain/committee-nodes.ts';
-import { someOf } from '../../core/coverage/listing.ts';
 import type { ClusterRequests } from '../../core/prediction/cluster-requests.ts';
 import { loadProposals } from '../../core/proposals/proposal.ts';
 import { shortTitle, withChainDigests } from './governed-changes.ts';
@@ -42,7 +42,7 @@ export async function warnOfUnstated(
   );
   if (titles.length > 0)
     terminal.stderr(
-      `warning: proposal/${ids[0]} does not show these ungoverned changes: ${someOf(titles)}\n  For voters to see them, withdraw it, and run this command again.\n`,
+      `warning: proposal/${ids[0]} does not show these ungoverned changes: ${someOf([...new Set(titles)])}\n  For voters to see them, withdraw it, and run this command again.\n`,
     );
 }
 

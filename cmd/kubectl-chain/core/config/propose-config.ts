@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { counted } from '../../../../src/codec/english.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { versionHash } from '../../../../src/ledger/version-hash.ts';
 import { configProposal } from '../../../../src/modules/proposals/config-proposal.ts';
@@ -18,7 +19,6 @@ import { addAuthorVote, confirmWithVote } from '../proposals/author-vote.ts';
 import { confirm } from '../terminal/confirm.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { usageError } from '../terminal/usage-error.ts';
-import { counted } from './change-review.ts';
 import { versionOf } from './comparison.ts';
 
 export interface FileOptions extends SigningOptions {

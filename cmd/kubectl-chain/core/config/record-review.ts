@@ -1,5 +1,6 @@
 import { recordOf, type VerifiedRecord } from '../../../../src/client/answer.ts';
 import { changeTitle } from '../../../../src/codec/change-title.ts';
+import { someOf } from '../../../../src/codec/english.ts';
 import { when, type RecordReview } from './change-review.ts';
 import type { ReviewContext } from './review-context.ts';
 import { diffOrReason } from '../records/bodies.ts';
@@ -29,7 +30,7 @@ export async function recordTitle({ session }: ReviewContext, record: VerifiedRe
   const { type, operation, cluster, actor, time, decision, proposal, reason } = first;
   const what = operation === '' ? type : `${changeTitle(first)} on ${cluster}`;
   return [
-    `record ${record.index}: ${what}${others.length > 0 ? ` and ${others.length} more` : ''} by ${actor} at ${time}`,
+    `record ${record.index}: ${someOf([what], 1, others.length + 1)} by ${actor} at ${time}`,
     decision,
     ...when(proposal !== null, `proposal/${proposal}`),
     ...when(reason !== '', `reason: ${reason}`),

@@ -1,7 +1,8 @@
+import { allOf, counted } from '../../../../src/codec/english.ts';
 import { isLive } from '../../../../src/governance/transitions.ts';
 import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import { joinAlikeExemptions } from './alike-exemptions.ts';
-import { counted, when, type ChangeReview } from './change-review.ts';
+import { when, type ChangeReview } from './change-review.ts';
 import { COLUMNS, foldDiffs } from '../proposals/folding/fold.ts';
 import { changeReview } from '../proposals/proposal-review.ts';
 import { COLUMNS as ROW_COLUMNS, rows } from '../proposals/review/rows.ts';
@@ -55,7 +56,7 @@ export function configText(
     ...when(warnings.length > 0, counted(warnings.length, 'warning')),
   ];
   const isOffScreen = above.length > 0 && text.split('\n').length > terminal.rows;
-  const reminder = isOffScreen ? `note: the review above has ${above.join(' and ')}, marked with !\n` : '';
+  const reminder = isOffScreen ? `note: the review above has ${allOf(above)}, marked with !\n` : '';
   return { text, note: folded.note + reminder };
 }
 

@@ -1,3 +1,4 @@
+import { anyOf } from '../../../../src/codec/english.ts';
 import { HELM_RELEASE } from '../../../../src/governance/rights.ts';
 import { accountOf, isDeployer } from '../../../../src/governance/accounts.ts';
 import type { Trait } from '../../../../src/types/change.ts';
@@ -97,7 +98,7 @@ function limitedLines(holes: readonly Hole[]): readonly string[] {
     });
   });
   return [...Map.groupBy(parts, ({ sentence }) => sentence)].map(([sentence, same]) =>
-    same.some(({ limit }) => limit === '') ? sentence : `${sentence}, ${same.map(({ limit }) => limit).join(' or ')}`,
+    same.some(({ limit }) => limit === '') ? sentence : `${sentence}, ${anyOf(same.map(({ limit }) => limit))}`,
   );
 }
 

@@ -1,3 +1,4 @@
+import { allOf } from '../../../../src/codec/english.ts';
 import { HELM_RELEASE } from '../../../../src/governance/rights.ts';
 import { isAbout, isEnforcedIn } from '../../../../src/governance/match.ts';
 import { matchesAnyGlob } from '../../../../src/governance/pattern.ts';
@@ -97,7 +98,7 @@ function holesOf(rules: Rules, namespace: string, { effect, title, probes }: Act
   return [...Map.groupBy(found, ({ actor, limit }) => `${actor}\n${limit}`).values()].map((same) => {
     const { actor = '', limit = '' } = same[0] ?? {};
     const operations = [...new Set(same.map(({ request }) => request.operation))];
-    const which = operations.length < requests.length ? `${operations.join(' and ')} ` : '';
+    const which = operations.length < requests.length ? `${allOf(operations)} ` : '';
     const isPartial = actor + limit === '' && same.some(({ request }) => governedParts(rules, request).length > 0);
     return {
       effect,
@@ -135,7 +136,7 @@ function excludedParts(rules: Rules, request: ChangeAttributes, depth: number): 
 
 function actorOf({ user, groups }: ChangeAttributes): string {
   const named = groups.filter((group) => group !== EVERYBODY);
-  return user !== ANY ? user : named.length === 0 ? '' : `a member of ${named.join(' and ')}`;
+  return user !== ANY ? user : named.length === 0 ? '' : `a member of ${allOf(named)}`;
 }
 
 function limitOf(rules: Rules, whole: ChangeAttributes, part: ChangeAttributes): string {
@@ -146,7 +147,7 @@ function limitOf(rules: Rules, whole: ChangeAttributes, part: ChangeAttributes):
     part.secretType !== whole.secretType && `with the type ${part.secretType}`,
     part.owner !== undefined && `with an owner of the kind ${part.owner}`,
     part.paths[0] !== whole.paths[0] && `at ${part.paths[0]}`,
-    conditional.length > 0 && `if \`when\` is false in policy ${conditional.join(' and ')}`,
+    conditional.length > 0 && `if \`when\` is false in policy ${allOf(conditional)}`,
   ]
     .filter(Boolean)
     .join(' ');

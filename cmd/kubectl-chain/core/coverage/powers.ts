@@ -1,11 +1,11 @@
 /** What an exemption lets its user do, in a few words. */
+import { someOf } from '../../../../src/codec/english.ts';
 import { usersIn } from '../../../../src/governance/exemptions.ts';
 import { partsOf } from '../../../../src/governance/match.ts';
 import type { Selector } from '../../../../src/governance/policy.ts';
 import { RBAC_GROUP, type Right } from '../../../../src/governance/rights.ts';
 import { BUILT_IN_WORKLOADS, CUSTOM_WORKLOADS } from './acts.ts';
 import { holderText } from './deployers.ts';
-import { someOf } from './listing.ts';
 import { distinct, inGroup, isOutsideNamespaces, overlaps, resourceText, writesText } from './selectors.ts';
 
 interface Power {

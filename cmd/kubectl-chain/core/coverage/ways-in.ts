@@ -1,5 +1,6 @@
 import { CONTROLLER_ACCOUNTS, reachOf } from '../../../../src/change/index.ts';
 import { at, textAt } from '../../../../src/change/json.ts';
+import { someOf } from '../../../../src/codec/english.ts';
 import { deployersOf } from '../../../../src/governance/deployers/entries.ts';
 import { isEnforcedIn, partsOf } from '../../../../src/governance/match.ts';
 import type { Selector } from '../../../../src/governance/policy.ts';
@@ -11,9 +12,9 @@ import { orUndefined } from '../terminal/or-undefined.ts';
 import { BUILT_IN_WORKLOADS } from './acts.ts';
 import { accountCover, backendCover, ownerCover, RBAC_COVER, volumeCover, type Place } from './covers.ts';
 import { holesIn } from './holes.ts';
-import { listedIn, objectsAt, someOf, workloadsIn } from './listing.ts';
+import { listedIn, objectsAt, workloadsIn } from './listing.ts';
 import { ANY, enforcer, overlaps, requestOf, type Probe, type Rules } from './requests.ts';
-import { WRITE } from './selectors.ts';
+import { distinct, WRITE } from './selectors.ts';
 
 export const COVERS = ['accounts', 'rbac', 'volumes', 'backends', 'owners'] as const;
 
@@ -90,11 +91,11 @@ function accounts(rules: Rules, namespaces: readonly string[]): readonly WayIn[]
     ];
   });
   if (open.length === 0) return [];
-  const where = someOf(open.map(({ namespace }) => namespace));
+  const where = someOf(distinct(open.map(({ namespace }) => namespace)));
   return [
     {
       name: 'accounts',
-      title: `tokens and Pods in ${where} can act as an exempt controller: ${someOf(open.map(({ title }) => title))}`,
+      title: `tokens and Pods in ${where} can act as an exempt controller: ${someOf(distinct(open.map(({ title }) => title)))}`,
       cost: `these tokens, and shells and new or changed workloads in ${where}, need votes, even when an add-on manager makes the request`,
       match: accountCover(rules, open),
     },
@@ -153,14 +154,14 @@ async function backends(kube: KubeApi, rules: Rules): Promise<readonly WayIn[]> 
   if (open.length > 0)
     ways.push({
       name: 'backends',
-      title: `${title}: ${someOf(open.map(({ namespace, name }) => `${namespace}/${name}`))}`,
+      title: `${title}: ${someOf(distinct(open.map(({ namespace, name }) => `${namespace}/${name}`)))}`,
       cost: 'these Services, and shells and new or changed workloads in their namespaces, need votes; their configuration does not',
       match: backendCover(rules, open),
     });
   if (external.length > 0)
     ways.push({
       name: 'backends',
-      title: `${title}: ${someOf(external)}`,
+      title: `${title}: ${someOf(distinct(external))}`,
       cost: 'no policy can govern a server that is addressed by a URL',
       match: [],
     });
@@ -178,7 +179,7 @@ async function parameters(kube: KubeApi): Promise<readonly WayIn[]> {
     )
     .map(nameOf);
   if (names.length === 0) return [];
-  const title = `the parameters of mutating admission policies can rewrite new Pods: ${someOf(names)}`;
+  const title = `the parameters of mutating admission policies can rewrite new Pods: ${someOf(distinct(names))}`;
   return [{ name: 'backends', title, cost: 'keep the parameters in a governed namespace', match: [] }];
 }
 

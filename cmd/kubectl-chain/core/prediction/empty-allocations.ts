@@ -3,6 +3,7 @@
  * port that the API server allocates for the author's choice, and since it differs each time, no approval matches.
  */
 import { at, jsonEqual, listAt } from '../../../../src/change/json.ts';
+import { allOf } from '../../../../src/codec/english.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import type { Json, JsonObject } from '../../../../src/types/json.ts';
 import type { PredictedRequest } from './canonical.ts';
@@ -32,6 +33,6 @@ export function checkEmptyAllocations(
   if (fields.length === 0) return;
   throw new ChainError('CLI_OBJECT', {
     object: `services/${name}`,
-    reason: `with a server-side apply, no approval can match the value that the API server allocates for an empty ${fields.join(' and ')}. Leave the field out, give it a value, or apply with --server-side=false, which Helm 4 accepts too`,
+    reason: `with a server-side apply, no approval can match the value that the API server allocates for an empty ${allOf(fields)}. Leave the field out, give it a value, or apply with --server-side=false, which Helm 4 accepts too`,
   });
 }

@@ -1,5 +1,6 @@
 /** Objects that come from `kubectl get -o yaml`, and so contain what the API server and controllers have written. */
 import { at, isObject, jsonEqual, member, textAt, withMember, without } from '../../../../src/change/json.ts';
+import { allOf, someOf } from '../../../../src/codec/english.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import { nameOf } from '../cluster/objects.ts';
 import type { PredictedRequest } from './canonical.ts';
@@ -81,7 +82,7 @@ export function exportWarnings(
     );
   if (fields.length > 0 && !apply)
     warnings.push(
-      `the files contain ${fields.join(' and ')}, which can make kubectl apply fail after the vote; remove this metadata from the files, or run this command with --apply`,
+      `the files contain ${allOf(fields)}, which can make kubectl apply fail after the vote; remove this metadata from the files, or run this command with --apply`,
     );
   return warnings;
 }
@@ -93,7 +94,8 @@ function hasChangedSince(file: JsonObject, live: JsonObject): boolean {
   return differs('uid') || differs(has(live, 'generation') ? 'generation' : 'resourceVersion');
 }
 
-function titlesOf(objects: readonly { readonly title: string }[]): string {
-  const named = objects.slice(0, NAMED_MAX).map(({ title }) => title);
-  return named.join(', ') + (objects.length > NAMED_MAX ? ` and ${objects.length - NAMED_MAX} more` : '');
-}
+const titlesOf = (objects: readonly { readonly title: string }[]): string =>
+  someOf(
+    objects.map(({ title }) => title),
+    NAMED_MAX,
+  );

@@ -1,5 +1,6 @@
 import { textAt } from '../../../../src/change/json.ts';
 import { isOrphaning } from '../../../../src/codec/change-digest.ts';
+import { someOf } from '../../../../src/codec/english.ts';
 import { isChainError } from '../../../../src/errors/chain-error.ts';
 import type { ProposedChange } from '../../../../src/modules/proposals/types.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
@@ -95,13 +96,14 @@ async function inScope(
   }
   const lost = isEmptied ? objects.filter(({ uid }) => !uids.includes(uid)) : dependentsOf(objects, uids);
   const absent = owners.filter(({ uid }) => !present.has(uid)).map(({ resource, name }) => `${resource}/${name}`);
-  const named = isFull ? absent : absent.slice(0, NAMED_MAX);
-  const more = named.length < absent.length ? ` and ${absent.length - named.length} more (--full lists them)` : '';
+  const hint = isFull || absent.length <= NAMED_MAX ? '' : ' (--full lists them)';
   const doubts = [
     ...gaps,
     ...(absent.length === 0
       ? []
-      : [`kube context ${context.name} does not show the reviewed ${named.join(', ')}${more}`]),
+      : [
+          `kube context ${context.name} does not show the reviewed ${someOf(absent, isFull ? Infinity : NAMED_MAX)}${hint}`,
+        ]),
     ...(namespace === '' ? ['namespaces are not searched'] : []),
   ];
   const where = namespace === '' ? 'of cluster-scoped objects' : `in ${namespace}`;

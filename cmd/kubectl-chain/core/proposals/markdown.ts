@@ -1,3 +1,4 @@
+import { someOf } from '../../../../src/codec/english.ts';
 import { printable } from '../terminal/printable.ts';
 import type { ProposalJson } from './proposal-json.ts';
 
@@ -49,11 +50,10 @@ export function proposalMarkdown(
 function heading({ id, state, execution, missing: { people } }: Described): Lines {
   if (state !== 'OPEN')
     return [`### proposal/${id}: ${state}${state === 'APPROVED' && execution !== '' ? ` (${execution})` : ''}`];
-  const names = people.slice(0, VOTERS_MAX).map((name) => `\`${printable(name).replaceAll('`', "'")}\``);
-  const more = people.length > VOTERS_MAX ? ` and ${people.length - VOTERS_MAX} more` : '';
+  const names = people.map((name) => `\`${printable(name).replaceAll('`', "'")}\``);
   return [
     `### proposal/${id} is waiting for votes`,
-    names.length === 0 ? '' : `Can still vote: ${names.join(', ')}${more}.`,
+    names.length === 0 ? '' : `Can still vote: ${someOf(names, VOTERS_MAX)}.`,
     'This comment is not signed. Vote in your terminal, which shows exactly what you sign:',
     block([`kubectl chain approve ${id}`], 'sh'),
   ];

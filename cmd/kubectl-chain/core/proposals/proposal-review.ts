@@ -1,3 +1,4 @@
+import { someOf } from '../../../../src/codec/english.ts';
 import { printable } from '../terminal/printable.ts';
 import { paintDiff, type Terminal } from '../terminal/terminal.ts';
 import { commentsText } from './comments.ts';
@@ -24,9 +25,7 @@ export function proposalReview(
 ): string {
   const { grants = [], rights, changeCount } = proposal;
   const unnamed =
-    proposal.changes.length === 0 && changeCount > 0
-      ? `${printable(proposal.title)}${changeCount > 1 ? ` and ${changeCount - 1} more` : ''}\n`
-      : '';
+    proposal.changes.length === 0 && changeCount > 0 ? `${someOf([printable(proposal.title)], 1, changeCount)}\n` : '';
   const [above, reasons] = isFull || objects.risks.length === 0 ? [proposal, ''] : longReasonsApart(proposal);
   const parts = [
     headingText(above, objects.counts, terminal.nowMs(), isFull),

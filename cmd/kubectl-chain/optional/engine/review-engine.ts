@@ -15,7 +15,6 @@ export const EFFECTS_OF_MOVE: Readonly<Record<EngineName, Required<Pick<PartialR
   cometbft: {
     weakenings: ['a faulty node can backdate a block that it proposes, as far as the time of the previous block'],
     notes: [
-      'upgrade all plugins and brokers first: older ones cannot verify CometBFT blocks',
       'each node runs a second process, which needs a port and stores a second copy of every block',
       "a single change takes longer, and the chain waits for a timeout whenever it is a stopped validator's turn to propose a block",
       'moving back needs a vote, so it is impossible while the chain is halted',

@@ -1,3 +1,4 @@
+import { counted } from '../../../../src/codec/english.ts';
 import { singleUnitDuration } from '../../../../src/files/duration.ts';
 import { clusterKey, KEY } from '../../../../src/execution/state-keys.ts';
 import { faultyMax } from '../../../../src/math/quorum.ts';
@@ -7,7 +8,7 @@ import { loserOf } from '../../../../src/modules/metering/remarks.ts';
 import { remarksKey, tariffsKey } from '../../../../src/modules/metering/state-keys.ts';
 import { payersOf } from '../../../../src/modules/metering/tariff.ts';
 import type { Tariff } from '../../../../src/modules/metering/types.ts';
-import { counted, when, yamlDiff, type ChangeOf, type PartialReview } from '../../core/config/change-review.ts';
+import { when, yamlDiff, type ChangeOf, type PartialReview } from '../../core/config/change-review.ts';
 import { compare, versionOf } from '../../core/config/comparison.ts';
 import type { ReviewContext } from '../../core/config/review-context.ts';
 import { shortest } from './amounts.ts';

@@ -1,7 +1,7 @@
+import { counted } from '../../../../src/codec/english.ts';
 import { decimalOf, divideRounded, MILLION, millionths } from '../../../../src/modules/metering/money.ts';
 import { unitOf } from '../../../../src/modules/metering/tariff.ts';
 import type { Remarks, Settlement, Statement, StatementLine } from '../../../../src/modules/metering/types.ts';
-import { counted } from '../../core/config/change-review.ts';
 import { table } from '../../core/output/table.ts';
 import { printable } from '../../core/terminal/printable.ts';
 import { shortest } from './amounts.ts';

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { V1Secret } from '@kubernetes/client-node';
+import { anyOf } from '../../../../src/codec/english.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { durationOption } from '../../core/chain/session.ts';
 import { kubeContext } from '../../core/cluster/kubeconfig.ts';
@@ -115,7 +116,7 @@ async function provision(broker: BrokerClient, namespace: string, options: BindO
   const { plan, dailyQuota, readNamespace } = options;
   const { id, plans } = await broker.service();
   const named = plans.find(({ name }) => name === (plan ?? 'notarise'))?.id;
-  if (named === undefined) throw usageError(`--plan: must be ${plans.map(({ name }) => name).join(' or ')}`);
+  if (named === undefined) throw usageError(`--plan: must be ${anyOf(plans.map(({ name }) => name))}`);
   if (dailyQuota !== undefined && !/^\d+$/.test(dailyQuota))
     throw usageError(`--daily-quota ${dailyQuota}: must be a whole number`);
   const parameters = {

@@ -1,7 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
 import { breakGlassLine, breakGlassWarning } from '../../../../webhook/refusal/emergency-line.ts';
 import { FakeNode, FakeTransport } from '../../client/fake-node.ts';
@@ -44,7 +43,7 @@ function night(userOf?: (name: string) => string) {
     write: (more: Partial<ChangeAttributes> = {}): string => {
       const change = changeOf(`fix-${chain.blocks.length}`, { user: 'bob@alpha', ...more });
       const tell = chain.review(change).result.decision === 'ADMITTED' ? breakGlassWarning : breakGlassLine;
-      return String(tell(change.attributes, chain.app.senderOf(change.attributes), APP_VERSION_NEWEST));
+      return String(tell(change.attributes, chain.app.senderOf(change.attributes)));
     },
   };
 }

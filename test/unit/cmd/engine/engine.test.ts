@@ -38,7 +38,7 @@ test('a move is reviewed with its cost, and the plugin verifies the chain from i
   expect(chain.app.liveProposals()).toEqual([]);
   const { code, err } = await propose('cometbft', '--yes');
   expect(code).toBe(0);
-  for (const text of ['upgrade all plugins and brokers first', 'delta has not reported', 'the chain halts until'])
+  for (const text of ['moving back needs a vote', 'delta has not reported', 'the chain halts until'])
     expect(err).toContain(text);
   for (const org of ORGS) chain.vote(org, 1);
   const { fromHeight } = chain.app.info().comet ?? {};

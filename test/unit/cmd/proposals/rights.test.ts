@@ -302,8 +302,7 @@ test('a proposal without a list of grants gets its first use, and deployers repa
   shop.bodies.set(2, chain.details(changes));
   expect(await rows(2)).toMatchInlineSnapshot(`
     "Apply      anybody may apply it within 1h
-    Roll back  no rollback and no reruns: this proposal was made with an older plugin or older rules,
-                 and lists no such rights
+    Roll back  no rollback and no reruns: this proposal lists no such rights
     Drift      a controller that applies it may restore this state
     "
   `);

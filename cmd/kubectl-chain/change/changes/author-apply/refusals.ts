@@ -3,6 +3,7 @@
  * author's name. So `--apply` asks the chain what was refused, and does not rely on the tool.
  */
 import { changeTitle } from '../../../../../src/codec/change-title.ts';
+import { someOf } from '../../../../../src/codec/english.ts';
 import { ChainError, isChainError } from '../../../../../src/errors/chain-error.ts';
 import type { Proposal } from '../../../../../src/modules/proposals/types.ts';
 import type { ChangeAttributes } from '../../../../../src/types/change.ts';
@@ -22,7 +23,6 @@ export const PASSING_REFUSALS = [
   'GOVERNANCE_VOTES_MISSING',
   'GOVERNANCE_BODIES_MISSING',
 ] as const;
-const NAMED_MAX = 5;
 const RECORDS_PER_PAGE = 100;
 
 interface Refusal {
@@ -67,11 +67,8 @@ export async function reportingRefusals<T>(
   return result;
 }
 
-function titlesOf(refusals: readonly Refusal[]): string {
-  const titles = [...new Set(refusals.map(({ attributes, code }) => `${changeTitle(attributes)} (${code})`))];
-  const more = titles.length - NAMED_MAX;
-  return titles.slice(0, NAMED_MAX).join(', ') + (more > 0 ? ` and ${more} more` : '');
-}
+const titlesOf = (refusals: readonly Refusal[]): string =>
+  someOf([...new Set(refusals.map(({ attributes, code }) => `${changeTitle(attributes)} (${code})`))]);
 
 const objectOf = (one: Pick<ChangeAttributes, 'group' | 'resource' | 'namespace' | 'name'>): string =>
   // The gate reports a Namespace as being in itself.

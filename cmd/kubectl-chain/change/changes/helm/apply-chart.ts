@@ -1,10 +1,10 @@
 import { textAt } from '../../../../../src/change/json.ts';
+import { counted } from '../../../../../src/codec/english.ts';
 import { pathOf } from '../../../../../src/codec/object-path.ts';
 import { ChainError } from '../../../../../src/errors/chain-error.ts';
 import { mapConcurrently } from '../../../core/chain/concurrency.ts';
 import { KubeApi } from '../../../core/cluster/kube-api.ts';
 import { qualifiedResource } from '../../../core/cluster/objects.ts';
-import { counted } from '../../../core/config/change-review.ts';
 import { isHelmHook } from '../../../core/prediction/applied-by.ts';
 import type { PredictedRequest } from '../../../core/prediction/canonical.ts';
 import { isTerminating } from '../../../core/prediction/deletion.ts';

@@ -1,4 +1,5 @@
 /** What each account can do after a proposal and could not before: worst first, and once. */
+import { allOf } from '../../../../../src/codec/english.ts';
 import { RBAC_GROUP } from '../../../../../src/governance/rights.ts';
 import { DEFAULT_GATE_NAME } from '../../cluster/objects.ts';
 import type { RbacLists } from '../../cluster/rbac.ts';
@@ -129,16 +130,13 @@ function namespaceRisks(powers: readonly Power[], held: readonly (readonly Held[
       );
       return {
         holder: (own[0] as Held).holder,
-        text: ` can ${listed(acts)} in ${namespace || 'every namespace'}`,
+        text: ` can ${allOf(acts)} in ${namespace || 'every namespace'}`,
         rank: worst - (namespace === SYSTEM_NAMESPACE ? powers.length : 0),
       };
     }),
   );
   return byText(sentences).map((text) => ({ label: 'in a namespace', text }));
 }
-
-const listed = (parts: readonly string[]): string =>
-  parts.length < 2 ? parts.join('') : `${parts.slice(0, -1).join(', ')} and ${parts.at(-1)}`;
 
 /** One text for all the holders of whom the same is said, beginning with their names. */
 function byText(

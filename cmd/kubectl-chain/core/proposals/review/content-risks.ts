@@ -9,6 +9,7 @@ import {
   type VerifiedBody,
 } from '../../../../../src/change/index.ts';
 import { at, isList, isObject, listAt, textAt } from '../../../../../src/change/json.ts';
+import { allOf } from '../../../../../src/codec/english.ts';
 import type { Json, JsonObject } from '../../../../../src/types/json.ts';
 import type { Risk } from './risk.ts';
 
@@ -63,7 +64,7 @@ function ownerWarnings(old: JsonObject | null, object: JsonObject): readonly str
       .join(),
   );
   if (owners.length === 0 || before === after) return [];
-  const names = owners.map(({ kind, name }) => `${kind} ${name}`).join(' and ');
+  const names = allOf(owners.map(({ kind, name }) => `${kind} ${name}`));
   return [
     `sets its owners: whoever may delete ${names} can have it deleted by the garbage collector, without a vote on it. If no owner exists, it is deleted at once`,
   ];

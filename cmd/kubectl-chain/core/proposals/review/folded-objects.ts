@@ -1,3 +1,4 @@
+import { allOf, counted } from '../../../../../src/codec/english.ts';
 import { isRbac } from '../accounts/role-states.ts';
 import { actionOf, type ObjectChange } from './object-change.ts';
 import { rows } from './rows.ts';
@@ -27,12 +28,8 @@ export function foldedLines(folded: ReadonlySet<ObjectChange>): readonly string[
   const roles = [...folded].filter(({ place }) => isRbac(place)).length;
   const kinds = folded.size - roles;
   const counts = [
-    kinds > 0 && `${kinds} ${kinds === 1 ? 'CRD' : 'CRDs'}`,
-    roles > 0 && `${roles} ${roles === 1 ? 'role or binding' : 'roles and bindings'}`,
-  ].filter(Boolean);
-  return rows(
-    '  also: ',
-    `${counts.join(' and ')}, ungoverned and listed by ${first.statedBy} (--full lists them)`,
-    '    ',
-  );
+    kinds > 0 && counted(kinds, 'CRD'),
+    roles > 0 && counted(roles, 'role or binding', 'roles and bindings'),
+  ].filter((count) => count !== false);
+  return rows('  also: ', `${allOf(counts)}, ungoverned and listed by ${first.statedBy} (--full lists them)`, '    ');
 }

@@ -1,3 +1,4 @@
+import { allOf } from '../../../../../src/codec/english.ts';
 import { approversText } from '../../../../../src/governance/approvers.ts';
 import { STOP_ENDS, STOP_LEAVES, stopText } from '../../../../../src/governance/progress/stop.ts';
 import { idOf } from '../../../../../src/governance/teams/roster.ts';
@@ -191,7 +192,7 @@ function requirementText(
     ...(approvers ? [approversText(approvers)] : []),
   ];
   const parts = [
-    `${policy}: ${needs.join(' and ')}`,
+    `${policy}: ${allOf(needs)}`,
     ...(requiredOrgs.length > 0 ? [`required ${requiredOrgs.join(', ')}`] : []),
     ...(veto.length > 0 ? [`veto ${veto.join(', ')}`] : []),
     ...(excluded === 'none' ? [] : [`not counting the author's ${excluded === 'org' ? 'organisation' : 'own vote'}`]),

@@ -1,4 +1,5 @@
 import { objectName } from '../../../../../src/client/sentences/objects.ts';
+import { allOf } from '../../../../../src/codec/english.ts';
 import type { Place } from '../folding/defaults.ts';
 
 export { isBuiltIn, objectName, objectNames, quotedIfAmbiguous } from '../../../../../src/client/sentences/objects.ts';
@@ -8,5 +9,5 @@ export function objectCount(places: readonly Place[]): string {
   const namespaces = new Set(places.map(({ namespace }) => namespace));
   const outside = namespaces.delete('') ? ['cluster-wide'] : [];
   const where = [...(namespaces.size === 0 ? [] : [`in ${[...namespaces].join(', ')}`]), ...outside];
-  return `${new Set(places.map(objectName)).size} objects ${where.join(' and ')}`;
+  return `${new Set(places.map(objectName)).size} objects ${allOf(where)}`;
 }

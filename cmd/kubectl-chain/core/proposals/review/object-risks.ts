@@ -1,5 +1,6 @@
 import { MUTATOR_GROUP, referencesOf, type VerifiedBody } from '../../../../../src/change/index.ts';
 import { at, jsonEqual, listAt, textAt } from '../../../../../src/change/json.ts';
+import { allOf } from '../../../../../src/codec/english.ts';
 import type { JsonObject } from '../../../../../src/types/json.ts';
 import { isRbac } from '../accounts/role-states.ts';
 import type { Place } from '../folding/defaults.ts';
@@ -51,7 +52,7 @@ function deletionRisk({ place, body }: ObjectChange): Risk {
   const owners = referencesOf(old).map(({ kind }) => `a ${kind}`);
   const texts = [
     data ?? '',
-    owners.length === 0 ? '' : `owned by ${owners.join(' and ')}`,
+    owners.length === 0 ? '' : `owned by ${allOf(owners)}`,
     place.gracePeriod ? gracePeriodText(place.gracePeriod.asked, place.gracePeriod.usual) : '',
     typeof evictedIn === 'number' ? gracePeriodText(evictedIn) : '',
     isUsual(options, old, place.gracePeriod?.asked) ? '' : `options ${options}`,

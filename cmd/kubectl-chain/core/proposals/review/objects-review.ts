@@ -1,5 +1,6 @@
 import { renderDiff } from '../../../../../src/change/index.ts';
 import { changeTitle } from '../../../../../src/codec/change-title.ts';
+import { counted } from '../../../../../src/codec/english.ts';
 import { printable } from '../../terminal/printable.ts';
 import { accountRisks, type AccountFacts } from '../accounts/account-risks.ts';
 import type { Replacement } from '../generated/replacement.ts';
@@ -97,7 +98,8 @@ function countsOf(changes: readonly ObjectChange[]): string {
   return ['to create', 'to change', 'to delete', 'to access', 'hook', 'test', 'for a rollback', 'ungoverned']
     .flatMap((kind) => {
       const { size } = new Set(kinds.get(kind)?.map(({ place }) => objectName(place)));
-      return size === 0 ? [] : [`${size} ${kind}${size > 1 && (kind === 'hook' || kind === 'test') ? 's' : ''}`];
+      if (size === 0) return [];
+      return kind === 'hook' || kind === 'test' ? counted(size, kind) : `${size} ${kind}`;
     })
     .join(', ');
 }
@@ -117,17 +119,17 @@ function ungovernedRisks(changes: readonly ObjectChange[]): readonly Risk[] {
   return [...Map.groupBy(changes, ({ statedBy }) => statedBy)].flatMap(([user, stated]) => {
     if (user === undefined) return [];
     const text = `as listed by ${user}; needs no vote`;
-    const { named = [], counted = [] } = Object.groupBy(stated, (one) =>
+    const { named = [], others = [] } = Object.groupBy(stated, (one) =>
       actionOf(one) === 'delete' ||
       one.precedent?.body.changes.length === 0 ||
       changesOnlyVersion({ ...one, ...one.precedent })
-        ? 'counted'
+        ? 'others'
         : 'named',
     );
-    const rest = `${counted.length} of the objects below: ${text}`;
+    const rest = `${others.length} of the objects below: ${text}`;
     return [
       ...named.map(({ place }): Risk => ({ label: 'ungoverned', place, text })),
-      ...(counted.length === 0 ? [] : [{ label: 'ungoverned', text: rest } as const]),
+      ...(others.length === 0 ? [] : [{ label: 'ungoverned', text: rest } as const]),
     ];
   });
 }

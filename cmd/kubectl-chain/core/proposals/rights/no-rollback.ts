@@ -21,10 +21,7 @@ const REASONS: Partial<Record<NonNullable<Held['way']>, string>> = {
 
 /** Where there is no way back, or only a late one or a part of it, and why. */
 export function rollbackLimits(proposal: Granting, rights: HeldRights): readonly string[] {
-  if (proposal.grants === undefined)
-    return [
-      'no rollback and no reruns: this proposal was made with an older plugin or older rules, and lists no such rights',
-    ];
+  if (proposal.grants === undefined) return ['no rollback and no reruns: this proposal lists no such rights'];
   const { changes, followUps } = rights;
   const of = (some: readonly Held[], titles = namedOrCounted(titlesOf(some))): string =>
     titlesOf(some).length === titlesOf(changes).length ? '' : ` of ${titles}`;

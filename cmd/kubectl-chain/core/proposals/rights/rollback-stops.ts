@@ -1,5 +1,6 @@
 import { rolloutUndoFields } from '../../../../../src/change/index.ts';
 import { changeTitle } from '../../../../../src/codec/change-title.ts';
+import { allOf, someOf } from '../../../../../src/codec/english.ts';
 import { matchedPolicies } from '../../../../../src/governance/match.ts';
 import type { Policy } from '../../../../../src/governance/policy.ts';
 import { goesBack } from '../../../../../src/modules/admission/grants/rules.ts';
@@ -50,8 +51,7 @@ function sentences(
 ): readonly string[] {
   return [...Map.groupBy(changes, reasonOf)].flatMap(([reason, some]) => {
     const titles = some.map(({ attributes }) => changeTitle({ ...attributes, operation: '' }).trimStart());
-    const more = titles.length > NAMED_MAX ? ` and ${titles.length - NAMED_MAX} more` : '';
-    return reason === undefined ? [] : sentence(titles.slice(0, NAMED_MAX).join(', ') + more, reason);
+    return reason === undefined ? [] : sentence(someOf(titles, NAMED_MAX), reason);
   });
 }
 
@@ -59,7 +59,7 @@ function sentences(
 function policiesOfReverse({ attributes }: Change, policies: readonly Policy[]): string | undefined {
   const operation = attributes.operation === 'CREATE' ? 'DELETE' : 'CREATE';
   const names = matchedPolicies(policies, { ...attributes, operation }).map(({ name }) => name);
-  return names.length === 0 ? undefined : names.join(' and ');
+  return names.length === 0 ? undefined : allOf(names);
 }
 
 function irreversible({ attributes, commitment }: Change): string | undefined {

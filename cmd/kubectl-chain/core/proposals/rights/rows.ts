@@ -1,3 +1,4 @@
+import { allOf } from '../../../../../src/codec/english.ts';
 import { goesBack, GRANTS, type Right } from '../../../../../src/modules/admission/grants/rules.ts';
 import { isRun } from '../../../../../src/modules/admission/results/leads-to.ts';
 import { SESSION_GRANTS, type GrantName } from '../../../../../src/types/grant.ts';
@@ -147,7 +148,7 @@ function replicasText(changes: readonly Held[]): string {
   const groups = Map.groupBy(scalable, ({ replicas }) => replicas);
   const numbers = [...groups].map(
     ([replicas, some]) =>
-      `${replicas}${groups.size === 1 ? '' : ` for ${some.map(({ change }) => change.attributes.name).join(' and ')}`}`,
+      `${replicas}${groups.size === 1 ? '' : ` for ${allOf(some.map(({ change }) => change.attributes.name))}`}`,
   );
   return numbers.length === 0 ? '' : ` (replicas: ${numbers.join(', ')})`;
 }

@@ -1,3 +1,4 @@
+import { allOf } from '../../../../../src/codec/english.ts';
 import { nativeBackend } from '../../../../../src/crypto/index.ts';
 import type { ReadDocuments } from '../../../../../src/execution/documents.ts';
 import { matchedPolicies } from '../../../../../src/governance/match.ts';
@@ -31,9 +32,7 @@ export function withSessions(
   usedBy: number | undefined,
 ): { readonly names: readonly GrantName[]; readonly stricter: readonly string[] } {
   const policiesOf = (name: SessionGrant): string =>
-    matchedPolicies(unvoted, sessionRequest(name, attributes))
-      .map((policy) => policy.name)
-      .join(' and ');
+    allOf(matchedPolicies(unvoted, sessionRequest(name, attributes)).map((policy) => policy.name));
   // The body does not have the name that a generated Pod got in the end.
   const hasEnded = (name: SessionGrant): boolean =>
     usedBy !== undefined &&
