@@ -1,6 +1,5 @@
 #!/usr/bin/env node
 /** The node of one organisation: its keys, the genesis, the running node, the failover of a webhook, and the maintenance of its data. */
-import { isIP } from 'node:net';
 import { Argument, Command, CommanderError, InvalidArgumentError, Option } from 'commander';
 import { isChainError } from '../src/errors/chain-error.ts';
 import { isLossReason, LOSS_REASON_RULE } from '../src/modules/gaps/types.ts';
@@ -10,6 +9,7 @@ import type { RestoreOptions } from '../src/operate/backup/restore.ts';
 import type { OrgId } from '../src/types/brand.ts';
 import { version } from '../src/version.ts';
 import type { FailoverFlags } from '../webhook/failover/config.ts';
+import { addStoreCommands } from './chain-node-store.ts';
 
 function count(text: string): number {
   if (!/^[1-9]\d{0,2}$/.test(text)) throw new InvalidArgumentError('must be a whole number from 1 to 999');
@@ -18,11 +18,6 @@ function count(text: string): number {
 
 function height(text: string): number {
   if (!/^(0|[1-9]\d{0,14})$/.test(text)) throw new InvalidArgumentError('must be a block height');
-  return Number(text);
-}
-
-function revision(text: string): number {
-  if (!/^[1-9]\d{0,14}$/.test(text)) throw new InvalidArgumentError('must be an etcd revision');
   return Number(text);
 }
 
@@ -36,12 +31,6 @@ function address(text: string, portMin: number): string {
   if (!(port >= portMin && port <= 65_535 && URL.canParse(`https://${text}`)))
     throw new InvalidArgumentError('must be host:port, such as 10.0.0.1:7003 or [::]:443');
   return text;
-}
-
-function hostName(text: string, before: readonly string[] = []): string[] {
-  if (isIP(text) === 0 && !/^[a-z\d]([a-z\d.-]*[a-z\d])?$/i.test(text))
-    throw new InvalidArgumentError('must be a host name or an IP address, without a port');
-  return [...before, text];
 }
 
 function httpsUrl(text: string): URL {
@@ -349,106 +338,11 @@ program
     await runRestore(options);
   });
 
-const store = program
-  .command('store')
-  .description('manage the store (the etcd replacement): set it up, import or export a cluster');
-
-interface EtcdFlags {
-  readonly etcd?: string;
-  readonly etcdCafile?: string;
-  readonly etcdCertfile?: string;
-  readonly etcdKeyfile?: string;
-}
-
-const withEtcdFiles = (command: Command): Command =>
-  command
-    .option('--etcd-cafile <file>', 'CA certificate of the etcd server')
-    .option('--etcd-certfile <file>', 'client certificate for the etcd server')
-    .option('--etcd-keyfile <file>', 'key of the client certificate');
-
-const etcdOf = (endpoint: string, flags: EtcdFlags) => ({
-  endpoint,
-  caFile: flags.etcdCafile,
-  certFile: flags.etcdCertfile,
-  keyFile: flags.etcdKeyfile,
-});
-
-/** The first signal lets a copy clean up; a second one ends the process. */
-function progress() {
-  const interrupted = new AbortController();
-  for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => interrupted.abort());
-  return { say: console.error, signal: interrupted.signal };
-}
-
-store
-  .command('setup')
-  .description("create the certificates for the organisation's API servers if they are missing, and print their flags")
-  .requiredOption('--config <file>', 'NodeConfig file with a section `store`')
-  .option(
-    '--host <name...>',
-    'names and IP addresses under which API servers on other machines reach the node',
-    hostName,
-  )
-  .action(async ({ config: file, host = [] }: { config: string; host?: string[] }) => {
-    const [{ readNodeConfig }, { accessTo, apiServerFlags, makeStoreCertificates }] = await Promise.all([
-      import('../src/config/config.ts'),
-      import('../src/etcd/transfer/setup.ts'),
-    ]);
-    const config = readNodeConfig(file);
-    const done = (await makeStoreCertificates(config, host)) ? 'created the certificates' : 'the certificates exist';
-    console.error(`${done}; start kube-apiserver with these flags, and without --encryption-provider-config:`);
-    console.log(apiServerFlags(accessTo(config, host[0])).join('\n'));
-  });
-
-withEtcdFiles(
-  store
-    .command('import')
-    .description('read the etcd of a stopped cluster into the file that the store starts from, and print its hash')
-    .requiredOption('--out <file>', 'output file, which must not exist; it contains all Secrets')
-    .requiredOption('--etcd <url>', 'etcd endpoint to read from; nothing is written to it')
-    .option(
-      '--revision <n>',
-      'read at this etcd revision; to get the same hash as another organisation, use the revision that its import printed',
-      revision,
-    ),
-).action(async (options: EtcdFlags & { etcd: string; out: string; revision?: number }) => {
-  const { importFromEtcd } = await import('../src/etcd/transfer/commands.ts');
-  const summary = await importFromEtcd(etcdOf(options.etcd, options), options.out, progress(), options.revision);
-  console.log(JSON.stringify(summary));
-  console.error(
-    `wrote ${options.out}, which contains all Secrets. Give it to each node as store.importFile, then run: kubectl chain propose store --import-sha256 ${summary.sha256}`,
-  );
-});
-
-withEtcdFiles(
-  store
-    .command('export')
-    .description(
-      "copy the cluster's objects from the running node into a file or an empty etcd; works even without a quorum",
-    )
-    .option('--config <file>', 'NodeConfig file')
-    .addOption(
-      new Option('--from <file>', 'read from this earlier export instead of the node').conflicts(['config', 'out']),
-    )
-    .addOption(
-      new Option('--out <file>', 'output file, which must not exist; it contains all Secrets').conflicts('etcd'),
-    )
-    .option(
-      '--etcd <url>',
-      "write to this etcd instead of a file; it must be empty, and its revision must not be lower than the store's",
-    ),
-).action(async (options: EtcdFlags & { config?: string; from?: string; out?: string }, command: Command) => {
-  const [{ readNodeConfig }, { accessTo }, { exportToEtcd, exportToFile }] = await Promise.all([
-    import('../src/config/config.ts'),
-    import('../src/etcd/transfer/setup.ts'),
-    import('../src/etcd/transfer/commands.ts'),
-  ]);
-  const node = () => accessTo(readNodeConfig(options.config ?? command.error('error: missing --config (or --from)')));
-  if (options.out !== undefined)
-    return console.log(JSON.stringify(await exportToFile(node(), options.out, progress())));
-  const target = etcdOf(options.etcd ?? command.error('error: missing --out or --etcd'), options);
-  console.log(JSON.stringify({ keys: await exportToEtcd(options.from ?? node(), target, progress()) }));
-});
+addStoreCommands(
+  program
+    .command('store')
+    .description('manage the store (the etcd replacement): set it up, import or export a cluster'),
+);
 
 try {
   await program.parseAsync();

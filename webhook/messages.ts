@@ -1,3 +1,4 @@
+import { anyOf, counted } from '../src/codec/english.ts';
 import type { Brake, PlannedBrake } from '../src/modules/emergency/types.ts';
 import { changeTitle } from '../src/codec/change-title.ts';
 import { visibleText } from '../src/codec/visible-text.ts';
@@ -44,7 +45,7 @@ export function admittedAnswer(
 export function warningsOf(attributes: ChangeAttributes, warnedBy: readonly Warned[]): readonly string[] {
   return warnedBy.map(
     ({ policy, approvals, approvers }) =>
-      `kubectl-chain: policy ${policy} is in warn mode; if it were enforced, it would refuse ${changeTitle(attributes)} without ${plural(approvals, 'approval')}${approvers === undefined ? '' : ` (${approvers})`}`,
+      `kubectl-chain: policy ${policy} is in warn mode; if it were enforced, it would refuse ${changeTitle(attributes)} without ${counted(approvals, 'approval')}${approvers === undefined ? '' : ` (${approvers})`}`,
   );
 }
 
@@ -92,7 +93,7 @@ function outageLines({ missing, missingHooks, hasTicket }: Outage): readonly str
   if (!hasTicket) return [start];
   if (missingHooks.length === 0)
     return [start, 'With your ticket, you can make a change now: kubectl chain breakglass use'];
-  const needed = missingHooks.map(({ name, orgs }) => `webhook ${name} (${orgs.join(' or ')})`);
+  const needed = missingHooks.map(({ name, orgs }) => `webhook ${name} (${anyOf(orgs)})`);
   return [start, `Your ticket works only once a node of ${needed.join(' and of ')} runs.`];
 }
 
@@ -155,10 +156,6 @@ export function withUnknown(answer: Answer, fields: readonly string[] | undefine
   const named = fields.join(', ').slice(0, 200);
   const warning = `kubectl-chain: the API server sent ${named}, which this release does not know. An approval only covers requests with the same value there. Upgrade kubectl-chain`;
   return { ...answer, warnings: [...(answer.warnings ?? []), warning] };
-}
-
-export function plural(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? '' : 's'}`;
 }
 
 interface Extras {

@@ -95,8 +95,6 @@ export interface WebhookOptions {
   readonly sha256: Sha256;
   readonly hmacSha256: HmacSha256;
   readonly tls: WebhookTls;
-  /** CN that the API server's client certificate must have. */
-  readonly clientCommonName?: string;
   /** Last segment of the admission path; needed if the API server cannot present a client certificate. */
   readonly pathSecret?: string;
   /** Absent: the secret path has no key. */

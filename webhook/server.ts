@@ -69,7 +69,7 @@ export function createWebhook(options: WebhookOptions): Webhook {
   const { confirmations = new Confirmations() } = options;
   const app = newServer(options.tls, limits, metrics);
   const rule = (): CallerRule => ({
-    commonName: asksForCertificate ? (options.clientCommonName ?? CLIENT_COMMON_NAME) : undefined,
+    commonName: asksForCertificate ? CLIENT_COMMON_NAME : undefined,
     pathSecret: options.pathSecret,
     pathKeys: options.pathKeys,
     refusesLoopback: options.refusesLoopback,

@@ -25,10 +25,7 @@ import { domainHashHex } from './domain-hash.ts';
  */
 export const APP_VERSION_NEWEST = 12;
 
-/** The rules of the last release. A chain with older rules can only be read, exported, verified, backed up and voted to newer ones. */
-export const APP_VERSION_OLDEST_SERVED = 11;
-
-export const isServed = (appVersion: number): boolean => appVersion >= APP_VERSION_OLDEST_SERVED;
+export { APP_VERSION_OLDEST_SERVED } from '../types/rules.ts';
 
 /**
  * The hash that the committee erases to activate a version. Version 1 has no transaction that names a version, and erasing a body is the only vote

@@ -5,7 +5,7 @@ import type { Logger } from 'pino';
 import type { Webhook, WebhookMetrics, WebhookOptions } from '../../webhook/index.ts';
 import { nativeBackend } from '../crypto/index.ts';
 import { ChainError } from '../errors/chain-error.ts';
-import { isServed } from '../ledger/app-version.ts';
+import { isServed } from '../types/rules.ts';
 import type { AdmissionLedger } from '../ports/admission-ledger.ts';
 import type { NodeStatus } from '../ports/api-backend.ts';
 import { Spool } from '../db/index.ts';

@@ -5,7 +5,7 @@ import { ChainError } from '../errors/chain-error.ts';
 import type { StoreService } from '../etcd/service.ts';
 import type { LoadedGenesis } from '../ledger/index.ts';
 import type { ExecutedBlock } from '../ports/application.ts';
-import { checkRules } from '../state-machine/admit-tx.ts';
+import { checkRules } from '../state-machine/application.ts';
 import type { ClusterId } from '../types/brand.ts';
 import type { Validator } from '../types/chain.ts';
 import type { EpochPayload } from '../modules/receipts/types.ts';

@@ -4,22 +4,17 @@ import { readKubeconfig, readServiceAccount, type ClusterConfig } from '../kube/
 import { DetectorHealth } from '../observer/health.ts';
 import { ONLY_DRAINS } from '../governance/free-writes.ts';
 import { nativeBackend } from '../crypto/index.ts';
-import { isServed } from '../ledger/app-version.ts';
-import { observerKey } from '../modules/admission/state-keys.ts';
-import { OBSERVER_HEARTBEAT_MS } from '../modules/admission/observation.ts';
-import { expectedHooksKey } from '../modules/findings/state-keys.ts';
+import { isServed } from '../types/rules.ts';
 import type { AdmissionLedger } from '../ports/admission-ledger.ts';
 import type { ClusterId } from '../types/brand.ts';
 import type { Validator } from '../types/chain.ts';
 import { FINDING_KINDS, type Finding } from '../modules/findings/types.ts';
 import type { CheckName, ObserverStatus } from '../types/observing.ts';
 import type { ObservationPayload, ObservedResult } from '../modules/admission/types.ts';
-import { SINCE_VERSION } from '../types/rules.ts';
 import type { NodeDatabase } from '../db/index.ts';
 import { ObservedApprovals } from '../observer/drift/observed-approvals.ts';
 import { policiesOf } from '../views/current-policies.ts';
 import { nodesOfCluster, type Bodies } from '../replica/bodies.ts';
-import { stateDocument } from '../replica/state-document.ts';
 import { entitled, type ClusterKeys } from '../../webhook/ledger/cluster-keys.ts';
 import type { ClusterSettings, NodeConfig } from '../config/config.ts';
 import type { ConsensusHost } from '../replica/host.ts';
@@ -27,9 +22,9 @@ import type { NodeMetrics } from '../replica/metrics.ts';
 import type { ObserverDeps, RunningObserver } from '../observer/observer.ts';
 import type { OwnTransactions } from '../replica/signing/own-transactions.ts';
 import type { SubmitOutcome } from '../replica/pool/submitter.ts';
-import { RELEASES_KEY } from '../modules/proposals/state-keys.ts';
 import type { Duty } from './replicas/duty.ts';
 import { ObserverPeers, type ObserverView } from './replicas/observer-peers.ts';
+import { SightReporter } from './observer-sight.ts';
 import type { NodePorts } from './ports.ts';
 
 const { sha256, hmacSha256 } = nativeBackend;
@@ -80,6 +75,7 @@ export class ObserverService {
   readonly #policies: ReturnType<typeof policiesOf>;
   readonly #local: NodeDatabase['local'];
   readonly #peers: ObserverPeers;
+  readonly #sight: SightReporter;
   #observer: RunningObserver | undefined;
   #timer: NodeJS.Timeout | undefined;
   #comparisonTimer: NodeJS.Timeout | undefined;
@@ -87,9 +83,6 @@ export class ObserverService {
   #isStopped = false;
   /** The last report, whatever its outcome. */
   #published: Promise<unknown> = Promise.resolve();
-  #isReportingSight = false;
-  /** Reports count a comparison only under rules 12. So after the vote for these, the one that followed the upgrade is told again. */
-  #hasToldUnderOlderRules = false;
   /** Rises with each report, also over restarts. */
   #guardSequence = 0;
   /** Compared objects that are counted in the metrics. */
@@ -106,6 +99,16 @@ export class ObserverService {
     this.#health = new DetectorHealth(['observer'], { now: () => performance.now(), warn });
     this.#peers = new ObserverPeers(deps.self, deps.host, deps.duty);
     this.#local = localOf(deps.host.store, deps.cluster);
+    const cluster = this.clusterName as ClusterId;
+    this.#sight = new SightReporter({
+      cluster,
+      org: deps.self.org,
+      app: deps.host.app,
+      peers: this.#peers,
+      sees: () => this.#sees(),
+      comparison: () => this.#observer?.comparison(),
+      publish: (sees) => this.#publish(cluster, [], { sees }),
+    });
   }
 
   /** Also called when the history is complete. If the kubeconfig cannot be used, the node runs without an observer, and its status says so. */
@@ -114,13 +117,15 @@ export class ObserverService {
     if (cluster === undefined || !isObserving(cluster) || this.#isStopped) return;
     const follow = (): Promise<void> => this.#health.run('observer', () => this.#follow(cluster));
     const reportSight = (): Promise<void> =>
-      this.#reportSight(cluster.name as ClusterId).catch((error: Error) =>
-        this.#deps.log.warn({ reason: error.message }, 'could not report whether the cluster is visible'),
-      );
+      this.#sight
+        .report()
+        .catch((error: Error) =>
+          this.#deps.log.warn({ reason: error.message }, 'could not report whether the cluster is visible'),
+        );
     this.#startedMs ??= performance.now();
     this.#timer ??= setInterval(() => void follow().then(reportSight), checkIntervalMs);
     this.#comparisonTimer ??= setInterval(() => {
-      if (this.#hasUntoldComparison(cluster.name as ClusterId) && this.#sees() === true) void reportSight();
+      if (this.#sight.hasUntoldComparison() && this.#sees() === true) void reportSight();
     }, comparisonIntervalMs);
     await follow();
   }
@@ -147,40 +152,6 @@ export class ObserverService {
     if (!this.#isStopped) this.#observer ??= startObserver(this.#observerDeps(cluster.name as ClusterId, access));
   }
 
-  /**
-   * Reports on the log whether this observer sees the cluster, when this changes and as a heartbeat. While the cluster has a release, others want
-   * to know whether its state is current. Otherwise only a blindness, its end, and the comparison after a gap are news.
-   */
-  async #reportSight(cluster: ClusterId): Promise<void> {
-    const { host, self } = this.#deps;
-    const parts = stateDocument(host.app, RELEASES_KEY) ?? [];
-    const hasRelease = parts.some((part) => part.cluster === cluster);
-    const sees = this.#sees();
-    if (sees === undefined || !this.#peers.turns.isFirst) return;
-    const isBlind = !sees && !(await this.#peers.views(cluster)).some((view) => view?.sees === true);
-    const reported = stateDocument(host.app, observerKey(cluster, self.org))?.sight;
-    // Readers take the first such report after a gap for the end of the comparison.
-    if (!isBlind && this.#observer?.comparison()?.isDone === false) return;
-    const hasCompared = sees && this.#hasUntoldComparison(cluster);
-    const isNews = isBlind ? this.#mustTellBlindness(cluster) : reported?.sees === false || hasCompared;
-    if (!hasRelease && !isNews) return;
-    const isCurrent = reported?.sees === !isBlind && Date.now() - reported.atMs < OBSERVER_HEARTBEAT_MS;
-    if (this.#isReportingSight || (isCurrent && !hasCompared)) return;
-    this.#isReportingSight = true;
-    this.#hasToldUnderOlderRules = host.app.info().appVersion < SINCE_VERSION.stricterFindings;
-    await this.#publish(cluster, [], { sees: !isBlind }).finally(() => (this.#isReportingSight = false));
-  }
-
-  /** Whether this observer has compared everything since the last gap, and the log does not say so yet. */
-  #hasUntoldComparison(cluster: ClusterId): boolean {
-    const { host, self } = this.#deps;
-    const comparison = this.#observer?.comparison();
-    // The clock of the observer that came back may be ahead.
-    if (comparison?.isDone !== true || comparison.returnedMs > Date.now()) return false;
-    if (this.#hasToldUnderOlderRules && host.app.info().appVersion >= SINCE_VERSION.stricterFindings) return true;
-    return (stateDocument(host.app, observerKey(cluster, self.org))?.sight?.atMs ?? 0) < comparison.returnedMs;
-  }
-
   /** Undefined if this node does not observe, or has just started. */
   #sees(): boolean | undefined {
     const looks = this.status()?.looks.filter(({ name }) => NEEDED_CHECKS.includes(name));
@@ -194,12 +165,6 @@ export class ObserverService {
   /** For the other replicas; null until the observer runs. */
   view(): ObserverView | null {
     return this.#observer === undefined ? null : { sees: this.#sees() === true, timeline: this.#observer.timeline() };
-  }
-
-  /** A gate could be removed unnoticed now. Reports show that time anyway if it is before the first gate, or a gap of an open zone. */
-  #mustTellBlindness(cluster: ClusterId): boolean {
-    const { app } = this.#deps.host;
-    return app.cluster(cluster)?.failClosed !== 'governed' && app.stateGet(expectedHooksKey(cluster)) !== undefined;
   }
 
   /** A rolling restart stops the next replica as soon as this one is ready, so this one must have taken up the watch by then. */

@@ -1,3 +1,4 @@
+import { counted } from '../codec/english.ts';
 import { accessText } from '../client/config-title.ts';
 import { accessSentence } from '../client/sentences/emergencies.ts';
 import { clustersText, personText, type Wording } from '../client/sentences/wording.ts';
@@ -39,7 +40,7 @@ function noticesOf(access: Access, w: Wording): readonly [string, Notice][] {
     const text = accessSentence({ org, member, reason, until, scope: accessText(grant, w.namesClusters) }, w);
     return [[key, notice('open', text, 'status', data, namespaces)], ...uses];
   }
-  const count = `${useCount} ${useCount === 1 ? 'use' : 'uses'}`;
+  const count = counted(useCount, 'use');
   const text = `the access of ${who} in ${w.name(namespaces.join(', '))}${on} (${why}) ${ENDS[end]}, after ${count}`;
   const closed = notice('closed', text, `audit --proposal ${proposal}`, { ...data, end, uses: useCount }, namespaces);
   return [...uses, [key, closed]];

@@ -28,7 +28,7 @@ export class Receivers {
     this.#deps = deps;
   }
 
-  /** Greets nobody: a receiver that an earlier release has served must not get a new kind of message unasked. */
+  /** Sends no test message, because only a receiver that is added to a running node is known to be new. */
   start(): void {
     this.#use(this.#readIfChanged() ?? this.#deps.config.notify, false);
     this.#timer = setInterval(() => this.#reload(), RELOAD_EVERY_MS);

@@ -1,4 +1,5 @@
 import { dirname, join } from 'node:path';
+import { counted } from '../codec/english.ts';
 import { signBytes } from '../vote-formats.ts';
 import { nativeBackend } from '../crypto/index.ts';
 import { ChainError } from '../errors/chain-error.ts';
@@ -62,7 +63,7 @@ export async function runFsck(options: FsckOptions): Promise<number> {
     if (options.output === 'json') console.log(JSON.stringify({ ...summary, problems: findings }));
     else
       console.log(
-        `${summary.lacks === undefined ? '' : `heights ${summary.lacks.from} to ${summary.lacks.to} are missing; the running node fetches them\n`}${summary.ok ? 'no problems' : `${findings.length} ${findings.length === 1 ? 'problem' : 'problems'}`}: height ${summary.height}, ${summary.logSize} leaves, log root ${summary.logRoot ?? '-'}, state root ${summary.stateRoot ?? '-'}`,
+        `${summary.lacks === undefined ? '' : `heights ${summary.lacks.from} to ${summary.lacks.to} are missing; the running node fetches them\n`}${summary.ok ? 'no problems' : counted(findings.length, 'problem')}: height ${summary.height}, ${summary.logSize} leaves, log root ${summary.logRoot ?? '-'}, state root ${summary.stateRoot ?? '-'}`,
       );
     return summary.ok ? 0 : 1;
   } finally {

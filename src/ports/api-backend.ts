@@ -94,9 +94,9 @@ export interface NodeStatus {
     readonly askedSinceMs: number | null;
     /** The addresses that have called its webhook in the last hour. Only a node in a pod reports them, because the members of other companies can read this. */
     readonly callers?: readonly string[];
-    /** Those that the webhook of this node keeps refusing. Earlier releases do not report them. */
+    /** Those that the webhook of this node keeps refusing. */
     readonly refusedControllers?: readonly RefusedController[];
-    /** Absent with mutual TLS, and in earlier releases. */
+    /** Absent with mutual TLS. */
     readonly pathSecret?: PathSecretStatus;
     readonly hasKey: boolean;
     /** `observing` as a sentence, for the released plugin. */
@@ -112,7 +112,6 @@ export interface NodeStatus {
   readonly store: StoreStatus | null;
   /** Null if the file system does not answer. */
   readonly volume: VolumeStatus | null;
-  /** Absent before 0.6.0. */
   readonly receivers?: ReceiversStatus;
 }
 
@@ -132,7 +131,7 @@ export interface VolumeStatus {
   readonly fullInMs: number | null;
   /** The Kubernetes users with the most writes, from a sample of the records. */
   readonly writers: readonly { readonly user: string; readonly percent: number }[];
-  /** Those whose writes take the most bytes; an estimate. Absent before 0.5.0. */
+  /** Those whose writes take the most bytes; an estimate. */
   readonly writersByBytes?: VolumeStatus['writers'];
   readonly lastBackupMs: number | null;
   /** Each with its remedy. */

@@ -34,6 +34,8 @@ import { TxCache } from './tx-cache.ts';
 import type { DecodedTransaction } from '../ledger/transaction.ts';
 import { configKinds, runDueTransitions } from './kinds.ts';
 
+export { checkRules } from './admit-tx.ts';
+
 export type { LastBlock };
 
 export interface ApplicationOptions {

@@ -131,3 +131,8 @@ export const SINCE_VERSION = {
   /** Observers report a lost field, an object that was deleted unseen, and a gate that went back to one entry or an old secret. */
   stricterFindings: 12,
 } as const;
+
+/** The rules of the last release. A chain with older rules can only be read, exported, verified, backed up and voted to newer ones. */
+export const APP_VERSION_OLDEST_SERVED = 11;
+
+export const isServed = (appVersion: number): boolean => appVersion >= APP_VERSION_OLDEST_SERVED;

@@ -16,7 +16,6 @@ const STEPS_PER_EXCLUSION = 16;
 
 const settings: ExclusionSettings = {
   nodeAgents: ['kwok'],
-  chainService: { namespace: 'chain', names: ['https:api:443'] },
   operators: [
     { user: 'cni', operations: ['UPDATE'], group: '', resources: ['nodes', 'pods/status', 'nodes'], reason: 'network' },
     { user: 'cni', operations: ['CREATE', 'DELETE'], group: 'example.com', resources: ['blocks'], reason: 'addresses' },

@@ -23,7 +23,6 @@ const ledger = new ScriptedLedger();
 /** The configuration and the server get the same exclusions. */
 const exclusions = {
   nodeAgents: ['kwok'],
-  chainService: { namespace: 'default', names: ['https:chain-api:443'] },
 };
 /** A vote exempted these writes. */
 const agent = 'system:serviceaccount:storage:agent';

@@ -2,6 +2,7 @@
 // and what to do next, and the same facts as `causes` for programs. The other files of this directory provide the
 // individual lines.
 
+import { counted } from '../../src/codec/english.ts';
 import { isEviction } from '../../src/change/index.ts';
 import { boundDigest } from '../../src/codec/change-digest.ts';
 import { changeTitle } from '../../src/codec/change-title.ts';
@@ -9,12 +10,12 @@ import { registry } from '../../src/errors/registry.ts';
 import { shellWord } from '../../src/errors/shell-word.ts';
 import { totalForPrograms } from '../../src/governance/progress/progress.ts';
 import { progressText } from '../../src/governance/progress/text.ts';
-import { isServed } from '../../src/ledger/app-version.ts';
+import { isServed } from '../../src/types/rules.ts';
 import type { Proposal } from '../../src/modules/proposals/types.ts';
 import type { Count, Refused, Sender } from '../../src/ports/admission-ledger.ts';
 import type { ChangeAttestation, ChangeAttributes } from '../../src/types/change.ts';
 import type { Answer, Cause } from '../answer.ts';
-import { annotationsOf, cause, FORBIDDEN, linesOf, plural, refusal, TOO_MANY } from '../messages.ts';
+import { annotationsOf, cause, FORBIDDEN, linesOf, refusal, TOO_MANY } from '../messages.ts';
 import { accessLine, breakGlassLine } from './emergency-line.ts';
 import { exemptionHint } from './exemption-hint.ts';
 import { headline } from './headline.ts';
@@ -134,5 +135,5 @@ function proposalCauses(
 function missingText(count: Count): string {
   const { given, needed } = totalForPrograms(count);
   const required = count.missingOrgs.length === 0 ? '' : `, required: ${count.missingOrgs.join(', ')}`;
-  return `${given} of ${plural(needed, 'approval')}${required}`;
+  return `${given} of ${counted(needed, 'approval')}${required}`;
 }

@@ -1,3 +1,4 @@
+import { counted } from '../../src/codec/english.ts';
 import { DEFAULT_REPLICAS, attestedReplicas, verbOf } from '../../src/change/index.ts';
 import { shellWord } from '../../src/errors/shell-word.ts';
 import { visibleText } from '../../src/codec/visible-text.ts';
@@ -6,7 +7,6 @@ import { isGuardedSecret, isPermitted, USUAL_RESOURCES } from '../../src/governa
 import type { Obstacle } from '../../src/modules/emergency/types.ts';
 import type { OwnBreakGlass, Sender } from '../../src/ports/admission-ledger.ts';
 import type { AttestedChange, ChangeAttributes } from '../../src/types/change.ts';
-import { plural } from '../messages.ts';
 import { memberCommand } from './member-command.ts';
 
 const STATES: Readonly<Record<OwnBreakGlass['state'], string>> = {
@@ -43,7 +43,7 @@ export function breakGlassWarning(attributes: ChangeAttributes, sender: Sender |
     return visibleText(`${admitted}, which has now ended (0 changes left)${step}`);
   }
   const { usesLeft, leftMs } = sender.breakGlass;
-  return `${admitted}; ${plural(usesLeft, 'change')} and ${plural(Math.floor(leftMs / 60_000), 'minute')} left`;
+  return `${admitted}; ${counted(usesLeft, 'change')} and ${counted(Math.floor(leftMs / 60_000), 'minute')} left`;
 }
 
 function nextStep(attributes: ChangeAttributes, sender: Sender): string {

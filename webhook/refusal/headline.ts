@@ -1,9 +1,10 @@
+import { counted } from '../../src/codec/english.ts';
 import { shortensGracePeriod, verbOf } from '../../src/change/index.ts';
 import { totalOf } from '../../src/governance/progress/progress.ts';
 import { stopText } from '../../src/governance/progress/stop.ts';
 import type { Refused } from '../../src/ports/admission-ledger.ts';
 import type { ChangeAttributes } from '../../src/types/change.ts';
-import { brakeText, plural } from '../messages.ts';
+import { brakeText } from '../messages.ts';
 import { obstacleText } from './window-lines.ts';
 
 const OPERATIONS = { CREATE: 'creating', UPDATE: 'changing', DELETE: 'deleting', CONNECT: 'connecting to' } as const;
@@ -64,5 +65,5 @@ function verdictOf({ code, proposal, counts, brake, leaseMs }: Refused, attribut
   // There are enough approvals, but the proposal still waits for something else.
   if (missing === 0) return 'is not approved yet';
   const hasSome = counts.some(({ progress }) => totalOf(progress).given > 0);
-  return `needs ${plural(missing, hasSome ? 'more approval' : 'approval')}`;
+  return `needs ${counted(missing, hasSome ? 'more approval' : 'approval')}`;
 }

@@ -1,3 +1,4 @@
+import { allOf, someOf } from '../../src/codec/english.ts';
 import { mayBeDebugCopy, repeatsDifferently } from '../../src/change/index.ts';
 import { registry } from '../../src/errors/registry.ts';
 import { awaitsClaim, isSamePerson, type Person } from '../../src/governance/author.ts';
@@ -83,14 +84,14 @@ function awaitedText(progress: readonly Progress[], sender: Sender | undefined):
   const { awaited, missing } = unmet;
   if (awaited.length < missing) return undefined;
   const others = awaited.filter((person) => !(sender && isSamePerson(sender, person))).map(({ member }) => member);
-  if (others.length === awaited.length) return someOf(missing, others);
-  return missing === 1 ? 'you' : `you and ${someOf(missing - 1, others)}`;
+  if (others.length === awaited.length) return enoughOf(missing, others);
+  return missing === 1 ? 'you' : `you and ${enoughOf(missing - 1, others)}`;
 }
 
-function someOf(count: number, names: readonly string[]): string {
-  const more = names.length > NAMED_MAX ? ` and ${names.length - NAMED_MAX} more` : '';
-  if (count === names.length && more === '') return names.join(' and ');
-  return `${count === 1 ? 'one' : count} of ${names.slice(0, NAMED_MAX).join(', ')}${more}`;
+function enoughOf(count: number, names: readonly string[]): string {
+  const isShort = names.length <= NAMED_MAX;
+  if (count === names.length && isShort) return allOf(names);
+  return `${count === 1 ? 'one' : count} of ${isShort ? names.join(', ') : someOf(names, NAMED_MAX)}`;
 }
 
 /** `isObvious`: people repeat their command anyway. */

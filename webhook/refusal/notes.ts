@@ -1,3 +1,4 @@
+import { someOf } from '../../src/codec/english.ts';
 import { hasRandomSuffix } from '../../src/change/index.ts';
 import type { Proposal } from '../../src/modules/proposals/types.ts';
 import type { Refused, Sender } from '../../src/ports/admission-ledger.ts';
@@ -62,6 +63,5 @@ function nearApprovalLine(proposal: number, paths: readonly string[] | undefined
   if (paths === undefined) return `${approved} for a different change: kubectl chain show proposal/${proposal}`;
   if (paths.length === 0)
     return `${approved} its voters reviewed the change against a different version of the object.`;
-  const more = paths.length > NAMED_PATHS_MAX ? ` and ${paths.length - NAMED_PATHS_MAX} more` : '';
-  return `${approved} this request differs from it in ${paths.slice(0, NAMED_PATHS_MAX).join(', ')}${more}`;
+  return `${approved} this request differs from it in ${someOf(paths, NAMED_PATHS_MAX)}`;
 }

@@ -1,3 +1,4 @@
+import { allOf, counted } from '../../src/codec/english.ts';
 import { visibleText } from '../../src/codec/visible-text.ts';
 import { currentVotes } from '../../src/governance/progress/later-votes.ts';
 import type { Proposal } from '../../src/modules/proposals/types.ts';
@@ -22,11 +23,9 @@ export function reviewLines(proposal: Proposal, isCurrent: boolean): readonly st
   });
   const more = [
     ...(rejections.length > lines.length ? [`${rejections.length} rejections`] : []),
-    ...(comments.length > 0 ? [`${comments.length} comment${comments.length === 1 ? '' : 's'}`] : []),
+    ...(comments.length > 0 ? [counted(comments.length, 'comment')] : []),
   ];
   const all =
-    more.length === 0
-      ? lines
-      : [...lines, `proposal/${id} has ${more.join(' and ')}: kubectl chain show proposal/${id}`];
+    more.length === 0 ? lines : [...lines, `proposal/${id} has ${allOf(more)}: kubectl chain show proposal/${id}`];
   return all.length === 0 ? [] : [all.join('; ')];
 }

@@ -3,7 +3,7 @@ import type { Step } from './step.ts';
 
 /**
  * A configuration before edition 5 sends the writes of a starting API server to the gate, and a refusal would end that server. What no policy stops is
- * still decided, because a webhook of an earlier release waits for this one's attestation.
+ * still decided, because the other webhooks of such a gate wait for this one's attestation.
  */
 export const bootstrap: Step = ({ review: { change, isBootstrap }, deadlineMs }, { ledger, records }) => {
   if (change === undefined || !isBootstrap) return undefined;

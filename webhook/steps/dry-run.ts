@@ -1,9 +1,10 @@
+import { counted } from '../../src/codec/english.ts';
 import type { AttestedChange } from '../../src/change/index.ts';
 import { changeTitle } from '../../src/codec/change-title.ts';
 import { basisOfUse, grantText, reviewedAs } from '../../src/governance/basis.ts';
 import type { AdmissionLedger, Evaluation } from '../../src/ports/admission-ledger.ts';
 import type { Answer } from '../answer.ts';
-import { brakeText, plural, warningsOf } from '../messages.ts';
+import { brakeText, warningsOf } from '../messages.ts';
 import { commandsOf, stateText } from '../refusal/next-steps.ts';
 import { obstacleText, restrictionLines } from '../refusal/window-lines.ts';
 import type { Step } from './step.ts';
@@ -87,7 +88,7 @@ function answerOf(evaluation: Evaluation, change: AttestedChange, ledger: Admiss
       const needs =
         proposal !== null && obstacle !== undefined
           ? `${obstacleText(proposal, obstacle, attributes)} (${obstacle})`
-          : `needs ${plural(approvals, 'approval')} (${policies.join(', ')})`;
+          : `needs ${counted(approvals, 'approval')} (${policies.join(', ')})`;
       return {
         outcome: 'dry-run',
         warnings: [`kubectl-chain: ${changeTitle(attributes)} ${needs}: ${next}`, ...warned],

@@ -47,16 +47,6 @@ export interface ExclusionSettings {
   readonly edition?: number;
   /** Users that act as the kubelet of every node (kwok); none in production. */
   readonly nodeAgents?: readonly string[];
-  /** Service of the chain's query API: a request to it through the API server's proxy must not need a decision of the chain. */
-  readonly chainService?: { readonly namespace: string; readonly names: readonly string[] };
-  /** Objects that the chain's own ServiceAccount maintains in the cluster, by exact name. */
-  readonly chainObjects?: readonly {
-    readonly user: string;
-    readonly group: string;
-    readonly resource: string;
-    readonly namespace: string;
-    readonly names: readonly string[];
-  }[];
   /** Writes that the committee has exempted for the operators of the cluster. */
   readonly operators?: readonly OperatorWrites[];
   /** The gate covers only these. Absent: the whole cluster. */
@@ -328,7 +318,7 @@ const FOURTH_EDITION: readonly Exclusion[] = [
 
 /** The list for an installation. It is in code, so that exceptions from the gate are reviewed like code. */
 export function exclusionsFor(settings: ExclusionSettings = {}): readonly Exclusion[] {
-  const { edition = EDITIONS[0], nodeAgents = [], chainService, chainObjects = [], operators = [] } = settings;
+  const { edition = EDITIONS[0], nodeAgents = [], operators = [] } = settings;
   const agents = nodeAgents.flatMap((user) => [
     none({ user }, ['UPDATE'], '', ['nodes/status', 'pods/status'], {
       where: addsNoOwner,
@@ -339,24 +329,8 @@ export function exclusionsFor(settings: ExclusionSettings = {}): readonly Exclus
       reason: 'plays the kubelet: last step of a deletion',
     }),
   ]);
-  const proxy = chainService
-    ? [
-        none(anyone, ['CONNECT'], '', ['services/proxy'], {
-          names: chainService.names,
-          namespaces: [chainService.namespace],
-          reason: 'reading the chain must not need a commit; its API checks every write itself',
-        }),
-      ]
-    : [];
-  const own = chainObjects.map(({ user, group, resource, namespace, names }) =>
-    none({ user }, ['CREATE', 'UPDATE'], group, [resource], {
-      names,
-      namespaces: [namespace],
-      reason: "the chain's own object",
-    }),
-  );
   const builtIn = EXCLUSIONS.filter(({ since = 1 }) => since <= edition);
-  return [...builtIn, ...agents, ...proxy, ...own, ...operators.flatMap(votedExclusions)];
+  return [...builtIn, ...agents, ...operators.flatMap(votedExclusions)];
 }
 
 /** What one entry of `operators` excludes. Installed gates are compared with this, so a role has no entries of later editions. */

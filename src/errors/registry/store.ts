@@ -102,11 +102,6 @@ export const storeErrors = {
     (p) => `no space left for the write-ahead log file ${p.file}`,
     `${MAKE_ROOM}, and start the node again. Until then the node signs nothing.`,
   ),
-  WAL_UNUSABLE: entry<{ condition: string; detail: string }>(
-    503,
-    (p) => `the write-ahead log is ${p.condition}: ${p.detail}`,
-    'The node follows the chain without signing. Wait until the current height is decided, or run chain-node restore. Never copy a write-ahead log from another node.',
-  ),
   WAL_TOO_LARGE: entry<{ bytes: number; bytesMax: number }>(
     500,
     (p) => `a write-ahead log entry has ${p.bytes} bytes; the limit is ${p.bytesMax}`,

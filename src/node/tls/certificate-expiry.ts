@@ -1,3 +1,4 @@
+import { counted } from '../../codec/english.ts';
 import { DAY_MS, type Condition } from '../../notify/conditions.ts';
 import { expiry } from '../../notify/expiry.ts';
 import { earliestExpiryMs } from '../../pki/read-certificate.ts';
@@ -70,7 +71,7 @@ export class CertificateExpiry {
     return this.ends().flatMap(([certificate, endMs]) => {
       const days = Math.ceil((endMs - this.#deps.now()) / DAY_MS);
       if (days > NOTICE_DAYS) return [];
-      const when = days > 0 ? `expires in ${days} ${days === 1 ? 'day' : 'days'}` : 'has expired';
+      const when = days > 0 ? `expires in ${counted(days, 'day')}` : 'has expired';
       return [{ certificate, endMs, text: `${names[certificate]} ${when} (${new Date(endMs).toISOString()})` }];
     });
   }

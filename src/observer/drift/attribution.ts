@@ -5,35 +5,31 @@ import type { JsonObject } from '../../types/json.ts';
 import type { StartVerdict } from './api-server-starts.ts';
 import { isBootstrapVersion } from './bootstrap-versions.ts';
 import type { Bypasses } from './bypasses.ts';
+import { FollowedObjects, keyOf, REMEMBERED_MS } from './followed-objects.ts';
 import { contentToRatify } from './found-content.ts';
 import { FoundObjects } from './found-objects.ts';
 import { isSound } from './judge.ts';
 import type { KnownObjects } from '../vanished/known-objects.ts';
 import type { MissingObject } from '../vanished/missing-object.ts';
 import { ReadProgress } from './read-progress.ts';
-import { RecentKeys } from './recent-keys.ts';
-import { timeSlicer } from '../../time-slicer.ts';
+import { RecentKeys } from '../recent-keys.ts';
+import { Rounds } from '../rounds.ts';
 import { revisionOf } from '../../kube/resource-version.ts';
 import type { ObjectSink } from '../watch/resource-watch.ts';
 import { ALL_NAMESPACES } from '../watch/watch-plan.ts';
 import type { ApiResource } from '../../kube/discovery.ts';
 import {
   nameKey,
-  TrackedObject,
+  type TrackedObject,
   uidOf,
   type FoundAt,
   type ObjectName,
   type ObjectVersion,
+  type Sighting,
   wasTerminating,
   type WatchedObject,
 } from './tracked-object.ts';
 import { VersionJudge, type Settled, type VersionDeps } from './version-judge.ts';
-
-/** How long deleted objects are remembered: longer than objects that were made from them wait. */
-const rememberedMs = 600_000;
-const judgeConcurrency = 16;
-/** A first list can have thousands of objects, and the webhook and consensus share this thread. */
-const sliceMs = 20;
 
 interface Deps extends Omit<VersionDeps, 'known' | 'lastJudged'> {
   /** The only ones that the gate covers; undefined: the whole cluster. */
@@ -59,47 +55,45 @@ interface Deps extends Omit<VersionDeps, 'known' | 'lastJudged'> {
 export class Attribution implements ObjectSink {
   readonly #deps: Deps;
   readonly #judge: VersionJudge;
-  /** Uids of objects that were judged and have gone, with the version up to which they were followed. */
-  readonly #gone = new RecentKeys<bigint>(rememberedMs);
-  readonly #uids = new Map<string, TrackedObject>();
-  readonly #objects = new Map<string, TrackedObject>();
-  /** Objects with versions that still wait to be judged. */
-  readonly #busy = new Map<string, TrackedObject>();
+  readonly #rounds: Rounds<[key: string, tracked: TrackedObject]>;
+  readonly #followed = new FollowedObjects();
   readonly #found: FoundObjects;
   /** Names of objects with findings. */
-  readonly #named = new RecentKeys(rememberedMs);
+  readonly #named = new RecentKeys(REMEMBERED_MS);
   readonly #progress = new ReadProgress();
   /** Time of the last complete list. */
   #listedMs = -Infinity;
   #watchChanges = 0;
   #compared = 0;
   #uncompared = 0;
-  #defect = '';
-  #working = false;
-  #again = false;
-  #isClosed = false;
 
   constructor(deps: Deps) {
-    const lastJudged = (uid: string): WatchedObject | undefined => this.#uids.get(uid)?.base?.values().next().value;
+    const lastJudged = (uid: string): WatchedObject | undefined =>
+      this.#followed.uids.get(uid)?.base?.values().next().value;
     this.#deps = deps;
-    this.#judge = new VersionJudge({ ...deps, known: (uid) => this.#known(uid), lastJudged }, this.#progress);
+    this.#judge = new VersionJudge({ ...deps, known: (uid) => this.#followed.known(uid), lastJudged }, this.#progress);
     this.#found = new FoundObjects((uid) => deps.acceptedThrough(uid) ?? 0n, deps.startVerdict);
-  }
-
-  #known(uid: string): 'judged' | 'waiting' | undefined {
-    const tracked = this.#uids.get(uid);
-    if (tracked === undefined) return this.#gone.has(uid) ? 'judged' : undefined;
-    return tracked.base === undefined ? 'waiting' : 'judged';
+    this.#rounds = new Rounds({
+      begin: () => {
+        if (deps.acceptedThrough() === undefined || deps.context() === undefined) return undefined;
+        this.#judge.beginRound();
+        return [...this.#followed.busy];
+      },
+      work: (next) => this.#work(...next),
+      // The next call of `evaluate` reports an error.
+      onEnd: () => void this.#judge.catchUp(() => this.evaluate().catch(() => undefined)),
+      now: () => deps.now(),
+    });
   }
 
   /** `compared` counts versions, `uncompared` those of which only the existence of a record could be checked. */
   get counts(): { readonly compared: number; readonly uncompared: number; readonly followed: number } {
-    return { compared: this.#compared, uncompared: this.#uncompared, followed: this.#objects.size };
+    return { compared: this.#compared, uncompared: this.#uncompared, followed: this.#followed.objects.size };
   }
 
   /** Why an object could not be judged in the last round, if the reason is an error in this binary; otherwise empty. The object still waits. */
   get defect(): string {
-    return this.#defect;
+    return this.#rounds.defect;
   }
 
   /** Counts the events after which an object may have gone without a watch showing it. */
@@ -109,15 +103,15 @@ export class Attribution implements ObjectSink {
 
   /** Whether a watch has shown the object, or its deletion is being judged or reported. */
   knows(uid: string): boolean {
-    return this.#uids.has(uid) || this.#found.hasDeletion(uid);
+    return this.#followed.uids.has(uid) || this.#found.hasDeletion(uid);
   }
 
   hasSeenGo(uid: string): boolean {
-    return this.#gone.has(uid);
+    return this.#followed.gone.has(uid);
   }
 
   followedNames(): Set<string> {
-    return new Set(this.#objects.values().map(({ name }) => nameKey(name)));
+    return new Set(this.#followed.objects.values().map(({ name }) => nameKey(name)));
   }
 
   /** The object should exist, and did not at this version of the cluster. */
@@ -127,12 +121,12 @@ export class Attribution implements ObjectSink {
     const object = {
       metadata: { name, ...(resource.namespaced && { namespace }), uid, resourceVersion, ownerReferences },
     };
-    const isUnseen = !this.#uids.has(uid);
-    const tracked = this.#track(resource, object);
+    const isUnseen = !this.#followed.uids.has(uid);
+    const tracked = this.#followed.track(resource, object);
     if (isUnseen) tracked.accept({ resource, object }, 0n);
     this.#listedMs = this.#deps.now();
     tracked.vanished(clusterVersion, this.#listedMs, { reportedAs, isUnseen });
-    if (tracked.waiting.length > 0) this.#busy.set(keyOf(resource, uid), tracked);
+    if (tracked.waiting.length > 0) this.#followed.busy.set(keyOf(resource, uid), tracked);
   }
 
   /** Each problem, oldest first, with the version of the cluster up to which a vote must accept objects to accept it. */
@@ -142,11 +136,7 @@ export class Attribution implements ObjectSink {
 
   /** The oldest version that still waits to be judged. */
   get oldestWaiting(): bigint | undefined {
-    let oldest: bigint | undefined;
-    for (const { waiting } of this.#busy.values())
-      for (const { resourceVersion } of waiting)
-        if (oldest === undefined || resourceVersion < oldest) oldest = resourceVersion;
-    return oldest;
+    return this.#followed.oldestWaiting;
   }
 
   /** True once everything from the first lists has been judged. */
@@ -160,7 +150,7 @@ export class Attribution implements ObjectSink {
    */
   hasJudged(untilMs: number): boolean {
     const until = Math.max(untilMs, this.#listedMs);
-    return ![...this.#busy.values()].some(({ waiting }) => waiting.some(({ seenMs }) => seenMs <= until));
+    return ![...this.#followed.busy.values()].some(({ waiting }) => waiting.some(({ seenMs }) => seenMs <= until));
   }
 
   /**
@@ -175,7 +165,7 @@ export class Attribution implements ObjectSink {
     const named = revisionOf(resourceVersion);
     if (named === undefined) return true;
     const isRead = followed > 0 && this.#progress.isReadTo(place, named);
-    const tracked = this.#uids.get(uid);
+    const tracked = this.#followed.uids.get(uid);
     return isRead && (tracked?.waiting.length ?? 0) === 0 && !this.#found.isPending(tracked?.problem);
   }
 
@@ -219,11 +209,11 @@ export class Attribution implements ObjectSink {
       const isOld = isNew && !this.#deps.observed.isFound(uidOf(object));
       this.#saw(resource, object, { content: null, isDeleted: false, isComplete: false, isOld });
     }
-    for (const [key, tracked] of this.#objects) {
-      if (!this.#isIn(resource, scope, tracked.name) || there.has(key)) continue;
+    for (const [key, tracked] of this.#followed.objects) {
+      if (!this.#progress.isIn(resource, scope, tracked.name) || there.has(key)) continue;
       if (resource.namespaced && !matchesAnyGlob(namespaces, tracked.name.namespace)) continue;
       tracked.vanished(listVersion, this.#deps.now());
-      if (tracked.waiting.length > 0) this.#busy.set(key, tracked);
+      if (tracked.waiting.length > 0) this.#followed.busy.set(key, tracked);
     }
   }
 
@@ -236,7 +226,10 @@ export class Attribution implements ObjectSink {
   willWatch(resource: ApiResource, scope = ALL_NAMESPACES): void {
     this.#progress.expect(resource, scope);
     const baseline = isObservedOnly(resource.group) ? this.#deps.observed.baseline.load(resource) : undefined;
-    for (const object of baseline ?? []) this.#accept(resource, object);
+    for (const object of baseline ?? []) {
+      const resourceVersion = revisionOf(textAt(object, 'metadata', 'resourceVersion')) ?? -1n;
+      this.#followed.track(resource, object).accept({ resource, object }, resourceVersion);
+    }
   }
 
   readTo(resource: ApiResource, resourceVersion: bigint, scope = ALL_NAMESPACES): void {
@@ -249,52 +242,24 @@ export class Attribution implements ObjectSink {
   }
 
   hasProblem(resource: ApiResource, scope = ALL_NAMESPACES): boolean {
-    return this.problems().some((object) => this.#isIn(resource, scope, object));
+    return this.problems().some((object) => this.#progress.isIn(resource, scope, object));
   }
 
   /** Forgets the objects that no watch follows any more, as a restart would. */
   stopped(resource: ApiResource, scope = ALL_NAMESPACES, isCompared?: (namespace: string) => boolean): void {
-    const isLeft = (name: ObjectName): boolean => this.#isIn(resource, scope, name) && !isCompared?.(name.namespace);
-    for (const [key, tracked] of this.#objects) if (isLeft(tracked.name)) this.#forget(key, tracked);
+    const isLeft = (name: ObjectName): boolean =>
+      this.#progress.isIn(resource, scope, name) && !isCompared?.(name.namespace);
+    for (const [key, tracked] of this.#followed.objects) if (isLeft(tracked.name)) this.#forget(key, tracked);
     this.#found.dropPending(isLeft);
     this.#progress.stopped(resource, scope);
   }
 
   isReported(resource: ApiResource, scope: string): boolean {
-    const isIn = (name: ObjectName): boolean => this.#isIn(resource, scope, name);
-    return !this.#busy.values().some(({ name }) => isIn(name)) && !this.#found.hasUnreported(isIn);
+    const isIn = (name: ObjectName): boolean => this.#progress.isIn(resource, scope, name);
+    return !this.#followed.busy.values().some(({ name }) => isIn(name)) && !this.#found.hasUnreported(isIn);
   }
 
-  /** Whether the object belongs to this watch. */
-  #isIn(watched: ApiResource, scope: string, { group, resource, namespace }: ObjectName): boolean {
-    return (
-      resource === watched.resource && group === watched.group && this.#progress.scopeOf(watched, namespace) === scope
-    );
-  }
-
-  #accept(resource: ApiResource, object: JsonObject): void {
-    const tracked = this.#track(resource, object);
-    tracked.accept({ resource, object }, revisionOf(textAt(object, 'metadata', 'resourceVersion')) ?? -1n);
-  }
-
-  #track(resource: ApiResource, object: JsonObject): TrackedObject {
-    const key = keyOf(resource, uidOf(object));
-    const tracked = this.#objects.get(key) ?? new TrackedObject(resource, object);
-    this.#objects.set(key, tracked);
-    this.#uids.set(tracked.uid, tracked);
-    return tracked;
-  }
-
-  #saw(
-    resource: ApiResource,
-    object: JsonObject,
-    state: {
-      readonly content: string | null;
-      readonly isDeleted: boolean;
-      readonly isComplete: boolean;
-      readonly isOld: boolean;
-    },
-  ): void {
+  #saw(resource: ApiResource, object: JsonObject, state: Omit<Sighting, 'isOnlyVersion' | 'nowMs'>): void {
     const uid = uidOf(object);
     const resourceVersion = revisionOf(textAt(object, 'metadata', 'resourceVersion'));
     if (uid === '' || resourceVersion === undefined) return;
@@ -302,9 +267,9 @@ export class Attribution implements ObjectSink {
     const namespace = textAt(object, 'metadata', 'namespace');
     if (!isGated(this.#deps.namespaces(), { group, resource: plural, namespace })) return;
     // The watch of another served version can lag: what it shows of an object that has gone is no creation.
-    const isPast = !this.#uids.has(uid) && resourceVersion <= (this.#gone.get(uid) ?? -1n);
+    const isPast = !this.#followed.uids.has(uid) && resourceVersion <= (this.#followed.gone.get(uid) ?? -1n);
     const isComplete = state.isComplete && !isPast;
-    const tracked = this.#track(resource, object);
+    const tracked = this.#followed.track(resource, object);
     const isOnlyVersion = (this.#progress.versionsOf(tracked.name) ?? 0) <= 1;
     tracked.saw(
       resourceVersion,
@@ -312,13 +277,13 @@ export class Attribution implements ObjectSink {
       { ...state, isComplete, isOnlyVersion, nowMs: this.#deps.now() },
     );
     if (tracked.waiting.length === 0) return;
-    this.#busy.set(keyOf(resource, uid), tracked);
+    this.#followed.busy.set(keyOf(resource, uid), tracked);
     if (!state.isDeleted && !isPast && !isTerminating(object)) this.#deps.inventory?.saw({ resource, object });
   }
 
   /** An object that had no problem has lacked a record since this version of the cluster. The caller repeats this while it is so. */
   reject(uid: string, resourceVersion: bigint, lastAccepted: JsonObject | null): void {
-    const tracked = this.#uids.get(uid);
+    const tracked = this.#followed.uids.get(uid);
     const shown = tracked?.base?.values().next().value;
     if (tracked === undefined || shown === undefined || tracked.problem !== undefined || tracked.waiting.length > 0)
       return;
@@ -332,45 +297,16 @@ export class Attribution implements ObjectSink {
   }
 
   /** Judges the waiting versions. Versions without an answer yet stay in the queue. */
-  async evaluate(): Promise<void> {
-    this.#again = true;
-    if (this.#working) return;
-    this.#working = true;
-    try {
-      while (this.#again) {
-        this.#again = false;
-        await this.#round();
-        // After each round: while rounds are slower than new calls, this loop never ends. The next call reports an error.
-        void this.#judge.catchUp(() => this.evaluate().catch(() => undefined));
-      }
-    } finally {
-      this.#working = false;
-    }
+  evaluate(): Promise<void> {
+    return this.#rounds.run();
   }
 
-  /** No further object is judged, also in a round that is under way. */
   close(): void {
-    this.#isClosed = true;
-  }
-
-  async #round(): Promise<void> {
-    if (this.#deps.acceptedThrough() === undefined || this.#deps.context() === undefined) return;
-    this.#judge.beginRound();
-    const queue = [...this.#busy];
-    let defect = '';
-    const yieldIfDue = timeSlicer(sliceMs, this.#deps.now);
-    const work = async (): Promise<void> => {
-      for (let next = queue.shift(); next !== undefined; next = queue.shift()) {
-        await this.#work(...next).catch((error: Error) => (defect = error.message));
-        if (queue.length > 0) await yieldIfDue();
-      }
-    };
-    await Promise.all(Array.from({ length: judgeConcurrency }, work));
-    this.#defect = defect;
+    this.#rounds.close();
   }
 
   async #work(key: string, tracked: TrackedObject): Promise<void> {
-    if (this.#isClosed || this.#objects.get(key) !== tracked) return;
+    if (this.#followed.objects.get(key) !== tracked) return;
     const accepted = this.#deps.acceptedThrough(tracked.uid);
     if (accepted === undefined) return;
     // A vote has accepted what was found: from now on the object has to stay like that.
@@ -382,11 +318,11 @@ export class Attribution implements ObjectSink {
           : await this.#verdict(tracked, version);
       if (judgement === 'wait') return;
       const snapshots = isSound(judgement) ? undefined : await this.#deps.bypasses?.add(tracked, version, judgement);
-      if (this.#objects.get(key) !== tracked) return;
+      if (this.#followed.objects.get(key) !== tracked) return;
       tracked.waiting = tracked.waiting.filter((other) => other !== version);
       this.#settle(key, tracked, version, judgement, snapshots);
     }
-    if (this.#busy.get(key) === tracked && tracked.waiting.length === 0) this.#busy.delete(key);
+    if (this.#followed.busy.get(key) === tracked && tracked.waiting.length === 0) this.#followed.busy.delete(key);
   }
 
   /** A recorded write that keeps bypassed content keeps the problem too. After a restart, it is found again. */
@@ -445,11 +381,8 @@ export class Attribution implements ObjectSink {
 
   #forget(key: string, tracked: TrackedObject, through = tracked.last): void {
     if (tracked.problem !== undefined) this.#found.keepPast(tracked.problem);
-    this.#objects.delete(key);
-    this.#busy.delete(key);
     this.#found.setPresent(key, undefined);
-    this.#uids.delete(tracked.uid);
-    if (tracked.base !== undefined) this.#gone.add(tracked.uid, this.#deps.now(), through);
+    this.#followed.forget(key, tracked, this.#deps.now(), through);
   }
 
   #saveBaseline(tracked: TrackedObject, version: ObjectVersion): void {
@@ -463,8 +396,4 @@ export class Attribution implements ObjectSink {
     const accepted = this.#deps.acceptedThrough(problem?.object.uid) ?? 0n;
     return problem === undefined || problem.at <= accepted || resourceVersion <= accepted;
   }
-}
-
-function keyOf(resource: ApiResource, uid: string): string {
-  return `${resource.group}/${resource.resource}/${uid}`;
 }

@@ -81,7 +81,7 @@ export class ListedVersions {
     const hash = finding.snapshots?.find((one) => one.object === at && one.side === 'after' && isAgreed(one.by))?.body;
     const body = hash ? await findBody(hash) : undefined;
     if (body !== undefined) return followsFromSnapshot(judging, tracked, version, body);
-    // Before rules 10, a finding has no content.
+    // A finding that was opened under old rules has no content.
     return content === undefined && older.isUnchangedSince(version, listed.reportedMs ?? finding.openedMs);
   }
 

@@ -44,6 +44,11 @@ export class ReadProgress {
     return this.#watches.get(keyOf(resource))?.get(resource.version)?.has(namespace) ? namespace : ALL_NAMESPACES;
   }
 
+  /** Whether the object belongs to this watch. */
+  isIn(watched: ApiResource, scope: string, { group, resource, namespace }: ObjectName): boolean {
+    return resource === watched.resource && group === watched.group && this.scopeOf(watched, namespace) === scope;
+  }
+
   /** Whether the last list is newer than this version, so that an object of that time may never have been seen. */
   mayHaveMissed(place: Place, resourceVersion: bigint): boolean {
     return this.#at(place).some(({ listedAt }) => listedAt > resourceVersion);

@@ -57,6 +57,16 @@ export interface FoundAt {
   readonly isBootstrap: boolean;
 }
 
+/** How and when a version of an object was seen. */
+export interface Sighting {
+  readonly content: string | null;
+  readonly isDeleted: boolean;
+  readonly isComplete: boolean;
+  readonly isOnlyVersion: boolean;
+  readonly isOld: boolean;
+  readonly nowMs: number;
+}
+
 /** The state of one object: the last judged version, and the waiting ones. */
 export class TrackedObject {
   readonly name: ObjectName;
@@ -82,18 +92,7 @@ export class TrackedObject {
    * Equal `content` means that nothing changed but status and bookkeeping; null if that is not known. `isOnlyVersion`:
    * no other served version could show a difference.
    */
-  saw(
-    resourceVersion: bigint,
-    shown: WatchedObject,
-    state: {
-      readonly content: string | null;
-      readonly isDeleted: boolean;
-      readonly isComplete: boolean;
-      readonly isOnlyVersion: boolean;
-      readonly isOld: boolean;
-      readonly nowMs: number;
-    },
-  ): void {
+  saw(resourceVersion: bigint, shown: WatchedObject, state: Sighting): void {
     const { version } = shown.resource;
     const known = this.waiting.find((waits) => waits.resourceVersion === resourceVersion);
     if (known !== undefined) known.objects.set(version, shown);

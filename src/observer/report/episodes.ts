@@ -57,7 +57,7 @@ export function episodesOf(problem: Problem, view: ChainView): readonly Episode[
 /** Whether the finding still takes new objects: its last one is recent, or came through an opening of the gate that is still there. */
 function isOngoing({ objects }: Finding, { open, nowMs }: ChainView): boolean {
   const lastMs = objects.at(-1)?.reportedMs;
-  // Earlier rules keep no times, and allow only one open episode.
+  // A finding that was opened under old rules has no times.
   if (lastMs === undefined || nowMs - lastMs < QUIET_MS) return true;
   return open.some(({ kind, state, openedMs }) => kind === 'webhook' && state === 'CONFIRMED' && openedMs <= lastMs);
 }

@@ -192,7 +192,7 @@ export class EngineSwitch implements Ordering {
     return this.#isEmbedded ? this.#embedded : this.#external;
   }
 
-  /** Not on a chain that never moved: older binaries do not know the frame. */
+  /** A chain that has never changed its engine needs no announcements. */
   get #announces(): boolean {
     return this.#phase !== 'stopped' && this.#context.app.enginePeriods().length > 1;
   }

@@ -1,22 +1,11 @@
-import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { openDatabase } from '../../../src/db/index.ts';
-import { mayRun, type Holder } from '../../../src/db/lmdb/lock-holder.ts';
 import { chain, opened, temporaryFolder } from './fixture.ts';
 
-const holderOf = (dir: string): Holder => JSON.parse(readFileSync(join(dir, 'lock'), 'utf8')) as Holder;
-
-describe('P9: a release without the lock of the kernel', () => {
-  test('finds the holder in the file that it knows', async () => {
-    const dir = temporaryFolder();
-    await opened(dir);
-    const text = expect.any(String) as string;
-    expect(holderOf(dir)).toMatchObject({ pid: process.pid, host: hostname(), started: text, token: text });
-    expect(mayRun(holderOf(dir))).toBe(true);
-  });
-
+describe('a holder that the kernel cannot answer for', () => {
   test.each([
     ['that runs', { pid: process.ppid, host: hostname() }],
     ['on another host, where nobody can check', { pid: 999_999_999, host: 'elsewhere' }],

@@ -185,7 +185,7 @@ describe('a change that lacks votes', () => {
       (await ask(scaled(), answering({ ...refused, otherApproved: 5, differences }))).status.message as string;
     const stamp = '/metadata/annotations/example.com~1at';
     expect(await near([stamp])).not.toContain('exclude');
-    expect(await near([stamp, '/spec/image'])).toMatch(/differs from it in \S+, \/spec\/image$/m);
+    expect(await near([stamp, '/spec/image'])).toMatch(/differs from it in \S+ and \/spec\/image$/m);
     expect(await near([])).toContain('its voters reviewed the change against a different version of the object');
   });
 

@@ -1,3 +1,4 @@
+import { someOf } from '../../../codec/english.ts';
 import { at, excludedWrites, listAt, textAt } from '../../../change/index.ts';
 import { enforcesTemplates } from '../../../governance/match.ts';
 import type { Policy } from '../../../governance/policy.ts';
@@ -72,8 +73,7 @@ function creationProblem(
     if (fewest === undefined || differences.length < fewest.length) fewest = differences;
   }
   if (fewest === undefined) return `no approved or adopted workload asks for this ${write.resource.kind}`;
-  const more = fewest.length - DIFFERENCES_SHOWN_MAX;
-  const shown = fewest.slice(0, DIFFERENCES_SHOWN_MAX).join(', ') + (more > 0 ? ` and ${more} more` : '');
+  const shown = someOf(fewest, DIFFERENCES_SHOWN_MAX);
   return `this ${write.resource.kind} differs from its template in ${shown}; what a mutator changes belongs in the policy's \`mutations\``;
 }
 

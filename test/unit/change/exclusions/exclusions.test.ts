@@ -317,47 +317,10 @@ describe('changes that bypass the gate, and similar ones that do not', () => {
     }
   }); // prettier-ignore
 
-  it("a node agent, the chain's own objects and the proxy of its API bypass it only if they are configured", () => {
+  it('a node agent bypasses it only if it is configured', () => {
     const kwok = by('kwok', update('nodes', node('n1'), undefined, 'status'));
-    const read = by(
-      'alice',
-      review(
-        'CONNECT',
-        {
-          resource: 'services',
-          kind: 'ServiceProxyOptions',
-          sub: 'proxy',
-          name: 'https:chain-api:443',
-          namespace: 'kubectl-chain',
-        },
-        { object: { kind: 'ServiceProxyOptions', path: '/' } },
-      ),
-    );
-    const own = by(
-      'system:serviceaccount:kubectl-chain:chain-node',
-      create('secrets', objectOf('Secret', { name: 'chain-tls', namespace: 'kubectl-chain' })),
-    );
-    const configured = exclusionsFor({
-      nodeAgents: ['kwok'],
-      chainService: { namespace: 'kubectl-chain', names: ['https:chain-api:443'] },
-      chainObjects: [
-        {
-          user: 'system:serviceaccount:kubectl-chain:chain-node',
-          group: '',
-          resource: 'secrets',
-          namespace: 'kubectl-chain',
-          names: ['chain-tls'],
-        },
-      ],
-    });
-    for (const built of [kwok, read, own]) {
-      expect(reasonFor(built)).toBeUndefined();
-      expect(reasonFor(built, configured)).toBeDefined();
-    }
-    const other = clone(own);
-    other['request'].name = 'other';
-    other['request'].object.metadata.name = 'other';
-    expect(reasonFor(other, configured)).toBeUndefined();
+    expect(reasonFor(kwok)).toBeUndefined();
+    expect(reasonFor(kwok, exclusionsFor({ nodeAgents: ['kwok'] }))).toBeDefined();
   });
 
   it('no entry is for an actor alone: each names operations and resources, and has a reason', () => {
@@ -585,7 +548,21 @@ describe('the webhook configuration', () => {
   it.each(["x' || true || 'x", 'a,b', 'a;b', 'a|b', 'a=b', 'a b', '*'])(
     'the configured name %s cannot change an expression',
     (name) => {
-      for (const settings of [{ nodeAgents: [name] }, { chainService: { namespace: 'chain', names: [name] } }])
+      for (const settings of [
+        { nodeAgents: [name] },
+        {
+          operators: [
+            {
+              user: 'csi',
+              operations: ['UPDATE'] as const,
+              group: '',
+              resources: ['configmaps'],
+              names: [name],
+              reason: 'state',
+            },
+          ],
+        },
+      ])
         expect(() => gateConditions(settings)).toThrow('cannot be excluded');
     },
   );

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { OwnTransactions } from '../../../../src/replica/signing/own-transactions.ts';
-import { checkRules } from '../../../../src/state-machine/admit-tx.ts';
+import { checkRules } from '../../../../src/state-machine/application.ts';
 import type { Hash } from '../../../../src/types/brand.ts';
 import { quietLogger } from '../../../sim/world/quiet.ts';
 import { signerOf, validatorOf } from '../../state-machine/test-chain.ts';
