@@ -34,7 +34,7 @@ export interface Method extends ApplyFlags {
 /** The field managers of controllers and tools that always take over the fields of others. */
 const FORCING = ['kustomize-controller', 'helm-controller', ARGO_MANAGER, 'Terraform'];
 
-const forcedBy = (fieldManager: string) => ({ serverSide: true, forceConflicts: true, fieldManager });
+export const forcedBy = (fieldManager: string) => ({ serverSide: true, forceConflicts: true, fieldManager });
 const namesMethod = ({ serverSide, fieldManager }: ApplyFlags): boolean =>
   serverSide !== undefined || fieldManager !== undefined;
 

@@ -2,7 +2,6 @@ import { callerOf } from '../../../../src/codec/caller.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { deadlinesOf } from '../../../../src/governance/requirement.ts';
 import { grantsOf } from '../../../../src/modules/admission/grants/list.ts';
-import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import type { OrgId } from '../../../../src/types/brand.ts';
 import type { GrantList } from '../../../../src/types/grant.ts';
 import { policiesInForce } from '../../core/chain/policies-in-force.ts';
@@ -12,16 +11,10 @@ import { rightsOf } from '../../core/proposals/rights/load.ts';
 import { brakeWarningsText, rightsText, type Rights } from '../../core/proposals/rights/rows.ts';
 import { bodyOf, type ProposalPlan } from './submit-proposal.ts';
 
-/** What the chain will store of the approval of a plan. */
-export async function plannedTerms(
-  session: Session,
-  plan: ProposalPlan,
-): Promise<Pick<Proposal, 'executionMs' | 'rollbackMs'> & { readonly grants: GrantList }> {
-  const stated = new Set([...plan.fresh, ...(plan.followUps ?? [])].flatMap(({ policies }) => policies));
-  const deadlines = deadlinesOf((await policiesInForce(session)).filter(({ digest }) => stated.has(digest)));
+/** The list of grants that the chain will store for a plan. */
+export function plannedList(plan: ProposalPlan): GrantList {
   const [caller] = plan.fresh.map(({ change }) => callerOf(change.attributes));
-  const grants = { ...grantsOf(bodyOf(plan), nativeBackend.sha256), ...(caller !== undefined && { applier: caller }) };
-  return { ...deadlines, grants };
+  return { ...grantsOf(bodyOf(plan), nativeBackend.sha256), ...(caller !== undefined && { applier: caller }) };
 }
 
 /** The lines that the voters will read, because an author's signature can be a vote too. */
@@ -31,7 +24,9 @@ export async function plannedGrants(
   org: OrgId,
   isFull: boolean,
 ): Promise<string> {
-  const { grants, ...deadlines } = await plannedTerms(session, plan);
+  const stated = new Set([...plan.fresh, ...(plan.followUps ?? [])].flatMap(({ policies }) => policies));
+  const deadlines = deadlinesOf((await policiesInForce(session)).filter(({ digest }) => stated.has(digest)));
+  const grants = plannedList(plan);
   const { executionMs, rollbackMs = executionMs } = deadlines;
   const warning =
     grants.release && (grants.helm?.finishMs ?? 0) / PHASES >= rollbackMs

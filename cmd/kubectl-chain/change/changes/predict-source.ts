@@ -168,8 +168,6 @@ function isNeverPruned(object: JsonObject): boolean {
   );
 }
 
-export const serverSideBy = (fieldManager: string) => ({ serverSide: true, forceConflicts: true, fieldManager });
-
 /** Deletions that the same `kubectl apply --prune` requests. */
 async function pruned(
   { kube, user, namespace, missing, flags, source = [] }: ApplyContext,

@@ -11,7 +11,7 @@ import { paintDiff } from '../../core/terminal/terminal.ts';
 import { WARNING } from '../../core/terminal/warning-log.ts';
 import { readAccounts } from '../../core/who-can/review-accounts.ts';
 import { shortTitle } from './governed-changes.ts';
-import { plannedTerms } from './planned-grants.ts';
+import { plannedList } from './planned-grants.ts';
 import type { ProposalPlan } from './submit-proposal.ts';
 
 /** After a longer review, the warnings above it have left the screen. */
@@ -35,7 +35,7 @@ export async function showPlans(
     const { cluster, fresh, followUps = [] } = plan;
     const contents = [...fresh, ...followUps];
     const bases = identity?.member.roles.includes('member')
-      ? await draftBases(session, identity, { cluster, ...(await plannedTerms(session, plan)) }, fresh, followUps)
+      ? await draftBases(session, identity, { cluster, grants: plannedList(plan) }, fresh, followUps)
       : [];
     for (const warning of plan.warnings ?? []) notes += `warning: ${printable(warning)}\n`;
     if (contents.length === 0) continue;

@@ -34,10 +34,10 @@ import type { FollowUpGrant, Terms } from '../../../../src/types/grant.ts';
 /** What a transaction holds in base64, without room for the longest reason and the other fields. */
 const PARTS_BYTES_MAX = 32_000;
 
-export type StatedPart = Omit<ReleasePart, 'reviews'> & { readonly reviews?: readonly Review[] };
+type StatedPart = Omit<ReleasePart, 'reviews'> & { readonly reviews?: readonly Review[] };
 
 /** The parts of a proposal as its transaction holds them. If they are too long, their reviews go ahead in transactions of their own. */
-export async function withPagedReviews(
+async function withPagedReviews(
   session: Session,
   identity: Identity,
   parts: readonly StatedPart[],

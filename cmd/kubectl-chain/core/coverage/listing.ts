@@ -29,10 +29,3 @@ export async function workloadsIn(
   );
   return lists.includes(undefined) ? undefined : lists.flatMap((objects) => objects ?? []);
 }
-
-const NAMED_MAX = 5;
-
-export function someOf(given: readonly string[], max = NAMED_MAX): string {
-  const names = [...new Set(given)];
-  return names.slice(0, max).join(', ') + (names.length > max ? ` and ${names.length - max} more` : '');
-}

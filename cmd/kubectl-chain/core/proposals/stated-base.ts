@@ -58,22 +58,16 @@ export function draftBases(
   changes: readonly ReviewedChange[],
   followUps: readonly ReviewedChange[],
 ): Promise<readonly CheckedBase[]> {
+  const all = changes.map(({ change }) => change);
   const draft: Stating = {
     ...terms,
     origin: 'propose',
-    changeCount: changes.length,
+    changeCount: all.length,
     openedLeaf: Infinity,
     hasReviews: true,
   };
   const bodies = [...changes, ...followUps].map(({ body }) => body);
-  return basesOf(
-    session,
-    identity,
-    draft,
-    changes.map(({ change }) => change),
-    bodies,
-    [],
-  );
+  return basesOf(session, identity, draft, all, bodies, []);
 }
 
 async function basesOf(

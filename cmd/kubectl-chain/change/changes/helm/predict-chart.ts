@@ -12,8 +12,9 @@ import {
   revisionSecrets,
   type PreviousManifest,
 } from '../../../core/prediction/helm-release.ts';
+import { forcedBy } from '../apply-method.ts';
 import type { Prediction } from '../author-apply/propose-and-apply.ts';
-import { predictionOf, serverSideBy, type ProposeChangeOptions } from '../predict-source.ts';
+import { predictionOf, type ProposeChangeOptions } from '../predict-source.ts';
 import { helmUsage, isOn, timeoutMsOf, type HelmCommand } from './command-line.ts';
 import type { Helm } from './helm.ts';
 import { withOciDigest } from './oci-digest.ts';
@@ -99,7 +100,7 @@ export async function predictChart(
   const text = textOf(rendering);
   const source = await objectsIn(kube, text);
   // The dry runs force, so that they show a result. `helmConflicts` asks once more without force.
-  const method = isServerSide ? serverSideBy('helm') : { serverSide: false };
+  const method = isServerSide ? forcedBy('helm') : { serverSide: false };
   const prediction = await predictionOf(
     session,
     kube,

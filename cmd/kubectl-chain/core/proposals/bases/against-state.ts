@@ -13,7 +13,7 @@ import {
 import type { ObjectState } from '../../../../../src/modules/admission/results/reviewed-base.ts';
 import { isIncomparable, newestRequest } from '../../../../../src/modules/admission/results/witnessed.ts';
 import type { JsonObject } from '../../../../../src/types/json.ts';
-import { approvedObjects } from '../approved-object.ts';
+import type { approvedObjects } from '../approved-object.ts';
 import { restOfWorkload } from '../folding/rest-of-workload.ts';
 import { isBuiltIn } from '../review/names.ts';
 import { changesOnlyVersion } from '../review/objects-review.ts';
