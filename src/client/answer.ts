@@ -105,9 +105,8 @@ export function verifiedLeaf(head: CertifiedHead, item: JsonObject): VerifiedLea
 export function verifiedLeaves(
   head: CertifiedHead,
   items: readonly JsonObject[],
-  shared: Json | undefined,
+  shared: Json,
 ): readonly VerifiedLeaf[] {
-  if (shared === undefined) return items.map((item) => verifiedLeaf(head, item));
   const tree = treeOf(head);
   return verifyRecords(head, items.map(leafIn), shared, sha256).map((leaf) => ({ ...leaf, tree }));
 }

@@ -6,6 +6,9 @@ import type { Hash } from '../types/brand.ts';
 import { PERIOD } from './approvals/period.ts';
 import { BUNDLE, genesisIn, proofIn, setAt, setsIn, type BundleFiles } from './bundle.ts';
 
+/** The version of the format that `export` writes. docs/reference/evidence.md says when a change needs a new one. */
+export const LAYOUT = 3;
+
 /** The block that an export is about. Its states may be of later rules, which do not change what they say about that block. */
 const subjectFile = (files: BundleFiles): string =>
   [PERIOD.last, BUNDLE.block].find((name) => files.has(name)) ?? BUNDLE.state;

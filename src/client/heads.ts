@@ -15,7 +15,6 @@ import {
 import { LOSSES_KEY } from '../modules/gaps/state-keys.ts';
 import type { Hash } from '../types/brand.ts';
 import type { Json } from '../types/json.ts';
-import { SINCE_VERSION } from '../types/rules.ts';
 import { listOf, objectOf } from './answer.ts';
 import { decidedByMs, describeLoss, lossOf } from './data-loss.ts';
 import type { EndpointPool } from './endpoint-pool.ts';
@@ -130,7 +129,7 @@ export class Heads {
   /** Verifies a head, checks that it extends the newest one seen, and remembers it. */
   async verified(json: Json, endpoint: string): Promise<CertifiedHead> {
     const head = await this.#valid(json, endpoint);
-    const { height, timeMs, appVersion } = head.header;
+    const { height, timeMs } = head.header;
     const blockId = blockIdOf(head.header, sha256);
     const seen = this.#options.lastSeen.get();
     try {
@@ -141,7 +140,7 @@ export class Heads {
           await this.requireContinued(endpoint, { size: seen.logSize, root: seen.logRoot }, head);
       }
     } catch (error) {
-      const mayBeLost = seen !== null && timeMs > decidedByMs(seen) && appVersion >= SINCE_VERSION.dataLosses;
+      const mayBeLost = seen !== null && timeMs > decidedByMs(seen);
       throw (mayBeLost ? await this.#recordedLoss(seen, endpoint) : undefined) ?? error;
     }
     this.#pool.failover.hasReplicas = hasReplicas(this.provenSets.at(-1)?.validators ?? []);

@@ -6,7 +6,6 @@
 import { parseJson } from '../codec/index.ts';
 import { decodeHeadJson, type CertifiedHead } from '../ledger/index.ts';
 import {
-  isRefusal,
   listOf,
   malformed,
   objectOf,
@@ -180,17 +179,11 @@ export class LogReader {
 
   async #recordPage(query: RecordQuery, endpoint: string): Promise<RecordList> {
     const path = `/v1/records?${new URLSearchParams(query).toString()}`;
-    const answer = await this.pool.get(endpoint, `${path}&shared=1`).catch((error: unknown) => {
-      // Nodes of release 0.1 cannot send one shared proof for a page, so we ask again for a separate proof for each
-      // leaf.
-      if (isRefusal(error, 'API_BAD_PARAMETER')) return this.pool.get(endpoint, path);
-      throw error;
-    });
-    const json = objectOf(answer, path);
+    const json = objectOf(await this.pool.get(endpoint, `${path}&shared=1`), path);
     const head = await this.heads.verified(json['head'] ?? null, endpoint);
     const before = query['before'] === undefined ? head.state.logSize : Number(query['before']);
     const [items, reports] = [listOf(json, 'items', path), listOf(json, 'observations', path)];
-    const leaves = verifiedLeaves(head, [...items, ...reports, ...listOf(json, 'blocks', path)], json['proof']);
+    const leaves = verifiedLeaves(head, [...items, ...reports, ...listOf(json, 'blocks', path)], json['proof'] ?? null);
     const blocksFrom = items.length + reports.length;
     const observed = new Map<unknown, VerifiedRecord>(
       leaves.slice(items.length, blocksFrom).map((leaf) => [leaf.index, recordOf(leaf)]),

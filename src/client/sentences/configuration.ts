@@ -1,3 +1,4 @@
+import { allOf } from '../../codec/english.ts';
 import type { LedgerReader } from '../../ports/ledger-reader.ts';
 import type { ClusterRecord, Member } from '../../types/chain.ts';
 import type { ConfigChange } from '../../types/config-change.ts';
@@ -80,7 +81,7 @@ export function configSentence(change: ConfigChange, wording: Wording, present: 
       const before = present.organisation(org)?.members.find(({ name }) => name === member.name);
       const effects = before === undefined ? [] : memberEffects(before, member);
       const title = documentTitle(`member ${personText({ org, member: member.name }, w)}`, replaces);
-      return effects.length === 0 ? title : `${title}, who ${effects.join(' and ')}`;
+      return effects.length === 0 ? title : `${title}, who ${allOf(effects)}`;
     }
     case 'member-delete':
       return `remove member ${personText({ org: change.org, member: change.name }, w)}`;

@@ -47,11 +47,6 @@ export const cliErrors = {
     (p) => `the evidence bundle belongs to the chain ${p.found}, which you do not trust`,
     'Ask somebody who runs that chain for its genesis hash, which identifies it. If it matches the one above, use --genesis HASH.',
   ),
-  CLI_LAYOUT: entry<{ layout: number; needed: number; what: string }>(
-    400,
-    (p) => `version ${p.layout} of the evidence bundle format cannot hold ${p.what}: that needs --layout ${p.needed}`,
-    'Leave out --layout and ask the recipient to use a newer verifier, or export other records.',
-  ),
   CLI_CONFIG: entry<{ file: string; line: number; column: number; problem: string }>(
     400,
     (p) => `${p.file}:${p.line}:${p.column}: ${p.problem}`,

@@ -414,44 +414,12 @@ const lies: readonly Lie[] = [
 function lying(node: FakeNode, path: string, change: Lie['change']): Tamper {
   return tampering(path, (json: never) => {
     const changed = change(json) ?? json;
-    const { proof, head, items, observations, blocks } = changed as Page;
-    if (path !== '/v1/records' || proof === undefined) return changed;
+    const { head, items, observations, blocks } = changed as Page;
+    if (path !== '/v1/records') return changed;
     const indexes = [...items, ...observations, ...blocks].map(({ index }) => index);
     return { ...(changed as Page), proof: node.sharedProof(indexes, head.state.logSize) };
   });
 }
-
-/** It knows no proof for a whole page. */
-function ofFirstRelease(tamper: Tamper = (_path, answer) => answer): Tamper {
-  const refusal = { status: 400, body: Buffer.from('{"code":"API_BAD_PARAMETER"}') };
-  return (path, answer) => (path.includes('shared=') ? refusal : tamper(path, answer));
-}
-
-describe('P9: a node of the first release', () => {
-  const chain = chainOfChanges();
-  const node = new FakeNode(chain);
-
-  test('gives the same records with the same proofs', async () => {
-    const [earlier, present] = [
-      new FakeTransport().add(honest, node, ofFirstRelease()),
-      new FakeTransport().add(honest, node),
-    ];
-    expect(await history(readerOf(chain, earlier))).toEqual(await history(readerOf(chain, present)));
-    const pages = ({ asked }: FakeTransport): number =>
-      asked.filter((path) => path.startsWith(`${honest}/v1/records`)).length;
-    expect([pages(earlier), pages(present)]).toEqual([2, 1]);
-  });
-
-  test.each(lies.filter(({ path }) => path === '/v1/records'))(
-    'is named if it $lie',
-    async ({ path, change, read, code }) => {
-      const transport = new FakeTransport().add(liar, node, ofFirstRelease(tampering(path, change))).add(honest, node);
-      const reader = readerOf(chain, transport);
-      await read(reader);
-      expect(reader.liars).toMatchObject([{ endpoint: liar, code }]);
-    },
-  );
-});
 
 describe('a node that', () => {
   test.each(lies)('$lie is named as dishonest, and another node is asked', async ({ path, change, read, code }) => {

@@ -1,10 +1,9 @@
 import type { ProvenApproval } from '../../../../src/client/approvals/approval.ts';
 import type { GrantCheck, ProvenGrant } from '../../../../src/client/approvals/grant.ts';
 import { timeOf } from '../../../../src/client/time-text.ts';
+import { allOf } from '../../../../src/codec/english.ts';
 import { groupName } from '../../../../src/governance/approvers.ts';
 import { grantText } from '../../../../src/governance/basis.ts';
-
-const list = new Intl.ListFormat('en-GB');
 
 const COVERS = {
   digest: '',
@@ -25,7 +24,7 @@ const checksWith = ({ checks }: ProvenGrant, outcome: GrantCheck): readonly stri
 
 function grantRemark(grant: ProvenGrant): string {
   const unread = grant.name === 'helm-storage' ? '; no voter saw its content' : '';
-  const stated = list.format([...checksWith(grant, 'validators'), 'earlier uses']);
+  const stated = allOf([...checksWith(grant, 'validators'), 'earlier uses']);
   return `${unread}; ${grantText(grant)}: only the validators vouch for ${stated}`;
 }
 
@@ -34,9 +33,9 @@ export function approvalText(approval: ProvenApproval): string {
   const { status, proposal, state, approvers, requirements, ballots, covers, grant, incident, asOfMs } = approval;
   const failed = grant === undefined ? [] : checksWith(grant, 'failed');
   if (grant !== undefined && failed.length > 0)
-    return `the ${grantText(grant)} does not cover this record: the check of ${list.format(failed)} failed`;
-  const policies = `${requirements.length === 1 ? 'policy' : 'policies'} ${list.format(requirements.map(({ policy }) => policy))}`;
-  const by = `by ${list.format(approvers)}, as ${policies} required (proposal/${proposal})`;
+    return `the ${grantText(grant)} does not cover this record: the check of ${allOf(failed)} failed`;
+  const policies = `${requirements.length === 1 ? 'policy' : 'policies'} ${allOf(requirements.map(({ policy }) => policy))}`;
+  const by = `by ${allOf(approvers)}, as ${policies} required (proposal/${proposal})`;
   const asOf = timeOf(asOfMs);
   // Escaped, so that an incident cannot close its quotes and go on as a verdict.
   const emergency =
@@ -52,8 +51,8 @@ export function approvalText(approval: ProvenApproval): string {
   const silent = [...new Set(requirements.flatMap(({ requiredOrgs }) => requiredOrgs))].filter(
     (org) => !approvers.some((name) => name.startsWith(`${org}/`)),
   );
-  const consent = silent.length === 0 ? '' : `; ${list.format(silent)} consented as the author, without voting`;
-  const seats = (approval.groups ?? []).map((group) => `; for ${groupName(group)}: ${list.format(group.approvedBy)}`);
+  const consent = silent.length === 0 ? '' : `; ${allOf(silent)} consented as the author, without voting`;
+  const seats = (approval.groups ?? []).map((group) => `; for ${groupName(group)}: ${allOf(group.approvedBy)}`);
   const rest = `${seats.join('')}${consent}${remarks.join('')}${covers === null ? '' : COVERS[covers]}${grant === undefined ? '' : grantRemark(grant)}`;
   switch (status) {
     case 'APPROVED':

@@ -7,8 +7,6 @@ import { isFormOf, acceptedState } from '../../../../src/modules/admission/resul
 import { onlyRestarts } from '../../../../src/modules/admission/results/leads-to.ts';
 import type { ChangeAttestation } from '../../../../src/types/change.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
-import { SINCE_VERSION } from '../../../../src/types/rules.ts';
-import { appVersionInForce } from '../../core/chain/app-version.ts';
 import type { Identity } from '../../core/chain/identity.ts';
 import type { Session } from '../../core/chain/session.ts';
 import { evaluateOnState } from '../../core/chain/state-documents.ts';
@@ -40,7 +38,7 @@ export async function approvalOf(
     case 'approval':
     case 'repetition':
     case 'restoration':
-      if (result.binding === 'result' && onlyRestarts(attestation) && (await hasRights(session))) {
+      if (result.binding === 'result' && onlyRestarts(attestation)) {
         const content = await approvalOfContent(session, identity, UNCHANGED, attestation, object);
         return { ...content, text: `restarted ${asApproved(basis.proposal).text}, otherwise ${content.text}` };
       }
@@ -82,9 +80,6 @@ const unvoted = (text: string): Approval => ({ proposal: null, text });
 
 /** For a write that changes no content, and accepts none. */
 const UNCHANGED = { kind: 'access', fallback: unvoted('as it was before') } as const;
-
-const hasRights = async ({ reader }: Session): Promise<boolean> =>
-  (await appVersionInForce(reader)) >= SINCE_VERSION.rights;
 
 /** `fallback`: what the record says by itself. */
 async function approvalOfContent(

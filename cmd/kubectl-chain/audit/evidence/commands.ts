@@ -47,10 +47,6 @@ export const evidenceCommands: readonly CommandDefinition[] = [
       ['Write record 42 and its proofs into ./evidence', 'export 42 --out evidence'],
       ['Also export the proof of who approved the record', 'export 42 --approvals --out evidence'],
       ['Write all records of a quarter, with their approvals', 'export --since 2026-01-01 --until 2026-03-31 --out q1'],
-      [
-        'Export a week in the layout that verifiers for release 0.2 can read',
-        'export --since 7d --layout 2 --out week',
-      ],
       ['Write the record of a notarised file', 'export --file contract.pdf --out evidence'],
     ],
     flags: (command) =>
@@ -71,10 +67,6 @@ export const evidenceCommands: readonly CommandDefinition[] = [
         .option(
           '--until <time>',
           'instead of INDEX: export all records up to this time: a duration before now, a day (inclusive) or a time, local unless you add a time zone',
-        )
-        .option(
-          '--layout <number>',
-          'file layout, for an older verifier: 1 (single records), 2 (also approvals and periods) or 3 (default: the oldest that suits the content and the version of the rules)',
         )
         .option('--no-body', 'leave out the content of the change, which only members may read')
         .option('-o, --output <format>', 'output format: name, json, yaml or jsonpath=TEMPLATE'),

@@ -1,20 +1,14 @@
-import { appendFileSync, mkdirSync, opendirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, mkdirSync, opendirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import {
-  APPROVALS_FOLDER,
-  approvalFileOf,
-  openApprovalFile,
-  type SignedLog,
-} from '../../../../src/client/approvals/approval-file.ts';
+import { APPROVALS_FOLDER, approvalFileOf, type SignedLog } from '../../../../src/client/approvals/approval-file.ts';
 import type { ApprovalExporter, Draft } from '../../../../src/client/approvals/exporter.ts';
-import { OPTIONAL_ACCOUNT, PERIOD, periodIn } from '../../../../src/client/approvals/period.ts';
+import { PERIOD, periodIn } from '../../../../src/client/approvals/period.ts';
 import { BUNDLE } from '../../../../src/client/bundle.ts';
-import { statedRules } from '../../../../src/client/bundle-rules.ts';
+import { LAYOUT, statedRules } from '../../../../src/client/bundle-rules.ts';
 import { proofFile, type Checkpointed } from '../../../../src/client/evidence.ts';
 import { blocksIn, type LoggedBlock } from '../../../../src/client/log-range.ts';
 import { timeOf } from '../../../../src/client/time-text.ts';
-import { isChainError } from '../../../../src/errors/chain-error.ts';
 import type { CertifiedHead } from '../../../../src/ledger/index.ts';
 import { notePeriod, periodOf } from '../history/period.ts';
 import type { Session } from '../../core/chain/session.ts';
@@ -25,7 +19,6 @@ import { ALL_CHANGES } from '../report/scope.ts';
 import { RecordingSource } from '../report/source/recording-source.ts';
 import { writeFolder } from '../../core/terminal/files.ts';
 import { usageError } from '../../core/terminal/usage-error.ts';
-import { ACCOUNT_SINCE_VERSION, SINCE_LAYOUT, type Layout } from './layout.ts';
 
 export interface PeriodOptions {
   readonly since?: string;
@@ -40,7 +33,6 @@ const PRIVATE = { mode: 0o600 };
 /** Writes every leaf of a period, the votes on its records, and what its account needs beside them. Drafts wait on the disk, so that memory does not grow with the period. Returns the flags with which to verify it. */
 export async function exportPeriod(
   { terminal, reader, chain, freshness }: Session,
-  layout: Layout,
   options: PeriodOptions & { readonly out: string; readonly output?: string },
 ): Promise<string> {
   const { out } = options;
@@ -84,20 +76,12 @@ export async function exportPeriod(
       source.close();
     }
   } while (!hasEnded(signed));
-  await writeApprovals(exporter, signed, layout, out);
+  await writeApprovals(exporter, signed, out);
   const files = new Map<string, Uint8Array>([[BUNDLE.genesis, (await reader.genesis()).bytes], ...signed.handovers]);
   const ends = await exporter.leaves([first, last], signed);
   for (const [i, name] of [PERIOD.first, PERIOD.last].entries())
     files.set(name, proofFile({ ...ends[i] }, signed.checkpoint));
   const proven = periodIn(files, chain.genesisHash);
-  const rules = statedRules(files);
-  if (rules >= ACCOUNT_SINCE_VERSION) layout.prefer(SINCE_LAYOUT.account);
-  if (layout.number < SINCE_LAYOUT.account) {
-    renameSync(join(out, PERIOD.account), join(out, OPTIONAL_ACCOUNT));
-    terminal.stderr(
-      `note: send the hidden file ${OPTIONAL_ACCOUNT} too; release 0.3 ignores it, so use --layout 3 for that release\n`,
-    );
-  }
   writeFolder(out, files);
   rmSync(drafts, { recursive: true });
   const [since, until] = [proven.sinceMs, proven.untilMs].map(timeOf);
@@ -106,10 +90,9 @@ export async function exportPeriod(
     since,
     until,
     records,
-    layout: layout.number,
-    rules,
+    layout: LAYOUT,
+    rules: statedRules(files),
   });
-  terminal.stderr(layout.note(rules));
   if ((asked.untilMs ?? 0) > proven.untilMs)
     terminal.stderr(`note: the period has not ended yet; the export ends at ${until}\n`);
   const fromMs = Math.max(0, asked.sinceMs ?? 0);
@@ -117,22 +100,13 @@ export async function exportPeriod(
   return `--since ${timeOf(fromMs)} --until ${timeOf(toMs)}`;
 }
 
-/** Completes the drafts. If one does not fit the layout, `out` is left empty for the next attempt. */
-async function writeApprovals(exporter: ApprovalExporter, log: SignedLog, layout: Layout, out: string): Promise<void> {
+/** Completes the drafts. */
+async function writeApprovals(exporter: ApprovalExporter, log: SignedLog, out: string): Promise<void> {
   const drafts = join(out, UNFINISHED_FOLDER);
-  try {
-    for await (const entry of opendirSync(join(drafts, APPROVALS_FOLDER))) {
-      const name = `${APPROVALS_FOLDER}/${entry.name}`;
-      const draft = JSON.parse(readFileSync(join(drafts, name), 'utf8')) as Draft;
-      const bytes = await exporter.file(draft, log);
-      layout.addApproval(openApprovalFile(name, bytes, log), draft.proposal);
-      writeFileSync(join(out, name), bytes, PRIVATE);
-    }
-  } catch (error) {
-    if (isChainError(error, 'CLI_LAYOUT'))
-      for (const name of [PERIOD.log, PERIOD.account, APPROVALS_FOLDER, UNFINISHED_FOLDER])
-        rmSync(join(out, name), { recursive: true });
-    throw error;
+  for await (const entry of opendirSync(join(drafts, APPROVALS_FOLDER))) {
+    const name = `${APPROVALS_FOLDER}/${entry.name}`;
+    const draft = JSON.parse(readFileSync(join(drafts, name), 'utf8')) as Draft;
+    writeFileSync(join(out, name), await exporter.file(draft, log), PRIVATE);
   }
 }
 

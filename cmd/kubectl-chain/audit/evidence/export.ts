@@ -1,9 +1,9 @@
 import { basename, join } from 'node:path';
 import { entriesToExport } from '../../../../src/client/amendments.ts';
 import type { VerifiedRecord } from '../../../../src/client/answer.ts';
-import { APPROVALS_FOLDER, approvalFileOf, openApprovalFile } from '../../../../src/client/approvals/approval-file.ts';
+import { APPROVALS_FOLDER, approvalFileOf } from '../../../../src/client/approvals/approval-file.ts';
 import { BUNDLE, proofsIn } from '../../../../src/client/bundle.ts';
-import { statedRules } from '../../../../src/client/bundle-rules.ts';
+import { LAYOUT, statedRules } from '../../../../src/client/bundle-rules.ts';
 import type { Exported } from '../../../../src/client/evidence.ts';
 import { isChainError } from '../../../../src/errors/chain-error.ts';
 import { fileKey } from '../../../../src/modules/notary/state-keys.ts';
@@ -19,14 +19,12 @@ import { printable } from '../../core/terminal/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { usageError } from '../../core/terminal/usage-error.ts';
 import { exportPeriod, type PeriodOptions } from './export-period.ts';
-import { Layout, SINCE_LAYOUT } from './layout.ts';
 
 /** With approvals, the bundle is in this directory, unchanged for verifiers that know nothing else. */
 export const RECORD_FOLDER = 'record';
 
 export interface ExportOptions extends KeyOptions, PeriodOptions {
   readonly approvals?: boolean;
-  readonly layout?: string;
   readonly out: string;
   readonly file?: string;
   /** False with --no-body. */
@@ -48,18 +46,13 @@ export async function exportBundle(
     (word !== undefined && reference === null)
   )
     throw usageError('specify the INDEX of a record, or --file FILE, or a period with --since and --until');
-  const layout = new Layout(options.layout);
-  if (isPeriod) layout.need(SINCE_LAYOUT.periods, 'a period');
-  if (options.approvals === true) layout.need(SINCE_LAYOUT.approvals, 'approvals');
   checkEmptyFolder(out);
   const hint = ({ chain }: Session, period = ''): void =>
     terminal.stderr(
       `verify it anywhere: kubectl chain verify --bundle ${out} --offline --genesis ${chain.genesisHash}${period}\n`,
     );
   if (isPeriod)
-    return withSession(terminal, options, async (session) =>
-      hint(session, ` ${await exportPeriod(session, layout, options)}`),
-    );
+    return withSession(terminal, options, async (session) => hint(session, ` ${await exportPeriod(session, options)}`));
   const content = file === undefined ? undefined : await digestOf(file);
   await withSession(terminal, options, async (session) => {
     const { reader, chain } = session;
@@ -76,9 +69,7 @@ export async function exportBundle(
     const draft = record && name !== undefined && options.approvals === true ? await exporter.draft(record) : undefined;
     const files = new Map(await reader.bundle(keys, record && (await placesOf(session, record))));
     const proven = proofsIn(files, chain.genesisHash);
-    layout.addBundle(files, proven);
     const votes = draft && (await exporter.file(draft, proven.log));
-    if (draft && votes) layout.addApproval(openApprovalFile(name ?? '', votes, proven.log), draft.proposal);
     const body = record === undefined || options.body === false ? undefined : await bodyOf(session, record, options);
     if (body !== undefined) files.set(BUNDLE.body, body);
     writeFolder(options.approvals === true ? join(out, RECORD_FOLDER) : out, files);
@@ -88,15 +79,13 @@ export async function exportBundle(
     else if (options.approvals === true) terminal.stderr('note: there are no votes for this record\n');
     const subject = record === undefined ? `file/${printable(content?.name ?? '')}` : `record/${record.index}`;
     const outcome = record === undefined ? `is not notarised; the proof is in ${out}` : `exported to ${out}`;
-    const rules = statedRules(files);
     await printOutcome(terminal, options, subject, outcome, {
       record: record?.index ?? null,
       genesis: chain.genesisHash,
       files: [...files.keys()],
-      layout: layout.number,
-      rules,
+      layout: LAYOUT,
+      rules: statedRules(files),
     });
-    terminal.stderr(layout.note(rules));
     hint(session);
   });
 }

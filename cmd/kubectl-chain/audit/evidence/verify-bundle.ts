@@ -15,6 +15,7 @@ import { checkRulesKnown } from '../../../../src/client/bundle-rules.ts';
 import { configTitle } from '../../../../src/client/config-title.ts';
 import { genesisIn } from '../../../../src/client/invitation.ts';
 import { timeOf } from '../../../../src/client/time-text.ts';
+import { counted } from '../../../../src/codec/english.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { onlyDocumentIn } from '../../../../src/files/documents.ts';
@@ -42,7 +43,6 @@ import { reviewOf, withAccountAsRecorded, comparedForm } from './as-recorded.ts'
 import { Approvals } from './verify-approvals.ts';
 import { verifyPeriod } from './verify-period.ts';
 import { withAmendment, type Verdict, type Verification } from './verification.ts';
-import { counted } from '../../core/config/change-review.ts';
 import type { GlobalOptions } from '../../core/output/options.ts';
 import { equalIgnoringRedacted, objectWithoutKey } from '../../core/prediction/canonical.ts';
 import { digestOf, filesIn, filesNamed, readText } from '../../core/terminal/files.ts';

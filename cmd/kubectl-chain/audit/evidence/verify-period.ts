@@ -5,11 +5,12 @@ import { checkLeaves, PERIOD, type Period } from '../../../../src/client/approva
 import { configTitle } from '../../../../src/client/config-title.ts';
 import { blocksIn, type LoggedRecord, type RawLeaf } from '../../../../src/client/log-range.ts';
 import { timeOf } from '../../../../src/client/time-text.ts';
+import { counted } from '../../../../src/codec/english.ts';
 import { isWarned } from '../../../../src/governance/basis.ts';
 import { actorOf } from '../../../../src/ledger/audit-index.ts';
 import { subjectNameOf } from '../../../../src/ledger/index.ts';
 import { notePeriod, periodOf } from '../history/period.ts';
-import { counted, when } from '../../core/config/change-review.ts';
+import { when } from '../../core/config/change-review.ts';
 import { jsonText } from '../../core/output/json.ts';
 import { isTable, type OutputOptions } from '../../core/output/print.ts';
 import { Report, type Summary } from '../report/collect.ts';
@@ -28,13 +29,14 @@ import { printable } from '../../core/terminal/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { approvalText } from './approval-text.ts';
 import type { PeriodOptions } from './export-period.ts';
-import { ACCOUNT_SINCE_VERSION } from './layout.ts';
 import { RecordCounts } from './record-counts.ts';
 import type { Verification } from './verification.ts';
 import { PeriodApprovals } from './verify-approvals.ts';
 
 type Options = PeriodOptions & OutputOptions & { readonly lines?: boolean; readonly rows?: boolean };
 
+/** No release that knew these rules exported a period without its account. */
+const ACCOUNT_SINCE_VERSION = 8;
 const UNRESOLVED_NAMED_MAX = 3;
 const NO_ACCOUNT = `without ${PERIOD.account}, the export does not show what is unresolved, exempt, retracted or weakened: ask for a new export`;
 

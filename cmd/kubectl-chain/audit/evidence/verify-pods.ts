@@ -3,8 +3,6 @@ import { at, listAt, textAt } from '../../../../src/change/json.ts';
 import { isChainError } from '../../../../src/errors/chain-error.ts';
 import { observersNeeded } from '../../../../src/execution/active-config.ts';
 import type { Json, JsonObject } from '../../../../src/types/json.ts';
-import { SINCE_VERSION } from '../../../../src/types/rules.ts';
-import { appVersionInForce } from '../../core/chain/app-version.ts';
 import { validatorsNow } from '../../core/chain/committee-nodes.ts';
 import { clusterOf, type Session } from '../../core/chain/session.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
@@ -25,8 +23,6 @@ interface Facts {
   /** Ids of confirmed findings, by the uids of their objects. */
   readonly found: ReadonlyMap<string, number>;
   readonly reports: MutatorReports;
-  /** Under earlier rules, every mutator counts as adopted. */
-  readonly needsApproval: boolean;
   /** Both are undefined without the permission to read them. */
   readonly mutators: readonly MutatorObject[] | undefined;
   readonly namespaceLabels: Json | undefined;
@@ -82,7 +78,6 @@ async function factsOf(session: Session, kube: KubeApi, namespace: string): Prom
   return {
     found: new Map(found),
     reports: new MutatorReports(reports, needed),
-    needsApproval: (await appVersionInForce(reader)) >= SINCE_VERSION.governedNamespaces,
     mutators,
     namespaceLabels: at(live, 'metadata', 'labels'),
   };
@@ -102,13 +97,13 @@ function verdictOn(deviation: Deviation, facts: Facts): Verdict {
 
 function byPresentMutators(
   { resource, object, owner, mayBeEarlier }: Deviation,
-  { reports, needsApproval, mutators, namespaceLabels }: Facts,
+  { reports, mutators, namespaceLabels }: Facts,
 ): Verdict {
   const [namespace, name] = [textAt(object, 'metadata', 'namespace'), textAt(object, 'metadata', 'name')];
   const creation = { ...resource, namespace, name, labels: [requestedLabels(object, owner)], namespaceLabels };
   const selecting = mutatorsOf(mutators ?? []).filter((mutator) => selectsCreation(mutator, creation));
   const names = (some: typeof selecting): string => [...new Set(some.map((mutator) => mutator.name))].join(', ');
-  const unapproved = selecting.filter((mutator) => needsApproval && !reports.isAccepted(mutator, namespace));
+  const unapproved = selecting.filter((mutator) => !reports.isAccepted(mutator, namespace));
   // A Pod was compared with the earlier templates. A ReplicaSet or Job is their only copy, and a mutator may have made it.
   if (mayBeEarlier && (resource.kind === 'Pod' || unapproved.length === 0))
     return { outcome: 'MATCH', reason: 'from a different revision' };
@@ -121,8 +116,7 @@ function byPresentMutators(
         };
   if (selecting.length > 0) return { outcome: 'MATCH', reason: `explained by the mutator ${names(selecting)}` };
   if (reports.arePodsRewritten) return { outcome: 'MATCH', reason: 'the API server rewrites Pods' };
-  if (mutators === undefined)
-    return { outcome: needsApproval ? 'UNPROVEN' : 'MATCH', reason: 'you are not allowed to list mutators' };
+  if (mutators === undefined) return { outcome: 'UNPROVEN', reason: 'you are not allowed to list mutators' };
   return mayPredateTemplate(object, owner)
     ? { outcome: 'UNPROVEN', reason: 'the Pod may come from an earlier template or owner; delete it to get a new Pod' }
     : { outcome: 'DRIFT', reason: 'no approved or adopted mutator selects it' };

@@ -1,7 +1,8 @@
+import { counted } from '../../../../src/codec/english.ts';
 import { breakGlassKey } from '../../../../src/modules/emergency/state-keys.ts';
 import { mapConcurrently } from '../../core/chain/concurrency.ts';
 import { scopeText } from '../../core/cluster/scope.ts';
-import { counted, when, yamlContext, type ChangeOf, type PartialReview } from '../../core/config/change-review.ts';
+import { when, yamlContext, type ChangeOf, type PartialReview } from '../../core/config/change-review.ts';
 import { recordAt, recordTitle } from '../../core/config/record-review.ts';
 import type { ReviewContext } from '../../core/config/review-context.ts';
 import { exactDuration } from '../../core/output/age.ts';

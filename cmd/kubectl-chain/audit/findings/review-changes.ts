@@ -1,6 +1,6 @@
-import { SINCE_VERSION } from '../../../../src/types/rules.ts';
+import { allOf } from '../../../../src/codec/english.ts';
 import { mapConcurrently } from '../../core/chain/concurrency.ts';
-import { attestRulesInForce } from '../../core/chain/policies-in-force.ts';
+import { policiesInForce } from '../../core/chain/policies-in-force.ts';
 import { when } from '../../core/config/change-review.ts';
 import type { ReviewContext } from '../../core/config/review-context.ts';
 import { bodyBetween, type ObjectChange } from '../../core/proposals/review/object-change.ts';
@@ -49,12 +49,10 @@ export async function reviewSteps(
   unstored: readonly Step[] = [],
 ): Promise<readonly string[]> {
   const objects = await incidentObjects(context.session, steps);
-  const { policies, appVersion } = await attestRulesInForce(context.session);
+  const policies = await policiesInForce(context.session);
   const findings = await openFindings(context.session.reader, [...new Set(steps.map(({ place }) => place.cluster))]);
   const ofObjects = await mapConcurrently(objects, READ_AT_ONCE_MAX, async (object): Promise<readonly Shown[]> => {
-    // Under earlier rules, a ratification accepts no state.
-    const { changes = [], isComplete = true } =
-      appVersion < SINCE_VERSION.rights ? {} : await unreviewedChanges(context, object, policies, findings);
+    const { changes, isComplete } = await unreviewedChanges(context, object, policies, findings);
     const atEnd = [...(context.isPending ? laterVote(object) : []), ...when(!isComplete, NOT_ALL_READ)];
     return object.changes
       .map((net, i, all): readonly Shown[] => [
@@ -64,10 +62,8 @@ export async function reviewSteps(
       .toSorted((a, b) => (a.at(-1) as Shown).net.leaf - (b.at(-1) as Shown).net.leaf)
       .flat();
   });
-  const deletions = await mapConcurrently(
-    appVersion < SINCE_VERSION.rights ? [] : objects,
-    READ_AT_ONCE_MAX,
-    (object) => unreviewedDeletion(context, object, policies),
+  const deletions = await mapConcurrently(objects, READ_AT_ONCE_MAX, (object) =>
+    unreviewedDeletion(context, object, policies),
   );
   const shown = [
     ...ofObjects.flat(),
@@ -98,7 +94,7 @@ export async function reviewSteps(
 
 const takenAlong = (net: Unreviewed): Shown => ({
   net,
-  remark: [...when(net.authors.length > 0, `by ${net.authors.join(' and ')}`), 'not reviewed'].join(', '),
+  remark: [...when(net.authors.length > 0, `by ${allOf(net.authors)}`), 'not reviewed'].join(', '),
   sentences: [net.awaitsOther ? AWAITS_OTHER : TAKEN_ALONG],
 });
 

@@ -1,4 +1,5 @@
 import { ownersOf } from '../../../../src/change/index.ts';
+import { allOf } from '../../../../src/codec/english.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { isChainError } from '../../../../src/errors/chain-error.ts';
 import { basisOfResult, reviewedAs } from '../../../../src/governance/basis.ts';
@@ -181,7 +182,7 @@ async function showProposal(session: Session, id: number, options: ShowOptions):
     change,
     body: bodies[i],
     diff: read[i]?.diff ?? [`(${printable(read[i]?.reason ?? '')})`],
-    remark: appliedBy[i]?.length ? `applied by ${appliedBy[i].join(' and ')}` : '',
+    remark: appliedBy[i]?.length ? `applied by ${allOf(appliedBy[i])}` : '',
   }));
   const objects = await loadReview(session, identity, { contents, bases, isFull, readAccounts }, loaded);
   await printReview(terminal, options, described, {

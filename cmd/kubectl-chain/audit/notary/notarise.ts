@@ -1,8 +1,5 @@
-import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { fileKey } from '../../../../src/modules/notary/state-keys.ts';
 import type { NotarisedFile } from '../../../../src/modules/notary/types.ts';
-import { SINCE_VERSION } from '../../../../src/types/rules.ts';
-import { appVersionInForce } from '../../core/chain/app-version.ts';
 import { mapConcurrently } from '../../core/chain/concurrency.ts';
 import { identityOf, signAndSubmit } from '../../core/chain/identity.ts';
 import { withSession } from '../../core/chain/session.ts';
@@ -23,9 +20,6 @@ export async function notarise(terminal: Terminal, paths: readonly string[], opt
   await withSession(terminal, options, async (session) => {
     const { reader } = session;
     const identity = await identityOf(session, options);
-    const appVersion = await appVersionInForce(reader);
-    if (appVersion < SINCE_VERSION.notarisation)
-      throw new ChainError('LEDGER_RULES', { needed: SINCE_VERSION.notarisation, appVersion });
     const { values } = await reader.state(files.map(({ sha256 }) => fileKey(sha256)));
     const known = new Map<string, number>();
     for (const { name, sha256 } of files) {

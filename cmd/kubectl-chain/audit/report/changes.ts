@@ -1,8 +1,8 @@
 import type { LoggedRecord } from '../../../../src/client/log-range.ts';
+import { counted } from '../../../../src/codec/english.ts';
 import type { MutationPayload, SpooledRecordPayload } from '../../../../src/modules/admission/types.ts';
 import { ticketName } from '../../../../src/modules/emergency/tickets.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
-import { counted } from '../../core/config/change-review.ts';
 import { objectionsTo } from '../../core/proposals/objections.ts';
 import { undecidedText, UndecidedWrites, type UndecidedWrite } from '../../core/records/undecided-writes.ts';
 import { Admissions, type Change } from './admissions.ts';

@@ -1,12 +1,13 @@
 import type { LoggedRecord } from '../../../../src/client/log-range.ts';
 import { configTitle } from '../../../../src/client/config-title.ts';
 import { timeOf } from '../../../../src/client/time-text.ts';
+import { counted } from '../../../../src/codec/english.ts';
 import { matchesAnyGlob } from '../../../../src/governance/pattern.ts';
 import { isStoppedBy } from '../../../../src/governance/progress/later-votes.ts';
 import { unusedCount } from '../../../../src/governance/transitions.ts';
 import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import { scopeText } from '../../core/cluster/scope.ts';
-import { counted, when } from '../../core/config/change-review.ts';
+import { when } from '../../core/config/change-review.ts';
 import { approversOf, authorOf } from '../history/approvals/approvers.ts';
 import { newRow, timeText, type Row } from './row.ts';
 import { coversCluster, isInPeriod, overlapsPeriod, type Selection } from './scope.ts';

@@ -1,5 +1,6 @@
 import { findingBeganMs } from '../../../../src/change/index.ts';
 import { timeOf } from '../../../../src/client/time-text.ts';
+import { counted } from '../../../../src/codec/english.ts';
 import type {
   Finding,
   FindingKind,
@@ -8,7 +9,7 @@ import type {
   FoundReason,
 } from '../../../../src/modules/findings/types.ts';
 import { qualifiedResource } from '../../core/cluster/objects.ts';
-import { counted, when } from '../../core/config/change-review.ts';
+import { when } from '../../core/config/change-review.ts';
 import {
   bypassesIn,
   objectKeyOf,

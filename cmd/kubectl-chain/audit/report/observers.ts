@@ -1,8 +1,8 @@
+import { counted } from '../../../../src/codec/english.ts';
 import { OBSERVER_HEARTBEAT_MS } from '../../../../src/modules/admission/observation.ts';
 import { LEASE_MS } from '../../../../src/modules/admission/reservation.ts';
 import type { ObservationPayload } from '../../../../src/modules/admission/types.ts';
 import { SINCE_VERSION } from '../../../../src/types/rules.ts';
-import { counted } from '../../core/config/change-review.ts';
 import type { Change } from './admissions.ts';
 import type { Span } from './gate/span.ts';
 import { newRow, timeText, type Row } from './row.ts';

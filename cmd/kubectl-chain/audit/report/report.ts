@@ -1,6 +1,6 @@
+import { counted } from '../../../../src/codec/english.ts';
 import { identityIfAny, type Identity } from '../../core/chain/identity.ts';
 import { followCommittee, withSession, type Session } from '../../core/chain/session.ts';
-import { counted } from '../../core/config/change-review.ts';
 import type { KeyOptions } from '../../core/output/options.ts';
 import { exitCode } from '../../core/terminal/exit-code.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';

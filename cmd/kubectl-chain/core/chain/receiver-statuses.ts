@@ -1,6 +1,7 @@
 /** What a node says about its receivers of notifications and heartbeats, in words that `check` and the trials share. */
 import * as z from 'zod';
 import type { ChainReader } from '../../../../src/client/reader.ts';
+import { allOf } from '../../../../src/codec/english.ts';
 import { companyStatuses, everyStatus } from './replica-statuses.ts';
 
 const receiverStatus = z.object({
@@ -20,7 +21,7 @@ const report = z.object({ items: z.array(receiverStatus), configProblem: z.strin
 export type ReportedReceiver = z.infer<typeof receiverStatus>;
 export type ReceiverReport = z.infer<typeof report>;
 
-/** One for the node of `org`, or for each of its replicas that answers. It is undefined for a release before 0.6.0. */
+/** One for the node of `org`, or for each of its replicas that answers. It is undefined if the answer has no valid report. */
 export async function receiverReports(
   reader: ChainReader,
   org: string,
@@ -54,4 +55,4 @@ export const configProblemText = (problem: string): string =>
   `The node keeps its earlier receivers, because it cannot use its configuration: ${problem}.`;
 
 export const quotedNames = (receivers: readonly { readonly name: string }[]): string =>
-  new Intl.ListFormat('en-GB').format(receivers.map(({ name }) => `"${name}"`));
+  allOf(receivers.map(({ name }) => `"${name}"`));

@@ -60,8 +60,6 @@ test('every verdict on a retracted record says so, or says that it could not kno
   await world.run('export', String(record), '--out', before);
   expect(await verdict('--bundle', before)).not.toContain('amendments');
   await amend(1, '--retract', 'wrong cluster');
-  const { err } = await world.run('export', String(record), '--layout=2', '--out', after);
-  expect(err).toContain('version 2 of the evidence bundle format cannot hold the retraction');
   await world.run('export', String(record), '--approvals', '--out', after);
   for (const words of [[`--record=${record}`], ['--bundle', before], ['--bundle', after, '--offline']])
     expect(await verdict(...words)).toMatch(/^1 RETRACTED: the record was retracted by proposal\/1: "wrong cluster"; /);

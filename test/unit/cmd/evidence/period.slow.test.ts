@@ -92,9 +92,9 @@ test('a state from before the votes is refused: in the account, among the approv
   const { chain, world: sender } = Audited.found();
   const [early, late] = [join(sender.home, 'early'), join(sender.home, 'late')];
   chain.configure('alpha', [{ type: 'policy-delete', name: 'production', replaces: chain.policies()[0]!.digest }]);
-  await sender.run('export', '--since=2001-01-01', '--layout=3', '--out', early);
+  await sender.run('export', '--since=2001-01-01', '--out', early);
   for (const org of ['beta', 'gamma', 'delta']) chain.vote(org, 1);
-  await sender.run('export', '--since=2001-01-01', '--layout=3', '--out', late);
+  await sender.run('export', '--since=2001-01-01', '--out', late);
   const pathOf = (index: number): string[] =>
     inclusionProof(sha256, index, chain.app.info().state.logSize, (level, at) => chain.source.readNode(level, at)).map(
       toHex,
@@ -121,7 +121,7 @@ test('P9 under rules 7, an export without an account verifies, says so first, an
   const { world: sender } = eventfulPeriod(1, { appVersion: 7 });
   const folder = join(sender.home, 'old');
   await sender.run('export', '--since=2001-01-01', '--out', folder);
-  rmSync(join(folder, '.account.jsonl'));
+  rmSync(join(folder, 'account.jsonl'));
   const { out } = await sender.run('verify', '--bundle', folder, '--offline');
   expect(out).toMatch(
     /only warns[^]*brake on[^]*configmaps\/settings[^]*MATCH +\S+ +without account.jsonl.*2 reports of findings/,

@@ -76,8 +76,6 @@ describe.each(['ed25519', 'ecdsa', 'ed25519-sk', 'ecdsa-sk'])('an %s key that si
     const { err } = await run('approve', '2', '--yes');
     expect(err.includes('Touch your security key to sign the ballot')).toBe(type.endsWith('-sk'));
     expect(token.signatures).toBe(2);
-    const early = await world.run('export', lastRecord(), '--layout=2', '--out', at('ballot'));
-    expect(early.err).toContain('version 2 of the evidence bundle format cannot hold the SSHSIG');
     await run('export', lastRecord(), '--out', at('ballot'));
     chain.vote('gamma', 2);
     await run('export', String(chain.review(change).leaf), '--approvals', '--out', at('change'));

@@ -119,7 +119,7 @@ test('what cannot be notarised is named, and nothing is signed', async () => {
 test('notarise is refused under older rules', async () => {
   beside(new TestChain({ appVersion: 3 }).ready());
   const { code, err } = await notarise('ann of alpha', file('a', 'one'));
-  expect([code, err]).toEqual([1, expect.stringContaining('this request needs version 4 of the chain rules')]);
+  expect([code, err]).toEqual([1, expect.stringContaining('CLI_OLD_RULES')]);
   const tx = { kind: 'notarisation', org: 'alpha', member: 'ann', file: { name: 'a', sha256: hashOf('one'), size: 3 } };
   expect(chain.verdict(tx as Parameters<TestChain['verdict']>[0])).toBe('LEDGER_RULES');
 });

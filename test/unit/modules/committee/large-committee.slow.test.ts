@@ -93,8 +93,6 @@ test(
     world.nowMs = () => chain.nowMs;
     pin(world, chain, [ENDPOINT]);
     const out = join(world.home, 'export');
-    const early = await world.run('export', `${leaf}`, '--layout=1', '--out', out);
-    expect(early.err).toContain('version 1 of the evidence bundle format cannot hold the large committee');
     const exported = await world.run(
       'export',
       `${leaf}`,

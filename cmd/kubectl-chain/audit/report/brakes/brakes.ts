@@ -1,12 +1,13 @@
 import type { LoggedRecord } from '../../../../../src/client/log-range.ts';
 import { timeOf } from '../../../../../src/client/time-text.ts';
+import { counted } from '../../../../../src/codec/english.ts';
 import { basisOf } from '../../../../../src/governance/basis.ts';
 import { isAbout } from '../../../../../src/governance/match.ts';
 import { matchesAnyGlob } from '../../../../../src/governance/pattern.ts';
 import { BRAKE_PASS } from '../../../../../src/governance/requirement.ts';
 import type { Brake } from '../../../../../src/modules/emergency/types.ts';
 import { scopeText } from '../../../core/cluster/scope.ts';
-import { counted, when } from '../../../core/config/change-review.ts';
+import { when } from '../../../core/config/change-review.ts';
 import type { Configuration } from '../configuration.ts';
 import { BASIS_TEXT, newRow, referenceOf, timeText, type Row } from '../row.ts';
 import { overlapsPeriod, type Scope } from '../scope.ts';
