@@ -101,7 +101,7 @@ export function verifiedLeaf(head: CertifiedHead, item: JsonObject): VerifiedLea
   return { index, bytes, proof: encodeMerkleProofJson(path), tree: treeOf(head), decoded };
 }
 
-/** The same for the leaves of a page. Without a `shared` proof, each has its own. */
+/** The same for the leaves of a page. They have one `shared` proof. */
 export function verifiedLeaves(
   head: CertifiedHead,
   items: readonly JsonObject[],

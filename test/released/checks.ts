@@ -1,9 +1,9 @@
 /** What must hold for the state of every release. */
-import { readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import { expect } from 'vitest';
 import type { StatusJson } from '../../cmd/kubectl-chain/installation/status/status-json.ts';
-import { APP_VERSION_NEWEST } from '../../src/ledger/index.ts';
+import { APP_VERSION_NEWEST, APP_VERSION_OLDEST_SERVED } from '../../src/ledger/app-version.ts';
 import { SINCE_VERSION } from '../../src/types/rules.ts';
 import { runChainNode } from '../fault/harness/node-run.ts';
 import type { StoredState } from './state.ts';
@@ -49,13 +49,38 @@ export async function expectVerifies(state: StoredState, bundle: string): Promis
   expect(await state.output('verify', `--bundle=${dir}`, ...pinned, '-o=jsonpath={.outcome}'), bundle).toBe('MATCH');
 }
 
-/** The committee decides under the rules of the release, votes for the newest ones if it lacks them, and decides under those, with receipts. */
+/** Commands that must work on every chain. */
+const READING = [
+  ...['proposals', 'releases', 'tasks', 'blocks', 'show 1', 'show proposal/1 --key=alice', 'whoami --key=alice'],
+  ...['clusters --cluster-name=main', 'bindings --cluster-name=main', 'members', 'validators', 'params', 'engine'],
+];
+
+/** The chain can be read and exported, and its export verifies. */
+export async function expectReadable(state: StoredState): Promise<void> {
+  for (const command of READING) await state.output(...command.split(' '));
+  const out = mkdtempSync(join(state.folder, 'export-'));
+  const genesis = await state.output('export', '--since=2001-01-01', `--out=${out}`, '-o=jsonpath={.genesis}');
+  writeFileSync(`${out}.genesis`, genesis);
+  await expectVerifies(state, basename(out));
+}
+
+/** The command prints nothing but the error that asks for the upgrade. */
+export async function expectNeedsUpgrade(state: StoredState, ...words: readonly string[]): Promise<void> {
+  const { code, shown } = await state.chain(...words);
+  expect({ code, shown }, words.join(' ')).toEqual({
+    code: 1,
+    shown: expect.stringMatching(/^error: .* \[CLI_OLD_RULES\]\n.*kubectl chain propose upgrade.*\n$/),
+  });
+}
+
+/** The committee votes for the newest rules if it lacks them, and decides under those, with receipts. Only the last release can decide before. */
 export async function expectUpgrades(state: StoredState): Promise<void> {
   const file = join(state.folder, 'policy.yaml');
   writeFileSync(file, POLICY);
-  await decide(state, 'policy', '-f', file);
-
   const { appVersion } = await status(state);
+  if (appVersion >= APP_VERSION_OLDEST_SERVED) await decide(state, 'policy', '-f', file);
+  else await expectNeedsUpgrade(state, 'propose', 'policy', '-f', file, '--key=alice', '--yes');
+
   // That version always has receipts, and no upgrade takes them away.
   const hadReceipts = appVersion === SINCE_VERSION.epochs || state.genesis.params.receipts === true;
   if (appVersion < APP_VERSION_NEWEST) await decide(state, 'upgrade');

@@ -7,6 +7,7 @@ import { pipeline } from 'node:stream/promises';
 import { createBrotliDecompress } from 'node:zlib';
 import { parse } from 'yaml';
 import type { Genesis } from '../../src/types/chain.ts';
+import type { Cluster } from '../../tools/control-plane/cluster.ts';
 import { withLock } from '../../tools/control-plane/lock.ts';
 import { createAuthority, issue } from '../../tools/control-plane/pki.ts';
 import { NodeRun } from '../fault/harness/node-run.ts';
@@ -16,6 +17,8 @@ import { runPlugin } from '../../tools/playground/run-plugin.ts';
 /** Data folders of the committee of a release, and a client that has pinned its chain. */
 export class StoredState {
   readonly folder: string;
+  /** Until a test sets it, the plugin finds no cluster. */
+  cluster: Cluster | undefined;
   readonly #nodes: NodeRun[] = [];
 
   private constructor(folder: string) {
@@ -28,7 +31,7 @@ export class StoredState {
       const state = new StoredState(mkdtempSync(join(tmpdir(), 'kubectl-chain-released-')));
       try {
         await state.#unpack(join(import.meta.dirname, name, 'state.tar.br'));
-        await state.#renewApiCertificates();
+        await state.renewCertificates();
         await body(state);
       } finally {
         await Promise.all(state.#nodes.map((node) => node.kill()));
@@ -76,12 +79,12 @@ export class StoredState {
   #plugin(words: readonly string[], folders: Readonly<Record<string, string>>): Promise<CommandResult> {
     const env = {
       ...folders,
-      KUBECONFIG: '/dev/null',
-      // There is no cluster, and a real kubectl would try its default address.
-      KUBECTL_CHAIN_KUBECTL: '/usr/bin/false',
+      KUBECONFIG: this.cluster?.kubeconfig ?? '/dev/null',
+      // Without a cluster, a real kubectl would try its default address.
+      KUBECTL_CHAIN_KUBECTL: this.cluster?.kubectl ?? '/usr/bin/false',
       KUBECTL_CHAIN_PASSPHRASE_FILE: join(this.folder, 'passphrase'),
     };
-    return runPlugin([...words, `--ca-bundle=${this.#authorityFile}`], { env, timeoutMs: 120_000 });
+    return runPlugin([...words, `--ca-bundle=${this.authorityFile}`], { env, timeoutMs: 120_000 });
   }
 
   #outputOf(words: readonly string[], { code, stdout, stderr }: CommandResult): string {
@@ -105,21 +108,24 @@ export class StoredState {
     await rm(tar);
   }
 
-  get #authorityFile(): string {
+  /** The authority of the certificates of all nodes, for their APIs and their webhooks. */
+  get authorityFile(): string {
     return join(this.folder, 'api-ca.crt');
   }
 
   /** They are valid for a year, but a stored state must work forever. */
-  async #renewApiCertificates(): Promise<void> {
+  async renewCertificates(): Promise<void> {
     const authority = await createAuthority('released');
-    writeFileSync(this.#authorityFile, authority.certificate);
+    writeFileSync(this.authorityFile, authority.certificate);
     for (const config of this.configs) {
       const { certificate, privateKey } = await issue(authority, {
-        commonName: 'api',
+        commonName: 'node',
         hosts: ['127.0.0.1', 'localhost'],
       });
-      writeFileSync(join(dirname(config), 'node/tls/api.crt'), certificate);
-      writeFileSync(join(dirname(config), 'node/tls/api.key'), privateKey);
+      for (const name of ['api', 'webhook']) {
+        writeFileSync(join(dirname(config), `node/tls/${name}.crt`), certificate);
+        writeFileSync(join(dirname(config), `node/tls/${name}.key`), privateKey);
+      }
     }
   }
 }

@@ -11,14 +11,7 @@ import { shippedNode } from '../../tools/playground/programs.ts';
 import { mustRun, succeeded } from '../../tools/playground/run-command.ts';
 import { waitFor } from '../fault/harness/wait-for.ts';
 
-const RELEASES = [
-  { commit: 'fb6b2fdd', version: '0.6.0', rules: 11 },
-  { commit: 'a943ee48', version: '0.5.0', rules: 10 },
-  { commit: '885e109d', version: '0.4.0', rules: 9 },
-  { commit: 'f18d2348', version: '0.3.0', rules: 8 },
-  { commit: '2611a59', version: '0.2.0', rules: 7 },
-];
-type Release = (typeof RELEASES)[number];
+const RELEASE = { commit: 'fb6b2fdd', version: '0.6.0', rules: 11 };
 const CLIENTS = 4;
 const writesPerStep = Number(process.env['SOAK_UPGRADE_WRITES'] ?? 100);
 const PROGRESS_TIMEOUT_MS = 300_000;
@@ -36,44 +29,38 @@ spec:
 type Plugin = (...args: string[]) => Promise<string>;
 
 /**
- * P8, P9: an earlier release, built from git, creates a chain in front of a real API server. Under load, its four nodes are upgraded one by one, then
+ * P8, P9: the last release, built from git, creates a chain in front of a real API server. Under load, its four nodes are upgraded one by one, then
  * the gate, then the rules. Until the last step, members vote and audit with the old plugin. No admitted write is lost, and no finding is raised.
  */
 export async function soak(): Promise<Readonly<Record<string, number>>> {
-  const admitted: Record<string, number> = {};
-  for (const release of RELEASES) admitted[`admitted from ${release.version}`] = await upgradeFrom(release);
-  return admitted;
-}
-
-async function upgradeFrom(release: Release): Promise<number> {
   const folder = mkdtempSync(join(tmpdir(), 'kubectl-chain-upgrade-'));
   const dir = join(folder, 'playground');
   try {
-    await startRelease(release, folder, dir);
-    const admitted = await upgrade(release, await attachPlayground(dir));
+    await startRelease(folder, dir);
+    const admitted = await upgrade(await attachPlayground(dir));
     // After a failure, the logs stay.
     rmSync(folder, { recursive: true });
-    return admitted;
+    return { admitted };
   } finally {
     await stopPlayground(dir);
   }
 }
 
-async function startRelease({ commit }: Release, folder: string, dir: string): Promise<void> {
+async function startRelease(folder: string, dir: string): Promise<void> {
   await ensureBinaries(['etcd', 'kube-apiserver', 'kubectl']);
-  await mustRun('git', ['archive', `--output=${join(folder, 'sources.tar')}`, commit], { cwd: ROOT });
+  await mustRun('git', ['archive', `--output=${join(folder, 'sources.tar')}`, RELEASE.commit], { cwd: ROOT });
   await mustRun('tar', ['-xf', 'sources.tar'], { cwd: folder });
   const options = { cwd: folder, env: { KUBECTL_CHAIN_BINARIES: cacheDir() }, timeoutMs: 1_800_000 };
   await mustRun(NODE, ['tools/bootstrap.mjs', 'playground', 'up', '--dir', dir], options);
 }
 
 /** Returns the number of admitted writes. */
-async function upgrade(release: Release, playground: Playground): Promise<number> {
+async function upgrade(playground: Playground): Promise<number> {
   // kubectl finds the plugin that the release put on the playground's PATH.
   const old: Plugin = async (...args) => succeeded(args, await playground.kubectl('admin', ['chain', ...args])).stdout;
   const current: Plugin = async (...args) => succeeded(args, await playground.chain(null, args)).stdout;
   const program = await shippedNode();
-  expect(await old('version', '--client')).toContain(release.version);
+  expect(await old('version', '--client')).toContain(RELEASE.version);
   const policy = join(playground.dir, 'policy.yaml');
   writeFileSync(policy, POLICY);
   await decide(old, 'policy', '-f', policy);
@@ -97,7 +84,7 @@ async function upgrade(release: Release, playground: Playground): Promise<number
     });
     await expectRecorded(old, [...load.admitted]);
     await voteAcross(playground, current, 'rules', async () => {
-      if (release.rules < APP_VERSION_NEWEST) await decide(current, 'upgrade');
+      if (RELEASE.rules < APP_VERSION_NEWEST) await decide(current, 'upgrade');
       await load.progress();
     });
   } finally {

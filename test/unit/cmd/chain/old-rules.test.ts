@@ -3,8 +3,9 @@ import { beforeEach, expect, test } from 'vitest';
 import { BEFORE_UPGRADE } from '../../../../cmd/kubectl-chain/core/chain/old-rules.ts';
 import { buildProgram } from '../../../../cmd/kubectl-chain/program.ts';
 import { APP_VERSION_NEWEST, APP_VERSION_OLDEST_SERVED } from '../../../../src/ledger/app-version.ts';
+import { configProposal } from '../../../../src/modules/proposals/config-proposal.ts';
 import { FakeNode, FakeTransport } from '../../client/fake-node.ts';
-import { TestChain } from '../../state-machine/test-chain.ts';
+import { hashOf, TestChain } from '../../state-machine/test-chain.ts';
 import { cleanUp, keyFile, newWorld, pin, terminalOf, type World } from '../fake-terminal.ts';
 
 const ORGS = ['alpha', 'beta', 'gamma', 'delta'];
@@ -48,6 +49,24 @@ test.each([1, APP_VERSION_OLDEST_SERVED - 1])('rules %i: a command is refused un
   // No block has been made under the new rules yet.
   expect(await signed('alpha', ...BRAKE, '--dry-run')).toMatchObject({ code: 0 });
   expect((await world.run('status', '-o=jsonpath={.appVersion}')).out).toBe(`${APP_VERSION_NEWEST}`);
+});
+
+test('another open proposal cannot be voted on or offered before the upgrade, but can be withdrawn', async () => {
+  start(APP_VERSION_OLDEST_SERVED - 1);
+  chain.run({
+    ...configProposal([{ type: 'tombstone', body: hashOf('a body'), replaces: null }], 'nonce', ''),
+    org: 'alpha',
+    member: 'ann',
+  } as Parameters<TestChain['run']>[0]);
+  const inTurn = () => world.run('vote', '--dry-run', '--key', keyFile(world, 'ann of beta'));
+  const refused = { code: 1, out: '', err: expect.stringMatching(/^error: .*CLI_OLD_RULES.*\n.*\n$/) };
+  for (const choice of ['approve', 'reject']) expect(await signed('beta', choice, '1')).toEqual(refused);
+  expect(await inTurn()).toEqual(refused);
+
+  await signed('alpha', 'propose', 'upgrade');
+  const { code, err } = await inTurn();
+  expect([code, err.match(/^proposal\/\d+/gm)]).toEqual([0, ['proposal/2']]);
+  for (const id of ['1', '2']) expect((await signed('alpha', 'withdraw', id)).out).toBe(`proposal/${id} withdrawn\n`);
 });
 
 test('the rules of the last release need no vote', async () => {
