@@ -90,15 +90,13 @@ async function installFirstGate(state: StoredState, site: Site): Promise<void> {
 const portForward = async ({ cluster }: Site): Promise<string> =>
   (await cluster.request(PORT_FORWARD, { method: 'POST' }, 'alice')).text;
 
-/** Alice's Deployment in this namespace is refused, and the name of its proposal is returned. */
-async function refusedDeployment(site: Site, namespace: string, name: string): Promise<string> {
-  const { text } = await site.cluster.request(
-    deploymentsIn(namespace),
-    { method: 'POST', body: deployment(name) },
-    'alice',
-  );
+/** Alice's Deployment in this namespace is refused. Returns the name of the proposal that the refusal has opened. */
+async function refusedDeployment(state: StoredState, site: Site, namespace: string, name: string): Promise<string> {
+  const request = { method: 'POST', body: deployment(name) };
+  const { text } = await site.cluster.request(deploymentsIn(namespace), request, 'alice');
   expect(text).toContain('GOVERNANCE_VOTES_REQUIRED');
-  return /proposal\/\d+/.exec(text)?.[0] ?? '';
+  const ids = await state.output('proposals', '-o=jsonpath={.items[*].id}');
+  return `proposal/${Math.max(...ids.split(' ').map(Number))}`;
 }
 
 const deploymentsIn = (namespace: string): string => `/apis/apps/v1/namespaces/${namespace}/deployments`;
@@ -109,10 +107,15 @@ function deployment(name: string): object {
   return { metadata: { name }, spec: { selector: { matchLabels: labels }, template } };
 }
 
-async function expectGoverns(state: StoredState, site: Site, namespace: string): Promise<void> {
-  const proposal = await refusedDeployment(site, namespace, 'later');
+async function expectGoverns(state: StoredState, site: Site, namespace: string, name: string): Promise<void> {
+  const proposal = await refusedDeployment(state, site, namespace, name);
   for (const member of ['bob', 'carol']) await state.output('approve', proposal, `--key=${member}`, '--yes');
-  await create(site, deploymentsIn(namespace), deployment('later'));
+  await create(site, deploymentsIn(namespace), deployment(name));
+}
+
+async function install(state: StoredState, { urls }: Site): Promise<void> {
+  const hooks = [...urls].map(([hook, url]) => `--hook=${hook}=${url}`);
+  await state.output('install', ...hooks, `--webhook-ca=${state.authorityFile}`, '--yes');
 }
 
 /** The chain can be read, exported, verified and backed up. Other commands change neither the chain nor the gate. */
@@ -150,12 +153,14 @@ test('P9: a chain of rules 1 whose gate fails closed keeps deciding, and reaches
 
     await expectOnlyReads(state, site, 1);
     expect(await portForward(site)).toContain('does not have a host assigned');
-    const waiting = await refusedDeployment(site, 'prod-shop', 'early');
+    const waiting = await refusedDeployment(state, site, 'prod-shop', 'early');
     await expectNeedsUpgrade(state, 'approve', waiting, '--key=bob', '--yes');
 
     await expectUpgrades(state);
     expect(await portForward(site)).toContain('does not have a host assigned');
-    await expectGoverns(state, site, 'prod-shop');
+    await expectGoverns(state, site, 'prod-shop', 'behind-the-old-gate');
+    await install(state, site);
+    await expectGoverns(state, site, 'prod-shop', 'behind-the-new-gate');
   }));
 
 test('P9: a restored backup of rules 10 reaches the newest rules by one vote, and governs a new cluster', () =>
@@ -174,7 +179,6 @@ test('P9: a restored backup of rules 10 reaches the newest rules by one vote, an
     await expectVerifies(state, 'period');
 
     await expectUpgrades(state);
-    const hooks = [...site.urls].map(([hook, url]) => `--hook=${hook}=${url}`);
-    await state.output('install', ...hooks, `--webhook-ca=${state.authorityFile}`, '--yes');
-    await expectGoverns(state, site, 'shop');
+    await install(state, site);
+    await expectGoverns(state, site, 'shop', 'web');
   }));

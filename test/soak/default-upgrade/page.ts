@@ -1,16 +1,10 @@
 /** Types the steps of docs/operate/upgrade.md, and checks what the page says to expect after each. */
 import { expect } from 'vitest';
-import { entriesOf } from '../../../cmd/kubectl-chain/core/installed-gate/configurations.ts';
-import { pathOf } from '../../../src/change/index.ts';
-import { at, textAt } from '../../../src/change/json.ts';
 import { APP_VERSION_NEWEST } from '../../../src/ledger/index.ts';
-import type { JsonObject } from '../../../src/types/json.ts';
 import { version } from '../../../src/version.ts';
 import { upgrade } from '../../install/default/readme.ts';
 import type { People } from '../../install/people.ts';
 import { decide, jsonOf, MEMBERS, proposalIn } from './work.ts';
-
-const [DECIDING, CONFIRMING] = ['a.gate.kubectl-chain.dev', 'a.confirm.gate.kubectl-chain.dev'];
 
 const withOldPlugin = (command: string): string => command.replace('kubectl chain', 'old-plugin');
 
@@ -25,25 +19,8 @@ async function readyReplicas(people: People): Promise<number> {
   );
 }
 
-async function gateEntry(people: People, name: string): Promise<JsonObject | undefined> {
-  const gate = await jsonOf<JsonObject>(people, 'kubectl get validatingwebhookconfiguration/kubectl-chain', 'alice');
-  return entriesOf(gate).find((entry) => entry['name'] === name);
-}
-
-/** Sends the node an empty request at the entry's path. It answers 403 to a wrong secret, and otherwise 400. */
-async function acceptsSecretOf(people: People, entry: JsonObject = {}): Promise<boolean> {
-  const port = Number(at(entry, 'clientConfig', 'service', 'port'));
-  const host = ['name', 'namespace'].map((part) => textAt(entry, 'clientConfig', 'service', part)).join('.');
-  const ca = `<(echo ${textAt(entry, 'clientConfig', 'caBundle')} | base64 -d)`;
-  const curl = `curl -sS --noproxy '*' --cacert ${ca} --json {} -o /dev/null -w %{http_code}`;
-  const status = await people.must('alice', `${curl} https://${host}.svc:${port}${pathOf(entry)}`);
-  expect(['400', '403']).toContain(status);
-  return status === '400';
-}
-
-export async function backUp(people: People, oldVersion: string): Promise<void> {
-  // The page tells users of 0.3 to take the new plugin, because theirs can fail to receive the archive.
-  await people.type('alice', oldVersion === '0.3.0' ? upgrade.backUp : withOldPlugin(upgrade.backUp));
+export async function backUp(people: People): Promise<void> {
+  await people.type('alice', withOldPlugin(upgrade.backUp));
 }
 
 export async function upgradeNodeAndGate(people: People): Promise<void> {
@@ -63,27 +40,6 @@ export async function goBack(people: People, oldVersion: string): Promise<void> 
 export async function activateRules(people: People): Promise<void> {
   await decide(people, upgrade.proposeRules, upgrade.approveRules);
   expect(await statusOf(people)).toMatchObject({ appVersion: APP_VERSION_NEWEST });
-}
-
-/** For a gate from before rules 11. Bob may not edit the gate, so his vote for the new rules has left the secret to Alice. */
-export async function replaceSecret(people: People): Promise<void> {
-  const secretWarnings = async () =>
-    (await statusOf(people)).warnings.filter((line) => /secret.*kubectl chain install/.test(line));
-  const before = await gateEntry(people, DECIDING);
-  expect(await secretWarnings()).toHaveLength(1);
-  expect(await gateEntry(people, CONFIRMING)).toBeUndefined();
-  expect(await acceptsSecretOf(people, before)).toBe(true);
-
-  await people.type('alice', upgrade.gate);
-  expect(await acceptsSecretOf(people, before)).toBe(false);
-  const deciding = await gateEntry(people, DECIDING);
-  expect(await acceptsSecretOf(people, deciding)).toBe(true);
-  expect(deciding).toMatchObject({ failurePolicy: 'Ignore' });
-  expect(await gateEntry(people, CONFIRMING)).toMatchObject({
-    failurePolicy: 'Fail',
-    clientConfig: { service: { path: '/confirm' } },
-  });
-  expect(await secretWarnings()).toEqual([]);
 }
 
 export async function scale(people: People): Promise<void> {

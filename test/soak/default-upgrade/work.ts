@@ -31,7 +31,7 @@ export async function encryptBackups(people: People): Promise<string> {
   return `--set 'backup.recipients=[${await identityToRecipient(identity)}]'`;
 }
 
-export async function install(people: People, flags = ''): Promise<void> {
+export async function install(people: People, flags: string): Promise<void> {
   for (const who of ['bob', 'carol']) await people.must(who, `old-plugin keys generate ${who} --org acme`);
   const users = MEMBERS.map((who) => `${who}=${who}@acme.example`).join(' ');
   const members = `--member bob.descriptor.json carol.descriptor.json --kube-user ${users}`;
@@ -127,12 +127,6 @@ export async function continueChart(people: People): Promise<void> {
 export async function decide(people: People, command: string, approve = 'kubectl chain approve N'): Promise<void> {
   const screen = await people.type('alice', command);
   await people.type('bob', approve.replace('N', proposalIn(screen.slice(screen.lastIndexOf('proposal/')))));
-}
-
-/** A policy from rules 8 has no deployers until this vote. */
-export async function updatePolicy(people: People): Promise<void> {
-  await decide(people, 'kubectl chain propose govern shop');
-  await people.type('alice', 'kubectl chain install');
 }
 
 export async function expectOnlyDeployers(people: People): Promise<void> {

@@ -17,7 +17,6 @@ import type { Hash, OrgId } from '../../../../src/types/brand.ts';
 import type { Member, Organisation } from '../../../../src/types/chain.ts';
 import type { PayloadBase } from '../../../../src/types/payload-base.ts';
 import type { Payload, TxResult } from '../../../../src/types/transaction.ts';
-import { acceptsSshsig } from './app-version.ts';
 import { sessionKeyFor } from './session-keys.ts';
 import type { Session } from './session.ts';
 import { hasKey, signedWith, signingKey, type SigningKey } from './signing-key.ts';
@@ -97,11 +96,8 @@ export async function signAndSubmit(
     member: identity.member.name,
     ...content,
   };
-  const envelope = await signedWith(
-    identity.key,
-    `sign the ${content.kind} transaction`,
-    (signer) => signTransaction({ ...payload, alg: signer.algorithm } as MemberPayload, signer, nativeBackend.sha256),
-    () => acceptsSshsig(reader),
+  const envelope = await signedWith(identity.key, `sign the ${content.kind} transaction`, (signer) =>
+    signTransaction({ ...payload, alg: signer.algorithm } as MemberPayload, signer, nativeBackend.sha256),
   );
   const { index, result } = await reader.submit(envelope);
   const { decision, code } = result;
@@ -123,7 +119,7 @@ export async function signedRequest(
   const now = session.terminal.nowMs();
   const build = (signer: Signer): Uint8Array =>
     signRequest(content, session.chain.genesisHash, { org, member: member.name, signer }, now, audience);
-  return sessionKey === undefined ? signedWith(key, 'sign a request', build, () => false) : build(sessionKey);
+  return sessionKey === undefined ? signedWith(key, 'sign a request', build) : build(sessionKey);
 }
 
 export const freshNonce = (): string => randomUUID();

@@ -2,7 +2,6 @@ import { SESSION_LIFE_MS, sessionSigner } from '../../../../src/client/session-k
 import { requestLifeMs } from '../../../../src/client/signed-request.ts';
 import { isChainError } from '../../../../src/errors/chain-error.ts';
 import type { Signer } from '../../../../src/ports/crypto.ts';
-import { acceptsSshsig } from './app-version.ts';
 import type { Session } from './session.ts';
 import type { SigningKey } from './signing-key.ts';
 import type { Terminal } from '../terminal/terminal.ts';
@@ -11,14 +10,14 @@ import type { Terminal } from '../terminal/terminal.ts';
 const RETRY_AFTER_MS = 60_000;
 
 interface Entry {
-  readonly signer: Promise<Signer | undefined>;
+  readonly signer: Promise<Signer>;
   renewAtMs: number;
 }
 
 /** By command, then by chain and key. A session key is never written anywhere. */
 const entries = new WeakMap<Terminal, Map<string, Entry>>();
 
-/** The session key for a key in ssh-agent. Undefined for a key file, and on a chain whose nodes may not know session keys. */
+/** The session key for a key in ssh-agent. Undefined for a key file. */
 export async function sessionKeyFor(session: Session, key: SigningKey): Promise<Signer | undefined> {
   if (!key.algorithms.includes('sshsig')) return undefined;
   const { terminal, chain } = session;
@@ -36,8 +35,7 @@ export async function sessionKeyFor(session: Session, key: SigningKey): Promise<
   });
 }
 
-async function certified({ chain, reader }: Session, key: SigningKey, notAfterMs: number): Promise<Signer | undefined> {
-  if (!(await acceptsSshsig(reader))) return undefined;
+function certified({ chain }: Session, key: SigningKey, notAfterMs: number): Promise<Signer> {
   return sessionSigner(chain.genesisHash, key.publicKey, notAfterMs, (message) =>
     key.sign(message, 'sshsig', 'let this command read contents and upload drafts'),
   );

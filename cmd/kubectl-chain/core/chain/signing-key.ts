@@ -190,20 +190,15 @@ export async function signedWith<T>(
   key: SigningKey,
   purpose: string,
   build: (signer: Required<Signer>) => T,
-  acceptsSshsig: () => Promise<boolean> | boolean = () => true,
+  _unused?: unknown,
 ): Promise<T> {
   const [preferred, fallback] = key.algorithms;
   try {
     return await signedAs(key, preferred, purpose, build);
   } catch (cause) {
     if (fallback === undefined || !isChainError(cause, 'CLI_AGENT') || cause.payload.isRefusal !== true) throw cause;
-    if (await acceptsSshsig()) {
-      key.onFallback?.();
-      return signedAs(key, fallback, purpose, build);
-    }
-    const remedy =
-      'If the message is too long for your card or agent, run `kubectl chain propose upgrade` with another key: under version 8 or later of the rules, only a hash is signed.';
-    throw new ChainError('CLI_AGENT', { reason: cause.payload.reason, remedy }, { cause });
+    key.onFallback?.();
+    return signedAs(key, fallback, purpose, build);
   }
 }
 
