@@ -5,7 +5,7 @@ import { checkLeaves, PERIOD, type Period } from '../../../../src/client/approva
 import { configTitle } from '../../../../src/client/config-title.ts';
 import { blocksIn, type LoggedRecord, type RawLeaf } from '../../../../src/client/log-range.ts';
 import { timeOf } from '../../../../src/client/time-text.ts';
-import { counted } from '../../../../src/codec/english.ts';
+import { counted, someOf } from '../../../../src/codec/english.ts';
 import { isWarned } from '../../../../src/governance/basis.ts';
 import { actorOf } from '../../../../src/ledger/audit-index.ts';
 import { subjectNameOf } from '../../../../src/ledger/index.ts';
@@ -160,11 +160,7 @@ function unresolvedText(account: Summary | undefined): readonly string[] {
       ? object
       : `${exception} change of ${object} (${ratification.state})`;
   });
-  const more = when(names.length > UNRESOLVED_NAMED_MAX, `and ${names.length - UNRESOLVED_NAMED_MAX} more`);
-  return when(
-    names.length > 0,
-    `${names.length} UNRESOLVED: ${[...names.slice(0, UNRESOLVED_NAMED_MAX), ...more].join(', ')}`,
-  );
+  return when(names.length > 0, `${names.length} UNRESOLVED: ${someOf(names, UNRESOLVED_NAMED_MAX)}`);
 }
 
 function accountText(account: Summary): readonly string[] {

@@ -1,4 +1,5 @@
 import { isOpenFinding, renderDiff } from '../../../../src/change/index.ts';
+import { counted } from '../../../../src/codec/english.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { observersNeeded } from '../../../../src/execution/active-config.ts';
 import { clusterKey, KEY } from '../../../../src/execution/state-keys.ts';
@@ -7,13 +8,7 @@ import { findingKey } from '../../../../src/modules/findings/state-keys.ts';
 import type { FindingFacts } from '../../../../src/modules/findings/types.ts';
 import { auditKey } from '../../../../src/schema/audit-keys.ts';
 import { FINDING_OBJECTS_MAX } from '../../../../src/schema/limits.ts';
-import {
-  counted,
-  when,
-  type ChangeOf,
-  type PartialReview,
-  type RecordReview,
-} from '../../core/config/change-review.ts';
+import { when, type ChangeOf, type PartialReview, type RecordReview } from '../../core/config/change-review.ts';
 import { staleWarning } from '../../core/config/comparison.ts';
 import type { ReviewContext } from '../../core/config/review-context.ts';
 import { withAllWrites } from './all-writes.ts';

@@ -39,7 +39,7 @@ export async function upgradeNote(session: Session, changes: readonly ConfigChan
       : '',
     from < APP_VERSION_OLDEST_SERVED && to > from ? SKIPPED_RELEASES + (await rolesNote(session)) : '',
     asksForReceipts && !rules.hasReceipts ? RECEIPTS : '',
-    ...conditionWarnings(to > from ? await policiesInForce(session) : [], APP_VERSION_NEWEST).map(
+    ...conditionWarnings(to > from ? await policiesInForce(session) : []).map(
       (line) => `warning: ${printable(line)}\n`,
     ),
   ].join('');

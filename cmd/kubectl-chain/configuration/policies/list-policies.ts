@@ -2,7 +2,6 @@ import { firstOf } from '../../../../src/codec/english.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import type { PolicySpec } from '../../../../src/governance/policy.ts';
 import { KEY, policyKey } from '../../../../src/execution/state-keys.ts';
-import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
 import type { Hash } from '../../../../src/types/brand.ts';
 import type { ApproverGroup, Organisation } from '../../../../src/types/chain.ts';
 import { conditionWarnings } from '../../core/chain/condition-warnings.ts';
@@ -87,7 +86,7 @@ export async function policies(terminal: Terminal, name: string | undefined, opt
     const all = stored.map(({ formerDigests: _formerDigests, ...policy }) => policy);
     const found = name === undefined ? all : all.filter((policy) => policy.name === withoutKind(name, 'policy'));
     const staff = { orgs: await organisations({ reader }), teams: await readTeams({ reader }), policies: found };
-    for (const warning of [...conditionWarnings(found, APP_VERSION_NEWEST), ...pipelineWarnings(staff)])
+    for (const warning of [...conditionWarnings(found), ...pipelineWarnings(staff)])
       terminal.stderr(`warning: ${printable(warning)}\n`);
     const isForPerson = terminal.isStdoutTerminal && options.output === undefined && options.headers !== false;
     const usual = isForPerson ? viewForPeople(staff.orgs) : policyView;

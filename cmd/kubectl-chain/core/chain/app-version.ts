@@ -1,4 +1,3 @@
-import { needsSshsig } from '../../../../src/codec/ssh-key.ts';
 import type { ChainReader } from '../../../../src/client/reader.ts';
 import { marks } from '../../../../src/client/upgrade-marks.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
@@ -7,9 +6,6 @@ import { KEY, tombstoneKey } from '../../../../src/execution/state-keys.ts';
 import { hasReceipts } from '../../../../src/modules/receipts/epoch.ts';
 import { EPOCH_KEY } from '../../../../src/modules/receipts/state-keys.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
-import type { Member } from '../../../../src/types/chain.ts';
-import { SINCE_VERSION } from '../../../../src/types/rules.ts';
-import { usageError } from '../terminal/usage-error.ts';
 import { documentOf } from './state-documents.ts';
 import type { StateKey } from '../../../../src/types/brand.ts';
 
@@ -47,21 +43,4 @@ export async function rulesOf(reader: Pick<ChainReader, 'state'>): Promise<Rules
 /** The current version of the chain's rules, proven. */
 export async function appVersionInForce(reader: Pick<ChainReader, 'state'>): Promise<number> {
   return (await rulesOf(reader)).version;
-}
-
-export async function acceptsSshsig(reader: Pick<ChainReader, 'state'>): Promise<boolean> {
-  return (await appVersionInForce(reader)) >= SINCE_VERSION.sshSignatures;
-}
-
-/** Throws CLI_USAGE if the rules in force are older than `since`. `lack` completes "this chain". */
-export async function requireRules(reader: Pick<ChainReader, 'state'>, since: number, lack: string): Promise<void> {
-  if ((await appVersionInForce(reader)) < since)
-    throw usageError(`this chain ${lack}: run \`kubectl chain propose upgrade\` first`);
-}
-
-/** Throws CLI_USAGE if the rules in force cannot register one of these keys. A node of an earlier release would only call it malformed. */
-export async function checkKeyTypes(reader: Pick<ChainReader, 'state'>, members: readonly Member[]): Promise<void> {
-  const member = members.find(({ key }) => needsSshsig(key));
-  if (member !== undefined)
-    await requireRules(reader, SINCE_VERSION.sshSignatures, `cannot register the FIDO or P-256 key of ${member.name}`);
 }

@@ -4,10 +4,7 @@ import type { Policy } from '../../../../src/governance/policy.ts';
 import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 
 /** One for each policy whose condition does not compile. Earlier versions accepted such conditions. */
-export function conditionWarnings(
-  policies: readonly Pick<Policy, 'name' | 'spec'>[],
-  _unused?: number,
-): readonly string[] {
+export function conditionWarnings(policies: readonly Pick<Policy, 'name' | 'spec'>[]): readonly string[] {
   return policies.flatMap(({ name, spec }) => {
     try {
       checkCondition(spec.when, APP_VERSION_NEWEST);

@@ -5,7 +5,7 @@
 import type { ChainReader } from '../../../../src/client/reader.ts';
 import { versionActivatedBy } from '../../../../src/client/upgrade-marks.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
-import { APP_VERSION_OLDEST_SERVED, isServed } from '../../../../src/ledger/app-version.ts';
+import { APP_VERSION_OLDEST_SERVED } from '../../../../src/ledger/app-version.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { appVersionInForce } from './app-version.ts';
 
@@ -29,10 +29,10 @@ export const isUpgrade = (config: readonly ConfigChange[]): boolean =>
 /** The version of the rules in force if it is too old, or else undefined. It asks a node only if the chain may be old. */
 export async function oldRulesOf(reader: ChainReader): Promise<number | undefined> {
   const known = reader.verifiedHead?.header.appVersion ?? (await reader.genesis()).genesis.appVersion;
-  if (isServed(known)) return undefined;
+  if (known >= APP_VERSION_OLDEST_SERVED) return undefined;
   // The block with the deciding vote still has the earlier version in its header, and may be the last one for a while.
   const version = await appVersionInForce(reader);
-  return isServed(version) ? undefined : version;
+  return version < APP_VERSION_OLDEST_SERVED ? version : undefined;
 }
 
 /** Throws CLI_OLD_RULES if the chain must be upgraded first. */

@@ -190,7 +190,6 @@ export async function signedWith<T>(
   key: SigningKey,
   purpose: string,
   build: (signer: Required<Signer>) => T,
-  _unused?: unknown,
 ): Promise<T> {
   const [preferred, fallback] = key.algorithms;
   try {

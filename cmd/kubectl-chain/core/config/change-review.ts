@@ -56,8 +56,6 @@ export const when = (condition: boolean, sentence: string): readonly string[] =>
 export const missingIn = <T>(list: readonly T[], wanted: readonly T[]): readonly T[] =>
   wanted.filter((one) => !list.includes(one));
 
-export const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
-
 export const dateOf = (ms: number): string => new Date(ms).toJSON() ?? `${ms} ms after 1970`;
 
 /** Both documents completely, as a diff of their YAML. Undefined stands for a document that does not exist. */

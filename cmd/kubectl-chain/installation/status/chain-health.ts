@@ -63,7 +63,7 @@ export async function checkHealth(
     ...engineWarnings(engine),
     ...upgradeWarnings(appVersion, nodes),
     ...secretWarnings(statuses),
-    ...conditionWarnings(proven.height === null ? [] : await policiesInForce(session), appVersion),
+    ...conditionWarnings(proven.height === null ? [] : await policiesInForce(session)),
     ...own.warnings,
     ...new Set(notAppliedLines(statuses.flatMap(clusterReports))),
   ];

@@ -1,6 +1,7 @@
 import type { VerifiedBody } from '../../../../../src/change/index.ts';
 import type { VerifiedRecord } from '../../../../../src/client/answer.ts';
 import { configTitle } from '../../../../../src/client/config-title.ts';
+import { someOf } from '../../../../../src/codec/english.ts';
 import { mapConcurrently } from '../../../core/chain/concurrency.ts';
 import { diffOrReason, fetchBody, withoutCodeIfUngoverned } from '../../../core/records/bodies.ts';
 import { referenceText, type RecordJson } from '../../../core/records/record.ts';
@@ -78,6 +79,6 @@ function eventWords({ type, operation, proposal: id }: RecordJson, { proposals }
   const proposal = type === 'proposal' && id !== null ? proposals.get(id) : undefined;
   if (proposal === undefined) return operation.toLowerCase();
   const { title, config, changeCount } = proposal;
-  const more = changeCount + config.length - 1;
-  return `propose ${config[0] === undefined ? title : configTitle(config[0])}${more > 0 ? ` and ${more} more` : ''}`;
+  const first = config[0] === undefined ? title : configTitle(config[0]);
+  return `propose ${someOf([first], 1, changeCount + config.length)}`;
 }
