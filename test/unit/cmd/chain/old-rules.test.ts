@@ -69,6 +69,41 @@ test('another open proposal cannot be voted on or offered before the upgrade, bu
   for (const id of ['1', '2']) expect((await signed('alpha', 'withdraw', id)).out).toBe(`proposal/${id} withdrawn\n`);
 });
 
+// A command that passes on other options than it was given loses its name, and would be refused.
+test.each([
+  ...[
+    'status',
+    'version',
+    'whoami',
+    'proposals',
+    'releases',
+    'tasks',
+    'audit -A',
+    'show 0',
+    'blocks',
+    'report --since=1d',
+    'feed',
+  ],
+  ...[
+    'verify --record=0',
+    'policies',
+    'clusters',
+    'bindings',
+    'members',
+    'validators',
+    'params',
+    'engine',
+    'tariff',
+    'usage',
+    'statement',
+  ],
+])('rules 1: %s is not refused', async (command) => {
+  start(1);
+  world.env['KUBECTL_CHAIN_KEY'] = keyFile(world, 'ann of alpha');
+  const { err } = await world.run(...command.split(' '));
+  expect(err).not.toMatch(/CLI_OLD_RULES|CLI_USAGE|^error: [^[]*$/m);
+});
+
 test('the rules of the last release need no vote', async () => {
   start(APP_VERSION_OLDEST_SERVED);
   expect(await signed('alpha', ...BRAKE)).toMatchObject({ code: 0 });
