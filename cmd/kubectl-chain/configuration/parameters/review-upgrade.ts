@@ -11,7 +11,6 @@ import { policiesInForce } from '../../core/chain/policies-in-force.ts';
 import type { Session } from '../../core/chain/session.ts';
 import { when, type ChangeOf, type PartialReview } from '../../core/config/change-review.ts';
 import { printable } from '../../core/terminal/printable.ts';
-import { POWERS } from '../committee/review-member.ts';
 
 const RECEIPTS = `note: this turns receipts on, permanently. For a change that no policy matches, the API server's audit log then has the annotation \`transaction\` instead of \`height\` and \`leaf\`. Check any scripts that read these annotations.
 `;
@@ -23,6 +22,12 @@ const SKIPPED_RELEASES = `warning: this chain has older rules than the last rele
   - An approval that has not been used yet may need a new vote.
   - After the vote, a cluster-admin must update the gate and replace its secret: kubectl chain install
 `;
+
+/** The first rules stored these roles without giving them any effect, so voters may have forgotten who has them. */
+const POWERS = {
+  operator: 'stop approved changes, and freeze the keys of colleagues',
+  emergency: 'change objects without votes (break-glass)',
+};
 
 /** What voters must know if these changes activate a version of the rules, or receipts; empty if there is nothing. */
 export async function upgradeNote(session: Session, changes: readonly ConfigChange[]): Promise<string> {
@@ -45,14 +50,13 @@ export async function upgradeNote(session: Session, changes: readonly ConfigChan
   ].join('');
 }
 
-/** The first rules stored these roles without giving them any effect, so nobody may remember who has them. */
 async function rolesNote(session: Session): Promise<string> {
   const people = (await organisations(session)).flatMap(({ name: org, members }) =>
     members.map(({ name, roles }) => ({ who: `${org}/${name}`, roles })),
   );
-  const lines = (['operator', 'emergency'] as const).flatMap((role) => {
-    const named = people.filter(({ roles }) => roles.includes(role)).map(({ who }) => printable(who));
-    return when(named.length > 0, `  - The role ${role} (${POWERS[role]}) then applies to ${allOf(named)}.\n`);
+  const lines = Object.entries(POWERS).flatMap(([role, power]) => {
+    const named = people.filter(({ roles }) => roles.some((one) => one === role)).map(({ who }) => printable(who));
+    return when(named.length > 0, `  - With the role ${role}, ${allOf(named)} may then ${power}.\n`);
   });
   return lines.join('');
 }

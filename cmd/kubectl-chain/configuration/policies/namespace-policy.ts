@@ -71,19 +71,13 @@ export const NEVER_ASKED: readonly { readonly title: string; readonly resources:
 ];
 
 /** The policy of `propose govern` and `init --govern`, as people would write it. */
-export function namespacePolicy(
-  namespace: string,
-  require: object,
-  _appVersion?: number,
-  deployers?: readonly string[],
-): { readonly name: string; readonly spec: object } {
+export function namespacePolicy(namespace: string, require: object): { readonly name: string; readonly spec: object } {
   return {
     name: namespace,
     spec: {
       clusters: ['*'],
       match: [{ namespaces: [namespace] }, { resources: MUTATORS, scopes: ['Cluster'] }],
       exclude: freeWrites(namespace).map(({ selector }) => selector),
-      ...(deployers && { deployers }),
       require,
       binding: 'result',
       baseline: 'adopt',

@@ -53,7 +53,8 @@ describe('P9: propose upgrade', () => {
       members: org.members.map((one) => (one.name === 'eve' ? { ...one, roles: ['operator' as const] } : one)),
     }));
     serve(new TestChain({ ...genesis, orgs }).ready());
-    const note = /The role operator .* then applies to alpha\/eve, beta\/eve, delta\/eve and gamma\/eve/;
+    const note =
+      /With the role operator, alpha\/eve, beta\/eve, delta\/eve and gamma\/eve may then stop approved changes/;
     expect((await ask('upgrade')).err).toMatch(note);
     const key = keyFile(world, 'ann of gamma');
     expect((await world.run('vote', '1', '--approve', '--dry-run', '--key', key)).err).toMatch(note);
