@@ -17,11 +17,7 @@ const STATES: Readonly<Record<OwnBreakGlass['state'], string>> = {
 };
 
 /** For a member on call: why break-glass has not admitted the request, and how it can. */
-export function breakGlassLine(
-  attributes: ChangeAttributes,
-  sender: Sender | undefined,
-  _appVersion?: number,
-): readonly string[] {
+export function breakGlassLine(attributes: ChangeAttributes, sender: Sender | undefined): readonly string[] {
   if (sender?.isOnCall !== true) return [];
   const { breakGlass, obstacle } = sender;
   const isGuarded = isGuardedSecret(attributes);
