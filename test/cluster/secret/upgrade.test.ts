@@ -28,9 +28,8 @@ test('before the vote the gate keeps its single entries, and `status` warns of i
   const { playground } = world;
   expect(entriesOf(await installedGate(playground)).some(isDecidingEntry)).toBe(false);
   expect(await createConfigMap(playground, 'alice', 'default', 'before')).toMatchObject({ status: 201 });
-  await expect
-    .poll(() => secretWarnings(playground), WAIT)
-    .toEqual([expect.stringMatching(/shows the gate's secret.*kubectl chain install$/)]);
+  const status = async () => (await playground.chain(null, ['status', '--context=alice'])).stderr;
+  await expect.poll(status, WAIT).toMatch(/shows the gate's secret.*kubectl chain install\n/);
   const { stderr } = await playground.chain(null, ['install', '--new-secret', '--context=alice']);
   expect(stderr).toContain('CLI_OLD_RULES');
 });

@@ -6,6 +6,7 @@ import { HOOKS_MAX } from '../../../../src/schema/limits.ts';
 import { expectedHooksKey } from '../../../../src/modules/findings/state-keys.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import { gateScopesOf, missingScopeLine } from '../../core/chain/gate-scopes.ts';
+import { oldRulesOf } from '../../core/chain/old-rules.ts';
 import type { Session } from '../../core/chain/session.ts';
 import { documentOf } from '../../core/chain/state-documents.ts';
 import type { FindingJson } from '../../audit/findings/findings.ts';
@@ -30,10 +31,16 @@ export async function assessClusters(
 ): Promise<readonly AssessedCluster[]> {
   if (names.length === 0) return [];
   const { values } = await reader.state(names.flatMap((name) => [clusterKey(name), expectedHooksKey(name)]));
+  // On old rules, observers wait for the upgrade. The gate still decides, so their silence is no sign that it is gone.
+  const areWaiting = context.reports.some(isStopped) && (await oldRulesOf(reader)) !== undefined;
   const assess = async (record: ClusterRecord): Promise<AssessedCluster> => {
     const guard = documentOf(values, expectedHooksKey(record.name));
     const missing = guard === undefined ? [] : (await gateScopesOf(reader, record)).missing;
-    const observed = assessObservers(record, guard, context.reports, context);
+    const judged = assessObservers(record, guard, context.reports, context);
+    const observed =
+      areWaiting && judged.reasons.length > 0 && judged.looking.length === 0
+        ? { ...judged, alarms: [], reasons: [`no node observes cluster ${record.name} until the chain is upgraded`] }
+        : judged;
     const reasons = [...observed.reasons, ...(missing.length === 0 ? [] : [missingScopeLine(record.name, missing)])];
     const open = alarmOf(record.name, findings);
     const lag = context.reports.flatMap(
@@ -54,6 +61,9 @@ export async function assessClusters(
   };
   return Promise.all(names.flatMap((name) => documentOf(values, clusterKey(name)) ?? []).map(assess));
 }
+
+const isStopped = ({ observing }: ClusterReport): boolean =>
+  observing?.looks.some(({ name, late }) => name === 'observer' && late) ?? false;
 
 export function clusterJson({ record, ...assessment }: AssessedCluster): StatusJson['clusters'][number] {
   const { name, hooks, observers, operators = [], namespaces = null, failClosed = 'all' } = record;

@@ -1,20 +1,23 @@
 import { expect, test } from 'vitest';
 import { APP_VERSION_OLDEST_SERVED } from '../../../../src/ledger/app-version.ts';
-import { FakeNode, FakeTransport } from '../../client/fake-node.ts';
-import { ORGS, TestChain } from '../../state-machine/test-chain.ts';
+import type { Hash, ValidatorId } from '../../../../src/types/brand.ts';
+import { FakeNode, FakeTransport, tampering } from '../../client/fake-node.ts';
+import { CLUSTER, ORGS, TestChain } from '../../state-machine/test-chain.ts';
 import { cleanUp, newWorld, pin } from '../fake-terminal.ts';
 
 cleanUp();
 
-function served(appVersion: number) {
+/** `said` is added to the status of each node. */
+function served(appVersion: number, said: object = {}) {
   const chain = new TestChain({ appVersion }).ready();
   const nodes = ORGS.map((org) => new FakeNode(chain, org));
   const endpoints = ORGS.map((org) => `https://${org}.example`);
   const transport = new FakeTransport();
-  for (const node of nodes) transport.add(`https://${node.org}.example`, node);
+  const telling = tampering('/v1/status', (status: object) => ({ ...status, ...said }));
+  for (const node of nodes) transport.add(`https://${node.org}.example`, node, telling);
   const world = Object.assign(newWorld(), { transport, nowMs: () => chain.nowMs });
   pin(world, chain, endpoints);
-  return { world, nodes };
+  return { world, chain, nodes };
 }
 
 test.each([1, 6, APP_VERSION_OLDEST_SERVED - 1])(
@@ -25,6 +28,20 @@ test.each([1, 6, APP_VERSION_OLDEST_SERVED - 1])(
     expect(err.match(/.*propose upgrade.*/g)).toEqual([expect.stringContaining(`version ${appVersion} of the rules`)]);
   },
 );
+
+test.each([
+  [APP_VERSION_OLDEST_SERVED - 1, 'degraded', 'no node observes cluster prod until the chain is upgraded'],
+  [APP_VERSION_OLDEST_SERVED, 'unprotected', 'cluster prod is not fully observed'],
+])('under rules %i, a gate whose observers do not run is %s', async (appVersion, health, reason) => {
+  const looks = [{ name: 'observer', secondsAgo: null, late: true, reason: 'it waits' }];
+  const { world, chain } = served(appVersion, { cluster: { name: CLUSTER, observing: { looks } } });
+  const hash = 'ab'.repeat(32) as Hash;
+  const seen = { cluster: CLUSTER, sequence: 0, hooks: [{ name: 'hook-0', hash, client: hash }], throughVersion: '9' };
+  for (const node of ['alpha', 'beta']) chain.run({ kind: 'guard-seen', node: node as ValidatorId, ...seen });
+  chain.advance(60_000).block();
+  const found = JSON.parse((await world.run('status', '-o=json')).out) as { health: string; reasons: string[] };
+  expect([found.health, found.reasons[0]]).toEqual([health, expect.stringContaining(reason)]);
+});
 
 test('status names the nodes that need the newer release before the vote', async () => {
   const { world, nodes } = served(5);
