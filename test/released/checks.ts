@@ -51,13 +51,14 @@ export async function expectVerifies(state: StoredState, bundle: string): Promis
 
 /** Commands that must work on every chain. */
 const READING = [
-  ...['proposals', 'releases', 'tasks', 'blocks', 'show 1', 'show proposal/1 --key=alice', 'whoami --key=alice'],
+  ...['proposals', 'releases', 'tasks', 'blocks', 'show proposal/1 --key=alice', 'whoami --key=alice'],
   ...['clusters --cluster-name=main', 'bindings --cluster-name=main', 'members', 'validators', 'params', 'engine'],
 ];
 
 /** The chain can be read and exported, and its export verifies. */
 export async function expectReadable(state: StoredState): Promise<void> {
   for (const command of READING) await state.output(...command.split(' '));
+  await state.output('show', String(state.expected('audit')[0]?.['index']));
   const out = mkdtempSync(join(state.folder, 'export-'));
   const genesis = await state.output('export', '--since=2001-01-01', `--out=${out}`, '-o=jsonpath={.genesis}');
   writeFileSync(`${out}.genesis`, genesis);
