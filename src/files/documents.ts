@@ -1,6 +1,18 @@
-import { isMap, isScalar, isSeq, LineCounter, visit, type Document, type Node, type Scalar, type YAMLMap } from 'yaml';
+import {
+  isMap,
+  isScalar,
+  isSeq,
+  LineCounter,
+  visit,
+  type Document,
+  type Node,
+  type Scalar,
+  type YAMLError,
+  type YAMLMap,
+} from 'yaml';
 import { ChainError, isChainError } from '../errors/chain-error.ts';
-import { parseLimited, resolveAliases, type RefusalAt } from './yaml-limits.ts';
+import { lineAt } from './text.ts';
+import { AliasBudget, parseLimited, resolveAliases, type RefusalAt } from './yaml-limits.ts';
 
 export interface FilePlace {
   readonly file: string;
@@ -54,6 +66,7 @@ export function documentsIn(
   text: string,
   refusal: Refusal,
   numbers: Numbers = 'parsed',
+  budget = new AliasBudget(),
 ): readonly FileDocument[] {
   const counter = new LineCounter();
   const at = (offset: number): FilePlace => {
@@ -63,12 +76,12 @@ export function documentsIn(
   // The library does not take a carriage return alone for a line break.
   const yaml = text.replaceAll(/\r\n?/g, '\n');
   const refusalAt = (offset: number, problem: string): ChainError => refusal(at(offset), problem);
-  if (yaml.includes('\0'))
-    throw refusal({ file, line: yaml.slice(0, yaml.indexOf('\0')).split('\n').length, column: 1 }, HAS_NUL);
+  if (yaml.includes('\0')) throw refusal({ file, line: lineAt(yaml, yaml.indexOf('\0')), column: 1 }, HAS_NUL);
   return parseLimited(yaml, counter.addNewLine, refusalAt).flatMap((document) => {
     const [error] = document.errors;
-    if (error !== undefined) throw refusalAt(error.pos[0], error.message);
-    resolveAliases(document, refusalAt);
+    if (error !== undefined)
+      throw refusalAt(startOf(error, document), error.message + unseenIn(yaml.slice(...error.pos)));
+    resolveAliases(document, budget, refusalAt);
     visit(document, {
       Map: (_key, node) => checkKeys(node, refusalAt),
       Scalar: (_key, node) => {
@@ -89,6 +102,17 @@ export function onlyDocumentIn(file: string, text: string, refusal: Refusal): Fi
   if (second !== undefined)
     throw refusal(second.placeOf([]), 'a second YAML document starts here, but only one is allowed');
   return document;
+}
+
+/** The library reports a missing quotation mark where the document ends, but the fault is where the string begins. */
+function startOf({ code, pos: [offset] }: YAMLError, document: Document): number {
+  let start = offset;
+  visit(document, {
+    Scalar: (_key, { type, range }) => {
+      if (code === 'MISSING_CHAR' && type?.startsWith('QUOTE') && range?.[1] === offset) [start] = range;
+    },
+  });
+  return start;
 }
 
 function checkKeys({ items, range }: YAMLMap, refusalAt: RefusalAt): void {
@@ -124,6 +148,12 @@ const QUOTES = '\u00ab\u00b4\u00bb\u2018-\u201f\u2032\u2033\u2039\u203a\uff02\uf
 const INVISIBLE = '\u00a0\u00ad\u2000-\u200f\u2028-\u202f\u205f-\u206f\u3000\ufeff';
 const quoted = new RegExp(`^[${QUOTES}]\\S*$|^\\S*[${QUOTES}]$`);
 const padded = new RegExp(`^[${INVISIBLE}]|[${INVISIBLE}]$`);
+
+/** Nobody could find this cause by looking at the line. */
+function unseenIn(text: string): string {
+  const [odd] = new RegExp(`[${INVISIBLE}]`).exec(text) ?? [];
+  return odd === undefined ? '' : `; the text contains the invisible character ${codeOf(odd)}`;
+}
 
 /** Characters that word processors, chats and web pages add to copied text. YAML treats them as part of the value, which is then wrong. */
 function oddityOf({ value, type }: Scalar): string | undefined {

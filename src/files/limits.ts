@@ -5,7 +5,7 @@ const MIB = 1024 * 1024;
 
 /** One file, standard input, or all manifests of one command. */
 export const INPUT_BYTES_MAX = 32 * MIB;
-/** The text of a file that is parsed here, also with its aliases written out. The largest genesis has this size. */
+/** The text of a file that is parsed here, and all that the aliases of a command add. The largest genesis has this size. */
 export const DOCUMENT_CHARS_MAX = 8 * MIB;
 /** The API server refuses a larger request, so no object has a longer string either. */
 export const OBJECT_BYTES_MAX = 3 * MIB;
@@ -19,6 +19,7 @@ export const DEPTH_MAX = JSON_LIMITS_DEFAULT.depthMax;
 export const sizeText = (bytes: number): string => `${Math.ceil((10 * bytes) / MIB) / 10} MiB`;
 
 export const TOO_LARGE = `it is larger than the limit of ${sizeText(INPUT_BYTES_MAX)}`;
+export const OBJECT_LIMIT = `the limit of the API server is ${sizeText(OBJECT_BYTES_MAX)}`;
 export const TOO_DEEP = `it is nested deeper than the limit of ${DEPTH_MAX} levels`;
 
 /** Like readFileSync, but throws a RangeError above INPUT_BYTES_MAX. It counts while it reads, because a pipe has no size. */

@@ -13,6 +13,13 @@ export function firstLineOf(text: string): string {
   return text.split(/\r\n|\r|\n/, 1)[0] ?? '';
 }
 
+/** The number of the line that has this offset. */
+export function lineAt(text: string, offset: number): number {
+  let line = 1;
+  for (let at = text.indexOf('\n'); at !== -1 && at < offset; at = text.indexOf('\n', at + 1)) line += 1;
+  return line;
+}
+
 /** For JSON with a separate strict parser: adds the file and the line to the errors of `open`. */
 export function openText<T>(file: string, text: string, open: (bytes: Uint8Array) => T): T {
   const bytes = utf8Encode(text);

@@ -15,6 +15,7 @@ export type RefusalAt = (offset: number, problem: string) => Error;
 const TOO_LONG = `it is larger than the limit of ${sizeText(DOCUMENT_CHARS_MAX)}`;
 const LONG_STRING = `a quoted string is longer than the limit of ${sizeText(OBJECT_BYTES_MAX)}: no object of that size can be stored`;
 const TOO_MANY_TOKENS = `it has more than the limit of ${TOKENS_MAX} YAML tokens: split it`;
+const TOO_MANY_ALIASES = `YAML aliases expand to more than the limit of ${TOKENS_MAX} values or ${sizeText(DOCUMENT_CHARS_MAX)}, which all documents of a command share`;
 
 /** The documents of a text, with their syntax errors. Repeated keys are not among these: the library needs quadratic time to find them. */
 export function parseLimited(yaml: string, onLine: (offset: number) => void, refusal: RefusalAt): readonly Document[] {
@@ -71,19 +72,55 @@ function cheaplyQuoted(quoted: string): string {
   return /^"[^"'\\\r\n]*"$/.test(quoted) ? `'${quoted.slice(1, -1)}'` : quoted;
 }
 
-/** Checks nesting and aliases of a document that kubectl will parse. Most are cleared without the slow parser; syntax errors are left to kubectl. */
-export function checkExpansion(yaml: string, refusal: RefusalAt): void {
-  if (!mayBeTooDeep(yaml) && !(/(?:^|[\s[{,])&[\w-]/.test(yaml) && /[\s[{,:]\*[\w-]/.test(yaml))) return;
-  // kubectl may read more than this parser.
-  const unchecked = new Error();
-  const refuse: RefusalAt = (offset, problem) =>
-    [TOO_LONG, TOO_MANY_TOKENS].includes(problem) ? unchecked : refusal(offset, problem);
-  try {
-    for (const document of parseLimited(yaml, () => undefined, refuse))
-      if (document.errors.length === 0) resolveAliases(document, refusal);
-  } catch (error) {
-    if (error !== unchecked) throw error;
+/** Counts what aliases add to the documents of one command. A limit for each document would let many small ones exhaust the memory together. */
+export class AliasBudget {
+  #values = TOKENS_MAX;
+  #chars = DOCUMENT_CHARS_MAX;
+
+  /** False if this exceeds the budget. */
+  spend(values: number, chars: number): boolean {
+    this.#values -= values;
+    this.#chars -= chars;
+    return this.#values >= 0 && this.#chars >= 0;
   }
+}
+
+/** Checks nesting and aliases of a document that kubectl will parse. Most are cleared without the slow parser. */
+export function checkExpansion(text: string, budget: AliasBudget, refusal: RefusalAt): void {
+  // For kubectl, these characters also end a line, and so a comment.
+  const yaml = text.replaceAll(/\r(?!\n)|[\x85\u2028\u2029]/g, '\n');
+  const bound = expansionBound(yaml);
+  if (bound === 0 && !mayBeTooDeep(yaml)) return;
+  // kubectl reads some documents that this parser does not. They may pass only if even the worst case fits the budget.
+  const passOrRefuse = (offset: number, problem: string): void => {
+    if (!budget.spend(bound / 2, bound)) throw refusal(offset, `its YAML aliases cannot be checked: ${problem}`);
+  };
+  const tooLarge = new Error();
+  const refuse: RefusalAt = (offset, problem) =>
+    [TOO_LONG, TOO_MANY_TOKENS].includes(problem)
+      ? Object.assign(tooLarge, { message: problem })
+      : refusal(offset, problem);
+  try {
+    const documents = parseLimited(yaml, () => undefined, refuse);
+    const [error] = documents.flatMap(({ errors }) => errors);
+    if (error !== undefined) passOrRefuse(error.pos[0], error.message);
+    else for (const document of documents) resolveAliases(document, budget, refusal);
+  } catch (error) {
+    if (error !== tooLarge) throw error;
+    passOrRefuse(0, tooLarge.message);
+  }
+}
+
+/** How many characters aliases can add at most, whatever the syntax means: an alias repeats no more than everything since its anchor. */
+function expansionBound(yaml: string): number {
+  const anchors = new Map<string, number>();
+  let added = 0;
+  for (const { 1: sign, 2: name = '', index } of yaml.matchAll(/(?<![\w&*])([&*])([\w-]+)/g)) {
+    if (sign === '&' && !anchors.has(name)) anchors.set(name, index + added);
+    if (sign === '*') added += index + added - (anchors.get(name) ?? index + added);
+    if (added > DOCUMENT_CHARS_MAX) break;
+  }
+  return added;
 }
 
 /** Each level needs a bracket or a column. */
@@ -105,7 +142,7 @@ interface Measured {
 }
 
 /** Replaces each alias by its node. The library needs quadratic time for this, and limits the number of aliases instead of their size. */
-export function resolveAliases(document: Document, refusal: RefusalAt): void {
+export function resolveAliases(document: Document, budget: AliasBudget, refusal: RefusalAt): void {
   /** Null while the node is being read. */
   const anchors = new Map<string, Measured | null>();
   const refuse = (node: unknown, problem: string): Error => refusal((node as Node | null)?.range?.[0] ?? 0, problem);
@@ -119,17 +156,13 @@ export function resolveAliases(document: Document, refusal: RefusalAt): void {
           node,
           `*${node.source} is a YAML alias without an anchor: if you mean a string, write "*${node.source}"`,
         );
+      if (!budget.spend(found.values, found.chars)) throw refuse(node, TOO_MANY_ALIASES);
       return found;
     }
     const anchor = (node as { readonly anchor?: string } | null)?.anchor;
     if (anchor !== undefined) anchors.set(anchor, null);
     const measured = measure(node);
     if (measured.depth > DEPTH_MAX) throw refuse(node, TOO_DEEP);
-    if (measured.values > TOKENS_MAX || measured.chars > DOCUMENT_CHARS_MAX)
-      throw refuse(
-        node,
-        `YAML aliases expand to more than the limit of ${TOKENS_MAX} values or ${sizeText(DOCUMENT_CHARS_MAX)}`,
-      );
     // A child may have taken the name since.
     if (anchor !== undefined && anchors.get(anchor) === null) anchors.set(anchor, measured);
     return measured;

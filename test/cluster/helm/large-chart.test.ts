@@ -93,12 +93,12 @@ describe('kubectl', () => {
     const { kube, inputs } = connect();
     for (const stream of [documents[0] ?? '', documents.join('')]) {
       // A stream that begins with a comment is parsed as a whole.
-      const whole = await connect().kube.read(['--filename=-'], `# All at once.\n${configMap('first')}${stream}`);
-      expect(await kube.read(['--filename=-'], stream)).toEqual(whole.slice(1));
+      const whole = await connect().kube.readStream(`# All at once.\n${configMap('first')}${stream}`);
+      expect(await kube.readStream(stream)).toEqual(whole.slice(1));
     }
     expect(inputs.map((text) => text.includes('kept'))).toEqual([true, false]);
-    await expect(kube.read(['--filename=-'], `${documents[0]}---\nkind: [\n`)).rejects.toThrow('error parsing');
-    await expect(kube.read(['--filename=-'], documents[1])).rejects.toThrow('contains no object');
+    await expect(kube.readStream(`${documents[0]}---\nkind: [\n`)).rejects.toThrow('error parsing');
+    await expect(kube.readStream(documents[1] ?? '')).rejects.toThrow('contains no object');
   });
 
   test('reads existing and missing objects in one process, as single requests return them', step, async () => {

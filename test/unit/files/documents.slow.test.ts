@@ -40,6 +40,7 @@ test.each([
   ['what is no YAML', 'a: 1\nb: [\n', 'f.yaml:3:1: '],
   ['a bracket before any document', ']]\na: 1\n', 'f.yaml:1:1: Unexpected flow-seq-end'],
   ['a bracket after a document', '[1]\n]\n', 'f.yaml:2:1: Unexpected flow-seq-end'],
+  ['a missing quotation mark', 'a: 1\nb: "x\nc: 2\nd: 3\n', 'f.yaml:2:4: Missing closing "quote'],
   ['a tab that indents', 'a:\n\tb: 1\n', /f.yaml:2:1: Tabs are not allowed as indentation$/],
   ['a key that is given twice', 'a: 1\na: 2\n', 'f.yaml:2:1: Map keys must be unique'],
   ['typographic quotation marks', 'a:\n  - x\n  - “*”\n', 'f.yaml:3:5: “*” has typographic quotation marks'],
@@ -49,7 +50,7 @@ test.each([
     'a:\n\u00a0\u00a0b: 1\n',
     'f.yaml:2:1: "\u00a0\u00a0b" contains the invisible character U+00A0',
   ],
-  ['such a space after a key', 'a: 1\nb:\u00a0c\n', 'f.yaml:2:1: '],
+  ['such a space after a key', 'a: 1\nb:\u00a0c\n', /f.yaml:2:1: .* the invisible character U\+00A0/],
   ['a code fence', '```yaml\na: 1\n```\n', 'f.yaml:1:1: '],
   ['objects that are joined without ---', '{"a": 1}\n{"a": 2}\n', 'f.yaml:2:1: '],
   [

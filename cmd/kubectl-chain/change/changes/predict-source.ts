@@ -8,7 +8,8 @@ import { changeCounter } from './change-counter.ts';
 import type { ApplyOptions, Prediction } from './author-apply/propose-and-apply.ts';
 import { withWarningsOfGuess } from './guess-warnings.ts';
 import { checkObjects } from './source-limits.ts';
-import { withRandomPaths, type SourceOptions } from './source.ts';
+import { withRandomPaths } from './source.ts';
+import type { ManifestSource } from '../../core/cluster/manifests/source.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
 import { asAppliedBy, helmReleaseOf, type HelmRelease } from '../../core/prediction/applied-by.ts';
 import type { PredictedRequest } from '../../core/prediction/canonical.ts';
@@ -36,7 +37,7 @@ import { bindsRoleOf, ROLE_OF_EVERYBODY, withRoleOf } from '../../core/predictio
 import { checkStoredRevisions } from '../../core/prediction/stored-revisions.ts';
 import { readText } from '../../core/terminal/files.ts';
 
-export interface ProposeChangeOptions extends ApplyOptions, MethodOptions, SourceOptions, RecreationOptions {
+export interface ProposeChangeOptions extends ApplyOptions, MethodOptions, ManifestSource, RecreationOptions {
   readonly namespace?: string;
   /** File with the objects that the tool applied last. */
   readonly previous?: string;
@@ -125,7 +126,7 @@ export async function predictionOf(
 export async function objectsOfFile(kube: KubeApi, file: string): Promise<readonly JsonObject[]> {
   const found = statSync(file, { throwIfNoEntry: false });
   if (found?.isFIFO() === true || found?.size === 0) return objectsIn(kube, readText(file));
-  return kube.read([`--filename=${file}`]);
+  return kube.read({ filename: [file] });
 }
 
 /** The requests of `kubectl apply`, Argo CD and Flux. `former`: the objects that the tool applied last; `isSame`: the source equals them. */

@@ -6,7 +6,7 @@ import { proposerOf } from './change-counter.ts';
 import { checkApplyFlags, proposeSource, type Source } from './author-apply/propose-and-apply.ts';
 import { kubercDefaults } from './kuberc-defaults.ts';
 import { objectsOfFile, predictionOf, type ProposeChangeOptions } from './predict-source.ts';
-import { filesOf, isSource, stdinFor } from './source.ts';
+import { isSource, stdinFor } from './source.ts';
 import { incidentPrediction, isIncident } from './undo-incident.ts';
 import { changesToUndo, undoRequest } from './undo.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
@@ -100,7 +100,7 @@ async function readSource(
   const namespace = options.namespace ?? session.context.namespace;
   // Helm always applies a whole release, and deletes what is missing.
   const selector = helmReleaseOf(options.appliedBy, namespace) === undefined ? options.selector : undefined;
-  const source = await kube.read(filesOf(options), stdin, selector);
+  const source = await kube.read(options, stdin, selector);
   const again = options.renderedAgain === undefined ? source : await objectsOfFile(kube, options.renderedAgain);
   const previous = options.previous === undefined ? undefined : await objectsOfFile(kube, options.previous);
   const chart = async (release: HelmRelease): Promise<Chart> => {

@@ -3,7 +3,8 @@ import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { withClusterContext, withSession } from '../../core/chain/session.ts';
 import { checkApplyFlags, proposeSource, type ApplyOptions, type Source } from './author-apply/propose-and-apply.ts';
 import { kubercDefaults } from './kuberc-defaults.ts';
-import { filesOf, isSource, stdinFor, type SourceOptions } from './source.ts';
+import { isSource, stdinFor } from './source.ts';
+import type { ManifestSource } from '../../core/cluster/manifests/source.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
 import { resourceType, typesAndNames } from '../../core/cluster/resource-types.ts';
 import { helmReleaseOf } from '../../core/prediction/applied-by.ts';
@@ -16,7 +17,7 @@ import { printable } from '../../core/terminal/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { usageError } from '../../core/terminal/usage-error.ts';
 
-export interface ProposeDeleteOptions extends ApplyOptions, SourceOptions, DeletionOptions {
+export interface ProposeDeleteOptions extends ApplyOptions, ManifestSource, DeletionOptions {
   readonly namespace?: string;
   readonly now?: boolean;
   readonly force?: boolean;
@@ -49,6 +50,7 @@ export async function proposeDelete(
   const stdin = await stdinFor(terminal, options);
   const source: Source = async (session) => {
     const kube = new KubeApi(terminal, session.options);
+    const inFiles = isOfFiles ? await kube.read(options, stdin) : [];
     const user = await kube.whoAmI();
     const own = options.namespace ?? session.context.namespace;
     if (options.appliedBy !== undefined) {
@@ -61,7 +63,7 @@ export async function proposeDelete(
         helm: { terms: helmTermsOf(helm), user: options.appliedBy.startsWith('helm/') ? user : undefined },
       };
     }
-    const objects = isOfFiles ? await locateObjects(kube, own, await kube.read(filesOf(options), stdin)) : [];
+    const objects = isOfFiles ? await locateObjects(kube, own, inFiles) : [];
     const noted = new Set<string>();
     // With --apply, an earlier run may have deleted it.
     const missing = (what: string): void => {

@@ -1,12 +1,10 @@
-import { statSync } from 'node:fs';
 import { isToolHook } from '../../../../src/change/index.ts';
 import { textAt } from '../../../../src/change/json.ts';
 import { canonicalJson } from '../../../../src/codec/index.ts';
 import { pathOf } from '../../../../src/codec/object-path.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
-import { INPUT_BYTES_MAX, OBJECT_BYTES_MAX, sizeText } from '../../../../src/files/limits.ts';
-import { checkExpansion } from '../../../../src/files/yaml-limits.ts';
+import { OBJECT_BYTES_MAX, OBJECT_LIMIT, sizeText } from '../../../../src/files/limits.ts';
 import { historyOf, acceptedStatesOf } from '../../../../src/modules/admission/results/history.ts';
 import { liveProposalIds } from '../../../../src/modules/proposals/proposals.ts';
 import { proposalKey } from '../../../../src/modules/proposals/state-keys.ts';
@@ -20,39 +18,8 @@ import type { KubeApi } from '../../core/cluster/kube-api.ts';
 import { nameOf } from '../../core/cluster/objects.ts';
 import { canonicaliseLocally, reviewRequest } from '../../core/prediction/canonical.ts';
 import { locateObjects, withLive, writeRequest, type ObjectWithLive } from '../../core/prediction/predict-request.ts';
-import { localFiles, readText } from '../../core/terminal/files.ts';
 import { usageError } from '../../core/terminal/usage-error.ts';
 import { governingPolicies } from './governed-changes.ts';
-
-const OBJECT_LIMIT = `the limit of the API server is ${sizeText(OBJECT_BYTES_MAX)}`;
-/** Even with indentation and comments, a longer document is a larger object. */
-const MANIFEST_CHARS_MAX = 4 * OBJECT_BYTES_MAX;
-
-/** Runs before kubectl reads the files, because kubectl has no limits. Throws CLI_FILE. */
-export function checkFiles(filename: readonly string[], recursive: boolean, stdin: string | undefined): void {
-  const files = localFiles(filename, recursive);
-  const bytes = files.reduce((sum, file) => sum + statSync(file).size, Buffer.byteLength(stdin ?? ''));
-  if (bytes > INPUT_BYTES_MAX)
-    throw new ChainError('CLI_FILE', {
-      file: filename.join(', '),
-      reason: `the manifests total ${sizeText(bytes)}, but the limit is ${sizeText(INPUT_BYTES_MAX)}; propose them in parts`,
-    });
-  checkText('standard input', stdin ?? '');
-  for (const file of files) checkText(file, readText(file));
-}
-
-function checkText(file: string, text: string): void {
-  let start = 0;
-  const refusal = (offset: number, reason: string): ChainError =>
-    new ChainError('CLI_FILE', { file: `${file}:${text.slice(0, start + offset).split('\n').length}`, reason });
-  // As in kubectl, a text that starts with a brace is a stream of JSON objects.
-  for (const document of text.split(/^\s*\{/.test(text) ? /^(?=\{)/m : /^(?=---\s)/m)) {
-    if (document.length > MANIFEST_CHARS_MAX && !/\bitems"?:/.test(document))
-      throw refusal(0, `this object is ${sizeText(document.length)}, but ${OBJECT_LIMIT}`);
-    checkExpansion(document, refusal);
-    start += document.length;
-  }
-}
 
 /** Refuses what is certain to exceed a limit, before the dry runs, which take minutes for a large source. Throws CLI_OBJECT, CLI_USAGE. */
 export async function checkObjects(

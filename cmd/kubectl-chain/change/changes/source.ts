@@ -1,41 +1,19 @@
 import { difference, pathsOfChanges } from '../../../../src/change/index.ts';
 import { textAt } from '../../../../src/change/json.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
-import { checkFiles } from './source-limits.ts';
+import type { ManifestSource } from '../../core/cluster/manifests/source.ts';
 import type { PredictedRequest } from '../../core/prediction/canonical.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { usageError } from '../../core/terminal/usage-error.ts';
 
-/** The source of the objects, with the options of kubectl. */
-export interface SourceOptions {
-  readonly filename?: readonly string[];
-  readonly kustomize?: string;
-  readonly recursive?: boolean;
-}
-
 /** Throws CLI_USAGE if both are given. */
-export function isSource({ filename = [], kustomize }: SourceOptions): boolean {
+export function isSource({ filename = [], kustomize }: ManifestSource): boolean {
   if (filename.length > 0 && kustomize !== undefined) throw usageError('use either -f or -k');
   return filename.length > 0 || kustomize !== undefined;
 }
 
-/** Also checks the limits of all files. */
-export async function stdinFor(
-  terminal: Terminal,
-  { filename = [], recursive }: SourceOptions,
-): Promise<string | undefined> {
-  const stdin = filename.includes('-') ? await terminal.readStdin() : undefined;
-  checkFiles(filename, recursive === true, stdin);
-  return stdin;
-}
-
-export function filesOf({ filename = [], kustomize, recursive }: SourceOptions): readonly string[] {
-  return [
-    ...filename.map((file) => `--filename=${file}`),
-    ...(kustomize === undefined ? [] : [`--kustomize=${kustomize}`]),
-    ...(recursive === true ? ['--recursive'] : []),
-  ];
-}
+export const stdinFor = async (terminal: Terminal, { filename = [] }: ManifestSource): Promise<string | undefined> =>
+  filename.includes('-') ? terminal.readStdin() : undefined;
 
 const keyOf = (object: JsonObject): string => `${textAt(object, 'kind')} ${textAt(object, 'metadata', 'name')}`;
 

@@ -8,7 +8,8 @@ import type { KubectlOptions } from '../output/options.ts';
 import { failedWith, statusIn } from '../terminal/api-status.ts';
 import type { KubectlFiles, KubectlResult, Terminal } from '../terminal/terminal.ts';
 import { asList, nameOf, namespaceOf, qualifiedResource } from './objects.ts';
-import { ParsedDocuments } from './parsed-documents.ts';
+import { ManifestReader } from './manifests/reader.ts';
+import type { ManifestSource } from './manifests/source.ts';
 
 /** A resource as the API server serves it. */
 export interface ServedResource {
@@ -62,7 +63,7 @@ export class KubeApi {
   #preferred: Promise<readonly ServedResource[]> | undefined;
   #seen: Map<string, Promise<JsonObject | undefined>> | undefined;
   #user: UserInfo | undefined;
-  readonly #documents = new ParsedDocuments((stream) => this.#parse(['--filename=-'], stream));
+  readonly #manifests = new ManifestReader((args, stdin) => this.run(args, stdin), objectsIn);
 
   constructor(terminal: Terminal, options: KubectlOptions) {
     this.#terminal = terminal;
@@ -217,7 +218,11 @@ export class KubeApi {
     const halves = this.#mayPrompt ? undefined : halvesOf(objects);
     // One error must name all refused objects, so a failure is repeated with the whole list.
     const shared = halves && (await Promise.all(halves.map(run)).catch(() => undefined));
-    const found = shared?.flat() ?? (await run(objects));
+    const found =
+      shared?.flat() ??
+      (await run(objects).catch((error: unknown) => {
+        throw this.#manifests.withPlace(error);
+      }));
     if (found.length === objects.length) return found;
     const reason = `${found.length} objects returned instead of ${objects.length}`;
     throw new ChainError('CLI_KUBECTL', { command, reason });
@@ -248,39 +253,12 @@ export class KubeApi {
     });
   }
 
-  /**
-   * The objects as they are in the files; with `selector`, only those with these labels. The API server may not know their kinds, and is asked for
-   * nothing without `selector`.
-   */
-  async read(files: readonly string[], stdin?: string, selector?: string): Promise<readonly JsonObject[]> {
-    const isStream = stdin !== undefined && files.join() === '--filename=-';
-    try {
-      const objects = await (isStream ? this.#documents.objectsIn(stdin) : this.#parse(files, stdin));
-      return selector === undefined ? objects : await this.#selected(objects, selector);
-    } catch (error) {
-      if (!failedWith(error, 'no-objects')) throw error;
-      const file = files.map((flag) => flag.replace(/^--filename=/, '')).join(' ');
-      const which = selector === undefined ? 'object' : `object with the labels ${selector}`;
-      throw new ChainError('CLI_FILE', { file, reason: `the file contains no ${which}` }, { cause: error });
-    }
+  read(source: ManifestSource, stdin?: string, selector?: string): Promise<readonly JsonObject[]> {
+    return this.#manifests.read(source, stdin, selector);
   }
 
-  async #parse(files: readonly string[], stdin?: string): Promise<readonly JsonObject[]> {
-    const read = ['patch', '--local', '--type=merge', '--patch={}', '--output=json', '--show-managed-fields', ...files];
-    return objectsIn(await this.run(read, stdin));
-  }
-
-  /** kubectl itself selects, but only among kinds that the API server has: it gets ConfigMaps with the same labels. */
-  async #selected(objects: readonly JsonObject[], selector: string): Promise<readonly JsonObject[]> {
-    const items = objects.map(({ metadata }, i) => ({
-      apiVersion: 'v1',
-      kind: 'ConfigMap',
-      metadata: { name: String(i), labels: (metadata as JsonObject | undefined)?.['labels'] ?? {} },
-    }));
-    const select = ['create', '--dry-run=client', '--validate=false', '--output=name', `--selector=${selector}`];
-    const list = canonicalText(asList(items));
-    const names = utf8Decode(await this.run([...select, '--filename=-'], list)).split('\n');
-    return objects.filter((_, i) => names.includes(`configmap/${i}`));
+  readStream(stream: string): Promise<readonly JsonObject[]> {
+    return this.#manifests.readStream(stream);
   }
 
   /** The current user, according to the API server. */

@@ -24,7 +24,3 @@ export function labelled(rows: readonly LabelledRow[]): string {
     .flatMap(([label, ...texts]) => texts.map((text, i) => hanging((i === 0 ? label : '').padEnd(width), text)))
     .join('');
 }
-
-/** `shop, bank and depot`. */
-export const allOf = (items: readonly string[]): string =>
-  items.length < 2 ? items.join('') : `${items.slice(0, -1).join(', ')} and ${items.at(-1)}`;

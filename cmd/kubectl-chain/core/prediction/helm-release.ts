@@ -299,7 +299,7 @@ export async function previousManifest(
 
 /** A chart with only hooks has no objects, which is an error for kubectl. */
 export const objectsIn = async (kube: KubeApi, manifest: string): Promise<readonly JsonObject[]> =>
-  /^[^#\n]*kind/m.test(manifest) ? kube.read(['--filename=-'], manifest) : [];
+  /^[^#\n]*kind/m.test(manifest) ? kube.readStream(manifest) : [];
 
 /** From the Secrets of Helm: the last deployed revision, or else the last attempt. */
 export async function storedHelmRelease(kube: KubeApi, release: string, namespace: string): Promise<Json | undefined> {

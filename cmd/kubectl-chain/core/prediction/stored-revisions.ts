@@ -73,7 +73,7 @@ async function namedObjects(
 ): Promise<readonly ObjectWithLive[]> {
   if (documents.length === 0) return [];
   // kubectl parses as Helm does.
-  const objects = await kube.read(['--filename=-'], yamlStream(documents)).catch((error: unknown) => {
+  const objects = await kube.readStream(yamlStream(documents)).catch((error: unknown) => {
     if (!isChainError(error, 'CLI_FILE')) throw error;
     return [];
   });

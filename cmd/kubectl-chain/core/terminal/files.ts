@@ -5,6 +5,7 @@ import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { documentsIn, type FileDocument, type Numbers } from '../../../../src/files/documents.ts';
 import { INPUT_BYTES_MAX, TOO_LARGE } from '../../../../src/files/limits.ts';
 import { decodeText } from '../../../../src/files/text.ts';
+import { AliasBudget } from '../../../../src/files/yaml-limits.ts';
 import type { NotarisedFile } from '../../../../src/modules/notary/types.ts';
 import type { Hash } from '../../../../src/types/brand.ts';
 import { contentError, readIfExists } from './home.ts';
@@ -108,9 +109,10 @@ export async function documentsOf(
   numbers?: Numbers,
 ): Promise<readonly FileDocument[]> {
   const found: FileDocument[] = [];
+  const budget = new AliasBudget();
   for (const file of filename.flatMap(filesAt)) {
     const name = file === '-' ? 'standard input' : file;
-    const documents = documentsIn(name, await readInput(terminal, file), contentError, numbers);
+    const documents = documentsIn(name, await readInput(terminal, file), contentError, numbers, budget);
     if (documents.length === 0)
       throw new ChainError('CLI_FILE', {
         file: name,

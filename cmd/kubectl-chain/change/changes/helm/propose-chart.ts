@@ -10,7 +10,7 @@ import { usageError } from '../../../core/terminal/usage-error.ts';
 import { checkApplyFlags, proposeSource, type Prediction } from '../author-apply/propose-and-apply.ts';
 import { proposerOf } from '../change-counter.ts';
 import { objectsOfFile } from '../predict-source.ts';
-import { filesOf, isSource, stdinFor } from '../source.ts';
+import { isSource, stdinFor } from '../source.ts';
 import { chartApplier, withNamedRecreations } from './apply-chart.ts';
 import {
   flagOf,
@@ -137,7 +137,7 @@ async function extrasOf(
   options: ProposeChartOptions,
 ): Promise<readonly JsonObject[]> {
   if (!isSource(options)) return [];
-  return kube.read(filesOf(options), await stdinFor(terminal, options)).catch((error: unknown) => {
+  return kube.read(options, await stdinFor(terminal, options)).catch((error: unknown) => {
     if (!isChainError(error, 'CLI_KUBECTL')) throw error;
     // These are probably values, which kubectl's message would quote.
     throw helmUsage("kubectl cannot read objects from the -f or -k before --helm; Helm's own flags go after --");

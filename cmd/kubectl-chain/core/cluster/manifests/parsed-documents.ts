@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
-import { textAt } from '../../../../src/change/json.ts';
-import type { JsonObject } from '../../../../src/types/json.ts';
+import { textAt } from '../../../../../src/change/json.ts';
+import type { JsonObject } from '../../../../../src/types/json.ts';
 
 type Parse = (stream: string) => Promise<readonly JsonObject[]>;
 
