@@ -3,7 +3,7 @@ import { fileLastSeen, memoryLastSeen, rewindLastSeen, type LastSeen } from '../
 import { documentOf } from '../../../src/client/state-values.ts';
 import { isChainError } from '../../../src/errors/chain-error.ts';
 import { LOSSES_KEY } from '../../../src/modules/gaps/state-keys.ts';
-import { oldRulesOf } from '../core/chain/old-rules.ts';
+import { SINCE_VERSION } from '../../../src/types/rules.ts';
 import { openSession } from '../core/chain/session.ts';
 import type { GlobalOptions } from '../core/output/options.ts';
 import { confirm } from '../core/terminal/confirm.ts';
@@ -28,11 +28,11 @@ export async function acceptLoss(
     if (seen === null || isChainError(error, 'CLIENT_UNREACHABLE')) throw error;
     const { head, values } = await unpinned.state([LOSSES_KEY]);
     const loss = lossOf(documentOf(values, LOSSES_KEY), seen);
-    // Old rules may be unable to record a restore, and refusing would keep this member from voting for the upgrade.
-    if (loss === undefined && (await oldRulesOf(unpinned)) === undefined) throw error;
+    const { appVersion } = head.header;
+    if (loss === undefined && appVersion >= SINCE_VERSION.dataLosses) throw error;
     terminal.stderr(
       loss === undefined
-        ? 'warning: the nodes are missing a block that this machine has seen, and have not recorded why. Ask the people who run them whether they restored a backup.\n'
+        ? `warning: the nodes are missing a block that this machine has seen, and version ${appVersion} of the rules cannot record why. Ask the people who run them whether they restored a backup.\n`
         : `${printable(describeLoss(loss))}\n`,
     );
     await confirm(

@@ -1,8 +1,6 @@
-import { execFileSync } from 'node:child_process';
-import { existsSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { resolvedImports } from './rules.ts';
+import { trackedSources } from './tracked-sources.ts';
 
 /** For each source outside a folder `legacy`, the files of that folder that it imports, and why no new block gets old behaviour from them. */
 type Importers = Readonly<Record<string, Readonly<Record<string, string>>>>;
@@ -14,12 +12,6 @@ const IMPORTERS: Importers = {
   'cmd/kubectl-chain/audit/evidence/verify-baseline.ts': {
     'earlier-deletions.ts': 'It asks whether a stored baseline is from before rules 12.',
   },
-  'cmd/kubectl-chain/configuration/deployers/leavers.ts': {
-    'carried-over.ts': 'The review of the vote for rules 11 asks whether the chain ever ran rules before 10.',
-  },
-  'cmd/kubectl-chain/core/proposals/grant-lines.ts': {
-    'grants.ts': 'Reviews show these lines only while the chain has rules 9.',
-  },
   'src/client/approvals/grant.ts': {
     'grants.ts': 'The verifier reads it only for a record from before SINCE_VERSION.rights.',
   },
@@ -28,7 +20,6 @@ const IMPORTERS: Importers = {
     'standing.ts': BEFORE_RIGHTS,
     'without-grants.ts': BEFORE_RIGHTS,
   },
-  'cmd/kubectl-chain/change/changes/helm/ways-back.ts': { 'record.ts': BEFORE_RIGHTS },
   'src/modules/admission/grants/helm.ts': {
     'carried-over.ts': "It says who holds Helm's Secrets by a document from before rules 12.",
   },
@@ -71,11 +62,7 @@ function problemsOf(sources: ReadonlyMap<string, string>, importers: Importers):
 }
 
 test('P9: exactly the listed sources import the code of earlier rules', () => {
-  const root = join(import.meta.dirname, '..', '..', '..');
-  const paths = execFileSync('git', ['ls-files', 'src', 'webhook', 'cmd', 'tools'], { cwd: root, encoding: 'utf8' })
-    .split('\n')
-    .filter((path) => path.endsWith('.ts') && existsSync(join(root, path)));
-  const sources = new Map(paths.map((path) => [path, readFileSync(join(root, path), 'utf8')]));
+  const sources = trackedSources('src', 'webhook', 'cmd', 'tools');
   expect(problemsOf(sources, IMPORTERS)).toEqual([]);
 });
 
