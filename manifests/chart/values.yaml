@@ -110,9 +110,9 @@ resources:
   limits: { memory: 1Gi }
 
 notify:
-  # Receivers of notifications about proposals and findings, as in docs/operate/notifications.md: [{urlFile: /notify/chat.url, format: text}]
+  # Receivers of notifications about proposals and findings, as in docs/operate/monitoring.md#notifications: [{urlFile: /notify/chat.url, format: text}]
   # For one team: [{urlFile: /notify/shop, format: text, namespaces: [shop], events: [proposal, breakglass], chatNames: {bob: U024BE7LH}}]
-  # For a dead man's switch, as in docs/operate/heartbeat.md: [{urlFile: /notify/heartbeat, format: heartbeat}]
+  # For a dead man's switch, as in docs/operate/monitoring.md#heartbeat: [{urlFile: /notify/heartbeat, format: heartbeat}]
   receivers: []
   # Secret with the files that these receivers name. Its keys are the names of the files in /notify. Default: NAME-notify, which need not exist yet.
   # Receivers and their files change without a restart. Only another name here restarts the pod.
@@ -149,7 +149,7 @@ extraVolumeMounts: []
 
 networkPolicy:
   enabled: true
-  # The only sources that may call the webhook, as in `from` of a NetworkPolicy. Empty: all. See "Restrict the webhook port" in docs/install/manual.md.
+  # The only sources that may call the webhook, as in `from` of a NetworkPolicy. Empty: all. See "Restrict the webhook port" in docs/reference/network.md.
   webhookFrom: []
 monitoring:
   # Create a ServiceMonitor for the Prometheus Operator.

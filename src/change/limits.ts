@@ -1,6 +1,6 @@
 /** Limits for the parts of a change in a transaction of 60,000 bytes, whose payload is in base64 (4/3). */
 
-/** Changed paths of one change (docs/internals/changes.md); above this, parents replace the paths below them. */
+/** Changed paths of one change (src/change/README.md); above this, parents replace the paths below them. */
 export const PATHS_MAX = 256;
 /** All paths together, as JSON: leaves two thirds of the transaction for the rest. */
 export const PATHS_BYTES_MAX = 16 * 1024;

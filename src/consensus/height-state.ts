@@ -98,7 +98,7 @@ export function newestPolka(h: HeightState): PolkaCertificate | null {
   return h.polkas.get(newest) ?? null;
 }
 
-/** Whether a single vote or proposal of `round` is kept; see docs/internals/consensus.md, "Bounded buffers". */
+/** Whether a single vote or proposal of `round` is kept; see src/consensus/README.md, "Bounded buffers". */
 export function retains(h: HeightState, validator: ValidatorIndex, round: number): boolean {
   if (round < h.round) return round >= h.round - pastRoundsKept;
   if (round <= h.round + 1) return true;

@@ -158,7 +158,7 @@ export function initialState(core: CoreConfig): ConsensusState {
   };
 }
 
-/** Entries that a core keeps in memory; each has a bound (docs/internals/consensus.md, "Bounded buffers"). */
+/** Entries that a core keeps in memory; each has a bound (src/consensus/README.md, "Bounded buffers"). */
 export interface Footprint {
   readonly rounds: number;
   readonly votes: number;

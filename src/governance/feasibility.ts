@@ -6,7 +6,7 @@ import { isLeftOut } from './operators.ts';
 import { matchesAnyGlob } from './pattern.ts';
 import type { PolicySpec, ResourcePattern, Selector } from './policy.ts';
 
-/** The API server asks no webhook about these (docs/internals/detectors.md). `*` names the whole group. */
+/** The API server asks no webhook about these (src/observer/detectors/README.md). `*` names the whole group. */
 const NEVER_REVIEWED: readonly ResourcePattern[] = [
   { group: 'coordination.k8s.io', resource: 'leases' },
   { group: 'coordination.k8s.io', resource: '*' },

@@ -10,7 +10,7 @@ import { HELM_RELEASE, rightFor } from './rights.ts';
 
 /**
  * Groups whose objects decide who may do what. A patch of them is always approved against exactly one base version
- * (docs/internals/policy-matching.md).
+ * (src/governance/README.md).
  */
 export const STRICT_GROUPS: readonly string[] = [
   'rbac.authorization.k8s.io',

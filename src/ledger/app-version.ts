@@ -25,8 +25,6 @@ import { domainHashHex } from './domain-hash.ts';
  */
 export const APP_VERSION_NEWEST = 12;
 
-export { APP_VERSION_OLDEST_SERVED } from '../types/rules.ts';
-
 /**
  * The hash that the committee erases to activate a version. Version 1 has no transaction that names a version, and erasing a body is the only vote
  * that leaves a permanent mark and has no other effect. So binaries that know only version 1 execute the vote like all others, and differ from them

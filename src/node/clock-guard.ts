@@ -99,7 +99,12 @@ export class ClockGuard {
     const [now, chain] = [nowMs, chainMs].map((ms) => new Date(ms).toJSON());
     const text = `the chain's time (${chain}) is ahead of the node's clock (${now}), so approvals and break-glass do not expire, and delays do not end`;
     return [
-      { subject: 'clock/chain', state: 'ahead', text, remedy: 'Check the clock, and see docs/operate/clocks.md' },
+      {
+        subject: 'clock/chain',
+        state: 'ahead',
+        text,
+        remedy: 'Check the clock, and see docs/reference/recovery.md#wrong-clocks',
+      },
     ];
   }
 

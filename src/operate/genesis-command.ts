@@ -10,7 +10,7 @@ import { ChainError, isChainError } from '../errors/chain-error.ts';
 import { openText } from '../files/text.ts';
 import type { PolicySpec } from '../governance/policy.ts';
 import { parsePolicySpec } from '../governance/policy-parse.ts';
-import { APP_VERSION_OLDEST_SERVED } from '../ledger/app-version.ts';
+import { APP_VERSION_OLDEST_SERVED } from '../types/rules.ts';
 import { APP_VERSION_NEWEST, genesisBytes, loadGenesis, type LoadedGenesis } from '../ledger/index.ts';
 import { PARAM_RANGES } from '../ledger/params-range.ts';
 import { unreachablePartsOf, type UnreachablePart } from '../modules/committee/policy-reach.ts';

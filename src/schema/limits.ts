@@ -34,7 +34,7 @@ export const GROUPS_MAX = 256;
 /** A uid is 36 characters; other authenticators and aggregated API servers may use longer ones. */
 export const UID_MAX = 128;
 export const RESOURCE_VERSION_MAX = 64;
-/** Changed paths, and one of them; above 256, parents replace the paths below them (docs/internals/changes.md). */
+/** Changed paths, and one of them; above 256, parents replace the paths below them (src/change/README.md). */
 export const PATHS_MAX = 256;
 export const PATH_MAX = 4_096;
 /** Canonical DeleteOptions. */

@@ -3,8 +3,8 @@ import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { expect } from 'vitest';
 import type { StatusJson } from '../../cmd/kubectl-chain/installation/status/status-json.ts';
-import { APP_VERSION_NEWEST, APP_VERSION_OLDEST_SERVED } from '../../src/ledger/app-version.ts';
-import { SINCE_VERSION } from '../../src/types/rules.ts';
+import { APP_VERSION_NEWEST } from '../../src/ledger/app-version.ts';
+import { SINCE_VERSION, APP_VERSION_OLDEST_SERVED } from '../../src/types/rules.ts';
 import { runChainNode } from '../fault/harness/node-run.ts';
 import type { StoredState } from './state.ts';
 

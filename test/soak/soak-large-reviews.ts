@@ -15,7 +15,7 @@ const KEYS = 700_000;
 /** At the same time at alpha: one more than fit into its limit for large bodies. One is parsed at a time. */
 const LARGE = 4;
 const CHANGES = Number(process.env['SOAK_LARGE_CHANGES'] ?? 200);
-/** As in docs/internals/admission.md. */
+/** As in webhook/README.md. */
 const ANONYMOUS_BYTES_MAX = 850e6;
 /** However long this process takes to send it: the hook answers 8 s after the first byte arrived. */
 const ANSWER_TIMEOUT_MS = 120_000;

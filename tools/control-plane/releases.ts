@@ -5,7 +5,7 @@ import { layoutOf } from './layout.ts';
 import type { Cluster } from './running.ts';
 import { updateState } from './state.ts';
 
-/** One of each minor version. The first is the oldest that docs/install/README.md supports. */
+/** One of each minor version. The first is the oldest that docs/README.md#choose-an-installation supports. */
 export const RELEASES = ['1.30.3', '1.31.4', '1.32.3', '1.33.4', '1.34.3'] as const;
 export type Release = (typeof RELEASES)[number];
 

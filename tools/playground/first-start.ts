@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { newHookPath } from '../../cmd/kubectl-chain/installation/node/objects/shared.ts';
 import { JSON_STORAGE } from '../../src/etcd/transfer/setup.ts';
-import { APP_VERSION_OLDEST_SERVED } from '../../src/ledger/app-version.ts';
+import { APP_VERSION_OLDEST_SERVED } from '../../src/types/rules.ts';
 import { ensureBinaries } from '../control-plane/build.ts';
 import { startCluster, type Cluster, type ClusterOptions, type ClusterUser } from '../control-plane/cluster.ts';
 import { COMPANY_USERS, createShop, runInit } from './company.ts';

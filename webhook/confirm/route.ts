@@ -4,7 +4,7 @@
 // closed if the deciding call is lost.
 //
 // A caller is "proven" if its connection has presented the secret, or was the first to bring a request that nobody
-// could guess. Other callers are told as little as possible. See docs/internals/confirmation.md.
+// could guess. Other callers are told as little as possible. See webhook/confirm/README.md.
 
 import type { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -56,6 +56,6 @@
 {{- $ofTeams := regexMatch `(?i)^([\w.'+-]{1,64}@[a-z0-9][a-z0-9.-]{0,200}|[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12})$` $name }}
 {{- $ofText := regexMatch `^(<@([UW][A-Z0-9]{1,20}|\d{1,20})>|[UW][A-Z0-9]{1,20}|<users/\d{1,30}>|users/\d{1,30}|@[A-Za-z0-9][\w.-]{0,63})$` $name }}
 {{- $ofText = and $ofText (not (regexMatch `(?i)^@(everyone|(all|channel|here|room)([^a-z0-9]|$))` $name)) }}
-{{- if not (or (and $ofTeams (ne $format "text")) (and $ofText (ne $format "teams"))) }}{{ fail (printf "%s.chatNames.%s: must name one person, as in docs/operate/notifications.md" $at $member) }}{{ end }}
+{{- if not (or (and $ofTeams (ne $format "text")) (and $ofText (ne $format "teams"))) }}{{ fail (printf "%s.chatNames.%s: must name one person, as in docs/operate/monitoring.md#notifications" $at $member) }}{{ end }}
 {{- end }}
 {{- end -}}

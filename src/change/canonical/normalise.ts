@@ -14,7 +14,7 @@ const COLLECTIONS = ['labels', 'annotations', 'finalizers', 'ownerReferences'];
 /** Subresources whose writes cannot change the status. Others (status, approval, resize ...) may change only the status. */
 const STATUS_UNTOUCHED_BY = ['', 'ephemeralcontainers'];
 
-/** An object of the admission request without the parts that differ between two attempts at the same change (docs/internals/changes.md). */
+/** An object of the admission request without the parts that differ between two attempts at the same change (src/change/README.md). */
 export function normalise(object: JsonObject, review: Review): JsonObject {
   if (review.operation === 'CONNECT') return object;
   let result: JsonObject = stripsStatus(review) ? without(object, ['status']) : object;

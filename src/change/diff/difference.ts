@@ -24,7 +24,7 @@ export type Change =
 
 /**
  * The difference between two objects. Applying the list to the old object gives exactly the new one, so two different changes of one base never have
- * the same diff. Parts outside the changed paths are not included (docs/internals/changes.md). Entries are in the order of keys, whatever the order of
+ * the same diff. Parts outside the changed paths are not included (src/change/README.md). Entries are in the order of keys, whatever the order of
  * the input.
  */
 export function difference(old: JsonObject, changed: JsonObject): readonly Change[] {

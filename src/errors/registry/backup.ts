@@ -24,7 +24,7 @@ export const backupErrors = {
   BACKUP_SIGNATURE: entry<{ file: string; reason: string }>(
     400,
     (p) => `the backup ${p.file} may be forged: ${p.reason}`,
-    'Nothing was replaced. Use another backup, and find out who could write this one. See "What a restore verifies" in docs/operate/backup.md.',
+    'Nothing was replaced. Use another backup, and find out who could write this one. See "What a restore verifies" in docs/reference/recovery.md.',
   ),
   BACKUP_DATA_LOSS: entry<{ height: number; time: string; seen: string }>(
     409,
@@ -35,7 +35,7 @@ export const backupErrors = {
   BACKUP_NO_SPACE: entry<{ needed: string; room: string }>(
     507,
     (p) => `a copy of the database needs ${p.needed}, but there is room for only ${p.room}`,
-    'Nothing was replaced. Enlarge the volume (for a pod: kubectl chain node set --volume-size SIZE), or see "Space" in docs/operate/backup.md.',
+    'Nothing was replaced. Enlarge the volume (for a pod: kubectl chain node set --volume-size SIZE), or see "Space for a backup or restore" in docs/reference/recovery.md.',
   ),
   BACKUP_JOB_TOKEN: entry<{ reason: string }>(
     403,
@@ -45,7 +45,7 @@ export const backupErrors = {
   BACKUP_JOB_FAILED: entry<{ url: string; reason: string }>(
     502,
     (p) => `the backup Job failed at ${p.url}: ${p.reason}`,
-    'Run `kubectl chain status`, and see "With replicas" in docs/operate/backup.md.',
+    'Run `kubectl chain status`, and see "Uploads from replicas" in docs/reference/network.md.',
   ),
   BACKUP_UNSAFE: entry<{ reason: string }>(
     409,

@@ -71,7 +71,7 @@ export const nodeErrors = {
     500,
     (p) =>
       `this node's clock says ${p.own}, ${p.apiServer === null ? "and has not been corrected since it was found to be ahead of the API server's" : `but the API server's says ${p.apiServer}`}`,
-    'Time in the log can never go backwards, so the node waits rather than record a time in the future. Correct whichever clock is wrong, or move the pod to another machine: see docs/operate/clocks.md.',
+    'Time in the log can never go backwards, so the node waits rather than record a time in the future. Correct whichever clock is wrong, or move the pod to another machine: see docs/reference/recovery.md#wrong-clocks.',
   ),
   NODE_NOT_A_VALIDATOR: entry<{ org: string }>(
     500,

@@ -87,7 +87,7 @@ interface Deps {
 }
 
 /**
- * A node whose store is empty, or comes from a backup, may have signed what it no longer knows (docs/internals/consensus.md,
+ * A node whose store is empty, or comes from a backup, may have signed what it no longer knows (src/consensus/README.md,
  * "Durable before sent"). It is fenced: it follows the chain, but signs nothing through one above
  * the highest height in progress that q others report.
  *

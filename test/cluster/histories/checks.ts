@@ -29,7 +29,7 @@ export async function checkVerify(run: Run, { kind, name, namespace }: Subject):
   }
 }
 
-/** The store judges by the last ten seconds of an owner (docs/concepts/templates.md). A starved controller can be further behind. */
+/** The store judges by the last ten seconds of an owner (docs/reference/policy.md#templates). A starved controller can be further behind. */
 const STALE_MS = { min: 10_000, max: 60_000 };
 /** A controller retries with a fresh cache, so only a wrong refusal is repeated. */
 const STALE_REFUSALS_MAX = 2;

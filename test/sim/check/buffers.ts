@@ -1,7 +1,7 @@
 import type { SimNode } from '../world/node.ts';
 import type { CheckContext } from './context.ts';
 
-/** No buffer may grow without limit through messages of peers or over time. The limits are those in docs/internals/consensus.md, for n validators. */
+/** No buffer may grow without limit through messages of peers or over time. The limits are those in src/consensus/README.md, for n validators. */
 const bounds: Readonly<Record<string, (n: number) => number>> = {
   // 8 past ones, the current, the next, the locked and the valid one, and the newest of each validator.
   rounds: (n) => 12 + n,

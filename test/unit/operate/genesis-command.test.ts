@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { committeePlan } from '../../../cmd/kubectl-chain/configuration/committee/genesis-plan.ts';
 import { makeGenesis } from '../../../src/operate/genesis-command.ts';
-import { APP_VERSION_OLDEST_SERVED } from '../../../src/ledger/app-version.ts';
+import { APP_VERSION_OLDEST_SERVED } from '../../../src/types/rules.ts';
 import { APP_VERSION_NEWEST, type LoadedGenesis } from '../../../src/ledger/index.ts';
 import { found } from '../../fault/harness/founding.ts';
 

@@ -6,7 +6,7 @@ import { shellWord } from '../../../../src/errors/shell-word.ts';
 import { ACCOUNT_PREFIX, shortUser } from '../../../../src/governance/accounts.ts';
 import { canVote } from '../../../../src/governance/electors.ts';
 import { matchesAnyGlob } from '../../../../src/governance/pattern.ts';
-import { APP_VERSION_OLDEST_SERVED } from '../../../../src/ledger/app-version.ts';
+import { APP_VERSION_OLDEST_SERVED } from '../../../../src/types/rules.ts';
 import { joinerKey, JOINERS_KEY } from '../../../../src/modules/committee/state-keys.ts';
 import type { Policy } from '../../../../src/governance/policy.ts';
 import type { Organisation, UserBinding } from '../../../../src/types/chain.ts';

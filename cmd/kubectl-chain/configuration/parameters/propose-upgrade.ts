@@ -1,7 +1,8 @@
 import { at } from '../../../../src/change/json.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { replicaId } from '../../../../src/governance/replicas.ts';
-import { APP_VERSION_NEWEST, APP_VERSION_OLDEST_SERVED } from '../../../../src/ledger/app-version.ts';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
+import { APP_VERSION_OLDEST_SERVED } from '../../../../src/types/rules.ts';
 import { rulesOf } from '../../core/chain/app-version.ts';
 import { validatorsNow } from '../../core/chain/committee-nodes.ts';
 import { companyStatuses, everyStatus } from '../../core/chain/replica-statuses.ts';

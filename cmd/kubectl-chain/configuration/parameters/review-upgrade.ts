@@ -1,7 +1,8 @@
 import { configTitle } from '../../../../src/client/config-title.ts';
 import { versionActivatedBy } from '../../../../src/client/upgrade-marks.ts';
 import { allOf } from '../../../../src/codec/english.ts';
-import { APP_VERSION_NEWEST, APP_VERSION_OLDEST_SERVED } from '../../../../src/ledger/app-version.ts';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
+import { APP_VERSION_OLDEST_SERVED } from '../../../../src/types/rules.ts';
 import { turnsReceiptsOn } from '../../../../src/modules/committee/params.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { rulesOf } from '../../core/chain/app-version.ts';

@@ -5,7 +5,7 @@
 import type { ChainReader } from '../../../../src/client/reader.ts';
 import { versionActivatedBy } from '../../../../src/client/upgrade-marks.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
-import { APP_VERSION_OLDEST_SERVED } from '../../../../src/ledger/app-version.ts';
+import { APP_VERSION_OLDEST_SERVED } from '../../../../src/types/rules.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { appVersionInForce } from './app-version.ts';
 

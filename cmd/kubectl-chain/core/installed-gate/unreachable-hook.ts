@@ -39,7 +39,7 @@ function remedyFor(answer: string, hook: string, target: string): string {
     return 'The nodes must also be reachable at the path /confirm: check the path of the address, and any proxy in front of the nodes.';
   if (causes.includes('unknown-path'))
     return 'The path of the address is wrong: compare it with webhook.pathSecretFile of the nodes.';
-  return `Check that the nodes are ready, and that every firewall, security group and NetworkPolicy lets the control plane reach TCP ${target}: see "Firewalls" in docs/install/manual.md.`;
+  return `Check that the nodes are ready, and that every firewall, security group and NetworkPolicy lets the control plane reach TCP ${target}: see "Firewalls" in docs/reference/network.md.`;
 }
 
 /** The control plane connects to the pods, so the port of the Service says nothing about a firewall. */

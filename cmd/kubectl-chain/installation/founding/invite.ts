@@ -27,7 +27,7 @@ export function acceptedInvitation({ home, chain }: Session): Invitation {
   if (!existsSync(file))
     refuse(
       `you have not joined ${chain.name} with an invitation`,
-      'Run `kubectl chain join` with your invitation. If the chain was created manually, see docs/operate/running.md#join-a-running-chain.',
+      'Run `kubectl chain join` with your invitation. If the chain was created manually, see docs/install/manual.md#join-a-running-chain.',
     );
   return readInvitation(file);
 }

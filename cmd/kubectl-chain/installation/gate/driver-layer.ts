@@ -28,7 +28,7 @@ export async function driverLayer(list: List, record: ClusterRecord, policies: r
   const remedy =
     record.failClosed === 'governed'
       ? 'Narrow the policy that matches them, or exempt their writes. For drivers that have a namespace of their own, run: kubectl chain propose cluster --driver-namespace NAMESPACE'
-      : 'Exempt them (docs/install/manual.md#network-and-storage-drivers), or: kubectl chain propose cluster --fail-closed governed';
+      : 'Exempt them (docs/install/platforms.md#network-and-storage-drivers), or: kubectl chain propose cluster --fail-closed governed';
   return {
     ...layer,
     state: 'missing',

@@ -80,7 +80,7 @@ export async function findNode(kube: KubeApi, { node, chainNamespace }: NodeChoi
     found[0] ??
     refuse(
       `no node ${node === undefined ? '' : `${node} `}runs as a pod in ${where}`,
-      'See `kubectl chain node list`, and check --context and --chain-namespace. For a node on a host, see docs/operate/running.md.',
+      'See `kubectl chain node list`, and check --context and --chain-namespace. For a node on a host, see docs/install/hosts.md.',
     )
   );
 }

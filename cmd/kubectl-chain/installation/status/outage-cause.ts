@@ -201,7 +201,8 @@ function crashCause(reason: string, message: string, logs: string, recovery: str
   if (message.includes('NODE_CLOCK_AHEAD'))
     return {
       cause: "does not start, because its clock is ahead of the API server's",
-      repair: 'correct the clock that is wrong, or move the pod to another machine: see docs/operate/clocks.md',
+      repair:
+        'correct the clock that is wrong, or move the pod to another machine: see docs/reference/recovery.md#wrong-clocks',
     };
   return {
     cause: `is in a crash loop${quoted(message)}`,

@@ -149,7 +149,7 @@ function meanwhileLines(gate: InstalledGate, isOneCompany: boolean): readonly st
   if (mode === 'none') return [];
   const more = isOneCompany
     ? 'For more, see docs/operate/emergencies.md.'
-    : 'For tickets, and for a cluster in the store, see docs/operate/emergencies-between-companies.md.';
+    : 'For tickets, and for a cluster in the store, see docs/operate/between-companies.md.';
   if (mode === 'unknown')
     return [
       'You cannot read the gate, so this command cannot tell who was given --may-repair. If you were, kubectl works as usual: try your change with --dry-run=server.',

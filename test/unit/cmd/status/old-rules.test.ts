@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { APP_VERSION_OLDEST_SERVED } from '../../../../src/ledger/app-version.ts';
+import { APP_VERSION_OLDEST_SERVED } from '../../../../src/types/rules.ts';
 import type { Hash, ValidatorId } from '../../../../src/types/brand.ts';
 import { FakeNode, FakeTransport, tampering } from '../../client/fake-node.ts';
 import { CLUSTER, ORGS, TestChain } from '../../state-machine/test-chain.ts';

@@ -114,7 +114,7 @@ test('a member rotates its key with the old one, without a vote', () => {
   expect(chain.withdraw('beta', 1)).toBe('LEDGER_TX_KEY');
 });
 
-describe('a handover (docs/internals/state-machine.md)', () => {
+describe('a handover (src/state-machine/README.md)', () => {
   test('needs the quorum before and the one after, and no second change starts before it', () => {
     const chain = new TestChain();
     chain.run(rotation(chain, 'alpha', 'checkpoint'));

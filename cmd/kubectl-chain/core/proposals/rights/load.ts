@@ -1,5 +1,5 @@
 import type { ChainReader } from '../../../../../src/client/reader.ts';
-import { APP_VERSION_OLDEST_SERVED } from '../../../../../src/ledger/app-version.ts';
+import { APP_VERSION_OLDEST_SERVED } from '../../../../../src/types/rules.ts';
 import { appVersionInForce } from '../../chain/app-version.ts';
 import { policiesInForce } from '../../chain/policies-in-force.ts';
 import { evaluateOnState } from '../../chain/state-documents.ts';

@@ -26,7 +26,7 @@ import type { Outcome, Trial, TrialContext } from './trial.ts';
 
 /** The kubelet updates the files of a pod within about 90 seconds, even if nothing hurries it. */
 const FILES_TIMEOUT_MS = 120_000;
-const REMEDY = 'See "If nothing arrives" in docs/operate/notifications.md.';
+const REMEDY = 'See "If nothing arrives" in docs/operate/monitoring.md.';
 
 interface Target {
   readonly name: string;

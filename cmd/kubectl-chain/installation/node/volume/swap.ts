@@ -89,7 +89,7 @@ export async function refuseDuringSwap(kube: KubeApi, node: NodeSpec): Promise<v
   if ((await ifPermitted(unfinishedSwap(kube, node))) === undefined) return;
   refuse(
     `a move of the node ${node.name} to another volume has not finished`,
-    'Nothing was changed, and its data is kept. Run the same `kubectl chain node move` again, or see "An interrupted move" in docs/operate/node.md.',
+    'Nothing was changed, and its data is kept. Run the same `kubectl chain node move` again, or see "An interrupted move" in docs/reference/recovery.md.',
   );
 }
 
@@ -162,7 +162,7 @@ export async function settleSwap(terminal: Terminal, kube: KubeApi, node: NodeSp
   if (present !== undefined && present !== from.name && present !== to.name)
     refuse(
       `an interrupted move left the node's data on the volume ${from.name}, but the claim ${name} is now bound to ${present}`,
-      'Nothing was deleted. See "An interrupted move" in docs/operate/node.md.',
+      'Nothing was deleted. See "An interrupted move" in docs/reference/recovery.md.',
     );
   const isMoved = present === to.name;
   if (!isMoved && (present === undefined || claim?.metadata?.deletionTimestamp !== undefined)) {

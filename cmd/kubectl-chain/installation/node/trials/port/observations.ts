@@ -26,7 +26,7 @@ const REQUESTS = 3;
 const REQUEST_TIMEOUT = '15s';
 const PRINT_STATUS = `https.get(process.argv[1], { rejectUnauthorized: false }, (answer) => answer.pipe(process.stdout))`;
 
-const SEE_MANUAL = 'See "Restrict the webhook port" in docs/install/manual.md.';
+const SEE_MANUAL = 'See "Restrict the webhook port" in docs/reference/network.md.';
 
 /** `node set` needs only a kubeconfig, and no trusted chain, so it asks each replica from inside its pod. */
 export async function findLeftOutCallers(context: PodContext, from: readonly Json[]): Promise<Problem | undefined> {
