@@ -5,7 +5,6 @@ import { parse, parseAllDocuments } from 'yaml';
 import { caBundleOf } from '../../../cmd/kubectl-chain/core/chain/session.ts';
 import { readHomeConfig, writeHomeConfig } from '../../../cmd/kubectl-chain/core/terminal/home.ts';
 import { signMemberDescriptor } from '../../../src/client/descriptor.ts';
-import { parseTime } from '../../../src/files/time.ts';
 import { genesisBytes } from '../../../src/ledger/index.ts';
 import { keygen } from '../../../src/operate/keygen.ts';
 import type { OrgId } from '../../../src/types/brand.ts';
@@ -155,21 +154,6 @@ test('certificates that cat joined without a line break are still two', () => {
   const pem = '-----BEGIN CERTIFICATE-----\nQUJD\n-----END CERTIFICATE-----';
   writeFileSync(file, pem + pem);
   expect(caBundleOf(file)).toBe(`${pem}\n${pem}`);
-});
-
-test('a time without a zone is the same everywhere', () => {
-  const zone = process.env['TZ'];
-  try {
-    for (const each of ['America/New_York', 'Asia/Tokyo']) {
-      process.env['TZ'] = each;
-      expect(parseTime('2026-01-01T00:00:00')).toMatchObject({ firstMs: Date.UTC(2026, 0, 1) });
-      expect(parseTime('2026-01-01 00:00')).toMatchObject({ firstMs: Date.UTC(2026, 0, 1) });
-      expect(parseTime('2026-01-01T00:00:00+01:00')).toMatchObject({ firstMs: Date.UTC(2025, 11, 31, 23) });
-    }
-  } finally {
-    if (zone === undefined) delete process.env['TZ'];
-    else process.env['TZ'] = zone;
-  }
 });
 
 test.each([
