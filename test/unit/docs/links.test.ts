@@ -42,7 +42,8 @@ test('relative links and their anchors resolve', () => {
 });
 
 test('every source path that a page names exists', () => {
-  expect(inAllPages(missingPaths)).toEqual([]);
+  // The changelog also names the files that a release has removed.
+  expect(inAllPages((page, text) => (page === 'CHANGELOG.md' ? [] : missingPaths(page, text)))).toEqual([]);
   const planted = '`tools/docs` `tools/gone` `docs/gone.ts` `picture.ts` `gone.ts`';
   expect(missingPaths('README.md', planted)).toEqual(['tools/gone', 'docs/gone.ts', 'gone.ts']);
 });
