@@ -153,7 +153,6 @@ export {
   confirmedEntries,
   confirmEntryName,
   DECIDE_PATH_SUFFIX,
-  entryWithKey,
   fileSecretOf,
   hasSecretPath,
   isDecidingEntry,
