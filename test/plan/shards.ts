@@ -16,7 +16,10 @@ const FILE_SHARDS = {
   governance: testFiles('cluster/{govern/holes,taken-names,workflow}'),
   controllers: testFiles('cluster/controllers/*'),
   company: without(testFiles('cluster/company/*'), testFiles('cluster/company/{morning,night,people,replicas}')),
-  helm: testFiles('cluster/helm/{exemptions,large-chart,public-charts,real-run}', 'cluster/{releases/*,twins/long}'),
+  helm: testFiles(
+    'cluster/helm/{exemptions,large-chart,public-charts,real-run}',
+    'cluster/{manifest-errors,releases/*,twins/long}',
+  ),
   platform: testFiles('cluster/platform/*'),
   life: testFiles('cluster/life/{deadlines,long,shared}'),
   'pull-request': testFiles('cluster/pull-request/*'),
