@@ -25,6 +25,8 @@ import { decodeBuckets, encodeBucketsRequest } from '../../../../src/replica/sna
 import { encodeSets } from '../../../../src/replica/blocks/validator-sets.ts';
 import { ByteWriter, fromHex, toHex } from '../../../../src/codec/index.ts';
 import { checkDatabase, openDatabaseForReading } from '../../../../src/db/index.ts';
+import { decodeStateBucket } from '../../../../src/db/lmdb/bucket-record.ts';
+import { buckets as tableBuckets } from '../../../../src/db/lmdb/bucket-registry.ts';
 import { numberKey } from '../../../../src/db/lmdb/key.ts';
 import type { PeerNetwork } from '../../../../src/ports/network.ts';
 import type { Hash, Height } from '../../../../src/types/brand.ts';
@@ -241,11 +243,19 @@ async function problemsOf(node: Node): Promise<readonly unknown[]> {
 function contentsOf({ store }: Node): Map<string, string> {
   const found = new Map<string, string>();
   const live = [7, 14, 15][store.liveSpace];
-  for (const [key, value] of store.table.entries({ from: Buffer.from([0]), to: Buffer.from([255]) })) {
+  // Where a run ends depends on the order of the writes, so its rows are read through their own buckets.
+  const rows = Object.values(tableBuckets).flatMap(({ number }) =>
+    number === tableBuckets.run.number
+      ? []
+      : [...store.table.entries({ from: Buffer.of(number), to: Buffer.of(number + 1) })],
+  );
+  for (const [key, value] of rows) {
     const isState = key[0] === live;
     // Ignores the unused places of the state, the number of the used one, and node-local values, because these may differ.
     if (!isState && [1, 7, 14, 15].includes(key[0] ?? 0)) continue;
-    found.set(isState ? `state ${key.toString('hex', 1)}` : key.toString('hex'), Buffer.from(value).toString('hex'));
+    // A snapshot stores a bucket as it is, and a block packs it.
+    const content = Buffer.from((isState && decodeStateBucket(0, value)) || value);
+    found.set(isState ? `state ${key.toString('hex', 1)}` : key.toString('hex'), content.toString('hex'));
   }
   return found;
 }
