@@ -1,14 +1,20 @@
+import type { ChainReader } from '../../../../src/client/reader.ts';
 import { isChainError } from '../../../../src/errors/chain-error.ts';
-import type { Session } from './session.ts';
 import { printable } from '../terminal/printable.ts';
+import type { Terminal } from '../terminal/terminal.ts';
 
 const CONFIRM_EVERY_MS = 60_000;
+
+interface Reading {
+  readonly terminal: Terminal;
+  readonly reader: ChainReader;
+}
 
 /**
  * Reading for a command that runs for hours. If no node answers, it says so once, and returns undefined: the command reads again later. A node that
  * halted still returns its last state, so a quorum confirms the newest state from time to time; older answers are then refused.
  */
-export function tolerantReader({ terminal, reader }: Session): <T>(read: () => Promise<T>) => Promise<T | undefined> {
+export function tolerantReader({ terminal, reader }: Reading): <T>(read: () => Promise<T>) => Promise<T | undefined> {
   let confirmedMs = terminal.nowMs();
   let isDown = false;
   return async (read) => {

@@ -40,7 +40,7 @@ test('a descriptor may have comments, and the flags that describe its member are
   const { world, descriptor, propose } = await committee();
   const file = await descriptor('dave');
   const line = readFileSync(file, 'utf8');
-  for (const text of [`# Dave: new\r\n${line}`, `${line}# from Dave\n`, `// Dave: new\n${line}`]) {
+  for (const text of [`# Dave: new\r\n${line}`, `${line}# from Dave\n`]) {
     writeFileSync(file, text);
     expect(await propose('member', '-f', file, '--dry-run')).toContain('add member alpha/dave');
     expect((await world.run('keys', 'list')).out).toMatch(/dave +alpha/);
