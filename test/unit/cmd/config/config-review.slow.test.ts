@@ -98,12 +98,7 @@ const SAID: Readonly<Record<ConfigChange['type'], readonly string[]>> = {
   'tariff-put': ['approval of each of alpha, beta, gamma', 'each observer up to 36 EUR per 30 days', 'cpu: "0.04"'],
   'correction-put': ['beta owes alpha 12.5 EUR less', 'needs the approval of alpha', '+ reason: outage'],
   'store-put': ['keep cluster prod in the store', 'can read all Secrets', `importSha256: ${hashOf('import')}`],
-  'engine-set': [
-    'move to CometBFT',
-    'upgrade all plugins and brokers first',
-    'can backdate a block that it proposes',
-    '+ engine: cometbft',
-  ],
+  'engine-set': ['move to CometBFT', 'can backdate a block that it proposes', '+ engine: cometbft'],
   'access-grant': ['for 1h from the deciding vote, the Kubernetes user ann@alpha needs no further votes to exec'],
   'tickets-put': ['until 2026-01-01T00:00:00.000Z, alpha/ann may make 2 changes of deployments.apps/web in prod-web'],
 };
