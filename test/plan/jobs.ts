@@ -48,7 +48,7 @@ const EXCLUSIVE_FILES = testFiles(
   'cli/screens',
   'install/default',
   'fault/record-hook',
-  // The nodes of a released state have fixed ports.
+  // The nodes of a released state have fixed ports, so these would only wait for each other.
   'released/*',
 );
 

@@ -1,6 +1,4 @@
 /** Chains with rules that the plugin no longer serves, in front of a real API server. */
-import { createSocket } from 'node:dgram';
-import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -34,19 +32,8 @@ interface Site {
   readonly urls: ReadonlyMap<string, string>;
 }
 
-/** `freePorts` gives out no port whose UDP port is taken. The stored nodes need theirs, and start after the API server. */
-async function reservePortsOf({ configs }: StoredState): Promise<void> {
-  for (const config of configs)
-    for (const [, port] of readFileSync(config, 'utf8').matchAll(/listen: 127\.0\.0\.1:(\d+)/g)) {
-      const socket = createSocket('udp4').bind(Number(port), '127.0.0.1');
-      await once(socket, 'listening');
-      onTestFinished(() => void socket.close());
-    }
-}
-
 /** Starts an API server, and adds a webhook for it to the configuration of two nodes. */
 async function connect(state: StoredState): Promise<Site> {
-  await reservePortsOf(state);
   const ports = await freePorts(Object.keys(HOOKS).length);
   const hosts = ports.map((port) => `127.0.0.1:${port}`);
   const dir = mkdtempSync(join(tmpdir(), 'kubectl-chain-released-'));

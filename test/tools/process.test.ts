@@ -154,6 +154,6 @@ test('no process gets the ports of another running process, even if nothing list
 test('free ports are different, and below the range of outgoing connections', async () => {
   const ports = await freePorts(20);
   expect(new Set(ports).size).toBe(20);
-  expect(ports.every((port) => port >= 20_000 && port < 32_000)).toBe(true);
+  expect(ports.every((port) => port >= 11_000 && port < 18_000)).toBe(true);
   expect(identify(process.pid)).toMatchObject({ pid: process.pid });
 });

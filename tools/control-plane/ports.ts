@@ -4,10 +4,10 @@ import { createServer } from 'node:net';
 
 /**
  * Below the range from which Linux takes the local ports of outgoing connections (32768 and up). So a killed server finds its port free when it
- * starts again, which is not certain for a port that the system selects.
+ * starts again, which is not certain for a port that the system selects. The stored chains in test/released have fixed ports above these.
  */
-const PORT_MIN = 20_000;
-const PORT_MAX = 32_000;
+const PORT_MIN = 11_000;
+const PORT_MAX = 18_000;
 const ATTEMPTS_MAX = 200;
 
 /**
