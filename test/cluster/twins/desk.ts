@@ -6,6 +6,7 @@ import { isList, isObject, without } from '../../../src/change/json.ts';
 import type { Json, JsonObject } from '../../../src/types/json.ts';
 import { COMPANY } from '../../../tools/playground/organisations.ts';
 import { runCommand, type CommandResult } from '../../../tools/playground/run-command.ts';
+import { READS_KUBERC_VARIABLE } from '../harness/newest-features.ts';
 import type { Case, Fields, FileStep, Step } from './cases.ts';
 import { KINDS, type Field } from './kinds.ts';
 import { WAIT_MS, type Twins } from './twins.ts';
@@ -58,8 +59,10 @@ export class Desk {
       const args = ['upgrade', '--install', name, join(this.#dir, 'chart'), '-n', this.#namespace, ...flags];
       return { program: tool, args, env: {}, user: this.#case.author };
     }
-    const env = kuberc === undefined ? {} : { KUBERC: this.#write('kuberc', [preferences(kuberc)]) };
-    return this.#kubectl([tool, '-f', this.#write('objects.yaml', documents), ...flags], env);
+    const args = [tool, '-f', this.#write('objects.yaml', documents), ...flags];
+    if (kuberc === undefined) return this.#kubectl(args);
+    const file = this.#write('kuberc', [preferences(kuberc)]);
+    return this.#kubectl(READS_KUBERC_VARIABLE ? args : [...args, `--kuberc=${file}`], { KUBERC: file });
   }
 
   async run({ program, args, env, user }: Command): Promise<CommandResult> {
