@@ -13,11 +13,14 @@ export interface OnTerminal {
   readonly signal?: AbortSignal;
 }
 
+const ERASE_LINE = '\u001b[2K';
+
 /** What stays on a screen: no colours, and no line that was overwritten. */
 export const screenOf = (shown: string): string =>
-  stripVTControlCharacters(shown)
-    .split(/\r*\n/)
-    .map((line) => line.slice(line.lastIndexOf('\r') + 1))
+  shown
+    .split('\n')
+    .map((line) => stripVTControlCharacters(line.split(ERASE_LINE).at(-1) ?? ''))
+    .map((line) => line.split('\r').findLast((written) => written !== '') ?? '')
     .join('\n');
 
 /** Runs a program on its own terminal, which `script` (util-linux) creates. `shown` is everything that a person would see. */
