@@ -259,5 +259,7 @@ test('screens.txt shows these screens; REWRITE=1 writes it', () => {
   const text = `${recorded.join('\n\n')}\n`;
   if (process.env['REWRITE'] === '1') writeFileSync(FILE, text);
   const committed = readFileSync(FILE, 'utf8');
-  expect(hasSameWords(text, committed) ? committed : text).toBe(committed);
+  // The summary of a run has only the first line of a failure, so that line names a difference.
+  const unknown = linesOf(text).find((line) => !committed.includes(line));
+  expect(hasSameWords(text, committed) ? committed : text, `first new line: ${unknown}`).toBe(committed);
 });

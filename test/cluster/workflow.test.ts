@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, test } from 'vitest';
-import type { RecordJson } from '../../cmd/kubectl-chain/core/records/record.ts';
+import type { RecordJson } from '../../src/review/records/record.ts';
 import { ROOT } from '../../tools/playground/paths.ts';
 import type { CommandResult } from '../../tools/playground/run-command.ts';
 import { proposalIn } from './harness/committee.ts';

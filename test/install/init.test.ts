@@ -7,7 +7,7 @@ import { KubeApi } from '../../cmd/kubectl-chain/core/cluster/kube-api.ts';
 import { readInvitation } from '../../cmd/kubectl-chain/installation/founding/exchange.ts';
 import { prepareNode, requestOf } from '../../cmd/kubectl-chain/installation/founding/prepare.ts';
 import { driverLayer } from '../../cmd/kubectl-chain/installation/gate/driver-layer.ts';
-import { listOf } from '../../cmd/kubectl-chain/core/cluster/list-of.ts';
+import { listOf } from '../../src/review/cluster/list-of.ts';
 import { parsePolicySpec } from '../../src/governance/policy-parse.ts';
 import type { Policy } from '../../src/governance/policy.ts';
 import { APP_VERSION_NEWEST } from '../../src/ledger/index.ts';

@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { namespacePolicy } from '../../cmd/kubectl-chain/configuration/policies/namespace-policy.ts';
+import { namespacePolicy } from '../../src/review/configuration/policies/namespace-policy.ts';
 import { hasFinished } from '../../src/modules/baselines/baseline-report.ts';
 import { baselineKey } from '../../src/modules/baselines/state-keys.ts';
 import type { BaselineProgress } from '../../src/modules/baselines/types.ts';

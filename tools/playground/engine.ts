@@ -1,7 +1,7 @@
 /** The parts of a playground whose chain runs on CometBFT. It is created on the embedded engine like every chain, and moves by a real vote. */
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { EngineJson } from '../../cmd/kubectl-chain/optional/engine/engine-state.ts';
+import type { EngineJson } from '../../src/review/configuration/others/engine-state.ts';
 import { httpsTransport } from '../../src/client/transport.ts';
 import type { NodeStatus } from '../../src/ports/api-backend.ts';
 import type { EngineName } from '../../src/types/chain.ts';

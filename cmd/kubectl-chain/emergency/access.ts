@@ -5,13 +5,13 @@ import { ACCESS_VERBS, accessNames, accessNamespaces } from '../../../src/module
 import type { AccessGrant, AccessVerb } from '../../../src/modules/access/types.ts';
 import { ACCESS_MS_MAX, SCOPE_LIST_MAX } from '../../../src/schema/limits.ts';
 import { clusterNameOf, durationOption, withSession } from '../core/chain/session.ts';
-import { evaluateOnState } from '../core/chain/state-documents.ts';
+import { evaluateOnState } from '../../../src/review/chain/state-documents.ts';
 import { submitConfig } from '../core/config/propose-config.ts';
 import type { SigningOptions } from '../core/output/options.ts';
 import type { Terminal } from '../core/terminal/terminal.ts';
 import { boundUsers, incidentOption } from './incident.ts';
 import { DEFAULT_REPLICAS } from '../../../src/change/index.ts';
-import { usageError } from '../core/terminal/usage-error.ts';
+import { usageError } from '../../../src/errors/usage-error.ts';
 import { matchingReason, withReasonBeforePassphrase } from '../core/proposals/required-reason.ts';
 import { identityOf } from '../core/chain/identity.ts';
 import { requirementsOf } from '../../../src/governance/requirement.ts';

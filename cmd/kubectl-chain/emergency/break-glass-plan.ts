@@ -24,12 +24,12 @@ import {
 import type { ClusterId } from '../../../src/types/brand.ts';
 import type { Identity } from '../core/chain/identity.ts';
 import { durationOption, type Session } from '../core/chain/session.ts';
-import { evaluateOnState } from '../core/chain/state-documents.ts';
-import { scopesOf } from '../core/cluster/scope.ts';
-import { when } from '../core/config/change-review.ts';
+import { evaluateOnState } from '../../../src/review/chain/state-documents.ts';
+import { scopesOf } from '../../../src/review/cluster/scope.ts';
+import { when } from '../../../src/review/configuration/change-review.ts';
 import type { SigningOptions } from '../core/output/options.ts';
 import { countOption } from '../core/terminal/count-option.ts';
-import { usageError } from '../core/terminal/usage-error.ts';
+import { usageError } from '../../../src/errors/usage-error.ts';
 import { incidentOption } from './incident.ts';
 
 const USES_OF_NAMED_TYPES = 3;

@@ -19,8 +19,8 @@ import {
   TICKETS_KEY,
 } from '../../../src/modules/emergency/state-keys.ts';
 import type { Scope } from '../../../src/modules/emergency/types.ts';
-import { documentOf } from '../core/chain/state-documents.ts';
-import { scopeText } from '../core/cluster/scope.ts';
+import { documentOf } from '../../../src/review/chain/state-documents.ts';
+import { scopeText } from '../../../src/review/cluster/scope.ts';
 import { offer, proposersIn } from '../core/chain/who-may.ts';
 import { closing, closingAccess, isOfAnotherOrg, isOffCall, stoppingByVote, type EndingFacts } from './ways-to-end.ts';
 import { accessText } from '../../../src/client/config-title.ts';

@@ -1,8 +1,8 @@
 import { EMERGENCY_REASON_MAX } from '../../../src/schema/limits.ts';
 import type { Identity } from '../core/chain/identity.ts';
 import type { Session } from '../core/chain/session.ts';
-import { userBindings } from '../core/chain/state-documents.ts';
-import { usageError } from '../core/terminal/usage-error.ts';
+import { userBindings } from '../../../src/review/chain/state-documents.ts';
+import { usageError } from '../../../src/errors/usage-error.ts';
 
 /** The reference of an incident. Throws CLI_USAGE. */
 export function incidentOption(flag: string, given = ''): string {

@@ -2,11 +2,11 @@ import { anyOf } from '../../../src/codec/english.ts';
 import { shellWord } from '../../../src/errors/shell-word.ts';
 import type { Identity } from '../core/chain/identity.ts';
 import { withClusterContext, type Session } from '../core/chain/session.ts';
-import { registeredClusters, userBindings } from '../core/chain/state-documents.ts';
+import { registeredClusters, userBindings } from '../../../src/review/chain/state-documents.ts';
 import { currentUser } from '../core/cluster/current-user.ts';
-import { changesAtEachLogin, isInstallerUser, userNameWarning } from '../core/cluster/user-names.ts';
-import { printable } from '../core/terminal/printable.ts';
-import { usageError } from '../core/terminal/usage-error.ts';
+import { changesAtEachLogin, isInstallerUser, userNameWarning } from '../../../src/review/cluster/user-names.ts';
+import { printable } from '../../../src/text/printable.ts';
+import { usageError } from '../../../src/errors/usage-error.ts';
 
 /**
  * Break-glass admits only the users that a vote has mapped to its member. So it must not open for a member who now logs in under another name. A login

@@ -5,13 +5,13 @@ import { PLANNED_BRAKES_KEY } from '../../../src/modules/emergency/state-keys.ts
 import type { Scope } from '../../../src/modules/emergency/types.ts';
 import type { ConfigChange } from '../../../src/types/config-change.ts';
 import { clusterNameOf, durationOption, type Session } from '../core/chain/session.ts';
-import { readDocument } from '../core/chain/state-documents.ts';
+import { readDocument } from '../../../src/review/chain/state-documents.ts';
 import { proposeConfig } from '../core/config/propose-config.ts';
 import type { SigningOptions } from '../core/output/options.ts';
-import { brakeTime } from '../core/proposals/planned-brakes.ts';
+import { brakeTime } from '../../../src/review/context/planned-brakes.ts';
 import type { Terminal } from '../core/terminal/terminal.ts';
 import { timeOption } from '../core/terminal/time-option.ts';
-import { usageError } from '../core/terminal/usage-error.ts';
+import { usageError } from '../../../src/errors/usage-error.ts';
 
 export interface PlanOptions extends SigningOptions {
   readonly allClusters?: boolean;

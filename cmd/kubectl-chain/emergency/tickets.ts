@@ -15,19 +15,19 @@ import { hasReplicas, organisationsOf } from '../../../src/governance/replicas.t
 import { ticketBytes } from '../../../src/modules/emergency/tickets.ts';
 import type { OrgId } from '../../../src/types/brand.ts';
 import type { ClusterRecord } from '../../../src/types/chain.ts';
-import { organisations } from '../core/chain/identity.ts';
+import { organisations } from '../../../src/review/chain/state-documents.ts';
 import { clusterOf, durationOption, withUnconfirmedSession } from '../core/chain/session.ts';
 import { signingKey, type SigningKey } from '../core/chain/signing-key.ts';
 import { KubeApi } from '../core/cluster/kube-api.ts';
-import { scopesOf } from '../core/cluster/scope.ts';
+import { scopesOf } from '../../../src/review/cluster/scope.ts';
 import { proposeConfig } from '../core/config/propose-config.ts';
 import type { SigningOptions } from '../core/output/options.ts';
 import { printOutcome } from '../core/output/outcome.ts';
 import { confirm } from '../core/terminal/confirm.ts';
 import { countOption } from '../core/terminal/count-option.ts';
-import { printable } from '../core/terminal/printable.ts';
+import { printable } from '../../../src/text/printable.ts';
 import type { Terminal } from '../core/terminal/terminal.ts';
-import { usageError } from '../core/terminal/usage-error.ts';
+import { usageError } from '../../../src/errors/usage-error.ts';
 import { noTickets } from './emergencies.ts';
 
 const dayMs = 86_400_000;

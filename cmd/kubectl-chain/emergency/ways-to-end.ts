@@ -7,9 +7,9 @@ import { ACCESSES_KEY, accessKey } from '../../../src/modules/access/state-keys.
 import type { Access } from '../../../src/modules/access/types.ts';
 import type { ConfigPolicy } from '../../../src/types/chain.ts';
 import type { Session } from '../core/chain/session.ts';
-import { listedDocuments, readDocument } from '../core/chain/state-documents.ts';
+import { listedDocuments, readDocument } from '../../../src/review/chain/state-documents.ts';
 import { offer, proposersIn, signersWith, type Viewer } from '../core/chain/who-may.ts';
-import { humanDuration } from '../core/output/age.ts';
+import { humanDuration } from '../../../src/text/durations.ts';
 
 export interface EndingFacts extends Viewer {
   readonly configPolicy?: ConfigPolicy | undefined;

@@ -8,7 +8,7 @@ import { openSession } from '../core/chain/session.ts';
 import type { GlobalOptions } from '../core/output/options.ts';
 import { confirm } from '../core/terminal/confirm.ts';
 import { lastSeenFile } from '../core/terminal/home.ts';
-import { printable } from '../core/terminal/printable.ts';
+import { printable } from '../../../src/text/printable.ts';
 import type { Terminal } from '../core/terminal/terminal.ts';
 
 /** Gives up the newest head that this machine has seen. Unless a loss explains why the nodes lack that head, it throws what every read throws. */

@@ -1,12 +1,13 @@
 import { ChainError } from '../../../src/errors/chain-error.ts';
-import { identityByAnyKey, organisations, signAndSubmit } from '../core/chain/identity.ts';
+import { identityByAnyKey, signAndSubmit } from '../core/chain/identity.ts';
+import { organisations } from '../../../src/review/chain/state-documents.ts';
 import { withSession } from '../core/chain/session.ts';
 import { followVotes } from '../core/installed-gate/follow-votes.ts';
 import type { SigningOptions } from '../core/output/options.ts';
 import { printOutcome } from '../core/output/outcome.ts';
 import { confirm } from '../core/terminal/confirm.ts';
 import type { Terminal } from '../core/terminal/terminal.ts';
-import { usageError } from '../core/terminal/usage-error.ts';
+import { usageError } from '../../../src/errors/usage-error.ts';
 
 /** Makes a stolen key worthless at once: that of the signer, or that of a colleague if the signer is an operator. */
 export async function freezeKey(terminal: Terminal, word: string | undefined, options: SigningOptions): Promise<void> {

@@ -13,9 +13,9 @@ import type { KeyOptions, ListOptions } from '../core/output/options.ts';
 import { printOutcome } from '../core/output/outcome.ts';
 import { printList, type View } from '../core/output/print.ts';
 import { homeFolder, keysFolder, readHomeConfig, writeHomeConfig } from '../core/terminal/home.ts';
-import { printable } from '../core/terminal/printable.ts';
+import { printable } from '../../../src/text/printable.ts';
 import type { Terminal } from '../core/terminal/terminal.ts';
-import { usageError } from '../core/terminal/usage-error.ts';
+import { usageError } from '../../../src/errors/usage-error.ts';
 
 export interface GenerateOptions extends KeyOptions {
   readonly org: string;

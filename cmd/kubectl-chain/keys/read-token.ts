@@ -3,9 +3,9 @@ import { openSession } from '../core/chain/session.ts';
 import { signingKey } from '../core/chain/signing-key.ts';
 import { passOfKey } from '../core/chain/stored-pass.ts';
 import type { KeyOptions } from '../core/output/options.ts';
-import { printable } from '../core/terminal/printable.ts';
+import { printable } from '../../../src/text/printable.ts';
 import type { Terminal } from '../core/terminal/terminal.ts';
-import { usageError } from '../core/terminal/usage-error.ts';
+import { usageError } from '../../../src/errors/usage-error.ts';
 
 /** Prints a bearer token for one node, for a program that reads the API without this plugin. */
 export async function printReadToken(terminal: Terminal, options: KeyOptions): Promise<void> {

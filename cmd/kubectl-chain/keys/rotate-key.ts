@@ -15,9 +15,9 @@ import type { SigningOptions } from '../core/output/options.ts';
 import { printOutcome } from '../core/output/outcome.ts';
 import { confirm } from '../core/terminal/confirm.ts';
 import { keysFolder, readHomeConfig, writeHomeConfig } from '../core/terminal/home.ts';
-import { printable } from '../core/terminal/printable.ts';
+import { printable } from '../../../src/text/printable.ts';
 import type { Terminal } from '../core/terminal/terminal.ts';
-import { usageError } from '../core/terminal/usage-error.ts';
+import { usageError } from '../../../src/errors/usage-error.ts';
 
 interface RotateOptions extends SigningOptions {
   readonly ssh?: string;

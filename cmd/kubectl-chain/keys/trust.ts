@@ -20,7 +20,7 @@ import {
   type PinnedChain,
 } from '../core/terminal/home.ts';
 import type { Terminal } from '../core/terminal/terminal.ts';
-import { usageError } from '../core/terminal/usage-error.ts';
+import { usageError } from '../../../src/errors/usage-error.ts';
 
 export interface TrustAddOptions extends GlobalOptions {
   readonly genesis: string;

@@ -1,13 +1,13 @@
 import { keyIdOf } from '../../../src/crypto/index.ts';
 import { identityOf, type Identity } from '../core/chain/identity.ts';
 import { clusterNameOf, withSession, type Session } from '../core/chain/session.ts';
-import { userBindings } from '../core/chain/state-documents.ts';
+import { userBindings } from '../../../src/review/chain/state-documents.ts';
 import { currentUser } from '../core/cluster/current-user.ts';
-import { userNameNote, userNameWarning } from '../core/cluster/user-names.ts';
+import { userNameNote, userNameWarning } from '../../../src/review/cluster/user-names.ts';
 import type { KeyOptions, ListOptions } from '../core/output/options.ts';
 import { isTable, printOne, type View } from '../core/output/print.ts';
-import { hanging } from '../core/output/prose.ts';
-import { orUndefined } from '../core/terminal/or-undefined.ts';
+import { hanging } from '../../../src/text/prose.ts';
+import { orUndefined } from '../../../src/errors/or-undefined.ts';
 import { shellWord } from '../../../src/errors/shell-word.ts';
 import type { Terminal } from '../core/terminal/terminal.ts';
 

@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
-import { decisions } from '../core/records/decisions.ts';
+import { decisions } from '../../../src/review/records/decisions.ts';
 import type { Terminal } from '../core/terminal/terminal.ts';
-import { usageError } from '../core/terminal/usage-error.ts';
+import { usageError } from '../../../src/errors/usage-error.ts';
 
 /** cobra's directive "no files", which kubectl's own completion understands from `kubectl_complete-chain`. */
 const noFiles = ':4';

@@ -1,4 +1,4 @@
-import { printable } from '../core/terminal/printable.ts';
+import { printable } from '../../../src/text/printable.ts';
 
 /** What people type from the habits of kubectl and of code review, and what they mean. The first that fits counts. Commander finds misspellings itself. */
 const NEAR_MISSES: readonly (readonly [typed: RegExp, meant: string])[] = [

@@ -1,7 +1,7 @@
 import { version as clientVersion } from '../../../src/version.ts';
 import { jsonText } from '../core/output/json.ts';
 import type { GlobalOptions } from '../core/output/options.ts';
-import { printable } from '../core/terminal/printable.ts';
+import { printable } from '../../../src/text/printable.ts';
 import type { Terminal } from '../core/terminal/terminal.ts';
 
 export interface VersionOptions extends GlobalOptions {
@@ -13,7 +13,7 @@ export interface VersionOptions extends GlobalOptions {
 export async function version(terminal: Terminal, options: VersionOptions): Promise<void> {
   const own = { version: clientVersion, node: process.version, platform: `${process.platform}/${process.arch}` };
   if (options.output !== undefined && options.output !== 'json' && options.output !== 'yaml') {
-    const { usageError } = await import('../core/terminal/usage-error.ts');
+    const { usageError } = await import('../../../src/errors/usage-error.ts');
     throw usageError(`-o ${options.output}: must be json or yaml`);
   }
   const nodes = options.client === true ? undefined : await nodeVersions(terminal, options).catch(withoutChain);

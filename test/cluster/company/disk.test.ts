@@ -12,7 +12,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { versionOf } from '../../../cmd/kubectl-chain/core/config/comparison.ts';
+import { versionOf } from '../../../src/review/configuration/comparison.ts';
 import { openDatabaseForReading } from '../../../src/db/index.ts';
 import { orgKey } from '../../../src/execution/state-keys.ts';
 import type { OrgId } from '../../../src/types/brand.ts';

@@ -1,7 +1,7 @@
 /** One company undoes, finishes and repairs things. */
 import { expect, test } from 'vitest';
 import { KubeApi } from '../../../cmd/kubectl-chain/core/cluster/kube-api.ts';
-import { versionOf } from '../../../cmd/kubectl-chain/core/config/comparison.ts';
+import { versionOf } from '../../../src/review/configuration/comparison.ts';
 import { withGateBypassed } from '../../../cmd/kubectl-chain/installation/node/gate-bypass.ts';
 import { orgKey } from '../../../src/execution/state-keys.ts';
 import type { OrgId } from '../../../src/types/brand.ts';

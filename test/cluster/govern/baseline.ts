@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { namespacePolicy } from '../../../cmd/kubectl-chain/configuration/policies/namespace-policy.ts';
-import type { ProposalJson } from '../../../cmd/kubectl-chain/core/proposals/proposal-json.ts';
+import { namespacePolicy } from '../../../src/review/configuration/policies/namespace-policy.ts';
+import type { ProposalJson } from '../../../src/review/proposal/proposal-json.ts';
 import type { Policy } from '../../../src/governance/policy.ts';
 import { policyKey } from '../../../src/execution/state-keys.ts';
 import { hasFinished } from '../../../src/modules/baselines/baseline-report.ts';

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { NEVER_ASKED } from '../../../cmd/kubectl-chain/configuration/policies/namespace-policy.ts';
+import { NEVER_ASKED } from '../../../src/review/configuration/policies/namespace-policy.ts';
 import { matchesAnyGlob } from '../../../src/governance/pattern.ts';
 import { PATCHES, SAMPLES } from '../fixtures/every-resource.ts';
 import { openFindings } from '../harness/findings.ts';

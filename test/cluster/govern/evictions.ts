@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { beforeAll, describe, expect, test, vi } from 'vitest';
-import { namespacePolicy } from '../../../cmd/kubectl-chain/configuration/policies/namespace-policy.ts';
+import { namespacePolicy } from '../../../src/review/configuration/policies/namespace-policy.ts';
 import { EVERY_WORKLOAD } from '../fixtures/every-workload.ts';
 import { proposalIn } from '../harness/committee.ts';
 import { openFindings } from '../harness/findings.ts';

@@ -1,5 +1,5 @@
 import { vi } from 'vitest';
-import { namespacePolicy } from '../../../cmd/kubectl-chain/configuration/policies/namespace-policy.ts';
+import { namespacePolicy } from '../../../src/review/configuration/policies/namespace-policy.ts';
 import { hasFinished } from '../../../src/modules/baselines/baseline-report.ts';
 import { adoptionKey, baselineKey } from '../../../src/modules/baselines/state-keys.ts';
 import type { Adoption, BaselineProgress } from '../../../src/modules/baselines/types.ts';

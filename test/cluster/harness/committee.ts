@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { versionOf } from '../../../cmd/kubectl-chain/core/config/comparison.ts';
+import { versionOf } from '../../../src/review/configuration/comparison.ts';
 import { memoryLastSeen } from '../../../src/client/last-seen.ts';
 import type { RecordList } from '../../../src/client/log-reader.ts';
 import { ChainReader } from '../../../src/client/reader.ts';

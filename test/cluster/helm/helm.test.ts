@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import type { ProposalJson } from '../../../cmd/kubectl-chain/core/proposals/proposal-json.ts';
-import { proposalIds } from '../../../cmd/kubectl-chain/core/proposals/proposal.ts';
+import type { ProposalJson } from '../../../src/review/proposal/proposal-json.ts';
+import { proposalIds } from '../../../src/review/proposal/proposal.ts';
 import { ensureBinaries } from '../../../tools/control-plane/build.ts';
 import { UNBOUND_USER } from '../../../tools/playground/organisations.ts';
 import { proposalIn } from '../harness/committee.ts';

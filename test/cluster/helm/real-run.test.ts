@@ -1,7 +1,7 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { proposalIds } from '../../../cmd/kubectl-chain/core/proposals/proposal.ts';
+import { proposalIds } from '../../../src/review/proposal/proposal.ts';
 import { ensureBinaries } from '../../../tools/control-plane/build.ts';
 import { manifest, Pipeline, poolDefinition, TIMEOUT_MS } from '../harness/pipeline.ts';
 import { withCompany } from '../harness/with-playground.ts';

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { kubeconfigOf } from '../../../cmd/kubectl-chain/installation/founding/host-node.ts';
 import { writeMemberKey } from '../../../cmd/kubectl-chain/keys/key-files.ts';
-import type { ProposalJson } from '../../../cmd/kubectl-chain/core/proposals/proposal-json.ts';
+import type { ProposalJson } from '../../../src/review/proposal/proposal-json.ts';
 import type { PolicySpec } from '../../../src/governance/policy.ts';
 import { baselineKey } from '../../../src/modules/baselines/state-keys.ts';
 import { isClosed } from '../../../src/modules/baselines/baseline-report.ts';

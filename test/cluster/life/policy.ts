@@ -1,4 +1,4 @@
-import { deployerEntry } from '../../../cmd/kubectl-chain/configuration/policies/namespace-policy.ts';
+import { deployerEntry } from '../../../src/review/configuration/policies/namespace-policy.ts';
 import type { PolicySpec } from '../../../src/governance/policy.ts';
 import type { Setting } from '../../life/company.ts';
 import type { Timing } from '../../life/world.ts';

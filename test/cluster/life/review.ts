@@ -1,5 +1,5 @@
 /** What a voter reads in the three rows of a review. */
-import type { ProposalJson } from '../../../cmd/kubectl-chain/core/proposals/proposal-json.ts';
+import type { ProposalJson } from '../../../src/review/proposal/proposal-json.ts';
 import { shortUser } from '../../../src/governance/accounts.ts';
 import type { User } from '../../life/company.ts';
 import type { Right } from '../../life/rights/verdict.ts';

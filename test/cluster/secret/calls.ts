@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { request } from 'node:https';
 import { expect } from 'vitest';
-import { CONFIGURATIONS, entryOf } from '../../../cmd/kubectl-chain/core/installed-gate/configurations.ts';
+import { CONFIGURATIONS, entryOf } from '../../../src/review/cluster/configurations.ts';
 import { pathOf } from '../../../src/change/index.ts';
 import type { JsonObject } from '../../../src/types/json.ts';
 import type { Playground } from '../../../tools/playground/playground.ts';

@@ -2,7 +2,7 @@
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { entriesOf } from '../../../cmd/kubectl-chain/core/installed-gate/configurations.ts';
+import { entriesOf } from '../../../src/review/cluster/configurations.ts';
 import { isDecidingEntry, singleEntries } from '../../../src/change/index.ts';
 import { hookUrl } from '../../../tools/playground/hooks.ts';
 import { allFindings, openFindings } from '../harness/findings.ts';

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
-import { entriesOf } from '../../../cmd/kubectl-chain/core/installed-gate/configurations.ts';
+import { entriesOf } from '../../../src/review/cluster/configurations.ts';
 import { isDecidingEntry } from '../../../src/change/index.ts';
 import { hookUrl } from '../../../tools/playground/hooks.ts';
 import { allFindings } from '../harness/findings.ts';

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { expect, onTestFinished, test } from 'vitest';
-import { namespacePolicy } from '../../../cmd/kubectl-chain/configuration/policies/namespace-policy.ts';
+import { namespacePolicy } from '../../../src/review/configuration/policies/namespace-policy.ts';
 import { EtcdClient, keyBytes } from '../../../src/etcd/transfer/etcd-client.ts';
 import type { NodeState } from '../../../tools/playground/state.ts';
 import { storeAddress } from '../../../tools/playground/store.ts';

@@ -1,6 +1,6 @@
 /** What both test files need: many cases in one playground, and the report of a failure. */
 import { beforeAll, expect } from 'vitest';
-import { mapConcurrently } from '../../../cmd/kubectl-chain/core/chain/concurrency.ts';
+import { mapConcurrently } from '../../../src/review/chain/concurrency.ts';
 import { SEED } from '../../seed.ts';
 import type { World } from '../harness/with-playground.ts';
 import type { Case } from './cases.ts';

@@ -1,4 +1,4 @@
-import { userOf, type Subject } from '../../../cmd/kubectl-chain/core/cluster/rbac.ts';
+import { userOf, type Subject } from '../../../src/review/cluster/rbac.ts';
 import type { PairFiles } from '../../../tools/control-plane/layout.ts';
 import { createHttpsClient, type RequestInit, type Response } from '../../../tools/control-plane/request.ts';
 import type { Playground } from '../../../tools/playground/playground.ts';

@@ -1,11 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { expect } from 'vitest';
-import {
-  CONFIGURATIONS,
-  DEFAULT_GATE_NAME,
-  entriesOf,
-} from '../../../cmd/kubectl-chain/core/installed-gate/configurations.ts';
-import type { WayName } from '../../../cmd/kubectl-chain/core/who-can/ways.ts';
+import { CONFIGURATIONS, DEFAULT_GATE_NAME, entriesOf } from '../../../src/review/cluster/configurations.ts';
+import type { WayName } from '../../../src/review/who-can/ways.ts';
 import { DECIDE_PATH_SUFFIX, pathOf, singleEntry } from '../../../src/change/index.ts';
 import { ACCOUNT_PREFIX } from '../../../src/governance/accounts.ts';
 import type { JsonObject } from '../../../src/types/json.ts';

@@ -1,5 +1,5 @@
 /** Roles for impersonation. Each name that they try has a way, so `who-can` must list exactly those whom the API server lets write. */
-import type { PolicyRule } from '../../../cmd/kubectl-chain/core/cluster/rbac.ts';
+import type { PolicyRule } from '../../../src/review/cluster/rbac.ts';
 import { ACCOUNT_PREFIX } from '../../../src/governance/accounts.ts';
 import type { Playground } from '../../../tools/playground/playground.ts';
 import { asAdmin } from '../harness/objects.ts';

@@ -1,6 +1,6 @@
 /** What the ways lead to: objects in shop, two exempt controllers, a mutator, and a hole in the policy. */
-import { userOf, type PolicyRule, type Subject } from '../../../cmd/kubectl-chain/core/cluster/rbac.ts';
-import { deployerEntry } from '../../../cmd/kubectl-chain/configuration/policies/namespace-policy.ts';
+import { userOf, type PolicyRule, type Subject } from '../../../src/review/cluster/rbac.ts';
+import { deployerEntry } from '../../../src/review/configuration/policies/namespace-policy.ts';
 import { accountOf } from '../../../src/governance/accounts.ts';
 import type { Policy } from '../../../src/governance/policy.ts';
 import { COMPANY_USERS } from '../../../tools/playground/company.ts';

@@ -2,13 +2,10 @@
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { LAST_APPLIED_PATH } from '../../../src/change/index.ts';
-import { userOf, type Subject } from '../../../cmd/kubectl-chain/core/cluster/rbac.ts';
-import {
-  CONFIGURATION_TYPE,
-  DEFAULT_GATE_NAME,
-} from '../../../cmd/kubectl-chain/core/installed-gate/configurations.ts';
-import type { Answer } from '../../../cmd/kubectl-chain/core/who-can/search.ts';
-import { WAYS } from '../../../cmd/kubectl-chain/core/who-can/ways.ts';
+import { userOf, type Subject } from '../../../src/review/cluster/rbac.ts';
+import { CONFIGURATION_TYPE, DEFAULT_GATE_NAME } from '../../../src/review/cluster/configurations.ts';
+import type { Answer } from '../../../src/review/who-can/search.ts';
+import { WAYS } from '../../../src/review/who-can/ways.ts';
 import { ensureBinaries } from '../../../tools/control-plane/build.ts';
 import type { Playground } from '../../../tools/playground/playground.ts';
 import { HAS_CONSTRAINED_IMPERSONATION, MUTATING_POLICY_ARGS } from '../harness/newest-features.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { RecordJson } from '../../../cmd/kubectl-chain/core/records/record.ts';
+import type { RecordJson } from '../../../src/review/records/record.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import { versionHash } from '../../../src/ledger/version-hash.ts';
 import { clusterKey } from '../../../src/execution/state-keys.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { memoryLastSeen, type LastSeenStore } from '../../../src/client/last-seen.ts';
 import { ChainReader } from '../../../src/client/reader.ts';
-import { documentOf } from '../../../cmd/kubectl-chain/core/chain/state-documents.ts';
+import { documentOf } from '../../../src/review/chain/state-documents.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import { isChainError } from '../../../src/errors/chain-error.ts';
 import { encodeArchived } from '../../../src/ledger/archive.ts';

@@ -1,6 +1,6 @@
 import { afterEach, expect, test, vi } from 'vitest';
 import { periodOf } from '../../../cmd/kubectl-chain/audit/history/period.ts';
-import { zonedTime } from '../../../cmd/kubectl-chain/core/output/zoned-time.ts';
+import { zonedTime } from '../../../src/text/zoned-time.ts';
 import { parseTime } from '../../../src/files/time.ts';
 
 afterEach(() => vi.unstubAllEnvs());

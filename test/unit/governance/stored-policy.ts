@@ -1,4 +1,4 @@
-import { deployerEntry, namespacePolicy } from '../../../cmd/kubectl-chain/configuration/policies/namespace-policy.ts';
+import { deployerEntry, namespacePolicy } from '../../../src/review/configuration/policies/namespace-policy.ts';
 import type { Selector } from '../../../src/governance/policy.ts';
 import { SINCE_VERSION } from '../../../src/types/rules.ts';
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { namespacePolicy } from '../../../cmd/kubectl-chain/configuration/policies/namespace-policy.ts';
+import { namespacePolicy } from '../../../src/review/configuration/policies/namespace-policy.ts';
 import { verifyBody } from '../../../src/change/index.ts';
 import { EVICTION } from '../../../src/governance/free-writes.ts';
 import { policyMatches } from '../../../src/governance/match.ts';

@@ -1,9 +1,9 @@
 /** All that the life knows of the product's internals: what its webhook, its observer and its plugin would send and read. */
-import { userOf } from '../../../cmd/kubectl-chain/core/cluster/rbac.ts';
-import { heldRights as rightsInReview } from '../../../cmd/kubectl-chain/core/proposals/rights/held.ts';
-import type { GrantLine } from '../../../cmd/kubectl-chain/core/proposals/rights/lines.ts';
-import { describeRights } from '../../../cmd/kubectl-chain/core/proposals/rights/rows.ts';
-import { heldRights } from '../../../cmd/kubectl-chain/core/who-can/approval-rights.ts';
+import { userOf } from '../../../src/review/cluster/rbac.ts';
+import { heldRights as rightsInReview } from '../../../src/review/rights/held.ts';
+import type { GrantLine } from '../../../src/review/rights/lines.ts';
+import { describeRights } from '../../../src/review/rights/rows.ts';
+import { heldRights } from '../../../src/review/who-can/approval-rights.ts';
 import {
   attest,
   classOf,

@@ -8,7 +8,7 @@ import type { Condition } from '../../../src/notify/conditions.ts';
 import { Notifier } from '../../../src/notify/notifier.ts';
 import { ALONE } from '../../../src/notify/turn.ts';
 import type { ConfigChange } from '../../../src/types/config-change.ts';
-import { standardSpec } from '../../../cmd/kubectl-chain/configuration/policies/standard-spec.ts';
+import { standardSpec } from '../../../src/review/configuration/policies/standard-spec.ts';
 import { ALPHA, company, decideBy, newcomer, newestProposal } from '../modules/committee/company.ts';
 import { HOUR_MS, planOf } from '../modules/emergency/acts.ts';
 import { findingBy } from '../modules/findings/findings.ts';

@@ -21,11 +21,11 @@ const READERS: Readonly<Record<string, string>> = {
 
 /** The files that tell a chain with older rules from a served one, and what they do about it. They know none of those rules. */
 const GUARDS: Readonly<Record<string, string>> = {
-  'cmd/kubectl-chain/configuration/deployers/review-companies.ts': 'It tells voters who loses rights by the upgrade.',
+  'src/review/configuration/deployers/review-companies.ts': 'It tells voters who loses rights by the upgrade.',
   'cmd/kubectl-chain/configuration/parameters/propose-upgrade.ts': 'It proposes only served rules.',
-  'cmd/kubectl-chain/configuration/parameters/review-upgrade.ts': 'It points voters to the steps of skipped releases.',
+  'src/review/configuration/others/review-upgrade.ts': 'It points voters to the steps of skipped releases.',
   'cmd/kubectl-chain/core/chain/old-rules.ts': 'It refuses most commands.',
-  'cmd/kubectl-chain/core/proposals/rights/load.ts': "It leaves out today's rights, which would be untrue.",
+  'src/review/rights/load.ts': "It leaves out today's rights, which would be untrue.",
   'cmd/kubectl-chain/installation/status/node-json.ts': 'It warns in `status`.',
   'src/node/hook-service.ts': 'It does not wait for an observer.',
   'src/node/observer-service.ts': 'It starts the observer only after the upgrade.',

@@ -31,7 +31,10 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   net: [...pure, 'crypto'],
   api: [...pure, ...chain, 'time-slicer.ts'],
   'vote-formats.ts': ['types', 'consensus', 'crypto', 'ledger'],
-  client: [...plain, 'change', 'governance', 'vote-formats.ts', 'files'],
+  client: [...plain, 'change', 'governance', 'vote-formats.ts', 'files', 'text'],
+  text: [...pure, 'files'],
+  // The plugin and the page share it, so it knows neither a terminal nor a node.
+  review: [...plain, 'change', 'governance', 'client', 'files', 'kube', 'text'],
   pki: [...pure, 'crypto'],
   kube: [...pure, 'change', 'files', 'time-slicer.ts', 'version.ts'],
   config: [...pure, 'governance', 'crypto', 'files', 'pki'],
@@ -55,7 +58,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     ...['replica/pool', 'replica/blocks', 'replica/signing', 'replica/receipts', 'replica/snapshot'],
   ],
   views: [...plain, 'change', 'governance', 'db', 'replica'],
-  notify: [...plain, 'change', 'governance', 'client', 'kube', 'db', 'config', 'replica', 'version.ts'],
+  notify: [...plain, 'change', 'governance', 'client', 'text', 'kube', 'db', 'config', 'replica', 'version.ts'],
   webhook: [...pure, 'change', 'crypto', 'files', 'governance', 'net'],
   'webhook/failover': [...pure, 'client', 'config'],
   'webhook/ledger': [...plain, 'webhook', 'change', 'governance', 'files', 'db', 'replica', 'replica/pool'],
@@ -93,7 +96,19 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     ...['replica/blocks', 'replica/signing', 'replica/receipts', 'etcd/replica', 'version.ts'],
   ],
   // It holds keys and trusts no node, so it loads no part of one.
-  plugin: [...plain, 'change', 'governance', 'client', 'files', 'kube', 'config', 'heap.ts', 'version.ts'],
+  plugin: [
+    ...plain,
+    'change',
+    'governance',
+    'client',
+    'files',
+    'kube',
+    'config',
+    'text',
+    'review',
+    'heap.ts',
+    'version.ts',
+  ],
 };
 /** The composition roots, and what is no part of the product. */
 const mayImportAll = ['node', 'cmd', 'manifests', 'test', 'tools'];
@@ -143,8 +158,6 @@ const pluginFolders = [
   'installation/trial',
   'shell',
 ];
-/** The one exception: this table names the `review-*.ts` of every subject. */
-const pluginViews = 'cmd/kubectl-chain/core/config/change-views.ts';
 /** `founding` and `trial` may import these, to create the keys of nodes and a genesis. */
 const foundersFiles = ['src/operate/keygen.ts', 'src/operate/keygen-once.ts', 'src/operate/genesis-command.ts'];
 
@@ -175,7 +188,6 @@ function resolveImport(from: string, target: string): string {
 }
 
 function isUpwards(path: string, file: string): boolean {
-  if (path === pluginViews && file.includes('/review-')) return false;
   const [from, to] = [path, file].map((each) =>
     pluginFolders.findIndex((folder) => each.startsWith(`cmd/kubectl-chain/${folder}/`)),
   );
@@ -248,7 +260,7 @@ export function bypassesBasis(path: string, text: string): string[] {
 }
 
 const KUBECTL_WORDS = /\((?:AlreadyExists|Conflict|Forbidden|NotFound)\\?\)|failed calling webhook/;
-const API_STATUS = 'cmd/kubectl-chain/core/terminal/api-status.ts';
+const API_STATUS = 'src/review/cluster/api-status.ts';
 
 export function bypassesApiStatus(path: string, text: string): string[] {
   if (!path.startsWith('cmd/kubectl-chain/') || path === API_STATUS) return [];

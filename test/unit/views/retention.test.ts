@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { standardSpec } from '../../../cmd/kubectl-chain/configuration/policies/standard-spec.ts';
+import { standardSpec } from '../../../src/review/configuration/policies/standard-spec.ts';
 import type { Policy } from '../../../src/governance/policy.ts';
 import { retentionMs } from '../../../src/views/retention.ts';
 import { PARAMS_OF_NEW_CHAIN } from '../../../src/operate/genesis-command.ts';

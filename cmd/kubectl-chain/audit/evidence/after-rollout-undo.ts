@@ -2,7 +2,7 @@ import { afterRolloutUndo, normalDifference, pathsOfChanges } from '../../../../
 import type { AcceptedStates } from '../../../../src/modules/admission/results/accepted-state.ts';
 import type { ChangeAttestation } from '../../../../src/types/change.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
-import type { approvedObjects } from '../../core/proposals/approved-object.ts';
+import type { approvedObjects } from '../../../../src/review/proposal/approved-object.ts';
 
 interface PartlyRolledBack {
   /** Paths that are still as the release set them; empty if the content of its proposal is gone. */

@@ -9,8 +9,8 @@ import type { ChangeAttestation } from '../../../../src/types/change.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import type { Identity } from '../../core/chain/identity.ts';
 import type { Session } from '../../core/chain/session.ts';
-import { evaluateOnState } from '../../core/chain/state-documents.ts';
-import { approvedObjects } from '../../core/proposals/approved-object.ts';
+import { evaluateOnState } from '../../../../src/review/chain/state-documents.ts';
+import { approvedObjects } from '../../../../src/review/proposal/approved-object.ts';
 import { partlyRolledBack } from './after-rollout-undo.ts';
 import { adoptedText } from './verify-baseline.ts';
 

@@ -3,7 +3,7 @@ import { isList, isObject, member } from '../../../../src/change/json.ts';
 import type { VerifiedRecord } from '../../../../src/client/answer.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
 import type { Json, JsonObject } from '../../../../src/types/json.ts';
-import { controlPlaneWrites, isWriteTo } from '../../core/records/latest-change.ts';
+import { controlPlaneWrites, isWriteTo } from '../../../../src/review/records/latest-change.ts';
 
 /** The API server copies the node and its topology into a pod that the scheduler binds. No webhook records that. */
 const BINDING_PATHS = [

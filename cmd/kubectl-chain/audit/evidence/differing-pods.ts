@@ -9,7 +9,7 @@ import { at, listAt, mapAt, member, textAt } from '../../../../src/change/json.t
 import { pathOf } from '../../../../src/codec/object-path.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import type { KubeApi, ServedResource } from '../../core/cluster/kube-api.ts';
-import type { ObjectName } from '../../core/records/latest-change.ts';
+import type { ObjectName } from '../../../../src/review/records/latest-change.ts';
 
 const served = (group: string, kind: string): ServedResource => ({
   group,

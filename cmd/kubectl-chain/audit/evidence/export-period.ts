@@ -18,7 +18,7 @@ import { Progress } from '../report/progress.ts';
 import { ALL_CHANGES } from '../report/scope.ts';
 import { RecordingSource } from '../report/source/recording-source.ts';
 import { writeFolder } from '../../core/terminal/files.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 
 export interface PeriodOptions {
   readonly since?: string;

@@ -12,12 +12,12 @@ import { withSession, type Session } from '../../core/chain/session.ts';
 import { notarisedIn } from '../notary/notarised.ts';
 import type { KeyOptions } from '../../core/output/options.ts';
 import { printOutcome } from '../../core/output/outcome.ts';
-import { fetchBodyBytes, whyMissing } from '../../core/records/bodies.ts';
+import { fetchBodyBytes, whyMissing } from '../../../../src/review/records/bodies.ts';
 import { parseReference, recordByIndex } from '../../core/records/record-reference.ts';
 import { checkEmptyFolder, digestOf, writeFolder } from '../../core/terminal/files.ts';
-import { printable } from '../../core/terminal/printable.ts';
+import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 import { exportPeriod, type PeriodOptions } from './export-period.ts';
 
 /** With approvals, the bundle is in this directory, unchanged for verifiers that know nothing else. */

@@ -6,7 +6,7 @@ import { governsObject } from '../../../../src/governance/governed-object.ts';
 import type { Policy } from '../../../../src/governance/policy.ts';
 import type { ObjectPlace } from '../../../../src/types/change.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
-import { policiesInForce } from '../../core/chain/policies-in-force.ts';
+import { policiesInForce } from '../../../../src/review/chain/policies-in-force.ts';
 import type { Session } from '../../core/chain/session.ts';
 
 export function mayChangeUnrecorded(object: ObjectPlace, policies: readonly Policy[]): boolean {

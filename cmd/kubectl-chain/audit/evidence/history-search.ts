@@ -3,9 +3,9 @@ import { clusterKey, KEY } from '../../../../src/execution/state-keys.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
 import { DEFINITIONS } from '../../../../src/change/index.ts';
 import type { Session } from '../../core/chain/session.ts';
-import { objectHistory } from '../../core/records/history.ts';
-import { deletionIn, type ObjectName } from '../../core/records/latest-change.ts';
-import { decisionRecords, isNeverStored } from '../../core/records/record.ts';
+import { objectHistory } from '../../../../src/review/records/history.ts';
+import { deletionIn, type ObjectName } from '../../../../src/review/records/latest-change.ts';
+import { decisionRecords, isNeverStored } from '../../../../src/review/records/record.ts';
 
 /** Records of an object that are read at first, and at most. */
 const HISTORY_MIN = 500;

@@ -1,7 +1,7 @@
 import { at, textAt } from '../../../../src/change/json.ts';
 import type { VerifiedRecord } from '../../../../src/client/answer.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
-import { writesIn, type LatestChange } from '../../core/records/latest-change.ts';
+import { writesIn, type LatestChange } from '../../../../src/review/records/latest-change.ts';
 
 /** Their status changes without a record, so the log may not show the write that won a conflict. */
 const UNRECORDED_STATUS = ['pods', 'nodes', 'customresourcedefinitions', 'apiservices'];

@@ -3,8 +3,8 @@ import type { LoggedRecord } from '../../../../src/client/log-range.ts';
 import { counted } from '../../../../src/codec/english.ts';
 import { basisOf, isWarned } from '../../../../src/governance/basis.ts';
 import { ticketName } from '../../../../src/modules/emergency/tickets.ts';
-import { when } from '../../core/config/change-review.ts';
-import { UndecidedWrites } from '../../core/records/undecided-writes.ts';
+import { when } from '../../../../src/review/configuration/change-review.ts';
+import { UndecidedWrites } from '../../../../src/review/records/undecided-writes.ts';
 
 const NONE = { records: 0, changes: 0, approved: 0, withoutVotes: 0, emergencies: 0, access: 0, unproven: 0, warned: 0, adopted: 0, helmStorage: 0, undecided: 0, findingReports: 0 }; // prettier-ignore
 

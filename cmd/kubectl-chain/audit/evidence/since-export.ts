@@ -5,9 +5,9 @@ import { BUNDLE, wrong, type Proven, type ProvenRecord } from '../../../../src/c
 import { isChainError } from '../../../../src/errors/chain-error.ts';
 import { AMENDED_KEY, amendmentKey } from '../../../../src/modules/amendments/state-keys.ts';
 import { withSession, type Session } from '../../core/chain/session.ts';
-import { readDocument } from '../../core/chain/state-documents.ts';
+import { readDocument } from '../../../../src/review/chain/state-documents.ts';
 import type { GlobalOptions } from '../../core/output/options.ts';
-import { printable } from '../../core/terminal/printable.ts';
+import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 
 /** An export proves itself, so unreachable nodes cause only a note. */

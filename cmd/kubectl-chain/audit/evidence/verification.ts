@@ -7,7 +7,7 @@ import { auditKey } from '../../../../src/schema/audit-keys.ts';
 import type { Session } from '../../core/chain/session.ts';
 import { notarisedIn, notarisedText, type Notarised } from '../notary/notarised.ts';
 import type { View } from '../../core/output/print.ts';
-import { amendmentText } from '../../core/records/record.ts';
+import { amendmentText } from '../../../../src/review/records/record.ts';
 import type { Summary } from '../report/collect.ts';
 import { exitCode } from '../../core/terminal/exit-code.ts';
 

@@ -13,15 +13,15 @@ import {
 import { adoptionKey } from '../../../../src/modules/baselines/state-keys.ts';
 import type { ChangeAttestation } from '../../../../src/types/change.ts';
 import { identityIfAny } from '../../core/chain/identity.ts';
-import { attestRulesInForce } from '../../core/chain/policies-in-force.ts';
+import { attestRulesInForce } from '../../../../src/review/chain/policies-in-force.ts';
 import type { Session } from '../../core/chain/session.ts';
-import { evaluateOnState } from '../../core/chain/state-documents.ts';
+import { evaluateOnState } from '../../../../src/review/chain/state-documents.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
 import type { KeyOptions } from '../../core/output/options.ts';
 import { canonicalise, reviewRequest } from '../../core/prediction/canonical.ts';
 import { writeRequest } from '../../core/prediction/predict-request.ts';
-import { controlPlaneWrites, isWriteTo, type ObjectName } from '../../core/records/latest-change.ts';
-import { openFindings } from '../findings/findings.ts';
+import { controlPlaneWrites, isWriteTo, type ObjectName } from '../../../../src/review/records/latest-change.ts';
+import { openFindings } from '../../../../src/review/ratification/findings.ts';
 import { mayChangeUnrecorded } from './harmless-change.ts';
 import type { Verdict } from './verification.ts';
 

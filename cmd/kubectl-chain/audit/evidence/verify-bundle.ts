@@ -34,7 +34,7 @@ import type { Hash } from '../../../../src/types/brand.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import type { Payload } from '../../../../src/types/transaction.ts';
 import { durationOption, type Session } from '../../core/chain/session.ts';
-import { documentOf } from '../../core/chain/state-documents.ts';
+import { documentOf } from '../../../../src/review/chain/state-documents.ts';
 import { approvalText } from './approval-text.ts';
 import { currentAmendment, ifReachable, retractedIn } from './since-export.ts';
 import { RECORD_FOLDER } from './export.ts';
@@ -48,7 +48,7 @@ import { equalIgnoringRedacted, objectWithoutKey } from '../../core/prediction/c
 import { digestOf, filesIn, filesNamed, readText } from '../../core/terminal/files.ts';
 import { contentError, homeFolder, readHomeConfig, type PinnedChain } from '../../core/terminal/home.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 
 export interface BundleOptions extends GlobalOptions, PeriodOptions {
   readonly lines?: boolean;

@@ -5,7 +5,7 @@ import { basisOf } from '../../../../src/governance/basis.ts';
 import type { ChangeAttestation } from '../../../../src/types/change.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import type { Identity } from '../../core/chain/identity.ts';
-import { attestRulesInForce } from '../../core/chain/policies-in-force.ts';
+import { attestRulesInForce } from '../../../../src/review/chain/policies-in-force.ts';
 import type { Session } from '../../core/chain/session.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
 import { canonicalise, reviewRequest } from '../../core/prediction/canonical.ts';

@@ -10,9 +10,9 @@ import { originOf, verifyCheckpoint, type CertifiedHead } from '../../../../src/
 import { LOSSES_KEY } from '../../../../src/modules/gaps/state-keys.ts';
 import type { Hash } from '../../../../src/types/brand.ts';
 import type { Validator } from '../../../../src/types/chain.ts';
-import { mapConcurrently } from '../../core/chain/concurrency.ts';
+import { mapConcurrently } from '../../../../src/review/chain/concurrency.ts';
 import { openSession } from '../../core/chain/session.ts';
-import { readDocument } from '../../core/chain/state-documents.ts';
+import { readDocument } from '../../../../src/review/chain/state-documents.ts';
 import type { GlobalOptions } from '../../core/output/options.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { savedHeartbeats, type SavedHeartbeat } from './saved-heartbeats.ts';

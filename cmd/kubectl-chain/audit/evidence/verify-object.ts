@@ -6,11 +6,16 @@ import type { ChangeAttributes } from '../../../../src/types/change.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import { clusterNameOf, type Session } from '../../core/chain/session.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
-import { checkNamespace, resourceType, typeAndName, withScope } from '../../core/cluster/resource-types.ts';
+import { checkNamespace, resourceType, typeAndName, withScope } from '../../../../src/review/cluster/resource-types.ts';
 import type { KeyOptions, ListOptions } from '../../core/output/options.ts';
-import { afterDeletion, latestChange, undecidedSince, type ObjectName } from '../../core/records/latest-change.ts';
+import {
+  afterDeletion,
+  latestChange,
+  undecidedSince,
+  type ObjectName,
+} from '../../../../src/review/records/latest-change.ts';
 import { exitCode } from '../../core/terminal/exit-code.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 import { isAutoRegistered, lossOf } from './lost-writes.ts';
 import { outcomeCode, type Verification } from './verification.ts';
 import { isAdoptedSince, verifyBaseline, verifyRatifiedDeletion } from './verify-baseline.ts';

@@ -3,16 +3,15 @@ import { at, listAt, textAt } from '../../../../src/change/json.ts';
 import { isChainError } from '../../../../src/errors/chain-error.ts';
 import { observersNeeded } from '../../../../src/execution/active-config.ts';
 import type { Json, JsonObject } from '../../../../src/types/json.ts';
-import { validatorsNow } from '../../core/chain/committee-nodes.ts';
 import { clusterOf, type Session } from '../../core/chain/session.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
 import { listMutatorObjects } from '../../core/cluster/mutators.ts';
-import { openFindings } from '../findings/findings.ts';
-import { listOf } from '../../core/cluster/list-of.ts';
+import { openFindings } from '../../../../src/review/ratification/findings.ts';
+import { listOf } from '../../../../src/review/cluster/list-of.ts';
 import { MutatorReports } from '../../installation/gate/mutator-reports.ts';
 import { clusterReports } from '../../installation/gate/observer-reports.ts';
-import type { ObjectName } from '../../core/records/latest-change.ts';
-import { failedWith, ifReadable } from '../../core/terminal/api-status.ts';
+import type { ObjectName } from '../../../../src/review/records/latest-change.ts';
+import { failedWith, ifReadable } from '../../../../src/review/cluster/api-status.ts';
 import { differingPods, type Deviation, type DifferingPod } from './differing-pods.ts';
 import type { Verification } from './verification.ts';
 
@@ -66,7 +65,7 @@ function worstOf(verdicts: readonly Verdict[]): Verdict['outcome'] {
 async function factsOf(session: Session, kube: KubeApi, namespace: string): Promise<Facts> {
   const { reader } = session;
   const record = await clusterOf(session);
-  const needed = observersNeeded((await validatorsNow(session)).length, record);
+  const needed = observersNeeded((await session.validators()).length, record);
   const mutators = await listMutatorObjects((path) => listOf(kube, path));
   const live = await ifReadable(kube.get(`/api/v1/namespaces/${encodeURIComponent(namespace)}`));
   const reports = (await reader.statuses())

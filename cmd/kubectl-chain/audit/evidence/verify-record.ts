@@ -6,7 +6,7 @@ import { verifyTransaction } from '../../../../src/ledger/index.ts';
 import { KEY, orgKey } from '../../../../src/execution/state-keys.ts';
 import type { PublicKeyHex } from '../../../../src/types/brand.ts';
 import type { Session } from '../../core/chain/session.ts';
-import { readDocument } from '../../core/chain/state-documents.ts';
+import { readDocument } from '../../../../src/review/chain/state-documents.ts';
 import { recordByIndex } from '../../core/records/record-reference.ts';
 import type { Verification } from './verification.ts';
 

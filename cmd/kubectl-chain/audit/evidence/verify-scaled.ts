@@ -10,7 +10,7 @@ import {
   isWriteTo,
   latestChange,
   type LatestChange,
-} from '../../core/records/latest-change.ts';
+} from '../../../../src/review/records/latest-change.ts';
 import { searchHistory } from './history-search.ts';
 import type { Verdict } from './verification.ts';
 import { isAdoptedSince, verifyBaseline } from './verify-baseline.ts';

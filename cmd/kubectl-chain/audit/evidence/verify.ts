@@ -9,7 +9,7 @@ import { exitCode } from '../../core/terminal/exit-code.ts';
 import { exitCodeOf, reportFailure } from '../../core/terminal/failure.ts';
 import { digestOf } from '../../core/terminal/files.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 import { outcomeCode, verificationView, verifyFile, withAmendment, type Verification } from './verification.ts';
 import { isPeriod, verifyBundleIn, type BundleOptions } from './verify-bundle.ts';
 import { verifyHeartbeats } from './verify-heartbeats.ts';

@@ -9,7 +9,7 @@ import { RETRY_MS } from '../history/log/retries.ts';
 import { NodeSource } from '../report/source/node-source.ts';
 import { poll } from '../../core/terminal/poll.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 import { FeedFolder, lockFolder } from './feed-folder.ts';
 import { isAfter, parseCursor, type Cursor, type Line } from './lines.ts';
 import { Narrator } from './narrator.ts';

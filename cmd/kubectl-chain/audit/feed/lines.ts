@@ -3,9 +3,9 @@ import type { LoggedBlock, LoggedRecord } from '../../../../src/client/log-range
 import { timeOf } from '../../../../src/client/time-text.ts';
 import { actorOf } from '../../../../src/ledger/audit-index.ts';
 import type { Validator } from '../../../../src/types/chain.ts';
-import { orgOfNode } from '../../core/chain/replicas.ts';
+import { orgOfNode } from '../../../../src/review/chain/replicas.ts';
 import { jsonText } from '../../core/output/json.ts';
-import { isHousekeeping, NO_SUBJECT, subjectOf } from '../../core/records/transaction-views.ts';
+import { isHousekeeping, NO_SUBJECT, subjectOf } from '../../../../src/review/records/transaction-views.ts';
 import type { Row } from '../report/row.ts';
 
 /** The place of a line. `chain`: the first 16 digits of the genesis hash. */

@@ -1,6 +1,6 @@
 import type { LoggedBlock, LoggedRecord } from '../../../../src/client/log-range.ts';
 import type { Finding } from '../../../../src/modules/findings/types.ts';
-import { when } from '../../core/config/change-review.ts';
+import { when } from '../../../../src/review/configuration/change-review.ts';
 import { Admissions } from '../report/admissions.ts';
 import { dataLosses } from '../report/data-losses.ts';
 import type { Decisions } from '../report/decisions.ts';

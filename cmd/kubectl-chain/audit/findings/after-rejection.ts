@@ -1,7 +1,7 @@
 import { findingKey } from '../../../../src/modules/findings/state-keys.ts';
 import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import type { Session } from '../../core/chain/session.ts';
-import { readDocument } from '../../core/chain/state-documents.ts';
+import { readDocument } from '../../../../src/review/chain/state-documents.ts';
 
 /** The state and the next step of a ratification that voters have rejected; undefined for any other proposal. */
 export async function afterRejectedRatification(

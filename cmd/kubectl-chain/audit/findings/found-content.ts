@@ -2,9 +2,9 @@ import { renderDiff, type VerifiedBody } from '../../../../src/change/index.ts';
 import type { Finding, FoundObject } from '../../../../src/modules/findings/types.ts';
 import type { Identity } from '../../core/chain/identity.ts';
 import type { Session } from '../../core/chain/session.ts';
-import { bodyBetween } from '../../core/proposals/review/object-change.ts';
-import { foundSteps } from './found-steps.ts';
-import { netChanges, pathsBetween, type NetChange } from './net-change.ts';
+import { bodyBetween } from '../../../../src/review/objects/object-change.ts';
+import { foundSteps } from '../../../../src/review/ratification/found-steps.ts';
+import { netChanges, pathsBetween, type NetChange } from '../../../../src/review/ratification/net-change.ts';
 
 interface FoundContent {
   /** Printable lines, with the values of Secrets hidden; null if no node gives the content. */

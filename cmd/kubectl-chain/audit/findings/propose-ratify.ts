@@ -9,10 +9,10 @@ import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { clusterOf } from '../../core/chain/session.ts';
 import { proposeConfig } from '../../core/config/propose-config.ts';
 import { emergencies } from '../../emergency/emergencies.ts';
-import { findingById, findingNumber } from './findings.ts';
+import { findingById, findingNumber } from '../../../../src/review/ratification/findings.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 
 const { sha256 } = nativeBackend;
 

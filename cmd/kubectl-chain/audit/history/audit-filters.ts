@@ -1,11 +1,11 @@
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { KEY, orgKey } from '../../../../src/execution/state-keys.ts';
 import type { Session } from '../../core/chain/session.ts';
-import { documentOf, listedDocuments, userBindings } from '../../core/chain/state-documents.ts';
-import { proposalIds } from '../../core/proposals/proposal.ts';
-import { HOUSEKEEPING_OPERATIONS, OPERATIONS } from '../../core/records/transaction-views.ts';
-import { printable } from '../../core/terminal/printable.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
+import { documentOf, listedDocuments, userBindings } from '../../../../src/review/chain/state-documents.ts';
+import { proposalIds } from '../../../../src/review/proposal/proposal.ts';
+import { HOUSEKEEPING_OPERATIONS, OPERATIONS } from '../../../../src/review/records/transaction-views.ts';
+import { printable } from '../../../../src/text/printable.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 
 // The filters of `audit`. A mistyped one would find nothing, as if there were no such records, so each is checked.
 

@@ -10,16 +10,16 @@ import { actorsOf, checkProposal, fullActorName, hasActed, oneOf, operationOf, t
 import { notePeriod, periodOf } from './period.ts';
 import { auditTargetOf, type Named } from './audit-target.ts';
 import { clusterNameOf, type Session } from '../../core/chain/session.ts';
-import { qualifiedResource } from '../../core/cluster/objects.ts';
+import { qualifiedResource } from '../../../../src/review/cluster/objects.ts';
 import { type ResourceType } from '../../../../src/client/builtin-resources.ts';
-import { checkNamespace, withScope } from '../../core/cluster/resource-types.ts';
+import { checkNamespace, withScope } from '../../../../src/review/cluster/resource-types.ts';
 import type { KeyOptions, ListOptions } from '../../core/output/options.ts';
 import type { PagerOptions } from '../../core/output/pager.ts';
 import { isTable } from '../../core/output/print.ts';
-import { proposalNumber } from '../../core/proposals/proposal.ts';
-import { decisions, RECORDED_AS } from '../../core/records/decisions.ts';
-import { isBookkeeping, shownDecision, type RecordJson } from '../../core/records/record.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
+import { proposalNumber } from '../../../../src/review/proposal/proposal.ts';
+import { decisions, RECORDED_AS } from '../../../../src/review/records/decisions.ts';
+import { isBookkeeping, shownDecision, type RecordJson } from '../../../../src/review/records/record.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 
 export interface AuditOptions extends ListOptions, KeyOptions, PagerOptions {
   readonly actor?: string;

@@ -8,9 +8,14 @@ import type { RecordQuery } from '../../../../src/client/history.ts';
 import type { ChainReader } from '../../../../src/client/reader.ts';
 import { changesOf } from '../../../../src/ledger/audit-index.ts';
 import { isFiltered, type AuditOptions, type Query } from './audit-query.ts';
-import { recordPages } from '../../core/records/history.ts';
-import { ProposalCache } from '../../core/records/proposal-cache.ts';
-import { decisionRecords, describeRecords, referenceText, type RecordJson } from '../../core/records/record.ts';
+import { recordPages } from '../../../../src/review/records/history.ts';
+import { ProposalCache } from '../../../../src/review/records/proposal-cache.ts';
+import {
+  decisionRecords,
+  describeRecords,
+  referenceText,
+  type RecordJson,
+} from '../../../../src/review/records/record.ts';
 import { mergeUndecided } from './undecided-lines.ts';
 
 export const LIMIT_MAX = 100_000;

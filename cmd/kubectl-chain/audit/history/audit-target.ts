@@ -1,8 +1,8 @@
 import { isChainError } from '../../../../src/errors/chain-error.ts';
 import { type ResourceType } from '../../../../src/client/builtin-resources.ts';
-import { resourceType, typeAndName } from '../../core/cluster/resource-types.ts';
-import type { RecordJson } from '../../core/records/record.ts';
-import { CHAIN_RESOURCES } from '../../core/records/transaction-views.ts';
+import { resourceType, typeAndName } from '../../../../src/review/cluster/resource-types.ts';
+import type { RecordJson } from '../../../../src/review/records/record.ts';
+import { CHAIN_RESOURCES } from '../../../../src/review/records/transaction-views.ts';
 
 export type Named = Pick<RecordJson, 'group' | 'resource' | 'subresource' | 'name' | 'digest'>;
 

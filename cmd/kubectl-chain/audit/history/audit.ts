@@ -7,13 +7,13 @@ import { asRecorded, find, LIMIT_MAX, type SearchResult } from './audit-search.t
 import { tolerantReader } from '../../core/chain/tolerant-reader.ts';
 import { withReadSession, type Session } from '../../core/chain/session.ts';
 import { isTable, printList, printOne } from '../../core/output/print.ts';
-import { ProposalCache } from '../../core/records/proposal-cache.ts';
+import { ProposalCache } from '../../../../src/review/records/proposal-cache.ts';
 import { linesAt, parseReference, recordByIndex, type RecordReference } from '../../core/records/record-reference.ts';
-import { amendmentText, describeRecords, recordView, type RecordJson } from '../../core/records/record.ts';
+import { amendmentText, describeRecords, recordView, type RecordJson } from '../../../../src/review/records/record.ts';
 import { poll } from '../../core/terminal/poll.ts';
-import { printable } from '../../core/terminal/printable.ts';
+import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 import type { Log } from './log/log.ts';
 import { otherCompanyNote } from './other-company-note.ts';
 import { undecidedNote } from './undecided-lines.ts';

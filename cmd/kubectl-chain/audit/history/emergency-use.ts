@@ -4,7 +4,7 @@ import { findRatification } from '../../../../src/client/approvals/ratification.
 import type { VerifiedRecord } from '../../../../src/client/answer.ts';
 import { breakGlassKey } from '../../../../src/modules/emergency/state-keys.ts';
 import type { Session } from '../../core/chain/session.ts';
-import { readDocument } from '../../core/chain/state-documents.ts';
+import { readDocument } from '../../../../src/review/chain/state-documents.ts';
 import { recordByIndex } from '../../core/records/record-reference.ts';
 
 export interface EmergencyUse {

@@ -3,12 +3,12 @@ import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { blockIdOf } from '../../../../src/ledger/index.ts';
 import { withReadSession } from '../../core/chain/session.ts';
-import { ageOf } from '../../core/output/age.ts';
+import { ageOf } from '../../../../src/text/durations.ts';
 import type { ListOptions } from '../../core/output/options.ts';
 import { printList, printOne, withoutKind, type View } from '../../core/output/print.ts';
 import { countOption } from '../../core/terminal/count-option.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 
 interface BlockJson {
   readonly height: number;

@@ -1,11 +1,16 @@
 import type { ChainReader } from '../../../../src/client/reader.ts';
 import type { Owner } from '../../../../src/modules/admission/types.ts';
 import { resourceOfKind } from '../../../../src/client/builtin-resources.ts';
-import { withScope } from '../../core/cluster/resource-types.ts';
-import { objectHistory } from '../../core/records/history.ts';
-import type { ObjectName } from '../../core/records/latest-change.ts';
-import { describeRecords, referenceText, shownDecision, type RecordJson } from '../../core/records/record.ts';
-import { printable } from '../../core/terminal/printable.ts';
+import { withScope } from '../../../../src/review/cluster/resource-types.ts';
+import { objectHistory } from '../../../../src/review/records/history.ts';
+import type { ObjectName } from '../../../../src/review/records/latest-change.ts';
+import {
+  describeRecords,
+  referenceText,
+  shownDecision,
+  type RecordJson,
+} from '../../../../src/review/records/record.ts';
+import { printable } from '../../../../src/text/printable.ts';
 
 /** One step from an object that a controller made to the object that it was made for. */
 export interface OriginJson {

@@ -4,8 +4,8 @@ import {
   rollbackKey,
   type OtherRollback,
 } from '../../../../src/modules/admission/other-company-text.ts';
-import type { RecordJson } from '../../core/records/record.ts';
-import { printable } from '../../core/terminal/printable.ts';
+import type { RecordJson } from '../../../../src/review/records/record.ts';
+import { printable } from '../../../../src/text/printable.ts';
 
 const rollbackIn = (line: RecordJson): OtherRollback | undefined =>
   otherRollbackOf(line, { ...line, user: line.actor });

@@ -1,10 +1,10 @@
 /** The flags that limit a search to a period. */
 import { A_DURATION, parseDurationFlag } from '../../../../src/files/duration.ts';
 import type { TimeSpan } from '../../../../src/files/time.ts';
-import { zonedTime } from '../../core/output/zoned-time.ts';
+import { zonedTime } from '../../../../src/text/zoned-time.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { timeOption } from '../../core/terminal/time-option.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 
 /** Both ends are included. An end is null without its flag. */
 interface AskedPeriod {

@@ -1,13 +1,13 @@
 import { amendmentKey } from '../../../../src/modules/amendments/state-keys.ts';
 import type { Amendment } from '../../../../src/modules/amendments/types.ts';
 import { REASON_MAX } from '../../../../src/schema/limits.ts';
-import { readDocument } from '../../core/chain/state-documents.ts';
-import { versionOf } from '../../core/config/comparison.ts';
+import { readDocument } from '../../../../src/review/chain/state-documents.ts';
+import { versionOf } from '../../../../src/review/configuration/comparison.ts';
 import { proposeConfig } from '../../core/config/propose-config.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
 import { recordByIndex, recordIndex } from '../../core/records/record-reference.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 
 type AmendmentOptions = SigningOptions & { readonly [A in Amendment['action']]?: string };
 

@@ -4,7 +4,7 @@ import { proposeConfig } from '../../core/config/propose-config.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
 import { recordByIndex, recordIndex } from '../../core/records/record-reference.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 
 /**
  * Proposes that every node permanently deletes the contents of these changes, for instance personal data. Digests, attributes and proofs stay: what

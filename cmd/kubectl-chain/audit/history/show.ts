@@ -9,11 +9,11 @@ import type { ProposedChange } from '../../../../src/modules/proposals/types.ts'
 import { emergencyUseOf, type EmergencyUse } from './emergency-use.ts';
 import { otherCompanyNote } from './other-company-note.ts';
 import { originOf, originText } from './origin.ts';
-import { mapConcurrently } from '../../core/chain/concurrency.ts';
+import { mapConcurrently } from '../../../../src/review/chain/concurrency.ts';
 import { identityIfAny, type Identity } from '../../core/chain/identity.ts';
 import { clusterNameOf, withReadSession, type Session } from '../../core/chain/session.ts';
-import { reviewConfig } from '../../core/config/change-views.ts';
-import { configText } from '../../core/config/review-text.ts';
+import { reviewConfig } from '../../../../src/review/configuration/change-views.ts';
+import { configText } from '../../../../src/review/configuration/review-text.ts';
 import {
   describeFinding,
   findingById,
@@ -21,27 +21,27 @@ import {
   findingText,
   findingView,
   impersonationOf,
-} from '../findings/findings.ts';
+} from '../../../../src/review/ratification/findings.ts';
 import type { KeyOptions, ListOptions } from '../../core/output/options.ts';
 import { printPaged } from '../../core/output/pager.ts';
 import { isTable, printList, printOne } from '../../core/output/print.ts';
-import { controllerNote } from '../../configuration/exemptions/controller-note.ts';
-import { upgradeNote } from '../../configuration/parameters/review-upgrade.ts';
-import { loadReview } from '../../core/proposals/load-review.ts';
-import { outdatedChanges, outdatedNote } from '../../core/proposals/outdated.ts';
+import { controllerNote } from '../../../../src/review/context/controller-note.ts';
+import { upgradeNote } from '../../../../src/review/configuration/others/review-upgrade.ts';
+import { loadReview } from '../../../../src/review/proposal/load-review.ts';
+import { outdatedChanges, outdatedNote } from '../../../../src/review/context/outdated.ts';
 import { isReview, printReview, type ReviewOptions } from '../../core/proposals/print-review.ts';
-import { describeProposal, type ProposalJson } from '../../core/proposals/proposal-json.ts';
-import { authorLine } from '../../core/proposals/review/heading.ts';
-import { proposalReview } from '../../core/proposals/proposal-review.ts';
+import { describeProposal, type ProposalJson } from '../../../../src/review/proposal/proposal-json.ts';
+import { authorLine } from '../../../../src/review/proposal/heading.ts';
+import { proposalReview } from '../../../../src/review/proposal/proposal-review.ts';
 import { proposalView } from '../../core/proposals/proposal-view.ts';
-import { proposalNumber, terminalStates, type LoadedProposal } from '../../core/proposals/proposal.ts';
-import { readUngoverned, ungovernedJson } from '../../core/proposals/review/ungoverned.ts';
-import { loadWithRights } from '../../core/proposals/rights/load.ts';
-import { sourceText } from '../../core/proposals/source.ts';
-import { checkedBases } from '../../core/proposals/stated-base.ts';
-import { proposalHighlights } from '../../core/proposals/summary/summary.ts';
-import { diffOrReason, fetchBody, withoutCodeIfUngoverned } from '../../core/records/bodies.ts';
-import { isWriteTo } from '../../core/records/latest-change.ts';
+import { proposalNumber, terminalStates, type LoadedProposal } from '../../../../src/review/proposal/proposal.ts';
+import { readUngoverned, ungovernedJson } from '../../../../src/review/objects/ungoverned.ts';
+import { loadWithRights } from '../../../../src/review/rights/load.ts';
+import { sourceText } from '../../../../src/review/proposal/source.ts';
+import { checkedBases } from '../../../../src/review/bases/stated-base.ts';
+import { proposalHighlights } from '../../../../src/review/risks/summary.ts';
+import { diffOrReason, fetchBody, withoutCodeIfUngoverned } from '../../../../src/review/records/bodies.ts';
+import { isWriteTo } from '../../../../src/review/records/latest-change.ts';
 import { linesAt, parseReference, recordByIndex, type RecordReference } from '../../core/records/record-reference.ts';
 import {
   amendmentText,
@@ -51,12 +51,12 @@ import {
   shownDecision,
   resourceCell,
   type RecordJson,
-} from '../../core/records/record.ts';
-import { orUndefined } from '../../core/terminal/or-undefined.ts';
-import { printable } from '../../core/terminal/printable.ts';
+} from '../../../../src/review/records/record.ts';
+import { orUndefined } from '../../../../src/errors/or-undefined.ts';
+import { printable } from '../../../../src/text/printable.ts';
 import { paintDiff, type Terminal } from '../../core/terminal/terminal.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
-import { readAccounts } from '../../core/who-can/review-accounts.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
+import { sourcesOf } from '../../core/proposals/sources.ts';
 
 export interface ShowOptions extends ListOptions, KeyOptions, ReviewOptions {
   /** Show every diff of a proposal, however many there are. */
@@ -184,7 +184,7 @@ async function showProposal(session: Session, id: number, options: ShowOptions):
     diff: read[i]?.diff ?? [`(${printable(read[i]?.reason ?? '')})`],
     remark: appliedBy[i]?.length ? `applied by ${allOf(appliedBy[i])}` : '',
   }));
-  const objects = await loadReview(session, identity, { contents, bases, isFull, readAccounts }, loaded);
+  const objects = await loadReview(sourcesOf(session, identity), { contents, bases, isFull }, loaded);
   await printReview(terminal, options, described, {
     diffs: objects.sections.map(({ lines }) => lines),
     text(on, shown) {
@@ -232,7 +232,7 @@ async function showConfig(session: Session, loaded: LoadedProposal, options: Sho
       terminal.stderr(`note: the contents of records are not shown: ${printable(error.message)}\n`);
       return undefined;
     });
-  const review = await reviewConfig(session, identity, proposal.config, proposal);
+  const review = await reviewConfig(sourcesOf(session, identity), proposal.config, proposal);
   if (!isReview(options)) return printOne(terminal, options, proposalView, { ...described, review } as ProposalJson);
   const isFull = options.full === true;
   const configOn = (on: Terminal) => configText(on, review, isFull, proposal);

@@ -1,6 +1,6 @@
 import type { VerifiedRecord } from '../../../../src/client/answer.ts';
-import { referenceText, shownDecision, type RecordJson } from '../../core/records/record.ts';
-import { UndecidedWrites } from '../../core/records/undecided-writes.ts';
+import { referenceText, shownDecision, type RecordJson } from '../../../../src/review/records/record.ts';
+import { UndecidedWrites } from '../../../../src/review/records/undecided-writes.ts';
 
 const isUndecided = (line: RecordJson): boolean => shownDecision(line) === 'NO-QUORUM';
 

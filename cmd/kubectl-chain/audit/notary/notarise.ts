@@ -1,6 +1,6 @@
 import { fileKey } from '../../../../src/modules/notary/state-keys.ts';
 import type { NotarisedFile } from '../../../../src/modules/notary/types.ts';
-import { mapConcurrently } from '../../core/chain/concurrency.ts';
+import { mapConcurrently } from '../../../../src/review/chain/concurrency.ts';
 import { identityOf, signAndSubmit } from '../../core/chain/identity.ts';
 import { withSession } from '../../core/chain/session.ts';
 import { notarisedIn, notarisedText } from './notarised.ts';
@@ -8,7 +8,7 @@ import type { SigningOptions } from '../../core/output/options.ts';
 import { printOutcome } from '../../core/output/outcome.ts';
 import { confirm } from '../../core/terminal/confirm.ts';
 import { digestOf } from '../../core/terminal/files.ts';
-import { printable } from '../../core/terminal/printable.ts';
+import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 
 /** They are decided in the same block, if there is room. */

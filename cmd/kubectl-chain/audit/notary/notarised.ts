@@ -1,7 +1,7 @@
 import { timeOf } from '../../../../src/client/time-text.ts';
 import { fileKey } from '../../../../src/modules/notary/state-keys.ts';
 import type { Hash } from '../../../../src/types/brand.ts';
-import { documentOf } from '../../core/chain/state-documents.ts';
+import { documentOf } from '../../../../src/review/chain/state-documents.ts';
 
 /** Who has notarised a file, from a proven state; empty if it is proven that nobody has. */
 export function notarisedIn(values: ReadonlyMap<string, Uint8Array | undefined>, content: Hash): readonly Notarised[] {

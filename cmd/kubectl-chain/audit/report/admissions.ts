@@ -8,8 +8,8 @@ import { otherRollbackOf, otherRollbackText } from '../../../../src/modules/admi
 import type { MutationPayload, RecordedChange } from '../../../../src/modules/admission/types.ts';
 import type { ChangeAttestation, ChangeAttributes } from '../../../../src/types/change.ts';
 import type { TxResult } from '../../../../src/types/transaction.ts';
-import { when } from '../../core/config/change-review.ts';
-import { resourceCell } from '../../core/records/record.ts';
+import { when } from '../../../../src/review/configuration/change-review.ts';
+import { resourceCell } from '../../../../src/review/records/record.ts';
 import { approvalOf, type Approval, type VoteSource } from '../history/approvals/approval.ts';
 import { authorOf, fourEyesOf, fourEyesOfAccess, type Voters } from '../history/approvals/approvers.ts';
 import { Ballots } from '../../core/records/ballots.ts';

@@ -3,8 +3,12 @@ import { counted } from '../../../../src/codec/english.ts';
 import type { MutationPayload, SpooledRecordPayload } from '../../../../src/modules/admission/types.ts';
 import { ticketName } from '../../../../src/modules/emergency/tickets.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
-import { objectionsTo } from '../../core/proposals/objections.ts';
-import { undecidedText, UndecidedWrites, type UndecidedWrite } from '../../core/records/undecided-writes.ts';
+import { objectionsTo } from '../../../../src/review/context/objections.ts';
+import {
+  undecidedText,
+  UndecidedWrites,
+  type UndecidedWrite,
+} from '../../../../src/review/records/undecided-writes.ts';
 import { Admissions, type Change } from './admissions.ts';
 import type { Decisions } from './decisions.ts';
 import { NOT_OPENED, type Ratification } from '../history/approvals/ratifications.ts';

@@ -4,7 +4,7 @@ import { matchesAnyGlob } from '../../../../src/governance/pattern.ts';
 import { INCIDENT_MS_MAX } from '../../../../src/schema/limits.ts';
 import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import { version } from '../../../../src/version.ts';
-import { when } from '../../core/config/change-review.ts';
+import { when } from '../../../../src/review/configuration/change-review.ts';
 import { absentGates } from './gate/absent-gates.ts';
 import type { Change } from './admissions.ts';
 import { Changes } from './changes.ts';

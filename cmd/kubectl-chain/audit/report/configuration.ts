@@ -31,33 +31,39 @@ import type {
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { FINDING_OBJECTS_MAX } from '../../../../src/schema/limits.ts';
 import { objectKeyOf } from '../history/approvals/bypasses.ts';
-import { ERASURE_WEAKENINGS } from '../history/review-erasure.ts';
-import { userBindingWeakenings, clusterWeakenings } from '../../configuration/cluster-records/review-cluster.ts';
-import { memberEffects } from '../../configuration/committee/review-member.ts';
-import { replicaNotes } from '../../configuration/committee/review-replicas.ts';
+import { ERASURE_WEAKENINGS } from '../../../../src/review/configuration/others/review-erasure.ts';
+import {
+  userBindingWeakenings,
+  clusterWeakenings,
+} from '../../../../src/review/configuration/clusters/review-cluster.ts';
+import { memberEffects } from '../../../../src/review/configuration/committee/review-member.ts';
+import { replicaNotes } from '../../../../src/review/configuration/committee/review-replicas.ts';
 import {
   joinWeakenings,
   removalWeakenings,
   replacementWeakenings,
-} from '../../configuration/committee/review-validator.ts';
-import { when, yamlDiff, type ChangeOf } from '../../core/config/change-review.ts';
-import { versionOf } from '../../core/config/comparison.ts';
-import { reviewTickets } from '../../emergency/review-emergency.ts';
-import { EFFECTS_OF_MOVE } from '../../optional/engine/review-engine.ts';
-import { exemptionWeakenings } from '../../configuration/exemptions/review-exemption.ts';
-import { findingWeakenings } from '../findings/review-finding.ts';
-import { hookWeakenings } from '../../installation/gate/review-hook.ts';
-import { tariffWeakenings } from '../../optional/metering/review-tariff.ts';
-import { configPolicyWeakenings, paramsWeakenings } from '../../configuration/parameters/review-params.ts';
-import { anyCompanyLines, placedDeployers } from '../../core/coverage/deployers.ts';
-import { canonical, policyChangeWeakenings } from '../../configuration/policies/review-policy.ts';
-import { reviewStore } from '../../optional/store/review-store.ts';
+} from '../../../../src/review/configuration/committee/review-validator.ts';
+import { when, yamlDiff, type ChangeOf } from '../../../../src/review/configuration/change-review.ts';
+import { versionOf } from '../../../../src/review/configuration/comparison.ts';
+import { reviewTickets } from '../../../../src/review/configuration/emergencies/review-emergency.ts';
+import { EFFECTS_OF_MOVE } from '../../../../src/review/configuration/others/review-engine.ts';
+import { exemptionWeakenings } from '../../../../src/review/configuration/policies/review-exemption.ts';
+import { findingWeakenings } from '../../../../src/review/ratification/review-finding.ts';
+import { hookWeakenings } from '../../../../src/review/configuration/clusters/review-hook.ts';
+import { tariffWeakenings } from '../../../../src/review/configuration/others/review-tariff.ts';
+import { configPolicyWeakenings, paramsWeakenings } from '../../../../src/review/configuration/others/review-params.ts';
+import { anyCompanyLines, placedDeployers } from '../../../../src/review/coverage/deployers.ts';
+import { canonical, policyChangeWeakenings } from '../../../../src/review/configuration/policies/review-policy.ts';
+import { reviewStore } from '../../../../src/review/configuration/others/review-store.ts';
 import { approversOf, authorOf, fourEyesOf, inForceMs, reasonOf, type Voters } from '../history/approvals/approvers.ts';
 import { agreedBy, newRow, timeText, type Row } from './row.ts';
 import { Versions } from './versions.ts';
-import { grantText } from '../../emergency/review-access.ts';
-import { teamAfter, teamEffects } from '../../configuration/teams/review-team.ts';
-import { brakeEndWeakening, stoppedText } from '../../emergency/review-planned-brake.ts';
+import { grantText } from '../../../../src/review/configuration/emergencies/review-access.ts';
+import { teamAfter, teamEffects } from '../../../../src/review/configuration/committee/review-team.ts';
+import {
+  brakeEndWeakening,
+  stoppedText,
+} from '../../../../src/review/configuration/emergencies/review-planned-brake.ts';
 
 interface Voted {
   readonly since: string;

@@ -7,9 +7,9 @@ import { findingKey, openFindingsKey } from '../../../../src/modules/findings/st
 import type { Finding } from '../../../../src/modules/findings/types.ts';
 import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import { RELEASED_MAX } from '../../../../src/schema/limits.ts';
-import { when } from '../../core/config/change-review.ts';
-import { isOpposed } from '../../core/proposals/objections.ts';
-import { amendmentText } from '../../core/records/record.ts';
+import { when } from '../../../../src/review/configuration/change-review.ts';
+import { isOpposed } from '../../../../src/review/context/objections.ts';
+import { amendmentText } from '../../../../src/review/records/record.ts';
 import { inForceMs } from '../history/approvals/approvers.ts';
 import {
   emergencyVotes,

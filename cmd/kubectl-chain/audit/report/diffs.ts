@@ -1,11 +1,11 @@
 import { recordOf } from '../../../../src/client/answer.ts';
 import type { Finding, FoundObject } from '../../../../src/modules/findings/types.ts';
-import { mapConcurrently } from '../../core/chain/concurrency.ts';
+import { mapConcurrently } from '../../../../src/review/chain/concurrency.ts';
 import type { Identity } from '../../core/chain/identity.ts';
 import type { Session } from '../../core/chain/session.ts';
-import { diffOrReason } from '../../core/records/bodies.ts';
-import { withAllWrites } from '../findings/all-writes.ts';
-import { findingById } from '../findings/findings.ts';
+import { diffOrReason } from '../../../../src/review/records/bodies.ts';
+import { withAllWrites } from '../../../../src/review/ratification/all-writes.ts';
+import { findingById } from '../../../../src/review/ratification/findings.ts';
 import { foundContents } from '../findings/found-content.ts';
 import { objectKeyOf } from '../history/approvals/bypasses.ts';
 import type { Row } from './row.ts';

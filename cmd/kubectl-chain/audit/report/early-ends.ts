@@ -1,7 +1,7 @@
 import type { LoggedRecord } from '../../../../src/client/log-range.ts';
 import { timeOf } from '../../../../src/client/time-text.ts';
 import { engagedBrake } from '../../../../src/modules/emergency/brake.ts';
-import { versionOf } from '../../core/config/comparison.ts';
+import { versionOf } from '../../../../src/review/configuration/comparison.ts';
 import type { Decisions } from './decisions.ts';
 import { type Row } from './row.ts';
 

@@ -8,8 +8,8 @@ import type {
   FoundObject,
   FoundReason,
 } from '../../../../src/modules/findings/types.ts';
-import { qualifiedResource } from '../../core/cluster/objects.ts';
-import { when } from '../../core/config/change-review.ts';
+import { qualifiedResource } from '../../../../src/review/cluster/objects.ts';
+import { when } from '../../../../src/review/configuration/change-review.ts';
 import {
   bypassesIn,
   objectKeyOf,

@@ -1,6 +1,6 @@
 import { counted } from '../../../../src/codec/english.ts';
-import { WITH_PIPELINE } from '../../core/who-can/with-pipeline.ts';
-import { when } from '../../core/config/change-review.ts';
+import { WITH_PIPELINE } from '../../../../src/review/who-can/with-pipeline.ts';
+import { when } from '../../../../src/review/configuration/change-review.ts';
 import type { Summary } from './collect.ts';
 import { occurrenceText } from './occurrences.ts';
 import { shortTime } from './row.ts';

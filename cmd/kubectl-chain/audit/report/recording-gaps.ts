@@ -1,4 +1,4 @@
-import { when } from '../../core/config/change-review.ts';
+import { when } from '../../../../src/review/configuration/change-review.ts';
 import { newRow, timeText, type Row, type SearchedRows } from './row.ts';
 import { coversCluster, overlapsPeriod, type Scope } from './scope.ts';
 import { GapCount } from './source/gap-count.ts';

@@ -4,7 +4,7 @@ import { followCommittee, withSession, type Session } from '../../core/chain/ses
 import type { KeyOptions } from '../../core/output/options.ts';
 import { exitCode } from '../../core/terminal/exit-code.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 import { Report } from './collect.ts';
 import { diffsOf, hasContent } from './diffs.ts';
 import { headline } from './headline.ts';

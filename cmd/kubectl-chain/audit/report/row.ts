@@ -1,7 +1,7 @@
 import { timeOf } from '../../../../src/client/time-text.ts';
 import type { ProposalSource } from '../../../../src/modules/proposals/types.ts';
 import type { OtherCompany, UsedGrant } from '../../../../src/types/grant.ts';
-import { WITH_PIPELINE } from '../../core/who-can/with-pipeline.ts';
+import { WITH_PIPELINE } from '../../../../src/review/who-can/with-pipeline.ts';
 import type { Approver, FourEyes } from '../history/approvals/approvers.ts';
 import type { FindingOutcome, Ratification } from '../history/approvals/ratifications.ts';
 

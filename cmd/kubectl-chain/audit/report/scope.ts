@@ -4,10 +4,10 @@ import { KEY } from '../../../../src/execution/state-keys.ts';
 import { auditKey } from '../../../../src/schema/audit-keys.ts';
 import { notePeriod, periodOf, spanOf } from '../history/period.ts';
 import { clusterNameOf, type Session } from '../../core/chain/session.ts';
-import { readDocument } from '../../core/chain/state-documents.ts';
-import { checkNamespace } from '../../core/cluster/resource-types.ts';
+import { readDocument } from '../../../../src/review/chain/state-documents.ts';
+import { checkNamespace } from '../../../../src/review/cluster/resource-types.ts';
 import type { ListOptions } from '../../core/output/options.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 
 /** A block that a quorum is still deciding may have a time shortly before its confirmation of the previous one. */
 const UNDECIDED_MS = 5_000;

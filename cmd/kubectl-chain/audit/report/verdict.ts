@@ -1,5 +1,5 @@
-import { WITH_PIPELINE } from '../../core/who-can/with-pipeline.ts';
-import { when } from '../../core/config/change-review.ts';
+import { WITH_PIPELINE } from '../../../../src/review/who-can/with-pipeline.ts';
+import { when } from '../../../../src/review/configuration/change-review.ts';
 import type { UnenforcedTime } from './gate/enforcement.ts';
 import { BY_SEVERITY, EXPLAINED } from './page/words.ts';
 import { UNGUARDED, type Exception, type Row } from './row.ts';

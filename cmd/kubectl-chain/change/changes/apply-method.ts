@@ -1,6 +1,6 @@
 /** Which tool will apply the objects, and how: as the author says, as the `kuberc` says, or else as they were applied last. */
 import type { JsonObject } from '../../../../src/types/json.ts';
-import { policiesInForce } from '../../core/chain/policies-in-force.ts';
+import { policiesInForce } from '../../../../src/review/chain/policies-in-force.ts';
 import type { Session } from '../../core/chain/session.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
 import { lastApplierOf } from '../../core/prediction/applied-by.ts';

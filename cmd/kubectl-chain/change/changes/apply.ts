@@ -15,15 +15,15 @@ import { KubeApi } from '../../core/cluster/kube-api.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
 import { printOutcome } from '../../core/output/outcome.ts';
 import { optionsApproved } from '../../core/prediction/deletion.ts';
-import { checkedTerms, loadProposal, missingBody, proposalNumber } from '../../core/proposals/proposal.ts';
-import { otherRecreationStep } from '../../core/proposals/recreation-steps.ts';
+import { checkedTerms, loadProposal, missingBody, proposalNumber } from '../../../../src/review/proposal/proposal.ts';
+import { otherRecreationStep } from '../../../../src/review/proposal/recreation-steps.ts';
 import { checkApplier, checkWindowOpen, isRestricted, restrictionText } from '../../core/proposals/window.ts';
-import { fetchBody } from '../../core/records/bodies.ts';
-import { failedWith } from '../../core/terminal/api-status.ts';
-import { endedError } from '../../core/proposals/rejections.ts';
+import { fetchBody } from '../../../../src/review/records/bodies.ts';
+import { failedWith } from '../../../../src/review/cluster/api-status.ts';
+import { endedError } from '../../../../src/review/context/rejections.ts';
 import { confirm } from '../../core/terminal/confirm.ts';
 import { pollUntil } from '../../core/terminal/poll.ts';
-import { printable } from '../../core/terminal/printable.ts';
+import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 
 /** For pods to end, and for finalizers. */

@@ -5,17 +5,17 @@ import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import { USER_MAX } from '../../../../src/schema/limits.ts';
 import type { Terms } from '../../../../src/types/grant.ts';
 import type { Session } from '../../core/chain/session.ts';
-import { zonedTime } from '../../core/output/zoned-time.ts';
-import { askedSource, type SourceFlags } from '../../core/proposals/source.ts';
+import { zonedTime } from '../../../../src/text/zoned-time.ts';
+import { askedSource, type SourceFlags } from '../../../../src/review/proposal/source.ts';
 import { isRestricted, restrictionText } from '../../core/proposals/window.ts';
-import { printable } from '../../core/terminal/printable.ts';
+import { printable } from '../../../../src/text/printable.ts';
 import { timeOption } from '../../core/terminal/time-option.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 import type { ProposalPlan } from './submit-proposal.ts';
 import { passesAll } from '../../../../src/modules/emergency/passing.ts';
 import { PLANNED_BRAKES_KEY } from '../../../../src/modules/emergency/state-keys.ts';
-import { readDocument } from '../../core/chain/state-documents.ts';
-import { brakeNumber } from '../../core/proposals/planned-brakes.ts';
+import { readDocument } from '../../../../src/review/chain/state-documents.ts';
+import { brakeNumber } from '../../../../src/review/context/planned-brakes.ts';
 
 export interface TermFlags extends SourceFlags {
   readonly notBefore?: string;

@@ -6,7 +6,7 @@ import type { SigningOptions } from '../../core/output/options.ts';
 import type { PredictedRequest } from '../../core/prediction/canonical.ts';
 import { requestKey } from '../../core/prediction/helm-aftermath.ts';
 import type { ChangeCounter } from '../../core/prediction/predict-request.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 import { predictAdmissions } from './existing-proposal.ts';
 import { classifyChanges } from './governed-changes.ts';
 

@@ -5,9 +5,9 @@ import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import { auditKey } from '../../../../src/schema/audit-keys.ts';
 import type { ClusterId } from '../../../../src/types/brand.ts';
 import { clusterNameOf } from '../../core/chain/session.ts';
-import { readDocument } from '../../core/chain/state-documents.ts';
+import { readDocument } from '../../../../src/review/chain/state-documents.ts';
 import type { ClusterRequests } from '../../core/prediction/cluster-requests.ts';
-import { loadProposals } from '../../core/proposals/proposal.ts';
+import { loadProposals } from '../../../../src/review/proposal/proposal.ts';
 
 interface Earlier {
   readonly proposal: Proposal;

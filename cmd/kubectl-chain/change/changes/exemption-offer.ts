@@ -10,18 +10,18 @@ import { refusalLines, refusedAnyway, refusedParts, type RefusedPart } from '../
 import { writersOf } from '../../configuration/exemptions/writers.ts';
 import type { Identity } from '../../core/chain/identity.ts';
 import type { Session } from '../../core/chain/session.ts';
-import { qualifiedResource } from '../../core/cluster/objects.ts';
-import { liveProposalWith } from '../../core/config/live-proposals.ts';
+import { qualifiedResource } from '../../../../src/review/cluster/objects.ts';
+import { liveProposalWith } from '../../../../src/review/configuration/live-proposals.ts';
 import { submitConfig } from '../../core/config/propose-config.ts';
-import { exemptUsersIn } from '../../core/coverage/deployers.ts';
-import { type Rules } from '../../core/coverage/requests.ts';
-import { distinct } from '../../core/coverage/selectors.ts';
+import { exemptUsersIn } from '../../../../src/review/coverage/deployers.ts';
+import { type Rules } from '../../../../src/review/coverage/requests.ts';
+import { distinct } from '../../../../src/review/coverage/selectors.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
 import type { ClusterRequests } from '../../core/prediction/cluster-requests.ts';
 import { isConfirmed } from '../../core/terminal/confirm.ts';
-import { printable } from '../../core/terminal/printable.ts';
+import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 import type { Holder } from './author-apply/holders.ts';
 
 export interface ExemptOptions extends SigningOptions {

@@ -10,9 +10,9 @@ import type { ClusterId, Hash } from '../../../../src/types/brand.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import type { BindingMode, ChangeAttributes } from '../../../../src/types/change.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
-import { mapConcurrently } from '../../core/chain/concurrency.ts';
+import { mapConcurrently } from '../../../../src/review/chain/concurrency.ts';
 import type { Identity } from '../../core/chain/identity.ts';
-import { attestRulesInForce, type AttestRules } from '../../core/chain/policies-in-force.ts';
+import { attestRulesInForce, type AttestRules } from '../../../../src/review/chain/policies-in-force.ts';
 import type { Session } from '../../core/chain/session.ts';
 import {
   canonicalise,
@@ -22,8 +22,8 @@ import {
 } from '../../core/prediction/canonical.ts';
 import { checkEmptyAllocations } from '../../core/prediction/empty-allocations.ts';
 import { LAST_APPLIED } from '../../core/prediction/exported.ts';
-import { otherRecreationStep } from '../../core/proposals/recreation-steps.ts';
-import { printable } from '../../core/terminal/printable.ts';
+import { otherRecreationStep } from '../../../../src/review/proposal/recreation-steps.ts';
+import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 
 /** The own node gets this many objects at the same time. */

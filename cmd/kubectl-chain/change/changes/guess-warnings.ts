@@ -9,7 +9,7 @@ import { KUBECTL_MANAGER } from '../../core/prediction/field-ownership.ts';
 import { isContained } from '../../core/prediction/helm-merge.ts';
 import { locateObjects, type ApplyContext } from '../../core/prediction/predict-request.ts';
 import { contentOf } from '../../core/prediction/server-side-migration.ts';
-import { ifReadable } from '../../core/terminal/api-status.ts';
+import { ifReadable } from '../../../../src/review/cluster/api-status.ts';
 import { flagsOf, type ApplyFlags, type Method } from './apply-method.ts';
 
 type Context = Pick<ApplyContext, 'kube' | 'namespace' | 'source'>;

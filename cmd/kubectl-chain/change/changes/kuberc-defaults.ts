@@ -3,7 +3,7 @@ import { utf8Decode } from '../../../../src/codec/index.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { readIfExists } from '../../core/terminal/home.ts';
 import { defaultsFor, kubercFile } from '../../core/terminal/kuberc.ts';
-import { printable } from '../../core/terminal/printable.ts';
+import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 
 type Command = 'apply' | 'delete';

@@ -3,7 +3,7 @@ import { isChainError } from '../../../../src/errors/chain-error.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
 import type { ClusterRequests } from '../../core/prediction/cluster-requests.ts';
 import { migrateOwnership } from '../../core/prediction/server-side-migration.ts';
-import { printable } from '../../core/terminal/printable.ts';
+import { printable } from '../../../../src/text/printable.ts';
 
 /** Before the author confirms, because `migrateInAdvance` writes to the cluster. */
 export function announceMigrations({ session, requests }: ClusterRequests): void {

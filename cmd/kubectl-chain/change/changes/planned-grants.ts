@@ -4,11 +4,11 @@ import { deadlinesOf } from '../../../../src/governance/requirement.ts';
 import { grantsOf } from '../../../../src/modules/admission/grants/list.ts';
 import type { OrgId } from '../../../../src/types/brand.ts';
 import type { GrantList } from '../../../../src/types/grant.ts';
-import { policiesInForce } from '../../core/chain/policies-in-force.ts';
+import { policiesInForce } from '../../../../src/review/chain/policies-in-force.ts';
 import type { Session } from '../../core/chain/session.ts';
 import { PHASES } from '../../core/prediction/helm-aftermath.ts';
-import { rightsOf } from '../../core/proposals/rights/load.ts';
-import { brakeWarningsText, rightsText, type Rights } from '../../core/proposals/rights/rows.ts';
+import { rightsOf } from '../../../../src/review/rights/load.ts';
+import { brakeWarningsText, rightsText, type Rights } from '../../../../src/review/rights/rows.ts';
 import { bodyOf, type ProposalPlan } from './submit-proposal.ts';
 
 /** The list of grants that the chain will store for a plan. */

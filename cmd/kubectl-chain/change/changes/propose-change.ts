@@ -16,9 +16,9 @@ import { exportWarnings } from '../../core/prediction/exported.ts';
 import { definitionsIn, previousManifest, type Chart } from '../../core/prediction/helm-release.ts';
 import { recordIndex } from '../../core/records/record-reference.ts';
 import { localTexts } from '../../core/terminal/files.ts';
-import { printable } from '../../core/terminal/printable.ts';
+import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 import { withReasonBeforePassphrase } from '../../core/proposals/required-reason.ts';
 import { matchedPolicies } from '../../../../src/governance/match.ts';
 

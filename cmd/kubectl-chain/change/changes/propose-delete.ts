@@ -6,16 +6,16 @@ import { kubercDefaults } from './kuberc-defaults.ts';
 import { isSource, stdinFor } from './source.ts';
 import type { ManifestSource } from '../../core/cluster/manifests/source.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
-import { resourceType, typesAndNames } from '../../core/cluster/resource-types.ts';
+import { resourceType, typesAndNames } from '../../../../src/review/cluster/resource-types.ts';
 import { helmReleaseOf } from '../../core/prediction/applied-by.ts';
 import { deletionRequest, type DeletionOptions } from '../../core/prediction/deletion.ts';
 import { helmTermsOf } from '../../core/prediction/helm-aftermath.ts';
 import { predictHelmUninstall } from '../../core/prediction/helm-release.ts';
 import { checkStoredRevisions } from '../../core/prediction/stored-revisions.ts';
 import { locateObjects, withLive, type ObjectWithLive } from '../../core/prediction/predict-request.ts';
-import { printable } from '../../core/terminal/printable.ts';
+import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 
 export interface ProposeDeleteOptions extends ApplyOptions, ManifestSource, DeletionOptions {
   readonly namespace?: string;

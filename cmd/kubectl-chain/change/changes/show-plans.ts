@@ -2,17 +2,17 @@ import { someOf } from '../../../../src/codec/english.ts';
 import type { Identity } from '../../core/chain/identity.ts';
 import type { Session } from '../../core/chain/session.ts';
 import { printPaged, type PagerOptions } from '../../core/output/pager.ts';
-import { loadReview } from '../../core/proposals/load-review.ts';
-import { reviewLines } from '../../core/proposals/review/objects-review.ts';
-import { rows } from '../../core/proposals/review/rows.ts';
-import { draftBases } from '../../core/proposals/stated-base.ts';
-import { printable } from '../../core/terminal/printable.ts';
+import { loadReview } from '../../../../src/review/proposal/load-review.ts';
+import { reviewLines } from '../../../../src/review/objects/objects-review.ts';
+import { rows } from '../../../../src/text/terminal.ts';
+import { draftBases } from '../../../../src/review/bases/stated-base.ts';
+import { printable } from '../../../../src/text/printable.ts';
 import { paintDiff } from '../../core/terminal/terminal.ts';
 import { WARNING } from '../../core/terminal/warning-log.ts';
-import { readAccounts } from '../../core/who-can/review-accounts.ts';
 import { shortTitle } from './governed-changes.ts';
 import { plannedList } from './planned-grants.ts';
 import type { ProposalPlan } from './submit-proposal.ts';
+import { sourcesOf } from '../../core/proposals/sources.ts';
 
 /** After a longer review, the warnings above it have left the screen. */
 const SCREEN_LINES = 24;
@@ -39,12 +39,11 @@ export async function showPlans(
       : [];
     for (const warning of plan.warnings ?? []) notes += `warning: ${printable(warning)}\n`;
     if (contents.length === 0) continue;
-    const review = await loadReview(session, identity, {
+    const review = await loadReview(sourcesOf(session, identity), {
       contents,
       bases,
       isFull,
       ungoverned: plan.ungoverned,
-      readAccounts,
     });
     text += `${text && '\n'}${review.counts} in cluster ${cluster}\n\n${paintDiff(terminal, reviewLines(review))}`;
     notes += review.note + contents.flatMap(({ remarks }) => remarks.map((line) => `${printable(line)}\n`)).join('');

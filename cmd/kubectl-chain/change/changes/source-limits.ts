@@ -11,14 +11,14 @@ import { proposalKey } from '../../../../src/modules/proposals/state-keys.ts';
 import { CHANGES_MAX } from '../../../../src/schema/limits.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
-import { attestRulesInForce } from '../../core/chain/policies-in-force.ts';
+import { attestRulesInForce } from '../../../../src/review/chain/policies-in-force.ts';
 import { clusterOf, type Session } from '../../core/chain/session.ts';
-import { evaluateOnState } from '../../core/chain/state-documents.ts';
+import { evaluateOnState } from '../../../../src/review/chain/state-documents.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
-import { nameOf } from '../../core/cluster/objects.ts';
+import { nameOf } from '../../../../src/review/cluster/objects.ts';
 import { canonicaliseLocally, reviewRequest } from '../../core/prediction/canonical.ts';
 import { locateObjects, withLive, writeRequest, type ObjectWithLive } from '../../core/prediction/predict-request.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 import { governingPolicies } from './governed-changes.ts';
 
 /** Refuses what is certain to exceed a limit, before the dry runs, which take minutes for a large source. Throws CLI_OBJECT, CLI_USAGE. */

@@ -4,7 +4,7 @@ import type { JsonObject } from '../../../../src/types/json.ts';
 import type { ManifestSource } from '../../core/cluster/manifests/source.ts';
 import type { PredictedRequest } from '../../core/prediction/canonical.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 
 /** Throws CLI_USAGE if both are given. */
 export function isSource({ filename = [], kustomize }: ManifestSource): boolean {

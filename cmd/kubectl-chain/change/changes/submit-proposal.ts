@@ -22,7 +22,7 @@ import { REVIEW_PAGE_MAX } from '../../../../src/schema/limits.ts';
 import type { ClusterId, Hash } from '../../../../src/types/brand.ts';
 import type { ResultParts } from '../../../../src/types/change.ts';
 import { freshNonce, signAndSubmit, signedRequest, type Identity } from '../../core/chain/identity.ts';
-import { policiesInForce } from '../../core/chain/policies-in-force.ts';
+import { policiesInForce } from '../../../../src/review/chain/policies-in-force.ts';
 import type { Session } from '../../core/chain/session.ts';
 import { withChainDigests, type GovernedChange } from './governed-changes.ts';
 import { ownEndpoints } from '../../core/prediction/canonical.ts';

@@ -12,9 +12,9 @@ import { withoutDefaultStatus } from '../../core/prediction/admitted-form.ts';
 import type { PredictedRequest } from '../../core/prediction/canonical.ts';
 import { deletionRequest } from '../../core/prediction/deletion.ts';
 import { writeRequest } from '../../core/prediction/predict-request.ts';
-import { fetchBody, whyMissing } from '../../core/records/bodies.ts';
+import { fetchBody, whyMissing } from '../../../../src/review/records/bodies.ts';
 import { recordByIndex } from '../../core/records/record-reference.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 
 export interface Undoer {
   readonly kube: KubeApi;

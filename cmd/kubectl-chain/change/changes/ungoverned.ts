@@ -4,9 +4,8 @@ import { organisationsOf } from '../../../../src/governance/replicas.ts';
 import { RBAC_GROUP } from '../../../../src/governance/rights.ts';
 import { ungovernedRequests } from '../../../../src/modules/proposals/details.ts';
 import { CHANGES_MAX } from '../../../../src/schema/limits.ts';
-import { validatorsNow } from '../../core/chain/committee-nodes.ts';
 import type { ClusterRequests } from '../../core/prediction/cluster-requests.ts';
-import { loadProposals } from '../../core/proposals/proposal.ts';
+import { loadProposals } from '../../../../src/review/proposal/proposal.ts';
 import { shortTitle, withChainDigests } from './governed-changes.ts';
 import type { ProposalPlan, ShownChange } from './submit-proposal.ts';
 
@@ -23,7 +22,7 @@ export async function withUngoverned(
 
 /** Voters may read all that a proposal lists. Loose files can include objects that are no other company's business. */
 const isPrivate = async ({ session, helm }: ClusterRequests): Promise<boolean> =>
-  helm === undefined && organisationsOf(await validatorsNow(session)).length > 1;
+  helm === undefined && organisationsOf(await session.validators()).length > 1;
 
 /** An earlier proposal serves a release with the same governed changes, even if the others now differ from its statement. */
 export async function warnOfUnstated(

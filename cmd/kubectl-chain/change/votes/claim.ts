@@ -8,10 +8,10 @@ import { followProposal } from '../../core/installed-gate/follow-votes.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
 import { printOutcome } from '../../core/output/outcome.ts';
 import { printPaged, type PagerOptions } from '../../core/output/pager.ts';
-import { describeProposal, executionOf } from '../../core/proposals/proposal-json.ts';
-import { proposalReview } from '../../core/proposals/proposal-review.ts';
-import { checkedTerms, loadProposal, proposalNumber } from '../../core/proposals/proposal.ts';
-import { loadWithRights } from '../../core/proposals/rights/load.ts';
+import { describeProposal, executionOf } from '../../../../src/review/proposal/proposal-json.ts';
+import { proposalReview } from '../../../../src/review/proposal/proposal-review.ts';
+import { checkedTerms, loadProposal, proposalNumber } from '../../../../src/review/proposal/proposal.ts';
+import { loadWithRights } from '../../../../src/review/rights/load.ts';
 import { isWithdrawableRefusal } from '../../core/proposals/of-source.ts';
 import { confirm } from '../../core/terminal/confirm.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
@@ -24,8 +24,8 @@ import { isSamePerson, countsOnlySignatures } from '../../../../src/governance/a
 import { awaitsReason, missingReason, lackingBeforePassphrase, personOf } from './give-reason.ts';
 import { matchingReason } from '../../core/proposals/required-reason.ts';
 import { checkReasonIsOpen } from '../../../../src/modules/proposals/claim.ts';
-import { printable } from '../../core/terminal/printable.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
+import { printable } from '../../../../src/text/printable.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 
 export interface ClaimOptions extends SigningOptions, PagerOptions {
   /** Shows every diff, however many there are. */

@@ -1,5 +1,5 @@
 import type { SigningOptions } from '../../core/output/options.ts';
-import type { SourceFlags } from '../../core/proposals/source.ts';
+import type { SourceFlags } from '../../../../src/review/proposal/source.ts';
 import type { CommandDefinition, Example } from '../../core/terminal/command-definition.ts';
 import { reviewFlags, signingFlags } from '../../core/terminal/flags.ts';
 

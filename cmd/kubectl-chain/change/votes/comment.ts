@@ -5,10 +5,10 @@ import { withSession, type Session } from '../../core/chain/session.ts';
 import { submitAndPrint } from '../../core/chain/submit-and-print.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
 import { printOutcome } from '../../core/output/outcome.ts';
-import { loadProposal, proposalNumber } from '../../core/proposals/proposal.ts';
+import { loadProposal, proposalNumber } from '../../../../src/review/proposal/proposal.ts';
 import { confirm } from '../../core/terminal/confirm.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 
 export async function comment(
   terminal: Terminal,

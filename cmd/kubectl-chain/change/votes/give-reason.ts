@@ -6,9 +6,9 @@ import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import { signAndSubmit, type Identity } from '../../core/chain/identity.ts';
 import type { Session } from '../../core/chain/session.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
-import { checkedTerms, loadProposal, loadProposals } from '../../core/proposals/proposal.ts';
+import { checkedTerms, loadProposal, loadProposals } from '../../../../src/review/proposal/proposal.ts';
 import { needsPassphrase } from '../../core/proposals/required-reason.ts';
-import { printable } from '../../core/terminal/printable.ts';
+import { printable } from '../../../../src/text/printable.ts';
 
 type Terms = Pick<Proposal, 'termsHash'> & { readonly proposal: Proposal };
 

@@ -1,6 +1,6 @@
 import { STOP_ENDS, STOP_LEAVES } from '../../../../src/governance/progress/stop.ts';
 import type { Proposal } from '../../../../src/modules/proposals/types.ts';
-import { executionOf } from '../../core/proposals/proposal-json.ts';
+import { executionOf } from '../../../../src/review/proposal/proposal-json.ts';
 
 /** Shown before a member signs a ballot or a withdrawal that may stop an approval. */
 export function stopNote(proposal: Proposal, command: 'reject' | 'withdraw'): string {

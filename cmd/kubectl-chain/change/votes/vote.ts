@@ -12,36 +12,41 @@ import { REASON_MAX } from '../../../../src/schema/limits.ts';
 import type { Hash } from '../../../../src/types/brand.ts';
 import { identityOf, signAndSubmit, type Identity } from '../../core/chain/identity.ts';
 import { isUpgrade, refuseOldRules } from '../../core/chain/old-rules.ts';
-import { policiesInForce } from '../../core/chain/policies-in-force.ts';
+import { policiesInForce } from '../../../../src/review/chain/policies-in-force.ts';
 import { withSession, type Session } from '../../core/chain/session.ts';
-import { reviewConfig } from '../../core/config/change-views.ts';
-import { configText } from '../../core/config/review-text.ts';
+import { reviewConfig } from '../../../../src/review/configuration/change-views.ts';
+import { configText } from '../../../../src/review/configuration/review-text.ts';
 import { followProposal } from '../../core/installed-gate/follow-votes.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
 import { printOutcome } from '../../core/output/outcome.ts';
 import { printPaged, type PagerOptions } from '../../core/output/pager.ts';
-import { controllerNote } from '../../configuration/exemptions/controller-note.ts';
-import { upgradeNote } from '../../configuration/parameters/review-upgrade.ts';
+import { controllerNote } from '../../../../src/review/context/controller-note.ts';
+import { upgradeNote } from '../../../../src/review/configuration/others/review-upgrade.ts';
 import { ballotOf, isTooLate } from '../../core/proposals/ballot.ts';
-import type { Content } from '../../core/proposals/content-review.ts';
-import { loadReview } from '../../core/proposals/load-review.ts';
-import { outdatedChanges, outdatedNote } from '../../core/proposals/outdated.ts';
-import { describeProposal } from '../../core/proposals/proposal-json.ts';
-import { proposalReview } from '../../core/proposals/proposal-review.ts';
-import { checkedTerms, missingBody, proposalNumber, type LoadedProposal } from '../../core/proposals/proposal.ts';
-import { loadWithRights } from '../../core/proposals/rights/load.ts';
-import type { CheckedBase } from '../../core/proposals/bases/checked-base.ts';
-import { checkedBases } from '../../core/proposals/stated-base.ts';
-import { allBodies } from '../../core/records/bodies.ts';
+import type { Content } from '../../../../src/review/objects/content-review.ts';
+import { loadReview } from '../../../../src/review/proposal/load-review.ts';
+import { outdatedChanges, outdatedNote } from '../../../../src/review/context/outdated.ts';
+import { describeProposal } from '../../../../src/review/proposal/proposal-json.ts';
+import { proposalReview } from '../../../../src/review/proposal/proposal-review.ts';
+import {
+  checkedTerms,
+  missingBody,
+  proposalNumber,
+  type LoadedProposal,
+} from '../../../../src/review/proposal/proposal.ts';
+import { loadWithRights } from '../../../../src/review/rights/load.ts';
+import type { CheckedBase } from '../../../../src/review/bases/checked-base.ts';
+import { checkedBases } from '../../../../src/review/bases/stated-base.ts';
+import { allBodies } from '../../../../src/review/records/bodies.ts';
 import { confirm } from '../../core/terminal/confirm.ts';
-import { printable } from '../../core/terminal/printable.ts';
+import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
-import { readAccounts } from '../../core/who-can/review-accounts.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 import { ballotEffect } from './ballot-effect.ts';
 import { stopNote } from './stopping.ts';
 import { awaitsReason, checkApprovable, giveReason, lackingBeforePassphrase, personOf } from './give-reason.ts';
 import { mayVote } from '../../../../src/governance/author.ts';
+import { sourcesOf } from '../../core/proposals/sources.ts';
 
 export interface VoteOptions extends SigningOptions, PagerOptions {
   readonly approve?: boolean;
@@ -152,7 +157,7 @@ async function configReview(
 ): Promise<Pick<Reviewed, 'text' | 'note'>> {
   const { terminal } = session;
   const { proposal } = loaded;
-  const reviews = await reviewConfig(session, () => Promise.resolve(identity), proposal.config, proposal);
+  const reviews = await reviewConfig(sourcesOf(session, identity), proposal.config, proposal);
   const { text, note } = configText(terminal, reviews, isFull, proposal);
   return {
     text: `${proposalReview(terminal, describeProposal(loaded), isFull)}${text}`,
@@ -275,7 +280,7 @@ async function reviewFor(
       loaded,
       contents.map(({ body }) => body),
     );
-    const objects = await loadReview(session, identity, { contents, bases, isFull, readAccounts }, loaded);
+    const objects = await loadReview(sourcesOf(session, identity), { contents, bases, isFull }, loaded);
     return { text: proposalReview(terminal, described, isFull, objects), note: objects.note, bases };
   } catch (error) {
     const isContent = isChainError(error, 'CLI_BODY') || isChainError(error, 'GOVERNANCE_DETAILS');

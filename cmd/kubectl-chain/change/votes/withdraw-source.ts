@@ -4,10 +4,10 @@ import { withSession, type Session } from '../../core/chain/session.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
 import { printOutcome } from '../../core/output/outcome.ts';
 import { isWithdrawable, proposalsOfSource } from '../../core/proposals/of-source.ts';
-import { askedSource, type SourceFlags } from '../../core/proposals/source.ts';
+import { askedSource, type SourceFlags } from '../../../../src/review/proposal/source.ts';
 import { confirm } from '../../core/terminal/confirm.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 
 /** For a pull request that was closed. It may have had no proposal, so that is a success too. */
 export async function withdrawSource(

@@ -2,13 +2,13 @@ import { textAt } from '../../../../src/change/json.ts';
 import { canonicalText } from '../../../../src/codec/index.ts';
 import type { ClusterRecord, OperatorWrites } from '../../../../src/types/chain.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
-import { describeWrites } from './operator-exemptions.ts';
+import { describeWrites } from '../../../../src/review/configuration/clusters/operator-exemptions.ts';
 import { PLATFORMS, type Platform, type PlatformMarkers } from './platforms.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
 import { objectsAt } from '../../core/coverage/listing.ts';
 import type { GlobalOptions } from '../../core/output/options.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 
 export interface ChosenPlatform {
   /** Undefined: upstream Kubernetes. */

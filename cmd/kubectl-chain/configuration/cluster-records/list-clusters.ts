@@ -1,7 +1,7 @@
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import type { ClusterRecord, UserBinding } from '../../../../src/types/chain.ts';
 import { clusterNameOf, withReadSession } from '../../core/chain/session.ts';
-import { clusterRecords, userBindings } from '../../core/chain/state-documents.ts';
+import { clusterRecords, userBindings } from '../../../../src/review/chain/state-documents.ts';
 import type { ListOptions } from '../../core/output/options.ts';
 import { printList, printOne, withoutKind, type View } from '../../core/output/print.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';

@@ -6,9 +6,9 @@ import type { ClusterId, OrgId } from '../../../../src/types/brand.ts';
 import type { UserBinding } from '../../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { clusterNameOf } from '../../core/chain/session.ts';
-import { documentsBy } from '../../core/chain/state-documents.ts';
-import { refuseWildcard } from '../../core/cluster/user-names.ts';
-import { versionOf } from '../../core/config/comparison.ts';
+import { documentsBy } from '../../../../src/review/chain/state-documents.ts';
+import { refuseWildcard } from '../../../../src/review/cluster/user-names.ts';
+import { versionOf } from '../../../../src/review/configuration/comparison.ts';
 import {
   documentHeader,
   proposeConfig,
@@ -19,7 +19,7 @@ import {
 } from '../../core/config/propose-config.ts';
 import { documentsOf } from '../../core/terminal/files.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 
 interface UserBindingOptions extends FileOptions {
   readonly kubeUser?: string;

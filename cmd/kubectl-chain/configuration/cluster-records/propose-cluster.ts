@@ -10,10 +10,13 @@ import { FAIL_CLOSED_MODES, type ClusterRecord, type OperatorWrites } from '../.
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { namespaceOfPods } from '../../core/chain/committee-nodes.ts';
 import { clusterOf } from '../../core/chain/session.ts';
-import { documentsBy } from '../../core/chain/state-documents.ts';
+import { documentsBy } from '../../../../src/review/chain/state-documents.ts';
 import { choosePlatform, missingExemptions } from './choose-platform.ts';
-import { checkOperators } from './operator-exemptions.ts';
-import { chosenRecoveryUsers, type RepairOptions } from './recovery-users.ts';
+import { checkOperators } from '../../../../src/review/configuration/clusters/operator-exemptions.ts';
+import {
+  chosenRecoveryUsers,
+  type RepairOptions,
+} from '../../../../src/review/configuration/clusters/recovery-users.ts';
 import {
   documentHeader,
   metadata,
@@ -25,9 +28,9 @@ import {
 import { documentsOf } from '../../core/terminal/files.ts';
 import { contentError } from '../../core/terminal/home.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
-import { peopleOf } from '../../core/who-can/facts.ts';
-import { withRoles, type RoleOptions } from './roles.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
+import { peopleOf } from '../../../../src/review/who-can/facts.ts';
+import { withRoles, type RoleOptions } from '../../../../src/review/configuration/clusters/roles.ts';
 
 /** Fields that the document omits stay unchanged. */
 function proposeFiles(terminal: Terminal, options: FileOptions): Promise<void> {

@@ -6,15 +6,15 @@ import { showReviews } from '../../change/votes/vote.ts';
 import type { Identity } from '../../core/chain/identity.ts';
 import { durationOption, type Session } from '../../core/chain/session.ts';
 import { tolerantReader } from '../../core/chain/tolerant-reader.ts';
-import { liveProposalWith } from '../../core/config/live-proposals.ts';
+import { liveProposalWith } from '../../../../src/review/configuration/live-proposals.ts';
 import { submitConfig, type ConfigOptions } from '../../core/config/propose-config.ts';
 import { followVotes } from '../../core/installed-gate/follow-votes.ts';
-import { describeProposal } from '../../core/proposals/proposal-json.ts';
-import { loadProposal } from '../../core/proposals/proposal.ts';
-import { endedError } from '../../core/proposals/rejections.ts';
+import { describeProposal } from '../../../../src/review/proposal/proposal-json.ts';
+import { loadProposal } from '../../../../src/review/proposal/proposal.ts';
+import { endedError } from '../../../../src/review/context/rejections.ts';
 import { confirm } from '../../core/terminal/confirm.ts';
 import { poll } from '../../core/terminal/poll.ts';
-import { printable } from '../../core/terminal/printable.ts';
+import { printable } from '../../../../src/text/printable.ts';
 
 const POLL_INTERVAL_MS = 1_000;
 

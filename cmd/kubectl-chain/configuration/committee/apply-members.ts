@@ -3,13 +3,14 @@ import type { Person } from '../../../../src/governance/author.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import type { Identity } from '../../core/chain/identity.ts';
 import { clusterNameOf, type Session } from '../../core/chain/session.ts';
-import { ReviewContext } from '../../core/config/review-context.ts';
+import { ReviewContext } from '../../../../src/review/configuration/review-context.ts';
 import { followVotes } from '../../core/installed-gate/follow-votes.ts';
-import { loadProposal } from '../../core/proposals/proposal.ts';
+import { loadProposal } from '../../../../src/review/proposal/proposal.ts';
 import { applyConfig, type ApplyOptions } from './apply-config.ts';
 import type { MemberRequest } from './member-changes.ts';
 import { updateNodeAccess } from './node-access.ts';
 import { userMappings } from './user-mappings.ts';
+import { sourcesOf } from '../../core/proposals/sources.ts';
 
 export async function applyMembers(
   session: Session,
@@ -37,7 +38,7 @@ export async function applyMembers(
 
 /** The changes of the newest executed proposal that removed this member; none if there is none. Only they still name his Kubernetes users. */
 export async function earlierRemoval(session: Session, { org, member }: Person): Promise<readonly ConfigChange[]> {
-  const history = new ReviewContext(session, () => Promise.resolve(undefined), undefined);
+  const history = new ReviewContext(sourcesOf(session), undefined);
   for await (const [change, id] of history.earlierChanges()) {
     if (change.type !== 'member-delete' || change.org !== org || change.name !== member) continue;
     const { proposal } = await loadProposal(session.reader, id, false);

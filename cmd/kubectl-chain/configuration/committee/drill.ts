@@ -1,6 +1,6 @@
 import { KEY } from '../../../../src/execution/state-keys.ts';
-import { readDocument } from '../../core/chain/state-documents.ts';
-import { versionOf } from '../../core/config/comparison.ts';
+import { readDocument } from '../../../../src/review/chain/state-documents.ts';
+import { versionOf } from '../../../../src/review/configuration/comparison.ts';
 import { proposeConfig } from '../../core/config/propose-config.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';

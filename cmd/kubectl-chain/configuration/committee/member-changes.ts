@@ -5,10 +5,10 @@ import { idOf } from '../../../../src/governance/teams/roster.ts';
 import type { Member, Organisation } from '../../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import type { Session } from '../../core/chain/session.ts';
-import { versionOf } from '../../core/config/comparison.ts';
+import { versionOf } from '../../../../src/review/configuration/comparison.ts';
 import { putIfChanged } from '../../core/config/propose-config.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
-import { readTeams } from '../../core/chain/staff.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
+import { readTeams } from '../../../../src/review/chain/staff.ts';
 import type { StatedMember } from './member-files.ts';
 import { mapUser, unmapUsers } from './user-mappings.ts';
 

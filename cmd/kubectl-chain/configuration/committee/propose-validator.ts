@@ -7,14 +7,14 @@ import type { OrgId } from '../../../../src/types/brand.ts';
 import type { Validator } from '../../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import type { Json } from '../../../../src/types/json.ts';
-import { refuseWithReplicas } from '../../core/chain/replicas.ts';
-import { documentOf } from '../../core/chain/state-documents.ts';
-import { versionOf } from '../../core/config/comparison.ts';
+import { refuseWithReplicas } from '../../../../src/review/chain/replicas.ts';
+import { documentOf } from '../../../../src/review/chain/state-documents.ts';
+import { versionOf } from '../../../../src/review/configuration/comparison.ts';
 import { proposeConfig, requireVersion, type FileOptions } from '../../core/config/propose-config.ts';
 import { documentsOf } from '../../core/terminal/files.ts';
 import { contentError } from '../../core/terminal/home.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 
 interface ValidatorOptions extends FileOptions {
   readonly remove?: readonly string[];

@@ -4,11 +4,11 @@ import { USER_MAX } from '../../../../src/schema/limits.ts';
 import type { UserBinding } from '../../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { clusterNameOf, type Session } from '../../core/chain/session.ts';
-import { registeredClusters, userBindings } from '../../core/chain/state-documents.ts';
-import { refuseWildcard } from '../../core/cluster/user-names.ts';
-import { versionOf } from '../../core/config/comparison.ts';
+import { registeredClusters, userBindings } from '../../../../src/review/chain/state-documents.ts';
+import { refuseWildcard } from '../../../../src/review/cluster/user-names.ts';
+import { versionOf } from '../../../../src/review/configuration/comparison.ts';
 import { putIfChanged } from '../../core/config/propose-config.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 
 /** Of all clusters. */
 export async function userMappings({ reader }: Pick<Session, 'reader'>): Promise<readonly UserBinding[]> {

@@ -6,7 +6,7 @@ import type { FailClosed } from '../../../../src/types/chain.ts';
 import { committeePlan, hookGroups, yamlName } from './genesis-plan.ts';
 import { homeFolder, keysFolder } from '../../core/terminal/home.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 
 interface PlanOptions {
   readonly dir: string;

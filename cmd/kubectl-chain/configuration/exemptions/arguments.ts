@@ -8,13 +8,13 @@ import { RIGHTS, type Right } from '../../../../src/governance/rights.ts';
 import { changesOf } from '../../../../src/modules/proposals/details.ts';
 import type { ChangeAttributes, Operation } from '../../../../src/types/change.ts';
 import type { Session } from '../../core/chain/session.ts';
-import { checkNamespace, resourceType } from '../../core/cluster/resource-types.ts';
+import { checkNamespace, resourceType } from '../../../../src/review/cluster/resource-types.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
-import { loadProposal, proposalNumber } from '../../core/proposals/proposal.ts';
+import { loadProposal, proposalNumber } from '../../../../src/review/proposal/proposal.ts';
 import { recordByIndex, recordIndex } from '../../core/records/record-reference.ts';
 import { PROFILES, type Profile } from './profiles.ts';
-import { distinct, WRITE } from '../../core/coverage/selectors.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
+import { distinct, WRITE } from '../../../../src/review/coverage/selectors.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 
 export interface ExemptionOptions extends SigningOptions {
   readonly serviceaccount?: readonly string[];

@@ -2,11 +2,11 @@
 import { accountOf, isDeployer } from '../../../../src/governance/accounts.ts';
 import { isEnforcedIn } from '../../../../src/governance/match.ts';
 import type { Selector } from '../../../../src/governance/policy.ts';
-import { allows, subjectOf, VERBS, type PolicyRule, type Rbac } from '../../core/cluster/rbac.ts';
-import { isForHelm } from '../../core/coverage/deployers.ts';
-import { isCopied } from '../../core/coverage/powers.ts';
-import { operatorEntries, type Rules } from '../../core/coverage/requests.ts';
-import { distinct, isOutsideNamespaces, overlaps } from '../../core/coverage/selectors.ts';
+import { allows, subjectOf, VERBS, type PolicyRule, type Rbac } from '../../../../src/review/cluster/rbac.ts';
+import { isForHelm } from '../../../../src/review/coverage/deployers.ts';
+import { isCopied } from '../../../../src/review/coverage/powers.ts';
+import { operatorEntries, type Rules } from '../../../../src/review/coverage/requests.ts';
+import { distinct, isOutsideNamespaces, overlaps } from '../../../../src/review/coverage/selectors.ts';
 import { isUnlimited } from './candidates.ts';
 import { refusedWrites, type ReleaseSurvey, type Writer } from './of-release.ts';
 import { refusedParts } from './refusal.ts';

@@ -5,11 +5,17 @@ import { partsOf } from '../../../../src/governance/match.ts';
 import type { ResourcePattern, Selector } from '../../../../src/governance/policy.ts';
 import { RBAC_GROUP, type Right } from '../../../../src/governance/rights.ts';
 import type { Operation } from '../../../../src/types/change.ts';
-import { allows, subjectOf, VERBS, type PolicyRule } from '../../core/cluster/rbac.ts';
-import { inGroup, isOutsideNamespaces, merged, resourceText, WRITE } from '../../core/coverage/selectors.ts';
+import { allows, subjectOf, VERBS, type PolicyRule } from '../../../../src/review/cluster/rbac.ts';
+import {
+  inGroup,
+  isOutsideNamespaces,
+  merged,
+  resourceText,
+  WRITE,
+} from '../../../../src/review/coverage/selectors.ts';
 import { groupsByRole } from './narrowest.ts';
 import { profileNamed } from './profiles.ts';
-import type { Survey } from '../../core/cluster/survey.ts';
+import type { Survey } from '../../../../src/review/cluster/survey.ts';
 
 /** One operation on one resource. */
 export interface Write extends ResourcePattern {

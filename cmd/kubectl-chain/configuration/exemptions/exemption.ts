@@ -3,16 +3,16 @@ import { accountOf, isDeployer, shortUser } from '../../../../src/governance/acc
 import type { Selector } from '../../../../src/governance/policy.ts';
 import { rightFor, RIGHTS, type Right } from '../../../../src/governance/rights.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
-import { isCopied } from '../../core/coverage/powers.ts';
-import { inGroup, isOutsideNamespaces } from '../../core/coverage/selectors.ts';
-import { didYouMean } from '../../core/terminal/nearest.ts';
+import { isCopied } from '../../../../src/review/coverage/powers.ts';
+import { inGroup, isOutsideNamespaces } from '../../../../src/review/coverage/selectors.ts';
+import { didYouMean } from '../../../../src/text/nearest.ts';
 import { deployerError, type Allowance } from './arguments.ts';
 import { candidateOf } from './candidates.ts';
 import { copiedEntries, grantedRights } from './copy-rbac.ts';
 import { covering, profileEntries, profileOf } from './narrowest.ts';
 import type { Profile } from './profiles.ts';
-import type { Site, Survey } from '../../core/cluster/survey.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
+import type { Site, Survey } from '../../../../src/review/cluster/survey.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 import { isDeployersWrite } from '../../../../src/governance/controllers/refused.ts';
 import { isPodBinding } from '../../../../src/governance/effects.ts';
 

@@ -4,11 +4,11 @@ import { effectsOf } from '../../../../src/governance/effects.ts';
 import { PATTERNS_MAX } from '../../../../src/governance/policy-parse.ts';
 import type { ResourcePattern, Selector } from '../../../../src/governance/policy.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
-import { allows, subjectOf, VERBS } from '../../core/cluster/rbac.ts';
+import { allows, subjectOf, VERBS } from '../../../../src/review/cluster/rbac.ts';
 import { DEPENDENTS, OPERATOR, profileNamed, PROFILES, type Profile } from './profiles.ts';
-import { distinct, excludes, inGroup, merged, WRITE } from '../../core/coverage/selectors.ts';
-import type { Site, Survey } from '../../core/cluster/survey.ts';
-import { isCopied } from '../../core/coverage/powers.ts';
+import { distinct, excludes, inGroup, merged, WRITE } from '../../../../src/review/coverage/selectors.ts';
+import type { Site, Survey } from '../../../../src/review/cluster/survey.ts';
+import { isCopied } from '../../../../src/review/coverage/powers.ts';
 
 /** The changed paths of a write to `status` count for its metadata too. */
 const BOOKKEEPING = ['/metadata/annotations/**', '/metadata/finalizers/**', '/metadata/labels/**', '/status/**'];

@@ -9,18 +9,24 @@ import type { Selector } from '../../../../src/governance/policy.ts';
 import { RBAC_GROUP, RIGHTS, TOKEN_SECRET, type Right } from '../../../../src/governance/rights.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
-import { policiesInForce } from '../../core/chain/policies-in-force.ts';
+import { policiesInForce } from '../../../../src/review/chain/policies-in-force.ts';
 import { clusterOf, type Session } from '../../core/chain/session.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
-import { nameOf, namespaceOf } from '../../core/cluster/objects.ts';
-import type { List } from '../../core/cluster/list-of.ts';
-import { groupsOf, Rbac, subjectOf } from '../../core/cluster/rbac.ts';
-import type { Survey } from '../../core/cluster/survey.ts';
-import { matching, operatorEntries, requestOf, type NamedSpec, type Rules } from '../../core/coverage/requests.ts';
-import { distinct, isOutsideNamespaces } from '../../core/coverage/selectors.ts';
+import { nameOf, namespaceOf } from '../../../../src/review/cluster/objects.ts';
+import type { List } from '../../../../src/review/cluster/list-of.ts';
+import { groupsOf, Rbac, subjectOf } from '../../../../src/review/cluster/rbac.ts';
+import type { Survey } from '../../../../src/review/cluster/survey.ts';
+import {
+  matching,
+  operatorEntries,
+  requestOf,
+  type NamedSpec,
+  type Rules,
+} from '../../../../src/review/coverage/requests.ts';
+import { distinct, isOutsideNamespaces } from '../../../../src/review/coverage/selectors.ts';
 import type { PredictedRequest } from '../../core/prediction/canonical.ts';
-import { ifPermitted } from '../../core/terminal/api-status.ts';
-import { uncovered } from '../policies/policy-weakenings.ts';
+import { ifPermitted } from '../../../../src/review/cluster/api-status.ts';
+import { uncovered } from '../../../../src/review/configuration/policies/policy-weakenings.ts';
 import type { Allowance } from './arguments.ts';
 import { isUnlimited } from './candidates.ts';
 import { copiedEntries, singleEntries } from './copy-rbac.ts';

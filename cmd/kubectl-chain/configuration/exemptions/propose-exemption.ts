@@ -12,23 +12,29 @@ import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
 import { withExemptions } from '../../../../src/modules/committee/exemptions.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
-import { policiesInForce } from '../../core/chain/policies-in-force.ts';
+import { policiesInForce } from '../../../../src/review/chain/policies-in-force.ts';
 import { clusterOf, withClusterContext, type Session } from '../../core/chain/session.ts';
-import { liveProposalWith } from '../../core/config/live-proposals.ts';
-import { checkOperators } from '../cluster-records/operator-exemptions.ts';
+import { liveProposalWith } from '../../../../src/review/configuration/live-proposals.ts';
+import { checkOperators } from '../../../../src/review/configuration/clusters/operator-exemptions.ts';
 import { clusterPut } from '../cluster-records/propose-cluster.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
 import { proposeConfig } from '../../core/config/propose-config.ts';
 import { policyPut, withoutListed } from '../policies/deployer-changes.ts';
-import { uncovered } from '../policies/policy-weakenings.ts';
-import { didYouMean } from '../../core/terminal/nearest.ts';
-import { printable } from '../../core/terminal/printable.ts';
+import { uncovered } from '../../../../src/review/configuration/policies/policy-weakenings.ts';
+import { didYouMean } from '../../../../src/text/nearest.ts';
+import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { readFlags, writesAt, type ExemptionOptions } from './arguments.ts';
-import { placedDeployers } from '../../core/coverage/deployers.ts';
-import { isCopied } from '../../core/coverage/powers.ts';
-import { distinct, isOutsideNamespaces, overlaps, without, writesText } from '../../core/coverage/selectors.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
+import { placedDeployers } from '../../../../src/review/coverage/deployers.ts';
+import { isCopied } from '../../../../src/review/coverage/powers.ts';
+import {
+  distinct,
+  isOutsideNamespaces,
+  overlaps,
+  without,
+  writesText,
+} from '../../../../src/review/coverage/selectors.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 import { targetsOf, wantedEntries, type Request } from './wanted.ts';
 import { asOperators, withOperators, withoutOperators } from './without-quorum.ts';
 import { withRefusedWrites } from './refused-writes.ts';

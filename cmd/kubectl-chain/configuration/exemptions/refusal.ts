@@ -3,9 +3,9 @@ import { someOf, firstOf } from '../../../../src/codec/english.ts';
 import { shortUser } from '../../../../src/governance/accounts.ts';
 import type { Selector } from '../../../../src/governance/policy.ts';
 import { RBAC_GROUP, RIGHTS, type Right } from '../../../../src/governance/rights.ts';
-import { subjectOf, VERBS } from '../../core/cluster/rbac.ts';
-import { matching, requestOf } from '../../core/coverage/requests.ts';
-import { distinct, inGroup, isOutsideNamespaces, resourceText } from '../../core/coverage/selectors.ts';
+import { subjectOf, VERBS } from '../../../../src/review/cluster/rbac.ts';
+import { matching, requestOf } from '../../../../src/review/coverage/requests.ts';
+import { distinct, inGroup, isOutsideNamespaces, resourceText } from '../../../../src/review/coverage/selectors.ts';
 import { refusedWrites, type Writer } from './of-release.ts';
 
 /** The refused writes that an exemption covers if it has this right. Every exemption has `objects`. */

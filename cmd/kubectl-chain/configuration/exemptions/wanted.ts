@@ -11,15 +11,15 @@ import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import type { Session } from '../../core/chain/session.ts';
-import { inventoryOf } from '../../core/cluster/inventory.ts';
+import { inventoryOf } from '../../../../src/review/cluster/inventory.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
-import { nameOf } from '../../core/cluster/objects.ts';
+import { nameOf } from '../../../../src/review/cluster/objects.ts';
 import { checkNames } from '../policies/served-resources.ts';
-import { didYouMean } from '../../core/terminal/nearest.ts';
-import { printable } from '../../core/terminal/printable.ts';
-import { Rbac } from '../../core/cluster/rbac.ts';
-import { isCopied } from '../../core/coverage/powers.ts';
-import { distinct, isOutsideNamespaces, merged, overlaps } from '../../core/coverage/selectors.ts';
+import { didYouMean } from '../../../../src/text/nearest.ts';
+import { printable } from '../../../../src/text/printable.ts';
+import { Rbac } from '../../../../src/review/cluster/rbac.ts';
+import { isCopied } from '../../../../src/review/coverage/powers.ts';
+import { distinct, isOutsideNamespaces, merged, overlaps } from '../../../../src/review/coverage/selectors.ts';
 import { allowancesOf, deployerError, type Flags } from './arguments.ts';
 import {
   allowedBy,
@@ -31,9 +31,9 @@ import {
   withPlacing,
 } from './exemption.ts';
 import { covering, isLiteral } from './narrowest.ts';
-import { surveyOf, type Site } from '../../core/cluster/survey.ts';
-import { orUndefined } from '../../core/terminal/or-undefined.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
+import { surveyOf, type Site } from '../../../../src/review/cluster/survey.ts';
+import { orUndefined } from '../../../../src/errors/or-undefined.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 import { controllerRemedy } from '../../../../src/governance/controllers/refused.ts';
 
 export interface Request extends Flags {

@@ -6,7 +6,7 @@ import type { Selector } from '../../../../src/governance/policy.ts';
 import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
 import type { OperatorWrites } from '../../../../src/types/chain.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
-import { distinct, inGroup, without, WRITE, isOutsideNamespaces } from '../../core/coverage/selectors.ts';
+import { distinct, inGroup, without, WRITE, isOutsideNamespaces } from '../../../../src/review/coverage/selectors.ts';
 import { PLAIN_SECRETS } from './profiles.ts';
 
 const REASON = 'must work without a quorum';

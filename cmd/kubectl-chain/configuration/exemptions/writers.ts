@@ -5,14 +5,14 @@ import { usersIn } from '../../../../src/governance/exemptions.ts';
 import { RIGHTS } from '../../../../src/governance/rights.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
-import { listerOf } from '../../core/cluster/list-of.ts';
-import { Rbac } from '../../core/cluster/rbac.ts';
-import { isCopied } from '../../core/coverage/powers.ts';
-import type { Rules } from '../../core/coverage/requests.ts';
-import { distinct } from '../../core/coverage/selectors.ts';
+import { listerOf } from '../../../../src/review/cluster/list-of.ts';
+import { Rbac } from '../../../../src/review/cluster/rbac.ts';
+import { isCopied } from '../../../../src/review/coverage/powers.ts';
+import type { Rules } from '../../../../src/review/coverage/requests.ts';
+import { distinct } from '../../../../src/review/coverage/selectors.ts';
 import type { PredictedRequest } from '../../core/prediction/canonical.ts';
 import type { ClusterRequests } from '../../core/prediction/cluster-requests.ts';
-import { isBuiltIn } from '../../core/proposals/review/names.ts';
+import { isBuiltIn } from '../../../../src/review/objects/names.ts';
 import { controllersFor, exemptionsOf, isEnforcedFor, type CustomResource } from './controllers.ts';
 import {
   accountsOf,

@@ -6,17 +6,17 @@ import { parsePolicySpec } from '../../../../src/governance/policy-parse.ts';
 import type { Deployer, PolicySpec, Selector } from '../../../../src/governance/policy.ts';
 import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
 import { currentUser } from '../../core/cluster/current-user.ts';
-import type { Survey } from '../../core/cluster/survey.ts';
-import { missingIn, when } from '../../core/config/change-review.ts';
-import { deployersIn } from '../../core/coverage/deployers.ts';
-import type { NamedSpec } from '../../core/coverage/requests.ts';
+import type { Survey } from '../../../../src/review/cluster/survey.ts';
+import { missingIn, when } from '../../../../src/review/configuration/change-review.ts';
+import { deployersIn } from '../../../../src/review/coverage/deployers.ts';
+import type { NamedSpec } from '../../../../src/review/coverage/requests.ts';
 import { candidatesIn } from '../exemptions/candidates.ts';
-import { deployerEntry, opensHelm } from '../policies/namespace-policy.ts';
-import { uncovered } from '../policies/policy-weakenings.ts';
+import { deployerEntry, opensHelm } from '../../../../src/review/configuration/policies/namespace-policy.ts';
+import { uncovered } from '../../../../src/review/configuration/policies/policy-weakenings.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { say, type GovernOptions } from './dialogue.ts';
 import { refuse } from './namespaces.ts';
-import type { Electorate } from '../policies/required-votes.ts';
+import type { Electorate } from '../../../../src/review/configuration/policies/required-votes.ts';
 
 interface Plan {
   readonly drafts: readonly NamedSpec[];

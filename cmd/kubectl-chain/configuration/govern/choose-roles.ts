@@ -7,12 +7,12 @@ import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
 import { CONTROL_PLANE_ROLES, type ControlPlaneRole, type OperatorWrites } from '../../../../src/types/chain.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
-import { listOf } from '../../core/cluster/list-of.ts';
-import { allows, Rbac, userOf, VERBS, type Permission } from '../../core/cluster/rbac.ts';
-import { orUndefined } from '../../core/terminal/or-undefined.ts';
+import { listOf } from '../../../../src/review/cluster/list-of.ts';
+import { allows, Rbac, userOf, VERBS, type Permission } from '../../../../src/review/cluster/rbac.ts';
+import { orUndefined } from '../../../../src/errors/or-undefined.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import type { Platform } from '../cluster-records/platforms.ts';
-import { ROLE_POWERS, withRoles } from '../cluster-records/roles.ts';
+import { ROLE_POWERS, withRoles } from '../../../../src/review/configuration/clusters/roles.ts';
 import { agrees, mayAsk, say, type GovernOptions } from './dialogue.ts';
 
 export interface RoleEvidence {

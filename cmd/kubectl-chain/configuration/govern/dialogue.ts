@@ -1,10 +1,10 @@
 /** How `propose govern` and `init --govern` learn what the user wants. */
 import type { SigningOptions } from '../../core/output/options.ts';
 import { isConfirmed } from '../../core/terminal/confirm.ts';
-import { printable } from '../../core/terminal/printable.ts';
+import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import type { TemplateMode } from './store-templates.ts';
-import type { RoleOptions } from '../cluster-records/roles.ts';
+import type { RoleOptions } from '../../../../src/review/configuration/clusters/roles.ts';
 import { kubeContext } from '../../core/cluster/kubeconfig.ts';
 
 export interface GovernOptions extends SigningOptions, RoleOptions {

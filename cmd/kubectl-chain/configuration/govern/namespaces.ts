@@ -3,12 +3,12 @@ import { matchesGlob } from '../../../../src/governance/pattern.ts';
 import { CONFIGURATION_POLICY } from '../../../../src/governance/policy.ts';
 import { LABEL_PATTERN } from '../../../../src/schema/scalars.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
-import { listOf } from '../../core/cluster/list-of.ts';
-import { nameOf } from '../../core/cluster/objects.ts';
+import { listOf } from '../../../../src/review/cluster/list-of.ts';
+import { nameOf } from '../../../../src/review/cluster/objects.ts';
 import { describeDriver } from '../../installation/gate/driver-layer.ts';
 import { detectDrivers } from '../../installation/gate/drivers.ts';
-import { didYouMean } from '../../core/terminal/nearest.ts';
-import { printable } from '../../core/terminal/printable.ts';
+import { didYouMean } from '../../../../src/text/nearest.ts';
+import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 
 export function refuse(problem: string, remedy: string): never {

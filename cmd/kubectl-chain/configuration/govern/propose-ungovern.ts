@@ -3,14 +3,14 @@ import type { Policy } from '../../../../src/governance/policy.ts';
 import { isClusterScoped } from '../../../../src/governance/match.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { identityOf } from '../../core/chain/identity.ts';
-import { policiesInForce } from '../../core/chain/policies-in-force.ts';
+import { policiesInForce } from '../../../../src/review/chain/policies-in-force.ts';
 import { withSession } from '../../core/chain/session.ts';
 import { submitConfig } from '../../core/config/propose-config.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 import { applyConfig, type ApplyOptions } from '../committee/apply-config.ts';
 import { refuse } from './namespaces.ts';
-import { governsAll } from '../policies/namespace-policy.ts';
+import { governsAll } from '../../../../src/review/configuration/policies/namespace-policy.ts';
 
 /** Proposes to delete the policies that `propose govern` made for these namespaces. */
 export async function proposeUngovern(

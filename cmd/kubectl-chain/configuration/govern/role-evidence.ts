@@ -1,7 +1,7 @@
 import type { Session } from '../../core/chain/session.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
 import { recentRequests } from '../../core/records/recent-requests.ts';
-import type { People } from '../../core/who-can/facts.ts';
+import type { People } from '../../../../src/review/who-can/facts.ts';
 import { choosePlatform } from '../cluster-records/choose-platform.ts';
 import { clusterRbac, type RoleEvidence } from './choose-roles.ts';
 import { hasApiServer, type GovernOptions } from './dialogue.ts';

@@ -2,8 +2,8 @@
 import { at, followsTemplate, keepsPrograms, mapAt, ownersOf, textAt } from '../../../../src/change/index.ts';
 import type { PolicySpec } from '../../../../src/governance/policy.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
-import type { Inventory } from '../../core/cluster/inventory.ts';
-import { when } from '../../core/config/change-review.ts';
+import type { Inventory } from '../../../../src/review/cluster/inventory.ts';
+import { when } from '../../../../src/review/configuration/change-review.ts';
 
 export type TemplateMode = 'enforce' | 'observe';
 

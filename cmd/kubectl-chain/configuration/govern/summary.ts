@@ -3,12 +3,12 @@ import { isDeepStrictEqual } from 'node:util';
 import { counted, someOf, firstOf } from '../../../../src/codec/english.ts';
 import { deployersOf } from '../../../../src/governance/deployers/entries.ts';
 import type { Policy, Selector } from '../../../../src/governance/policy.ts';
-import type { Inventory } from '../../core/cluster/inventory.ts';
-import { when } from '../../core/config/change-review.ts';
-import { isCopied } from '../../core/coverage/powers.ts';
-import { freeWrites, NEVER_ASKED } from '../policies/namespace-policy.ts';
-import { selectorText } from '../policies/policy-weakenings.ts';
-import { deployerNames, onlyNamesDeployers } from '../../core/coverage/deployers.ts';
+import type { Inventory } from '../../../../src/review/cluster/inventory.ts';
+import { when } from '../../../../src/review/configuration/change-review.ts';
+import { isCopied } from '../../../../src/review/coverage/powers.ts';
+import { freeWrites, NEVER_ASKED } from '../../../../src/review/configuration/policies/namespace-policy.ts';
+import { selectorText } from '../../../../src/review/configuration/policies/policy-weakenings.ts';
+import { deployerNames, onlyNamesDeployers } from '../../../../src/review/coverage/deployers.ts';
 
 const NAMED_MAX = 8;
 

@@ -1,9 +1,9 @@
 import { singleUnitDuration } from '../../../../src/files/duration.ts';
 import { KEY } from '../../../../src/execution/state-keys.ts';
 import type { ConfigPolicy } from '../../../../src/types/chain.ts';
-import { rulesOf } from '../../core/chain/app-version.ts';
+import { rulesOf } from '../../../../src/review/chain/app-version.ts';
 import { withReadSession } from '../../core/chain/session.ts';
-import { documentOf } from '../../core/chain/state-documents.ts';
+import { documentOf } from '../../../../src/review/chain/state-documents.ts';
 import type { ListOptions } from '../../core/output/options.ts';
 import { isTable, printList, type View } from '../../core/output/print.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';

@@ -8,9 +8,9 @@ import { valuesKeptInSchema } from '../../../../src/schema/chain.ts';
 import type { ChainParams, ConfigPolicy } from '../../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { SINCE_VERSION } from '../../../../src/types/rules.ts';
-import { rulesOf, type Rules } from '../../core/chain/app-version.ts';
+import { rulesOf, type Rules } from '../../../../src/review/chain/app-version.ts';
 import type { Session } from '../../core/chain/session.ts';
-import { documentOf, readDocument } from '../../core/chain/state-documents.ts';
+import { documentOf, readDocument } from '../../../../src/review/chain/state-documents.ts';
 import {
   documentHeader,
   proposeConfig,
@@ -20,7 +20,7 @@ import {
   type FileOptions,
 } from '../../core/config/propose-config.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
-import { upgradeNote } from './review-upgrade.ts';
+import { upgradeNote } from '../../../../src/review/configuration/others/review-upgrade.ts';
 import { documentsOf } from '../../core/terminal/files.ts';
 import { contentError } from '../../core/terminal/home.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';

@@ -3,16 +3,15 @@ import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { replicaId } from '../../../../src/governance/replicas.ts';
 import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { APP_VERSION_OLDEST_SERVED } from '../../../../src/types/rules.ts';
-import { rulesOf } from '../../core/chain/app-version.ts';
-import { validatorsNow } from '../../core/chain/committee-nodes.ts';
+import { rulesOf } from '../../../../src/review/chain/app-version.ts';
 import { companyStatuses, everyStatus } from '../../core/chain/replica-statuses.ts';
 import type { Session } from '../../core/chain/session.ts';
 import { proposeConfig } from '../../core/config/propose-config.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
-import { upgradeNote } from './review-upgrade.ts';
+import { upgradeNote } from '../../../../src/review/configuration/others/review-upgrade.ts';
 import { isEndpoint } from '../../core/terminal/home.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 
 interface UpgradeOptions extends SigningOptions {
   readonly to?: string;
@@ -58,7 +57,7 @@ async function nodesBehind(
   version: number,
 ): Promise<readonly { readonly org: string; readonly reason: string }[]> {
   const { reader, options } = session;
-  const validators = await validatorsNow(session);
+  const validators = await session.validators();
   const published = options.endpoint === undefined ? validators.map(({ apiUrl }) => apiUrl).filter(isEndpoint) : [];
   const known = new Map<string, number>();
   for (const status of everyStatus(await companyStatuses(reader, [...new Set([...reader.endpoints, ...published])]))) {

@@ -4,9 +4,9 @@ import { freesAllHelmSecrets } from '../../../../src/governance/deployers/entrie
 import { groupedSpec } from '../../../../src/governance/exemptions.ts';
 import type { Policy, PolicySpec, Selector } from '../../../../src/governance/policy.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
-import { missingIn } from '../../core/config/change-review.ts';
-import { onlyNamesDeployers, placedDeployers } from '../../core/coverage/deployers.ts';
-import { overlaps, without } from '../../core/coverage/selectors.ts';
+import { missingIn } from '../../../../src/review/configuration/change-review.ts';
+import { onlyNamesDeployers, placedDeployers } from '../../../../src/review/coverage/deployers.ts';
+import { overlaps, without } from '../../../../src/review/coverage/selectors.ts';
 
 /** The field `deployers` holds for the whole policy, so its users lose all namespaces. */
 export function withoutListed({ deployers = [], ...spec }: PolicySpec, users: readonly string[]): PolicySpec {

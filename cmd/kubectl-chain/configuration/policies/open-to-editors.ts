@@ -1,7 +1,7 @@
 import { isEnforcedIn } from '../../../../src/governance/match.ts';
-import { when } from '../../core/config/change-review.ts';
-import type { Rules } from '../../core/coverage/requests.ts';
-import { opensEvictions, opensHelm } from './namespace-policy.ts';
+import { when } from '../../../../src/review/configuration/change-review.ts';
+import type { Rules } from '../../../../src/review/coverage/requests.ts';
+import { opensEvictions, opensHelm } from '../../../../src/review/configuration/policies/namespace-policy.ts';
 
 const REMEDY =
   "Add `users` to the exclusion for Helm's Secrets, and replace the trait replaced-pod with drain: kubectl chain propose policy -f FILE";

@@ -15,9 +15,9 @@ import { policyKey } from '../../../../src/execution/state-keys.ts';
 import { unreachablePartsOf } from '../../../../src/modules/committee/policy-reach.ts';
 import type { Organisation } from '../../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
-import { organisations } from '../../core/chain/identity.ts';
+import { organisations } from '../../../../src/review/chain/state-documents.ts';
 import type { Session } from '../../core/chain/session.ts';
-import { clusterRecords, documentsBy } from '../../core/chain/state-documents.ts';
+import { clusterRecords, documentsBy } from '../../../../src/review/chain/state-documents.ts';
 import { resourceOfKind } from '../../../../src/client/builtin-resources.ts';
 import { proposeConfig, requiredFiles, requireVersion, type FileOptions } from '../../core/config/propose-config.ts';
 import { valuesAt } from '../../core/output/json-path.ts';
@@ -25,10 +25,10 @@ import { apiVersion } from '../../core/output/print.ts';
 import { meansTheSame } from './deployer-changes.ts';
 import { checkNames } from './served-resources.ts';
 import { documentsOf } from '../../core/terminal/files.ts';
-import { printable } from '../../core/terminal/printable.ts';
+import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { checkNamedMembers, checkStaffed } from '../../../../src/governance/teams/staffing.ts';
-import { readTeams } from '../../core/chain/staff.ts';
+import { readTeams } from '../../../../src/review/chain/staff.ts';
 
 interface PolicyOptions extends FileOptions {
   readonly delete?: readonly string[];

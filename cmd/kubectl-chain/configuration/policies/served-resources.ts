@@ -5,9 +5,9 @@ import type { PolicySpec, ResourcePattern, Selector } from '../../../../src/gove
 import type { UnreachablePart } from '../../../../src/modules/committee/policy-reach.ts';
 import { clusterNameOf, withClusterContext, type Session } from '../../core/chain/session.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
-import { qualifiedResource } from '../../core/cluster/objects.ts';
+import { qualifiedResource } from '../../../../src/review/cluster/objects.ts';
 import { objectsAt } from '../../core/coverage/listing.ts';
-import { didYouMean } from '../../core/terminal/nearest.ts';
+import { didYouMean } from '../../../../src/text/nearest.ts';
 import { unknownNames, type NameCheck } from './unknown-names.ts';
 
 /** An APIResource, as the API server lists it. */

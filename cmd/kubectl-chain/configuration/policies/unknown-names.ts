@@ -4,9 +4,9 @@ import { matchesGlob } from '../../../../src/governance/pattern.ts';
 import type { PolicySpec } from '../../../../src/governance/policy.ts';
 import type { UnreachablePart } from '../../../../src/modules/committee/policy-reach.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
-import { listOf } from '../../core/cluster/list-of.ts';
-import { nameOf, namespaceOf } from '../../core/cluster/objects.ts';
-import { didYouMean } from '../../core/terminal/nearest.ts';
+import { listOf } from '../../../../src/review/cluster/list-of.ts';
+import { nameOf, namespaceOf } from '../../../../src/review/cluster/objects.ts';
+import { didYouMean } from '../../../../src/text/nearest.ts';
 
 const ACCOUNTS_OF = 'system:serviceaccounts:';
 

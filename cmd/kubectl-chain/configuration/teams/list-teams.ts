@@ -5,8 +5,8 @@ import { printList, type View } from '../../core/output/print.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { frozenVoters } from '../../../../src/governance/electors.ts';
 import { idOf } from '../../../../src/governance/teams/roster.ts';
-import { readStaff } from '../../core/chain/staff.ts';
-import { policiesNaming } from './staff.ts';
+import { readStaff } from '../../../../src/review/chain/staff.ts';
+import { policiesNaming } from '../../../../src/review/configuration/committee/staff.ts';
 
 interface TeamJson extends Team {
   /** Those of `members` who cannot vote until their key is replaced. */

@@ -2,15 +2,15 @@ import { LABEL } from '../../../../src/governance/policy-values.ts';
 import { voterIds } from '../../../../src/governance/teams/roster.ts';
 import { checkStaffed } from '../../../../src/governance/teams/staffing.ts';
 import { TEAM_MEMBERS_MAX } from '../../../../src/schema/limits.ts';
-import { missingIn } from '../../core/config/change-review.ts';
-import { versionOf } from '../../core/config/comparison.ts';
+import { missingIn } from '../../../../src/review/configuration/change-review.ts';
+import { versionOf } from '../../../../src/review/configuration/comparison.ts';
 import { proposeConfig, putIfChanged, requireVersion } from '../../core/config/propose-config.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
 import { withoutKind } from '../../core/output/print.ts';
 import { listed } from '../../core/terminal/flags.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
-import { readStaff } from '../../core/chain/staff.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
+import { readStaff } from '../../../../src/review/chain/staff.ts';
 
 interface TeamOptions extends SigningOptions {
   readonly add?: readonly string[];

@@ -1,15 +1,6 @@
-import type { Validator } from '../../../../src/types/chain.ts';
-import { orUndefined } from '../terminal/or-undefined.ts';
+import { orUndefined } from '../../../../src/errors/or-undefined.ts';
 import { companyStatuses, type CompanyAnswer } from './replica-statuses.ts';
-import { followCommittee, type Session } from './session.ts';
-
-/** The validators of the next block, from the newest head. From now on the session knows their addresses. */
-export async function validatorsNow(session: Session): Promise<readonly Validator[]> {
-  const { reader } = session;
-  await reader.head();
-  await followCommittee(session);
-  return reader.provenSets.at(-1)?.validators ?? (await reader.genesis()).genesis.validators;
-}
+import type { Session } from './session.ts';
 
 /** Where the validators run, if their addresses are Services. A wildcard policy must not keep their pods from starting. */
 export async function namespaceOfPods({ reader }: Session): Promise<string | undefined> {
@@ -26,7 +17,7 @@ export async function nodeStatuses(
   const first = await companyStatuses(reader);
   if (first.every(({ status }) => status === null)) return first;
   if (passesBarrier) await session.freshness();
-  await validatorsNow(session).catch(orUndefined);
+  await session.validators().catch(orUndefined);
   const { endpoints } = reader;
   const more = await companyStatuses(
     reader,

@@ -10,32 +10,35 @@ import { keyIdOf, nativeBackend } from '../../../../src/crypto/index.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { registry } from '../../../../src/errors/registry.ts';
 import { signTransaction } from '../../../../src/ledger/index.ts';
-import { KEY, orgKey } from '../../../../src/execution/state-keys.ts';
 import { formerKeysKey } from '../../../../src/modules/committee/state-keys.ts';
 import type { Signer } from '../../../../src/ports/crypto.ts';
 import type { Hash, OrgId } from '../../../../src/types/brand.ts';
-import type { Member, Organisation } from '../../../../src/types/chain.ts';
+import type { Member } from '../../../../src/types/chain.ts';
 import type { PayloadBase } from '../../../../src/types/payload-base.ts';
 import type { Payload, TxResult } from '../../../../src/types/transaction.ts';
 import { sessionKeyFor } from './session-keys.ts';
 import type { Session } from './session.ts';
 import { hasKey, signedWith, signingKey, type SigningKey } from './signing-key.ts';
-import { documentsBy, listedDocuments } from './state-documents.ts';
+import { documentsBy } from '../../../../src/review/chain/state-documents.ts';
 import type { KeyOptions } from '../output/options.ts';
+import { organisations } from '../../../../src/review/chain/state-documents.ts';
+import type { Requester } from '../../../../src/review/sources.ts';
 
 /** A transaction of a person may reach a block for an hour; the chain allows a day. */
 const transactionLifeMs = 3_600_000;
 
 /** The signer: a member of an organisation, found on the chain by the key. */
-export interface Identity {
-  readonly org: OrgId;
+export interface Identity extends Requester {
   readonly member: Member;
   readonly key: SigningKey;
 }
 
-export function organisations({ reader }: Pick<Session, 'reader'>): Promise<readonly Organisation[]> {
-  return listedDocuments(reader, KEY.orgs, orgKey);
-}
+const identityWith = (session: Session, org: OrgId, member: Member, key: SigningKey): Identity => ({
+  org,
+  member,
+  key,
+  signRequest: (content, audience) => signedRequest(session, { org, member, key }, content, audience),
+});
 
 /** Throws CLI_KEY_FOREIGN if no member has this key, and the errors of finding the key. */
 export async function identityOf(session: Session, options: KeyOptions): Promise<Identity> {
@@ -48,7 +51,7 @@ export async function memberWithKey(session: Session, key: SigningKey, other?: S
   for (const one of other === undefined ? [key] : [key, other])
     for (const { name: org, members } of orgs) {
       const member = members.find((candidate) => candidate.key === one.publicKey);
-      if (member !== undefined) return { org, member, key: one };
+      if (member !== undefined) return identityWith(session, org, member, one);
     }
   throw new ChainError('CLI_KEY_FOREIGN', { keyId: keyIdOf(key.publicKey) });
 }
@@ -62,7 +65,7 @@ export async function identityByAnyKey(session: Session, options: KeyOptions): P
 /** The member who has or had this key. Throws CLI_KEY_FOREIGN. */
 export async function memberWithAnyKey(session: Session, key: SigningKey): Promise<Identity> {
   const people = (await organisations(session)).flatMap(({ name, members }) =>
-    members.map((member) => ({ org: name, member, key })),
+    members.map((member) => identityWith(session, name, member, key)),
   );
   const current = people.find(({ member }) => member.key === key.publicKey);
   if (current !== undefined) return current;
@@ -111,7 +114,7 @@ export async function signAndSubmit(
 /** A request that only a member may make, valid for a minute, for the node with this certificate. */
 export async function signedRequest(
   session: Session,
-  { org, member, key }: Identity,
+  { org, member, key }: Omit<Identity, 'signRequest'>,
   content: BodyRequest | CommandRequest | CanonicalizeRequest | DetailsRequest,
   audience: Hash,
 ): Promise<Uint8Array> {

@@ -3,9 +3,9 @@ import * as z from 'zod';
 import type { ChainReader } from '../../../../src/client/reader.ts';
 import { clusterKey, KEY } from '../../../../src/execution/state-keys.ts';
 import { knownScopes } from '../../../../src/modules/findings/scope-periods.ts';
-import { orUndefined } from '../terminal/or-undefined.ts';
+import { orUndefined } from '../../../../src/errors/or-undefined.ts';
 import { readIfExists, writePrivately } from '../terminal/home.ts';
-import { evaluateOnState } from './state-documents.ts';
+import { evaluateOnState } from '../../../../src/review/chain/state-documents.ts';
 
 const schema = z.object({
   seen: z.iso.datetime(),

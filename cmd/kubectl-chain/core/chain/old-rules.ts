@@ -7,7 +7,7 @@ import { versionActivatedBy } from '../../../../src/client/upgrade-marks.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { APP_VERSION_OLDEST_SERVED } from '../../../../src/types/rules.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
-import { appVersionInForce } from './app-version.ts';
+import { appVersionInForce } from '../../../../src/review/chain/app-version.ts';
 
 /** The commands that work on an older chain. Those that never read the chain, such as `keys generate`, need no entry. */
 export const BEFORE_UPGRADE: ReadonlySet<string> = new Set([

@@ -6,7 +6,7 @@ import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts'
 import { A_DURATION, parseDurationFlag } from '../../../../src/files/duration.ts';
 import { clusterKey } from '../../../../src/execution/state-keys.ts';
 import type { ClusterId } from '../../../../src/types/brand.ts';
-import type { ClusterRecord } from '../../../../src/types/chain.ts';
+import type { ClusterRecord, Validator } from '../../../../src/types/chain.ts';
 import { lastVerifiedIn, storeLastVerified } from './last-verified.ts';
 import { BEFORE_UPGRADE, refuseOldRules } from './old-rules.ts';
 import { PublishedNodes } from './published-nodes.ts';
@@ -26,13 +26,14 @@ import {
   type HomeConfig,
   type PinnedChain,
 } from '../terminal/home.ts';
-import { orUndefined } from '../terminal/or-undefined.ts';
-import { printable } from '../terminal/printable.ts';
+import { orUndefined } from '../../../../src/errors/or-undefined.ts';
+import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
-import { usageError } from '../terminal/usage-error.ts';
-import { readDocument, registeredClusters } from './state-documents.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
+import { readDocument, registeredClusters } from '../../../../src/review/chain/state-documents.ts';
 import { storedPass } from './stored-pass.ts';
 import { isUnavailable } from './tolerant-reader.ts';
+import type { ChainAccess } from '../../../../src/review/sources.ts';
 
 const requestTimeoutDefaultMs = 15_000;
 /** A longer timer of Node.js fires at once. */
@@ -40,14 +41,13 @@ const timerMaxMs = 2 ** 31 - 1;
 const maxAgeDefaultMs = 60_000;
 
 /** The connection to one chain, opened for one command. */
-export interface Session {
+export interface Session extends ChainAccess {
   readonly terminal: Terminal;
   readonly options: GlobalOptions;
   readonly home: string;
   readonly config: HomeConfig;
   readonly chain: PinnedChain;
   readonly context: KubeContext;
-  readonly reader: ChainReader;
   readonly published: PublishedNodes;
   /** The read barrier of this command. Only the first call asks the nodes. */
   readonly freshness: () => Promise<Freshness>;
@@ -105,7 +105,27 @@ export async function openSession(
   });
   let barrier: Promise<Freshness> | undefined;
   const freshness = (): Promise<Freshness> => (barrier ??= reader.freshness());
-  return { terminal, options, home, config, chain, context, reader, published, freshness };
+  const session: Session = {
+    terminal,
+    options,
+    home,
+    config,
+    chain,
+    context,
+    reader,
+    published,
+    freshness,
+    nowMs: terminal.nowMs,
+    validators: () => validatorsNow(session),
+  };
+  return session;
+}
+
+async function validatorsNow(session: Session): Promise<readonly Validator[]> {
+  const { reader } = session;
+  await reader.head();
+  await followCommittee(session);
+  return reader.provenSets.at(-1)?.validators ?? (await reader.genesis()).genesis.validators;
 }
 
 /** Takes the addresses of the validators from the newest head that was verified. With --endpoint, only those nodes are asked. */

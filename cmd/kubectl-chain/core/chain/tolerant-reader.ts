@@ -1,6 +1,6 @@
 import type { ChainReader } from '../../../../src/client/reader.ts';
 import { isChainError } from '../../../../src/errors/chain-error.ts';
-import { printable } from '../terminal/printable.ts';
+import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 
 const CONFIRM_EVERY_MS = 60_000;

@@ -1,5 +1,5 @@
 import type { GlobalOptions } from '../output/options.ts';
-import { orUndefined } from '../terminal/or-undefined.ts';
+import { orUndefined } from '../../../../src/errors/or-undefined.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { KubeApi } from './kube-api.ts';
 import { kubeContext } from './kubeconfig.ts';

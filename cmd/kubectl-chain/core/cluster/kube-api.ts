@@ -5,11 +5,12 @@ import { ChainError } from '../../../../src/errors/chain-error.ts';
 import type { Json, JsonObject } from '../../../../src/types/json.ts';
 import { kubeContext, type KubeContext } from './kubeconfig.ts';
 import type { KubectlOptions } from '../output/options.ts';
-import { failedWith, statusIn } from '../terminal/api-status.ts';
+import { failedWith, statusIn } from '../../../../src/review/cluster/api-status.ts';
 import type { KubectlFiles, KubectlResult, Terminal } from '../terminal/terminal.ts';
-import { asList, nameOf, namespaceOf, qualifiedResource } from './objects.ts';
+import { asList, nameOf, namespaceOf, qualifiedResource } from '../../../../src/review/cluster/objects.ts';
 import { ManifestReader } from './manifests/reader.ts';
 import type { ManifestSource } from './manifests/source.ts';
+import type { ClusterReader } from '../../../../src/review/cluster/reader.ts';
 
 /** A resource as the API server serves it. */
 export interface ServedResource {
@@ -52,7 +53,7 @@ export interface UserInfo {
 }
 
 /** The API server through kubectl, so that credentials, their plugins, the merge of apply and kustomize are exactly those of the later `kubectl apply`. */
-export class KubeApi {
+export class KubeApi implements ClusterReader {
   readonly #terminal: Terminal;
   readonly #flags: readonly string[];
   readonly #context: KubeContext;
@@ -70,6 +71,10 @@ export class KubeApi {
     this.#flags = flagsOf(options);
     this.#context = kubeContext(terminal.env, options);
     this.#mayPrompt = this.#context.hasCredentialPlugin;
+  }
+
+  get name(): string {
+    return this.#context.name;
   }
 
   /** One request at a time while a credential plugin asks the user: nobody can answer two prompts at once. */

@@ -1,6 +1,6 @@
 import { MUTATOR_GROUP, MUTATOR_RESOURCES, mutatorObject, type MutatorObject } from '../../../../src/change/index.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
-import type { List } from './list-of.ts';
+import type { List } from '../../../../src/review/cluster/list-of.ts';
 
 /** The version of admission policies depends on the cluster. */
 const POLICY_VERSIONS = ['v1', 'v1beta1', 'v1alpha1'];

@@ -2,7 +2,7 @@ import { spawn, type ChildProcess, type SpawnOptions } from 'node:child_process'
 import { lookup } from 'node:dns/promises';
 import { isatty } from 'node:tty';
 import type { Route } from '../../../../src/client/transport.ts';
-import { statusIn } from '../terminal/api-status.ts';
+import { statusIn } from '../../../../src/review/cluster/api-status.ts';
 import { CredentialPluginOutput } from '../terminal/credential-plugin-output.ts';
 import { findKubectl, runKubectl } from '../terminal/kubectl-process.ts';
 import { withoutUserDefaults } from '../terminal/kuberc.ts';

@@ -7,8 +7,8 @@ import type { Hash } from '../../../../src/types/brand.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { freshNonce, identityOf, signAndSubmit, type Identity } from '../chain/identity.ts';
 import { withSession, type Session } from '../chain/session.ts';
-import { reviewConfig } from './change-views.ts';
-import { configText } from './review-text.ts';
+import { reviewConfig } from '../../../../src/review/configuration/change-views.ts';
+import { configText } from '../../../../src/review/configuration/review-text.ts';
 import { followProposal } from '../installed-gate/follow-votes.ts';
 import { widen, wideningsOf } from '../installed-gate/widen.ts';
 import type { SigningOptions } from '../output/options.ts';
@@ -18,8 +18,9 @@ import { apiVersion } from '../output/print.ts';
 import { addAuthorVote, confirmWithVote } from '../proposals/author-vote.ts';
 import { confirm } from '../terminal/confirm.ts';
 import type { Terminal } from '../terminal/terminal.ts';
-import { usageError } from '../terminal/usage-error.ts';
-import { versionOf } from './comparison.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
+import { versionOf } from '../../../../src/review/configuration/comparison.ts';
+import { sourcesOf } from '../proposals/sources.ts';
 
 export interface FileOptions extends SigningOptions {
   readonly filename?: readonly string[];
@@ -56,7 +57,7 @@ export async function submitConfig(
 ): Promise<number | undefined> {
   const { terminal } = session;
   if (config.length === 0) throw new ChainError('CLI_NOTHING', { what: 'the chain already has this configuration' });
-  const reviews = await reviewConfig(session, () => Promise.resolve(identity), config);
+  const reviews = await reviewConfig(sourcesOf(session, identity), config);
   const { text, note } = configText(terminal, reviews, options.full === true);
   await printPaged(terminal, options, 'stderr', text);
   terminal.stderr(note);

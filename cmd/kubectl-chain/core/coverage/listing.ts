@@ -2,8 +2,8 @@ import { at } from '../../../../src/change/json.ts';
 import { matchesAnyGlob } from '../../../../src/governance/pattern.ts';
 import type { Json, JsonObject } from '../../../../src/types/json.ts';
 import type { KubeApi } from '../cluster/kube-api.ts';
-import { listOf } from '../cluster/list-of.ts';
-import { namespaceOf } from '../cluster/objects.ts';
+import { listOf } from '../../../../src/review/cluster/list-of.ts';
+import { namespaceOf } from '../../../../src/review/cluster/objects.ts';
 
 export const objectsAt = (value: Json | undefined, ...keys: readonly string[]): readonly JsonObject[] =>
   (at(value, ...keys) ?? []) as JsonObject[];

@@ -6,15 +6,29 @@ import { isEnforcedIn, partsOf } from '../../../../src/governance/match.ts';
 import type { Selector } from '../../../../src/governance/policy.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import type { KubeApi } from '../cluster/kube-api.ts';
-import { listOf } from '../cluster/list-of.ts';
-import { nameOf } from '../cluster/objects.ts';
-import { orUndefined } from '../terminal/or-undefined.ts';
-import { BUILT_IN_WORKLOADS } from './acts.ts';
-import { accountCover, backendCover, ownerCover, RBAC_COVER, volumeCover, type Place } from './covers.ts';
-import { holesIn } from './holes.ts';
+import { listOf } from '../../../../src/review/cluster/list-of.ts';
+import { nameOf } from '../../../../src/review/cluster/objects.ts';
+import { orUndefined } from '../../../../src/errors/or-undefined.ts';
+import { BUILT_IN_WORKLOADS } from '../../../../src/review/coverage/acts.ts';
+import {
+  accountCover,
+  backendCover,
+  ownerCover,
+  RBAC_COVER,
+  volumeCover,
+  type Place,
+} from '../../../../src/review/coverage/covers.ts';
+import { holesIn } from '../../../../src/review/coverage/holes.ts';
 import { listedIn, objectsAt, workloadsIn } from './listing.ts';
-import { ANY, enforcer, overlaps, requestOf, type Probe, type Rules } from './requests.ts';
-import { distinct, WRITE } from './selectors.ts';
+import {
+  ANY,
+  enforcer,
+  overlaps,
+  requestOf,
+  type Probe,
+  type Rules,
+} from '../../../../src/review/coverage/requests.ts';
+import { distinct, WRITE } from '../../../../src/review/coverage/selectors.ts';
 
 export const COVERS = ['accounts', 'rbac', 'volumes', 'backends', 'owners'] as const;
 

@@ -18,11 +18,11 @@ import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import { texts } from '../chain/lenient-schemas.ts';
 import type { Session } from '../chain/session.ts';
-import { clusterRecords, readDocument } from '../chain/state-documents.ts';
-import { loadProposal } from '../proposals/proposal.ts';
-import { orUndefined } from '../terminal/or-undefined.ts';
-import { printable } from '../terminal/printable.ts';
-import { entryOf } from './configurations.ts';
+import { clusterRecords, readDocument } from '../../../../src/review/chain/state-documents.ts';
+import { loadProposal } from '../../../../src/review/proposal/proposal.ts';
+import { orUndefined } from '../../../../src/errors/or-undefined.ts';
+import { printable } from '../../../../src/text/printable.ts';
+import { entryOf } from '../../../../src/review/cluster/configurations.ts';
 import { expectedHooks, installedZone, plannedZone } from './planned-zone.ts';
 import { gateEntries } from './settings.ts';
 import {

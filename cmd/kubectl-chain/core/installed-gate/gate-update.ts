@@ -10,8 +10,8 @@ import {
 import type { JsonObject } from '../../../../src/types/json.ts';
 import type { ValidatingWebhookConfiguration } from '../../../../src/types/kubernetes.ts';
 import type { KubeApi } from '../cluster/kube-api.ts';
-import { failedWith } from '../terminal/api-status.ts';
-import { ADMISSION, entriesOf } from './configurations.ts';
+import { failedWith } from '../../../../src/review/cluster/api-status.ts';
+import { ADMISSION, entriesOf } from '../../../../src/review/cluster/configurations.ts';
 import { applying, documents, FIELD_MANAGER, type Write } from './writes.ts';
 
 /** Each conflict means that another update has succeeded. */

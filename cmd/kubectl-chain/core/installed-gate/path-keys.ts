@@ -22,8 +22,8 @@ import { flag, orNull, text, texts } from '../chain/lenient-schemas.ts';
 import { everyStatus } from '../chain/replica-statuses.ts';
 import type { Session } from '../chain/session.ts';
 import { poll } from '../terminal/poll.ts';
-import { printable } from '../terminal/printable.ts';
-import { entriesOf, entryOf } from './configurations.ts';
+import { printable } from '../../../../src/text/printable.ts';
+import { entriesOf, entryOf } from '../../../../src/review/cluster/configurations.ts';
 import { isOwnEntry } from './gate-update.ts';
 
 const KEY_BYTES = 20;

@@ -10,12 +10,12 @@ import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import type { Zone, ZoneRule } from '../../../../src/types/zone.ts';
-import { recordOnCall } from '../chain/gate-scopes.ts';
-import { policiesInForce } from '../chain/policies-in-force.ts';
+import { recordOnCall } from '../../../../src/review/chain/gate-scopes.ts';
+import { policiesInForce } from '../../../../src/review/chain/policies-in-force.ts';
 import type { Session } from '../chain/session.ts';
-import { readDocument } from '../chain/state-documents.ts';
-import { loadProposals, proposalIds } from '../proposals/proposal.ts';
-import { entriesOf } from './configurations.ts';
+import { readDocument } from '../../../../src/review/chain/state-documents.ts';
+import { loadProposals, proposalIds } from '../../../../src/review/proposal/proposal.ts';
+import { entriesOf } from '../../../../src/review/cluster/configurations.ts';
 
 /** What a zone closes even in the recovery set, because no pod needs it in order to start. */
 const NOT_FOR_RECOVERY = [

@@ -22,10 +22,15 @@ import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import type { ValidatingWebhookConfiguration } from '../../../../src/types/kubernetes.ts';
 import type { KubeApi } from '../cluster/kube-api.ts';
-import { nameOf } from '../cluster/objects.ts';
-import { CONFIGURATION_TYPE, CONFIGURATIONS, entriesOf, entryOf } from './configurations.ts';
+import { nameOf } from '../../../../src/review/cluster/objects.ts';
+import {
+  CONFIGURATION_TYPE,
+  CONFIGURATIONS,
+  entriesOf,
+  entryOf,
+} from '../../../../src/review/cluster/configurations.ts';
 import { deleting, refusalOf, write } from './writes.ts';
-import { statusIn } from '../terminal/api-status.ts';
+import { statusIn } from '../../../../src/review/cluster/api-status.ts';
 import { poll } from '../terminal/poll.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { unreachableHook } from './unreachable-hook.ts';

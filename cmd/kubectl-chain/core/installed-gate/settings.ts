@@ -25,7 +25,7 @@ import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import type { ValidatingWebhook } from '../../../../src/types/kubernetes.ts';
 import type { Zone } from '../../../../src/types/zone.ts';
-import { entriesOf, entryOf } from './configurations.ts';
+import { entriesOf, entryOf } from '../../../../src/review/cluster/configurations.ts';
 
 const { sha256 } = nativeBackend;
 

@@ -2,7 +2,7 @@
 import { canaryName, staticGuardEntryName } from '../../../../src/change/index.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import type { KubeApi } from '../cluster/kube-api.ts';
-import { CONFIGURATION_TYPE } from './configurations.ts';
+import { CONFIGURATION_TYPE } from '../../../../src/review/cluster/configurations.ts';
 import { refusalOf } from './writes.ts';
 
 /** Undefined if the canary was admitted. */

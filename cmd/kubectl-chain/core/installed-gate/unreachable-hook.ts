@@ -4,9 +4,9 @@ import { allOf } from '../../../../src/codec/english.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import type { Json, JsonObject } from '../../../../src/types/json.ts';
 import type { KubeApi } from '../cluster/kube-api.ts';
-import { itemsOf } from './configurations.ts';
+import { itemsOf } from '../../../../src/review/cluster/configurations.ts';
 import { urlOf } from './settings.ts';
-import { statusIn, webhookFailureIn } from '../terminal/api-status.ts';
+import { statusIn, webhookFailureIn } from '../../../../src/review/cluster/api-status.ts';
 
 /** `answer`: the API server's refusal of the canary; '' if it was admitted. */
 export async function unreachableHook(

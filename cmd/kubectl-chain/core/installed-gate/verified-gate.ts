@@ -16,11 +16,16 @@ import type { ValidatingWebhook } from '../../../../src/types/kubernetes.ts';
 import type { Zone } from '../../../../src/types/zone.ts';
 import { clusterNameOf, withClusterContext, type Session } from '../chain/session.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
-import { nameOf } from '../cluster/objects.ts';
-import { failedWith } from '../terminal/api-status.ts';
-import { printable } from '../terminal/printable.ts';
+import { nameOf } from '../../../../src/review/cluster/objects.ts';
+import { failedWith } from '../../../../src/review/cluster/api-status.ts';
+import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
-import { chooseGate, CONFIGURATION_TYPE, entriesOf, webhookConfigurations } from './configurations.ts';
+import {
+  chooseGate,
+  CONFIGURATION_TYPE,
+  entriesOf,
+  webhookConfigurations,
+} from '../../../../src/review/cluster/configurations.ts';
 import { gateWrite, installedGuard, isOwnEntry, metadataMap, retryOnConflict } from './gate-update.ts';
 import { expectedHooks } from './planned-zone.ts';
 import { confirmedSettings, type GateSettings } from './settings.ts';

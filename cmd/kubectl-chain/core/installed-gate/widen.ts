@@ -6,9 +6,9 @@ import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import type { GateScope, Zone } from '../../../../src/types/zone.ts';
-import { policiesInForce } from '../chain/policies-in-force.ts';
+import { policiesInForce } from '../../../../src/review/chain/policies-in-force.ts';
 import type { Session } from '../chain/session.ts';
-import { clusterRecords } from '../chain/state-documents.ts';
+import { clusterRecords } from '../../../../src/review/chain/state-documents.ts';
 import { installedZone, plannedZone, widened } from './planned-zone.ts';
 import {
   entriesWithZone,

@@ -3,8 +3,8 @@ import { stringify } from 'yaml';
 import { utf8Decode } from '../../../../src/codec/index.ts';
 import { isChainError } from '../../../../src/errors/chain-error.ts';
 import type { KubeApi } from '../cluster/kube-api.ts';
-import { asList } from '../cluster/objects.ts';
-import { failedWith } from '../terminal/api-status.ts';
+import { asList } from '../../../../src/review/cluster/objects.ts';
+import { failedWith } from '../../../../src/review/cluster/api-status.ts';
 import { poll } from '../terminal/poll.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 

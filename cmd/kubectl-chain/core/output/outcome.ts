@@ -1,5 +1,5 @@
 import { apiVersion, formatOf, hasRows, printDocument } from './print.ts';
-import { printable } from '../terminal/printable.ts';
+import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 
 /**

@@ -3,9 +3,9 @@ import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { jsonPath, textOf, valuesAt } from './json-path.ts';
 import { jsonText } from './json.ts';
 import { columnWidths, table } from './table.ts';
-import { printable } from '../terminal/printable.ts';
+import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
-import { usageError } from '../terminal/usage-error.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 
 export const apiVersion = 'kubectl-chain.dev/v1alpha1';
 

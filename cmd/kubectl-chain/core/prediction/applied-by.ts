@@ -1,7 +1,7 @@
 import { isToolHook } from '../../../../src/change/index.ts';
 import { textAt } from '../../../../src/change/json.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
-import { usageError } from '../terminal/usage-error.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 import { clientSideEntries, KUBECTL_MANAGER, managedFieldsOf } from './field-ownership.ts';
 import type { ObjectWithLive } from './predict-request.ts';
 

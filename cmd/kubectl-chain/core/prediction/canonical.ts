@@ -20,9 +20,8 @@ import { proposedChangeSchema } from '../../../../src/schema/change.ts';
 import type { ClusterId, Hash } from '../../../../src/types/brand.ts';
 import type { Operation } from '../../../../src/types/change.ts';
 import type { Json, JsonObject } from '../../../../src/types/json.ts';
-import { validatorsNow } from '../chain/committee-nodes.ts';
 import { signedRequest, type Identity } from '../chain/identity.ts';
-import type { AttestRules } from '../chain/policies-in-force.ts';
+import type { AttestRules } from '../../../../src/review/chain/policies-in-force.ts';
 import type { Session } from '../chain/session.ts';
 import type { ServedResource, UserInfo } from '../cluster/kube-api.ts';
 
@@ -210,7 +209,7 @@ export function ownEndpoints(session: Session, org: string): Promise<readonly st
 const published = new WeakMap<Session['reader'], Promise<readonly string[]>>();
 
 async function endpointsOfOrg(session: Session, org: string): Promise<readonly string[]> {
-  const urls = (await validatorsNow(session)).flatMap((validator) =>
+  const urls = (await session.validators()).flatMap((validator) =>
     validator.org === org && validator.apiUrl !== '' ? [validator.apiUrl] : [],
   );
   if (urls.length === 0) throw new ChainError('CLI_OWN_NODE', { org });

@@ -3,8 +3,8 @@ import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts'
 import type { JsonObject } from '../../../../src/types/json.ts';
 import { textAt } from '../../../../src/change/json.ts';
 import type { KubeApi } from '../cluster/kube-api.ts';
-import { nameOf } from '../cluster/objects.ts';
-import { conflictsIn, failedWith } from '../terminal/api-status.ts';
+import { nameOf } from '../../../../src/review/cluster/objects.ts';
+import { conflictsIn, failedWith } from '../../../../src/review/cluster/api-status.ts';
 
 /** For each object that cannot be applied with these flags: the fields that others own, as text. `ignored`: a manager whose fields do not count. */
 export async function conflictsOf(

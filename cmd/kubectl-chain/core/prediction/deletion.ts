@@ -3,7 +3,7 @@ import type { DeleteOptions } from '../../../../src/kube/objects.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import type { ServedResource, UserInfo } from '../cluster/kube-api.ts';
-import { usageError } from '../terminal/usage-error.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 import type { PredictedRequest } from './canonical.ts';
 
 /** The options of `kubectl delete`. */

@@ -2,7 +2,7 @@
 import { at, isObject, jsonEqual, member, textAt, withMember, without } from '../../../../src/change/json.ts';
 import { allOf, someOf } from '../../../../src/codec/english.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
-import { nameOf } from '../cluster/objects.ts';
+import { nameOf } from '../../../../src/review/cluster/objects.ts';
 import type { PredictedRequest } from './canonical.ts';
 import { isContained } from './helm-merge.ts';
 import type { ObjectWithLive } from './predict-request.ts';

@@ -1,7 +1,7 @@
 import { textAt } from '../../../../src/change/json.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import type { KubeApi } from '../cluster/kube-api.ts';
-import { ifPermitted } from '../terminal/api-status.ts';
+import { ifPermitted } from '../../../../src/review/cluster/api-status.ts';
 import type { LocatedObject } from './predict-request.ts';
 
 /** The suffix of kustomize's generators (api/hasher/hasher.go). */

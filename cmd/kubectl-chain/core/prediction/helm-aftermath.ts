@@ -5,7 +5,7 @@ import { FOLLOW_UPS_MAX } from '../../../../src/schema/limits.ts';
 import type { FollowUpGrant, HelmTerms } from '../../../../src/types/grant.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import type { UserInfo } from '../cluster/kube-api.ts';
-import { nameOf } from '../cluster/objects.ts';
+import { nameOf } from '../../../../src/review/cluster/objects.ts';
 import { asAppliedBy, isHelmHook, type HelmRelease } from './applied-by.ts';
 import type { PredictedRequest } from './canonical.ts';
 import { deletionRequest } from './deletion.ts';

@@ -2,7 +2,7 @@
 import { deletePolicyOf } from '../../../../src/change/index.ts';
 import { textAt } from '../../../../src/change/json.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
-import { nameOf } from '../cluster/objects.ts';
+import { nameOf } from '../../../../src/review/cluster/objects.ts';
 import type { PredictedRequest } from './canonical.ts';
 import { isTerminating } from './deletion.ts';
 import { helmConflicts } from './helm-server-side.ts';

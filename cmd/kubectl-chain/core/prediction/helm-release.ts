@@ -7,7 +7,7 @@ import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts'
 import type { Namespace } from '../../../../src/kube/objects.ts';
 import type { Json, JsonObject } from '../../../../src/types/json.ts';
 import type { KubeApi } from '../cluster/kube-api.ts';
-import { nameOf } from '../cluster/objects.ts';
+import { nameOf } from '../../../../src/review/cluster/objects.ts';
 import { asAppliedBy, isHelmHook, type HelmRelease } from './applied-by.ts';
 import type { PredictedRequest } from './canonical.ts';
 import { asWritten } from './custom-kinds.ts';
@@ -36,8 +36,8 @@ import {
   type ObjectWithLive,
 } from './predict-request.ts';
 import { withRecreations } from './recreation.ts';
-import { ifPermitted } from '../terminal/api-status.ts';
-import { printable } from '../terminal/printable.ts';
+import { ifPermitted } from '../../../../src/review/cluster/api-status.ts';
+import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 
 /** The objects of a release before an upgrade; null if the release does not exist, undefined if they are unknown. */

@@ -1,7 +1,7 @@
 /** The server-side apply of Helm 4 (pkg/kube/client.go): its migration from client-side apply, and its conflicts. */
 import { mapAt, textAt, withMember } from '../../../../src/change/json.ts';
 import type { Json, JsonObject } from '../../../../src/types/json.ts';
-import { failedWith } from '../terminal/api-status.ts';
+import { failedWith } from '../../../../src/review/cluster/api-status.ts';
 import type { PredictedRequest } from './canonical.ts';
 import { conflictsOf } from './conflicts.ts';
 import { isEntryOf, managedFieldsOf, withoutReleasedFields, withStringDataOf } from './field-ownership.ts';

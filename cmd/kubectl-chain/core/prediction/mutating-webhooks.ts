@@ -2,7 +2,7 @@ import { selectsLabels } from '../../../../src/change/index.ts';
 import { at, listAt, member, textAt } from '../../../../src/change/json.ts';
 import type { Json, JsonObject } from '../../../../src/types/json.ts';
 import type { KubeApi } from '../cluster/kube-api.ts';
-import { ifReadable } from '../terminal/api-status.ts';
+import { ifReadable } from '../../../../src/review/cluster/api-status.ts';
 import { withWarning, type PredictedRequest } from './canonical.ts';
 import { ANY_NAMESPACE } from './predict-request.ts';
 

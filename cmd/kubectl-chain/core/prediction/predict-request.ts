@@ -3,10 +3,10 @@ import { isList, isObject, newObject, textAt, without } from '../../../../src/ch
 import { pathOf } from '../../../../src/codec/object-path.ts';
 import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts';
 import type { Json, JsonObject } from '../../../../src/types/json.ts';
-import { mapConcurrently } from '../chain/concurrency.ts';
+import { mapConcurrently } from '../../../../src/review/chain/concurrency.ts';
 import type { KubeApi, ServedResource, UserInfo } from '../cluster/kube-api.ts';
-import { nameOf } from '../cluster/objects.ts';
-import { failedWith } from '../terminal/api-status.ts';
+import { nameOf } from '../../../../src/review/cluster/objects.ts';
+import { failedWith } from '../../../../src/review/cluster/api-status.ts';
 import { dryRunSubstitute, isMutatedByPlugins, type EarlierObject } from './admission-plugins.ts';
 import { withNullsInMetadata, withoutDefaultStatus } from './admitted-form.ts';
 import type { PredictedRequest } from './canonical.ts';

@@ -1,10 +1,10 @@
 import { at, jsonEqual, textAt } from '../../../../src/change/json.ts';
 import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
-import { nameOf, qualifiedResource } from '../cluster/objects.ts';
-import { resourceType, typesAndNames } from '../cluster/resource-types.ts';
-import { failedWith } from '../terminal/api-status.ts';
-import { usageError } from '../terminal/usage-error.ts';
+import { nameOf, qualifiedResource } from '../../../../src/review/cluster/objects.ts';
+import { resourceType, typesAndNames } from '../../../../src/review/cluster/resource-types.ts';
+import { failedWith } from '../../../../src/review/cluster/api-status.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 import { predictInBatches, type Predict } from './batches.ts';
 import { withWarning, type PredictedRequest } from './canonical.ts';
 import { claimGrowth, growsInPlace, isStatefulSet } from './claim-growth.ts';

@@ -5,7 +5,7 @@
 import { mapAt, textAt } from '../../../../src/change/json.ts';
 import { RBAC_GROUP } from '../../../../src/governance/rights.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
-import { nameOf } from '../cluster/objects.ts';
+import { nameOf } from '../../../../src/review/cluster/objects.ts';
 
 /** Kubernetes gives its rights to every user, so everybody may bind it. `kubectl auth whoami` needs them too. */
 export const ROLE_OF_EVERYBODY = { roleRef: { kind: 'ClusterRole', name: 'system:basic-user' } };

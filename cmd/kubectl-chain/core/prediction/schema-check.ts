@@ -6,9 +6,9 @@ import { randomBytes } from 'node:crypto';
 import { isList, isObject, member, without } from '../../../../src/change/json.ts';
 import { isChainError } from '../../../../src/errors/chain-error.ts';
 import type { Json, JsonObject } from '../../../../src/types/json.ts';
-import { mapConcurrently } from '../chain/concurrency.ts';
+import { mapConcurrently } from '../../../../src/review/chain/concurrency.ts';
 import type { KubeApi } from '../cluster/kube-api.ts';
-import { failedWith, invalidFieldsIn } from '../terminal/api-status.ts';
+import { failedWith, invalidFieldsIn } from '../../../../src/review/cluster/api-status.ts';
 import { withWarning, type PredictedRequest } from './canonical.ts';
 import { withDefaults, type ApplyMethod, type CustomKind } from './custom-kinds.ts';
 

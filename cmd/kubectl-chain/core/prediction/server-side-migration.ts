@@ -12,7 +12,7 @@ import { canonicalText, parseJson } from '../../../../src/codec/index.ts';
 import { pathOf } from '../../../../src/codec/object-path.ts';
 import type { Json, JsonObject } from '../../../../src/types/json.ts';
 import type { KubeApi } from '../cluster/kube-api.ts';
-import { failedWith, ifPermitted } from '../terminal/api-status.ts';
+import { failedWith, ifPermitted } from '../../../../src/review/cluster/api-status.ts';
 import { withWarning, type PredictedRequest } from './canonical.ts';
 import {
   clientSideEntries,

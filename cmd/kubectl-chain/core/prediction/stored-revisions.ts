@@ -7,9 +7,9 @@ import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts'
 import type { Json, JsonObject } from '../../../../src/types/json.ts';
 import { clusterOf, type Session } from '../chain/session.ts';
 import type { KubeApi } from '../cluster/kube-api.ts';
-import { nameOf } from '../cluster/objects.ts';
-import { isGate } from '../installed-gate/configurations.ts';
-import { ifPermitted } from '../terminal/api-status.ts';
+import { nameOf } from '../../../../src/review/cluster/objects.ts';
+import { isGate } from '../../../../src/review/cluster/configurations.ts';
+import { ifPermitted } from '../../../../src/review/cluster/api-status.ts';
 import type { HelmRelease } from './applied-by.ts';
 import { revisionIn, revisionSecrets, yamlStream } from './helm-release.ts';
 import { keyOf } from './hooks-and-removals.ts';

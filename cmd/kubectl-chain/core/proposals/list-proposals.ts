@@ -4,7 +4,7 @@ import { tolerantReader } from '../chain/tolerant-reader.ts';
 import { clusterNameOf, withReadSession, type Session } from '../chain/session.ts';
 import type { KeyOptions, ListOptions } from '../output/options.ts';
 import { isTable, printList, printOne } from '../output/print.ts';
-import { describeProposal } from './proposal-json.ts';
+import { describeProposal } from '../../../../src/review/proposal/proposal-json.ts';
 import { proposalViewFor } from './proposal-view.ts';
 import {
   awaitsVoteOf,
@@ -15,11 +15,11 @@ import {
   proposalNumber,
   terminalStates,
   type LoadedProposal,
-} from './proposal.ts';
-import { loadWithRights, withRights } from './rights/load.ts';
+} from '../../../../src/review/proposal/proposal.ts';
+import { loadWithRights, withRights } from '../../../../src/review/rights/load.ts';
 import { poll } from '../terminal/poll.ts';
 import type { Terminal } from '../terminal/terminal.ts';
-import { usageError } from '../terminal/usage-error.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 
 export interface ProposalsOptions extends ListOptions, KeyOptions {
   readonly state?: string;

@@ -4,8 +4,8 @@ import { isUnusedApproval } from '../../../../src/governance/transitions.ts';
 import { proposalKey } from '../../../../src/modules/proposals/state-keys.ts';
 import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import type { Identity } from '../chain/identity.ts';
-import { documentOf } from '../chain/state-documents.ts';
-import { proposalIds } from './proposal.ts';
+import { documentOf } from '../../../../src/review/chain/state-documents.ts';
+import { proposalIds } from '../../../../src/review/proposal/proposal.ts';
 
 /** Ended proposals only explain why there is no approval, so it does no harm to miss an older one. */
 const RECENT_MAX = 100;

@@ -1,8 +1,8 @@
 import { printPaged, type PagerOptions } from '../output/pager.ts';
 import { isTable, type OutputOptions } from '../output/print.ts';
 import type { Terminal } from '../terminal/terminal.ts';
-import { proposalMarkdown } from './markdown.ts';
-import type { ProposalJson } from './proposal-json.ts';
+import { proposalMarkdown } from '../../../../src/review/proposal/markdown.ts';
+import type { ProposalJson } from '../../../../src/review/proposal/proposal-json.ts';
 
 export interface ReviewOptions extends OutputOptions, PagerOptions {
   /** False with --no-diff. */

@@ -1,11 +1,11 @@
 import { configTitle } from '../../../../src/client/config-title.ts';
 import { personOf } from '../../../../src/governance/teams/roster.ts';
-import { ageOf, humanDuration } from '../output/age.ts';
+import { ageOf, humanDuration } from '../../../../src/text/durations.ts';
 import type { OutputOptions, View } from '../output/print.ts';
-import { printable } from '../terminal/printable.ts';
+import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
-import type { ProposalJson } from './proposal-json.ts';
-import { objectName } from './review/names.ts';
+import type { ProposalJson } from '../../../../src/review/proposal/proposal-json.ts';
+import { objectName } from '../../../../src/review/objects/names.ts';
 
 /** More do not fit into a cell. */
 const PEOPLE_MAX = 5;

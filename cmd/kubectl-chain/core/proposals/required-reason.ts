@@ -6,13 +6,13 @@ import { requirementsOf } from '../../../../src/governance/requirement.ts';
 import type { Requirement } from '../../../../src/modules/proposals/types.ts';
 import { REASON_MAX } from '../../../../src/schema/limits.ts';
 import type { Hash } from '../../../../src/types/brand.ts';
-import { policiesInForce } from '../chain/policies-in-force.ts';
+import { policiesInForce } from '../../../../src/review/chain/policies-in-force.ts';
 import type { Session } from '../chain/session.ts';
 import { signingKey } from '../chain/signing-key.ts';
 import type { SigningOptions } from '../output/options.ts';
-import { printable } from '../terminal/printable.ts';
+import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
-import { usageError } from '../terminal/usage-error.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 
 /** The reason of `--reason`, or the one that the author types instead. A dry run only warns. Throws GOVERNANCE_REASON_REQUIRED. */
 export async function matchingReason(

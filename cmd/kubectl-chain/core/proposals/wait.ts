@@ -5,12 +5,12 @@ import { tolerantReader } from '../chain/tolerant-reader.ts';
 import { durationOption, withSession } from '../chain/session.ts';
 import type { GlobalOptions } from '../output/options.ts';
 import { printOutcome } from '../output/outcome.ts';
-import { executionOf } from './proposal-json.ts';
-import { loadProposal, proposalNumber, terminalStates } from './proposal.ts';
+import { executionOf } from '../../../../src/review/proposal/proposal-json.ts';
+import { loadProposal, proposalNumber, terminalStates } from '../../../../src/review/proposal/proposal.ts';
 import { openingText, pendingOpeningMs } from './window.ts';
 import { poll } from '../terminal/poll.ts';
 import type { Terminal } from '../terminal/terminal.ts';
-import { usageError } from '../terminal/usage-error.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 
 export interface WaitOptions extends GlobalOptions {
   readonly for: string;

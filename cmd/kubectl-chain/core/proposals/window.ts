@@ -5,9 +5,9 @@ import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import type { Terms } from '../../../../src/types/grant.ts';
 import type { Session } from '../chain/session.ts';
 import type { KubeApi } from '../cluster/kube-api.ts';
-import { zonedTime } from '../output/zoned-time.ts';
+import { zonedTime } from '../../../../src/text/zoned-time.ts';
 import { pollUntil } from '../terminal/poll.ts';
-import { printable } from '../terminal/printable.ts';
+import { printable } from '../../../../src/text/printable.ts';
 
 /** A job that starts on time by its own clock waits this long for the chain. */
 const CLOCK_AHEAD_MAX_MS = 60_000;

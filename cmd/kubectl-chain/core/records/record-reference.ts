@@ -1,8 +1,8 @@
 import { recordOf, type VerifiedRecord } from '../../../../src/client/answer.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import type { Session } from '../chain/session.ts';
-import { usageError } from '../terminal/usage-error.ts';
-import type { RecordJson } from './record.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
+import type { RecordJson } from '../../../../src/review/records/record.ts';
 
 /** `17`, or `17.3`: one entry of a record of many. */
 export interface RecordReference {

@@ -1,4 +1,4 @@
-import { usageError } from './usage-error.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 
 /** A whole number from 1 to `max`; undefined without the flag. Throws CLI_USAGE. */
 export function countOption(flag: string, text: string | undefined, max: number): number | undefined {

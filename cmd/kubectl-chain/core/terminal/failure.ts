@@ -1,10 +1,10 @@
 import { visibleLines } from '../../../../src/codec/visible-text.ts';
 import { isChainError } from '../../../../src/errors/chain-error.ts';
-import { statusIn } from './api-status.ts';
+import { statusIn } from '../../../../src/review/cluster/api-status.ts';
 import { UsageProblem } from './arguments.ts';
 import { exitCode } from './exit-code.ts';
 import type { Terminal } from './terminal.ts';
-import { usageError } from './usage-error.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 
 const HOOK_DOWN =
   'The API server cannot reach any node that serves this webhook, so neither votes nor a ticket can admit a change. Start a node, or renew its certificate. `kubectl chain status` shows the cause, the fix, and who may change objects in the meantime.';

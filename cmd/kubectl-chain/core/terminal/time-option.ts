@@ -1,6 +1,6 @@
 import { parseTime, type TimeSpan } from '../../../../src/files/time.ts';
-import { printable } from './printable.ts';
-import { usageError } from './usage-error.ts';
+import { printable } from '../../../../src/text/printable.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 
 /** The value of a flag that takes a time. Throws CLI_USAGE. */
 export function timeOption(flag: string, text: string): TimeSpan {

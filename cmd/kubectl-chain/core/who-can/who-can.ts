@@ -1,25 +1,26 @@
-import { organisations } from '../chain/identity.ts';
-import { policiesInForce } from '../chain/policies-in-force.ts';
+import { organisations } from '../../../../src/review/chain/state-documents.ts';
+import { policiesInForce } from '../../../../src/review/chain/policies-in-force.ts';
 import { clusterOf, withClusterContext, withReadSession, type Session } from '../chain/session.ts';
-import { registeredClusters, userBindings } from '../chain/state-documents.ts';
-import { readStaff } from '../chain/staff.ts';
+import { registeredClusters, userBindings } from '../../../../src/review/chain/state-documents.ts';
+import { readStaff } from '../../../../src/review/chain/staff.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
-import { checkNamespace } from '../cluster/resource-types.ts';
-import { when } from '../config/change-review.ts';
-import { coveredNamespaces } from '../coverage/holes.ts';
-import { overlaps } from '../coverage/requests.ts';
+import { checkNamespace } from '../../../../src/review/cluster/resource-types.ts';
+import { when } from '../../../../src/review/configuration/change-review.ts';
+import { coveredNamespaces } from '../../../../src/review/coverage/holes.ts';
+import { overlaps } from '../../../../src/review/coverage/requests.ts';
 import type { ListOptions } from '../output/options.ts';
 import { isTable, printList, type View } from '../output/print.ts';
-import { didYouMean } from '../terminal/nearest.ts';
-import { printable } from '../terminal/printable.ts';
+import { didYouMean } from '../../../../src/text/nearest.ts';
+import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
-import { presentFacts } from './facts.ts';
-import { readApprovalRights } from './read-approvals.ts';
-import { grantedWays, rightRows, rightsTable } from './right-rows.ts';
-import { whoCanChange, type Answer } from './search.ts';
-import { SHARED_KEYS_UNSEEN, sharedVoterWarnings } from './shared-voters.ts';
-import { NEVER_SEEN, unreadLines } from './summary.ts';
-import { pipelineWarnings } from './with-pipeline.ts';
+import { presentFacts } from '../../../../src/review/who-can/facts.ts';
+import { readApprovalRights } from '../../../../src/review/who-can/read-approvals.ts';
+import { grantedWays, rightRows, rightsTable } from '../../../../src/review/who-can/right-rows.ts';
+import { whoCanChange, type Answer } from '../../../../src/review/who-can/search.ts';
+import { SHARED_KEYS_UNSEEN, sharedVoterWarnings } from '../../../../src/review/who-can/shared-voters.ts';
+import { NEVER_SEEN, unreadLines } from '../../../../src/review/who-can/summary.ts';
+import { pipelineWarnings } from '../../../../src/review/who-can/with-pipeline.ts';
+import { ownKeyIds } from '../chain/own-keys.ts';
 
 const view: View<Answer> = {
   kind: 'Way',
@@ -75,5 +76,5 @@ async function votersOf(session: Session): Promise<{ readonly orgs: number; read
   const orgs = await organisations(session);
   const clusters = orgs.length > 1 ? await registeredClusters(reader) : [];
   const bindings = await Promise.all(clusters.map((cluster) => userBindings(reader, cluster)));
-  return { orgs: orgs.length, shared: await sharedVoterWarnings(terminal, orgs, bindings.flat()) };
+  return { orgs: orgs.length, shared: await sharedVoterWarnings(() => ownKeyIds(terminal), orgs, bindings.flat()) };
 }

@@ -5,8 +5,8 @@ import type { JsonObject } from '../../../../src/types/json.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
 import type { HookGroup } from '../../configuration/committee/genesis-plan.ts';
 import { authoritiesOf } from '../gate/founded-gate.ts';
-import { hookName } from '../../core/installed-gate/configurations.ts';
-import { observerBinding, observerRole } from '../../core/installed-gate/observer-rbac.ts';
+import { hookName } from '../../../../src/review/cluster/configurations.ts';
+import { observerBinding, observerRole } from '../../../../src/review/cluster/observer-rbac.ts';
 import { applyAll } from '../../core/installed-gate/writes.ts';
 import {
   podWebhookPort,

@@ -12,12 +12,12 @@ import { configPolicyDefault, PARAMS_OF_NEW_CHAIN } from '../../../../src/operat
 import type { ClusterRecord, HookGroup, MemberRole } from '../../../../src/types/chain.ts';
 import { PLATFORMS } from '../../configuration/cluster-records/platforms.ts';
 import { hookGroups } from '../../configuration/committee/genesis-plan.ts';
-import { standardSpec } from '../../configuration/policies/standard-spec.ts';
-import { governsAll } from '../../configuration/policies/namespace-policy.ts';
-import { exemptIn, ruleSentences } from '../../configuration/policies/policy-words.ts';
-import { missingIn, when } from '../../core/config/change-review.ts';
-import { deployerNames } from '../../core/coverage/deployers.ts';
-import { hanging, labelled, type LabelledRow } from '../../core/output/prose.ts';
+import { standardSpec } from '../../../../src/review/configuration/policies/standard-spec.ts';
+import { governsAll } from '../../../../src/review/configuration/policies/namespace-policy.ts';
+import { exemptIn, ruleSentences } from '../../../../src/review/configuration/policies/policy-words.ts';
+import { missingIn, when } from '../../../../src/review/configuration/change-review.ts';
+import { deployerNames } from '../../../../src/review/coverage/deployers.ts';
+import { hanging, labelled, type LabelledRow } from '../../../../src/text/prose.ts';
 import type { Founder, Terms } from './exchange.ts';
 import { namespaceOf } from './layout.ts';
 import { weakeningsOf } from './weakenings.ts';

@@ -8,7 +8,7 @@ import { makeGenesis } from '../../../../src/operate/genesis-command.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
 import { kubeContext } from '../../core/cluster/kubeconfig.ts';
 import { authoritiesOf, foundedGate, hookFlags, rememberGate } from '../gate/founded-gate.ts';
-import { installedGates } from '../../core/installed-gate/configurations.ts';
+import { installedGates } from '../../../../src/review/cluster/configurations.ts';
 import { homeFolder, readHomeConfig, readIfExists, writePrivately } from '../../core/terminal/home.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { admitMembers } from './admit-members.ts';

@@ -8,16 +8,16 @@ import { choosePlatform } from '../../configuration/cluster-records/choose-platf
 import { KubeApi } from '../../core/cluster/kube-api.ts';
 import { blockedDrivers, describeDriver } from '../gate/driver-layer.ts';
 import { detectDrivers, type Driver } from '../gate/drivers.ts';
-import { when } from '../../core/config/change-review.ts';
-import { listOf } from '../../core/cluster/list-of.ts';
+import { when } from '../../../../src/review/configuration/change-review.ts';
+import { listOf } from '../../../../src/review/cluster/list-of.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
 import { genesisFile, homeFolder, readHomeConfig, readIfExists } from '../../core/terminal/home.ts';
-import { printable } from '../../core/terminal/printable.ts';
+import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { refuse } from './exchange.ts';
 import { namespaceOf } from './layout.ts';
 import { chooseRoles, clusterRbac } from '../../configuration/govern/choose-roles.ts';
-import { withRoles, type RoleOptions } from '../../configuration/cluster-records/roles.ts';
+import { withRoles, type RoleOptions } from '../../../../src/review/configuration/clusters/roles.ts';
 
 export interface GatePlanOptions extends SigningOptions, RoleOptions {
   readonly name: string;

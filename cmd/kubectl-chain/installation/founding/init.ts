@@ -15,7 +15,7 @@ import { refuseNetworkStorage } from '../node/storage-class.ts';
 import { confirm } from '../../core/terminal/confirm.ts';
 import { homeFolder, writePrivately } from '../../core/terminal/home.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 import { isOnHost, readInvitation, readRequest, refuse, type Invitation } from './exchange.ts';
 import { checkCluster, found, type FoundOptions } from './found.ts';
 import { joinedGenesis, planGate } from './gate-plan.ts';

@@ -1,14 +1,13 @@
 import { existsSync } from 'node:fs';
 import { joinerKey } from '../../../../src/modules/committee/state-keys.ts';
 import { LIVE_PROPOSALS_KEY } from '../../../../src/modules/proposals/state-keys.ts';
-import { validatorsNow } from '../../core/chain/committee-nodes.ts';
 import { acceptedFile } from '../../core/chain/node-descriptors.ts';
-import { refuseWithReplicas } from '../../core/chain/replicas.ts';
+import { refuseWithReplicas } from '../../../../src/review/chain/replicas.ts';
 import { withSession, type Session } from '../../core/chain/session.ts';
-import { documentOf } from '../../core/chain/state-documents.ts';
+import { documentOf } from '../../../../src/review/chain/state-documents.ts';
 import { proposeConfig } from '../../core/config/propose-config.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
-import { loadProposals } from '../../core/proposals/proposal.ts';
+import { loadProposals } from '../../../../src/review/proposal/proposal.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import {
   checkReachable,
@@ -41,7 +40,7 @@ export async function invite(terminal: Terminal, files: readonly string[], optio
   const fresh: Request[] = [];
   const { content, nodes } = await withSession(terminal, options, async (session) => {
     const invitation = acceptedInvitation(session);
-    const validators = await validatorsNow(session);
+    const validators = await session.validators();
     await refuseWithReplicas(session.reader, 'admit another company, because yours would hold most of the validators');
     for (const request of requests) {
       const { org, validator } = request.node;

@@ -7,9 +7,9 @@ import { ROLLBACK_NOTE } from '../node/gate-bypass.ts';
 import type { GlobalOptions } from '../../core/output/options.ts';
 import { confirm } from '../../core/terminal/confirm.ts';
 import { homeFolder, readHomeConfig, writePrivately } from '../../core/terminal/home.ts';
-import { printable } from '../../core/terminal/printable.ts';
+import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
-import { SHARED_KEYS_UNSEEN, sharedVoterWarnings } from '../../core/who-can/shared-voters.ts';
+import { SHARED_KEYS_UNSEEN, sharedVoterWarnings } from '../../../../src/review/who-can/shared-voters.ts';
 import {
   invitationText,
   isInsideCluster,
@@ -27,6 +27,7 @@ import { withoutOutput } from './prepare.ts';
 import { presentTerms } from './present-terms.ts';
 import { describeBriefly, describeInvitation } from './terms.ts';
 import { descriptorIn } from '../../../../src/client/config-title.ts';
+import { ownKeyIds } from '../../core/chain/own-keys.ts';
 
 export interface JoinOptions extends GlobalOptions {
   readonly image?: string;
@@ -66,7 +67,7 @@ async function warnOfSharedVoters(terminal: Terminal, { nodes, hash, genesis }: 
   const earlier = preparedNodes(homeFolder(terminal.env)).filter(({ joined }) => joined === hash);
   const all = [...earlier.flatMap(({ descriptor }) => descriptorIn(descriptor) ?? []), ...nodes];
   const orgs = new Map(all.map((node) => [node.org, { ...node, name: node.org }]));
-  const warnings = await sharedVoterWarnings(terminal, [...orgs.values()], genesis.bindings);
+  const warnings = await sharedVoterWarnings(() => ownKeyIds(terminal), [...orgs.values()], genesis.bindings);
   for (const warning of warnings) terminal.stderr(`warning: ${printable(warning)}\n`);
   if (warnings.length > 0) terminal.stderr(`note: this check cannot tell ${SHARED_KEYS_UNSEEN}\n`);
 }

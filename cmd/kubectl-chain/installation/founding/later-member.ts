@@ -7,9 +7,9 @@ import { currentUser } from '../../core/cluster/current-user.ts';
 import { checkedRoles, generateKey } from '../../keys/key-files.ts';
 import type { GlobalOptions, KeyOptions } from '../../core/output/options.ts';
 import { homeFolder, keysFolder } from '../../core/terminal/home.ts';
-import { printable } from '../../core/terminal/printable.ts';
+import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 import type { Invitation } from './exchange.ts';
 import { withoutOutput } from './prepare.ts';
 

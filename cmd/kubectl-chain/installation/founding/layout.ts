@@ -8,7 +8,7 @@ import { version } from '../../../../src/version.ts';
 import type { GlobalOptions } from '../../core/output/options.ts';
 import { readText } from '../../core/terminal/files.ts';
 import { readIfExists, writePrivately } from '../../core/terminal/home.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 
 export const clusterName = 'main';
 export const defaultImage = `kubectl-chain:${version}`;

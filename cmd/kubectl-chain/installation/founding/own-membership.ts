@@ -5,7 +5,7 @@ import { descriptorOf, keyNames } from '../../core/chain/signing-key.ts';
 import { currentUser } from '../../core/cluster/current-user.ts';
 import type { GlobalOptions } from '../../core/output/options.ts';
 import { homeFolder, keysFolder } from '../../core/terminal/home.ts';
-import { printable } from '../../core/terminal/printable.ts';
+import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import type { Invitation, Terms } from './exchange.ts';
 

@@ -5,13 +5,13 @@
 import { USER_MAX } from '../../../../src/schema/limits.ts';
 import type { ClusterId } from '../../../../src/types/brand.ts';
 import type { ClusterRecord, MemberRole, UserBinding } from '../../../../src/types/chain.ts';
-import { chosenRecoveryUsers } from '../../configuration/cluster-records/recovery-users.ts';
+import { chosenRecoveryUsers } from '../../../../src/review/configuration/clusters/recovery-users.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
-import { refuseWildcard, userNameWarning } from '../../core/cluster/user-names.ts';
-import { when } from '../../core/config/change-review.ts';
-import { printable } from '../../core/terminal/printable.ts';
+import { refuseWildcard, userNameWarning } from '../../../../src/review/cluster/user-names.ts';
+import { when } from '../../../../src/review/configuration/change-review.ts';
+import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 import { refuse, type Founder, type Terms } from './exchange.ts';
 import { joinedGenesis, type GateFields, type GatePlanOptions } from './gate-plan.ts';
 import { clusterName } from './layout.ts';

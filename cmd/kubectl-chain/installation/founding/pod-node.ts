@@ -4,7 +4,7 @@ import { replicaCount } from '../../../../src/governance/replicas.ts';
 import type { Pod } from '../../../../src/kube/objects.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
-import { nameOf } from '../../core/cluster/objects.ts';
+import { nameOf } from '../../../../src/review/cluster/objects.ts';
 import type { GlobalOptions } from '../../core/output/options.ts';
 import { applyNode } from '../node/apply.ts';
 import { changeNode } from '../node/change.ts';

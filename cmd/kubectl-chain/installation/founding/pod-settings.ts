@@ -1,9 +1,9 @@
 /** `--set` of `init` and `prepare`: settings that the pod needs from its first start, such as its placement. */
 import { KubeApi } from '../../core/cluster/kube-api.ts';
 import type { GlobalOptions } from '../../core/output/options.ts';
-import { ifPermitted } from '../../core/terminal/api-status.ts';
+import { ifPermitted } from '../../../../src/review/cluster/api-status.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 import { checkSettings } from '../node/preflight.ts';
 import { patchOf } from '../node/set.ts';
 import { DEFAULT_VALUES, valueAt, valuesWith } from '../node/values.ts';

@@ -2,13 +2,13 @@
 import { isDeepStrictEqual } from 'node:util';
 import { matchesAnyGlob } from '../../../../src/governance/pattern.ts';
 import { parsePolicySpec } from '../../../../src/governance/policy-parse.ts';
-import { when } from '../../core/config/change-review.ts';
-import { holeLines } from '../../core/coverage/hole-lines.ts';
-import { standardSpec } from '../../configuration/policies/standard-spec.ts';
-import { votesText } from '../../configuration/policies/required-votes.ts';
-import { freeWrites, governsAll } from '../../configuration/policies/namespace-policy.ts';
-import { policyWeakenings, selectorText } from '../../configuration/policies/policy-weakenings.ts';
-import { zoneNotes } from '../../configuration/policies/zone-notes.ts';
+import { when } from '../../../../src/review/configuration/change-review.ts';
+import { holeLines } from '../../../../src/review/coverage/hole-lines.ts';
+import { standardSpec } from '../../../../src/review/configuration/policies/standard-spec.ts';
+import { votesText } from '../../../../src/review/configuration/policies/required-votes.ts';
+import { freeWrites, governsAll } from '../../../../src/review/configuration/policies/namespace-policy.ts';
+import { policyWeakenings, selectorText } from '../../../../src/review/configuration/policies/policy-weakenings.ts';
+import { zoneNotes } from '../../../../src/review/configuration/policies/zone-notes.ts';
 import type { Terms } from './exchange.ts';
 
 type Named = Terms['policies'][number];

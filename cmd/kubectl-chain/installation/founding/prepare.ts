@@ -9,14 +9,14 @@ import type { OrgId } from '../../../../src/types/brand.ts';
 import type { Member } from '../../../../src/types/chain.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
 import { kubeContext } from '../../core/cluster/kubeconfig.ts';
-import { POWERS } from '../../configuration/committee/review-member.ts';
+import { POWERS } from '../../../../src/review/configuration/committee/review-member.ts';
 import { checkedRoles, generateKey } from '../../keys/key-files.ts';
 import { cometbftPortFrom, podWebhookPort } from '../node/objects/parts.ts';
 import { isOpenShift } from '../node/plan.ts';
 import type { GlobalOptions, KeyOptions } from '../../core/output/options.ts';
 import { homeFolder, keysFolder } from '../../core/terminal/home.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 import { refuse, requestText, type Founder } from './exchange.ts';
 import { hostRequest, prepareHost } from './host-node.ts';
 import {

@@ -5,11 +5,11 @@ import type { CustomResourceDefinition, Namespace, RoleBinding } from '../../../
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
-import { nameOf } from '../../core/cluster/objects.ts';
-import { itemsOf } from '../../core/installed-gate/configurations.ts';
+import { nameOf } from '../../../../src/review/cluster/objects.ts';
+import { itemsOf } from '../../../../src/review/cluster/configurations.ts';
 import { metadataMap } from '../../core/installed-gate/gate-update.ts';
 import { deleting, documents, type Write } from '../../core/installed-gate/writes.ts';
-import { observerAccess, observerRole, type AccessManifest } from '../../core/installed-gate/observer-rbac.ts';
+import { observerAccess, observerRole, type AccessManifest } from '../../../../src/review/cluster/observer-rbac.ts';
 
 const RBAC = `/apis/${RBAC_GROUP}/v1`;
 const CONTENT = [['kind'], ['rules'], ['roleRef'], ['subjects'], ['spec', 'versions']];

@@ -4,8 +4,8 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { stringify } from 'yaml';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { addressOf } from './gate-flags.ts';
-import { observersGroup } from '../../core/installed-gate/observer-rbac.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
+import { observersGroup } from '../../../../src/review/cluster/observer-rbac.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 
 /** Static webhooks cannot refer to a Service. */
 export function checkStatic(urls: ReadonlyMap<string, string>): void {

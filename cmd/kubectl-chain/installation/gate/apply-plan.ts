@@ -3,7 +3,7 @@ import { canaryNamespace, GUARD_NAME, guardManifests } from '../../../../src/cha
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import type { Session } from '../../core/chain/session.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
-import { isGate } from '../../core/installed-gate/configurations.ts';
+import { isGate } from '../../../../src/review/cluster/configurations.ts';
 import { gateWrite, hasSameEntries } from '../../core/installed-gate/gate-update.ts';
 import {
   applying,
@@ -14,8 +14,8 @@ import {
   writeOnceLifted,
   type Write,
 } from '../../core/installed-gate/writes.ts';
-import { failedWith } from '../../core/terminal/api-status.ts';
-import { printable } from '../../core/terminal/printable.ts';
+import { failedWith } from '../../../../src/review/cluster/api-status.ts';
+import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { accessChanges, roleIn, roleNamespaces, type AccessChange } from './access-changes.ts';
 import type { InstallPlan } from './install-plan.ts';

@@ -1,7 +1,7 @@
 /** `check` for a person: what needs action, then the checklist for production, and the rest in a few lines. */
 import { allOf, counted } from '../../../../src/codec/english.ts';
-import { when } from '../../core/config/change-review.ts';
-import { hanging, labelled, type LabelledRow } from '../../core/output/prose.ts';
+import { when } from '../../../../src/review/configuration/change-review.ts';
+import { hanging, labelled, type LabelledRow } from '../../../../src/text/prose.ts';
 import { needsAction, type CheckedItem } from '../production/checklist.ts';
 import { actionText, itemActions, itemSentences, PRODUCTION_PAGE, stateWords } from '../production/item-text.ts';
 import { isBroken, type LayerJson } from './layer.ts';

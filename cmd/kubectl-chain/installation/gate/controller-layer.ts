@@ -4,18 +4,18 @@ import { freesReports } from '../../../../src/governance/free-writes.ts';
 import { isEnforcedIn, matchesWholeNamespaces } from '../../../../src/governance/match.ts';
 import type { Selector } from '../../../../src/governance/policy.ts';
 import { isClosed, requiredScope } from '../../../../src/governance/zone.ts';
-import { when } from '../../core/config/change-review.ts';
-import { exemptUsersIn } from '../../core/coverage/deployers.ts';
-import type { NamedSpec } from '../../core/coverage/requests.ts';
-import { merged, writesText } from '../../core/coverage/selectors.ts';
+import { when } from '../../../../src/review/configuration/change-review.ts';
+import { exemptUsersIn } from '../../../../src/review/coverage/deployers.ts';
+import type { NamedSpec } from '../../../../src/review/coverage/requests.ts';
+import { merged, writesText } from '../../../../src/review/coverage/selectors.ts';
 import { candidatesIn } from '../../configuration/exemptions/candidates.ts';
 import { grantedRights, singleEntries } from '../../configuration/exemptions/copy-rbac.ts';
 import { copiesFor } from '../../configuration/exemptions/exemption.ts';
-import type { Survey } from '../../core/cluster/survey.ts';
+import type { Survey } from '../../../../src/review/cluster/survey.ts';
 import { installedZone } from '../../core/installed-gate/planned-zone.ts';
-import { predatesAddOns } from '../../configuration/policies/namespace-policy.ts';
-import { uncovered } from '../../configuration/policies/policy-weakenings.ts';
-import type { Facts } from '../../core/who-can/facts.ts';
+import { predatesAddOns } from '../../../../src/review/configuration/policies/namespace-policy.ts';
+import { uncovered } from '../../../../src/review/configuration/policies/policy-weakenings.ts';
+import type { Facts } from '../../../../src/review/who-can/facts.ts';
 import type { Layer } from './layer.ts';
 
 /** A policy that governs this namespace as a whole. */

@@ -3,8 +3,8 @@ import { policyMatches } from '../../../../src/governance/match.ts';
 import type { Policy } from '../../../../src/governance/policy.ts';
 import type { ClusterId } from '../../../../src/types/brand.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
-import { BUILT_IN_WORKLOADS, startingOperations } from '../../core/coverage/acts.ts';
-import { requestOf, type Rules } from '../../core/coverage/requests.ts';
+import { BUILT_IN_WORKLOADS, startingOperations } from '../../../../src/review/coverage/acts.ts';
+import { requestOf, type Rules } from '../../../../src/review/coverage/requests.ts';
 
 /** A way to write with a name of the control plane without impersonation. */
 export interface CredentialRoute {

@@ -4,7 +4,7 @@ import { isClosed, requiredScope } from '../../../../src/governance/zone.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import type { GateScope } from '../../../../src/types/zone.ts';
 import { detectDrivers, type Driver } from './drivers.ts';
-import type { List } from '../../core/cluster/list-of.ts';
+import type { List } from '../../../../src/review/cluster/list-of.ts';
 import type { Layer } from './layer.ts';
 
 /** So that the table fits a terminal. */

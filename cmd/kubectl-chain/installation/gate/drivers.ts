@@ -4,7 +4,7 @@
  */
 import { at, listAt, textAt } from '../../../../src/change/json.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
-import type { List } from '../../core/cluster/list-of.ts';
+import type { List } from '../../../../src/review/cluster/list-of.ts';
 
 interface DriverType {
   readonly role: 'network driver' | 'storage driver' | 'node provisioner';

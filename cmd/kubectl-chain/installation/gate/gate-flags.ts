@@ -4,7 +4,7 @@ import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import { caBundleOf } from '../../core/chain/session.ts';
 import type { GateSettings } from '../../core/installed-gate/settings.ts';
 import { isEndpoint } from '../../core/terminal/home.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 
 /** Choices of the person who installs the gate. */
 export interface GateOptions {

@@ -1,11 +1,11 @@
 import { staticGuardEntryName } from '../../../../src/change/index.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
-import { listOf } from '../../core/cluster/list-of.ts';
-import { ADMISSION } from '../../core/installed-gate/configurations.ts';
+import { listOf } from '../../../../src/review/cluster/list-of.ts';
+import { ADMISSION } from '../../../../src/review/cluster/configurations.ts';
 import { installedGuard } from '../../core/installed-gate/gate-update.ts';
 import { staticGuardRefusal } from '../../core/installed-gate/static-guard.ts';
-import { statusIn } from '../../core/terminal/api-status.ts';
+import { statusIn } from '../../../../src/review/cluster/api-status.ts';
 import type { Layer } from './layer.ts';
 
 /** The protection of the webhooks against removal. */

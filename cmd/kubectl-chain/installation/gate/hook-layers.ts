@@ -19,9 +19,9 @@ import type { ExpectedHooks } from '../../../../src/modules/findings/types.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import type { GateScopes } from '../../../../src/types/zone.ts';
-import { describeWrites } from '../../configuration/cluster-records/operator-exemptions.ts';
-import type { List } from '../../core/cluster/list-of.ts';
-import { CONFIGURATIONS, entriesOf } from '../../core/installed-gate/configurations.ts';
+import { describeWrites } from '../../../../src/review/configuration/clusters/operator-exemptions.ts';
+import type { List } from '../../../../src/review/cluster/list-of.ts';
+import { CONFIGURATIONS, entriesOf } from '../../../../src/review/cluster/configurations.ts';
 import type { Layer } from './layer.ts';
 
 /** Shorter parts of a path can be guessed. */

@@ -9,15 +9,15 @@ import type { Zone } from '../../../../src/types/zone.ts';
 import { clusterOf, durationOption, type Session } from '../../core/chain/session.ts';
 import { choosePlatform, type ChosenPlatform } from '../../configuration/cluster-records/choose-platform.ts';
 import { PLATFORMS } from '../../configuration/cluster-records/platforms.ts';
-import { readDocument } from '../../core/chain/state-documents.ts';
+import { readDocument } from '../../../../src/review/chain/state-documents.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
-import { nameOf } from '../../core/cluster/objects.ts';
+import { nameOf } from '../../../../src/review/cluster/objects.ts';
 import {
   chooseGate,
   CONFIGURATION_TYPE,
   DEFAULT_GATE_NAME,
   webhookConfigurations,
-} from '../../core/installed-gate/configurations.ts';
+} from '../../../../src/review/cluster/configurations.ts';
 import { installedGuard, metadataMap } from '../../core/installed-gate/gate-update.ts';
 import { expectedHooks, installedZone, plannedZone } from '../../core/installed-gate/planned-zone.ts';
 import { confirmedSettings, gateEntries, NODE_AGENTS_ANNOTATION } from '../../core/installed-gate/settings.ts';
@@ -29,7 +29,7 @@ import { settingsOf, type GateOptions } from './gate-flags.ts';
 import { installedMirrors, mirrorManifests } from './mirror-manifests.ts';
 import { planSecret, type SecretPlan } from './secret-plan.ts';
 import { PROBE_TIMEOUT_MS, type ProbePlan } from '../../core/installed-gate/probe.ts';
-import { observerAccess } from '../../core/installed-gate/observer-rbac.ts';
+import { observerAccess } from '../../../../src/review/cluster/observer-rbac.ts';
 
 export interface InstallOptions extends GlobalOptions, GateOptions {
   readonly name?: string;

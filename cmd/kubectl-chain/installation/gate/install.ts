@@ -2,8 +2,8 @@ import { guardManifests, staticGuardManifest } from '../../../../src/change/inde
 import { withSession, withUnconfirmedSession, type Session } from '../../core/chain/session.ts';
 import { describePlatform } from '../../configuration/cluster-records/choose-platform.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
-import { asList } from '../../core/cluster/objects.ts';
-import { installedGates } from '../../core/installed-gate/configurations.ts';
+import { asList } from '../../../../src/review/cluster/objects.ts';
+import { installedGates } from '../../../../src/review/cluster/configurations.ts';
 import { announced, retryOnConflict } from '../../core/installed-gate/gate-update.ts';
 import { replacesKey, untilRefused } from '../../core/installed-gate/path-keys.ts';
 import { expectedHooks } from '../../core/installed-gate/planned-zone.ts';

@@ -3,19 +3,19 @@ import { at } from '../../../../src/change/json.ts';
 import type { Policy } from '../../../../src/governance/policy.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import type { Session } from '../../core/chain/session.ts';
-import { readStaff } from '../../core/chain/staff.ts';
+import { readStaff } from '../../../../src/review/chain/staff.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
-import { when } from '../../core/config/change-review.ts';
-import { BEYOND_POLICIES, holeLines, isEvictionFree } from '../../core/coverage/hole-lines.ts';
-import { coveredNamespaces, isCircumvented } from '../../core/coverage/holes.ts';
+import { when } from '../../../../src/review/configuration/change-review.ts';
+import { BEYOND_POLICIES, holeLines, isEvictionFree } from '../../../../src/review/coverage/hole-lines.ts';
+import { coveredNamespaces, isCircumvented } from '../../../../src/review/coverage/holes.ts';
 import { listedIn, workloadsIn } from '../../core/coverage/listing.ts';
-import type { Rules } from '../../core/coverage/requests.ts';
+import type { Rules } from '../../../../src/review/coverage/requests.ts';
 import { waysIn } from '../../core/coverage/ways-in.ts';
 import { openToEditors } from '../../configuration/policies/open-to-editors.ts';
 import { checkNames } from '../../configuration/policies/served-resources.ts';
-import { nameOf, namespaceOf } from '../../core/cluster/objects.ts';
+import { nameOf, namespaceOf } from '../../../../src/review/cluster/objects.ts';
 import { selects } from '../../core/prediction/mutating-webhooks.ts';
-import { pipelineWarnings, WITH_PIPELINE } from '../../core/who-can/with-pipeline.ts';
+import { pipelineWarnings, WITH_PIPELINE } from '../../../../src/review/who-can/with-pipeline.ts';
 import type { Layer } from './layer.ts';
 
 /** Whether the policies protect what they seem to protect. */

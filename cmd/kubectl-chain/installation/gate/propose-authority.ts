@@ -4,13 +4,13 @@ import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { expectedHooksKey } from '../../../../src/modules/findings/state-keys.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { caBundleOf, clusterOf } from '../../core/chain/session.ts';
-import { documentOf } from '../../core/chain/state-documents.ts';
-import { versionOf } from '../../core/config/comparison.ts';
+import { documentOf } from '../../../../src/review/chain/state-documents.ts';
+import { versionOf } from '../../../../src/review/configuration/comparison.ts';
 import { proposeConfig, requireVersion } from '../../core/config/propose-config.ts';
 import { addressOf, hookUrls, recordUrl } from './gate-flags.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 
 const { sha256 } = nativeBackend;
 

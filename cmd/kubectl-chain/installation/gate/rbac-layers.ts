@@ -2,12 +2,12 @@ import { EXCLUSIONS } from '../../../../src/change/index.ts';
 import { matchesAnyGlob } from '../../../../src/governance/pattern.ts';
 import type { Policy } from '../../../../src/governance/policy.ts';
 import type { ClusterId } from '../../../../src/types/brand.ts';
-import { qualifiedResource } from '../../core/cluster/objects.ts';
-import { MASTERS, VERBS, type Permission, type Rbac, type Subject } from '../../core/cluster/rbac.ts';
-import { permissionFor } from '../../core/who-can/abilities.ts';
-import type { Facts } from '../../core/who-can/facts.ts';
-import { impersonators, userImpersonators } from '../../core/who-can/impersonation.ts';
-import { NEVER_SEEN, summaryLines } from '../../core/who-can/summary.ts';
+import { qualifiedResource } from '../../../../src/review/cluster/objects.ts';
+import { MASTERS, VERBS, type Permission, type Rbac, type Subject } from '../../../../src/review/cluster/rbac.ts';
+import { permissionFor } from '../../../../src/review/who-can/abilities.ts';
+import type { Facts } from '../../../../src/review/who-can/facts.ts';
+import { impersonators, userImpersonators } from '../../../../src/review/who-can/impersonation.ts';
+import { NEVER_SEEN, summaryLines } from '../../../../src/review/who-can/summary.ts';
 import { CREDENTIAL_ROUTES, routesWithoutVotes, type CredentialRoute } from './credential-routes.ts';
 import type { Layer } from './layer.ts';
 

@@ -18,7 +18,7 @@ import {
 } from '../../core/installed-gate/path-keys.ts';
 import { gateEntries, type GateSettings } from '../../core/installed-gate/settings.ts';
 import { hasStaticGuard } from '../../core/installed-gate/static-guard.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 
 interface Situation {
   readonly record: ClusterRecord;

@@ -1,7 +1,7 @@
 import { coversCreation, mutatorsOf, TEMPLATED } from '../../../../src/change/index.ts';
 import { listMutatorObjects } from '../../core/cluster/mutators.ts';
-import type { List } from '../../core/cluster/list-of.ts';
-import { qualifiedResource } from '../../core/cluster/objects.ts';
+import type { List } from '../../../../src/review/cluster/list-of.ts';
+import { qualifiedResource } from '../../../../src/review/cluster/objects.ts';
 import type { Layer } from './layer.ts';
 import type { MutatorReports } from './mutator-reports.ts';
 

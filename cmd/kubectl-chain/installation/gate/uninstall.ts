@@ -2,8 +2,8 @@ import { anyOf } from '../../../../src/codec/english.ts';
 import { canaryNamespace, GUARD_NAME, hookEntryName } from '../../../../src/change/index.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
-import { nameOf } from '../../core/cluster/objects.ts';
-import { installedGates, isGate, webhookConfigurations } from '../../core/installed-gate/configurations.ts';
+import { nameOf } from '../../../../src/review/cluster/objects.ts';
+import { installedGates, isGate, webhookConfigurations } from '../../../../src/review/cluster/configurations.ts';
 import { deleting, write, writeOnceLifted, type Write } from '../../core/installed-gate/writes.ts';
 import type { GlobalOptions } from '../../core/output/options.ts';
 import { printOutcome } from '../../core/output/outcome.ts';
@@ -11,8 +11,8 @@ import { confirm } from '../../core/terminal/confirm.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { roleIn, roleNamespaces } from './access-changes.ts';
 import { installedMirrors } from './mirror-manifests.ts';
-import { observerRole } from '../../core/installed-gate/observer-rbac.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
+import { observerRole } from '../../../../src/review/cluster/observer-rbac.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 import { leftProbes } from '../../core/installed-gate/probe.ts';
 
 interface UninstallOptions extends GlobalOptions {

@@ -1,6 +1,6 @@
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
-import { missingScopeLine, type ProvenScopes } from '../../core/chain/gate-scopes.ts';
-import { recoverySetText } from '../../configuration/policies/zone-notes.ts';
+import { missingScopeLine, type ProvenScopes } from '../../../../src/review/chain/gate-scopes.ts';
+import { recoverySetText } from '../../../../src/review/configuration/policies/zone-notes.ts';
 import type { Layer } from './layer.ts';
 
 /** Whether the installed gate fails closed where the committee has voted for it. No layer if it does so everywhere. */

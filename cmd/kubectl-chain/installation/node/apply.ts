@@ -1,7 +1,7 @@
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
-import { failedWith } from '../../core/terminal/api-status.ts';
+import { failedWith } from '../../../../src/review/cluster/api-status.ts';
 import { pollUntil } from '../../core/terminal/poll.ts';
-import { printable } from '../../core/terminal/printable.ts';
+import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { getObjects } from './installed.ts';
 import { omit } from './merge.ts';

@@ -2,8 +2,8 @@
 import { quantityThousandths } from '../../../../src/codec/quantity.ts';
 import type { PersistentVolumeClaim } from '../../../../src/kube/objects.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
-import { failedWith } from '../../core/terminal/api-status.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
+import { failedWith } from '../../../../src/review/cluster/api-status.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 import { getObjects } from './installed.ts';
 import { podName, replicaNumbers } from './objects/replicas.ts';
 import type { NodeSpec } from './values.ts';

@@ -5,13 +5,13 @@ import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts'
 import type { NodeDescriptor } from '../../../../src/ledger/descriptor.ts';
 import type { Hash } from '../../../../src/types/brand.ts';
 import { userMappings } from '../../configuration/committee/user-mappings.ts';
-import { organisations } from '../../core/chain/identity.ts';
+import { organisations } from '../../../../src/review/chain/state-documents.ts';
 import { CLIENT_ROLE, clientBinding } from '../../core/cluster/client-access.ts';
 import { flagsOf, KubeApi } from '../../core/cluster/kube-api.ts';
 import { kubeContext } from '../../core/cluster/kubeconfig.ts';
 import { applying, write } from '../../core/installed-gate/writes.ts';
 import type { KubectlOptions } from '../../core/output/options.ts';
-import { printable } from '../../core/terminal/printable.ts';
+import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 
 const REQUEST_TIMEOUT_MS = 15_000;

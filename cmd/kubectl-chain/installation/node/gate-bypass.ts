@@ -10,11 +10,11 @@ import {
   entriesOf,
   isGate,
   webhookConfigurations,
-} from '../../core/installed-gate/configurations.ts';
+} from '../../../../src/review/cluster/configurations.ts';
 import { announced } from '../../core/installed-gate/gate-update.ts';
-import { failedWith } from '../../core/terminal/api-status.ts';
+import { failedWith } from '../../../../src/review/cluster/api-status.ts';
 import { pollUntil } from '../../core/terminal/poll.ts';
-import { printable } from '../../core/terminal/printable.ts';
+import { printable } from '../../../../src/text/printable.ts';
 import { uninterrupted } from '../../core/terminal/signals.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { refuse } from './refuse.ts';

@@ -2,7 +2,7 @@
 import { utf8Decode } from '../../../../src/codec/index.ts';
 import type { ConfigMap, Service, StatefulSet } from '../../../../src/kube/objects.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
-import { failedWith } from '../../core/terminal/api-status.ts';
+import { failedWith } from '../../../../src/review/cluster/api-status.ts';
 import { documentIn, liveValues } from './live-values.ts';
 import { MANAGER_LABEL, type KubeObject } from './objects/parts.ts';
 import { refuse } from './refuse.ts';

@@ -2,8 +2,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import { listAt, textAt } from '../../../../src/change/json.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
-import { asList } from '../../core/cluster/objects.ts';
-import { ifPermitted } from '../../core/terminal/api-status.ts';
+import { asList } from '../../../../src/review/cluster/objects.ts';
+import { ifPermitted } from '../../../../src/review/cluster/api-status.ts';
 import { CLEAR_UPLOAD, uploadsInClearUnasked } from '../production/clear-upload.ts';
 import { getObjects, installedNodes, NODE_SELECTOR, type InstalledNode } from './installed.ts';
 import { mergePatch, mergeThreeWay, omit } from './merge.ts';

@@ -5,7 +5,7 @@
 import type { Pod } from '../../../../src/kube/objects.ts';
 import { isChainError } from '../../../../src/errors/chain-error.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
-import { failedWith } from '../../core/terminal/api-status.ts';
+import { failedWith } from '../../../../src/review/cluster/api-status.ts';
 import { pollUntil } from '../../core/terminal/poll.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import type { KubeObject } from './objects/parts.ts';

@@ -6,7 +6,7 @@ import { KubeApi } from '../../core/cluster/kube-api.ts';
 import type { GlobalOptions } from '../../core/output/options.ts';
 import { documentsOf, readInput } from '../../core/terminal/files.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 import { refuseDuringRestore } from './backup/restore-mark.ts';
 import { changeNode, type ChangeOptions } from './change.ts';
 import { bytesIn, checkSizeFlag } from './claim.ts';

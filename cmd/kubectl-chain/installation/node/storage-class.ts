@@ -1,8 +1,8 @@
 import { textAt } from '../../../../src/change/json.ts';
 import type { Json } from '../../../../src/types/json.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
-import { nameOf } from '../../core/cluster/objects.ts';
-import { ifPermitted } from '../../core/terminal/api-status.ts';
+import { nameOf } from '../../../../src/review/cluster/objects.ts';
+import { ifPermitted } from '../../../../src/review/cluster/api-status.ts';
 import { refuse } from './refuse.ts';
 
 export const STORAGE_CLASSES = '/apis/storage.k8s.io/v1/storageclasses';

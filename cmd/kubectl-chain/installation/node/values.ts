@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import { replicaCountProblem } from '../../../../src/governance/replicas.ts';
 import { version } from '../../../../src/version.ts';
-import { didYouMean } from '../../core/terminal/nearest.ts';
+import { didYouMean } from '../../../../src/text/nearest.ts';
 import { CHART } from './chart-files.ts';
 import { isMap, mergePatch, type Fields } from './merge.ts';
 import { refuse } from './refuse.ts';

@@ -3,8 +3,8 @@ import { listAt, textAt } from '../../../../src/change/json.ts';
 import type { CronJob, Job, Pod } from '../../../../src/kube/objects.ts';
 import type { Json } from '../../../../src/types/json.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
-import { humanDuration } from '../../core/output/age.ts';
-import { ifReadable } from '../../core/terminal/api-status.ts';
+import { humanDuration } from '../../../../src/text/durations.ts';
+import { ifReadable } from '../../../../src/review/cluster/api-status.ts';
 import { NODE_SET } from './item.ts';
 import { rcloneErrorIn } from './rclone-error.ts';
 

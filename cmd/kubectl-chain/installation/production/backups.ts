@@ -2,8 +2,8 @@
 import { at, textAt } from '../../../../src/change/json.ts';
 import { parseDuration, UNIT_MS } from '../../../../src/files/duration.ts';
 import type { CronJob, Job } from '../../../../src/kube/objects.ts';
-import { humanDuration } from '../../core/output/age.ts';
-import { ifReadable } from '../../core/terminal/api-status.ts';
+import { humanDuration } from '../../../../src/text/durations.ts';
+import { ifReadable } from '../../../../src/review/cluster/api-status.ts';
 import {
   cronJobPath,
   cronJobProblem,

@@ -1,8 +1,8 @@
 /** The items of the checklist for people, and for scripts. */
 import { timeOf } from '../../../../src/client/time-text.ts';
-import { humanDuration } from '../../core/output/age.ts';
-import { hanging } from '../../core/output/prose.ts';
-import { printable } from '../../core/terminal/printable.ts';
+import { humanDuration } from '../../../../src/text/durations.ts';
+import { hanging } from '../../../../src/text/prose.ts';
+import { printable } from '../../../../src/text/printable.ts';
 import { needsAction, type CheckedItem } from './checklist.ts';
 import type { Item } from './item.ts';
 

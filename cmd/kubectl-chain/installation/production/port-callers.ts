@@ -4,8 +4,8 @@ import { stringify } from 'yaml';
 import { at, listAt, textAt } from '../../../../src/change/json.ts';
 import type { Json, JsonObject } from '../../../../src/types/json.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
-import { listOf } from '../../core/cluster/list-of.ts';
-import { ifReadable } from '../../core/terminal/api-status.ts';
+import { listOf } from '../../../../src/review/cluster/list-of.ts';
+import { ifReadable } from '../../../../src/review/cluster/api-status.ts';
 import { NODE_SET } from './item.ts';
 
 /** Where platforms run the agents through which their API servers call, such as those of Konnectivity. */

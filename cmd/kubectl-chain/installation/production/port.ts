@@ -1,8 +1,8 @@
 import { allOf } from '../../../../src/codec/english.ts';
 import { at } from '../../../../src/change/json.ts';
 import { companyStatuses, everyStatus } from '../../core/chain/replica-statuses.ts';
-import { listOf } from '../../core/cluster/list-of.ts';
-import { portRulesOf, type PortRules } from '../../core/who-can/webhook-port.ts';
+import { listOf } from '../../../../src/review/cluster/list-of.ts';
+import { portRulesOf, type PortRules } from '../../../../src/review/who-can/webhook-port.ts';
 import type { Item, ItemContext, TrialResult } from './item.ts';
 import { leftOut, OPEN_PORT, readCallers, restrictCommand, type Caller } from './port-callers.ts';
 

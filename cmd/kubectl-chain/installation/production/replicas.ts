@@ -2,8 +2,8 @@ import { counted } from '../../../../src/codec/english.ts';
 import { at, listAt, textAt } from '../../../../src/change/json.ts';
 import { faultyMax } from '../../../../src/math/quorum.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
-import { listOf } from '../../core/cluster/list-of.ts';
-import { nameOf } from '../../core/cluster/objects.ts';
+import { listOf } from '../../../../src/review/cluster/list-of.ts';
+import { nameOf } from '../../../../src/review/cluster/objects.ts';
 import type { Item, ItemContext } from './item.ts';
 
 const isReady = (podOrNode: JsonObject): boolean =>

@@ -5,7 +5,7 @@ import { at, textAt } from '../../../../src/change/json.ts';
 import { canonicalText } from '../../../../src/codec/index.ts';
 import type { Json, JsonObject } from '../../../../src/types/json.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
-import { ifReadable } from '../../core/terminal/api-status.ts';
+import { ifReadable } from '../../../../src/review/cluster/api-status.ts';
 import type { ItemContext, ItemName, TrialResult } from './item.ts';
 
 /** A change of one of these settings makes the item's last trial worthless, and starts a new one. */

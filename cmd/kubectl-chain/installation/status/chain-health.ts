@@ -1,12 +1,12 @@
 import { replicaNumber } from '../../../../src/governance/replicas.ts';
 import { quorumOf } from '../../../../src/math/quorum.ts';
-import { appVersionInForce } from '../../core/chain/app-version.ts';
-import { nodeStatuses, validatorsNow } from '../../core/chain/committee-nodes.ts';
-import { conditionWarnings } from '../../core/chain/condition-warnings.ts';
-import { policiesInForce } from '../../core/chain/policies-in-force.ts';
+import { appVersionInForce } from '../../../../src/review/chain/app-version.ts';
+import { nodeStatuses } from '../../core/chain/committee-nodes.ts';
+import { conditionWarnings } from '../../../../src/review/chain/condition-warnings.ts';
+import { policiesInForce } from '../../../../src/review/chain/policies-in-force.ts';
 import { everyStatus } from '../../core/chain/replica-statuses.ts';
 import type { Session } from '../../core/chain/session.ts';
-import { engineJson, engineWarnings, readEngine } from '../../optional/engine/engine-state.ts';
+import { engineJson, engineWarnings, readEngine } from '../../../../src/review/configuration/others/engine-state.ts';
 import { clusterReports, notAppliedLines } from '../gate/observer-reports.ts';
 import { committeeHealth } from './committee-health.ts';
 import { memoryHealth } from './memory-health.ts';
@@ -27,7 +27,7 @@ export async function checkHealth(
   const { reader, chain } = session;
   const answers = await nodeStatuses(session, { passesBarrier: true });
   // If no node answers, this throws the reader's error, which has its own exit code.
-  const validators = await validatorsNow(session);
+  const validators = await session.validators();
   const { genesis } = await reader.genesis();
   const quorum = quorumOf(validators.length);
   const base = { chain: chain.name, genesisHash: chain.genesisHash, validators: validators.length, quorum };

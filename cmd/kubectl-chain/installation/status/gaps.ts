@@ -7,7 +7,7 @@ import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import { loggedTimelines } from '../../core/chain/canary-timelines.ts';
 import type { Session } from '../../core/chain/session.ts';
 import type { ClusterReport } from '../gate/observer-reports.ts';
-import { humanDuration } from '../../core/output/age.ts';
+import { humanDuration } from '../../../../src/text/durations.ts';
 import type { InstalledGate } from './way-out.ts';
 
 /** Of each cluster. `report` has all. */

@@ -3,7 +3,7 @@ import type { PersistentVolumeClaim, Pod, StatefulSet } from '../../../../src/ku
 import { quorumOf } from '../../../../src/math/quorum.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
 import { REPLICAS_ANNOTATION } from '../../core/cluster/replica-pods.ts';
-import { ifReadable } from '../../core/terminal/api-status.ts';
+import { ifReadable } from '../../../../src/review/cluster/api-status.ts';
 import { outageCause, RESTORE_FROM_SURVIVOR, withoutQuorum, type NodeFacts, type OutageCause } from './outage-cause.ts';
 
 interface Named {

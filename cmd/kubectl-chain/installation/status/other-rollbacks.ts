@@ -6,7 +6,7 @@ import type { Policy } from '../../../../src/governance/policy.ts';
 import { otherRollbackText, rollbackKey } from '../../../../src/modules/admission/other-company-text.ts';
 import { tookEffect, type ListedRollback } from '../../../../src/modules/admission/other-company.ts';
 import type { OtherCompany } from '../../../../src/types/grant.ts';
-import { policiesInForce } from '../../core/chain/policies-in-force.ts';
+import { policiesInForce } from '../../../../src/review/chain/policies-in-force.ts';
 import type { Session } from '../../core/chain/session.ts';
 
 const SHOWN_MS = 7 * UNIT_MS.d;

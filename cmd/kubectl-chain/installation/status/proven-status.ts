@@ -18,16 +18,16 @@ import { STORE_ANCHOR_KEY, STORE_KEY } from '../../../../src/modules/store/state
 import { TASKS_KEY } from '../../../../src/modules/tasks/state-keys.ts';
 import type { Validator } from '../../../../src/types/chain.ts';
 import type { Session } from '../../core/chain/session.ts';
-import { documentOf } from '../../core/chain/state-documents.ts';
+import { documentOf } from '../../../../src/review/chain/state-documents.ts';
 import {
   brokenTicketLines,
   emergencies,
   ratificationLines,
   type EmergenciesJson,
 } from '../../emergency/emergencies.ts';
-import { describeFinding, findingLine, openFindings } from '../../audit/findings/findings.ts';
+import { describeFinding, findingLine, openFindings } from '../../../../src/review/ratification/findings.ts';
 import type { ClusterReport } from '../gate/observer-reports.ts';
-import { loadProposals } from '../../core/proposals/proposal.ts';
+import { loadProposals } from '../../../../src/review/proposal/proposal.ts';
 import { releasesNow } from '../../optional/releases/releases.ts';
 import { RECENT_PROPOSALS, votingTimes, votingWarnings, type VotingJson } from './voting-times.ts';
 import { tasksIn, taskWarnings } from '../../optional/tasks/tasks.ts';

@@ -7,9 +7,9 @@ import type { Person } from '../../../../src/governance/author.ts';
 import type { SelfSubjectAccessReview } from '../../../../src/kube/objects.ts';
 import { proposersIn, signersWith, whomToAsk } from '../../core/chain/who-may.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
-import { asList } from '../../core/cluster/objects.ts';
-import { awaitsVoteOf } from '../../core/proposals/proposal.ts';
-import { orUndefined } from '../../core/terminal/or-undefined.ts';
+import { asList } from '../../../../src/review/cluster/objects.ts';
+import { awaitsVoteOf } from '../../../../src/review/proposal/proposal.ts';
+import { orUndefined } from '../../../../src/errors/or-undefined.ts';
 import type { Governance } from './governance.ts';
 
 type Right = NonNullable<SelfSubjectAccessReview['spec']['resourceAttributes']>;

@@ -4,7 +4,7 @@ import { REPLICAS_KEY } from '../../../../src/modules/committee/state-keys.ts';
 import type { Validator } from '../../../../src/types/chain.ts';
 import type { CompanyAnswer } from '../../core/chain/replica-statuses.ts';
 import type { Session } from '../../core/chain/session.ts';
-import { readDocument } from '../../core/chain/state-documents.ts';
+import { readDocument } from '../../../../src/review/chain/state-documents.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
 import { replicaPods } from './node-pods.ts';
 import type { ReplicaFacts } from './replica-health.ts';

@@ -5,7 +5,7 @@ import { replicaId, replicaNumber } from '../../../../src/governance/replicas.ts
 import { quorumOf } from '../../../../src/math/quorum.ts';
 import type { Validator } from '../../../../src/types/chain.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
-import { when } from '../../core/config/change-review.ts';
+import { when } from '../../../../src/review/configuration/change-review.ts';
 import type { View } from '../../core/output/print.ts';
 import { stateText } from '../gate/observer-reports.ts';
 import { nodeJson, type NodeJson } from './node-json.ts';

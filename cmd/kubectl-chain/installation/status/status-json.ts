@@ -1,8 +1,8 @@
 import type { SpoolTotals } from '../../../../src/modules/admission/types.ts';
 import type { FailClosed } from '../../../../src/types/chain.ts';
 import type { EmergenciesJson } from '../../emergency/emergencies.ts';
-import type { EngineJson } from '../../optional/engine/engine-state.ts';
-import type { FindingJson } from '../../audit/findings/findings.ts';
+import type { EngineJson } from '../../../../src/review/configuration/others/engine-state.ts';
+import type { FindingJson } from '../../../../src/review/ratification/findings.ts';
 import type { ReleaseJson } from '../../optional/releases/releases.ts';
 import type { UnaskedJson } from './committee-health.ts';
 import type { GapJson } from './gaps.ts';

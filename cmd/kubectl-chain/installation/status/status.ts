@@ -4,7 +4,7 @@ import { isUnavailable } from '../../core/chain/tolerant-reader.ts';
 import { isSameAddress } from '../../core/chain/published-nodes.ts';
 import { durationOption, openSession, type Session } from '../../core/chain/session.ts';
 import { emergencyLines, plannedBrakeLines, ticketLines } from '../../emergency/emergencies.ts';
-import { humanDuration } from '../../core/output/age.ts';
+import { humanDuration } from '../../../../src/text/durations.ts';
 import type { ListOptions } from '../../core/output/options.ts';
 import { isTable, printList, printOne, type Column, type View } from '../../core/output/print.ts';
 import { releaseView } from '../../optional/releases/releases.ts';
@@ -24,11 +24,11 @@ import { votingView } from './voting-times.ts';
 import { knownGate, knownNodes, kubeOf, soleNodeDown, STORE_WAY_OUT, wayOut, whileNoQuorum } from './way-out.ts';
 import { exitCode } from '../../core/terminal/exit-code.ts';
 import { lastVerifiedFile } from '../../core/terminal/home.ts';
-import { orUndefined } from '../../core/terminal/or-undefined.ts';
+import { orUndefined } from '../../../../src/errors/or-undefined.ts';
 import { poll } from '../../core/terminal/poll.ts';
-import { printable } from '../../core/terminal/printable.ts';
+import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 
 export interface StatusOptions extends ListOptions {
   readonly waitFor?: string;

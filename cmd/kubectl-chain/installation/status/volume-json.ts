@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { timeOf } from '../../../../src/client/time-text.ts';
 import { quantityText } from '../../../../src/files/disk-space.ts';
-import { ageOf, humanDuration } from '../../core/output/age.ts';
+import { ageOf, humanDuration } from '../../../../src/text/durations.ts';
 import type { View } from '../../core/output/print.ts';
 
 const TIME_MS_MAX = 8.64e15;

@@ -2,7 +2,7 @@ import { isApprover, isOrgExcluded } from '../../../../src/governance/author.ts'
 import { quorumOf } from '../../../../src/math/quorum.ts';
 import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import type { OrgId } from '../../../../src/types/brand.ts';
-import { humanDuration } from '../../core/output/age.ts';
+import { humanDuration } from '../../../../src/text/durations.ts';
 import type { View } from '../../core/output/print.ts';
 import { personOf } from '../../../../src/governance/teams/roster.ts';
 

@@ -3,14 +3,14 @@ import { dirname, join } from 'node:path';
 import { textAt } from '../../../../src/change/json.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
-import { nameOf } from '../../core/cluster/objects.ts';
+import { nameOf } from '../../../../src/review/cluster/objects.ts';
 import { uninstall } from '../gate/uninstall.ts';
 import {
   DEFAULT_GATE_NAME,
   entriesOf,
   isGate,
   webhookConfigurations,
-} from '../../core/installed-gate/configurations.ts';
+} from '../../../../src/review/cluster/configurations.ts';
 import type { GlobalOptions } from '../../core/output/options.ts';
 import {
   configFile,

@@ -1,11 +1,11 @@
 import { ChainError } from '../../../../src/errors/chain-error.ts';
-import { refuseWithReplicas } from '../../core/chain/replicas.ts';
+import { refuseWithReplicas } from '../../../../src/review/chain/replicas.ts';
 import { proposeConfig } from '../../core/config/propose-config.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
-import { readEngine } from './engine-state.ts';
-import { refusalOfMove } from './review-engine.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
+import { readEngine } from '../../../../src/review/configuration/others/engine-state.ts';
+import { refusalOfMove } from '../../../../src/review/configuration/others/review-engine.ts';
 
 export function proposeEngine(terminal: Terminal, engine: string, options: SigningOptions): Promise<void> {
   if (engine !== 'cometbft' && engine !== 'embedded')

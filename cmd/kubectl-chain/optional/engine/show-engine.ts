@@ -3,7 +3,11 @@ import { withReadSession } from '../../core/chain/session.ts';
 import type { ListOptions } from '../../core/output/options.ts';
 import { isTable, printList, printOne, type Column, type View } from '../../core/output/print.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
-import { readEngine, type EngineJson, type ValidatorReadiness } from './engine-state.ts';
+import {
+  readEngine,
+  type EngineJson,
+  type ValidatorReadiness,
+} from '../../../../src/review/configuration/others/engine-state.ts';
 
 const engineView: View<EngineJson> = {
   kind: 'Engine',

@@ -1,8 +1,8 @@
 import { decimalOf, divideRounded, MILLION, millionths } from '../../../../src/modules/metering/money.ts';
 import { unitOf } from '../../../../src/modules/metering/tariff.ts';
 import type { Remarks, Statement, StatementLine } from '../../../../src/modules/metering/types.ts';
-import { printable } from '../../core/terminal/printable.ts';
-import { shortest } from './amounts.ts';
+import { printable } from '../../../../src/text/printable.ts';
+import { shortest } from '../../../../src/review/configuration/others/amounts.ts';
 import { descriptionOf, hoursOf } from './statement-text.ts';
 
 /** FOCUS has no empty text: a cell without a value is null. */

@@ -7,14 +7,14 @@ import type { ClusterId, Hash } from '../../../../src/types/brand.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import { clusterNameOf, sessionForWrite, type Session } from '../../core/chain/session.ts';
-import { evaluateOnState } from '../../core/chain/state-documents.ts';
+import { evaluateOnState } from '../../../../src/review/chain/state-documents.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
-import { versionOf } from '../../core/config/comparison.ts';
+import { versionOf } from '../../../../src/review/configuration/comparison.ts';
 import { requiredFiles, proposeConfig, type FileOptions } from '../../core/config/propose-config.ts';
 import { documentsOf } from '../../core/terminal/files.ts';
-import { printable } from '../../core/terminal/printable.ts';
+import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 import { tariffIn, type TariffFile } from './tariff-file.ts';
 
 interface TariffOptions extends FileOptions {

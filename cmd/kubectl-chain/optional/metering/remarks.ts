@@ -7,10 +7,10 @@ import { proposeConfig } from '../../core/config/propose-config.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
 import { printOutcome } from '../../core/output/outcome.ts';
 import { confirm } from '../../core/terminal/confirm.ts';
-import { printable } from '../../core/terminal/printable.ts';
+import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
-import { parseAmount, refuseFlag } from './amounts.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
+import { parseAmount, refuseFlag } from '../../../../src/review/configuration/others/amounts.ts';
 import { descriptionOf } from './statement-text.ts';
 import { provenStatement } from './statement.ts';
 

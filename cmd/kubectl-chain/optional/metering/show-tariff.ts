@@ -1,12 +1,12 @@
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { hasTariff, scheduleOf, unitOf } from '../../../../src/modules/metering/tariff.ts';
 import { clusterNameOf, withReadSession } from '../../core/chain/session.ts';
-import { evaluateOnState } from '../../core/chain/state-documents.ts';
+import { evaluateOnState } from '../../../../src/review/chain/state-documents.ts';
 import type { ListOptions } from '../../core/output/options.ts';
 import { isTable, printOne } from '../../core/output/print.ts';
 import { table } from '../../core/output/table.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
-import { specOf } from './review-tariff.ts';
+import { specOf } from '../../../../src/review/configuration/others/review-tariff.ts';
 import { timeText } from './statement-text.ts';
 
 /** The table has the prices of the open period and of later ones. Other formats have the tariff of the newest vote. */

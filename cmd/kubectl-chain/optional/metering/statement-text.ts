@@ -3,8 +3,8 @@ import { decimalOf, divideRounded, MILLION, millionths } from '../../../../src/m
 import { unitOf } from '../../../../src/modules/metering/tariff.ts';
 import type { Remarks, Settlement, Statement, StatementLine } from '../../../../src/modules/metering/types.ts';
 import { table } from '../../core/output/table.ts';
-import { printable } from '../../core/terminal/printable.ts';
-import { shortest } from './amounts.ts';
+import { printable } from '../../../../src/text/printable.ts';
+import { shortest } from '../../../../src/review/configuration/others/amounts.ts';
 
 type UsageLine = Extract<StatementLine, { readonly type: 'usage' }>;
 

@@ -6,12 +6,12 @@ import { meterKey, remarksKey, statementKey, tariffsKey } from '../../../../src/
 import { tariffAt } from '../../../../src/modules/metering/tariff.ts';
 import type { Remarks, Statement } from '../../../../src/modules/metering/types.ts';
 import { clusterNameOf, withReadSession, type Session } from '../../core/chain/session.ts';
-import { documentOf, evaluateOnState } from '../../core/chain/state-documents.ts';
+import { documentOf, evaluateOnState } from '../../../../src/review/chain/state-documents.ts';
 import type { ListOptions } from '../../core/output/options.ts';
 import { isTable, printOne, withoutKind } from '../../core/output/print.ts';
 import { checkEmptyFolder, writeFolder } from '../../core/terminal/files.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 import { focusCsv } from './focus.ts';
 import { settlementText, timeText } from './statement-text.ts';
 

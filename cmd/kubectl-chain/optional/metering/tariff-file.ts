@@ -9,7 +9,12 @@ import type { TariffProblem } from '../../../../src/modules/metering/tariff-chec
 import type { Tariff } from '../../../../src/modules/metering/types.ts';
 import { documentHeader, metadata } from '../../core/config/propose-config.ts';
 import { contentError } from '../../core/terminal/home.ts';
-import { decimalsOfCurrency, parseAmount, parsePercent, type Refuse } from './amounts.ts';
+import {
+  decimalsOfCurrency,
+  parseAmount,
+  parsePercent,
+  type Refuse,
+} from '../../../../src/review/configuration/others/amounts.ts';
 
 type Path = TariffProblem['path'];
 

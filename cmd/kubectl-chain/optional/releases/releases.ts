@@ -22,16 +22,16 @@ import { auditKey } from '../../../../src/schema/audit-keys.ts';
 import type { ClusterId } from '../../../../src/types/brand.ts';
 import type { Validator } from '../../../../src/types/chain.ts';
 import { withReadSession } from '../../core/chain/session.ts';
-import { documentOf, evaluateOnState } from '../../core/chain/state-documents.ts';
-import { openFindings } from '../../audit/findings/findings.ts';
+import { documentOf, evaluateOnState } from '../../../../src/review/chain/state-documents.ts';
+import { openFindings } from '../../../../src/review/ratification/findings.ts';
 import { clusterReports, notAppliedLines } from '../../installation/gate/observer-reports.ts';
-import { ageOf } from '../../core/output/age.ts';
+import { ageOf } from '../../../../src/text/durations.ts';
 import type { ListOptions } from '../../core/output/options.ts';
 import { isTable, printList, type View } from '../../core/output/print.ts';
-import type { Use } from '../../core/proposals/archived-uses.ts';
-import { authorOf } from '../../core/proposals/proposal-json.ts';
-import { loadProposals, type LoadedProposal } from '../../core/proposals/proposal.ts';
-import { printable } from '../../core/terminal/printable.ts';
+import type { Use } from '../../../../src/review/proposal/archived-uses.ts';
+import { authorOf } from '../../../../src/review/proposal/proposal-json.ts';
+import { loadProposals, type LoadedProposal } from '../../../../src/review/proposal/proposal.ts';
+import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 
 /** An observer repeats its heartbeat; one may be late. */

@@ -6,7 +6,7 @@ import { readServiceAccount, type ClusterConfig } from '../../../../src/kube/kub
 import { flagsOf, KubeApi } from '../../core/cluster/kube-api.ts';
 import { kubeContext } from '../../core/cluster/kubeconfig.ts';
 import type { KubectlOptions } from '../../core/output/options.ts';
-import { statusIn } from '../../core/terminal/api-status.ts';
+import { statusIn } from '../../../../src/review/cluster/api-status.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 
 const KUBECTL_VERBS: Readonly<Record<string, string>> = { POST: 'create', PUT: 'replace' };

@@ -10,7 +10,7 @@ import { PortForwards } from '../../core/cluster/port-forwards.ts';
 import type { GlobalOptions } from '../../core/output/options.ts';
 import { isEndpoint } from '../../core/terminal/home.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 
 /** The broker waits five seconds for a block each time. */
 const PUTS_MAX = 12;

@@ -1,11 +1,11 @@
 import { HASH_PATTERN } from '../../../../src/schema/scalars.ts';
 import type { Hash } from '../../../../src/types/brand.ts';
-import { refuseWithReplicas } from '../../core/chain/replicas.ts';
+import { refuseWithReplicas } from '../../../../src/review/chain/replicas.ts';
 import { clusterNameOf } from '../../core/chain/session.ts';
 import { proposeConfig } from '../../core/config/propose-config.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 
 export function proposeStore(
   terminal: Terminal,

@@ -7,11 +7,11 @@ import { identityOf } from '../../core/chain/identity.ts';
 import { withReadSession, type Session } from '../../core/chain/session.ts';
 import type { KeyOptions, ListOptions } from '../../core/output/options.ts';
 import { printList } from '../../core/output/print.ts';
-import { requestBody } from '../../core/records/bodies.ts';
+import { requestBody } from '../../../../src/review/records/bodies.ts';
 import { newestTasks, NO_RESULT, taskView } from './tasks.ts';
-import { printable } from '../../core/terminal/printable.ts';
+import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
+import { usageError } from '../../../../src/errors/usage-error.ts';
 
 interface TasksOptions extends ListOptions, KeyOptions {
   /** Print only the text that the clusters computed. */

@@ -6,8 +6,8 @@ import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import { taskKey, TASKS_KEY, type Task } from '../../../../src/modules/tasks/state-keys.ts';
 import { countedResult } from '../../../../src/modules/tasks/task.ts';
 import type { Hash, StateKey } from '../../../../src/types/brand.ts';
-import { documentOf, readDocument } from '../../core/chain/state-documents.ts';
-import { ageOf } from '../../core/output/age.ts';
+import { documentOf, readDocument } from '../../../../src/review/chain/state-documents.ts';
+import { ageOf } from '../../../../src/text/durations.ts';
 import type { View } from '../../core/output/print.ts';
 
 /** The same Job in several clusters, in JSON for scripts; fields may be added, never removed. */

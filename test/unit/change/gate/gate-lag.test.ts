@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { standardSpec } from '../../../../cmd/kubectl-chain/configuration/policies/standard-spec.ts';
+import { standardSpec } from '../../../../src/review/configuration/policies/standard-spec.ts';
 import { scopeLag } from '../../../../src/change/index.ts';
 import { requiredScope } from '../../../../src/governance/zone.ts';
 import { outdatedGate } from '../../../../src/notify/outdated-gate.ts';

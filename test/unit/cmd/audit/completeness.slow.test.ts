@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, test } from 'vitest';
-import type { ProposalJson } from '../../../../cmd/kubectl-chain/core/proposals/proposal-json.ts';
-import type { RecordJson } from '../../../../cmd/kubectl-chain/core/records/record.ts';
+import type { ProposalJson } from '../../../../src/review/proposal/proposal-json.ts';
+import type { RecordJson } from '../../../../src/review/records/record.ts';
 import { main } from '../../../../cmd/kubectl-chain/main.ts';
 import { clusterKey } from '../../../../src/execution/state-keys.ts';
 import { encodeDetails } from '../../../../src/modules/proposals/details.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { checkOperators } from '../../../../cmd/kubectl-chain/configuration/cluster-records/operator-exemptions.ts';
+import { checkOperators } from '../../../../src/review/configuration/clusters/operator-exemptions.ts';
 import { PLATFORMS } from '../../../../cmd/kubectl-chain/configuration/cluster-records/platforms.ts';
 
 describe('exemptions for the control plane of a platform', () => {

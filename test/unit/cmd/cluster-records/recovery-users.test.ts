@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { chosenRecoveryUsers } from '../../../../cmd/kubectl-chain/configuration/cluster-records/recovery-users.ts';
+import { chosenRecoveryUsers } from '../../../../src/review/configuration/clusters/recovery-users.ts';
 import type { MemberRole, UserBinding } from '../../../../src/types/chain.ts';
 
 const ROLES: Record<string, MemberRole[]> = {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { dependentsOf } from '../../../../cmd/kubectl-chain/core/cluster/ownership.ts';
+import { dependentsOf } from '../../../../src/review/cluster/ownership.ts';
 
 test.each<[string, Record<string, string[]>, string[]]>([
   ['dependents of dependents', { c: ['b'], b: ['a'], other: [] }, ['c', 'b']],

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { ChangeReview } from '../../../../cmd/kubectl-chain/core/config/change-review.ts';
-import { configText } from '../../../../cmd/kubectl-chain/core/config/review-text.ts';
+import type { ChangeReview } from '../../../../src/review/configuration/change-review.ts';
+import { configText } from '../../../../src/review/configuration/review-text.ts';
 import { cleanUp, newWorld, terminalOf } from '../fake-terminal.ts';
 
 cleanUp();

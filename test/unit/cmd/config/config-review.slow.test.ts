@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
 import * as z from 'zod';
 import { withSession } from '../../../../cmd/kubectl-chain/core/chain/session.ts';
-import { reviewConfig } from '../../../../cmd/kubectl-chain/core/config/change-views.ts';
-import { configText } from '../../../../cmd/kubectl-chain/core/config/review-text.ts';
+import { reviewConfig } from '../../../../src/review/configuration/change-views.ts';
+import { configText } from '../../../../src/review/configuration/review-text.ts';
 import { signMemberDescriptor } from '../../../../src/client/descriptor.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { APP_VERSION_NEWEST, upgradeMark } from '../../../../src/ledger/index.ts';
@@ -18,6 +18,7 @@ import { hashOf, sha256, signerOf, validatorOf } from '../../state-machine/test-
 import { cleanUp, keyFile, newWorld, terminalOf, type World } from '../fake-terminal.ts';
 import * as samples from './config-samples.ts';
 import { requestAccess } from '../../modules/access/grants.ts';
+import { sourcesOf } from '../../../../cmd/kubectl-chain/core/proposals/sources.ts';
 
 const { KINDS, sampleOf, beta, versionOf } = samples;
 cleanUp();
@@ -40,7 +41,7 @@ async function reviewed(change: unknown): Promise<string> {
   const terminal = terminalOf(world);
   let text = '';
   await withSession(terminal, {}, async (session) => {
-    const reviews = await reviewConfig(session, () => Promise.resolve(undefined), [change as ConfigChange]);
+    const reviews = await reviewConfig(sourcesOf(session), [change as ConfigChange]);
     ({ text } = configText(terminal, reviews, false));
   });
   return text;

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { userNameWarning } from '../../../../cmd/kubectl-chain/core/cluster/user-names.ts';
+import { userNameWarning } from '../../../../src/review/cluster/user-names.ts';
 import type { Terms } from '../../../../cmd/kubectl-chain/installation/founding/exchange.ts';
 import { peopleWarnings } from '../../../../cmd/kubectl-chain/installation/founding/people.ts';
 import { utf8Encode } from '../../../../src/codec/index.ts';

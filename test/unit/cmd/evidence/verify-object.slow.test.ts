@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { explainDifference } from '../../../../cmd/kubectl-chain/audit/evidence/controller-writes.ts';
-import { namespacePolicy } from '../../../../cmd/kubectl-chain/configuration/policies/namespace-policy.ts';
+import { namespacePolicy } from '../../../../src/review/configuration/policies/namespace-policy.ts';
 import type { Json, JsonObject } from '../../../../src/types/json.ts';
 import { FakeTransport, type FakeNode } from '../../client/fake-node.ts';
 import { spooled, written } from '../../modules/admission/spools.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { candidatesIn, type Candidate } from '../../../../cmd/kubectl-chain/configuration/exemptions/candidates.ts';
-import { byRbacAlone, standInsOf } from '../../../../cmd/kubectl-chain/core/who-can/stand-ins.ts';
+import { byRbacAlone, standInsOf } from '../../../../src/review/who-can/stand-ins.ts';
 import { account, siteOf, type Granted } from './sites.ts';
 
 const candidates = (grant: Partial<Granted>): readonly Candidate[] =>

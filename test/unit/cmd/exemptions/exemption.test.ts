@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Site } from '../../../../cmd/kubectl-chain/core/cluster/survey.ts';
+import type { Site } from '../../../../src/review/cluster/survey.ts';
 import type { Allowance } from '../../../../cmd/kubectl-chain/configuration/exemptions/arguments.ts';
 import { exemptionOf } from '../../../../cmd/kubectl-chain/configuration/exemptions/exemption.ts';
 import { withControllers } from '../../../../cmd/kubectl-chain/configuration/govern/choose-controllers.ts';

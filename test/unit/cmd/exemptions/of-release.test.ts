@@ -8,9 +8,9 @@ import {
   type ReleaseSurvey,
 } from '../../../../cmd/kubectl-chain/configuration/exemptions/of-release.ts';
 import { refusedAnyway, refusedParts } from '../../../../cmd/kubectl-chain/configuration/exemptions/refusal.ts';
-import { namespacePolicy } from '../../../../cmd/kubectl-chain/configuration/policies/namespace-policy.ts';
+import { namespacePolicy } from '../../../../src/review/configuration/policies/namespace-policy.ts';
 import { KubeApi } from '../../../../cmd/kubectl-chain/core/cluster/kube-api.ts';
-import { matching, requestOf, type Probe } from '../../../../cmd/kubectl-chain/core/coverage/requests.ts';
+import { matching, requestOf, type Probe } from '../../../../src/review/coverage/requests.ts';
 import { writeRequest } from '../../../../cmd/kubectl-chain/core/prediction/predict-request.ts';
 import { parseExemptions, parsePolicySpec } from '../../../../src/governance/policy-parse.ts';
 import { HELM_RELEASE, TOKEN_SECRET } from '../../../../src/governance/rights.ts';

@@ -1,5 +1,5 @@
 import type { ReleaseSurvey } from '../../../../cmd/kubectl-chain/configuration/exemptions/of-release.ts';
-import { namespacePolicy } from '../../../../cmd/kubectl-chain/configuration/policies/namespace-policy.ts';
+import { namespacePolicy } from '../../../../src/review/configuration/policies/namespace-policy.ts';
 import { parseExemptions, parsePolicySpec } from '../../../../src/governance/policy-parse.ts';
 import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { withExemptions } from '../../../../src/modules/committee/exemptions.ts';

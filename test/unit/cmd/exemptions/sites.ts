@@ -1,5 +1,5 @@
-import { Rbac } from '../../../../cmd/kubectl-chain/core/cluster/rbac.ts';
-import type { Site } from '../../../../cmd/kubectl-chain/core/cluster/survey.ts';
+import { Rbac } from '../../../../src/review/cluster/rbac.ts';
+import type { Site } from '../../../../src/review/cluster/survey.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 
 export const account = (name: string): string => `system:serviceaccount:ops:${name}`;

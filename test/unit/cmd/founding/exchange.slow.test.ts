@@ -9,7 +9,7 @@ import {
 } from '../../../../cmd/kubectl-chain/installation/founding/exchange.ts';
 import { prepareNode, requestOf } from '../../../../cmd/kubectl-chain/installation/founding/prepare.ts';
 import { committeePlan } from '../../../../cmd/kubectl-chain/configuration/committee/genesis-plan.ts';
-import { namespacePolicy } from '../../../../cmd/kubectl-chain/configuration/policies/namespace-policy.ts';
+import { namespacePolicy } from '../../../../src/review/configuration/policies/namespace-policy.ts';
 import { canonicalText } from '../../../../src/codec/index.ts';
 import { readNodeConfig } from '../../../../src/config/config.ts';
 import { makeGenesis } from '../../../../src/operate/genesis-command.ts';

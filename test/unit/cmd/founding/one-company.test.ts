@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { standardSpec } from '../../../../cmd/kubectl-chain/configuration/policies/standard-spec.ts';
+import { standardSpec } from '../../../../src/review/configuration/policies/standard-spec.ts';
 import { versionHash } from '../../../../src/ledger/version-hash.ts';
 import type { OrgId } from '../../../../src/types/brand.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';

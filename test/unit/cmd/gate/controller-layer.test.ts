@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { Rbac } from '../../../../cmd/kubectl-chain/core/cluster/rbac.ts';
+import { Rbac } from '../../../../src/review/cluster/rbac.ts';
 import { exemptionOf } from '../../../../cmd/kubectl-chain/configuration/exemptions/exemption.ts';
 import { controllerLayers } from '../../../../cmd/kubectl-chain/installation/gate/controller-layer.ts';
 import type { Layer } from '../../../../cmd/kubectl-chain/installation/gate/layer.ts';
-import type { Facts } from '../../../../cmd/kubectl-chain/core/who-can/facts.ts';
+import type { Facts } from '../../../../src/review/who-can/facts.ts';
 import { zoneEntries } from '../../../../src/change/gate/zone-entries.ts';
 import type { PolicySpec } from '../../../../src/governance/policy.ts';
 import { requiredScope } from '../../../../src/governance/zone.ts';

@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, test } from 'vitest';
-import { Rbac } from '../../../../cmd/kubectl-chain/core/cluster/rbac.ts';
+import { Rbac } from '../../../../src/review/cluster/rbac.ts';
 import { CREDENTIAL_ROUTES } from '../../../../cmd/kubectl-chain/installation/gate/credential-routes.ts';
 import type { Layer } from '../../../../cmd/kubectl-chain/installation/gate/layer.ts';
 import { rbacLayers } from '../../../../cmd/kubectl-chain/installation/gate/rbac-layers.ts';

@@ -2,12 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
-import {
-  CONFIGURATIONS,
-  entriesOf,
-  entryOf,
-  itemsOf,
-} from '../../../../cmd/kubectl-chain/core/installed-gate/configurations.ts';
+import { CONFIGURATIONS, entriesOf, entryOf, itemsOf } from '../../../../src/review/cluster/configurations.ts';
 import { urlOf } from '../../../../cmd/kubectl-chain/core/installed-gate/settings.ts';
 import { EDITIONS } from '../../../../src/change/exclusions/exclusion-list.ts';
 import { hookEntryHash, webhookConfiguration, type WebhookConfigurationOptions } from '../../../../src/change/index.ts';

@@ -1,8 +1,8 @@
 /** How deployers get into a policy and out of it, and what voters read about them. */
 import { expect, test } from 'vitest';
-import { deployerEntry } from '../../../../cmd/kubectl-chain/configuration/policies/namespace-policy.ts';
+import { deployerEntry } from '../../../../src/review/configuration/policies/namespace-policy.ts';
 import { deployersOf } from '../../../../src/governance/deployers/entries.ts';
-import { reviewConfig } from '../../../../cmd/kubectl-chain/core/config/change-views.ts';
+import { reviewConfig } from '../../../../src/review/configuration/change-views.ts';
 import { withReadSession } from '../../../../cmd/kubectl-chain/core/chain/session.ts';
 import { storedPolicy } from '../../governance/stored-policy.ts';
 import { running, V2 } from '../../modules/admission/grants/shop.ts';
@@ -11,6 +11,7 @@ import { validatorOf, type ChainOptions, type TestChain } from '../../state-mach
 import { FakeNode, FakeTransport } from '../../client/fake-node.ts';
 import { attested, newChain, updateRequest } from '../chain-fixtures.ts';
 import { cleanUp, keyFile, newWorld, pin, terminalOf } from '../fake-terminal.ts';
+import { sourcesOf } from '../../../../cmd/kubectl-chain/core/proposals/sources.ts';
 
 cleanUp();
 
@@ -183,7 +184,7 @@ test('so does the vote that brings a second company, and not the one for a fifth
   const warnings = async (options: ChainOptions): Promise<string> => {
     const { world } = begin({ ...options, policies: [governed(11, FLUX)] });
     const reviews = await withReadSession(terminalOf(world, { out: '', err: '' }), {}, (session) =>
-      reviewConfig(session, () => Promise.resolve(undefined), [join]),
+      reviewConfig(sourcesOf(session), [join]),
     );
     return reviews?.flatMap((review) => review.warnings).join('\n') ?? '';
   };

@@ -1,7 +1,7 @@
 /** What `propose govern` does to a chain. There is no API server here: test/cluster/govern has what it reads from one. */
 import { expect, test } from 'vitest';
 import { withTemplates } from '../../../../cmd/kubectl-chain/configuration/govern/store-templates.ts';
-import { namespacePolicy } from '../../../../cmd/kubectl-chain/configuration/policies/namespace-policy.ts';
+import { namespacePolicy } from '../../../../src/review/configuration/policies/namespace-policy.ts';
 import { deployersOf } from '../../../../src/governance/deployers/entries.ts';
 import { parsePolicySpec } from '../../../../src/governance/policy-parse.ts';
 import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';

@@ -7,7 +7,7 @@ import { openSession } from '../../../../cmd/kubectl-chain/core/chain/session.ts
 import { committeePlan } from '../../../../cmd/kubectl-chain/configuration/committee/genesis-plan.ts';
 import { readRequest } from '../../../../cmd/kubectl-chain/installation/founding/exchange.ts';
 import { prepareNode, requestOf } from '../../../../cmd/kubectl-chain/installation/founding/prepare.ts';
-import { fetchBody } from '../../../../cmd/kubectl-chain/core/records/bodies.ts';
+import { fetchBody } from '../../../../src/review/records/bodies.ts';
 import { readPublicKey } from '../../../../cmd/kubectl-chain/core/chain/ssh-agent.ts';
 import { readHomeConfig, writeHomeConfig } from '../../../../cmd/kubectl-chain/core/terminal/home.ts';
 import { SESSION_LIFE_MS } from '../../../../src/client/session-key.ts';

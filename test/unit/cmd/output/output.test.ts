@@ -1,10 +1,10 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { ageOf, humanDuration } from '../../../../cmd/kubectl-chain/core/output/age.ts';
+import { ageOf, humanDuration } from '../../../../src/text/durations.ts';
 import { jsonPath } from '../../../../cmd/kubectl-chain/core/output/json-path.ts';
 import { printList, type View } from '../../../../cmd/kubectl-chain/core/output/print.ts';
-import { printable } from '../../../../cmd/kubectl-chain/core/terminal/printable.ts';
+import { printable } from '../../../../src/text/printable.ts';
 import { table } from '../../../../cmd/kubectl-chain/core/output/table.ts';
 import type { Terminal } from '../../../../cmd/kubectl-chain/core/terminal/terminal.ts';
 

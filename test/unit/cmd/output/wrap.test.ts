@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { wrap } from '../../../../cmd/kubectl-chain/core/output/wrap.ts';
+import { wrap } from '../../../../src/text/wrap.ts';
 
 test.each([
   ['Größe für Öl', ['Größe für ', 'Öl']],

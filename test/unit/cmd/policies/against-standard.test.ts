@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { againstStandard } from '../../../../cmd/kubectl-chain/configuration/policies/against-standard.ts';
-import { standardSpec } from '../../../../cmd/kubectl-chain/configuration/policies/standard-spec.ts';
-import { yamlDiff } from '../../../../cmd/kubectl-chain/core/config/change-review.ts';
+import { againstStandard } from '../../../../src/review/configuration/policies/against-standard.ts';
+import { standardSpec } from '../../../../src/review/configuration/policies/standard-spec.ts';
+import { yamlDiff } from '../../../../src/review/configuration/change-review.ts';
 import type { PolicySpec } from '../../../../src/governance/policy.ts';
 
 const standard = standardSpec('shop', [{ name: 'acme', votesRequired: 2 }] as never);

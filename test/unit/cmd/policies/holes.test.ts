@@ -1,18 +1,13 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
-import {
-  accountCover,
-  backendCover,
-  RBAC_COVER,
-  volumeCover,
-} from '../../../../cmd/kubectl-chain/core/coverage/covers.ts';
-import { holeLines } from '../../../../cmd/kubectl-chain/core/coverage/hole-lines.ts';
-import { coveredNamespaces, isCircumvented } from '../../../../cmd/kubectl-chain/core/coverage/holes.ts';
-import { enforcer, requestOf, type Probe, type Rules } from '../../../../cmd/kubectl-chain/core/coverage/requests.ts';
-import { reviewHoles } from '../../../../cmd/kubectl-chain/core/coverage/review-holes.ts';
+import { accountCover, backendCover, RBAC_COVER, volumeCover } from '../../../../src/review/coverage/covers.ts';
+import { holeLines } from '../../../../src/review/coverage/hole-lines.ts';
+import { coveredNamespaces, isCircumvented } from '../../../../src/review/coverage/holes.ts';
+import { enforcer, requestOf, type Probe, type Rules } from '../../../../src/review/coverage/requests.ts';
+import { reviewHoles } from '../../../../src/review/coverage/review-holes.ts';
 import { workloadPolicy } from './workload-policy.ts';
-import { namespacePolicy } from '../../../../cmd/kubectl-chain/configuration/policies/namespace-policy.ts';
+import { namespacePolicy } from '../../../../src/review/configuration/policies/namespace-policy.ts';
 import { parsePolicySpec } from '../../../../src/governance/policy-parse.ts';
 import { isClosed, requiredScope } from '../../../../src/governance/zone.ts';
 import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { policyWeakenings } from '../../../../cmd/kubectl-chain/configuration/policies/policy-weakenings.ts';
+import { policyWeakenings } from '../../../../src/review/configuration/policies/policy-weakenings.ts';
 import { policyMatches } from '../../../../src/governance/match.ts';
 import type { PolicySpec } from '../../../../src/governance/policy.ts';
 import { parsePolicySpec } from '../../../../src/governance/policy-parse.ts';

@@ -3,7 +3,7 @@ import {
   migratedEntries,
   withoutReleasedFields,
 } from '../../../../cmd/kubectl-chain/core/prediction/field-ownership.ts';
-import { conflictsIn } from '../../../../cmd/kubectl-chain/core/terminal/api-status.ts';
+import { conflictsIn } from '../../../../src/review/cluster/api-status.ts';
 import type { Json, JsonObject } from '../../../../src/types/json.ts';
 
 const DEBUG = 'k:{"name":"DEBUG"}';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { portRulesOf } from '../../../../cmd/kubectl-chain/core/who-can/webhook-port.ts';
+import { portRulesOf } from '../../../../src/review/who-can/webhook-port.ts';
 import { patchOf } from '../../../../cmd/kubectl-chain/installation/node/set.ts';
 import {
   callersOf,

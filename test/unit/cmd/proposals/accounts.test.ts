@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import type { AccountFacts } from '../../../../cmd/kubectl-chain/core/proposals/accounts/account-risks.ts';
-import { bodyBetween, type ObjectChange } from '../../../../cmd/kubectl-chain/core/proposals/review/object-change.ts';
-import { reviewLines, reviewObjects } from '../../../../cmd/kubectl-chain/core/proposals/review/objects-review.ts';
+import type { AccountFacts } from '../../../../src/review/accounts/account-risks.ts';
+import { bodyBetween, type ObjectChange } from '../../../../src/review/objects/object-change.ts';
+import { reviewLines, reviewObjects } from '../../../../src/review/objects/objects-review.ts';
 import type { Plain } from '../../change/reviews.ts';
 import { changeOf } from './chart.ts';
 

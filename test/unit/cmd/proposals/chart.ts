@@ -1,6 +1,6 @@
 /** The objects of a large chart, and their review as lines. */
-import { bodyBetween, type ObjectChange } from '../../../../cmd/kubectl-chain/core/proposals/review/object-change.ts';
-import { reviewLines, reviewObjects } from '../../../../cmd/kubectl-chain/core/proposals/review/objects-review.ts';
+import { bodyBetween, type ObjectChange } from '../../../../src/review/objects/object-change.ts';
+import { reviewLines, reviewObjects } from '../../../../src/review/objects/objects-review.ts';
 import type { Plain } from '../../change/reviews.ts';
 
 const RBAC = 'rbac.authorization.k8s.io';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { lineDiff } from '../../../../cmd/kubectl-chain/core/output/line-diff.ts';
-import { foldDiffs } from '../../../../cmd/kubectl-chain/core/proposals/folding/fold.ts';
+import { lineDiff } from '../../../../src/review/diff/line-diff.ts';
+import { foldDiffs } from '../../../../src/review/diff/fold.ts';
 import { renderDiff, verifyBody } from '../../../../src/change/index.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import { sha256 } from '../../state-machine/test-chain.ts';

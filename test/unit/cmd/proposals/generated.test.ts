@@ -1,9 +1,9 @@
 /** How a review pairs and shows generated ConfigMaps and Secrets. `generated-sources.test.ts` has where the old content may come from. */
 import { expect, test } from 'vitest';
-import { switchesBetween } from '../../../../cmd/kubectl-chain/core/proposals/generated/references.ts';
-import type { Replacement } from '../../../../cmd/kubectl-chain/core/proposals/generated/replacement.ts';
-import type { ObjectChange } from '../../../../cmd/kubectl-chain/core/proposals/review/object-change.ts';
-import { reviewLines, reviewObjects } from '../../../../cmd/kubectl-chain/core/proposals/review/objects-review.ts';
+import { switchesBetween } from '../../../../src/review/generated/references.ts';
+import type { Replacement } from '../../../../src/review/generated/replacement.ts';
+import type { ObjectChange } from '../../../../src/review/objects/object-change.ts';
+import { reviewLines, reviewObjects } from '../../../../src/review/objects/objects-review.ts';
 import type { Plain } from '../../change/reviews.ts';
 import { changeOf, linesOf } from './chart.ts';
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { proposalMarkdown } from '../../../../cmd/kubectl-chain/core/proposals/markdown.ts';
+import { proposalMarkdown } from '../../../../src/review/proposal/markdown.ts';
 
 const GITHUB_COMMENT_MAX = 65_536;
 const missing = { approvals: 2, requiredOrgs: [], notVoted: [], people: ['acme/bob'], claim: false, body: false };

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { outdatedChanges, outdatedNote } from '../../../../cmd/kubectl-chain/core/proposals/outdated.ts';
+import { outdatedChanges, outdatedNote } from '../../../../src/review/context/outdated.ts';
 import type { ChainReader } from '../../../../src/client/reader.ts';
 import { applied, chainOf, leading } from '../../modules/admission/results/results.ts';
 

@@ -3,14 +3,15 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { identityOf } from '../../../../cmd/kubectl-chain/core/chain/identity.ts';
 import { withSession } from '../../../../cmd/kubectl-chain/core/chain/session.ts';
-import { roleOf } from '../../../../cmd/kubectl-chain/core/proposals/content-review.ts';
-import { ofCronJob } from '../../../../cmd/kubectl-chain/core/proposals/review/precedents.ts';
+import { roleOf } from '../../../../src/review/objects/content-review.ts';
+import { ofCronJob } from '../../../../src/review/objects/precedents.ts';
 import { FakeNode, FakeTransport } from '../../client/fake-node.ts';
 import { GovernedObject } from '../../modules/admission/results/governed-object.ts';
 import { SPEC } from '../../modules/admission/results/results.ts';
 import { reportBypass } from '../../modules/admission/rights/company.ts';
 import { baselineReport, baseOf } from '../../modules/baselines/reports.ts';
 import { cleanUp, keyFile, newWorld, pin, terminalOf } from '../fake-terminal.ts';
+import { sourcesOf } from '../../../../cmd/kubectl-chain/core/proposals/sources.ts';
 
 cleanUp();
 
@@ -38,7 +39,7 @@ test.each([
   const precedent = () =>
     withSession(terminalOf(world), { kubeconfig }, async (session) => {
       const identity = await identityOf(session, { key: keyFile(world, 'ann of beta') });
-      return ofCronJob(session, identity, { ...adopted.attributes, resource: 'jobs', name: 'now' }, job);
+      return ofCronJob(sourcesOf(session), identity, { ...adopted.attributes, resource: 'jobs', name: 'now' }, job);
     });
   expect((await precedent())?.title).toBe('the template of cronjob prod-web/web, as in your kube context');
   write(cronJob);

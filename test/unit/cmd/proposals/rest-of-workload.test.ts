@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { foldDiffs } from '../../../../cmd/kubectl-chain/core/proposals/folding/fold.ts';
-import { restOfWorkload } from '../../../../cmd/kubectl-chain/core/proposals/folding/rest-of-workload.ts';
+import { foldDiffs } from '../../../../src/review/diff/fold.ts';
+import { restOfWorkload } from '../../../../src/review/diff/rest-of-workload.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 
 const PLACE = { group: 'apps', resource: 'deployments', subresource: '', namespace: 'shop', name: 'web' };

@@ -1,8 +1,8 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { againstTemplate } from '../../../../cmd/kubectl-chain/core/proposals/review/cron-job-run.ts';
-import { bodyBetween, isSameHook } from '../../../../cmd/kubectl-chain/core/proposals/review/object-change.ts';
-import { reviewLines, reviewObjects } from '../../../../cmd/kubectl-chain/core/proposals/review/objects-review.ts';
+import { againstTemplate } from '../../../../src/review/objects/cron-job-run.ts';
+import { bodyBetween, isSameHook } from '../../../../src/review/objects/object-change.ts';
+import { reviewLines, reviewObjects } from '../../../../src/review/objects/objects-review.ts';
 import type { Json } from '../../../../src/types/json.ts';
 import type { Plain } from '../../change/reviews.ts';
 import { changeOf, component, containerOf, linesOf, podOf, release } from './chart.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { ProposalJson } from '../../../../cmd/kubectl-chain/core/proposals/proposal-json.ts';
+import type { ProposalJson } from '../../../../src/review/proposal/proposal-json.ts';
 import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { encodeDetails, hashOfDetails } from '../../../../src/modules/proposals/details.ts';
 import { FakeNode, FakeTransport } from '../../client/fake-node.ts';

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { proposalMarkdown } from '../../../../cmd/kubectl-chain/core/proposals/markdown.ts';
-import { reviewLines, reviewObjects } from '../../../../cmd/kubectl-chain/core/proposals/review/objects-review.ts';
+import { proposalMarkdown } from '../../../../src/review/proposal/markdown.ts';
+import { reviewLines, reviewObjects } from '../../../../src/review/objects/objects-review.ts';
 import type { Plain } from '../../change/reviews.ts';
 import { changeOf, component, containerOf, linesOf, podOf, release, type Resource } from './chart.ts';
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import type { HeldRights } from '../../../../cmd/kubectl-chain/core/proposals/rights/held.ts';
-import { rollbackStops } from '../../../../cmd/kubectl-chain/core/proposals/rights/rollback-stops.ts';
-import { rollbackLines } from '../../../../cmd/kubectl-chain/core/proposals/rollback-notes.ts';
+import type { HeldRights } from '../../../../src/review/rights/held.ts';
+import { rollbackStops } from '../../../../src/review/rights/rollback-stops.ts';
+import { rollbackLines } from '../../../../src/review/rights/rollback-notes.ts';
 import { verifyBody } from '../../../../src/change/index.ts';
 import { canonicalJson } from '../../../../src/codec/index.ts';
 import type { Policy } from '../../../../src/governance/policy.ts';

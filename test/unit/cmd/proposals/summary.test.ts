@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { highlightsOf } from '../../../../cmd/kubectl-chain/core/proposals/summary/summary.ts';
+import { highlightsOf } from '../../../../src/review/risks/summary.ts';
 import { textAt } from '../../../../src/change/json.ts';
 import type { Json, JsonObject } from '../../../../src/types/json.ts';
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { checkedTerms } from '../../../../cmd/kubectl-chain/core/proposals/proposal.ts';
+import { checkedTerms } from '../../../../src/review/proposal/proposal.ts';
 import type { Proposal, ProposalDetails } from '../../../../src/modules/proposals/types.ts';
 import { newChain, refused } from '../chain-fixtures.ts';
 

@@ -7,7 +7,7 @@ import {
   madeByControlPlane,
   latestChange,
   undecidedSince,
-} from '../../../../cmd/kubectl-chain/core/records/latest-change.ts';
+} from '../../../../src/review/records/latest-change.ts';
 import { LAST_APPLIED_PATH } from '../../../../src/change/index.ts';
 import type { VerifiedRecord } from '../../../../src/client/answer.ts';
 import type { Decision } from '../../../../src/types/transaction.ts';

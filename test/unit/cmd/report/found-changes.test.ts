@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { Row } from '../../../../cmd/kubectl-chain/audit/report/row.ts';
-import { whyEnded } from '../../../../cmd/kubectl-chain/core/proposals/rejections.ts';
+import { whyEnded } from '../../../../src/review/context/rejections.ts';
 import { main } from '../../../../cmd/kubectl-chain/main.ts';
 import type { FoundObject } from '../../../../src/modules/findings/types.ts';
 import type { Hash } from '../../../../src/types/brand.ts';

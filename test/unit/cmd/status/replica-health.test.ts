@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { orgOfNode } from '../../../../cmd/kubectl-chain/core/chain/replicas.ts';
+import { orgOfNode } from '../../../../src/review/chain/replicas.ts';
 import {
   replicaHealth,
   replicasJson,

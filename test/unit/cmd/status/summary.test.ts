@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { main } from '../../../../cmd/kubectl-chain/main.ts';
-import { hanging } from '../../../../cmd/kubectl-chain/core/output/prose.ts';
+import { hanging } from '../../../../src/text/prose.ts';
 import { soleNodeDown, installedGate, wayOut } from '../../../../cmd/kubectl-chain/installation/status/way-out.ts';
 import { openSession } from '../../../../cmd/kubectl-chain/core/chain/session.ts';
 import { FakeTransport } from '../../client/fake-node.ts';

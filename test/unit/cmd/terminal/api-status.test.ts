@@ -6,7 +6,7 @@ import {
   ifReadable,
   statusIn,
   webhookFailureIn,
-} from '../../../../cmd/kubectl-chain/core/terminal/api-status.ts';
+} from '../../../../src/review/cluster/api-status.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 
 const UNLISTED =

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { ProposalJson } from '../../../../cmd/kubectl-chain/core/proposals/proposal-json.ts';
+import type { ProposalJson } from '../../../../src/review/proposal/proposal-json.ts';
 import { proposalView, proposalViewFor } from '../../../../cmd/kubectl-chain/core/proposals/proposal-view.ts';
 import { refusedAnswer } from '../../../../webhook/refusal/answer.ts';
 import type { ChainOptions } from '../../state-machine/test-chain.ts';

@@ -1,6 +1,6 @@
 /** What authors and voters read about a required reason, and how they give it. */
 import { expect, test } from 'vitest';
-import { namespacePolicy } from '../../../../cmd/kubectl-chain/configuration/policies/namespace-policy.ts';
+import { namespacePolicy } from '../../../../src/review/configuration/policies/namespace-policy.ts';
 import { FakeTransport } from '../../client/fake-node.ts';
 import type { ChainOptions } from '../../state-machine/test-chain.ts';
 import { deployment, newChain, refused } from '../chain-fixtures.ts';

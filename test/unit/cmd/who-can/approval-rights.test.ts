@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { deployerEntry } from '../../../../cmd/kubectl-chain/configuration/policies/namespace-policy.ts';
-import { userOf } from '../../../../cmd/kubectl-chain/core/cluster/rbac.ts';
-import type { ProposalJson } from '../../../../cmd/kubectl-chain/core/proposals/proposal-json.ts';
-import type { RightRow } from '../../../../cmd/kubectl-chain/core/who-can/right-rows.ts';
-import type { Answer } from '../../../../cmd/kubectl-chain/core/who-can/search.ts';
+import { deployerEntry } from '../../../../src/review/configuration/policies/namespace-policy.ts';
+import { userOf } from '../../../../src/review/cluster/rbac.ts';
+import type { ProposalJson } from '../../../../src/review/proposal/proposal-json.ts';
+import type { RightRow } from '../../../../src/review/who-can/right-rows.ts';
+import type { Answer } from '../../../../src/review/who-can/search.ts';
 import { upgradeMark } from '../../../../src/ledger/app-version.ts';
 import { versionHash } from '../../../../src/ledger/version-hash.ts';
 import { encodeDetails, hashOfDetails } from '../../../../src/modules/proposals/details.ts';

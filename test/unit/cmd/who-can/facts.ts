@@ -1,5 +1,5 @@
-import { Rbac, userOf, type Subject } from '../../../../cmd/kubectl-chain/core/cluster/rbac.ts';
-import type { Facts } from '../../../../cmd/kubectl-chain/core/who-can/facts.ts';
+import { Rbac, userOf, type Subject } from '../../../../src/review/cluster/rbac.ts';
+import type { Facts } from '../../../../src/review/who-can/facts.ts';
 import type { ClusterId } from '../../../../src/types/brand.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 

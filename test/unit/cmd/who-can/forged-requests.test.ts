@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { observerRole, observersGroup } from '../../../../cmd/kubectl-chain/core/installed-gate/observer-rbac.ts';
-import type { Facts } from '../../../../cmd/kubectl-chain/core/who-can/facts.ts';
-import { whoCanChange } from '../../../../cmd/kubectl-chain/core/who-can/search.ts';
-import { bypassLines } from '../../../../cmd/kubectl-chain/core/who-can/summary.ts';
+import { observerRole, observersGroup } from '../../../../src/review/cluster/observer-rbac.ts';
+import type { Facts } from '../../../../src/review/who-can/facts.ts';
+import { whoCanChange } from '../../../../src/review/who-can/search.ts';
+import { bypassLines } from '../../../../src/review/who-can/summary.ts';
 import { confirmedEntries, hookEntryName } from '../../../../src/change/index.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import { governing } from '../../governance/governed-namespace.ts';

@@ -1,10 +1,6 @@
 /** What test/cluster/who-can cannot ask an API server cheaply: groups, connections and uids. */
 import { expect, test } from 'vitest';
-import {
-  groupImpersonators,
-  impersonators,
-  userImpersonators,
-} from '../../../../cmd/kubectl-chain/core/who-can/impersonation.ts';
+import { groupImpersonators, impersonators, userImpersonators } from '../../../../src/review/who-can/impersonation.ts';
 import { rbacOf, rule } from './facts.ts';
 
 const AS_BOB = rule('impersonate:user-info', 'authentication.k8s.io', 'users', 'bob');

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { Facts } from '../../../../cmd/kubectl-chain/core/who-can/facts.ts';
-import { whoCanChange } from '../../../../cmd/kubectl-chain/core/who-can/search.ts';
+import type { Facts } from '../../../../src/review/who-can/facts.ts';
+import { whoCanChange } from '../../../../src/review/who-can/search.ts';
 import { EDITIONS } from '../../../../src/change/exclusions/exclusion-list.ts';
 import { confirmedEntries, webhookConfiguration } from '../../../../src/change/index.ts';
 import { requiredScope } from '../../../../src/governance/zone.ts';

@@ -1,8 +1,4 @@
-import {
-  portRulesOf,
-  TRIED_ANNOTATION,
-  triedAnnotation,
-} from '../../../../cmd/kubectl-chain/core/who-can/webhook-port.ts';
+import { portRulesOf, TRIED_ANNOTATION, triedAnnotation } from '../../../../src/review/who-can/webhook-port.ts';
 import { networkPolicy, selectorOf } from '../../../../cmd/kubectl-chain/installation/node/objects/parts.ts';
 import { textAt } from '../../../../src/change/json.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';

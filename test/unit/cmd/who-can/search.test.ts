@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { Rbac } from '../../../../cmd/kubectl-chain/core/cluster/rbac.ts';
-import { whoCanChange, type Answer } from '../../../../cmd/kubectl-chain/core/who-can/search.ts';
+import { Rbac } from '../../../../src/review/cluster/rbac.ts';
+import { whoCanChange, type Answer } from '../../../../src/review/who-can/search.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
-import { deployerEntry } from '../../../../cmd/kubectl-chain/configuration/policies/namespace-policy.ts';
+import { deployerEntry } from '../../../../src/review/configuration/policies/namespace-policy.ts';
 import { shopExcluding } from '../../governance/governed-namespace.ts';
 import { FACTS } from './facts.ts';
 

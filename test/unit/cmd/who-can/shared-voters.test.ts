@@ -3,9 +3,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { homeFolder, keysFolder } from '../../../../cmd/kubectl-chain/core/terminal/home.ts';
-import { sharedVoterWarnings } from '../../../../cmd/kubectl-chain/core/who-can/shared-voters.ts';
+import { sharedVoterWarnings } from '../../../../src/review/who-can/shared-voters.ts';
 import { writeMemberKey } from '../../../../cmd/kubectl-chain/keys/key-files.ts';
 import type { MemberRole, UserBinding } from '../../../../src/types/chain.ts';
+import { ownKeyIds } from '../../../../cmd/kubectl-chain/core/chain/own-keys.ts';
 
 /** `people`: ORG/NAME or ORG/NAME/ROLE. The keys of those with a star are in the folder of the user. */
 function warningsFor(people: readonly string[], bindings: readonly object[] = []): Promise<readonly string[]> {
@@ -19,7 +20,7 @@ function warningsFor(people: readonly string[], bindings: readonly object[] = []
     return { name: org, votesRequired: 1, members: [{ name, key, roles }] };
   });
   for (const damaged of ['damaged.pem', 'damaged.descriptor.json']) writeFileSync(join(own, damaged), '{');
-  return sharedVoterWarnings({ env }, orgs, bindings as UserBinding[]);
+  return sharedVoterWarnings(() => ownKeyIds({ env }), orgs, bindings as UserBinding[]);
 }
 
 test.each([

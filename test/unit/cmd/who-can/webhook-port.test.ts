@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { isWebhookLimited, portRulesOf } from '../../../../cmd/kubectl-chain/core/who-can/webhook-port.ts';
+import { isWebhookLimited, portRulesOf } from '../../../../src/review/who-can/webhook-port.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import { nodePolicy, tried, TRIED_MS } from './network-policies.ts';
 

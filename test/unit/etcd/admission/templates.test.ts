@@ -1,6 +1,6 @@
 /** test/cluster/store/templates.ts has what real controllers make. */
 import { describe, expect, test } from 'vitest';
-import { policyWeakenings } from '../../../../cmd/kubectl-chain/configuration/policies/policy-weakenings.ts';
+import { policyWeakenings } from '../../../../src/review/configuration/policies/policy-weakenings.ts';
 import { parsePolicySpec } from '../../../../src/governance/policy-parse.ts';
 import { podCreate, type Plain } from '../../change/reviews.ts';
 import { objectOf, Signer, withMetadata, withSpec } from './signer.ts';

@@ -1,6 +1,6 @@
 /** Cat is honest here: the keys that she froze are stolen. */
 import { describe, expect, test } from 'vitest';
-import { awaitsVoteOf } from '../../../../cmd/kubectl-chain/core/proposals/proposal.ts';
+import { awaitsVoteOf } from '../../../../src/review/proposal/proposal.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { OBJECTION_PERIOD_MS } from '../../../../src/governance/members/frozen-voters.ts';
 import { versionHash } from '../../../../src/ledger/version-hash.ts';

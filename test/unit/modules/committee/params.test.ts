@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
-import { versionOf } from '../../../../cmd/kubectl-chain/core/config/comparison.ts';
+import { versionOf } from '../../../../src/review/configuration/comparison.ts';
 import { validateGenesis } from '../../../../src/ledger/genesis-rules.ts';
 import { genesisOf, TestChain } from '../../state-machine/test-chain.ts';
 import { decide } from './set-changes.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { askedSource } from '../../../../cmd/kubectl-chain/core/proposals/source.ts';
+import { askedSource } from '../../../../src/review/proposal/source.ts';
 import { termsHashOf } from '../../../../src/modules/proposals/terms.ts';
 import { sourceSchema } from '../../../../src/schema/source.ts';
 import { SINCE_VERSION } from '../../../../src/types/rules.ts';

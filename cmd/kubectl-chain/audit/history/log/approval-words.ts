@@ -6,10 +6,10 @@ import { basisOf, isWarned } from '../../../../../src/governance/basis.ts';
 import { breakGlassKey } from '../../../../../src/modules/emergency/state-keys.ts';
 import type { Finding } from '../../../../../src/modules/findings/types.ts';
 import type { Proposal } from '../../../../../src/modules/proposals/types.ts';
-import { documentsBy } from '../../../core/chain/state-documents.ts';
+import { documentsBy } from '../../../../../src/review/chain/state-documents.ts';
 import { Ballots } from '../../../core/records/ballots.ts';
-import type { ProposalCache } from '../../../core/records/proposal-cache.ts';
-import type { RecordJson } from '../../../core/records/record.ts';
+import type { ProposalCache } from '../../../../../src/review/records/proposal-cache.ts';
+import type { RecordJson } from '../../../../../src/review/records/record.ts';
 import { approvalOf, type VoteSource } from '../approvals/approval.ts';
 import type { Approver } from '../approvals/approvers.ts';
 import {

@@ -1,8 +1,8 @@
 import { isRedacted, pointerOf, type VerifiedBody } from '../../../../../src/change/index.ts';
 import { BUILTIN_RESOURCES } from '../../../../../src/client/builtin-resources.ts';
 import type { Json } from '../../../../../src/types/json.ts';
-import { qualifiedResource } from '../../../core/cluster/objects.ts';
-import type { RecordJson } from '../../../core/records/record.ts';
+import { qualifiedResource } from '../../../../../src/review/cluster/objects.ts';
+import type { RecordJson } from '../../../../../src/review/records/record.ts';
 
 const FIELDS_MAX = 3;
 const VALUE_CHARS_MAX = 60;

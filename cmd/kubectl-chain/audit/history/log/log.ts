@@ -1,11 +1,11 @@
 import { KEY } from '../../../../../src/execution/state-keys.ts';
 import type { Finding } from '../../../../../src/modules/findings/types.ts';
 import type { Session } from '../../../core/chain/session.ts';
-import { documentOf } from '../../../core/chain/state-documents.ts';
-import { ageOf } from '../../../core/output/age.ts';
+import { documentOf } from '../../../../../src/review/chain/state-documents.ts';
+import { ageOf } from '../../../../../src/text/durations.ts';
 import { printPaged } from '../../../core/output/pager.ts';
-import type { RecordJson } from '../../../core/records/record.ts';
-import { printable } from '../../../core/terminal/printable.ts';
+import type { RecordJson } from '../../../../../src/review/records/record.ts';
+import { printable } from '../../../../../src/text/printable.ts';
 import { paintDiff } from '../../../core/terminal/terminal.ts';
 import { isFiltered, type AuditOptions, type Query } from '../audit-query.ts';
 import type { SearchResult, Sources } from '../audit-search.ts';

@@ -3,7 +3,7 @@ import type { ChainReader } from '../../../../../src/client/reader.ts';
 import { changesOf, previousLeaf } from '../../../../../src/ledger/audit-index.ts';
 import { repeatKeyOf } from '../../../../../src/modules/emergency/repeated-reviews.ts';
 import { auditKey } from '../../../../../src/schema/audit-keys.ts';
-import type { RecordJson } from '../../../core/records/record.ts';
+import type { RecordJson } from '../../../../../src/review/records/record.ts';
 import type { SearchResult } from '../audit-search.ts';
 
 /** After a conflict, the API server has a request reviewed again at once. A review takes this long at most. */

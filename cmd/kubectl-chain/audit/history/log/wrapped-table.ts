@@ -1,4 +1,4 @@
-import { printable } from '../../../core/terminal/printable.ts';
+import { printable } from '../../../../../src/text/printable.ts';
 
 const GAP = '  ';
 /** A narrower column is not worth reading, so a small screen gets longer lines instead. */

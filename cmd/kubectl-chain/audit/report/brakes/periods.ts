@@ -1,7 +1,7 @@
 /** When each brake held, from the records and the votes. */
 import { engagedBrake, movedBrake } from '../../../../../src/modules/emergency/brake.ts';
 import type { BrakePayload, PlannedBrake } from '../../../../../src/modules/emergency/types.ts';
-import { versionOf } from '../../../core/config/comparison.ts';
+import { versionOf } from '../../../../../src/review/configuration/comparison.ts';
 import type { Configuration } from '../configuration.ts';
 import type { Row } from '../row.ts';
 

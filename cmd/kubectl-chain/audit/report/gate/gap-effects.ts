@@ -3,7 +3,7 @@ import { findingBeganMs } from '../../../../../src/change/index.ts';
 import { isClosed } from '../../../../../src/governance/zone.ts';
 import type { Finding, FindingKind, ScopePeriod } from '../../../../../src/modules/findings/types.ts';
 import type { Zone } from '../../../../../src/types/zone.ts';
-import { when } from '../../../core/config/change-review.ts';
+import { when } from '../../../../../src/review/configuration/change-review.ts';
 import type { FoundWrite } from '../../history/approvals/bypasses.ts';
 import type { Decisions } from '../decisions.ts';
 import type { Findings } from '../findings.ts';

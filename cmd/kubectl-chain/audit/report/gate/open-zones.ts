@@ -1,7 +1,7 @@
 import { gapsOf } from '../../../../../src/modules/gaps/gaps.ts';
 import { timelineKey } from '../../../../../src/modules/gaps/state-keys.ts';
 import type { CanaryReportPayload, CanaryTimeline, LoggedTimeline } from '../../../../../src/modules/gaps/types.ts';
-import { when } from '../../../core/config/change-review.ts';
+import { when } from '../../../../../src/review/configuration/change-review.ts';
 import type { Configuration } from '../configuration.ts';
 import type { Row } from '../row.ts';
 import { overlapsPeriod, type Scope } from '../scope.ts';

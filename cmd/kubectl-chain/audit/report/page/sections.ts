@@ -1,5 +1,5 @@
-import { when } from '../../../core/config/change-review.ts';
-import { sourceText } from '../../../core/proposals/source.ts';
+import { when } from '../../../../../src/review/configuration/change-review.ts';
+import { sourceText } from '../../../../../src/review/proposal/source.ts';
 import { headline } from '../headline.ts';
 import { occurrenceText } from '../occurrences.ts';
 import { numberText } from '../progress.ts';

@@ -6,7 +6,7 @@ import { documentOf, type StateValues } from '../../../../../src/client/state-va
 import type { CertifiedHead, LoadedGenesis } from '../../../../../src/ledger/index.ts';
 import { proposalKey } from '../../../../../src/modules/proposals/state-keys.ts';
 import type { Proposal } from '../../../../../src/modules/proposals/types.ts';
-import { recordPages } from '../../../core/records/history.ts';
+import { recordPages } from '../../../../../src/review/records/history.ts';
 import type { Progress } from '../progress.ts';
 import { GapCount } from './gap-count.ts';
 import { documentsOf, marksGap, type Sought, type Source } from './source.ts';

@@ -1,16 +1,16 @@
 import { ChainError } from '../../../../../src/errors/chain-error.ts';
 import type { Proposal } from '../../../../../src/modules/proposals/types.ts';
 import type { Terms } from '../../../../../src/types/grant.ts';
-import { mapConcurrently } from '../../../core/chain/concurrency.ts';
+import { mapConcurrently } from '../../../../../src/review/chain/concurrency.ts';
 import { tolerantReader } from '../../../core/chain/tolerant-reader.ts';
 import { clusterNameOf, type Session } from '../../../core/chain/session.ts';
 import { KubeApi } from '../../../core/cluster/kube-api.ts';
-import { describeProposal, type ProposalJson } from '../../../core/proposals/proposal-json.ts';
-import { loadProposal, loadProposals } from '../../../core/proposals/proposal.ts';
-import { endedError } from '../../../core/proposals/rejections.ts';
+import { describeProposal, type ProposalJson } from '../../../../../src/review/proposal/proposal-json.ts';
+import { loadProposal, loadProposals } from '../../../../../src/review/proposal/proposal.ts';
+import { endedError } from '../../../../../src/review/context/rejections.ts';
 import { checkApplier, openingText, pendingOpeningMs } from '../../../core/proposals/window.ts';
 import { poll } from '../../../core/terminal/poll.ts';
-import { printable } from '../../../core/terminal/printable.ts';
+import { printable } from '../../../../../src/text/printable.ts';
 
 const POLL_MS = 1_000;
 const RESUMABLE_NOTE = 'note: you can stop waiting at any time; run the same command again to continue\n';

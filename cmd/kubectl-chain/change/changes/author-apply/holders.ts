@@ -1,7 +1,7 @@
 import { changeTitle } from '../../../../../src/codec/change-title.ts';
 import { ChainError } from '../../../../../src/errors/chain-error.ts';
-import { describeRejection, endedError, rejectionLines } from '../../../core/proposals/rejections.ts';
-import { printable } from '../../../core/terminal/printable.ts';
+import { describeRejection, endedError, rejectionLines } from '../../../../../src/review/context/rejections.ts';
+import { printable } from '../../../../../src/text/printable.ts';
 import type { Terminal } from '../../../core/terminal/terminal.ts';
 import type { PredictedAdmission } from '../existing-proposal.ts';
 

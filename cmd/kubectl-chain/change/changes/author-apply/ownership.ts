@@ -4,7 +4,7 @@
  */
 import { at, jsonEqual, without } from '../../../../../src/change/json.ts';
 import type { Json, JsonObject } from '../../../../../src/types/json.ts';
-import { attestRulesInForce } from '../../../core/chain/policies-in-force.ts';
+import { attestRulesInForce } from '../../../../../src/review/chain/policies-in-force.ts';
 import { clusterNameOf, type Session } from '../../../core/chain/session.ts';
 import type { PredictedRequest } from '../../../core/prediction/canonical.ts';
 import { managedFieldsOf } from '../../../core/prediction/field-ownership.ts';

@@ -14,7 +14,7 @@ import type { ClusterRequests } from '../../../core/prediction/cluster-requests.
 import { isTerminating } from '../../../core/prediction/deletion.ts';
 import { checkApplier } from '../../../core/proposals/window.ts';
 import { confirm } from '../../../core/terminal/confirm.ts';
-import { usageError } from '../../../core/terminal/usage-error.ts';
+import { usageError } from '../../../../../src/errors/usage-error.ts';
 import { showReviews } from '../../votes/vote.ts';
 import { checkTermFlags } from '../asked-terms.ts';
 import { proposerOf } from '../change-counter.ts';
@@ -25,7 +25,7 @@ import { proposalsToSign, signAsAuthor } from './own-vote.ts';
 import { reportingRefusals } from './refusals.ts';
 import { applyApproved, type Target } from './send.ts';
 import { withReasonBeforePassphrase } from '../../../core/proposals/required-reason.ts';
-import { attestRulesInForce } from '../../../core/chain/policies-in-force.ts';
+import { attestRulesInForce } from '../../../../../src/review/chain/policies-in-force.ts';
 import { canonicalForms, governingPolicies, isUnchanged } from '../governed-changes.ts';
 import type { Policy } from '../../../../../src/governance/policy.ts';
 

@@ -11,9 +11,9 @@ import { signAndSubmit, type Identity } from '../../../core/chain/identity.ts';
 import { clusterNameOf, type Session } from '../../../core/chain/session.ts';
 import type { ClusterRequests } from '../../../core/prediction/cluster-requests.ts';
 import { isWithdrawableRefusal } from '../../../core/proposals/of-source.ts';
-import { loadProposals } from '../../../core/proposals/proposal.ts';
-import { recordPages } from '../../../core/records/history.ts';
-import { printable } from '../../../core/terminal/printable.ts';
+import { loadProposals } from '../../../../../src/review/proposal/proposal.ts';
+import { recordPages } from '../../../../../src/review/records/history.ts';
+import { printable } from '../../../../../src/text/printable.ts';
 
 /** The node of a webhook may be a block behind, or somebody else applies the same change. These open no proposal. */
 export const PASSING_REFUSALS = [

@@ -2,7 +2,7 @@ import { parseArgs } from 'node:util';
 import { ChainError } from '../../../../../src/errors/chain-error.ts';
 import type { KubectlOptions } from '../../../core/output/options.ts';
 import type { Terminal } from '../../../core/terminal/terminal.ts';
-import { usageError } from '../../../core/terminal/usage-error.ts';
+import { usageError } from '../../../../../src/errors/usage-error.ts';
 
 // Values on Helm's command line may be secret, so no message repeats them.
 

@@ -4,13 +4,13 @@ import { leadsTo } from '../../../../../src/modules/admission/results/leads-to.t
 import { FOLLOW_UPS_MAX } from '../../../../../src/schema/limits.ts';
 import type { FollowUpGrant } from '../../../../../src/types/grant.ts';
 import type { Identity } from '../../../core/chain/identity.ts';
-import { policiesInForce } from '../../../core/chain/policies-in-force.ts';
+import { policiesInForce } from '../../../../../src/review/chain/policies-in-force.ts';
 import { clusterOf, type Session } from '../../../core/chain/session.ts';
 import type { PredictedRequest } from '../../../core/prediction/canonical.ts';
 import type { ClusterRequests } from '../../../core/prediction/cluster-requests.ts';
 import { requestKey, type Aftermath, type LaterStep } from '../../../core/prediction/helm-aftermath.ts';
-import type { Place } from '../../../core/proposals/folding/defaults.ts';
-import { isSameHook } from '../../../core/proposals/review/object-change.ts';
+import type { Place } from '../../../../../src/review/diff/defaults.ts';
+import { isSameHook } from '../../../../../src/review/objects/object-change.ts';
 import { classifyChanges, shortTitle, type GovernedChange } from '../governed-changes.ts';
 import type { ProposalPlan, ShownFollowUp } from '../submit-proposal.ts';
 import { waysBack } from './ways-back.ts';

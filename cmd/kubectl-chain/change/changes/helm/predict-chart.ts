@@ -1,8 +1,8 @@
-import { policiesInForce } from '../../../core/chain/policies-in-force.ts';
+import { policiesInForce } from '../../../../../src/review/chain/policies-in-force.ts';
 import type { JsonObject } from '../../../../../src/types/json.ts';
 import { clusterOf, type Session } from '../../../core/chain/session.ts';
 import { KubeApi } from '../../../core/cluster/kube-api.ts';
-import { matching, requestOf } from '../../../core/coverage/requests.ts';
+import { matching, requestOf } from '../../../../../src/review/coverage/requests.ts';
 import { helmReleaseOf, type HelmRelease } from '../../../core/prediction/applied-by.ts';
 import { requestKey } from '../../../core/prediction/helm-aftermath.ts';
 import {

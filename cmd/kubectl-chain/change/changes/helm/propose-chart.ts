@@ -6,7 +6,7 @@ import { KubeApi } from '../../../core/cluster/kube-api.ts';
 import { helmReleaseOf } from '../../../core/prediction/applied-by.ts';
 import { readText } from '../../../core/terminal/files.ts';
 import type { Terminal } from '../../../core/terminal/terminal.ts';
-import { usageError } from '../../../core/terminal/usage-error.ts';
+import { usageError } from '../../../../../src/errors/usage-error.ts';
 import { checkApplyFlags, proposeSource, type Prediction } from '../author-apply/propose-and-apply.ts';
 import { proposerOf } from '../change-counter.ts';
 import { objectsOfFile } from '../predict-source.ts';
@@ -24,7 +24,7 @@ import { findHelm } from './helm.ts';
 import { isFlux, predictChart, renderChart, type ProposeChartOptions } from './predict-chart.ts';
 import { withReasonBeforePassphrase } from '../../../core/proposals/required-reason.ts';
 import { matchesAnyGlob } from '../../../../../src/governance/pattern.ts';
-import { governsAll } from '../../../configuration/policies/namespace-policy.ts';
+import { governsAll } from '../../../../../src/review/configuration/policies/namespace-policy.ts';
 import type { Policy } from '../../../../../src/governance/policy.ts';
 
 const FOR_FILES = ['undo', 'renderedAgain', 'prune', 'pruneAllowlist', 'selector', 'all', 'trackingLabel'] as const;

@@ -13,11 +13,11 @@ import { objectStateOf, type ObjectState } from '../../../../../src/modules/admi
 import { isSecret } from '../../../../../src/modules/admission/results/leads-to.ts';
 import { hasWayBack, wayBackOf } from '../../../../../src/modules/admission/results/way-back.ts';
 import type { Hash } from '../../../../../src/types/brand.ts';
-import { policiesInForce } from '../../../core/chain/policies-in-force.ts';
+import { policiesInForce } from '../../../../../src/review/chain/policies-in-force.ts';
 import type { Session } from '../../../core/chain/session.ts';
-import { evaluateOnState } from '../../../core/chain/state-documents.ts';
+import { evaluateOnState } from '../../../../../src/review/chain/state-documents.ts';
 import { requestKey } from '../../../core/prediction/helm-aftermath.ts';
-import { restoresReplicas } from '../../../core/proposals/rights/held.ts';
+import { restoresReplicas } from '../../../../../src/review/rights/held.ts';
 import type { GovernedChange } from '../governed-changes.ts';
 
 /** Where the grant `restore` of a change will lead. */

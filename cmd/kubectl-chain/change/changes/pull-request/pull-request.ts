@@ -1,12 +1,12 @@
 import { ChainError } from '../../../../../src/errors/chain-error.ts';
 import type { Identity } from '../../../core/chain/identity.ts';
-import { policiesInForce } from '../../../core/chain/policies-in-force.ts';
+import { policiesInForce } from '../../../../../src/review/chain/policies-in-force.ts';
 import type { Session } from '../../../core/chain/session.ts';
-import { evaluateOnState } from '../../../core/chain/state-documents.ts';
+import { evaluateOnState } from '../../../../../src/review/chain/state-documents.ts';
 import type { SigningOptions } from '../../../core/output/options.ts';
 import { printOutcome } from '../../../core/output/outcome.ts';
 import { isOwn, isWithdrawable, proposalsOfSource } from '../../../core/proposals/of-source.ts';
-import { printable } from '../../../core/terminal/printable.ts';
+import { printable } from '../../../../../src/text/printable.ts';
 import { withdrawAll } from '../../votes/withdraw-source.ts';
 import { hasAskedTerms, type TermFlags } from '../asked-terms.ts';
 import type { PredictedAdmission } from '../existing-proposal.ts';

@@ -1,7 +1,7 @@
 import { isLive } from '../../../../../src/governance/transitions.ts';
 import type { Proposal } from '../../../../../src/modules/proposals/types.ts';
 import { isWithdrawable } from '../../../core/proposals/of-source.ts';
-import { wasRejected, whyEnded } from '../../../core/proposals/rejections.ts';
+import { wasRejected, whyEnded } from '../../../../../src/review/context/rejections.ts';
 import { restrictionText } from '../../../core/proposals/window.ts';
 import { hasSameResult, holdersOf, isOvertaken, isUnproposed, type Comparison } from './comparison.ts';
 

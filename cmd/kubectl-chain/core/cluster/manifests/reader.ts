@@ -1,8 +1,8 @@
 import { canonicalText, utf8Decode } from '../../../../../src/codec/index.ts';
 import { ChainError } from '../../../../../src/errors/chain-error.ts';
 import type { JsonObject } from '../../../../../src/types/json.ts';
-import { failedWith } from '../../terminal/api-status.ts';
-import { asList } from '../objects.ts';
+import { failedWith } from '../../../../../src/review/cluster/api-status.ts';
+import { asList } from '../../../../../src/review/cluster/objects.ts';
 import type { ManifestDocument } from './document.ts';
 import { withPlaceOfRefused, withPlaceOfUnreadable } from './locate.ts';
 import { ParsedDocuments } from './parsed-documents.ts';

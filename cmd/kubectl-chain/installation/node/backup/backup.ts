@@ -7,9 +7,9 @@ import { describeBackup, keysNotice } from '../../../../../src/files/backup-arch
 import { encrypted, encrypterFor } from '../../../../../src/files/backup-encryption.ts';
 import { renameDurably } from '../../../../../src/files/durable-file.ts';
 import { KubeApi } from '../../../core/cluster/kube-api.ts';
-import { printable } from '../../../core/terminal/printable.ts';
+import { printable } from '../../../../../src/text/printable.ts';
 import type { Terminal } from '../../../core/terminal/terminal.ts';
-import { usageError } from '../../../core/terminal/usage-error.ts';
+import { usageError } from '../../../../../src/errors/usage-error.ts';
 import { fromClaim } from './from-claim.ts';
 import { fromNode } from './from-node.ts';
 import { readPodBackup } from './pod-backup.ts';

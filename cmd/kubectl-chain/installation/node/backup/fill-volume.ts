@@ -1,7 +1,7 @@
 /** Runs `chain-node restore` in a helper pod, on the volume of the stopped node. */
 import type { Readable } from 'node:stream';
 import type { KubeApi } from '../../../core/cluster/kube-api.ts';
-import { printable } from '../../../core/terminal/printable.ts';
+import { printable } from '../../../../../src/text/printable.ts';
 import type { Terminal } from '../../../core/terminal/terminal.ts';
 import { claimNameOf } from '../claim.ts';
 import type { InstalledNode } from '../installed.ts';

@@ -3,7 +3,7 @@ import type { Writable } from 'node:stream';
 import { nodeConfigSchema } from '../../../../../src/config/config.ts';
 import type { Pod } from '../../../../../src/kube/objects.ts';
 import type { KubeApi } from '../../../core/cluster/kube-api.ts';
-import { ifPermitted } from '../../../core/terminal/api-status.ts';
+import { ifPermitted } from '../../../../../src/review/cluster/api-status.ts';
 import type { Terminal } from '../../../core/terminal/terminal.ts';
 import { claimNameOf, claimOf, largerOf, requestedSize } from '../claim.ts';
 import { throughGateIfAsked } from '../gate-bypass.ts';

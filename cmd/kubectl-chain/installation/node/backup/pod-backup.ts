@@ -3,7 +3,7 @@ import type { Readable } from 'node:stream';
 import { readBackupArchive, type BackupManifest } from '../../../../../src/files/backup-archive.ts';
 import { CLIENT_ROLE, clientRole } from '../../../core/cluster/client-access.ts';
 import type { KubeApi } from '../../../core/cluster/kube-api.ts';
-import { observerAccess } from '../../../core/installed-gate/observer-rbac.ts';
+import { observerAccess } from '../../../../../src/review/cluster/observer-rbac.ts';
 import { getObjects } from '../installed.ts';
 import { fromFiles } from '../live-values.ts';
 import { genesisOf, notifySecretOf, type KubeObject } from '../objects/parts.ts';

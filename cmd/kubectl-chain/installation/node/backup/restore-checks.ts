@@ -8,7 +8,7 @@ import { openGenesis } from '../../../../../src/ledger/index.ts';
 import type { Hash } from '../../../../../src/types/brand.ts';
 import { openSession, type Session } from '../../../core/chain/session.ts';
 import type { KubeApi } from '../../../core/cluster/kube-api.ts';
-import { webhookConfigurations } from '../../../core/installed-gate/configurations.ts';
+import { webhookConfigurations } from '../../../../../src/review/cluster/configurations.ts';
 import type { GlobalOptions } from '../../../core/output/options.ts';
 import { homeFolder, lastSeenFile } from '../../../core/terminal/home.ts';
 import type { Terminal } from '../../../core/terminal/terminal.ts';

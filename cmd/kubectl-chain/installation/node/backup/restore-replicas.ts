@@ -5,9 +5,9 @@
 import type { Readable } from 'node:stream';
 import { REPLICA_COUNTS, REPLICAS_MAX } from '../../../../../src/governance/replicas.ts';
 import type { KubeApi } from '../../../core/cluster/kube-api.ts';
-import { ifPermitted } from '../../../core/terminal/api-status.ts';
+import { ifPermitted } from '../../../../../src/review/cluster/api-status.ts';
 import type { Terminal } from '../../../core/terminal/terminal.ts';
-import { usageError } from '../../../core/terminal/usage-error.ts';
+import { usageError } from '../../../../../src/errors/usage-error.ts';
 import { helmCommand } from '../describe.ts';
 import { podName, replicaNumbers } from '../objects/replicas.ts';
 import { fillIfEmpty, restoreInto } from '../replicas/copy.ts';

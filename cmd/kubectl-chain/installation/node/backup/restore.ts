@@ -7,12 +7,12 @@ import { isLossReason, LOSS_REASON_RULE } from '../../../../../src/modules/gaps/
 import type { Hash } from '../../../../../src/types/brand.ts';
 import { KubeApi } from '../../../core/cluster/kube-api.ts';
 import { isBeingRestored } from '../../../core/cluster/replica-pods.ts';
-import { failedWith } from '../../../core/terminal/api-status.ts';
+import { failedWith } from '../../../../../src/review/cluster/api-status.ts';
 import { confirm } from '../../../core/terminal/confirm.ts';
 import { readInput } from '../../../core/terminal/files.ts';
-import { printable } from '../../../core/terminal/printable.ts';
+import { printable } from '../../../../../src/text/printable.ts';
 import type { Terminal } from '../../../core/terminal/terminal.ts';
-import { usageError } from '../../../core/terminal/usage-error.ts';
+import { usageError } from '../../../../../src/errors/usage-error.ts';
 import { applyNode, createIfAbsent } from '../apply.ts';
 import { restoreClientBinding } from '../client-binding.ts';
 import { isGateDown, throughGate, untilGateAnswers } from '../gate-bypass.ts';

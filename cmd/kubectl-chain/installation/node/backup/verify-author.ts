@@ -7,7 +7,7 @@ import { openGenesis } from '../../../../../src/ledger/index.ts';
 import type { Validator } from '../../../../../src/types/chain.ts';
 import type { Session } from '../../../core/chain/session.ts';
 import { KubeApi } from '../../../core/cluster/kube-api.ts';
-import { orUndefined } from '../../../core/terminal/or-undefined.ts';
+import { orUndefined } from '../../../../../src/errors/or-undefined.ts';
 import type { Terminal } from '../../../core/terminal/terminal.ts';
 import { installedNodes } from '../installed.ts';
 import { refuse } from '../refuse.ts';

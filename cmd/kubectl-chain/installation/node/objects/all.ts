@@ -1,6 +1,6 @@
 import { canaryNamespace } from '../../../../../src/change/index.ts';
 import type { Service } from '../../../../../src/kube/objects.ts';
-import { observerBinding, observerRole } from '../../../core/installed-gate/observer-rbac.ts';
+import { observerBinding, observerRole } from '../../../../../src/review/cluster/observer-rbac.ts';
 import { omit } from '../merge.ts';
 import type { NodeSpec } from '../values.ts';
 import { brokerObjects } from './broker.ts';

@@ -6,7 +6,7 @@ import type { Genesis } from '../../../../../src/types/chain.ts';
 import type { Json } from '../../../../../src/types/json.ts';
 import type { ObjectMeta } from '../../../../../src/types/kubernetes.ts';
 import { version } from '../../../../../src/version.ts';
-import { hookName } from '../../../core/installed-gate/configurations.ts';
+import { hookName } from '../../../../../src/review/cluster/configurations.ts';
 import { omit } from '../merge.ts';
 import { defaultTag, type Labels, type NodeSpec, type NodeValues } from '../values.ts';
 

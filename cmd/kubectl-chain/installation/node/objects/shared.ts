@@ -1,7 +1,7 @@
 /** What the nodes of a namespace have in common. */
 import { randomBytes } from 'node:crypto';
 import type { Labels, NodeSpec } from '../values.ts';
-import { hookName } from '../../../core/installed-gate/configurations.ts';
+import { hookName } from '../../../../../src/review/cluster/configurations.ts';
 import { EVICT_UNHEALTHY, genesisOf, HOOK_LABEL, NODE_LABEL, type KubeObject } from './parts.ts';
 
 /** Only the API server gets it, because it presents no certificate in most clusters. Kubernetes allows no capital letters in a path. */

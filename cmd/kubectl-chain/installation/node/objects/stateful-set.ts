@@ -1,5 +1,5 @@
 import type { Container, StatefulSet } from '../../../../../src/kube/objects.ts';
-import { hookName } from '../../../core/installed-gate/configurations.ts';
+import { hookName } from '../../../../../src/review/cluster/configurations.ts';
 import type { NodeSpec } from '../values.ts';
 import { autoscalerAnnotations, priorityClasses } from './disruption.ts';
 import { configChecksum } from './node-config.ts';

@@ -1,7 +1,7 @@
 /** The flags of `node set` that say which events a receiver gets, and whom it mentions. */
 import { receiverSchema, type Receiver } from '../../../../../src/config/receiver.ts';
-import { printable } from '../../../core/terminal/printable.ts';
-import { usageError } from '../../../core/terminal/usage-error.ts';
+import { printable } from '../../../../../src/text/printable.ts';
+import { usageError } from '../../../../../src/errors/usage-error.ts';
 
 export interface AudienceFlags {
   readonly onlyNamespaces?: string;

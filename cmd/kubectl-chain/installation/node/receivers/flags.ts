@@ -6,7 +6,7 @@ import { ChainError } from '../../../../../src/errors/chain-error.ts';
 import { firstLineOf } from '../../../../../src/files/text.ts';
 import type { KubeApi } from '../../../core/cluster/kube-api.ts';
 import { readText } from '../../../core/terminal/files.ts';
-import { usageError } from '../../../core/terminal/usage-error.ts';
+import { usageError } from '../../../../../src/errors/usage-error.ts';
 import { helmCommand } from '../describe.ts';
 import { getObjects, type InstalledNode } from '../installed.ts';
 import { mergePatch } from '../merge.ts';

@@ -7,7 +7,7 @@ import { isChainError } from '../../../../../src/errors/chain-error.ts';
 import { decodeText } from '../../../../../src/files/text.ts';
 import type { Secret } from '../../../../../src/kube/objects.ts';
 import type { KubeApi } from '../../../core/cluster/kube-api.ts';
-import { ifPermitted } from '../../../core/terminal/api-status.ts';
+import { ifPermitted } from '../../../../../src/review/cluster/api-status.ts';
 import { getObjects } from '../installed.ts';
 import { nodeConfig } from '../objects/node-config.ts';
 import { statefulSet } from '../objects/stateful-set.ts';

@@ -5,7 +5,7 @@ import type { Pod } from '../../../../../src/kube/objects.ts';
 import { KubeApi } from '../../../core/cluster/kube-api.ts';
 import type { GlobalOptions } from '../../../core/output/options.ts';
 import { pollUntil } from '../../../core/terminal/poll.ts';
-import { printable } from '../../../core/terminal/printable.ts';
+import { printable } from '../../../../../src/text/printable.ts';
 import type { Terminal } from '../../../core/terminal/terminal.ts';
 import { podName, replicaNumbers } from '../objects/replicas.ts';
 import { refuse } from '../refuse.ts';

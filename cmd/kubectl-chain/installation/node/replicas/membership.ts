@@ -4,12 +4,12 @@ import { replicaCount, replicaCountProblem, replicaNumber } from '../../../../..
 import { NEWEST_SET_KEY, REPLICAS_KEY, setKey } from '../../../../../src/modules/committee/state-keys.ts';
 import type { Replicas } from '../../../../../src/types/chain.ts';
 import { withUnconfirmedSession } from '../../../core/chain/session.ts';
-import { documentOf, readDocument } from '../../../core/chain/state-documents.ts';
+import { documentOf, readDocument } from '../../../../../src/review/chain/state-documents.ts';
 import type { GlobalOptions } from '../../../core/output/options.ts';
-import { orUndefined } from '../../../core/terminal/or-undefined.ts';
+import { orUndefined } from '../../../../../src/errors/or-undefined.ts';
 import { pollUntil } from '../../../core/terminal/poll.ts';
 import type { Terminal } from '../../../core/terminal/terminal.ts';
-import { usageError } from '../../../core/terminal/usage-error.ts';
+import { usageError } from '../../../../../src/errors/usage-error.ts';
 import { isReady, type InstalledNode } from '../installed.ts';
 import { refuse } from '../refuse.ts';
 import { START_TIMEOUT_MS } from '../rollout.ts';

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { utf8Decode } from '../../../../../src/codec/index.ts';
 import { isChainError } from '../../../../../src/errors/chain-error.ts';
 import type { Container, CronJob, Job } from '../../../../../src/kube/objects.ts';
-import { ifReadable } from '../../../core/terminal/api-status.ts';
+import { ifReadable } from '../../../../../src/review/cluster/api-status.ts';
 import { poll } from '../../../core/terminal/poll.ts';
 import {
   containersOf,

@@ -1,7 +1,7 @@
 /** The part of a move during which the node is down. */
 import { isChainError } from '../../../../../src/errors/chain-error.ts';
 import type { KubeApi } from '../../../core/cluster/kube-api.ts';
-import { printable } from '../../../core/terminal/printable.ts';
+import { printable } from '../../../../../src/text/printable.ts';
 import type { Terminal } from '../../../core/terminal/terminal.ts';
 import { claimNameOf } from '../claim.ts';
 import { isGateDown } from '../gate-bypass.ts';

@@ -6,7 +6,7 @@
  */
 import type { ConfigMap, PersistentVolumeClaim } from '../../../../../src/kube/objects.ts';
 import type { KubeApi } from '../../../core/cluster/kube-api.ts';
-import { ifPermitted } from '../../../core/terminal/api-status.ts';
+import { ifPermitted } from '../../../../../src/review/cluster/api-status.ts';
 import { pollUntil } from '../../../core/terminal/poll.ts';
 import type { Terminal } from '../../../core/terminal/terminal.ts';
 import { write } from '../apply.ts';

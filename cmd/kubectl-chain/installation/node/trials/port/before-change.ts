@@ -2,9 +2,9 @@
 import { isDeepStrictEqual } from 'node:util';
 import { at, listAt, textAt } from '../../../../../../src/change/json.ts';
 import type { Json, JsonObject } from '../../../../../../src/types/json.ts';
-import { nameOf } from '../../../../core/cluster/objects.ts';
-import { printable } from '../../../../core/terminal/printable.ts';
-import { portRulesOf } from '../../../../core/who-can/webhook-port.ts';
+import { nameOf } from '../../../../../../src/review/cluster/objects.ts';
+import { printable } from '../../../../../../src/text/printable.ts';
+import { portRulesOf } from '../../../../../../src/review/who-can/webhook-port.ts';
 import { rangeOf } from '../../../production/port-callers.ts';
 import type { ChangeOptions } from '../../change.ts';
 import { isGateDown, throughGateIfAsked } from '../../gate-bypass.ts';

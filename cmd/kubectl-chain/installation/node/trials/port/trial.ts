@@ -5,7 +5,7 @@ import {
   TRIED_ANNOTATION,
   triedAnnotation,
   type PortRules,
-} from '../../../../core/who-can/webhook-port.ts';
+} from '../../../../../../src/review/who-can/webhook-port.ts';
 import { OPEN_PORT } from '../../../production/port-callers.ts';
 import { isGateDown } from '../../gate-bypass.ts';
 import { podName, replicaNumbers } from '../../objects/replicas.ts';

@@ -1,1 +1,0 @@
-export { visibleText as printable } from '../../../../src/codec/visible-text.ts';

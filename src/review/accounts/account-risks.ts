@@ -1,0 +1,192 @@
+/** What each account can do after a proposal and could not before: worst first, and once. */
+import { allOf } from '../../codec/english.ts';
+import { RBAC_GROUP } from '../../governance/rights.ts';
+import { DEFAULT_GATE_NAME } from '../cluster/objects.ts';
+import type { RbacLists } from '../cluster/rbac.ts';
+import { quotedIfAmbiguous } from '../objects/names.ts';
+import type { ObjectChange } from '../objects/object-change.ts';
+import type { Risk } from '../risks/risk.ts';
+import { gainsOf, includes, type Gain, type Holder } from './gains.ts';
+import { holderNames, rankOf, roleNames } from './holder-names.ts';
+import { ANYTHING, powersFor, type Power, type Reach } from './powers.ts';
+import { isRbac, keyOf } from './role-states.ts';
+import { usedAccounts } from './used-accounts.ts';
+
+/** What the reader's own cluster and the chain say about the accounts of a proposal. The proposer states none of it. */
+export interface AccountFacts {
+  readonly rbac: RbacLists;
+  /** The names of the gate's webhook configurations. Absent if they cannot be listed. */
+  readonly gates?: readonly string[];
+  readonly exemptions: readonly Risk[];
+}
+
+const NO_FACTS: AccountFacts = { rbac: {}, exemptions: [] };
+/** Whoever runs a Pod or reads a Secret there can act as the control plane. */
+const SYSTEM_NAMESPACE = 'kube-system';
+
+type Held = Reach & Pick<Gain, 'holder' | 'namespace' | 'role'>;
+
+export function accountRisks(changes: readonly ObjectChange[], facts: AccountFacts = NO_FACTS): readonly Risk[] {
+  const { rbac: live, gates = [], exemptions } = facts;
+  const { newly } = usedAccounts(changes);
+  if (newly.length === 0 && !changes.some(({ place }) => isRbac(place))) return exemptions;
+  const powers = powersFor([DEFAULT_GATE_NAME, ...gates]);
+  const gains = gainsOf({ changes, live, powers, newlyUsed: newly });
+  const byHolder = [
+    ...Map.groupBy([...gains, ...repeatedGains(changes, live, powers)], ({ holder }) => idOf(holder)).values(),
+  ];
+  const held = byHolder.map(strongest);
+  return [
+    ...clusterWideRisks(powers, held),
+    ...namespaceRisks(powers, held),
+    ...exemptions,
+    ...unknownRisks(gains),
+    ...byText(byHolder.flatMap(writesOf)).map((text): Risk => ({ label: 'can write', text })),
+    ...byHolder.flatMap(newPeople),
+  ];
+}
+
+const idOf = (holder: Holder): string => ('subject' in holder ? holder.subject : keyOf(holder.role));
+
+/** A hook gets its rights anew at each release, so those with which it can take over are named each time. */
+function repeatedGains(changes: readonly ObjectChange[], live: RbacLists, powers: readonly Power[]): readonly Gain[] {
+  if (!changes.some(({ place, precedent }) => isRbac(place) && precedent?.isAccepted)) return [];
+  const severe: readonly Risk['label'][] = ['can do anything', 'can remove the gate', 'can gain any right'];
+  const anew = changes.map((change) => (change.precedent?.isAccepted ? { ...change, precedent: undefined } : change));
+  return gainsOf({ changes: anew, live, powers, newlyUsed: [] }).map(({ holder, namespace, role, reach }) => ({
+    holder,
+    namespace,
+    role,
+    reach: reach.filter(({ power }) => severe.includes(power.label)),
+    writes: [],
+    isUnknown: false,
+  }));
+}
+
+/** The powers of one holder, without those that another of them includes. */
+function strongest(gains: readonly Gain[]): readonly Held[] {
+  const all = gains.flatMap(({ holder, namespace, role, reach }) =>
+    reach
+      // An account gains nothing from its own token.
+      .filter(
+        ({ power, name }) =>
+          !(power.label === 'can gain any right' && idOf(holder) === `ServiceAccount ${namespace}:${name}`),
+      )
+      .map((one) => ({ ...one, holder, namespace, role })),
+  );
+  const distinct = [
+    ...new Map(
+      all.map((one) => [JSON.stringify([one.power.label, one.power.how, one.namespace, one.name]), one]),
+    ).values(),
+  ];
+  const broad = distinct.filter(({ name }) => name === undefined);
+  return distinct.filter(
+    (one) =>
+      !broad.some((other) => other !== one && ['', one.namespace].includes(other.namespace) && includes(other, one)),
+  );
+}
+
+function namedText(some: readonly Held[]): string {
+  const names = some.flatMap(({ name }) => (name === undefined ? [] : quotedIfAmbiguous(name)));
+  return names.length === 0 ? '' : ` named ${names.join(', ')}`;
+}
+
+/** A Secret or Pod of one name is no power over all of them, so it is listed with the powers in single namespaces. */
+const isEverywhere = ({ power, namespace, name }: Held): boolean =>
+  namespace === '' && (name === undefined || power.local === undefined || power.label === 'can gain any right');
+
+function clusterWideRisks(powers: readonly Power[], held: readonly (readonly Held[])[]): readonly Risk[] {
+  return [...Map.groupBy(powers, ({ label }) => label).keys()].flatMap((label) => {
+    const remarks = held.flatMap((all) => {
+      const own = all.filter((one) => one.power.label === label && isEverywhere(one));
+      const hows = [...Map.groupBy(own, ({ power }) => power)].flatMap(([power, some]) =>
+        power === ANYTHING
+          ? some.flatMap(({ holder, role }) => ('subject' in holder ? roleNames([role]) : []))
+          : power.how === undefined
+            ? []
+            : power.how + namedText(some),
+      );
+      const rank = own.some(({ name }) => name === undefined) ? 0 : 1;
+      return own
+        .slice(0, 1)
+        .map(({ holder }) => ({ holder, rank, text: hows.length === 0 ? '' : ` (${hows.join('; ')})` }));
+    });
+    return byText(remarks).map((text) => ({ label, text }));
+  });
+}
+
+function namespaceRisks(powers: readonly Power[], held: readonly (readonly Held[])[]): readonly Risk[] {
+  const sentences = held.flatMap((all) =>
+    [
+      ...Map.groupBy(
+        all.filter((one) => !isEverywhere(one)),
+        ({ namespace }) => namespace,
+      ),
+    ].map(([namespace, own]) => {
+      const ordered = powers.filter((power) => own.some((one) => one.power === power));
+      const acts = ordered.map((power) => `${power.local}${namedText(own.filter((one) => one.power === power))}`);
+      const worst = Math.min(
+        ...own.map(({ power, name }) => powers.indexOf(power) + (name === undefined ? 0 : powers.length)),
+      );
+      return {
+        holder: (own[0] as Held).holder,
+        text: ` can ${allOf(acts)} in ${namespace || 'every namespace'}`,
+        rank: worst - (namespace === SYSTEM_NAMESPACE ? powers.length : 0),
+      };
+    }),
+  );
+  return byText(sentences).map((text) => ({ label: 'in a namespace', text }));
+}
+
+/** One text for all the holders of whom the same is said, beginning with their names. */
+function byText(
+  said: readonly { readonly holder: Holder; readonly text: string; readonly rank?: number }[],
+): readonly string[] {
+  const isEverybody = (holder: Holder): number => Number(rankOf(holder) === 0);
+  const sorted = said.toSorted(
+    (a, b) =>
+      isEverybody(b.holder) - isEverybody(a.holder) ||
+      (a.rank ?? 0) - (b.rank ?? 0) ||
+      rankOf(a.holder) - rankOf(b.holder),
+  );
+  // A long list of accounts must not come between two groups.
+  const alike = Map.groupBy(sorted, ({ holder, text }) => `${rankOf(holder)} ${text}`);
+  return [...alike.values()].map((some) => holderNames(some.map(({ holder }) => holder)) + some[0]?.text);
+}
+
+const whereOf = (namespace: string): string => (namespace === '' ? 'in the whole cluster' : `in ${namespace}`);
+
+function unknownRisks(gains: readonly Gain[]): readonly Risk[] {
+  const said = gains
+    .filter(({ isUnknown }) => isUnknown)
+    .map(({ holder, role, namespace }) => ({
+      holder,
+      text: `: ${roleNames([role])} ${whereOf(namespace)}, whose rules are not in this proposal, and which you cannot see in the cluster`,
+    }));
+  return byText(said).map((text) => ({ label: 'unknown rights', text }));
+}
+
+function writesOf(gains: readonly Gain[]): readonly { readonly holder: Holder; readonly text: string }[] {
+  const hasAll = (namespace: string): boolean =>
+    gains.some((one) => ['', namespace].includes(one.namespace) && one.reach.some(({ power }) => power === ANYTHING));
+  const everywhere = new Set(gains.flatMap(({ namespace, writes }) => (namespace === '' ? writes : [])));
+  const parts = [...Map.groupBy(gains, ({ namespace }) => namespace)].flatMap(([namespace, own]) => {
+    const all = new Set(own.flatMap(({ writes }) => writes));
+    const kinds = [...all].filter((kind) => {
+      const whole = kind.replace(/^named /, '');
+      return !(whole !== kind && all.has(whole)) && (namespace === '' || !everywhere.has(whole));
+    });
+    return kinds.length === 0 || hasAll(namespace) ? [] : `${kinds.join(', ')} ${whereOf(namespace)}`;
+  });
+  return parts.length === 0 ? [] : [{ holder: (gains[0] as Gain).holder, text: `: ${parts.join('; ')}` }];
+}
+
+/** A role for a person or a group is worth a line even if it only reads. */
+function newPeople(gains: readonly Gain[]): readonly Risk[] {
+  return gains.flatMap(({ holder, role, addedTo, reach, writes, isUnknown }): readonly Risk[] => {
+    const isSaid = reach.length + writes.length > 0 || isUnknown;
+    if (addedTo === undefined || isSaid || idOf(holder).startsWith('ServiceAccount ')) return [];
+    const place = { ...addedTo, group: RBAC_GROUP, subresource: '' };
+    return [{ label: 'privilege', place, text: `gives ${roleNames([role])} to ${holderNames([holder])}` }];
+  });
+}

@@ -1,0 +1,60 @@
+import { textAt } from '../../change/json.ts';
+import { utf8Decode } from '../../codec/index.ts';
+import { ChainError } from '../../errors/chain-error.ts';
+import type { JsonObject } from '../../types/json.ts';
+import { statusIn } from './api-status.ts';
+import { objectsIn, type KubeApi, type ServedResource } from '../../../cmd/kubectl-chain/core/cluster/kube-api.ts';
+import { qualifiedResource } from './objects.ts';
+
+/** What a namespace holds, as far as the user may list it. */
+export interface Inventory {
+  readonly namespace: string;
+  readonly objects: readonly { readonly resource: ServedResource; readonly object: JsonObject }[];
+  /** Resources that the user may not list: `secrets`, `roles.rbac.authorization.k8s.io`. */
+  readonly forbidden: readonly string[];
+  /** Other reasons why objects may be missing, in the words of kubectl. */
+  readonly errors: readonly string[];
+}
+
+/** The gate never sees these. */
+const UNGOVERNED = ['events', 'events.events.k8s.io', 'leases.coordination.k8s.io'];
+
+const errorsIn = (stderr: string): readonly string[] => stderr.split('\n').filter((line) => /^error/i.test(line));
+
+/** Two runs of kubectl, however many resources the cluster has. Throws CLI_KUBECTL if the API server does not answer. */
+export async function inventoryOf(kube: KubeApi, namespace: string): Promise<Inventory> {
+  const discovery = await kube.attempt(['api-resources', '--namespaced', '--verbs=list,delete', '--no-headers']);
+  const resources = resourcesIn(utf8Decode(discovery.stdout));
+  if (resources.length === 0)
+    throw new ChainError('CLI_KUBECTL', {
+      command: 'api-resources',
+      reason: discovery.stderr.trim().split('\n').at(-1) ?? '',
+    });
+  const types = resources.map(({ resource, version, group }) => `${resource}.${version}.${group}`).join(',');
+  const listed = await kube.attempt(['get', types, `--namespace=${namespace}`, '--output=json']);
+  const byKind = new Map(resources.map((one) => [[one.group, one.version, one.kind].filter(Boolean).join('/'), one]));
+  const errors = errorsIn(discovery.stderr + listed.stderr);
+  if (listed.stdout.length === 0) throw new ChainError('CLI_KUBECTL', { command: 'get', reason: listed.stderr.trim() });
+  return {
+    namespace,
+    objects: objectsIn(listed.stdout).flatMap((object) => {
+      const resource = byKind.get(`${textAt(object, 'apiVersion')}/${textAt(object, 'kind')}`);
+      return resource === undefined ? [] : [{ resource, object }];
+    }),
+    forbidden: statusIn(errors.join('\n')).unlisted.map(qualifiedResource),
+    errors: errors.filter((line) => statusIn(line).unlisted.length === 0),
+  };
+}
+
+/** The columns are NAME, SHORTNAMES (may be empty), APIVERSION, NAMESPACED and KIND. Older versions of kubectl print no JSON. */
+function resourcesIn(table: string): readonly ServedResource[] {
+  return [...table.matchAll(/^(\S+) .*?(?:(\S+)\/)?(\S+) +true +(\S+)$/gm)]
+    .map(([, resource = '', group = '', version = '', kind = '']) => ({
+      group,
+      version,
+      resource,
+      kind,
+      isNamespaced: true,
+    }))
+    .filter((one) => !UNGOVERNED.includes(qualifiedResource(one)));
+}

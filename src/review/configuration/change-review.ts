@@ -1,0 +1,87 @@
+import { Document, isScalar, visit } from 'yaml';
+import type { ConfigChange } from '../../types/config-change.ts';
+import { lineDiff, marked } from '../diff/line-diff.ts';
+import { printable } from '../../text/printable.ts';
+
+export type ChangeOf<T extends ConfigChange['type']> = Extract<ConfigChange, { readonly type: T }>;
+
+/** One change of the configuration for people, and in JSON for scripts; fields may be added, never removed. */
+export interface ChangeReview {
+  readonly title: string;
+  /** What it allows that was not allowed before, and which protection it takes away. */
+  readonly weakenings: readonly string[];
+  /** Why it may not do what its author expects, and what could not be shown. */
+  readonly warnings: readonly string[];
+  /** Its other effects. */
+  readonly notes: readonly string[];
+  /** YAML, each line behind `- `, `+ ` or two spaces. */
+  readonly diff: readonly string[];
+  /** The remarks say all that `diff` does, so people see it only with --full. */
+  readonly isDiffOptional?: true;
+  /** What people see instead of `diff` without --full: how a policy differs from the standard one. */
+  readonly briefDiff?: readonly string[];
+  /** Of a change of exemptions: the name of its policy. */
+  readonly exemptionsOf?: string;
+  /** The records that it is about. */
+  readonly records: readonly RecordReview[];
+  /** Of a ratification: each object before and after. People then see `weakenings`, `diff` and `records` only with --full. */
+  readonly objects?: readonly string[];
+}
+
+export interface RecordReview {
+  /** Null for content of which no record was found. */
+  readonly index: number | null;
+  readonly title: string;
+  readonly diff: readonly string[];
+}
+
+/** A review that leaves out what is empty. */
+export type PartialReview = Pick<ChangeReview, 'title'> & Partial<ChangeReview>;
+
+export type Remarks = Pick<ChangeReview, 'warnings' | 'notes'>;
+
+export const withRemarks = (
+  review: PartialReview,
+  { weakenings, warnings = [], notes = [] }: Partial<Remarks & Pick<ChangeReview, 'weakenings'>>,
+): PartialReview => ({
+  ...review,
+  ...(weakenings && { weakenings: [...(review.weakenings ?? []), ...weakenings] }),
+  warnings: [...(review.warnings ?? []), ...warnings],
+  notes: [...(review.notes ?? []), ...notes],
+});
+
+/** The sentence in a list, if the condition holds. */
+export const when = (condition: boolean, sentence: string): readonly string[] => (condition ? [sentence] : []);
+
+export const missingIn = <T>(list: readonly T[], wanted: readonly T[]): readonly T[] =>
+  wanted.filter((one) => !list.includes(one));
+
+export const dateOf = (ms: number): string => new Date(ms).toJSON() ?? `${ms} ms after 1970`;
+
+/** Both documents completely, as a diff of their YAML. Undefined stands for a document that does not exist. */
+export function yamlDiff(before: unknown, after: unknown): readonly string[] {
+  return lineDiff(yamlLines(before), yamlLines(after));
+}
+
+/** A document that does not change. */
+export const yamlContext = (value: unknown): readonly string[] => marked(' ', yamlLines(value));
+
+/** Each value is in one line, so that no text can pass for a field. The keys are sorted as in the state, except that a name comes first. */
+function yamlLines(value: unknown): readonly string[] {
+  if (value === undefined) return [];
+  const place = (key: unknown): string => (['name', 'user'].includes(String(key)) ? '' : String(key));
+  const document = new Document(value, {
+    aliasDuplicateObjects: false,
+    sortMapEntries: (a, b) => (place(a.key) < place(b.key) ? -1 : 1),
+  });
+  visit(document, {
+    Seq: (_key, node) => {
+      node.flow = node.items.every(isScalar);
+    },
+    Scalar: (_key, node) => {
+      if (typeof node.value === 'string' && printable(node.value) !== node.value) node.type = 'QUOTE_DOUBLE';
+    },
+  });
+  const text = document.toString({ lineWidth: 0, flowCollectionPadding: false, doubleQuotedAsJSON: true });
+  return text.trimEnd().split('\n').map(printable);
+}

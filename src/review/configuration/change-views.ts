@@ -1,0 +1,100 @@
+import { versionActivatedBy } from '../../client/upgrade-marks.ts';
+import { configChangeSchema } from '../../ledger/payload-schemas.ts';
+import type { Proposal } from '../../modules/proposals/types.ts';
+import type { ConfigChange } from '../../types/config-change.ts';
+import { reviewAmendment, reviewErasure } from './others/review-erasure.ts';
+import { reviewUserBinding, reviewCluster } from './clusters/review-cluster.ts';
+import { reviewMember, reviewVotesRequired } from './committee/review-member.ts';
+import { separatingChange, separationRemarks } from './deployers/review-companies.ts';
+import { reviewReplicas } from './committee/review-replicas.ts';
+import { reviewJoin, reviewRemoval, reviewReplacement } from './committee/review-validator.ts';
+import { withRemarks, yamlDiff, type ChangeOf, type ChangeReview, type PartialReview } from './change-review.ts';
+import { ReviewContext } from './review-context.ts';
+import { reviewBrake, reviewTickets } from './emergencies/review-emergency.ts';
+import { reviewEngine } from './others/review-engine.ts';
+import { reviewBreakGlass } from '../ratification/review-break-glass.ts';
+import { reviewFinding } from '../ratification/review-finding.ts';
+import { reviewExemption } from './policies/review-exemption.ts';
+import { reviewHook } from './clusters/review-hook.ts';
+import { reviewCorrection, reviewTariff } from './others/review-tariff.ts';
+import { reviewConfigPolicy, reviewParams } from './others/review-params.ts';
+import { reviewUpgrade } from './others/review-upgrade.ts';
+import { reviewPolicyWithHoles } from './policies/review-coverage.ts';
+import { reviewStore } from './others/review-store.ts';
+import { reviewAccess } from './emergencies/review-access.ts';
+import { reviewTeam } from './committee/review-team.ts';
+import { reviewBrakeEnd, reviewBrakePlan } from './emergencies/review-planned-brake.ts';
+import type { Sources } from '../sources.ts';
+
+/** Undefined if it cannot be decoded. `all`: the changes of the same proposal. */
+type ChangeView<C> = (
+  context: ReviewContext,
+  change: C,
+  all: readonly ConfigChange[],
+) => PartialReview | Promise<PartialReview | undefined>;
+
+/** How voters see each kind of configuration change. There is no default: a new kind does not compile without its line. */
+const CHANGE_VIEWS: { readonly [T in ConfigChange['type']]: ChangeView<ChangeOf<T>> } = {
+  'policy-put': reviewPolicyWithHoles,
+  'policy-delete': reviewPolicyWithHoles,
+  'exemption-put': reviewExemption,
+  'cluster-put': reviewCluster,
+  'binding-put': reviewUserBinding,
+  'binding-delete': reviewUserBinding,
+  'guard-put': reviewHook,
+  'member-put': reviewMember,
+  'member-delete': reviewMember,
+  'votes-required-put': reviewVotesRequired,
+  'team-put': reviewTeam,
+  'team-delete': reviewTeam,
+  'params-put': reviewParams,
+  'config-policy-put': reviewConfigPolicy,
+  'validator-join': reviewJoin,
+  'validator-replace': reviewReplacement,
+  'validator-remove': reviewRemoval,
+  'replicas-put': reviewReplicas,
+  // An upgrade is signed as the erasure of a reserved hash.
+  tombstone: (context, change) => {
+    const version = versionActivatedBy(change.body);
+    return version === undefined ? reviewErasure(context, change.body) : reviewUpgrade(change, version);
+  },
+  'finding-ratify': reviewFinding,
+  'amendment-put': reviewAmendment,
+  'tariff-put': reviewTariff,
+  'correction-put': reviewCorrection,
+  'store-put': (_context, change) => reviewStore(change),
+  'engine-set': reviewEngine,
+  'access-grant': reviewAccess,
+  'brake-set': reviewBrake,
+  'brake-plan': reviewBrakePlan,
+  'brake-end': reviewBrakeEnd,
+  'breakglass-ratify': reviewBreakGlass,
+  'tickets-put': (_context, change) => reviewTickets(change),
+};
+
+/** One review for each change. Without a proposal, they are about to be proposed. */
+export async function reviewConfig(
+  session: Sources,
+  changes: readonly ConfigChange[],
+  proposal?: Proposal,
+): Promise<readonly ChangeReview[]> {
+  const context = new ReviewContext(session, proposal);
+  const reviews: ChangeReview[] = [];
+  // A later version may have added a kind or a field, which must not be dropped.
+  const readable = changes.filter((change) => configChangeSchema.safeParse(change).success);
+  const separating = context.isPending ? await separatingChange(session, readable) : undefined;
+  for (const change of changes) {
+    const view = CHANGE_VIEWS[change.type] as ChangeView<ConfigChange>;
+    const described = (readable.includes(change) && (await view(context, change, changes))) || undecoded(change);
+    const { title, ...parts } =
+      change === separating ? withRemarks(described, await separationRemarks(session)) : described;
+    reviews.push({ title, weakenings: [], warnings: [], notes: [], diff: [], records: [], ...parts });
+  }
+  return reviews;
+}
+
+const undecoded = (change: ConfigChange): PartialReview => ({
+  title: change.type,
+  warnings: ['this release of kubectl-chain cannot read this change, so it is shown as it is signed'],
+  diff: yamlDiff(undefined, change),
+});

@@ -1,0 +1,171 @@
+import { timeOf } from '../../../client/time-text.ts';
+import { counted } from '../../../codec/english.ts';
+import { needsSshsig, sshKeyOf, sshKeyText } from '../../../codec/ssh-key.ts';
+import { descriptorIn } from '../../../client/config-title.ts';
+import { keyIdOf } from '../../../crypto/index.ts';
+import { orgKey } from '../../../execution/state-keys.ts';
+import type { Person } from '../../../governance/author.ts';
+import { frozenBy } from '../../../governance/members/recusal.ts';
+import { formerKeysKey } from '../../../modules/committee/state-keys.ts';
+import type { Proposal } from '../../../modules/proposals/types.ts';
+import type { Member, MemberRole, Organisation } from '../../../types/chain.ts';
+import { missingIn, when, withRemarks, yamlDiff, type ChangeOf, type PartialReview } from '../change-review.ts';
+import { compare, staleWarning, versionOf } from '../comparison.ts';
+import type { ReviewContext } from '../review-context.ts';
+import { removalRemarks } from '../deployers/leavers.ts';
+import { pipelineWarnings } from '../../who-can/with-pipeline.ts';
+import { approverEffects } from './review-team.ts';
+import { readStaff, type Staff } from '../../chain/staff.ts';
+import { staffingWarnings } from './staff.ts';
+
+export const POWERS: Readonly<Record<MemberRole, string>> = {
+  member: 'proposes, votes, engages the brake, reads the values of governed changes',
+  proposer: 'proposes and reads the values of its own changes, but does not vote',
+  operator: 'engages the brake, freezes the keys of colleagues',
+  auditor: 'reads all values that the log keeps, whatever RBAC allows',
+  emergency: 'changes objects without votes',
+};
+
+/** `keys` and `members` list a key by its id. Voters can compare a FIDO or P-256 key with its `.pub` file. */
+export function memberDocument(member: Member): unknown {
+  const ssh = needsSshsig(member.key) ? sshKeyOf(member.key) : undefined;
+  return { ...member, ...(ssh && { key: sshKeyText(ssh) }), keyId: keyIdOf(member.key) };
+}
+
+export async function reviewMember(
+  context: ReviewContext,
+  change: ChangeOf<'member-put' | 'member-delete'>,
+): Promise<PartialReview> {
+  const { org, replaces } = change;
+  const proposed = change.type === 'member-put' ? change.member : undefined;
+  const { name } = change.type === 'member-put' ? change.member : change;
+  const inForce = (await context.document(orgKey(org)))?.members.find((one) => one.name === name);
+  const voted = inForce && context.isPending ? await followedVersion(context, change, inForce) : undefined;
+  // A vote on roles leaves the key as the member has replaced or frozen it since.
+  const isAboutRoles = inForce !== undefined && proposed !== undefined && voted?.key === proposed.key;
+  const after = isAboutRoles ? { ...inForce, roles: proposed.roles } : proposed;
+  const staff = context.isPending ? await readStaff(context.session) : { orgs: [], teams: [], policies: [] };
+  const orgs = staff.orgs.map((one) =>
+    one.name === org
+      ? { ...one, members: [...one.members.filter((other) => other.name !== name), ...(after ? [after] : [])] }
+      : one,
+  );
+  const isAbout = after?.key !== inForce?.key || missingIn(after?.roles ?? [], inForce?.roles ?? []).length > 0;
+  const warnings = [
+    ...missingIn(staffingWarnings(staff), staffingWarnings({ ...staff, orgs })),
+    ...pipelineWarnings({ ...staff, orgs }, staff),
+    ...(isAbout ? freezeWarnings(staff.orgs, { org, member: name }, context.proposal) : []),
+  ];
+  const review = await compare<Member>(context, {
+    subject: `member ${org}/${name}`,
+    inForce,
+    replaces,
+    after,
+    versionOf,
+    isFollowed: voted !== undefined,
+    candidates: () => earlierVersions(context, org, name),
+    shown: memberDocument,
+    effects: (before) => ({ ...memberEffects(`${org}/${name}`, before, after, staff), warnings }),
+  });
+  const isLeaving = context.isPending && inForce !== undefined && after === undefined;
+  return isLeaving ? withRemarks(review, await removalRemarks(context.session, org, name)) : review;
+}
+
+/** Voters must know whose word the freeze is: only they can tell who the thief is. */
+function freezeWarnings(orgs: readonly Organisation[], subject: Person, proposal?: Proposal): readonly string[] {
+  const by = proposal?.hasObjectionPeriod ? ` by ${timeOf(proposal.deadlineExecutionMs ?? 0)}` : '';
+  return orgs
+    .flatMap((org) => frozenBy(org, subject))
+    .map(
+      ({ name }) =>
+        `${subject.member} froze the key of ${name}. The frozen key may still approve this proposal, and can become valid again afterwards. If the proposal depends on that key's vote, it waits up to 7 days so that other colleagues can object. If the key was stolen, reject this proposal${by}, and replace the key first`,
+    );
+}
+
+/** The version that the change names, if the member has replaced or frozen its key since, and the chain accepts that. */
+async function followedVersion(
+  context: ReviewContext,
+  change: ChangeOf<'member-put' | 'member-delete'>,
+  inForce: Member,
+): Promise<Member | undefined> {
+  const { org, replaces } = change;
+  if (versionOf(inForce) === replaces) return undefined;
+  const former = (await context.document(formerKeysKey(org, inForce.name)))?.keys ?? [];
+  const keys = [inForce, ...former].map(({ key }) => key);
+  const { frozen: _frozen, ...unfrozen } = inForce;
+  return keys.map((key) => ({ ...unfrozen, key })).find((one) => versionOf(one) === replaces);
+}
+
+export async function reviewVotesRequired(
+  context: ReviewContext,
+  { org, from, votesRequired }: ChangeOf<'votes-required-put'>,
+): Promise<PartialReview> {
+  const subject = `the rule of ${org}`;
+  const inForce = (await context.document(orgKey(org)))?.votesRequired;
+  const current = context.changed.get(subject) ?? inForce;
+  context.changed.set(subject, votesRequired);
+  const staff = context.isPending && votesRequired < from ? await readStaff(context.session) : undefined;
+  const orgs = staff?.orgs.map((one) => (one.name === org ? { ...one, votesRequired } : one)) ?? [];
+  const effect = `the vote of ${org} needs ${counted(votesRequired, 'member')} instead of ${from}, even for open proposals and unused approvals`;
+  return {
+    title: `change how many members must vote for ${org}`,
+    weakenings: when(votesRequired < from, effect),
+    warnings: [
+      ...when(context.isPending && current !== from, staleWarning(subject)),
+      ...(staff ? pipelineWarnings({ ...staff, orgs }, staff) : []),
+    ],
+    notes: when(votesRequired >= from, effect),
+    diff: yamlDiff({ votesRequired: from }, { votesRequired }),
+  };
+}
+
+export function memberEffects(
+  who: string,
+  before: Member | undefined,
+  after: Member | undefined,
+  staff: Omit<Staff, 'orgs'>,
+): Pick<PartialReview, 'weakenings' | 'notes'> {
+  const seats = approverEffects(staff, who, before, after);
+  const [had, has] = [before?.roles ?? [], after?.roles ?? []];
+  const isNewKey = before !== undefined && after !== undefined && before.key !== after.key;
+  const lost = missingIn(has, had);
+  const role = (name: MemberRole): string => `the role ${name} (${POWERS[name]})`;
+  return {
+    weakenings: [
+      ...when(
+        isNewKey,
+        `whoever has the new key acts as ${who}, with the roles [${has.join(', ')}]; the old key ${before?.frozen === true ? 'is' : 'is not'} frozen`,
+      ),
+      ...missingIn(had, has).map((name) => `${who} gains ${role(name)}`),
+      ...seats.weakenings,
+    ],
+    notes: [
+      ...lost.map((name) => `${who} loses ${role(name)}`),
+      ...seats.notes,
+      ...when(
+        isNewKey && lost.length > 0,
+        `to keep the old roles, add these flags to kubectl chain propose member: ${had.map((name) => `--role ${name}`).join(' ')}`,
+      ),
+    ],
+  };
+}
+
+/** Votes set the roles and the key. Without a vote, the key may have been rotated or frozen. */
+async function* earlierVersions(context: ReviewContext, org: string, name: string): AsyncGenerator<Member> {
+  const rotated: Member['key'][] = [];
+  for await (const { transaction } of context.earlierRecords({ kind: 'member-key' })) {
+    const { payload } = transaction;
+    if (payload.kind === 'member-key' && payload.org === org && payload.member === name) rotated.push(payload.to);
+  }
+  const versions = (members: readonly Member[] = []): readonly Member[] =>
+    members
+      .filter((member) => member.name === name)
+      .flatMap((member) => [member.key, ...rotated].map((key) => ({ ...member, key })))
+      .flatMap((member) => [member, { ...member, frozen: true as const }]);
+  const { genesis } = await context.session.reader.genesis();
+  yield* versions(genesis.orgs.find((one) => one.name === org)?.members);
+  for await (const [earlier] of context.earlierChanges()) {
+    if (earlier.type === 'member-put' && earlier.org === org) yield* versions([earlier.member]);
+    if (earlier.type === 'validator-join') yield* versions(descriptorIn(earlier.descriptor)?.members);
+  }
+}

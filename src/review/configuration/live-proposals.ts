@@ -1,0 +1,17 @@
+import type { ChainReader } from '../../client/reader.ts';
+import { canonicalText } from '../../codec/index.ts';
+import type { Proposal } from '../../modules/proposals/types.ts';
+import type { ConfigChange } from '../../types/config-change.ts';
+import { loadProposals, proposalIds } from '../proposal/proposal.ts';
+
+export async function liveProposals(reader: ChainReader): Promise<readonly Proposal[]> {
+  const { live } = await proposalIds(reader);
+  return (await loadProposals(reader, live, false)).map(({ proposal }) => proposal);
+}
+
+export async function liveProposalWith(
+  reader: ChainReader,
+  config: readonly ConfigChange[],
+): Promise<Proposal | undefined> {
+  return (await liveProposals(reader)).find((proposal) => canonicalText(proposal.config) === canonicalText(config));
+}

@@ -1,0 +1,98 @@
+import { openBody, renderDiff, textAt, type VerifiedBody } from '../../../change/index.ts';
+import type { VerifiedRecord } from '../../../client/answer.ts';
+import { configTitle } from '../../../client/config-title.ts';
+import type { RecordQuery } from '../../../client/history.ts';
+import { nativeBackend } from '../../../crypto/index.ts';
+import { isChainError } from '../../../errors/chain-error.ts';
+import { KEY, tombstoneKey } from '../../../execution/state-keys.ts';
+import { amendmentKey } from '../../../modules/amendments/state-keys.ts';
+import type { Amendment } from '../../../modules/amendments/types.ts';
+import { auditKey } from '../../../schema/audit-keys.ts';
+import type { ClusterId, Hash } from '../../../types/brand.ts';
+import { resourceOfKind } from '../../../client/builtin-resources.ts';
+import { when, type ChangeOf, type PartialReview } from '../change-review.ts';
+import { compare, versionOf } from '../comparison.ts';
+import { recordTitle, reviewRecord } from '../record-review.ts';
+import type { ReviewContext } from '../review-context.ts';
+import { requestBody } from '../../records/bodies.ts';
+import { printable } from '../../../text/printable.ts';
+
+export const ERASURE_WEAKENINGS = ['every node deletes this content permanently; the record and its proofs stay'];
+
+/** An erasure names only the hash of a body. The body says which object it is about, and the history of that object has its record. */
+export async function reviewErasure(context: ReviewContext, hash: Hash): Promise<PartialReview> {
+  const isErased = (await context.document(tombstoneKey(hash))) !== undefined;
+  const body = isErased ? 'BODY_ERASED: the committee voted to erase it' : await bodyWith(context, hash);
+  const record = await recordWith(context, hash, typeof body === 'string' ? undefined : body);
+  const diff = typeof body === 'string' ? [`(${printable(body)})`] : renderDiff(body);
+  const title = record === undefined ? `content ${hash}` : await recordTitle(context, record);
+  return {
+    title: record === undefined ? `erase content ${hash}` : `erase the content of record ${record.index}`,
+    weakenings: ERASURE_WEAKENINGS,
+    warnings: [
+      ...when(context.isPending && isErased, 'this content is already erased, so the whole proposal will fail'),
+      ...when(
+        record === undefined,
+        'no record with this content was found; its record may be old, or it may belong to a proposal',
+      ),
+    ],
+    notes: when(record !== undefined, `this also applies to every other record whose content has the hash ${hash}`),
+    records: [{ index: record?.index ?? null, title, diff }],
+  };
+}
+
+/** The content, or why it cannot be shown. */
+async function bodyWith(context: ReviewContext, hash: Hash): Promise<VerifiedBody | string> {
+  const identity = await context.session.requester();
+  if (identity === undefined) return 'BODY_UNAVAILABLE: only members may read it; use --key';
+  try {
+    return await requestBody(context.session, identity, hash, (bytes) => openBody(bytes, hash, nativeBackend.sha256));
+  } catch (error) {
+    if (!isChainError(error)) throw error;
+    return `BODY_UNAVAILABLE: ${error.message}`;
+  }
+}
+
+async function recordWith(
+  context: ReviewContext,
+  hash: Hash,
+  body: VerifiedBody | undefined,
+): Promise<VerifiedRecord | undefined> {
+  const clusters = (await context.document(KEY.clusters)) ?? [];
+  const likely = body === undefined ? [] : clusters.map((cluster) => historyOf(cluster, body));
+  for (const query of [...likely, { kind: 'mutation' }])
+    for await (const record of context.earlierRecords(query)) {
+      const { payload } = record.transaction;
+      if (payload.kind === 'mutation' && payload.attestation.bodyHash === hash) return record;
+    }
+  return undefined;
+}
+
+function historyOf(cluster: ClusterId, { whole }: VerifiedBody): RecordQuery {
+  const object = whole.new ?? whole.old ?? {};
+  const group = textAt(object, 'apiVersion').replace(/\/?[^/]*$/, '');
+  const { resource } = resourceOfKind(group, textAt(object, 'kind'));
+  const [namespace, name] = [textAt(object, 'metadata', 'namespace'), textAt(object, 'metadata', 'name')];
+  return { object: auditKey.object({ cluster, group, resource, namespace, name }) };
+}
+
+export async function reviewAmendment(
+  context: ReviewContext,
+  change: ChangeOf<'amendment-put'>,
+): Promise<PartialReview> {
+  const { record, action, text, replaces } = change;
+  const review = await compare<Amendment>(context, {
+    subject: `the amendment of record ${record}`,
+    inForce: await context.document(amendmentKey(record)),
+    replaces,
+    after: { action, text, proposal: context.proposal?.id ?? 0 },
+    versionOf,
+    async *candidates() {
+      for await (const [earlier, proposal] of context.earlierChanges())
+        if (earlier.type === 'amendment-put') yield { action: earlier.action, text: earlier.text, proposal };
+    },
+    shown: ({ proposal: _proposal, ...said }) => said,
+    effects: () => ({ notes: ['readers see this next to the record; the record itself never changes'] }),
+  });
+  return { ...review, title: configTitle(change), records: [await reviewRecord(context, record)] };
+}

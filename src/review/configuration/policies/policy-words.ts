@@ -1,0 +1,82 @@
+/** A policy in a few words, for `status`, `policies`, `init` and `join`. */
+import { MUTATOR_GROUP } from '../../../change/index.ts';
+import { counted, someOf, allOf, firstOf } from '../../../codec/english.ts';
+import { shortUser } from '../../../governance/accounts.ts';
+import { approversText } from '../../../governance/approvers.ts';
+import type { PolicySpec, Selector } from '../../../governance/policy.ts';
+import type { Member } from '../../../types/chain.ts';
+import { when } from '../change-review.ts';
+import { exemptUsersIn } from '../../coverage/deployers.ts';
+import { reasonText } from '../../../governance/reasons/required.ts';
+import { distinct } from '../../coverage/selectors.ts';
+
+const NAMED_MAX = 8;
+
+/** An organisation, also before `init` has generated all its keys. */
+interface Voting {
+  readonly name: string;
+  readonly votesRequired: number;
+  readonly members: readonly Pick<Member, 'name' | 'roles'>[];
+}
+
+const voters = ({ members }: Voting): Voting['members'] => members.filter(({ roles }) => roles.includes('member'));
+
+const isForMutators = ({ resources }: Selector): boolean =>
+  resources?.every(({ group }) => group === MUTATOR_GROUP) === true;
+
+/** `shop`, `parts of bank`. The mutators that the policy of a namespace also governs only serve to protect it. */
+function placesOf(specs: readonly PolicySpec[]): readonly string[] {
+  const places = specs.flatMap(({ match, clusters, when: condition }) => {
+    const own = match.filter((selector) => !isForMutators(selector));
+    const where = clusters.includes('*') ? '' : ` (cluster ${clusters.join(', ')})`;
+    return (own.length === 0 ? match : own).flatMap(({ namespaces = ['the cluster'], ...narrowing }) => {
+      const part = condition !== undefined || Object.keys(narrowing).length > 0 ? 'parts of ' : '';
+      return namespaces.map((name) => `${part}${name === '*' ? 'all namespaces' : name}${where}`);
+    });
+  });
+  return [...new Set(places)].filter((place) => !places.some((whole) => place === `parts of ${whole}`));
+}
+
+export const placesText = (specs: readonly PolicySpec[]): string => someOf(placesOf(specs), NAMED_MAX);
+
+/** `2 members`, or with names `2 of alice, bob, carol`. Between companies it counts organisations. */
+export function neededVotes(
+  { approvals, approvers, excludeAuthor, requiredOrgs, veto }: PolicySpec['require'],
+  orgs: readonly Voting[],
+  style: 'names' | 'count',
+): string {
+  const electors = orgs.filter((org) => voters(org).length >= org.votesRequired);
+  const sole = electors.length === 1 ? electors[0] : undefined;
+  const names = (sole ? voters(sole) : electors).map(({ name }) => name);
+  const isPersonal = excludeAuthor === 'person' || (excludeAuthor === 'org' && approvers !== undefined);
+  const withoutAuthor = sole ? isPersonal && names.length > 1 : excludeAuthor !== 'none';
+  const count = sole ? Math.min(sole.votesRequired, names.length - Number(withoutAuthor)) : approvals;
+  const some =
+    style === 'names'
+      ? `${count} of ${firstOf(names, NAMED_MAX).join(', ')}`
+      : counted(count, sole ? 'member' : 'organisation');
+  const author = !sole && excludeAuthor === 'org' ? "the author's organisation" : 'the author';
+  return [
+    [...when(approvals > 0, some), ...(approvers ? [approversText(approvers)] : [])].join(' and '),
+    ...when(withoutAuthor, `besides ${author}`),
+    ...when(!sole && requiredOrgs.length > 0, `with ${allOf(requiredOrgs)}`),
+    ...when(!sole && veto.length > 0, `with a veto for ${allOf(veto)}`),
+  ].join(', ');
+}
+
+/** One sentence for all policies that need the same votes. */
+export function ruleSentences(specs: readonly PolicySpec[], orgs: readonly Voting[]): readonly string[] {
+  const byRule = Map.groupBy(specs, ({ mode, require }) =>
+    mode === 'warn'
+      ? 'passes without votes, and gets a warning'
+      : `needs the approval of ${neededVotes(require, orgs, 'names')}${require.reason === undefined ? '' : `, and ${reasonText([require.reason])}`}`,
+  );
+  return [...byRule].map(([rule, some]) => `a change in ${placesText(some)} ${rule}`);
+}
+
+/** Users and groups that make some governed changes without votes. */
+export const exemptIn = ({ exclude }: PolicySpec): readonly string[] =>
+  distinct([
+    ...exemptUsersIn(exclude).map(shortUser),
+    ...exclude.flatMap(({ groups = [] }) => groups.map((group) => `group ${group}`)),
+  ]);

@@ -1,0 +1,35 @@
+import { counted } from '../../../codec/english.ts';
+import type { PolicySpec } from '../../../governance/policy.ts';
+import type { Organisation } from '../../../types/chain.ts';
+import { when } from '../change-review.ts';
+import { approversText } from '../../../governance/approvers.ts';
+
+/** The organisations that can vote. */
+export type Electorate = readonly Pick<Organisation, 'name' | 'votesRequired'>[];
+
+/** Always the keys of two people: a cluster administrator can make any user name the author of a change. */
+export function requiredVotes([first, ...others]: Electorate): Partial<PolicySpec['require']> {
+  if (first === undefined || others.length > 0)
+    return { approvals: 2, excludeAuthor: others.length > 1 ? 'org' : 'none' };
+  // The company stays required when others join.
+  const company = { approvals: 1, requiredOrgs: [first.name] };
+  return first.votesRequired > 1
+    ? { ...company, excludeAuthor: 'none' }
+    : { ...company, excludeAuthor: 'person', signedAuthor: true };
+}
+
+export function votesText(require: PolicySpec['require'], [first, ...others]: Electorate): string {
+  const { approvals, approvers, excludeAuthor, requiredOrgs, veto, signedAuthor } = require;
+  const isSole = first !== undefined && others.length === 0;
+  const orgs = isSole
+    ? `${counted(first.votesRequired, 'member')} of ${first.name}`
+    : counted(approvals, 'organisation');
+  return [
+    `the approval of ${[...when(approvals > 0, orgs), ...(approvers ? [approversText(approvers)] : [])].join(' and ')}`,
+    ...when(excludeAuthor === 'person', 'not counting the author'),
+    ...when(excludeAuthor === 'org' && !isSole, "not counting the author's organisation"),
+    ...when(signedAuthor === true, "with the author's signature"),
+    ...when(requiredOrgs.length > 0 && !isSole, `with the consent of ${requiredOrgs.join(', ')}`),
+    ...when(veto.length > 0, `with a veto for ${veto.join(', ')}`),
+  ].join(', ');
+}

@@ -1,0 +1,204 @@
+import { nativeBackend } from '../../../crypto/index.ts';
+import { isChainError } from '../../../errors/chain-error.ts';
+import type { DeployerEntry } from '../../../governance/deployers/entries.ts';
+import { canVote } from '../../../governance/electors.ts';
+import { parsePolicySpec } from '../../../governance/policy-parse.ts';
+import type { PolicySpec } from '../../../governance/policy.ts';
+import { APP_VERSION_NEWEST } from '../../../ledger/index.ts';
+import { policyDigest } from '../../../ledger/version-hash.ts';
+import { KEY, orgKey, policyKey, policyVersionKey } from '../../../execution/state-keys.ts';
+import { adopts } from '../../../modules/baselines/adoption.ts';
+import type { ClusterRecord, Organisation } from '../../../types/chain.ts';
+import { organisations } from '../../chain/state-documents.ts';
+import { clusterRecords } from '../../chain/state-documents.ts';
+import { when, withRemarks, type ChangeOf, type PartialReview } from '../change-review.ts';
+import { compare } from '../comparison.ts';
+import type { ReviewContext } from '../review-context.ts';
+import { withStandIns } from '../../who-can/stand-in-review.ts';
+import { againstStandard } from './against-standard.ts';
+import { baselineNotes } from './baseline-notes.ts';
+import { governsAll } from './namespace-policy.ts';
+import { policyWeakenings, selectorText, uncovered } from './policy-weakenings.ts';
+import { neededVotes, placesText } from './policy-words.ts';
+import { votesText } from './required-votes.ts';
+import { standardSpec } from './standard-spec.ts';
+import { reopened, zoneNotes } from './zone-notes.ts';
+import { withApprovers } from '../committee/review-team.ts';
+import { controllerLines, inOneLine } from '../../coverage/powers.ts';
+import { anyCompanyLines, deployerLines, deployerNames, placedDeployers, placeText } from '../../coverage/deployers.ts';
+import { keptHelmSecrets } from './kept-helm-secrets.ts';
+import { reasonText } from '../../../governance/reasons/required.ts';
+
+/** Undefined for a spec that this version cannot read. */
+export async function reviewPolicy(
+  context: ReviewContext,
+  change: ChangeOf<'policy-put' | 'policy-delete'>,
+): Promise<PartialReview | undefined> {
+  const { name, replaces } = change;
+  const [after] = change.type === 'policy-put' ? canonical(change.spec) : [];
+  if (change.type === 'policy-put' && after === undefined) return undefined;
+  const orgs = (await context.document(KEY.orgs)) ?? [];
+  const isSole = orgs.length === 1;
+  const clusters = context.isPending ? await clusterRecords(context.session.reader) : [];
+  const zone = after && zoneNotes(clusters, after);
+  const baseline = after?.baseline === undefined ? [] : await baselineNotes(context, name, after);
+  const inForce = (await context.document(policyKey(name)))?.spec;
+  const committee = after === undefined && context.isPending ? await organisations(context.session) : undefined;
+  let replaced: PolicySpec | undefined;
+  const review = await compare<PolicySpec>(context, {
+    subject: `policy ${name}`,
+    inForce,
+    replaces,
+    after,
+    versionOf: (spec) => policyDigest(nativeBackend.sha256, name, spec),
+    shown: (spec) => ({ ...spec, exclude: spec.exclude.map(inOneLine) }),
+    async *candidates() {
+      yield* canonical((await context.document(policyVersionKey(replaces ?? '')))?.spec);
+      const { genesis } = await context.session.reader.genesis();
+      for (const first of genesis.policies) if (first.name === name) yield* canonical(first.spec);
+      for await (const [earlier] of context.earlierChanges())
+        if (earlier.type === 'policy-put' && earlier.name === name) yield* canonical(earlier.spec);
+    },
+    effects: (before) => {
+      replaced = before;
+      // Otherwise the weakenings name the new ones.
+      const isFirst = before === undefined || before.mode === 'warn';
+      const controllers = isFirst ? controllerLines(after?.exclude ?? []) : [];
+      const [had, has] = [before ? placedDeployers(before) : [], after ? placedDeployers(after) : []];
+      const notes = [
+        ...controllers,
+        ...reasonNotes(before, after),
+        ...(isFirst ? deployerLines(has) : []),
+        ...(after ? endedRights(had, has) : []),
+        ...(zone?.notes ?? []),
+        ...(adopts(before, after) ? baseline : []),
+      ];
+      const weakenings = isFirst ? anyCompanyLines(has) : [];
+      if (before === undefined)
+        return after?.mode === 'warn'
+          ? { weakenings, notes: ['this policy only warns, and refuses nothing'] }
+          : { ...zone, weakenings, notes };
+      if (after === undefined && before.mode !== 'warn') return { weakenings: removalWeakenings(before, committee) };
+      return {
+        ...zone,
+        notes,
+        weakenings: [...weakenings, ...policyChangeWeakenings(before, after, clusters, isSole)],
+      };
+    },
+  });
+  if (after === undefined && review.weakenings?.length && !review.warnings?.length)
+    return { ...review, isDiffOptional: true };
+  const exempted = uncovered(after?.exclude ?? [], inForce?.exclude ?? []);
+  const staffed = after && context.isPending ? await withApprovers(context, review, { name, spec: after }) : review;
+  const showsApprovals = context.isPending && inForce === undefined && after?.require.approvals === 1;
+  const brief = after && (await briefly(context, name, replaced, after, review.diff ?? []));
+  const notes = brief?.notes ?? (isSole && showsApprovals ? await approvalsNotes(context, orgs) : []);
+  const kept =
+    after && inForce && context.isPending
+      ? await keptHelmSecrets(context.session, after, lostPlaces(placedDeployers(inForce), placedDeployers(after)))
+      : [];
+  const whole = { ...withRemarks(staffed, { notes: [...kept, ...notes] }), ...(brief && { briefDiff: brief.diff }) };
+  return withStandIns(context, whole, exempted, after?.clusters ?? []);
+}
+
+/** Undefined unless the policy is close to the standard one. That follows from today's members and rules, which say nothing about an ended proposal. */
+async function briefly(
+  context: ReviewContext,
+  name: string,
+  before: PolicySpec | undefined,
+  after: PolicySpec,
+  wholeDiff: readonly string[],
+): Promise<{ readonly diff: readonly string[]; readonly notes: readonly string[] } | undefined> {
+  if (!context.isPending || !governsAll(after, name)) return undefined;
+  const orgs = (await organisations(context.session)).filter(canVote);
+  const diff = againstStandard(standardSpec(name, orgs), before, after, wholeDiff);
+  const start = after.mode === 'warn' ? 'once it is enforced, ' : '';
+  return diff && { diff, notes: [`${start}changes in ${name} need ${votesText(after.require, orgs)}`] };
+}
+
+function reasonNotes(before: PolicySpec | undefined, after: PolicySpec | undefined): readonly string[] {
+  const pattern = after?.require.reason;
+  if (pattern === undefined || pattern === before?.require.reason) return [];
+  return [
+    `each change and each request for access needs ${reasonText([pattern])}; break-glass does not`,
+    ...when(
+      before !== undefined && before.mode !== 'warn',
+      'open proposals and unused approvals under this policy end, and must be proposed again with a reason',
+    ),
+  ];
+}
+
+const isKept = (old: DeployerEntry, by: readonly DeployerEntry[]): boolean =>
+  uncovered([{ ...old, credentials: ['token'] }], by).length === 0;
+
+/** The former deployers, each with the namespaces in which it is none any more. */
+const lostPlaces = (had: readonly DeployerEntry[], has: readonly DeployerEntry[]): readonly DeployerEntry[] =>
+  had.flatMap((old) => {
+    const namespaces = (old.namespaces ?? []).filter((name) => !isKept({ ...old, namespaces: [name] }, has));
+    return namespaces.length === 0 ? [] : { ...old, namespaces };
+  });
+
+function endedRights(had: readonly DeployerEntry[], has: readonly DeployerEntry[]): readonly string[] {
+  const undoing = has.filter(({ anyCompany }) => anyCompany);
+  const lines = had.flatMap((old) => {
+    const who = deployerNames([old]).join(', ');
+    const [lost] = lostPlaces([old], has);
+    if (lost !== undefined) return `${who} is no longer a deployer in ${placeText(lost)}`;
+    return when(
+      old.anyCompany === true && !isKept(old, undoing),
+      `${who} can no longer undo another company's release`,
+    );
+  });
+  return [...new Set(lines)];
+}
+
+/** Names everything that the policy matched. No `committee` for an ended proposal: today's members say nothing about that time. */
+function removalWeakenings(spec: PolicySpec, committee: readonly Organisation[] | undefined): readonly string[] {
+  const votes = committee ? `the approval of ${neededVotes(spec.require, committee, 'count')}` : 'its votes';
+  return [
+    `a change in ${placesText([spec])} no longer needs ${votes}`,
+    ...when(
+      spec.require.reason !== undefined,
+      `such a change no longer needs a reason that matches ${spec.require.reason}`,
+    ),
+    ...spec.match.map((selector) => `it stops governing: ${selectorText(selector)}`),
+  ];
+}
+
+/** In one company, `approvals: 1` reads like one person. */
+async function approvalsNotes(context: ReviewContext, [org = '']: readonly string[]): Promise<readonly string[]> {
+  const members = (await context.document(orgKey(org)))?.votesRequired ?? 1;
+  return when(members > 1, `"approvals: 1" counts organisations: the approval of ${org} needs ${members} members`);
+}
+
+/** `isSole`: the committee has one organisation. */
+export function policyChangeWeakenings(
+  before: PolicySpec,
+  after: PolicySpec | undefined,
+  clusters: readonly ClusterRecord[],
+  isSole: boolean,
+): readonly string[] {
+  // The only organisation is never excluded.
+  const isFreed =
+    isSole &&
+    before.require.excludeAuthor === 'person' &&
+    after?.require.excludeAuthor === 'org' &&
+    after.require.approvers === undefined;
+  return [
+    ...policyWeakenings(before, after),
+    ...when(isFreed, 'the author may vote'),
+    ...(after ? reopened(clusters, before, after) : []),
+  ];
+}
+
+/** The spec as the chain stores it, with every default; nothing if it is invalid. Later rules refuse some specs that earlier ones took. */
+export function canonical(spec: unknown): readonly PolicySpec[] {
+  for (let version = APP_VERSION_NEWEST; version >= 1; version--) {
+    try {
+      return [parsePolicySpec(spec, version)];
+    } catch (error) {
+      if (!isChainError(error)) throw error;
+    }
+  }
+  return [];
+}

@@ -1,0 +1,54 @@
+/** Planned brakes in words, and what the review of a change says about them. */
+import { nativeBackend } from '../../crypto/index.ts';
+import type { ReadDocuments } from '../../execution/documents.ts';
+import { plannedBrakesAbout, plannedBrakesOf } from '../../modules/emergency/planned-brake.ts';
+import type { PlannedBrake } from '../../modules/emergency/types.ts';
+import { changesOf } from '../../modules/proposals/details.ts';
+import { zonedTime } from '../../text/zoned-time.ts';
+import type { Granting } from '../rights/held.ts';
+
+/** The number in `12`, `brake/12` or `proposal/12`. */
+export function brakeNumber(text: string): number | undefined {
+  const digits = /^(?:brake\/|proposal\/)?([1-9]\d{0,14})$/.exec(text)?.[1];
+  return digits === undefined ? undefined : Number(digits);
+}
+
+/** In the reader's time zone. Seconds are shown only if there are any. */
+export const brakeTime = (ms: number, timeZone?: string): string =>
+  zonedTime(ms, timeZone).replace(/(?<= \d\d:\d\d):00/, '');
+
+const periodOf = ({ sinceMs, untilMs }: PlannedBrake, nowMs: number): string =>
+  `${sinceMs > nowMs ? `from ${brakeTime(sinceMs)} ` : ''}until ${brakeTime(untilMs)}`;
+
+/** The earliest and the latest moment at which the changes may be applied. */
+function windowOf(proposal: Granting, nowMs: number): readonly [fromMs: number, untilMs: number] {
+  const { grants, executionMs, votingMs = 0, deadlineVotingMs, deadlineExecutionMs } = proposal;
+  const fromMs = Math.max(nowMs, grants?.notBeforeMs ?? 0);
+  const lastOpeningMs = Math.max(fromMs, deadlineVotingMs ?? nowMs + votingMs);
+  return [fromMs, deadlineExecutionMs ?? grants?.notAfterMs ?? lastOpeningMs + executionMs];
+}
+
+/** For the author and the voters: the brakes that a proposal passes, and those that it may run into. */
+export function brakeWarnings(docs: ReadDocuments, nowMs: number, proposal: Granting): readonly string[] {
+  const { id, details, uses, grants, unused = 'OPEN' } = proposal;
+  const brakes = plannedBrakesOf(docs);
+  if (brakes.length === 0 || (unused !== 'OPEN' && unused !== 'READY')) return [];
+  const waiting = changesOf(details, nativeBackend.sha256).filter((_, index) => uses[index] === undefined);
+  const about = new Set(waiting.flatMap(({ attributes }) => plannedBrakesAbout(docs, attributes).map((one) => one.id)));
+  const [fromMs, untilMs] = windowOf(proposal, nowMs);
+  const passed = brakes.filter((one) => grants?.passesBrakes?.includes(one.id));
+  const inTheWay = brakes.filter(
+    (one) => about.has(one.id) && !passed.includes(one) && one.sinceMs <= untilMs && fromMs < one.untilMs,
+  );
+  const flags = [...passed, ...inTheWay].map((one) => `--pass-brake ${one.id}`).join(' ');
+  const way = id === undefined ? `add ${flags}` : `its author must run: kubectl chain propose again ${id} ${flags}`;
+  const lines = (first: string, brake: PlannedBrake, ...more: readonly string[]): string =>
+    [first, `The brake applies ${periodOf(brake, nowMs)}.`, `Its reason: ${brake.reason}`, ...more].join('\n');
+  return [
+    ...passed.map((one) => lines(`this change PASSES the planned brake/${one.id}`, one)),
+    ...inTheWay.map((one) => {
+      const limit = one.sinceMs <= fromMs ? 'even if it is approved' : 'unless it is applied before the brake begins';
+      return lines(`the planned brake/${one.id} stops this change, ${limit}`, one, `To let it through, ${way}`);
+    }),
+  ];
+}

@@ -1,0 +1,152 @@
+import { renderDiff } from '../../change/index.ts';
+import { changeTitle } from '../../codec/change-title.ts';
+import { counted } from '../../codec/english.ts';
+import { printable } from '../../text/printable.ts';
+import { accountRisks, type AccountFacts } from '../accounts/account-risks.ts';
+import type { Replacement } from '../generated/replacement.ts';
+import { editsOf } from './edits.ts';
+import { foldedLines, foldedObjects } from './folded-objects.ts';
+import { objectName } from './names.ts';
+import { actionOf, isSamePlace, otherStep, type ObjectChange } from './object-change.ts';
+import { objectRisks } from '../risks/object-risks.ts';
+import { riskLines, worstLabels, type Risk } from '../risks/risk.ts';
+import { sectionsOf, type Section } from './sections.ts';
+
+/** The parts of a review, in the order in which they are read. All text is escaped. */
+export interface ObjectsReview {
+  /** For example "1 to create, 56 to change, 1 to delete". */
+  readonly counts: string;
+  readonly risks: readonly string[];
+  readonly sections: readonly Section[];
+  /** For the screen with the question; empty, or whole lines. */
+  readonly note: string;
+}
+
+/** After a longer review, its risks may have left the screen. */
+const SCREEN_LINES = 40;
+
+/** `isFull`: each object has its own section, with its whole diff. `groupsEdits`: an edit of several objects is shown once, so an object may be in several sections. */
+export function reviewObjects(
+  changes: readonly ObjectChange[],
+  isFull: boolean,
+  moreRisks: readonly Risk[] = [],
+  {
+    groupsEdits = true,
+    accounts,
+    replacements = [],
+  }: {
+    readonly groupsEdits?: boolean;
+    readonly accounts?: AccountFacts | undefined;
+    readonly replacements?: readonly Replacement[];
+  } = {},
+): ObjectsReview {
+  // A tool deletes its hook before each run, so the two requests are one step.
+  const isRerun = (one: ObjectChange): boolean =>
+    one.role === 'hook' && actionOf(one) === 'delete' && otherStep(changes, one)?.role === 'hook';
+  const steps = changes.filter((one) => !isRerun(one));
+  const folded = foldedObjects(isFull ? [] : steps);
+  const shown = steps.filter((one) => !folded.has(one));
+  const found = [
+    ...unreadableRisks(changes),
+    ...accountRisks(
+      steps.map((one) => withReplaced(changes, one)),
+      accounts,
+    ),
+    ...ungovernedRisks(shown),
+    ...steps.flatMap((one) => objectRisks(withReplaced(changes, one), otherStep(steps, one) !== undefined)),
+    ...moreRisks,
+  ];
+  const risks = [...riskLines(found), ...foldedLines(folded)];
+  const sections = isFull ? changes.map(fullSection) : sectionsOf(shown, groupsEdits, replacements);
+  const lines = sections.flatMap(({ title, lines }) => [...title, ...lines]);
+  const notes = [
+    found.length > 0 &&
+      risks.length + lines.length > SCREEN_LINES &&
+      `see the risks at the top of the review: ${worstLabels(found).join('; ')}; ...`,
+    !isFull && lines.some((line) => /~.* folded(?!.*--full)/.test(line)) && 'parts are folded; --full shows everything',
+  ].filter(Boolean);
+  const note = notes.map((line) => `note: ${line}\n`).join('');
+  return { counts: countsOf(steps), risks, sections, note };
+}
+
+/** A new object replaces what the same proposal deletes. One that Helm creates afterwards replaces the result of the release. */
+function withReplaced(all: readonly ObjectChange[], change: ObjectChange): ObjectChange {
+  if (actionOf(change) !== 'create') return change;
+  const isForward = ({ role = 'hook' }: ObjectChange): boolean => role === 'hook';
+  const steps = all.filter((one) => one !== change && isForward(one) && isSamePlace(one.place, change.place));
+  const written = isForward(change) ? [] : steps.flatMap(({ body }) => (body?.whole.new ? [body.whole.new] : []));
+  const replaced =
+    written.length > 0
+      ? written
+      : steps.flatMap((one) => (actionOf(one) === 'delete' && one.body?.whole.old ? [one.body.whole.old] : []));
+  return { ...change, replaces: [...(change.replaces ?? []), ...replaced] };
+}
+
+/** The risks and then the changes, for `paintDiff`. */
+export function reviewLines({ risks, sections }: Pick<ObjectsReview, 'risks' | 'sections'>): readonly string[] {
+  const changes = sections.flatMap(({ title, lines }) => [...title, ...lines]);
+  return [...risks, ...(risks.length > 0 && changes[0] ? [''] : []), ...changes];
+}
+
+function countsOf(changes: readonly ObjectChange[]): string {
+  const kindOf = (one: ObjectChange): string => {
+    if (one.statedBy !== undefined) return 'ungoverned';
+    const isChange = one.role === undefined || (one.role === 'hook' && actionOf(one) !== 'create');
+    return isChange ? `to ${actionOf(one)}` : one.role === 'hook' || one.role === 'test' ? one.role : 'for a rollback';
+  };
+  const kinds = Map.groupBy(changes, kindOf);
+  return ['to create', 'to change', 'to delete', 'to access', 'hook', 'test', 'for a rollback', 'ungoverned']
+    .flatMap((kind) => {
+      const { size } = new Set(kinds.get(kind)?.map(({ place }) => objectName(place)));
+      if (size === 0) return [];
+      return kind === 'hook' || kind === 'test' ? counted(size, kind) : `${size} ${kind}`;
+    })
+    .join(', ');
+}
+
+function unreadableRisks(changes: readonly ObjectChange[]): readonly Risk[] {
+  const { length } = changes.filter(({ body }) => body === undefined);
+  const text = `${length} of ${changes.length} changes are shown without content, so risks may be missing`;
+  return [
+    ...(length === 0 ? [] : [{ label: 'unknown', text } as const]),
+    ...changes
+      .filter(({ body }) => body?.whole.unknown !== undefined)
+      .map(({ place }): Risk => ({ label: 'unknown', place, text: 'the request has unknown fields' })),
+  ];
+}
+
+function ungovernedRisks(changes: readonly ObjectChange[]): readonly Risk[] {
+  return [...Map.groupBy(changes, ({ statedBy }) => statedBy)].flatMap(([user, stated]) => {
+    if (user === undefined) return [];
+    const text = `as listed by ${user}; needs no vote`;
+    const { named = [], others = [] } = Object.groupBy(stated, (one) =>
+      actionOf(one) === 'delete' ||
+      one.precedent?.body.changes.length === 0 ||
+      changesOnlyVersion({ ...one, ...one.precedent })
+        ? 'others'
+        : 'named',
+    );
+    const rest = `${others.length} of the objects below: ${text}`;
+    return [
+      ...named.map(({ place }): Risk => ({ label: 'ungoverned', place, text })),
+      ...(others.length === 0 ? [] : [{ label: 'ungoverned', text: rest } as const]),
+    ];
+  });
+}
+
+/** Whether an update only sets the labels in which a chart repeats its version. */
+export const changesOnlyVersion = ({ place, body }: Pick<ObjectChange, 'place' | 'body'>): boolean =>
+  body !== undefined && body.changes.length > 0 && editsOf(place, body).every(({ topic }) => topic === 'version');
+
+function fullSection({ place, body, diff, extra = [], role, remark, statedBy }: ObjectChange): Section {
+  const title = [
+    changeTitle({ ...place, operation: body?.whole.operation ?? place.operation ?? 'UPDATE' }),
+    role !== undefined && role !== 'hook' && `[afterwards: ${role}]`,
+    statedBy !== undefined && '[ungoverned]',
+    remark,
+  ];
+  return {
+    title: ['', printable(title.filter(Boolean).join(' '))],
+    lines: [...(diff ?? (body ? renderDiff(body) : [])), ...extra],
+  };
+}

@@ -1,0 +1,113 @@
+import { at, listAt, textAt } from '../../change/json.ts';
+import type { Json, JsonObject } from '../../types/json.ts';
+import { factIfSet, leavesOf, type Fact, type Topic } from './fact.ts';
+import { podFacts, profileFacts } from './pod-facts.ts';
+
+type FactsOf = (object: JsonObject) => Fact[];
+
+/** The values at a dotted path, through lists. */
+const valuesAt = (value: Json | undefined, path: string): string[] =>
+  leavesOf(value).flatMap(([found, text]) => (found === path ? [text] : []));
+
+/** Any change of `field` counts; the line names the values at `path` in it, or else `otherwise`. */
+const wholeField =
+  (topic: Topic, subject: string, path: string, otherwise: string, field = 'spec'): FactsOf =>
+  (object) => {
+    const details = object[field] ?? null;
+    return [{ topic, subject, value: [...new Set(valuesAt(details, path))].join(', ') || otherwise, details }];
+  };
+
+const roleFacts: FactsOf = (role) => [
+  ...listAt(role, 'rules').flatMap((rule) => {
+    const listed = (field: string, prefix = ''): string => {
+      const values = valuesAt(rule, field)
+        .map((value) => value || 'core')
+        .join(',');
+      return values && prefix + values;
+    };
+    const target = listed('resources') + listed('nonResourceURLs') + listed('apiGroups', ' of ');
+    return factIfSet('privilege', 'allows', `${listed('verbs')} on ${target}${listed('resourceNames', ' named ')}`);
+  }),
+  ...factIfSet('privilege', 'aggregates', at(role, 'aggregationRule', 'clusterRoleSelectors')),
+  ...leavesOf(at(role, 'metadata', 'labels')).flatMap(([label, value]) =>
+    label.includes('/aggregate-to-') ? factIfSet('privilege', label, value) : [],
+  ),
+];
+
+const roleBindingFacts: FactsOf = (binding) => {
+  const named = (ref: Json | undefined): string =>
+    `${textAt(ref, 'kind')} ${[textAt(ref, 'namespace'), textAt(ref, 'name')].filter(Boolean).join('/')}`;
+  return listAt(binding, 'subjects').flatMap((subject) =>
+    factIfSet('privilege', `grants ${named(binding['roleRef'])} to`, named(subject)),
+  );
+};
+
+const serviceFacts: FactsOf = ({ spec, metadata }) => {
+  const type = textAt(spec, 'type');
+  const ports = valuesAt(spec, 'ports.port');
+  const sources = valuesAt(spec, 'loadBalancerSourceRanges').join(', ') || 'anywhere';
+  // The selector chooses what is exposed, and annotations decide whether a cloud's load balancer is internal.
+  const details = [at(spec, 'selector'), at(metadata, 'annotations')].map((part) => part ?? null);
+  const exposed = [
+    ...(type === 'NodePort' || type === 'LoadBalancer'
+      ? factIfSet('exposure', `${type} from ${sources} to ports`, ports)
+      : []),
+    ...factIfSet('exposure', 'externalIPs', at(spec, 'externalIPs')),
+  ];
+  return [
+    ...exposed.map((fact) => ({ ...fact, details: [...details, ports, valuesAt(spec, 'ports.targetPort')] })),
+    ...factIfSet('exposure', 'externalName', at(spec, 'externalName')),
+  ];
+};
+
+const namespaceFacts: FactsOf = ({ metadata }) => {
+  const level = textAt(metadata, 'labels', 'pod-security.kubernetes.io/enforce');
+  const levels = level === 'restricted' ? [level, 'baseline'] : [level];
+  const facts = levels.flatMap((met) => factIfSet('privilege', 'Pod Security level', met));
+  return facts.map((fact) => ({ ...fact, isSafeguard: level !== 'privileged' }));
+};
+
+const ingressFacts: FactsOf = ({ spec = null }) => {
+  const routes = [...listAt(spec, 'rules'), ...(at(spec, 'defaultBackend') ? [null] : [])];
+  const hosts = new Set(routes.map((rule) => textAt(rule, 'host') || 'every host'));
+  return factIfSet('exposure', 'sets routes for', [...hosts]).map((fact) => ({ ...fact, details: spec }));
+};
+
+const routeFacts = wholeField('exposure', 'sets routes for', 'hostnames', 'every host');
+
+/** Without the group: a custom resource of the same name, such as Calico's NetworkPolicy or Istio's Gateway, usually has the same job. */
+const BY_RESOURCE = new Map<string, FactsOf>([
+  ['roles', roleFacts],
+  ['clusterroles', roleFacts],
+  ['rolebindings', roleBindingFacts],
+  ['clusterrolebindings', roleBindingFacts],
+  ['namespaces', namespaceFacts],
+  ['pods', ({ metadata }) => profileFacts(metadata)],
+  ['persistentvolumes', ({ spec }) => factIfSet('privilege', 'hostPath', at(spec, 'hostPath', 'path'))],
+  ['mutatingwebhookconfigurations', wholeField('privilege', 'may rewrite', 'rules.resources', 'nothing', 'webhooks')],
+  [
+    'validatingwebhookconfigurations',
+    wholeField('privilege', 'sets checks of', 'rules.resources', 'nothing', 'webhooks'),
+  ],
+  [
+    'validatingadmissionpolicies',
+    wholeField('privilege', 'sets checks of', 'matchConstraints.resourceRules.resources', 'nothing'),
+  ],
+  ['validatingadmissionpolicybindings', wholeField('privilege', 'sets the scope of', 'policyName', 'nothing')],
+  ['services', serviceFacts],
+  ['ingresses', ingressFacts],
+  ['routes', wholeField('exposure', 'sets routes for', 'host', 'a generated host')],
+  ['gateways', wholeField('exposure', 'sets listeners on', 'listeners.port', 'its ports')],
+  ['networkpolicies', wholeField('exposure', 'sets the allowed traffic', 'policyTypes', 'see its rules')],
+  ...['httproutes', 'grpcroutes', 'tlsroutes', 'tcproutes', 'udproutes'].map(
+    (resource) => [resource, routeFacts] as const,
+  ),
+]);
+
+/** `resource` is the attested one: nobody checks an unchanged `kind` in a proposed object. */
+export function objectFacts(resource: string, object: JsonObject): readonly Fact[] {
+  return [
+    ...(BY_RESOURCE.get(resource)?.(object) ?? []),
+    ...['spec', 'template'].flatMap((field) => podFacts(object[field], field)),
+  ];
+}

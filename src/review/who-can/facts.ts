@@ -1,0 +1,119 @@
+/** All that the analysis reads. The API server and the chain state it, never a proposer. */
+import { at, listAt, textAt } from '../../change/json.ts';
+import { utf8Decode } from '../../codec/index.ts';
+import { ACCOUNT_PREFIX } from '../../governance/accounts.ts';
+import { TOKEN_SECRET } from '../../governance/rights.ts';
+import type { ClusterId } from '../../types/brand.ts';
+import type { ClusterRecord, Member, UserBinding } from '../../types/chain.ts';
+import type { Json, JsonObject } from '../../types/json.ts';
+import type { GateScopes } from '../../types/zone.ts';
+import { gateScopesOf, type ProvenScopes } from '../chain/gate-scopes.ts';
+import { organisations } from '../chain/state-documents.ts';
+import { userBindings } from '../chain/state-documents.ts';
+import { listerOf } from '../cluster/list-of.ts';
+import { nameOf } from '../cluster/objects.ts';
+import { surveyOf, type Survey } from '../cluster/survey.ts';
+import type { Rules } from '../coverage/requests.ts';
+import { ADMISSION, CONFIGURATIONS, entriesOf, isGate } from '../cluster/configurations.ts';
+import type { ChainAccess } from '../sources.ts';
+import type { ClusterReader } from '../cluster/reader.ts';
+
+export interface People {
+  readonly orgs: readonly {
+    readonly name: string;
+    readonly members: readonly Pick<Member, 'name' | 'roles' | 'frozen'>[];
+  }[];
+  readonly bindings: readonly Pick<UserBinding, 'user' | 'org' | 'member'>[];
+}
+
+export interface Facts extends Survey {
+  readonly rules: Rules;
+  readonly people: People;
+  /** The labels of each namespace. */
+  readonly namespaces: ReadonlyMap<string, Json | undefined>;
+  /** Undefined before its installation. */
+  readonly gate: JsonObject | undefined;
+  /** Absent if the rules are only planned, so that no gate can have them yet. */
+  readonly scopes?: GateScopes;
+  /** Where the pods that answer the gate run. */
+  readonly chainNamespace: string | undefined;
+  /** Those of `chainNamespace`. */
+  readonly networkPolicies: readonly JsonObject[];
+  readonly mutatingWebhooks: readonly Json[];
+  /** The names of the Secrets that hold a token, by user. */
+  readonly tokenSecrets: ReadonlyMap<string, readonly string[]> | undefined;
+  /** The resources that the user may not list. */
+  readonly unread: readonly string[];
+}
+
+export async function peopleOf(session: ChainAccess, cluster: ClusterId): Promise<People> {
+  const bindings = await userBindings(session.reader, cluster);
+  return { orgs: await organisations(session), bindings };
+}
+
+/** The facts under the rules in force, for these namespaces. */
+export async function presentFacts(
+  session: ChainAccess,
+  kube: ClusterReader,
+  rules: Rules & { readonly cluster: ClusterRecord },
+  namespaces: readonly string[],
+): Promise<Facts & { readonly scopes: ProvenScopes }> {
+  const facts = await readFacts(
+    kube,
+    rules,
+    await peopleOf(session, rules.cluster.name),
+    await surveyOf(kube, namespaces),
+  );
+  return { ...facts, scopes: await gateScopesOf(session.reader, rules.cluster) };
+}
+
+export async function readFacts(
+  kube: ClusterReader,
+  rules: Rules,
+  people: People,
+  { rbac, clusterScoped }: Survey,
+): Promise<Facts> {
+  const list = listerOf(kube);
+  const [namespaces, validating, mutating, secrets] = await Promise.all([
+    list('/api/v1/namespaces'),
+    list(CONFIGURATIONS),
+    list(`${ADMISSION}/mutatingwebhookconfigurations`),
+    tokenSecretsOf(kube),
+  ]);
+  const gate = validating?.find(isGate);
+  const chainNamespace =
+    textAt(entriesOf(gate)[0], 'clientConfig', 'service', 'namespace') || rules.cluster.chainNamespace;
+  const networkpolicies =
+    chainNamespace === undefined
+      ? []
+      : await list(`/apis/networking.k8s.io/v1/namespaces/${chainNamespace}/networkpolicies`);
+  const read = { namespaces, 'webhook configurations': validating && mutating, secrets, networkpolicies };
+  return {
+    rules,
+    people,
+    rbac,
+    clusterScoped,
+    namespaces: new Map(
+      namespaces?.map((one) => [nameOf(one), at(one, 'metadata', 'labels')]) ??
+        ['kube-system', ...rbac.namespaces].map((name) => [name, undefined]),
+    ),
+    gate,
+    chainNamespace,
+    networkPolicies: networkpolicies ?? [],
+    mutatingWebhooks: (mutating ?? []).flatMap((one) => listAt(one, 'webhooks')),
+    tokenSecrets: secrets,
+    unread: [...rbac.unread, ...Object.entries(read).flatMap(([name, found]) => (found === undefined ? [name] : []))],
+  };
+}
+
+/** kubectl prints only names, so no token reaches this process. */
+async function tokenSecretsOf(kube: ClusterReader): Promise<Facts['tokenSecrets']> {
+  const account = String.raw`{.metadata.namespace}:{.metadata.annotations.kubernetes\.io/service-account\.name}`;
+  const { code, stdout } = await kube.attempt([
+    ...['get', 'secrets', '--all-namespaces', `--field-selector=type=${TOKEN_SECRET}`],
+    String.raw`--output=jsonpath={range .items[*]}${account} {.metadata.name}{"\n"}{end}`,
+  ]);
+  if (code !== 0) return undefined;
+  const rows = Map.groupBy(utf8Decode(stdout).matchAll(/^(\S+) (\S+)$/gm), ([, name]) => `${ACCOUNT_PREFIX}${name}`);
+  return new Map([...rows].map(([user, own]) => [user, own.map(([, , secret = '']) => secret)]));
+}

@@ -1,0 +1,113 @@
+/** A breadth-first search from those who can change a namespace themselves to those who can act as them. */
+import { ACCOUNT_PREFIX, shortUser } from '../../governance/accounts.ts';
+import { SEE_SECRETS, CONTROL_PLANE_USERS, MASTERS, subjectOf, userOf, type Subject } from '../cluster/rbac.ts';
+import { Abilities } from './abilities.ts';
+import { directWays } from './direct-ways.ts';
+import type { Facts } from './facts.ts';
+import { forgedRequests } from './forged-requests.ts';
+import { groupImpersonators, userImpersonators } from './impersonation.ts';
+import { standInsOf, type StandIns } from './stand-ins.ts';
+import { WAYS, type Way, type WayName } from './ways.ts';
+
+/** One subject with its shortest way; of equally short ones, the most dangerous. Fields may be added, never removed. */
+export interface Answer {
+  readonly subject: Subject;
+  readonly way: WayName;
+  readonly how: string;
+  readonly remedy: string;
+  readonly otherWays: readonly WayName[];
+}
+
+const ORDER = Object.keys(WAYS);
+const byDanger = (a: Pick<Way, 'way'>, b: Pick<Way, 'way'>): number => ORDER.indexOf(a.way) - ORDER.indexOf(b.way);
+
+/** The gate excludes their writes by name. The first one can start any Pod. */
+const BUILT_IN: readonly Way[] = [
+  ...[`${ACCOUNT_PREFIX}kube-system:replicaset-controller`, ...CONTROL_PLANE_USERS].map(subjectOf),
+  'Group system:nodes',
+].map((subject) => ({ subject, way: 'exemption' }));
+
+const STEPS: Readonly<Record<StandIns['way'], (name: string) => Step>> = {
+  impersonation: (name) => ({ way: 'impersonation', how: `impersonate ${name}`, needs: 'credential' }),
+  tokens: (name) => ({ way: 'token', how: `request a token of ${name}` }),
+  Pods: (name) => ({ way: 'token', how: `run code in a Pod of ${name}` }),
+  Secrets: (name) => ({ way: 'token', how: `read a token of ${name} from a Secret`, reads: SEE_SECRETS }),
+  roles: (name) => ({ way: 'token', how: `take a role that gets a token of ${name}` }),
+  kubelets: () => ({ way: 'kubelet', needs: 'credential' }),
+  certificates: () => ({ way: 'certificate' }),
+};
+
+type Step = Omit<Way, 'subject'>;
+
+/** Acting as somebody who can only forge records gets nobody around the votes. */
+const asForgery = (step: Step): Step => ({
+  ...step,
+  way: 'forged-request',
+  how: `${step.how ?? WAYS[step.way].title}, and forge records`,
+});
+
+const abilitiesOf = new WeakMap<Facts, Abilities>();
+
+/** `granted`: the ways that approvals have opened. */
+export function whoCanChange(facts: Facts, namespace: string, granted: readonly Way[] = []): readonly Answer[] {
+  const abilities = abilitiesOf.get(facts) ?? new Abilities(facts);
+  abilitiesOf.set(facts, abilities);
+  const found = new Map<Subject, Way[]>();
+  const queue = [...BUILT_IN];
+  const queued = new Map<Subject, Way[]>();
+  const visit = (way: Way): void => {
+    const own = queued.get(way.subject) ?? [];
+    if (own.some(({ needs, reads }) => needs === way.needs && reads === way.reads)) return;
+    queued.set(way.subject, [...own, way]);
+    queue.push(way);
+  };
+  const add = (subject: Subject, step: Step): void => {
+    const [own, way] = [found.get(subject) ?? [], { ...step, subject }];
+    if (!own.some((one) => one.way === step.way)) found.set(subject, [...own, way]);
+    if (way.reads !== undefined) visit({ ...way, reads: undefined });
+    visit(way);
+  };
+  const addStandIns = (label = (step: Step) => step, unlisted: readonly Subject[] = []): void => {
+    // The loop also visits what it appends.
+    for (const reached of queue) {
+      const { subject } = reached;
+      const name = shortUser(userOf(subject) ?? subject.replace('Group', 'the group'));
+      for (const { way, subjects } of standIns(abilities, reached)) {
+        const step = label(STEPS[way](name));
+        for (const other of subjects) if (other !== subject && !unlisted.includes(other)) add(other, step);
+      }
+    }
+    queue.length = 0;
+  };
+  for (const way of [...directWays(facts, abilities, namespace), ...granted].sort(byDanger)) add(way.subject, way);
+  addStandIns();
+  // Many can read the webhook's secret. That comes last, so that it hides no longer way to change the namespace.
+  const { ways, unlisted } = forgedRequests(facts);
+  for (const way of ways) add(way.subject, way);
+  for (const subject of unlisted) visit({ subject, way: 'forged-request' });
+  addStandIns(asForgery, unlisted);
+  return [...found.values()].map(answerOf).sort((a, b) => byDanger(a, b) || (a.subject < b.subject ? -1 : 1));
+}
+
+/** With `reads`, only the impersonators: the search visits the subject without it too. */
+function standIns(abilities: Abilities, { subject, needs = 'name', reads }: Way): readonly StandIns[] {
+  if (needs === null) return [];
+  const [user, group] = [userOf(subject), subject.slice('Group '.length)];
+  if (user !== undefined && reads === undefined) return standInsOf(abilities, user, needs);
+  if (user !== undefined)
+    return [{ way: 'impersonation', subjects: userImpersonators(abilities.rbac, user, { needs, reads }) }];
+  const [isOfAccounts, namespace = '*'] = /^system:serviceaccounts(?::(.+))?$/.exec(group) ?? [];
+  return [
+    { way: 'impersonation', subjects: groupImpersonators(abilities.rbac, group, { needs, reads }) },
+    ...(isOfAccounts === undefined || reads !== undefined
+      ? []
+      : standInsOf(abilities, `${ACCOUNT_PREFIX}${namespace}:*`, needs)),
+  ];
+}
+
+function answerOf([first, ...others]: readonly Way[]): Answer {
+  const { subject, way, how = WAYS[way].title, remedy: usual = WAYS[way].remedy } = first as Way;
+  // RBAC cannot take anything from this group.
+  const remedy = subject === MASTERS ? 'lock its credentials away' : usual;
+  return { subject, way, how, remedy, otherWays: others.map((other) => other.way) };
+}

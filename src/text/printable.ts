@@ -1,0 +1,1 @@
+export { visibleText as printable } from '../codec/visible-text.ts';

@@ -1,0 +1,42 @@
+/** Text for people, as data. Only the renderers in this folder escape it, wrap it and convert its times. */
+
+export interface Part {
+  /** `words` are our own. `text` is what somebody else wrote, and `name` what somebody else named. A `time` is in RFC 3339. */
+  readonly type: 'words' | 'text' | 'name' | 'time' | 'command';
+  readonly value: string;
+}
+
+export interface Sentence {
+  readonly parts: readonly Part[];
+}
+
+/** A bare string counts as somebody else's text, so forgetting a type is safe. */
+export type Text = Sentence | string;
+
+const only = (type: Part['type'], value: string): Sentence => ({ parts: value === '' ? [] : [{ type, value }] });
+
+export const words = (value: string): Sentence => only('words', value);
+export const named = (value: string): Sentence => only('name', value);
+export const moment = (rfc3339: string): Sentence => only('time', rfc3339);
+/** It stays in one line, so that it can be pasted. */
+export const command = (line: string): Sentence => only('command', line);
+
+export const partsOf = (text: Text): readonly Part[] => (typeof text === 'string' ? only('text', text) : text).parts;
+
+/** The template's own words are ours. For example: say`${named(user)} has access until ${moment(end)}`. */
+export function say(literals: TemplateStringsArray, ...values: readonly (Text | number)[]): Sentence {
+  const inserted = values.map((value) => (typeof value === 'number' ? words(String(value)) : value));
+  return joined(literals.flatMap((literal, i) => [words(literal), inserted[i] ?? '']));
+}
+
+/** Empty texts are left out. */
+export function joined(texts: readonly Text[], separator = ''): Sentence {
+  const present = texts.map(partsOf).filter((parts) => parts.length > 0);
+  return { parts: present.flatMap((parts, i) => (i === 0 ? parts : [...words(separator).parts, ...parts])) };
+}
+
+/** Unescaped, with times in UTC. It is for JSON and for comparisons, never for a screen. */
+export const plainText = (text: Text): string =>
+  partsOf(text)
+    .map(({ value }) => value)
+    .join('');
