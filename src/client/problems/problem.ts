@@ -1,0 +1,53 @@
+/** What `status`, `check`, the trials and the notifications report as being wrong, and what their reader can do about it. */
+import { joined, partsOf, type Part, type Sentence, type Text } from '../../text/sentence.ts';
+
+export interface Problem {
+  /** The same wherever the problem is reported, such as `gate-outdated`. */
+  readonly kind: string;
+  /** `alarm`: changes may bypass the votes now. `fault`: the chain is not healthy. `warning`: somebody should act. `note`: it is over, and needs nobody. */
+  readonly severity: 'alarm' | 'fault' | 'warning' | 'note';
+  readonly text: Text;
+  /** The steps that end it. Their commands are made with `offered`, and so carry the rights that they need. */
+  readonly remedies: readonly Text[];
+}
+
+const withSeverity =
+  (severity: Problem['severity']) =>
+  (kind: string, text: Text, ...remedies: readonly Text[]): Problem => ({ kind, severity, text, remedies });
+
+export const alarm = withSeverity('alarm');
+export const fault = withSeverity('fault');
+export const warning = withSeverity('warning');
+export const note = withSeverity('note');
+
+export const problemLine = ({ text, remedies }: Problem): Sentence => joined([text, ...remedies], '. ');
+
+/** A permission in Kubernetes, which `status/remedies.ts` spells out. */
+export type Permission =
+  | `${'read' | 'change'}-${'gate' | 'node'}`
+  | `${'read' | 'enter' | 'delete'}-pod`
+  | 'read-logs'
+  | 'list-pods'
+  | 'change-machine';
+
+export type Right = Permission | 'propose' | { readonly voteOn: number };
+
+export interface OfferedPart extends Part {
+  readonly needs?: Right;
+}
+
+/** A command for the reader, after a verb such as "run". For a reader who lacks the right, `status` replaces the verb with "ask alice to run". */
+export function offered(needs: Right, line: string, verb = ''): Sentence {
+  const parts: readonly OfferedPart[] = [
+    { type: 'words', value: verb && `${verb} ` },
+    { type: 'command', value: line, needs },
+  ];
+  return { parts };
+}
+
+export const toPropose = (what: string, verb?: string) => offered('propose', `kubectl chain propose ${what}`, verb);
+export const onNode = (what: string, verb?: string) => offered('change-node', `kubectl chain node ${what}`, verb);
+export const toInstall = (verb?: string) => offered('change-gate', 'kubectl chain install', verb);
+
+export const commandsIn = (text: Text): readonly OfferedPart[] =>
+  partsOf(text).filter(({ type }) => type === 'command');
