@@ -1,14 +1,14 @@
 import { isObservedOnly } from '../../change/index.ts';
+import { timeOf } from '../../client/time-text.ts';
 import { digestName } from '../../codec/change-digest.ts';
 import { changeTitle } from '../../codec/change-title.ts';
-import { anyOf } from '../../codec/english.ts';
 import { ACCOUNT_PREFIX, shortUser } from '../../governance/accounts.ts';
 import type { Holder } from '../../modules/admission/holder.ts';
 import { GRANTS, isCustom, MONTH_MS, type Right } from '../../modules/admission/grants/rules.ts';
 import { GRANT_NAMES, isSessionGrant, type GrantList, type GrantName, type SessionGrant } from '../../types/grant.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { exactDuration } from '../../text/durations.ts';
-import { zonedTime } from '../../text/zoned-time.ts';
+import { joined, moment, plainText, say, type Text } from '../../text/sentence.ts';
 import { objectNames } from '../objects/names.ts';
 import type { Granting, Held, HeldRights } from './held.ts';
 import { namesOf } from './holders.ts';
@@ -43,21 +43,29 @@ const UNNAMED: Partial<Record<Holder['why'], string>> = {
   'any-controller': 'any controller',
 };
 
-/** One line of a review, also in JSON: fields may be added, never removed. */
-export interface GrantLine {
+/** One grant, also in JSON: fields may be added, never removed. */
+export interface GrantLine<Words = string> {
   readonly name: GrantName;
   readonly right: Right;
   /** All that it covers, also if the text only counts them. */
   readonly objects: readonly string[];
-  readonly text: string;
+  readonly text: Words;
   /** The parts of the text. */
-  readonly who: string;
+  readonly who: Words;
   readonly what: string;
-  readonly when: string;
+  readonly when: Words;
 }
 
 /** `brief`: its holders for the three rows. */
-export type RightLine = GrantLine & { readonly brief: string };
+export type RightLine = GrantLine<Text> & { readonly brief: Text; readonly isForAnybody: boolean };
+
+export const momentOf = (ms: number): Text => moment(timeOf(ms));
+
+/** One sentence of a row. Programs and tests rely on `kind`, which is the name of a grant or of a limit. The words may change. */
+export interface Statement {
+  readonly kind: string;
+  readonly text: Text;
+}
 
 export const titlesOf = (held: readonly Held[]): readonly string[] => [
   ...new Set(held.map(({ change }) => changeTitle({ ...change.attributes, operation: '' }).trimStart())),
@@ -74,12 +82,12 @@ export function rightLines(proposal: Granting, rights: HeldRights): readonly Rig
   return GRANT_NAMES.flatMap((name) => {
     const covered = [...rights.changes, ...rights.followUps].filter(({ names }) => names.includes(name));
     const objects = name === 'helm-storage' ? storageOf(rights.list) : titlesOf(covered);
-    const list = (isBrief: boolean): string => holdersText(name, proposal, rights, covered, isBrief);
-    const holders = objects.length === 0 ? '' : list(false);
-    if (objects.length === 0 || (holders === '' && name !== 'apply')) return [];
+    const list = (isBrief: boolean): Text | undefined => holdersText(name, proposal, rights, covered, isBrief);
+    const holders = objects.length === 0 ? undefined : list(false);
+    if (objects.length === 0 || (holders === undefined && name !== 'apply')) return [];
     const { right, times } = GRANTS[name];
     const nobody = `nobody (${rights.isStopped ? 'the proposal was stopped' : `${rights.list.deployer} has left`})`;
-    const [who, brief] = [holders || nobody, list(true) || nobody];
+    const [who, brief] = [holders ?? nobody, list(true) ?? nobody];
     const deed = (target: string): string =>
       DEEDS[name](target) + (times === undefined ? '' : times === 1 ? ' once' : ` (up to ${times} times)`);
     const isNamed = ALWAYS_NAMED.includes(name);
@@ -88,7 +96,10 @@ export function rightLines(proposal: Granting, rights: HeldRights): readonly Rig
     const isListed = pods === undefined && covered.length > 0 && (isNamed || objects.length <= NAMED_MAX);
     const what = deed(isListed ? objectNames(covered.map(({ change }) => change.attributes)) : titles);
     const when = periodOf(name, proposal, rights);
-    return [{ name, right, objects, text: `${who} may ${deed(titles)}, ${when}`, who, what, when, brief }];
+    const isForAnybody = covered.some((held) => held.holders(name).some(({ why }) => why === 'anybody'));
+    return [
+      { name, right, objects, text: say`${who} may ${deed(titles)}, ${when}`, who, what, when, brief, isForAnybody },
+    ];
   });
 }
 
@@ -105,7 +116,7 @@ function holdersText(
   rights: HeldRights,
   covered: readonly Held[],
   isBrief: boolean,
-): string {
+): Text | undefined {
   const objects = name === 'helm-storage' ? rights.changes.slice(0, 1) : covered;
   const mentions = objects.flatMap((held) => {
     const all = name === 'helm-storage' ? rights.storage : held.holders(name);
@@ -124,13 +135,14 @@ function holdersText(
       same.slice(0, 1).map((one) => ({ ...one, token: same.every(({ holder }) => needsToken(holder, held)) })),
     );
   });
-  const users = [...Map.groupBy(mentions, ({ label, limit }) => `${label} ${limit}`).values()]
+  const users = [...Map.groupBy(mentions, ({ label, limit }) => `${label} ${plainText(limit)}`).values()]
     .flatMap((same) => {
       const [first] = same;
       if (first === undefined) return [];
-      const only = same.length < objects.length && `only for ${namedOrCounted(titlesOf(same.map(({ held }) => held)))}`;
-      const remarks = [first.limit, only].filter(Boolean).join(', ');
-      const text = first.label + (first.token ? ' with its own token' : '') + (remarks && ` (${remarks})`);
+      const titles = namedOrCounted(titlesOf(same.map(({ held }) => held)));
+      const remarks = joined([first.limit, same.length < objects.length ? `only for ${titles}` : ''], ', ');
+      const user = first.label + (first.token ? ' with its own token' : '');
+      const text: Text = remarks.parts.length === 0 ? user : say`${user} (${remarks})`;
       return { text, isUnnamed: first.holder.why in UNNAMED };
     })
     .toSorted((a, b) => Number(a.isUnnamed) - Number(b.isUnnamed))
@@ -138,7 +150,8 @@ function holdersText(
   if (name === 'clear') users.push('whoever may apply its next approval');
   const isUnchecked = covered.some((held) => held.holders(name).some(({ why }) => why === 'unchecked'));
   const unchecked = isUnchecked ? ' (for webhooks and admission policies: anybody)' : '';
-  return (anyOf(users) || (unchecked && 'nobody')) + unchecked;
+  if (users.length === 0) return isUnchecked ? `nobody${unchecked}` : undefined;
+  return joined([joined([joined(users.slice(0, -1), ', '), ...users.slice(-1)], ' or '), unchecked]);
 }
 
 export function labelsOf(holder: Holder, isBrief: boolean): readonly string[] {
@@ -150,8 +163,8 @@ export function labelsOf(holder: Holder, isBrief: boolean): readonly string[] {
 }
 
 /** The time of a holder, if it is shorter than that of the grant. */
-function limitOf(name: GrantName, { why, period, untilMs }: Holder, proposal: Granting): string {
-  if (why === 'any-controller' && untilMs < Infinity) return `until ${zonedTime(untilMs)}`;
+function limitOf(name: GrantName, { why, period, untilMs }: Holder, proposal: Granting): Text {
+  if (why === 'any-controller' && untilMs < Infinity) return say`until ${momentOf(untilMs)}`;
   return period === 'rollback' && GRANTS[name].right !== 'roll-back' ? `for ${rollbackTime(proposal)}` : '';
 }
 
@@ -176,11 +189,11 @@ export function storageTime(proposal: Granting, { list, appVersion }: HeldRights
 }
 
 /** When the changes may first be applied. */
-export function windowOf({ executionMs }: Granting, { notBeforeMs, notAfterMs }: GrantList): string {
-  const from = notBeforeMs === undefined ? 'the approval' : zonedTime(notBeforeMs);
+export function windowOf({ executionMs }: Granting, { notBeforeMs, notAfterMs }: GrantList): Text {
+  const from = notBeforeMs === undefined ? 'the approval' : momentOf(notBeforeMs);
   return notAfterMs === undefined
-    ? `within ${exactDuration(executionMs)} of ${from}`
-    : `from ${from} until ${zonedTime(notAfterMs)}`;
+    ? say`within ${exactDuration(executionMs)} of ${from}`
+    : say`from ${from} until ${momentOf(notAfterMs)}`;
 }
 
 function timeToFinish({ executionMs, rollbackMs = 0 }: Granting, { helm }: GrantList): string {
@@ -189,9 +202,9 @@ function timeToFinish({ executionMs, rollbackMs = 0 }: Granting, { helm }: Grant
   return ` (a Helm command that begins in time gets up to ${exactDuration(longestMs)} to finish)`;
 }
 
-function periodOf(name: GrantName, proposal: Granting, rights: HeldRights): string {
+function periodOf(name: GrantName, proposal: Granting, rights: HeldRights): Text {
   const { list, changes } = rights;
-  if (name === 'apply') return windowOf(proposal, list) + timeToFinish(proposal, list);
+  if (name === 'apply') return joined([windowOf(proposal, list), timeToFinish(proposal, list)]);
   if (name === 'recreate' || name === 'test' || name === 'discard')
     return `for ${exactDuration(MONTH_MS)} after applying`;
   if (name === 'helm-storage')
@@ -200,7 +213,7 @@ function periodOf(name: GrantName, proposal: Granting, rights: HeldRights): stri
     case 'apply':
       return list.notAfterMs === undefined
         ? `for ${exactDuration(proposal.executionMs)} after applying`
-        : `until ${zonedTime(list.notAfterMs)}`;
+        : say`until ${momentOf(list.notAfterMs)}`;
     case 'roll-back':
       return `for ${rollbackTime(proposal)} after ${changes.length === 1 ? 'applying' : 'a deployer starts applying, or everything is applied'}`;
     case 'repair':

@@ -9,7 +9,7 @@ import { describeRights, type Rights } from './rows.ts';
 import { brakeWarnings } from '../context/planned-brakes.ts';
 
 /** By the proven state. Empty on a chain that must first be upgraded, because its approvals admit other things than these rows would say. */
-export async function rightsOf(reader: ChainReader, proposals: readonly Granting[]): Promise<readonly Rights[]> {
+export async function loadRights(reader: ChainReader, proposals: readonly Granting[]): Promise<readonly Rights[]> {
   if (proposals.length === 0) return [];
   const appVersion = await appVersionInForce(reader);
   if (appVersion < APP_VERSION_OLDEST_SERVED) return [];
@@ -32,7 +32,7 @@ export async function withRights(
   loaded: readonly LoadedProposal[],
 ): Promise<readonly LoadedProposal[]> {
   const granting = loaded.flatMap(({ proposal, details, uses }) => (details ? { ...proposal, details, uses } : []));
-  const rights = await rightsOf(reader, granting);
+  const rights = await loadRights(reader, granting);
   return loaded.map((one) => {
     const admits = rights[granting.findIndex(({ id }) => id === one.proposal.id)];
     return admits === undefined ? one : { ...one, admits };

@@ -4,10 +4,10 @@ import { onlyRestarts } from '../../modules/admission/results/leads-to.ts';
 import { doubtEndMs } from '../../modules/admission/results/way-back.ts';
 import { ungovernedRequests } from '../../modules/proposals/details.ts';
 import { exactDuration } from '../../text/durations.ts';
-import { zonedTime } from '../../text/zoned-time.ts';
+import { say } from '../../text/sentence.ts';
 import { otherRecreationStep } from '../proposal/recreation-steps.ts';
 import type { Granting, Held, HeldRights } from './held.ts';
-import { namedOrCounted, titlesOf } from './lines.ts';
+import { momentOf, namedOrCounted, titlesOf, type Statement } from './lines.ts';
 import { rollbackStops } from './rollback-stops.ts';
 
 const REASONS: Partial<Record<NonNullable<Held['way']>, string>> = {
@@ -20,8 +20,9 @@ const REASONS: Partial<Record<NonNullable<Held['way']>, string>> = {
 };
 
 /** Where there is no way back, or only a late one or a part of it, and why. */
-export function rollbackLimits(proposal: Granting, rights: HeldRights): readonly string[] {
-  if (proposal.grants === undefined) return ['no rollback and no reruns: this proposal lists no such rights'];
+export function rollbackLimits(proposal: Granting, rights: HeldRights): readonly Statement[] {
+  if (proposal.grants === undefined)
+    return [{ kind: 'no-rollback', text: 'no rollback and no reruns: this proposal lists no such rights' }];
   const { changes, followUps } = rights;
   const of = (some: readonly Held[], titles = namedOrCounted(titlesOf(some))): string =>
     titlesOf(some).length === titlesOf(changes).length ? '' : ` of ${titles}`;
@@ -37,20 +38,31 @@ export function rollbackLimits(proposal: Granting, rights: HeldRights): readonly
   const opens =
     proposal.openedMs === undefined
       ? `${exactDuration(doubtEndMs(0))} after proposing`
-      : `at ${zonedTime(doubtEndMs(proposal.openedMs))}`;
+      : say`at ${momentOf(doubtEndMs(proposal.openedMs))}`;
   return [
     ...[...Map.groupBy(lasting, (one) => reasonOf(one, rights))].map(
       // No diff says which objects have these reasons.
-      ([why, some]) => `no rollback${of(some, some[0]?.way && titlesOf(some).join(', '))}: ${why}`,
+      ([why, some]) => ({
+        kind: 'no-rollback',
+        text: `no rollback${of(some, some[0]?.way && titlesOf(some).join(', '))}: ${why}`,
+      }),
     ),
     ...(doubted.length === 0
       ? []
       : [
-          `no record explains the old object${of(doubted)}: a rollback becomes possible only ${opens}, and not at all if the object turns out to have bypassed the gate`,
+          {
+            kind: 'late-rollback',
+            text: say`no record explains the old object${of(doubted)}: a rollback becomes possible only ${opens}, and not at all if the object turns out to have bypassed the gate`,
+          },
         ]),
     ...(rescaled.length === 0
       ? []
-      : [`a rollback does not restore the replicas${of(rescaled)}: the old replica count was never accepted`]),
+      : [
+          {
+            kind: 'loses-replicas',
+            text: `a rollback does not restore the replicas${of(rescaled)}: the old replica count was never accepted`,
+          },
+        ]),
     ...rollbackStops(rights, ungovernedRequests(proposal.details, nativeBackend.sha256)),
   ];
 }

@@ -7,13 +7,14 @@ import { goesBack } from '../../modules/admission/grants/rules.ts';
 import { changesPath } from '../../modules/admission/results/leads-to.ts';
 import type { AttestedChange, Operation } from '../../types/change.ts';
 import type { HeldRights } from './held.ts';
+import type { Statement } from './lines.ts';
 
 const NAMED_MAX = 3;
 
 type Change = Pick<AttestedChange, 'attributes' | 'commitment'>;
 
 /** Where a rollback that the approval gives will stop, or one of its commands does not work, and what to do then. */
-export function rollbackStops(rights: HeldRights, ungoverned: readonly Change[]): readonly string[] {
+export function rollbackStops(rights: HeldRights, ungoverned: readonly Change[]): readonly Statement[] {
   const { changes, followUps, list, policies } = rights;
   const voted = new Set(
     [...changes, ...followUps].flatMap(({ change }) => matchedPolicies(policies, change.attributes)),
@@ -24,8 +25,9 @@ export function rollbackStops(rights: HeldRights, ungoverned: readonly Change[])
   const unlisted = list.release ? ungoverned.filter(({ commitment }) => !commitment.passing) : [];
   const instead = list.helm === undefined ? 'Apply the old file' : 'Use helm rollback';
   const policiesOf = (change: Change) => policiesOfReverse(change, unlisted.includes(change) ? policies : others);
-  const needsVote = (operation: Operation, verb: string): readonly string[] =>
+  const needsVote = (operation: Operation, verb: string): readonly Statement[] =>
     sentences(
+      'rollback-needs-vote',
       [...promised, ...unlisted].filter(({ attributes }) => attributes.operation === operation),
       policiesOf,
       (objects, names) =>
@@ -34,8 +36,9 @@ export function rollbackStops(rights: HeldRights, ungoverned: readonly Change[])
   return [
     ...needsVote('CREATE', 'deletes'),
     ...needsVote('DELETE', 'recreates'),
-    ...sentences(promised, irreversible, (objects, why) => `a rollback stops at ${objects}: ${why}`),
+    ...sentences('irreversible', promised, irreversible, (objects, why) => `a rollback stops at ${objects}: ${why}`),
     ...sentences(
+      'no-rollout-undo',
       promised,
       whyNoRolloutUndo,
       (objects, why) => `kubectl rollout undo will not roll back ${objects}: ${why}. ${instead}`,
@@ -45,13 +48,14 @@ export function rollbackStops(rights: HeldRights, ungoverned: readonly Change[])
 
 /** One for each reason, with all objects that have it. */
 function sentences(
+  kind: string,
   changes: readonly Change[],
   reasonOf: (change: Change) => string | undefined,
   sentence: (objects: string, reason: string) => string,
-): readonly string[] {
+): readonly Statement[] {
   return [...Map.groupBy(changes, reasonOf)].flatMap(([reason, some]) => {
     const titles = some.map(({ attributes }) => changeTitle({ ...attributes, operation: '' }).trimStart());
-    return reason === undefined ? [] : sentence(someOf(titles, NAMED_MAX), reason);
+    return reason === undefined ? [] : { kind, text: sentence(someOf(titles, NAMED_MAX), reason) };
   });
 }
 

@@ -1,9 +1,11 @@
 import { allOf } from '../../codec/english.ts';
+import { exactDuration } from '../../text/durations.ts';
 import { goesBack, GRANTS, type Right } from '../../modules/admission/grants/rules.ts';
 import { isRun } from '../../modules/admission/results/leads-to.ts';
 import { SESSION_GRANTS, type GrantName } from '../../types/grant.ts';
-import { wrap } from '../../text/wrap.ts';
-import { printable } from '../../text/printable.ts';
+import { joined, plainText, say, type Text } from '../../text/sentence.ts';
+import { inline } from '../../text/terminal.ts';
+import { rightsLines } from '../terminal/rights.ts';
 import type { Granting, Held, HeldRights } from './held.ts';
 import {
   labelsOf,
@@ -15,73 +17,104 @@ import {
   windowOf,
   type GrantLine,
   type RightLine,
+  type Statement,
 } from './lines.ts';
 import { rollbackLimits } from './no-rollback.ts';
 
-/** The sentences of each right, also in JSON. */
+/** One of the three rights that an approval gives, or in a full review one of its grants. */
+export interface RightsRow {
+  readonly kind: Right | 'grant';
+  readonly label: string;
+  readonly statements: readonly Statement[];
+}
+
+/** The sentences of each right, in JSON. */
 export type RightRows = Readonly<Record<Right, readonly string[]>>;
 
-/** All that an approval admits. */
+/** All that an approval admits. Only `rows` is not a field of the proposal's JSON. */
 export interface Rights {
+  readonly rows: readonly RightsRow[];
   readonly grants: readonly GrantLine[];
   readonly rights: RightRows;
   /** The planned brakes that it passes, or may run into. Each has several lines. */
   readonly brakeWarnings?: readonly string[];
 }
 
-const LABELS: Readonly<Record<Right, string>> = { apply: 'Apply', 'roll-back': 'Roll back', repair: 'Drift' };
-const LABEL_COLUMNS = 11;
-const COLUMNS = 100;
-
 export function describeRights(proposal: Granting, held: HeldRights): Rights {
   const lines = rightLines(proposal, held);
+  const apply = applyRow(lines, proposal, held);
+  const rollback = [...rollbackRow(lines, proposal, held), ...rollbackLimits(proposal, held)];
+  const drift = driftRow(lines, held);
   return {
-    grants: lines.map(({ brief: _brief, ...line }) => line),
-    rights: {
-      apply: applyRow(lines, proposal, held),
-      'roll-back': [...rollbackRow(lines, proposal, held), ...rollbackLimits(proposal, held)],
-      repair: driftRow(lines, held),
-    },
+    rows: [
+      { kind: 'apply', label: 'Apply', statements: apply },
+      { kind: 'roll-back', label: 'Roll back', statements: rollback },
+      { kind: 'repair', label: 'Drift', statements: drift },
+      ...lines.map(({ name, text }): RightsRow => ({ kind: 'grant', label: name, statements: [{ kind: name, text }] })),
+    ],
+    grants: lines.map(grantJson),
+    rights: { apply: plainTexts(apply), 'roll-back': plainTexts(rollback), repair: plainTexts(drift) },
   };
 }
 
+/** For a proposal or a draft that was loaded with its rights. `isFull` adds a row for each grant. */
+export const rightsOf = ({ admits }: { readonly admits?: Rights | undefined }, isFull: boolean): readonly RightsRow[] =>
+  admits?.rows.filter(({ kind }) => isFull || kind !== 'grant') ?? [];
+
+const plainTexts = (statements: readonly Statement[]): readonly string[] =>
+  statements.map(({ text }) => plainText(text));
+
+function grantJson({ name, right, objects, text, who, what, when }: RightLine): GrantLine {
+  return { name, right, objects, text: plainText(text), who: plainText(who), what, when: plainText(when) };
+}
+
 export const brakeWarningsText = ({ brakeWarnings = [] }: Pick<Rights, 'brakeWarnings'>): string =>
-  brakeWarnings.map((one) => `warning: ${one.split('\n').map(printable).join('\n  ')}\n`).join('');
+  brakeWarnings.map((one) => `warning: ${one.split('\n').map(inline).join('\n  ')}\n`).join('');
 
-/** `isFull`: also a line for each grant. */
-export function rightsText({ grants, rights }: Rights, isFull: boolean): string {
-  const rows = (Object.keys(LABELS) as Right[]).flatMap((right) =>
-    rights[right]
-      .flatMap((sentence) => wrapped(printable(sentence)))
-      .map((row, i) => `${(i === 0 ? LABELS[right] : '').padEnd(LABEL_COLUMNS)}${row.trimEnd()}\n`),
-  );
-  const lines = isFull ? grants.map(({ name, text }) => `  ${name.padEnd(16)}${printable(text)}\n`) : [];
-  return `\n${rows.join('')}${lines.length === 0 ? '' : `Grants:\n${lines.join('')}`}`;
-}
-
-function wrapped(sentence: string): readonly string[] {
-  const [first = '', ...rest] = wrap(sentence, COLUMNS - LABEL_COLUMNS);
-  return [
-    first,
-    ...(rest.length === 0 ? [] : wrap(rest.join(''), COLUMNS - LABEL_COLUMNS - 2).map((row) => `  ${row}`)),
+export function rightsText({ grants, rights }: Pick<Rights, 'grants' | 'rights'>, isFull: boolean): string {
+  const labels = { apply: 'Apply', 'roll-back': 'Roll back', repair: 'Drift' };
+  const all: RightsRow[] = [
+    ...(Object.keys(labels) as Right[]).map((kind) => ({
+      kind,
+      label: labels[kind],
+      statements: rights[kind].map((text) => ({ kind, text })),
+    })),
+    ...(isFull ? grants : []).map(({ name, text }) => ({
+      kind: 'grant' as const,
+      label: name,
+      statements: [{ kind: name, text }],
+    })),
   ];
+  return `\n${rightsLines(all).join('\n')}\n`;
 }
+
+const isSame = (text: Text, other: Text | undefined): boolean =>
+  other !== undefined && plainText(text) === plainText(other);
 
 const lineOf = (lines: readonly RightLine[], name: GrantName): RightLine | undefined =>
   lines.find((line) => line.name === name);
 
 /** A sentence for each of these grants. It repeats neither the users nor the period of the row's first line. */
-function spelledOut(lines: readonly RightLine[], first: RightLine | undefined, names: readonly GrantName[]): string[] {
-  const users = (brief: string): string => (brief === first?.brief && brief !== 'anybody' ? 'they' : brief);
+function spelledOut(
+  lines: readonly RightLine[],
+  first: RightLine | undefined,
+  names: readonly GrantName[],
+): Statement[] {
+  const users = ({ brief, isForAnybody }: RightLine): Text =>
+    isSame(brief, first?.brief) && !isForAnybody ? 'they' : brief;
   return lines
     .filter(({ name }) => names.includes(name))
-    .map(({ brief, what, when }) => `${users(brief)} may ${what}${when === first?.when ? '' : `, ${when}`}`);
+    .map((line) => ({
+      kind: line.name,
+      text: joined([say`${users(line)} may ${line.what}`, isSame(line.when, first?.when) ? '' : line.when], ', '),
+    }));
 }
 
-function applyRow(lines: readonly RightLine[], proposal: Granting, held: HeldRights): readonly string[] {
+function applyRow(lines: readonly RightLine[], proposal: Granting, held: HeldRights): readonly Statement[] {
   const { list, changes } = held;
   const [apply, storage] = [lineOf(lines, 'apply'), lineOf(lines, 'helm-storage')];
-  const window = windowOf(proposal, list).replace(/ of the approval$/, '');
+  const isAtOnce = list.notBeforeMs === undefined && list.notAfterMs === undefined;
+  const window = isAtOnce ? `within ${exactDuration(proposal.executionMs)}` : windowOf(proposal, list);
   const hasDrift = lineOf(lines, 'keep') !== undefined;
   const replicas = replicasText(changes.filter(({ names }) => !hasDrift || !names.includes('keep')));
   // The proposer states this name, and no diff shows it.
@@ -89,57 +122,65 @@ function applyRow(lines: readonly RightLine[], proposal: Granting, held: HeldRig
   const kept = storageTime(proposal, held) ?? 'from then on';
   const parts = [
     changes.some(({ holders }) => holders('apply').length > 0)
-      ? `${apply?.brief} may apply it ${window}${replicas}`
-      : apply?.brief,
-    ...(storage ? [`${storage.brief} may write the Helm Secrets of ${release} ${kept}`] : []),
+      ? say`${apply?.brief ?? ''} may apply it ${window}${replicas}`
+      : (apply?.brief ?? ''),
+    storage ? say`${storage.brief} may write the Helm Secrets of ${release} ${kept}` : '',
   ];
   return [
-    parts.join('; '),
+    { kind: 'apply', text: joined(parts, '; ') },
     ...spelledOut(lines, apply, ['recreate', 'rerun', 'test']),
     ...spelledOut(lines, undefined, SESSION_GRANTS),
-    ...new Set(changes.flatMap(({ stricter = [] }) => stricter)),
+    ...[...new Set(changes.flatMap(({ stricter = [] }) => stricter))].map((text) => ({ kind: 'needs-vote', text })),
   ];
 }
 
-function rollbackRow(lines: readonly RightLine[], proposal: Granting, held: HeldRights): readonly string[] {
+function rollbackRow(lines: readonly RightLine[], proposal: Granting, held: HeldRights): readonly Statement[] {
   const first = lines.find(({ right }) => right === 'roll-back');
   if (first === undefined)
     return held.changes.some(({ names }) => names.some(goesBack))
-      ? [`no rollback: ${held.list.deployer} has left, and no deployer may roll it back`]
+      ? [{ kind: 'no-rollback', text: `no rollback: ${held.list.deployer} has left, and no deployer may roll it back` }]
       : [];
   const remove = lineOf(lines, 'remove');
-  const removes = remove?.brief === first.brief;
+  const removes = isSame(first.brief, remove?.brief);
   const deleted = held.changes.filter(
     ({ change, names }) => change.attributes.operation === 'DELETE' && names.includes('restore'),
   );
   return [
-    `${first.brief} may undo it for ${rollbackTime(proposal)} afterwards${removes ? ', deleting new objects' : ''}`,
+    {
+      kind: 'undo',
+      text: say`${first.brief} may undo it for ${rollbackTime(proposal)} afterwards${removes ? ', deleting new objects' : ''}`,
+    },
     ...outsiderSentences(held),
-    ...(deleted.length > 0 ? [`they may recreate ${namedOrCounted(titlesOf(deleted))}`] : []),
+    ...(deleted.length > 0
+      ? [{ kind: 'restore', text: `they may recreate ${namedOrCounted(titlesOf(deleted))}` }]
+      : []),
     ...spelledOut(lines, first, [...(removes ? [] : ['remove' as const]), 'remove-data', 'rollback-hook', 'revert']),
   ];
 }
 
-function outsiderSentences({ changes, followUps }: HeldRights): readonly string[] {
+function outsiderSentences({ changes, followUps }: HeldRights): readonly Statement[] {
   const users = [...changes, ...followUps]
     .filter(({ names }) => names.some((name) => GRANTS[name].right === 'roll-back'))
     .flatMap(({ outsiders }) => outsiders)
     .flatMap((one) => labelsOf(one, true).map((label) => (one.company ? `${label} of ${one.company}` : label)));
-  return [...new Set(users)].map((user) => `${user} can undo this alone, as a deployer for any company`);
+  return [...new Set(users)].map((user) => ({
+    kind: 'other-company',
+    text: `${user} can undo this alone, as a deployer for any company`,
+  }));
 }
 
-function driftRow(lines: readonly RightLine[], { changes }: HeldRights): readonly string[] {
+function driftRow(lines: readonly RightLine[], { changes }: HeldRights): readonly Statement[] {
   const keep = lineOf(lines, 'keep');
   if (keep && changes.every(({ change }) => isRun(change) && change.commitment.passing !== true))
-    return ['it runs once, and nobody may run it again'];
+    return [{ kind: 'runs-once', text: 'it runs once, and nobody may run it again' }];
   const replicas = replicasText(changes.filter(({ names }) => names.includes('keep')));
   const row = [
-    ...(keep ? [`${keep.brief} may restore this state${replicas}`] : []),
+    ...(keep ? [{ kind: 'keep', text: say`${keep.brief} may restore this state${replicas}` }] : []),
     ...(changes.some(({ acceptsReplicas }) => acceptsReplicas)
-      ? ['whoever may correct drift in the object may restore this replica count']
+      ? [{ kind: 'keep-replicas', text: 'whoever may correct drift in the object may restore this replica count' }]
       : []),
   ];
-  return row.length > 0 ? row : ['this approval cannot be used again later'];
+  return row.length > 0 ? row : [{ kind: 'single-use', text: 'this approval cannot be used again later' }];
 }
 
 /** No diff shows these numbers. */

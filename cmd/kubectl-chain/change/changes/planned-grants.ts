@@ -7,8 +7,9 @@ import type { GrantList } from '../../../../src/types/grant.ts';
 import { policiesInForce } from '../../../../src/review/chain/policies-in-force.ts';
 import type { Session } from '../../core/chain/session.ts';
 import { PHASES } from '../../core/prediction/helm-aftermath.ts';
-import { rightsOf } from '../../../../src/review/rights/load.ts';
-import { brakeWarningsText, rightsText, type Rights } from '../../../../src/review/rights/rows.ts';
+import { loadRights } from '../../../../src/review/rights/load.ts';
+import { brakeWarningsText, rightsOf } from '../../../../src/review/rights/rows.ts';
+import { rightsLines } from '../../../../src/review/terminal/rights.ts';
 import { bodyOf, type ProposalPlan } from './submit-proposal.ts';
 
 /** The list of grants that the chain will store for a plan. */
@@ -33,6 +34,6 @@ export async function plannedGrants(
       ? "warning: the rollback deadline may pass while Helm is still waiting; lower Helm's --timeout, or raise deadlines.rollback in the policy\n"
       : '';
   const draft = { ...deadlines, grants, requester: { org }, details: bodyOf(plan), uses: [] };
-  const [rights] = (await rightsOf(session.reader, [draft])) as [Rights];
-  return rightsText(rights, isFull) + brakeWarningsText(rights) + warning;
+  const [admits] = await loadRights(session.reader, [draft]);
+  return `\n${rightsLines(rightsOf({ admits }, isFull)).join('\n')}\n${brakeWarningsText(admits ?? {})}${warning}`;
 }

@@ -234,7 +234,7 @@ test('an old object that no record explains can be rolled back to only later', a
   const id = shop.approve([[shop.web.put(V2), V3]]);
   for (const step of ['before', 'after']) {
     expect((await json(id)).rights['roll-back'][1], step).toMatch(
-      /^no record explains .* becomes possible only at \w+ 2025-/,
+      /^no record explains .* becomes possible only at 2025-/,
     );
     if (step === 'before') expect(shop.ask(shop.web, V3)).toBe('apply');
   }

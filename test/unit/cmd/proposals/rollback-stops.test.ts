@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import type { HeldRights } from '../../../../src/review/rights/held.ts';
 import { rollbackStops } from '../../../../src/review/rights/rollback-stops.ts';
 import { rollbackLines } from '../../../../src/review/rights/rollback-notes.ts';
+import { plainText } from '../../../../src/text/sentence.ts';
 import { verifyBody } from '../../../../src/change/index.ts';
 import { canonicalJson } from '../../../../src/codec/index.ts';
 import type { Policy } from '../../../../src/governance/policy.ts';
@@ -36,7 +37,7 @@ function limits(
   };
   const shown = { change, body: verifyBody(canonicalJson(body), attestation, sha256) };
   return [
-    ...rollbackStops(rights as unknown as HeldRights, isGoverned ? [] : [change]),
+    ...rollbackStops(rights as unknown as HeldRights, isGoverned ? [] : [change]).map(({ text }) => plainText(text)),
     ...rollbackLines(shown, names, { approved: [], untilMs: 0, voted: -1 }, isHelm),
   ].join('\n');
 }
