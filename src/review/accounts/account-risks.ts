@@ -5,11 +5,11 @@ import { DEFAULT_GATE_NAME } from '../cluster/objects.ts';
 import type { RbacLists } from '../cluster/rbac.ts';
 import { quotedIfAmbiguous } from '../objects/names.ts';
 import type { ObjectChange } from '../objects/object-change.ts';
-import type { Risk } from '../risks/risk.ts';
+import { risk, type Risk, type RiskKind } from '../risks/risk.ts';
 import { gainsOf, includes, type Gain, type Holder } from './gains.ts';
-import { holderNames, rankOf, roleNames } from './holder-names.ts';
+import { holderNames, idOf, rankOf, roleNames } from './holder-names.ts';
 import { ANYTHING, powersFor, type Power, type Reach } from './powers.ts';
-import { isRbac, keyOf } from './role-states.ts';
+import { isRbac } from './role-states.ts';
 import { usedAccounts } from './used-accounts.ts';
 
 /** What the reader's own cluster and the chain say about the accounts of a proposal. The proposer states none of it. */
@@ -41,23 +41,21 @@ export function accountRisks(changes: readonly ObjectChange[], facts: AccountFac
     ...namespaceRisks(powers, held),
     ...exemptions,
     ...unknownRisks(gains),
-    ...byText(byHolder.flatMap(writesOf)).map((text): Risk => ({ label: 'can write', text })),
+    ...byText('can-write', byHolder.flatMap(writesOf)),
     ...byHolder.flatMap(newPeople),
   ];
 }
 
-const idOf = (holder: Holder): string => ('subject' in holder ? holder.subject : keyOf(holder.role));
-
 /** A hook gets its rights anew at each release, so those with which it can take over are named each time. */
 function repeatedGains(changes: readonly ObjectChange[], live: RbacLists, powers: readonly Power[]): readonly Gain[] {
   if (!changes.some(({ place, precedent }) => isRbac(place) && precedent?.isAccepted)) return [];
-  const severe: readonly Risk['label'][] = ['can do anything', 'can remove the gate', 'can gain any right'];
+  const severe: readonly RiskKind[] = ['can-do-anything', 'can-remove-gate', 'can-gain-any-right'];
   const anew = changes.map((change) => (change.precedent?.isAccepted ? { ...change, precedent: undefined } : change));
   return gainsOf({ changes: anew, live, powers, newlyUsed: [] }).map(({ holder, namespace, role, reach }) => ({
     holder,
     namespace,
     role,
-    reach: reach.filter(({ power }) => severe.includes(power.label)),
+    reach: reach.filter(({ power }) => severe.includes(power.kind)),
     writes: [],
     isUnknown: false,
   }));
@@ -70,13 +68,13 @@ function strongest(gains: readonly Gain[]): readonly Held[] {
       // An account gains nothing from its own token.
       .filter(
         ({ power, name }) =>
-          !(power.label === 'can gain any right' && idOf(holder) === `ServiceAccount ${namespace}:${name}`),
+          !(power.kind === 'can-gain-any-right' && idOf(holder) === `ServiceAccount ${namespace}:${name}`),
       )
       .map((one) => ({ ...one, holder, namespace, role })),
   );
   const distinct = [
     ...new Map(
-      all.map((one) => [JSON.stringify([one.power.label, one.power.how, one.namespace, one.name]), one]),
+      all.map((one) => [JSON.stringify([one.power.kind, one.power.how, one.namespace, one.name]), one]),
     ).values(),
   ];
   const broad = distinct.filter(({ name }) => name === undefined);
@@ -93,12 +91,12 @@ function namedText(some: readonly Held[]): string {
 
 /** A Secret or Pod of one name is no power over all of them, so it is listed with the powers in single namespaces. */
 const isEverywhere = ({ power, namespace, name }: Held): boolean =>
-  namespace === '' && (name === undefined || power.local === undefined || power.label === 'can gain any right');
+  namespace === '' && (name === undefined || power.local === undefined || power.kind === 'can-gain-any-right');
 
 function clusterWideRisks(powers: readonly Power[], held: readonly (readonly Held[])[]): readonly Risk[] {
-  return [...Map.groupBy(powers, ({ label }) => label).keys()].flatMap((label) => {
+  return [...Map.groupBy(powers, ({ kind }) => kind).keys()].flatMap((kind) => {
     const remarks = held.flatMap((all) => {
-      const own = all.filter((one) => one.power.label === label && isEverywhere(one));
+      const own = all.filter((one) => one.power.kind === kind && isEverywhere(one));
       const hows = [...Map.groupBy(own, ({ power }) => power)].flatMap(([power, some]) =>
         power === ANYTHING
           ? some.flatMap(({ holder, role }) => ('subject' in holder ? roleNames([role]) : []))
@@ -111,7 +109,7 @@ function clusterWideRisks(powers: readonly Power[], held: readonly (readonly Hel
         .slice(0, 1)
         .map(({ holder }) => ({ holder, rank, text: hows.length === 0 ? '' : ` (${hows.join('; ')})` }));
     });
-    return byText(remarks).map((text) => ({ label, text }));
+    return byText(kind, remarks);
   });
 }
 
@@ -135,13 +133,14 @@ function namespaceRisks(powers: readonly Power[], held: readonly (readonly Held[
       };
     }),
   );
-  return byText(sentences).map((text) => ({ label: 'in a namespace', text }));
+  return byText('namespace-rights', sentences);
 }
 
-/** One text for all the holders of whom the same is said, beginning with their names. */
-function byText(
+/** One risk for all the holders of whom the same is said, beginning with their names. */
+export function byText(
+  kind: RiskKind,
   said: readonly { readonly holder: Holder; readonly text: string; readonly rank?: number }[],
-): readonly string[] {
+): readonly Risk[] {
   const isEverybody = (holder: Holder): number => Number(rankOf(holder) === 0);
   const sorted = said.toSorted(
     (a, b) =>
@@ -151,7 +150,10 @@ function byText(
   );
   // A long list of accounts must not come between two groups.
   const alike = Map.groupBy(sorted, ({ holder, text }) => `${rankOf(holder)} ${text}`);
-  return [...alike.values()].map((some) => holderNames(some.map(({ holder }) => holder)) + some[0]?.text);
+  return [...alike.values()].map((some) => {
+    const holders = some.map(({ holder }) => holder);
+    return { ...risk(kind, holderNames(holders) + some[0]?.text), holders: [...new Set(holders.map(idOf))] };
+  });
 }
 
 const whereOf = (namespace: string): string => (namespace === '' ? 'in the whole cluster' : `in ${namespace}`);
@@ -163,19 +165,20 @@ function unknownRisks(gains: readonly Gain[]): readonly Risk[] {
       holder,
       text: `: ${roleNames([role])} ${whereOf(namespace)}, whose rules are not in this proposal, and which you cannot see in the cluster`,
     }));
-  return byText(said).map((text) => ({ label: 'unknown rights', text }));
+  return byText('unknown-rights', said);
 }
 
 function writesOf(gains: readonly Gain[]): readonly { readonly holder: Holder; readonly text: string }[] {
   const hasAll = (namespace: string): boolean =>
     gains.some((one) => ['', namespace].includes(one.namespace) && one.reach.some(({ power }) => power === ANYTHING));
-  const everywhere = new Set(gains.flatMap(({ namespace, writes }) => (namespace === '' ? writes : [])));
+  const isWhole = (kind: string, namespace: string): boolean =>
+    gains.some(
+      (one) => one.namespace === namespace && one.writes.some((write) => write.kind === kind && !write.isNamed),
+    );
   const parts = [...Map.groupBy(gains, ({ namespace }) => namespace)].flatMap(([namespace, own]) => {
-    const all = new Set(own.flatMap(({ writes }) => writes));
-    const kinds = [...all].filter((kind) => {
-      const whole = kind.replace(/^named /, '');
-      return !(whole !== kind && all.has(whole)) && (namespace === '' || !everywhere.has(whole));
-    });
+    const kinds = [...new Set(own.flatMap(({ writes }) => writes.map(({ kind }) => kind)))]
+      .filter((kind) => namespace === '' || !isWhole(kind, ''))
+      .map((kind) => (isWhole(kind, namespace) ? kind : `named ${kind}`));
     return kinds.length === 0 || hasAll(namespace) ? [] : `${kinds.join(', ')} ${whereOf(namespace)}`;
   });
   return parts.length === 0 ? [] : [{ holder: (gains[0] as Gain).holder, text: `: ${parts.join('; ')}` }];
@@ -187,6 +190,6 @@ function newPeople(gains: readonly Gain[]): readonly Risk[] {
     const isSaid = reach.length + writes.length > 0 || isUnknown;
     if (addedTo === undefined || isSaid || idOf(holder).startsWith('ServiceAccount ')) return [];
     const place = { ...addedTo, group: RBAC_GROUP, subresource: '' };
-    return [{ label: 'privilege', place, text: `gives ${roleNames([role])} to ${holderNames([holder])}` }];
+    return [risk('role', `gives ${roleNames([role])} to ${holderNames([holder])}`, place)];
   });
 }

@@ -2,7 +2,7 @@
 import { groupsOf, type RbacLists, type Subject } from '../cluster/rbac.ts';
 import type { ObjectChange } from '../objects/object-change.ts';
 import { USER_ROLES } from './built-in-roles.ts';
-import { otherWrites } from './other-writes.ts';
+import { otherWrites, type Write } from './other-writes.ts';
 import { ANYTHING, reachOf, type Power, type Reach } from './powers.ts';
 import { keyOf, roleStates, rulesOf, selectorsOf, type Binding, type Entry, type RoleState } from './role-states.ts';
 
@@ -15,7 +15,7 @@ export interface Gain {
   readonly namespace: string;
   readonly role: Entry['place'];
   readonly reach: readonly Reach[];
-  readonly writes: readonly string[];
+  readonly writes: readonly Write[];
   /** The proposal binds a role whose rules are not all known. */
   readonly isUnknown: boolean;
   /** The binding, if the proposal adds the subject to it. */

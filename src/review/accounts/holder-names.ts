@@ -3,6 +3,7 @@ import { RBAC_GROUP } from '../../governance/rights.ts';
 import { objectNames, quotedIfAmbiguous } from '../objects/names.ts';
 import { USER_ROLES } from './built-in-roles.ts';
 import type { Gain, Holder } from './gains.ts';
+import { keyOf } from './role-states.ts';
 
 const EVERYBODY: Readonly<Record<Subject, string>> = {
   'Group system:unauthenticated': 'everybody, even without a login',
@@ -10,6 +11,8 @@ const EVERYBODY: Readonly<Record<Subject, string>> = {
   'Group system:authenticated': 'everybody who can log in',
   'Group system:serviceaccounts': 'every ServiceAccount',
 };
+
+export const idOf = (holder: Holder): string => ('subject' in holder ? holder.subject : keyOf(holder.role));
 
 export const roleNames = (roles: readonly Gain['role'][]): string =>
   objectNames(roles.map((role) => ({ ...role, group: RBAC_GROUP, subresource: '' })));

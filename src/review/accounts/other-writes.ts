@@ -9,23 +9,31 @@ const ROUTINE =
 /** A longer rule is not taken apart, because its author chooses how long that takes. */
 const PAIRS_MAX = 500;
 
+export interface Write {
+  /** For example "configmaps" or "kinds of db.example". */
+  readonly kind: string;
+  /** The rule is limited to objects of certain names. */
+  readonly isNamed?: boolean;
+}
+
 /**
- * What `rules` can write and `before` cannot, such as "configmaps" or "kinds of db.example". Left out are the writes that one of `powers` stands for,
- * and those of `ownKinds`, the names of the CRDs that come with the role.
+ * What `rules` can write and `before` cannot. Left out are the writes that one of `powers` stands for, and those of `ownKinds`, the
+ * names of the CRDs that come with the role.
  */
 export function otherWrites(
   rules: readonly PolicyRule[],
   before: readonly PolicyRule[],
   powers: readonly Power[],
   ownKinds: ReadonlySet<string>,
-): readonly string[] {
+): readonly Write[] {
   const known = new Set(before.map((rule) => JSON.stringify(rule)));
   const permissions = powers.flatMap((power) => power.permissions);
-  const texts = rules.flatMap((rule) => {
+  return rules.flatMap((rule): readonly Write[] => {
     const { verbs = [], apiGroups = [], resources = [], resourceNames = [] } = rule;
     const writes = WRITE_VERBS.filter((verb) => verbs.includes(verb) || verbs.includes('*'));
     if (writes.length === 0 || known.has(JSON.stringify(rule))) return [];
-    if (apiGroups.length * resources.length * (resourceNames.length || 1) > PAIRS_MAX) return ['hundreds of kinds'];
+    if (apiGroups.length * resources.length * (resourceNames.length || 1) > PAIRS_MAX)
+      return [{ kind: 'hundreds of kinds' }];
     const names = resourceNames.length === 0 ? [''] : resourceNames;
     return apiGroups.flatMap((group) =>
       resources.flatMap((resource) => {
@@ -36,15 +44,14 @@ export function otherWrites(
         const isNew = writes.some((verb) =>
           names.some((name) => !allows(before, { verbs: [verb], group, resources: [resource], name })),
         );
-        return isNew && !isNamed && !isOwn && !ROUTINE.test(resource) ? [kindText(group, resource, resourceNames)] : [];
+        return isNew && !isNamed && !isOwn && !ROUTINE.test(resource) ? [writeOf(group, resource, resourceNames)] : [];
       }),
     );
   });
-  return [...new Set(texts)];
 }
 
-function kindText(group: string, resource: string, names: readonly string[]): string {
-  if (resource === '*') return group === '*' ? 'every kind' : `every kind of ${group || 'the core group'}`;
-  if (group !== '*' && !isBuiltIn({ group })) return `kinds of ${group}`;
-  return names.length === 0 ? resource : `named ${resource}`;
+function writeOf(group: string, resource: string, names: readonly string[]): Write {
+  if (resource === '*') return { kind: group === '*' ? 'every kind' : `every kind of ${group || 'the core group'}` };
+  if (group !== '*' && !isBuiltIn({ group })) return { kind: `kinds of ${group}` };
+  return { kind: resource, isNamed: names.length > 0 };
 }

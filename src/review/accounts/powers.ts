@@ -12,12 +12,12 @@ import {
   type PolicyRule,
 } from '../cluster/rbac.ts';
 import { BUILT_IN_WORKLOADS, startingOperations } from '../cluster/workloads.ts';
-import type { Risk } from '../risks/risk.ts';
+import type { RiskKind } from '../risks/risk.ts';
 
 export interface Power {
   /** For an account that has it in the whole cluster. */
-  readonly label: Risk['label'];
-  /** Tells it from the other powers with this label. */
+  readonly kind: RiskKind;
+  /** Tells it from the other powers with this kind. */
   readonly how?: string;
   /** Follows "can" for an account that has it in one namespace. Absent if a RoleBinding cannot give it. */
   readonly local?: string;
@@ -50,7 +50,7 @@ const on = (verbs: readonly string[], group: string, ...resources: readonly stri
 
 /** Only a wildcard in each of the three fields of a rule matches this permission. */
 export const ANYTHING: Power = {
-  label: 'can do anything',
+  kind: 'can-do-anything',
   local: 'do anything',
   permissions: [{ ...on(['*'], '*', '*'), name: '' }],
 };
@@ -59,18 +59,18 @@ export const ANYTHING: Power = {
 export const powersFor = (gates: readonly string[]): readonly Power[] => [
   ANYTHING,
   {
-    label: 'can remove the gate',
+    kind: 'can-remove-gate',
     how: 'edits validating webhooks',
     permissions: gates.map((name) => ({ ...on(ALTER, MUTATOR_GROUP, 'validatingwebhookconfigurations'), name })),
   },
   {
-    label: 'can gain any right',
+    kind: 'can-gain-any-right',
     how: 'may bind or escalate roles',
     local: 'take any role',
     permissions: [on(['bind', 'escalate'], RBAC_GROUP, 'clusterroles', 'roles')],
   },
   {
-    label: 'can gain any right',
+    kind: 'can-gain-any-right',
     how: 'impersonates users or groups',
     permissions: [
       on(['impersonate'], '', 'users', 'groups'),
@@ -79,7 +79,7 @@ export const powersFor = (gates: readonly string[]): readonly Power[] => [
     isByName: true,
   },
   {
-    label: 'can gain any right',
+    kind: 'can-gain-any-right',
     how: 'impersonates accounts',
     local: 'impersonate accounts',
     permissions: [
@@ -89,20 +89,20 @@ export const powersFor = (gates: readonly string[]): readonly Power[] => [
     isByName: true,
   },
   {
-    label: 'can gain any right',
+    kind: 'can-gain-any-right',
     how: 'gets the tokens of accounts',
     local: 'get the tokens of accounts',
     permissions: [on(VERBS.CREATE, '', 'serviceaccounts/token')],
     isByName: true,
   },
-  { label: 'can gain any right', how: 'approves client certificates', permissions: CLIENT_SIGNERS },
+  { kind: 'can-gain-any-right', how: 'approves client certificates', permissions: CLIENT_SIGNERS },
   {
-    label: 'can change every request',
+    kind: 'can-change-requests',
     how: 'edits mutating webhooks or policies',
     permissions: [on(PUT, MUTATOR_GROUP, ...MUTATOR_RESOURCES)],
   },
   {
-    label: 'can run Pods anywhere',
+    kind: 'can-run-pods',
     local: 'run Pods',
     permissions: [
       ...BUILT_IN_WORKLOADS.map((kind) =>
@@ -117,22 +117,22 @@ export const powersFor = (gates: readonly string[]): readonly Power[] => [
     ],
   },
   {
-    label: 'can enter any Pod',
+    kind: 'can-enter-pods',
     how: 'exec',
     local: 'enter Pods',
     permissions: [on(VERBS.CONNECT, '', 'pods/exec', 'pods/attach'), on(VERBS.UPDATE, '', 'pods/ephemeralcontainers')],
     isByName: true,
   },
-  { label: 'can enter any Pod', how: 'through the kubelet, with nodes/proxy', permissions: [KUBELET_API] },
-  { label: 'reads all Secrets', local: 'read Secrets', permissions: [SEE_SECRETS], isByName: true },
+  { kind: 'can-enter-pods', how: 'through the kubelet, with nodes/proxy', permissions: [KUBELET_API] },
+  { kind: 'can-read-secrets', local: 'read Secrets', permissions: [SEE_SECRETS], isByName: true },
   {
-    label: 'can redefine kinds',
+    kind: 'can-redefine-kinds',
     how: 'writes CRDs',
     permissions: [on(WRITE_VERBS, 'apiextensions.k8s.io', 'customresourcedefinitions')],
     isByName: true,
   },
   {
-    label: 'can redefine kinds',
+    kind: 'can-redefine-kinds',
     how: 'writes APIServices',
     permissions: [on(WRITE_VERBS, 'apiregistration.k8s.io', 'apiservices')],
     isByName: true,

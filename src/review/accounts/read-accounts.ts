@@ -11,8 +11,7 @@ import { isForHelm } from '../coverage/deployers.ts';
 import { knownPowers, powersText } from '../coverage/powers.ts';
 import { distinct, isOutsideNamespaces } from '../coverage/selectors.ts';
 import { installedGates } from '../cluster/configurations.ts';
-import type { AccountFacts } from './account-risks.ts';
-import { holderNames } from './holder-names.ts';
+import { byText, type AccountFacts } from './account-risks.ts';
 import { isRbac } from './role-states.ts';
 import { usedAccounts } from './used-accounts.ts';
 import type { ObjectChange } from '../objects/object-change.ts';
@@ -22,25 +21,25 @@ import type { Sources } from '../sources.ts';
 
 /** Asks the reader's cluster and the chain about the accounts of a proposal. A voter needs no access to the cluster: the review then says what is unknown. */
 export async function readAccounts(
-  session: Sources,
+  sources: Sources,
   cluster: string,
   changes: readonly ObjectChange[],
 ): Promise<AccountFacts> {
   const accounts = usedAccounts(changes);
   const writesRoles = changes.some(({ place, body }) => isRbac(place) && body?.whole.new);
   const [live, exemptions] = await Promise.all([
-    writesRoles || accounts.newly.length > 0 ? readCluster(session, cluster, changes).catch(orUndefined) : undefined,
-    accounts.all.length > 0 ? exemptionRisks(session, cluster, accounts) : [],
+    writesRoles || accounts.newly.length > 0 ? readCluster(sources, cluster, changes).catch(orUndefined) : undefined,
+    accounts.all.length > 0 ? exemptionRisks(sources, cluster, accounts) : [],
   ]);
   return { rbac: {}, ...live, exemptions };
 }
 
 async function readCluster(
-  session: Sources,
+  sources: Sources,
   cluster: string,
   changes: readonly ObjectChange[],
 ): Promise<Omit<AccountFacts, 'exemptions'> | undefined> {
-  const kube = session.clusters?.open(cluster);
+  const kube = sources.clusters?.open(cluster);
   if (kube === undefined) return undefined;
   // The proposer chooses these names, and they become part of a path.
   const namespaces = distinct(changes.map(({ place }) => place.namespace)).filter((name) => /^[-a-z0-9]+$/.test(name));
@@ -55,11 +54,11 @@ async function readCluster(
 
 /** The exemptions that wait for votes, and those in force if the proposal starts Pods under their account. */
 async function exemptionRisks(
-  session: Sources,
+  sources: Sources,
   cluster: string,
   accounts: ReturnType<typeof usedAccounts>,
 ): Promise<readonly Risk[]> {
-  const [policies, proposals] = await Promise.all([policiesInForce(session), liveProposals(session.reader)]);
+  const [policies, proposals] = await Promise.all([policiesInForce(sources), liveProposals(sources.reader)]);
   const enforced = policies.filter(({ spec }) => isEnforcedIn(spec, cluster));
   const proposed = proposals.map(({ id, config }) => ({
     source: `proposal/${id}`,
@@ -80,13 +79,10 @@ async function exemptionRisks(
       const own = entries.filter(
         (entry) => !isForHelm(entry) && matchesAnyGlob(entry.users ?? [], userOf(subject) ?? ''),
       );
-      return own.length === 0 ? [] : [{ subject, text: `can ${exemptText(own)} (${source})` }];
+      return own.length === 0 ? [] : [{ holder: { subject }, text: ` can ${exemptText(own)} (${source})` }];
     }),
   );
-  return [...Map.groupBy(said, ({ text }) => text)].map(([text, alike]) => ({
-    label: 'exempt from votes',
-    text: `${holderNames(alike.map(({ subject }) => ({ subject })))} ${text}`,
-  }));
+  return byText('exempt-from-votes', said);
 }
 
 /** Only the worst power, as in `who-can`. The review of the exemption has all of them. */

@@ -9,8 +9,8 @@ export function usedAccounts(changes: readonly ObjectChange[]): Record<'all' | '
   const found = changes.flatMap((change) => {
     const { place, body, role } = change;
     const accountsIn = (object: JsonObject | null | undefined): readonly string[] =>
-      (object ? objectFacts(place.resource, object) : []).flatMap(({ subject, value }) =>
-        subject === 'serviceAccountName' && value !== 'default' ? value : [],
+      (object ? objectFacts(place.resource, object) : []).flatMap(({ kind, value }) =>
+        kind === 'service-account' && value !== 'default' ? value : [],
       );
     if (place.namespace === '' || role === 'revert') return [];
     return accountsIn(body?.whole.new).map((name) => ({

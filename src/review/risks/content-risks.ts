@@ -11,7 +11,7 @@ import {
 import { at, isList, isObject, listAt, textAt } from '../../change/json.ts';
 import { allOf } from '../../codec/english.ts';
 import type { Json, JsonObject } from '../../types/json.ts';
-import type { Risk } from './risk.ts';
+import { risk, type Risk } from './risk.ts';
 
 /** The name alone, or as a part of a flag or of `namespace/name`. */
 const HELM_SECRET = /sh\.helm\.release\.v1\.[a-z0-9.-]{1,234}/g;
@@ -21,9 +21,9 @@ export function contentRisks({ whole: { old, new: object } }: VerifiedBody): rea
   if (object === null) return [];
   const isSecret = object['apiVersion'] === 'v1' && object['kind'] === 'Secret';
   return [
-    ...(isSecret ? secretWarnings(old, object) : helmWarnings(object)).map((text): Risk => ({ label: 'secret', text })),
-    ...passwordWarnings(old, object).map((text): Risk => ({ label: 'secret', text })),
-    ...ownerWarnings(old, object).map((text): Risk => ({ label: 'owner', text })),
+    ...(isSecret ? secretRisks(old, object) : helmWarnings(object).map((text) => risk('uses-helm-secret', text))),
+    ...passwordWarnings(old, object).map((text) => risk('hidden-values', text)),
+    ...ownerWarnings(old, object).map((text) => risk('changed-owners', text)),
   ];
 }
 
@@ -75,22 +75,20 @@ function textsIn(value: Json): readonly string[] {
   return isList(value) || isObject(value) ? Object.values(value).flatMap(textsIn) : [];
 }
 
-function secretWarnings(old: JsonObject | null, secret: JsonObject): readonly string[] {
+function secretRisks(old: JsonObject | null, secret: JsonObject): readonly Risk[] {
   const annotation = (of: JsonObject | null, key: string): string => textAt(of, 'metadata', 'annotations', key);
-  const warnings: string[] = [];
-  const account = annotation(secret, TOKEN_ACCOUNT);
+  const risks: Risk[] = [];
+  const name = annotation(secret, TOKEN_ACCOUNT);
+  const account = isRedacted(name) ? 'a ServiceAccount whose name is hidden' : `the ServiceAccount ${name}`;
   if (secret['type'] === 'kubernetes.io/service-account-token')
-    warnings.push(
-      `lets anybody who reads it act as ${isRedacted(account) ? 'a ServiceAccount whose name is hidden' : `the ServiceAccount ${account}`}`,
-    );
+    risks.push(risk('login-secret', `lets anybody who reads it act as ${account}`));
   if (secret['type'] === 'bootstrap.kubernetes.io/token')
-    warnings.push('lets its author log in to the cluster, with groups that are hidden in its values');
+    risks.push(
+      risk('login-secret', 'lets its author log in to the cluster, with groups that are hidden in its values'),
+    );
   const hidden = Object.keys(at(secret, 'metadata', 'annotations') ?? {}).filter(
     (key) => isRedacted(annotation(secret, key)) && annotation(secret, key) !== annotation(old, key),
   );
-  if (hidden.length > 0)
-    warnings.push(
-      `sets annotations that are hidden because they may repeat its values, and controllers may act on them: ${hidden.join(', ')}`,
-    );
-  return warnings;
+  const text = `sets annotations that are hidden because they may repeat its values, and controllers may act on them: ${hidden.join(', ')}`;
+  return hidden.length === 0 ? risks : [...risks, risk('hidden-values', text)];
 }

@@ -7,7 +7,9 @@ import type { ChangeAttributes } from '../../types/change.ts';
 import { dependentsOf, readOwnership, type OwnedObject } from '../cluster/ownership.ts';
 import { orUndefined } from '../../errors/or-undefined.ts';
 import { printable } from '../../text/printable.ts';
-import type { Risk } from './risk.ts';
+import { plainText } from '../../text/sentence.ts';
+import type { Remark } from '../remark.ts';
+import { risk, type Risk } from './risk.ts';
 import type { Sources } from '../sources.ts';
 import type { ClusterReader } from '../cluster/reader.ts';
 
@@ -26,15 +28,14 @@ interface Dependents {
 
 const isNamespace = ({ group, resource }: ChangeAttributes): boolean => group === '' && resource === 'namespaces';
 
-const unknown = (why: string): string =>
-  `note: deleting an object also deletes its dependents, which are not shown: ${why}`;
+const unknown = (why: string): string => `deleting an object also deletes its dependents, which are not shown: ${why}`;
 
 /** What the deletions among these changes take with them. No body says that, so it comes from the reader's own view of the cluster. */
 export async function findDependents(
-  session: Sources,
+  sources: Sources,
   proposed: readonly ProposedChange[],
   isFull: boolean,
-): Promise<{ readonly risks: readonly Risk[]; readonly note: string }> {
+): Promise<{ readonly risks: readonly Risk[]; readonly remarks: readonly Remark[]; readonly note: string }> {
   const changes = proposed.map(({ attributes }) => attributes);
   // Pods and hooks come and go all the time. Then only a dependent that nobody expects is worth a line.
   const isRoutine =
@@ -53,7 +54,7 @@ export async function findDependents(
   const notes: string[] = [];
   try {
     for (const [namespace, owners] of searched)
-      found.push(await inScope(session.clusters?.open(cluster), namespace, owners, isFull));
+      found.push(await inScope(sources.clusters?.open(cluster), namespace, owners, isFull));
     if (searched.length < scopes.length)
       notes.push(unknown(`without --full, only ${NAMESPACES_MAX} namespaces are searched`));
   } catch (error) {
@@ -65,10 +66,8 @@ export async function findDependents(
     risksOf(isRoutine ? lost.filter(({ kind }) => kind !== 'Pod') : lost, namespace, isFull),
   );
   const lines = new Set(isRoutine ? [] : [...found.flatMap((one) => one.notes), ...notes]);
-  return {
-    risks,
-    note: [...lines].map((line) => `${printable(line)}\n`).join(''),
-  };
+  const remarks = [...lines].map((text): Remark => ({ kind: 'dependents', level: 'unchecked', text }));
+  return { risks, remarks, note: remarks.map(({ text }) => `note: ${printable(plainText(text))}\n`).join('') };
 }
 
 async function inScope(
@@ -102,8 +101,7 @@ async function inScope(
   return {
     namespace,
     lost,
-    notes:
-      doubts.length === 0 ? [] : [`note: there may be dependents ${where} that are not shown: ${doubts.join('; ')}`],
+    notes: doubts.length === 0 ? [] : [`there may be dependents ${where} that are not shown: ${doubts.join('; ')}`],
   };
 }
 
@@ -117,10 +115,12 @@ function risksOf(lost: readonly OwnedObject[], namespace: string, isFull: boolea
     ([kind, { length }]) => `${length} ${kind.toLowerCase()}${length === 1 || kind.endsWith('s') ? '' : 's'}`,
   );
   return [
-    ...named.map(([kind, all]): Risk => ({
-      label: DATA_KINDS.includes(kind) ? 'deletes data' : 'also deletes',
-      text: `${kind.toLowerCase()} ${namespace && `${namespace}/`}${all.map(({ name }) => name).join(', ')}`,
-    })),
-    ...(counts.length === 0 ? [] : [{ label: 'also deletes', text: `${counts.join(', ')} in ${namespace}` } as const]),
+    ...named.map(([kind, all]) =>
+      risk(
+        DATA_KINDS.includes(kind) ? 'deletes-data' : 'deletes-dependents',
+        `${kind.toLowerCase()} ${namespace && `${namespace}/`}${all.map(({ name }) => name).join(', ')}`,
+      ),
+    ),
+    ...(counts.length === 0 ? [] : [risk('deletes-dependents', `${counts.join(', ')} in ${namespace}`)]),
   ];
 }

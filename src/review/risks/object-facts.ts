@@ -1,7 +1,8 @@
 import { at, listAt, textAt } from '../../change/json.ts';
 import type { Json, JsonObject } from '../../types/json.ts';
-import { factIfSet, leavesOf, type Fact, type Topic } from './fact.ts';
+import { factIfSet, factOf, leavesOf, type Fact } from './fact.ts';
 import { podFacts, profileFacts } from './pod-facts.ts';
+import type { RiskKind } from './risk.ts';
 
 type FactsOf = (object: JsonObject) => Fact[];
 
@@ -11,11 +12,16 @@ const valuesAt = (value: Json | undefined, path: string): string[] =>
 
 /** Any change of `field` counts; the line names the values at `path` in it, or else `otherwise`. */
 const wholeField =
-  (topic: Topic, subject: string, path: string, otherwise: string, field = 'spec'): FactsOf =>
+  (kind: RiskKind, subject: string, path: string, otherwise: string, field = 'spec'): FactsOf =>
   (object) => {
     const details = object[field] ?? null;
-    return [{ topic, subject, value: [...new Set(valuesAt(details, path))].join(', ') || otherwise, details }];
+    return [{ ...factOf(kind, subject, [...new Set(valuesAt(details, path))].join(', ') || otherwise), details }];
   };
+
+/** Reviews use these facts only for the roles of other API groups, such as OpenShift's, because `accounts/` judges RBAC. */
+const isBroad = (rule: Json): boolean =>
+  valuesAt(rule, 'verbs').some((verb) => ['*', 'escalate', 'bind', 'impersonate'].includes(verb)) ||
+  ['apiGroups', 'resources', 'nonResourceURLs'].some((field) => valuesAt(rule, field).some((one) => one.includes('*')));
 
 const roleFacts: FactsOf = (role) => [
   ...listAt(role, 'rules').flatMap((rule) => {
@@ -26,19 +32,24 @@ const roleFacts: FactsOf = (role) => [
       return values && prefix + values;
     };
     const target = listed('resources') + listed('nonResourceURLs') + listed('apiGroups', ' of ');
-    return factIfSet('privilege', 'allows', `${listed('verbs')} on ${target}${listed('resourceNames', ' named ')}`);
+    return factIfSet(
+      isBroad(rule) ? 'broad-role' : 'role',
+      'allows',
+      `${listed('verbs')} on ${target}${listed('resourceNames', ' named ')}`,
+    );
   }),
-  ...factIfSet('privilege', 'aggregates', at(role, 'aggregationRule', 'clusterRoleSelectors')),
+  ...factIfSet('role', 'aggregates', at(role, 'aggregationRule', 'clusterRoleSelectors')),
   ...leavesOf(at(role, 'metadata', 'labels')).flatMap(([label, value]) =>
-    label.includes('/aggregate-to-') ? factIfSet('privilege', label, value) : [],
+    label.includes('/aggregate-to-') ? factIfSet('role', label, value) : [],
   ),
 ];
 
 const roleBindingFacts: FactsOf = (binding) => {
   const named = (ref: Json | undefined): string =>
     `${textAt(ref, 'kind')} ${[textAt(ref, 'namespace'), textAt(ref, 'name')].filter(Boolean).join('/')}`;
+  const kind = at(binding, 'roleRef', 'name') === 'cluster-admin' ? 'broad-role' : 'role';
   return listAt(binding, 'subjects').flatMap((subject) =>
-    factIfSet('privilege', `grants ${named(binding['roleRef'])} to`, named(subject)),
+    factIfSet(kind, `grants ${named(binding['roleRef'])} to`, named(subject)),
   );
 };
 
@@ -50,30 +61,30 @@ const serviceFacts: FactsOf = ({ spec, metadata }) => {
   const details = [at(spec, 'selector'), at(metadata, 'annotations')].map((part) => part ?? null);
   const exposed = [
     ...(type === 'NodePort' || type === 'LoadBalancer'
-      ? factIfSet('exposure', `${type} from ${sources} to ports`, ports)
+      ? factIfSet('exposed-port', `${type} from ${sources} to ports`, ports)
       : []),
-    ...factIfSet('exposure', 'externalIPs', at(spec, 'externalIPs')),
+    ...factIfSet('exposed-port', 'externalIPs', at(spec, 'externalIPs')),
   ];
   return [
     ...exposed.map((fact) => ({ ...fact, details: [...details, ports, valuesAt(spec, 'ports.targetPort')] })),
-    ...factIfSet('exposure', 'externalName', at(spec, 'externalName')),
+    ...factIfSet('redirected-traffic', 'externalName', at(spec, 'externalName')),
   ];
 };
 
 const namespaceFacts: FactsOf = ({ metadata }) => {
   const level = textAt(metadata, 'labels', 'pod-security.kubernetes.io/enforce');
   const levels = level === 'restricted' ? [level, 'baseline'] : [level];
-  const facts = levels.flatMap((met) => factIfSet('privilege', 'Pod Security level', met));
-  return facts.map((fact) => ({ ...fact, isSafeguard: level !== 'privileged' }));
+  const kind = level === 'privileged' ? 'pod-privilege' : 'lost-safeguard';
+  return levels.flatMap((met) => factIfSet(kind, 'Pod Security level', met));
 };
 
 const ingressFacts: FactsOf = ({ spec = null }) => {
   const routes = [...listAt(spec, 'rules'), ...(at(spec, 'defaultBackend') ? [null] : [])];
   const hosts = new Set(routes.map((rule) => textAt(rule, 'host') || 'every host'));
-  return factIfSet('exposure', 'sets routes for', [...hosts]).map((fact) => ({ ...fact, details: spec }));
+  return factIfSet('routes', 'sets routes for', [...hosts]).map((fact) => ({ ...fact, details: spec }));
 };
 
-const routeFacts = wholeField('exposure', 'sets routes for', 'hostnames', 'every host');
+const routeFacts = wholeField('routes', 'sets routes for', 'hostnames', 'every host');
 
 /** Without the group: a custom resource of the same name, such as Calico's NetworkPolicy or Istio's Gateway, usually has the same job. */
 const BY_RESOURCE = new Map<string, FactsOf>([
@@ -83,22 +94,25 @@ const BY_RESOURCE = new Map<string, FactsOf>([
   ['clusterrolebindings', roleBindingFacts],
   ['namespaces', namespaceFacts],
   ['pods', ({ metadata }) => profileFacts(metadata)],
-  ['persistentvolumes', ({ spec }) => factIfSet('privilege', 'hostPath', at(spec, 'hostPath', 'path'))],
-  ['mutatingwebhookconfigurations', wholeField('privilege', 'may rewrite', 'rules.resources', 'nothing', 'webhooks')],
+  ['persistentvolumes', ({ spec }) => factIfSet('host-path', 'hostPath', at(spec, 'hostPath', 'path'))],
+  [
+    'mutatingwebhookconfigurations',
+    wholeField('admission-rules', 'may rewrite', 'rules.resources', 'nothing', 'webhooks'),
+  ],
   [
     'validatingwebhookconfigurations',
-    wholeField('privilege', 'sets checks of', 'rules.resources', 'nothing', 'webhooks'),
+    wholeField('admission-rules', 'sets checks of', 'rules.resources', 'nothing', 'webhooks'),
   ],
   [
     'validatingadmissionpolicies',
-    wholeField('privilege', 'sets checks of', 'matchConstraints.resourceRules.resources', 'nothing'),
+    wholeField('admission-rules', 'sets checks of', 'matchConstraints.resourceRules.resources', 'nothing'),
   ],
-  ['validatingadmissionpolicybindings', wholeField('privilege', 'sets the scope of', 'policyName', 'nothing')],
+  ['validatingadmissionpolicybindings', wholeField('admission-rules', 'sets the scope of', 'policyName', 'nothing')],
   ['services', serviceFacts],
   ['ingresses', ingressFacts],
-  ['routes', wholeField('exposure', 'sets routes for', 'host', 'a generated host')],
-  ['gateways', wholeField('exposure', 'sets listeners on', 'listeners.port', 'its ports')],
-  ['networkpolicies', wholeField('exposure', 'sets the allowed traffic', 'policyTypes', 'see its rules')],
+  ['routes', wholeField('routes', 'sets routes for', 'host', 'a generated host')],
+  ['gateways', wholeField('routes', 'sets listeners on', 'listeners.port', 'its ports')],
+  ['networkpolicies', wholeField('network-policy', 'sets the allowed traffic', 'policyTypes', 'see its rules')],
   ...['httproutes', 'grpcroutes', 'tlsroutes', 'tcproutes', 'udproutes'].map(
     (resource) => [resource, routeFacts] as const,
   ),

@@ -1,15 +1,15 @@
-import { MUTATOR_GROUP, referencesOf, type VerifiedBody } from '../../change/index.ts';
+import { referencesOf, type VerifiedBody } from '../../change/index.ts';
 import { at, jsonEqual, listAt, textAt } from '../../change/json.ts';
 import { allOf } from '../../codec/english.ts';
 import type { JsonObject } from '../../types/json.ts';
 import { isRbac } from '../accounts/role-states.ts';
 import type { Place } from '../diff/defaults.ts';
-import { highlightsOf, isSevere } from './summary.ts';
+import { factChanges } from './summary.ts';
 import { contentRisks } from './content-risks.ts';
 import { isBuiltIn } from '../objects/names.ts';
 import { actionOf, type ObjectChange, type Precedent } from '../objects/object-change.ts';
 import { programRisks } from './program-risks.ts';
-import type { Risk } from './risk.ts';
+import { labelOf, risk, withKind, type Risk, type RiskKind } from './risk.ts';
 import { wiringRisks } from './wiring-risks.ts';
 
 const RETENTION = ['spec', 'persistentVolumeClaimRetentionPolicy'];
@@ -36,11 +36,9 @@ export function objectRisks(change: ObjectChange, isRecreated: boolean): readonl
     isDeletion ? (change.remark ?? '') : '',
   ].filter((text) => text !== '');
   const suffix = remarks.join('; ');
-  return (isDeletion ? [deletionRisk(change)] : writeRisks(change)).map(({ label, text }) => ({
-    label,
-    place,
-    text: text === '' || suffix === '' ? text + suffix : `${text} (${suffix})`,
-  }));
+  return (isDeletion ? [deletionRisk(change)] : writeRisks(change))
+    .map(withKind)
+    .map(({ kind, text }) => risk(kind, text === '' || suffix === '' ? text + suffix : `${text} (${suffix})`, place));
 }
 
 function deletionRisk({ place, body }: ObjectChange): Risk {
@@ -48,7 +46,7 @@ function deletionRisk({ place, body }: ObjectChange): Risk {
   const evictedIn = at(eviction, 'deleteOptions', 'gracePeriodSeconds');
   const data = isBuiltIn(place) ? lostData(place, old) : undefined;
   // Only its operator knows whether a custom resource holds data.
-  const plain = isBuiltIn(place) ? 'deletes' : 'deletes custom';
+  const plain = isBuiltIn(place) ? 'deletes' : 'deletes-custom';
   const owners = referencesOf(old).map(({ kind }) => `a ${kind}`);
   const texts = [
     data ?? '',
@@ -57,7 +55,7 @@ function deletionRisk({ place, body }: ObjectChange): Risk {
     typeof evictedIn === 'number' ? gracePeriodText(evictedIn) : '',
     isUsual(options, old, place.gracePeriod?.asked) ? '' : `options ${options}`,
   ];
-  return { label: data === undefined ? plain : 'deletes data', text: texts.filter(Boolean).join('; ') };
+  return risk(data === undefined ? plain : 'deletes-data', texts.filter(Boolean).join('; '));
 }
 
 /** `usual`: the Pod's own period, which an eviction does not show. */
@@ -105,16 +103,9 @@ function lostData(place: Place, old: JsonObject | null): string | undefined {
 
 function writeRisks(change: ObjectChange): readonly Risk[] {
   const { place, precedent, checkedOld, replaces = [] } = change;
-  if (actionOf(change) === 'access')
-    return [
-      {
-        label: 'access',
-        text:
-          place.subresource === 'token'
-            ? 'a token that logs in with all its rights'
-            : 'a connection; nothing done through it needs votes',
-      },
-    ];
+  if (place.subresource === 'token' && actionOf(change) === 'access')
+    return [risk('token', 'a token that logs in with all its rights')];
+  if (actionOf(change) === 'access') return [risk('connection', 'a connection; nothing done through it needs votes')];
   const isFinalized = place.group === '' && place.resource === 'namespaces' && place.subresource === 'finalize';
   if (isFinalized) return [deletionRisk(change)];
   if (change.body === undefined) return [];
@@ -132,7 +123,9 @@ function writeRisks(change: ObjectChange): readonly Risk[] {
 
 /** A precedent only excuses an image that voters know. What is accepted already is no risk of this vote, but a way to take over is named each time. */
 function knownRisks(place: Place, whole: VerifiedBody['whole'], { isAccepted }: Precedent): readonly Risk[] {
-  return risksBetween(place, whole).filter(({ label }) => (isAccepted ? label === 'takeover' : label !== 'runs'));
+  return risksBetween(place, whole)
+    .map(withKind)
+    .filter(({ kind }) => (isAccepted ? labelOf(kind) === 'takeover' : labelOf(kind) !== 'runs'));
 }
 
 function risksBetween(place: Place, whole: VerifiedBody['whole']): readonly Risk[] {
@@ -140,16 +133,17 @@ function risksBetween(place: Place, whole: VerifiedBody['whole']): readonly Risk
   if (changed === null) return [];
   return [
     // `accountRisks` says what roles and bindings amount to.
-    ...(isRbac(place) ? [] : highlightsOf(place, { whole })).flatMap(({ topic, text }): Risk[] =>
-      topic === 'image' || topic === 'deletion' || (old === null && text === 'serviceAccountName: default')
+    ...(isRbac(place) ? [] : factChanges(place.resource, [old], changed)).flatMap(({ fact: { kind, value }, text }) =>
+      // `programRisks` tells another program from another version.
+      kind === 'new-image' || (old === null && kind === 'service-account' && value === 'default')
         ? []
-        : [{ label: place.group === MUTATOR_GROUP ? 'admission' : isSevere(text) ? 'takeover' : topic, text }],
+        : risk(kind, text),
     ),
     ...conversionRisks(place, old, changed),
     ...programRisks(old, changed),
     ...CLOUD_IDENTITIES.flatMap((key): Risk[] => {
       const [was, is] = [old, changed].map((object) => textAt(object, 'metadata', 'annotations', key));
-      return is === '' || is === was ? [] : [{ label: 'privilege', text: `cloud identity: ${is}` }];
+      return is === '' || is === was ? [] : [risk('cloud-identity', `cloud identity: ${is}`)];
     }),
     ...(old === null ? [] : updateRisks(place, old, changed)),
     ...wiringRisks(place.resource, old, changed),
@@ -169,7 +163,7 @@ function conversionRisks({ group }: Place, old: JsonObject | null, changed: Json
     );
   });
   const isNew = group === 'apiextensions.k8s.io' && is !== '' && is !== was;
-  return isNew ? [{ label: 'admission', text: `its objects are converted by the webhook ${is}` }] : [];
+  return isNew ? [risk('conversion-webhook', `its objects are converted by the webhook ${is}`)] : [];
 }
 
 function updateRisks({ resource, subresource }: Place, old: JsonObject, changed: JsonObject): readonly Risk[] {
@@ -177,36 +171,48 @@ function updateRisks({ resource, subresource }: Place, old: JsonObject, changed:
   const becomes = (value: unknown, ...path: string[]): boolean => differs(...path) && at(changed, ...path) === value;
   const [was, is] = [old, changed].map((object) => at(object, 'spec', 'replicas'));
   const [before = [], after = []] = [old, changed].map((object) => listAt(object, 'metadata', 'finalizers'));
-  const found: readonly (readonly [boolean, Risk['label'], string])[] = [
+  const found: readonly (readonly [boolean, RiskKind, string])[] = [
     // A Scale omits the number 0.
     [
       becomes(subresource === 'scale' && is !== 0 ? undefined : 0, 'spec', 'replicas'),
-      'outage',
+      'stopped',
       'scales to 0 replicas',
     ],
-    [becomes(true, 'spec', 'suspend'), 'outage', 'is suspended'],
-    [resource === 'cronjobs' && differs('spec', 'schedule'), 'runs', 'on a different schedule'],
-    [resource === 'services' && differs('spec', 'selector'), 'exposure', 'its selector sends traffic to other Pods'],
+    [becomes(true, 'spec', 'suspend'), 'stopped', 'is suspended'],
+    [resource === 'cronjobs' && differs('spec', 'schedule'), 'changed-schedule', 'on a different schedule'],
+    [
+      resource === 'services' && differs('spec', 'selector'),
+      'redirected-traffic',
+      'its selector sends traffic to other Pods',
+    ],
     [
       resource.startsWith('endpoint') && ENDPOINT_FIELDS.some((field) => differs(field)),
-      'exposure',
+      'redirected-traffic',
       'sends traffic to other addresses',
     ],
     [
       resource === 'serviceaccounts' && at(old, AUTOMOUNT) === false && differs(AUTOMOUNT),
-      'privilege',
+      'lost-safeguard',
       'its Pods get its token',
     ],
-    [at(old, ...KEPT) === 'keep' && differs(...KEPT), 'owner', 'Helm no longer keeps it after an uninstall'],
-    [becomes('Delete', 'spec', 'persistentVolumeReclaimPolicy'), 'deletes data', 'when its claim is deleted'],
-    [becomes('Delete', ...RETENTION, 'whenDeleted'), 'deletes data', 'its volume claims, when it is deleted'],
+    [
+      at(old, ...KEPT) === 'keep' && differs(...KEPT),
+      'lost-deletion-guard',
+      'Helm no longer keeps it after an uninstall',
+    ],
+    [becomes('Delete', 'spec', 'persistentVolumeReclaimPolicy'), 'deletes-data-later', 'when its claim is deleted'],
+    [becomes('Delete', ...RETENTION, 'whenDeleted'), 'deletes-data-later', 'its volume claims, when it is deleted'],
     [
       at(changed, ...RETENTION, 'whenScaled') === 'Delete' &&
         (differs(...RETENTION, 'whenScaled') || (typeof is === 'number' && typeof was === 'number' && is < was)),
-      'deletes data',
+      'deletes-data-later',
       'its volume claims, when it scales down',
     ],
-    [before.some((one) => !after.includes(one)), 'owner', 'loses a finalizer that could have delayed its deletion'],
+    [
+      before.some((one) => !after.includes(one)),
+      'lost-deletion-guard',
+      'loses a finalizer that could have delayed its deletion',
+    ],
   ];
-  return found.flatMap(([isFound, label, text]) => (isFound ? [{ label, text }] : []));
+  return found.flatMap(([isFound, kind, text]) => (isFound ? risk(kind, text) : []));
 }

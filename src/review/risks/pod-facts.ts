@@ -1,28 +1,36 @@
 import { APP_ARMOR } from '../../change/index.ts';
 import { at, isList, isObject, listAt, textAt } from '../../change/json.ts';
 import type { Json } from '../../types/json.ts';
-import { factIfSet, leavesOf, type Fact } from './fact.ts';
+import { factIfSet, factOf, leavesOf, type Fact } from './fact.ts';
+import type { RiskKind } from './risk.ts';
 
 export const CONTAINER_LISTS = ['initContainers', 'containers', 'ephemeralContainers'];
 const POD_PRIVILEGES = [
-  'hostPID',
-  'hostIPC',
-  'hostNetwork',
-  'shareProcessNamespace',
-  'serviceAccountName',
-  'runtimeClassName',
-];
+  ['hostPID', 'host-namespace'],
+  ['hostIPC', 'host-namespace'],
+  ['hostNetwork', 'host-namespace'],
+  ['shareProcessNamespace', 'pod-privilege'],
+  ['serviceAccountName', 'service-account'],
+  ['runtimeClassName', 'pod-privilege'],
+] as const;
 const POD_OPT_OUTS = ['automountServiceAccountToken', 'hostUsers'];
 
-/** Settings of a securityContext, as `path=value`. Any that is in neither list counts as a privilege, also one of a later Kubernetes. */
-const SAFEGUARDS = [
-  /^(runAsNonRoot|readOnlyRootFilesystem)=true$/,
-  /^allowPrivilegeEscalation=false$/,
-  /^runAs(User|Group)=[1-9]/,
-  /^capabilities\.drop=/,
-  /^(seccomp|appArmor)Profile\.type=(RuntimeDefault|Localhost)$/,
+/** The fields of a securityContext, as `path=value`; the first match counts. Any other setting is a privilege, even one of a later Kubernetes. */
+const SETTINGS: readonly (readonly [RegExp, RiskKind])[] = [
+  [/^privileged=/, 'privileged-container'],
+  [/^windowsOptions\.hostProcess=/, 'host-process'],
+  [/^capabilities\.add=(CAP_)?NET_BIND_SERVICE$/i, 'pod-privilege'],
+  // Container runtimes accept these names in any case.
+  [/^capabilities\.add=(CAP_)?(ALL|BPF|DAC_READ_SEARCH|SYS_(ADMIN|BOOT|MODULE|PTRACE|RAWIO))$/i, 'host-capability'],
+  [/^capabilities\.add=/, 'added-capability'],
+  [/^(seccomp|appArmor)Profile\.type=Unconfined$/, 'unconfined'],
+  [/^(procMount=Unmasked|seLinuxOptions\.type=(spc|unconfined)_t)$/, 'unconfined'],
+  [/^(runAsNonRoot|readOnlyRootFilesystem)=true$/, 'lost-safeguard'],
+  [/^(allowPrivilegeEscalation=false$|runAs(User|Group)=[1-9]|capabilities\.drop=)/, 'lost-safeguard'],
+  [/^(seccomp|appArmor)Profile\.type=(RuntimeDefault|Localhost)$/, 'lost-safeguard'],
 ];
-const HARMLESS = /^(privileged=false$|procMount=Default$|fsGroup=[1-9]|fsGroupChangePolicy=)/;
+const HARMLESS =
+  /^((privileged|windowsOptions\.hostProcess)=false$|procMount=Default$|fsGroup=[1-9]|fsGroupChangePolicy=)/;
 
 const SECCOMP = /^(container\.)?seccomp\.security\.alpha\.kubernetes\.io\//;
 
@@ -37,9 +45,9 @@ export function podFacts(value: Json | undefined, path: string): Fact[] {
     if (key === 'metadata') return profileFacts(inner);
     if (CONTAINER_LISTS.includes(key) && isList(inner)) return [];
     if (key === 'image' && (at(inner, 'repository') ?? at(inner, 'tag')) !== undefined)
-      return factIfSet('image', `${path}.image`, chartImage(inner));
+      return factIfSet('new-image', `${path}.image`, chartImage(inner));
     const isImage = typeof inner === 'string' && (key === 'image' || (key === 'reference' && path.endsWith('.image')));
-    return isImage ? factIfSet('image', `${path}.${key}`, inner) : podFacts(inner, `${path}.${key}`);
+    return isImage ? factIfSet('new-image', `${path}.${key}`, inner) : podFacts(inner, `${path}.${key}`);
   });
   const containers = CONTAINER_LISTS.flatMap((list) => listAt(value, list));
   if (containers.length === 0) return others;
@@ -51,7 +59,8 @@ export function profileFacts(metadata: Json | undefined): Fact[] {
   return leavesOf(at(metadata, 'annotations')).flatMap(([key, value]): Fact[] => {
     if (!key.startsWith(APP_ARMOR) && !SECCOMP.test(key)) return [];
     const subject = key.startsWith(APP_ARMOR) ? `container ${key.slice(APP_ARMOR.length)} AppArmor` : key;
-    return [{ topic: 'privilege', subject, value, isSafeguard: /^(runtime|docker)\/default$/.test(value) }];
+    if (value === 'runtime/default' || value === 'docker/default') return [factOf('lost-safeguard', subject, value)];
+    return [factOf(value === 'unconfined' ? 'unconfined' : 'pod-privilege', subject, value)];
   });
 }
 
@@ -70,17 +79,14 @@ function podLevelFacts(pod: Json): Fact[] {
   );
   return [
     ...unmounted.flatMap((volume) =>
-      factIfSet('privilege', 'has an unmounted hostPath', at(volume, 'hostPath', 'path')),
+      factIfSet('host-path', 'has an unmounted hostPath', at(volume, 'hostPath', 'path')),
     ),
-    ...POD_PRIVILEGES.flatMap((field) => factIfSet('privilege', field, at(pod, field))),
-    ...POD_OPT_OUTS.filter((field) => at(pod, field) === false).map((subject): Fact => ({
-      topic: 'privilege',
-      subject,
-      value: 'false',
-      isSafeguard: true,
-    })),
+    ...POD_PRIVILEGES.flatMap(([field, kind]) => factIfSet(kind, field, at(pod, field))),
+    ...POD_OPT_OUTS.filter((field) => at(pod, field) === false).map((field) =>
+      factOf('lost-safeguard', field, 'false'),
+    ),
     ...securityFacts(pod, 'pod'),
-    ...listAt(pod, 'imagePullSecrets').flatMap((secret) => factIfSet('secret', 'pulls with', at(secret, 'name'))),
+    ...listAt(pod, 'imagePullSecrets').flatMap((secret) => factIfSet('uses-secret', 'pulls with', at(secret, 'name'))),
   ];
 }
 
@@ -94,10 +100,12 @@ function containerFacts(container: Json, pod: Json): Fact[] {
   ];
   const volumes = new Map(listAt(pod, 'volumes').map((volume) => [textAt(volume, 'name'), volume]));
   return [
-    ...factIfSet('image', name, at(container, 'image')),
+    ...factIfSet('new-image', name, at(container, 'image')).map((fact): Fact => ({ ...fact, isOfContainer: true })),
     ...securityFacts(container, name),
-    ...listAt(container, 'ports').flatMap((port) => factIfSet('exposure', `${name} hostPort`, at(port, 'hostPort'))),
-    ...secrets.flatMap((secret) => factIfSet('secret', `${name} reads`, secret)),
+    ...listAt(container, 'ports').flatMap((port) =>
+      factIfSet('exposed-port', `${name} hostPort`, at(port, 'hostPort')),
+    ),
+    ...secrets.flatMap((secret) => factIfSet('uses-secret', `${name} reads`, secret)),
     ...listAt(container, 'volumeMounts').flatMap((mount) =>
       mountFacts(name, mount, volumes.get(textAt(mount, 'name'))),
     ),
@@ -109,9 +117,9 @@ function mountFacts(container: string, mount: Json, volume: Json | undefined): F
   const details = [mount, volume ?? null];
   const mode = at(mount, 'readOnly') === true ? 'read-only' : 'writable';
   return [
-    ...factIfSet('privilege', `${container} mounts a ${mode} hostPath`, at(volume, 'hostPath', 'path')),
+    ...factIfSet('host-path', `${container} mounts a ${mode} hostPath`, at(volume, 'hostPath', 'path')),
     ...leavesOf(volume).flatMap(([path, secret]) =>
-      VOLUME_SECRET.test(path) ? factIfSet('secret', `${container} mounts`, secret) : [],
+      VOLUME_SECRET.test(path) ? factIfSet('uses-secret', `${container} mounts`, secret) : [],
     ),
   ].map((fact) => ({ ...fact, details }));
 }
@@ -119,10 +127,8 @@ function mountFacts(container: string, mount: Json, volume: Json | undefined): F
 function securityFacts(owner: Json, name: string): Fact[] {
   return leavesOf(at(owner, 'securityContext'))
     .filter(([path, value]) => !HARMLESS.test(`${path}=${value}`))
-    .map(([path, value]) => ({
-      topic: 'privilege',
-      subject: `${name} ${path}`,
-      value,
-      isSafeguard: SAFEGUARDS.some((setting) => setting.test(`${path}=${value}`)),
-    }));
+    .map(([path, value]) => {
+      const [, kind = 'pod-privilege'] = SETTINGS.find(([setting]) => setting.test(`${path}=${value}`)) ?? [];
+      return factOf(kind, `${name} ${path}`, value);
+    });
 }

@@ -3,7 +3,7 @@ import type { Json, JsonObject } from '../../types/json.ts';
 import { CONTAINER_LISTS, podFacts } from './pod-facts.ts';
 import { isPinned } from './summary.ts';
 import { MOVABLE_TAG, repositoryOf } from '../objects/edits.ts';
-import type { Risk } from './risk.ts';
+import { risk, type Risk } from './risk.ts';
 
 const PROGRAM_FIELDS = [
   ['command'],
@@ -20,10 +20,10 @@ export function programRisks(old: JsonObject | null, changed: JsonObject): reado
   const known = new Set(imagesOf(old).map(({ subject, value }) => `${subject} ${repositoryOf(value)}`));
   const images = imagesOf(changed)
     .filter(({ subject, value }) => !known.has(`${subject} ${repositoryOf(value)}`))
-    .map(({ subject, value }) => {
+    .map(({ subject, value, isOfContainer }) => {
       const image = `new image ${isPinned(value) ? repositoryOf(value) : value + MOVABLE_TAG}`;
       // Without the names of their containers, the new workloads of a chart share one line for each image.
-      return old === null && subject.startsWith('container ') ? image : `${subject}, ${image}`;
+      return old === null && isOfContainer ? image : `${subject}, ${image}`;
     });
   const before = new Map(containersIn(old, ''));
   const after = new Map(containersIn(changed, ''));
@@ -36,7 +36,11 @@ export function programRisks(old: JsonObject | null, changed: JsonObject): reado
   const removed = [...before].flatMap(([key, was]) =>
     after.has(key) ? [] : `loses the container ${textAt(was, 'name')}`,
   );
-  return [...images, ...commands, ...removed].map((text) => ({ label: 'runs', text }));
+  return [
+    ...images.map((text) => risk('new-image', text)),
+    ...commands.map((text) => risk('changed-command', text)),
+    ...removed.map((text) => risk('removed-container', text)),
+  ];
 }
 
 /** The command line of each container that has one, as JSON. */

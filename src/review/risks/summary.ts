@@ -5,16 +5,12 @@ import type { ChangeAttributes } from '../../types/change.ts';
 import type { JsonObject } from '../../types/json.ts';
 import type { ProposalJson } from '../proposal/proposal-json.ts';
 import type { ObjectChange } from '../objects/object-change.ts';
-import type { Fact, Topic } from './fact.ts';
+import { factOf, type Fact, type Topic } from './fact.ts';
 import { objectFacts } from './object-facts.ts';
 
 const PINNED_IMAGE = /@sha(256:[0-9a-f]{64}|512:[0-9a-f]{128})$/;
-/** Ways to take over a node or the cluster. The roles here are those of other API groups, such as OpenShift's; `accounts/` judges RBAC. */
-const SEVERE =
-  / privileged: | hostPath: |: [uU]nconfined$|^host[A-Z]|capabilities\.add: (?!NET_BIND_SERVICE$)|^grants ClusterRole cluster-admin |^allows: (?:(?! named ).)*(\*|escalate|bind|impersonate)/;
 
 export const isPinned = (image: string): boolean => PINNED_IMAGE.test(image);
-export const isSevere = (text: string): boolean => SEVERE.test(text);
 
 /** An entry of `summary` in the JSON of a change. A review shows most of them among its risks. */
 export interface Highlight {
@@ -33,21 +29,32 @@ export function highlightsOf(
   const object = `${resource} ${namespace === '' || resource === 'namespaces' ? '' : `${namespace}/`}${name}`;
   if (whole.new === null) return [{ topic: 'deletion', object, text: '' }];
   if (subresource === 'eviction') return [{ topic: 'deletion', object, text: 'by eviction' }];
-  const after = objectFacts(resource, whole.new);
   const olds = base?.checkedOld === undefined ? [whole.old] : [whole.old, base.checkedOld];
+  return factChanges(resource, olds, whole.new).map(({ fact: { topic, value }, text }) => ({
+    topic,
+    object,
+    text,
+    ...(topic === 'image' && !isPinned(value) && { movableTag: true as const }),
+  }));
+}
+
+interface FactChange {
+  readonly fact: Fact;
+  readonly text: string;
+}
+
+/** The facts that an object gains, and the safeguards that it loses, against any of its old versions. */
+export function factChanges(
+  resource: string,
+  olds: readonly (JsonObject | null)[],
+  object: JsonObject,
+): readonly FactChange[] {
+  const after = objectFacts(resource, object);
   const changed = olds.flatMap((old) => [
     ...changedFacts(old === null ? [] : objectFacts(resource, old), after),
-    ...(resource === 'secrets' ? replacedValues(old, whole.new) : []),
+    ...(resource === 'secrets' ? replacedValues(old, object) : []),
   ]);
-  const unique = Map.groupBy(changed, ({ fact }) => identityOf(fact));
-  return [...unique.values()]
-    .flatMap((same) => same.slice(0, 1))
-    .map(({ fact: { topic, value }, text }) => ({
-      topic,
-      object,
-      text,
-      ...(topic === 'image' && !isPinned(value) && { movableTag: true as const }),
-    }));
+  return [...Map.groupBy(changed, ({ fact }) => identityOf(fact)).values()].flatMap((same) => same.slice(0, 1));
 }
 
 /** Those of each change of a proposal; null if its content cannot be read. */
@@ -68,15 +75,15 @@ function missingIn(others: readonly Fact[], facts: readonly Fact[]): readonly Fa
   return facts.filter((fact) => !present.has(identityOf(fact)));
 }
 
-function replacedValues(old: JsonObject | null, secret: JsonObject | null): { fact: Fact; text: string }[] {
+function replacedValues(old: JsonObject | null, secret: JsonObject | null): FactChange[] {
   const keys = Object.keys(at(old, 'data') ?? {}).filter(
     (key) => !jsonEqual(at(old, 'data', key), at(secret, 'data', key)),
   );
-  const fact: Fact = { topic: 'secret', subject: 'replaces or removes the value of', value: keys.join(', ') };
+  const fact = factOf('replaced-secret', 'replaces or removes the value of', keys.join(', '));
   return keys.length === 0 ? [] : [{ fact, text: `${fact.subject} ${fact.value}` }];
 }
 
-function changedFacts(before: readonly Fact[], after: readonly Fact[]): { fact: Fact; text: string }[] {
+function changedFacts(before: readonly Fact[], after: readonly Fact[]): FactChange[] {
   const [lost, gained] = [missingIn(after, before), missingIn(before, after)];
   const oldImages = new Map(lost.flatMap(({ topic, subject, value }) => (topic === 'image' ? [[subject, value]] : [])));
   const from = ({ subject }: Fact): string => (oldImages.has(subject) ? `${oldImages.get(subject)} -> ` : '');

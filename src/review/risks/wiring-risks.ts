@@ -1,14 +1,14 @@
 import { at, isObject, jsonEqual, listAt, textAt } from '../../change/json.ts';
 import type { Json, JsonObject } from '../../types/json.ts';
-import type { Risk } from './risk.ts';
+import { risk, type Risk, type RiskKind } from './risk.ts';
 
 /** Ingress controllers take logins, allowed addresses and raw configuration from annotations. These only belong to deployment tools. */
 const TOOL_ANNOTATION = /^(meta\.helm\.sh|helm\.sh|kubectl\.kubernetes\.io|argocd\.argoproj\.io|checksum)\//;
 const POD_FIELDS = [
-  ['exposure', 'hostAliases'],
-  ['exposure', 'dnsConfig'],
-  ['privilege', 'nodeName'],
-  ['privilege', 'tolerations'],
+  ['name-resolution', 'hostAliases'],
+  ['name-resolution', 'dnsConfig'],
+  ['placement', 'nodeName'],
+  ['placement', 'tolerations'],
 ] as const;
 /** The API server adds tolerations for these to each new Pod. */
 const USUAL_TAINT = /^node\.kubernetes\.io\/(not-ready|unreachable)$/;
@@ -19,12 +19,12 @@ export function wiringRisks(resource: string, old: JsonObject | null, changed: J
   // The scheduler sets the Node of a Pod after its approval.
   const fields = POD_FIELDS.filter(([, field]) => resource !== 'pods' || field !== 'nodeName');
   return [
-    ...named('privilege', 'uses the volume claim', onlyIn(claimsOf(is), claimsOf(was))),
-    ...named('privilege', 'uses the NFS share', onlyIn(sharesOf(is), sharesOf(was))),
-    ...fields.flatMap(([label, field]) =>
+    ...named('volume-access', 'uses the volume claim', onlyIn(claimsOf(is), claimsOf(was))),
+    ...named('volume-access', 'uses the NFS share', onlyIn(sharesOf(is), sharesOf(was))),
+    ...fields.flatMap(([kind, field]) =>
       jsonEqual(chosen(was, field), chosen(is, field))
         ? []
-        : [{ label, text: `${old === null ? 'sets' : 'changes'} its ${field}` }],
+        : [risk(kind, `${old === null ? 'sets' : 'changes'} its ${field}`)],
     ),
     ...(old === null ? [] : rewiringRisks(resource, old, changed)),
   ];
@@ -35,10 +35,10 @@ function rewiringRisks(resource: string, old: JsonObject, changed: JsonObject): 
   const lost = [...onlyIn(claimsOf(was), claimsOf(is)), ...onlyIn(mountedClaims(old), mountedClaims(changed))];
   const isMoved = !jsonEqual(at(was, 'nodeSelector'), at(is, 'nodeSelector'));
   return [
-    ...named('outage', 'no longer uses the volume claim', [...new Set(lost)]),
-    ...(isMoved ? [{ label: 'privilege' as const, text: 'changes its nodeSelector' }] : []),
+    ...named('unmounted-claim', 'no longer uses the volume claim', [...new Set(lost)]),
+    ...(isMoved ? [risk('placement', 'changes its nodeSelector')] : []),
     ...(resource === 'services' ? portRisks(old, changed) : []),
-    ...(resource === 'ingresses' ? named('exposure', 'changes the annotation', changedAnnotations(old, changed)) : []),
+    ...(resource === 'ingresses' ? named('routes', 'changes the annotation', changedAnnotations(old, changed)) : []),
   ];
 }
 
@@ -46,13 +46,13 @@ function portRisks(old: JsonObject, changed: JsonObject): readonly Risk[] {
   const [was, is] = [targetsOf(old), targetsOf(changed)];
   const redirected = [...was.keys()].filter((port) => is.has(port) && is.get(port) !== was.get(port));
   return [
-    ...named('outage', 'closes port', onlyIn([...was.keys()], [...is.keys()])),
-    ...named('exposure', 'changes the targetPort of port', redirected),
+    ...named('closed-port', 'closes port', onlyIn([...was.keys()], [...is.keys()])),
+    ...named('redirected-traffic', 'changes the targetPort of port', redirected),
   ];
 }
 
-const named = (label: Risk['label'], text: string, names: readonly string[]): Risk[] =>
-  names.length === 0 ? [] : [{ label, text: `${text} ${names.join(', ')}` }];
+const named = (kind: RiskKind, text: string, names: readonly string[]): Risk[] =>
+  names.length === 0 ? [] : [risk(kind, `${text} ${names.join(', ')}`)];
 
 const onlyIn = (some: readonly string[], others: readonly string[]): readonly string[] =>
   some.filter((one) => !others.includes(one));
