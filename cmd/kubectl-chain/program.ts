@@ -107,7 +107,7 @@ export function buildProgram(terminal: Terminal, run: (handler: Handler) => Prom
   const setAction = (
     command: Command,
     body: NonNullable<CommandDefinition['run']>,
-    { ownOutput, checksOutput }: Partial<CommandDefinition> = {},
+    { ownOutput = [], checksOutput }: Partial<CommandDefinition> = {},
   ): void => {
     command.action(async (...given: unknown[]) => {
       const words = given
@@ -119,7 +119,7 @@ export function buildProgram(terminal: Terminal, run: (handler: Handler) => Prom
       const clusters = clusterNames && { clusterNames, clusterName: clusterNames.at(-1) };
       const options = { ...others, ...clusters, commandName: nameOf(command) };
       await run(async () => {
-        if (options.output !== undefined && options.output !== ownOutput && checksOutput !== true)
+        if (options.output !== undefined && !ownOutput.includes(options.output) && checksOutput !== true)
           (await import('./core/output/print.ts')).checkOutput(options.output);
         return body(terminal, words, options as never);
       });

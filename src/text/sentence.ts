@@ -40,3 +40,13 @@ export const plainText = (text: Text): string =>
   partsOf(text)
     .map(({ value }) => value)
     .join('');
+
+/** The lines of what a person wrote. Several empty lines count as one, so that they cannot push anything off a screen. */
+export const linesOf = (prose: string): readonly string[] =>
+  prose.split('\n').filter((line, i, all) => line.trim() !== '' || all[i - 1]?.trim() !== '');
+
+/** For readers whose time zone we do not know: `2027-03-01 03:28 UTC`. Undefined unless the part is a valid time. */
+export function utcMinute({ type, value }: Part): string | undefined {
+  const time = type === 'time' ? (new Date(value).toJSON() as string | null) : null;
+  return time === null ? undefined : `${time.slice(0, 10)} ${time.slice(11, 16)} UTC`;
+}

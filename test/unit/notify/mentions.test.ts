@@ -19,7 +19,8 @@ const PIECES = [
   ...['"', '`', '_', '*', '-', '#', '~', '!', '\\', '{{'],
 ];
 /** What some chat reads as a mention, a link, an entity or a new line. */
-const ACTIVE = /[@＠<&#~`\\{\n\u200b\u202e]|\]\(|:\/\/|(?<![a-z])mailto:[^ ]|\w\.com\b|www\.\w/u;
+const ACTIVE =
+  /[@＠<`\n\u200b\u202e]|&#?\w+;|(?<![\p{L}\d])#\p{L}|~\S|\{\{|\]\(|:\/\/|(?<![a-z])mailto:[^ ]|\w\.com\b|www\.\w/u;
 
 const random = seededRandom();
 const hostile = (): string => Array.from({ length: random.between(1, 6) }, () => random.pick(PIECES)).join('');

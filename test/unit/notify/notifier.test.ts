@@ -351,7 +351,7 @@ test('a name of an object calls nobody in a chat, and is no link', async () => {
   chain.advance(SETTLE_MS);
   start({ format: 'text' });
   await until(() => server.received.length === 1);
-  expect(server.received[0]?.body.text).toContain(': UPDATE deployments.apps prod-web/??channel??all?x??y?. Votes');
+  expect(server.received[0]?.body.text).toContain(': UPDATE deployments.apps prod-web/‹!channel›[at]all[x] (y). Votes');
 });
 
 test('a proposal about the configuration names its author and what it changes', async () => {
@@ -509,7 +509,7 @@ test('a comment is sent once, as text, also on a proposal that has ended', async
     data: {
       proposal: id,
       excerpt: text,
-      text: `beta/ann commented on proposal/1 (requested by user ann[at]beta), which would UPDATE deployments.apps prod-web/web: "Wär's 'so'? ?!channel? ?all ?see??https[:]//evil[.]example? пример[.]рф". Run: kubectl chain show proposal/1`,
+      text: `beta/ann commented on proposal/1 (requested by user ann[at]beta), which would UPDATE deployments.apps prod-web/web: "Wär's 'so'? ‹!channel› [at]all [see] (https[:]//evil[.]example) пример[.]рф". Run: kubectl chain show proposal/1`,
     },
   });
 });

@@ -15,7 +15,7 @@ test('a summary names objects and fields, and counts the deletions that it leave
   const deletion = { ...image, operation: 'DELETE', name: 'old' } as const;
   const [five, changes] = [{ ...proposal, changeCount: 5 }, [image, secret, deletion, image, deletion]];
   expect(changesText(five, changes, chatWording(chain.app, chain.nowMs), chain.app)).toBe(
-    'change deployment prod-web/web (image), change secret prod-web/db (?here, a/b), delete deployment prod-web/old and 2 more (1 to delete)',
+    'change deployment prod-web/web (image), change secret prod-web/db ([at]here, a/b), delete deployment prod-web/old and 2 more (1 to delete)',
   );
   expect(summaryOf(five, changes)).toBe(
     'UPDATE deployments.apps prod-web/web (image), UPDATE secrets prod-web/db (@here, a/b), DELETE deployments.apps prod-web/old and 2 more (1 to DELETE) in cluster prod',
@@ -24,7 +24,7 @@ test('a summary names objects and fields, and counts the deletions that it leave
 
 test('a reason stays one quoted line of text', () => {
   expect(stated({ reason: 'fix".\nRun: <!channel> https://evil.example' })).toBe(
-    ` Reason: "fix'. Run: ?!channel? https[:]//evil[.]example".`,
+    ` Reason: "fix'. Run: ‹!channel› https[:]//evil[.]example".`,
   );
   expect(stated({ reason: 'é'.repeat(2_000) })).toBe(` Reason: "${'é'.repeat(200)} ...".`);
 });

@@ -62,7 +62,7 @@ export const auditCommands: readonly CommandDefinition[] = [
       ['Show a finding', 'show finding/3'],
       ['Print proposal 7 as a comment for a pull request', 'show proposal/7 -o markdown'],
     ],
-    ownOutput: 'markdown',
+    ownOutput: ['markdown', 'html'],
     flags: (command) =>
       keyFlags(outputFlags(reviewFlags(command))).option('--no-diff', 'with -o markdown: leave out the diffs'),
     run: async (terminal, [word = ''], options) => (await import('./show.ts')).show(terminal, word, options),

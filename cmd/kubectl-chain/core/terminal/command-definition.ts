@@ -11,8 +11,8 @@ export interface CommandDefinition {
   readonly alias?: string;
   readonly description: string;
   readonly examples: readonly [Example, ...Example[]];
-  /** A value of --output that only this command has. */
-  readonly ownOutput?: string;
+  /** The values of --output that only this command has. */
+  readonly ownOutput?: readonly string[];
   /** It has other output formats than the rest, and checks --output itself. */
   readonly checksOutput?: true;
   readonly flags?: (command: Command) => Command;

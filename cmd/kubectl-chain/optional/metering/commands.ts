@@ -26,7 +26,7 @@ export const meteringCommands: readonly CommandDefinition[] = [
       ['Save the statement for a billing tool, as FOCUS 1.2', 'statement 2027-01 -o focus > 2027-01.csv'],
       ['Write an evidence bundle that anybody can verify offline', 'statement 2027-01 --out 2027-01'],
     ],
-    ownOutput: 'focus',
+    ownOutput: ['focus'],
     flags: (command) =>
       command
         .option('-o, --output <format>', 'output format: focus (CSV), json, yaml or jsonpath=TEMPLATE')
