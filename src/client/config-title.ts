@@ -1,3 +1,5 @@
+/** The one table that names each change of the configuration, for reviews, lists, the chat and the report. */
+import { allOf, counted } from '../codec/english.ts';
 import { utf8Encode } from '../codec/index.ts';
 import { nativeBackend } from '../crypto/index.ts';
 import { isChainError } from '../errors/chain-error.ts';
@@ -6,6 +8,11 @@ import type { ConfigChange } from '../types/config-change.ts';
 import { versionActivatedBy } from './upgrade-marks.ts';
 import type { AccessGrant } from '../modules/access/types.ts';
 import { timeOf } from './time-text.ts';
+import type { LedgerReader } from '../ports/ledger-reader.ts';
+import type { ClusterRecord, Member } from '../types/chain.ts';
+import { moment, named, plainText, say, words, type Sentence } from '../text/sentence.ts';
+import { namingOf, ofCluster, personText, type Naming } from './sentences/naming.ts';
+import { accessScope, inNamespaces } from './sentences/scope.ts';
 
 /** Undefined if it is not valid. */
 export function descriptorIn(line: string): NodeDescriptor | undefined {
@@ -17,85 +24,173 @@ export function descriptorIn(line: string): NodeDescriptor | undefined {
   }
 }
 
-const minuteOf = (ms: number): string => `${timeOf(ms).slice(0, 16).replace('T', ' ')} UTC`;
+const CLUSTER_SETTINGS: Readonly<Record<keyof ClusterRecord, string>> = {
+  name: 'its name',
+  uid: 'its identity',
+  hooks: 'its webhooks',
+  observers: 'its observers',
+  operators: 'what operators may write',
+  namespaces: 'the namespaces that the gate covers',
+  failClosed: 'what is refused while the node is down',
+  chainNamespace: 'the namespace of the node',
+  driverNamespaces: 'the namespaces of drivers',
+  recoveryUsers: 'who may repair while the node is down',
+};
 
-/** Type and subject of a configuration change, in a few words, for lists. */
-export function configTitle(change: ConfigChange): string {
+export const changedSettings = (before: ClusterRecord, after: ClusterRecord): readonly (keyof ClusterRecord)[] =>
+  (Object.keys(CLUSTER_SETTINGS) as (keyof ClusterRecord)[]).filter(
+    (field) => sortedJson(before[field]) !== sortedJson(after[field]),
+  );
+
+const sortedJson = (value: unknown): string | undefined =>
+  JSON.stringify(value, (_key, inner: unknown) =>
+    typeof inner === 'object' && inner !== null && !Array.isArray(inner)
+      ? Object.fromEntries(Object.entries(inner).toSorted(([a], [b]) => (a < b ? -1 : 1)))
+      : inner,
+  );
+
+export type PresentConfig = Pick<LedgerReader, 'cluster' | 'organisation'>;
+
+function memberEffects(before: Member, after: Member): readonly string[] {
+  const roles = (verb: string, of: Member, other: Member): readonly string[] =>
+    of.roles.filter((role) => !other.roles.includes(role)).map((role) => `${verb} the role ${role}`);
+  return [
+    ...(before.key === after.key ? [] : ['gets a new key']),
+    ...roles('gains', after, before),
+    ...roles('loses', before, after),
+  ];
+}
+
+/** What a caller knows beyond the change itself. Each fact makes a sentence more exact. */
+export interface Known extends Partial<PresentConfig> {
+  /** How many replicas there are before the change. */
+  readonly replicas?: number;
+  /** The record whose content is erased. */
+  readonly record?: number;
+  /** The Kubernetes users whose changes are ratified. */
+  readonly users?: readonly string[];
+}
+
+/** A later release may add a kind of change, or a field. */
+export const UNREADABLE_CHANGE = say`make a change that this release cannot read`;
+
+const ALL_NAMES = namingOf(0, 0);
+
+const addOrChange = ({ replaces }: { readonly replaces: string | null }): Sentence =>
+  replaces === null ? say`add` : say`change`;
+
+const nodesText = (count: number): Sentence => (count <= 1 ? say`a single node` : say`${count} replicas`);
+
+const joinerOf = (descriptor: string): Sentence => named(descriptorIn(descriptor)?.org ?? '(invalid descriptor)');
+
+/** It completes "propose to". A new kind of change does not compile without its case. */
+export function configSentence(change: ConfigChange, n: Naming = ALL_NAMES, known: Known = {}): Sentence {
   switch (change.type) {
     case 'policy-put':
+      return say`${addOrChange(change)} policy ${named(change.name)}`;
     case 'policy-delete':
+      return say`remove policy ${named(change.name)}`;
     case 'team-put':
+      return say`${addOrChange(change)} team ${named(change.name)}`;
     case 'team-delete':
-      return `${change.type} ${change.name}`;
+      return say`remove team ${named(change.name)}`;
     case 'exemption-put':
-      return `${change.type} ${change.policy}`;
-    case 'cluster-put':
-      return `${change.type} ${change.cluster.name}`;
-    case 'binding-put':
-      return `${change.type} ${change.binding.cluster}/${change.binding.user}`;
+      return say`change the exemptions of policy ${named(change.policy)}`;
+    case 'cluster-put': {
+      const { name } = change.cluster;
+      if (change.replaces === null) return say`add cluster ${named(name)}`;
+      const before = known.cluster?.(name) ?? change.cluster;
+      const settings = changedSettings(before, change.cluster).map((field) => CLUSTER_SETTINGS[field]);
+      const which = settings.length === 0 ? '' : words(`: ${settings.join(', ')}`);
+      return say`change the settings of ${n.namesClusters ? say`cluster ${named(name)}` : say`the cluster`}${which}`;
+    }
+    case 'binding-put': {
+      const { user, org, member, cluster } = change.binding;
+      const owner = member === null ? named(org) : personText({ org, member }, n);
+      return say`map user ${named(user)}${ofCluster(cluster, n)} to ${owner}`;
+    }
     case 'binding-delete':
-      return `${change.type} ${change.cluster}/${change.user}`;
-    case 'member-put':
-      return `${change.type} ${change.org}/${change.member.name}`;
+      return say`remove the mapping of user ${named(change.user)}${ofCluster(change.cluster, n)}`;
+    case 'member-put': {
+      const { org, member } = change;
+      const before = known.organisation?.(org)?.members.find(({ name }) => name === member.name);
+      const effects = memberEffects(before ?? member, member);
+      const who = effects.length === 0 ? '' : words(`, who ${allOf(effects)}`);
+      return say`${addOrChange(change)} member ${personText({ org, member: member.name }, n)}${who}`;
+    }
     case 'member-delete':
-      return `${change.type} ${change.org}/${change.name}`;
-    case 'votes-required-put':
-      return `votes that ${change.org} needs from its members: ${change.from} -> ${change.votesRequired}`;
+      return say`remove member ${personText({ org: change.org, member: change.name }, n)}`;
+    case 'votes-required-put': {
+      const whose = n.namesOrgs ? named(change.org) : say`an approval`;
+      return say`change the votes that ${whose} needs from ${change.from} to ${change.votesRequired}`;
+    }
     case 'validator-join':
+      return say`add organisation ${joinerOf(change.descriptor)}`;
     case 'validator-replace':
-      return `${change.type} ${descriptorIn(change.descriptor)?.org ?? '(invalid descriptor)'}`;
+      return say`change the keys or addresses of the node of ${joinerOf(change.descriptor)}`;
     case 'validator-remove':
-      return `${change.type} ${change.org}`;
-    case 'replicas-put':
-      return change.addresses.length === 0
-        ? 'run a single node'
-        : `run ${change.addresses.length} replicas of the node`;
+      return say`remove organisation ${named(change.org)}`;
+    case 'replicas-put': {
+      const instead = known.replicas === undefined ? '' : say` instead of ${nodesText(known.replicas)}`;
+      return say`run ${nodesText(change.addresses.length)}${instead}`;
+    }
     case 'guard-put':
-      return `${change.type} ${change.cluster}/${change.hook}`;
+      return say`announce the next addresses and CAs of webhook ${named(change.hook)}${ofCluster(change.cluster, n)}`;
+    case 'params-put':
+      return say`change the parameters of the chain`;
+    case 'config-policy-put':
+      return say`change the votes that configuration changes need`;
     case 'tombstone': {
       const version = versionActivatedBy(change.body);
-      return version === undefined
-        ? `erase content ${change.body}`
-        : `upgrade to version ${version} of the chain rules`;
+      if (version !== undefined) return say`upgrade to version ${version} of the chain rules`;
+      return known.record === undefined
+        ? say`erase content ${named(change.body)}`
+        : say`erase the content of record ${known.record}`;
     }
-    case 'brake-set':
-      return `${change.untilMs === 0 ? 'release the brake of' : 'extend the brake of'} ${change.org}`;
+    case 'amendment-put':
+      return say`${words(change.action)} record ${change.record}`;
+    case 'finding-ratify':
+      return say`accept finding/${change.finding}${ofCluster(change.cluster, n)}`;
+    case 'breakglass-ratify': {
+      const who = known.users?.join(', ') || (n.namesOrgs ? change.org : '');
+      return say`accept what ${who === '' ? say`was` : named(who)} changed without votes (breakglass/${change.id})`;
+    }
+    case 'brake-set': {
+      const verb = change.untilMs === 0 ? say`release` : say`move the end of`;
+      return say`${verb} the brake${n.namesOrgs ? say` of ${named(change.org)}` : ''}`;
+    }
     case 'brake-plan': {
-      const namespaces = change.match.flatMap((one) => one.namespaces ?? ['*']);
-      const where = namespaces.includes('*') ? '' : ` in ${[...new Set(namespaces)].join(', ')}`;
-      return `plan a brake${where} from ${minuteOf(change.fromMs)} until ${minuteOf(change.untilMs)}`;
+      const namespaces = [...new Set(change.match.flatMap((one) => one.namespaces ?? ['*']))];
+      const where = namespaces.includes('*') ? '' : inNamespaces({ namespaces });
+      return say`plan a brake${where} from ${moment(timeOf(change.fromMs))} until ${moment(timeOf(change.untilMs))}`;
     }
     case 'brake-end':
-      return `${change.untilMs === 0 ? 'end' : 'shorten'} the planned brake/${change.brake}`;
-    case 'breakglass-ratify':
-      return `accept what ${change.org} changed without votes (breakglass/${change.id})`;
+      return say`${change.untilMs === 0 ? say`end` : say`shorten`} the planned brake/${change.brake}`;
     case 'access-grant':
-      return `access for ${change.org}/${change.member} in ${change.namespaces.join(', ')}`;
+      return say`give ${personText(change, n)} access: ${accessScope(change, n)}`;
     case 'tickets-put':
-      return `${change.count} tickets for ${change.org}/${change.member}: changes while the chain has no quorum`;
-    case 'finding-ratify':
-      return `${change.type} ${change.cluster}/${change.finding}`;
-    case 'amendment-put':
-      return `${change.action} record ${change.record}`;
-    case 'tariff-put':
-      return `${change.tariff === null ? 'end the tariff' : 'tariff'} of cluster ${change.cluster}`;
+      return say`issue ${words(counted(change.count, 'ticket'))} for ${personText(change, n)}: changes while the chain has no quorum`;
+    case 'tariff-put': {
+      const verb = change.tariff === null ? say`end` : addOrChange(change);
+      return say`${verb} the tariff${ofCluster(change.cluster, n)}`;
+    }
     case 'correction-put':
-      return `correction of statement ${change.cluster}/${change.correction.period}`;
+      return say`correct the statement ${named(change.correction.period)}${ofCluster(change.cluster, n)}`;
     case 'store-put':
-      return `keep cluster ${change.cluster} in the store`;
+      return say`keep cluster ${named(change.cluster)} in the store, in place of etcd`;
     case 'engine-set':
-      return `move to ${change.engine === 'cometbft' ? 'CometBFT' : 'the embedded engine'}`;
-    case 'params-put':
-    case 'config-policy-put':
-      return change.type;
+      return change.engine === 'cometbft' ? say`move to CometBFT` : say`move to the embedded engine`;
+    default:
+      change satisfies never;
+      return UNREADABLE_CHANGE;
   }
 }
 
-/** "exec, scale (1 to 10 replicas) in shop on production" */
-export function accessText({ verbs, replicas, names, namespaces, cluster }: AccessGrant, namesCluster = true): string {
-  const allowed = verbs.map((verb) =>
-    verb === 'scale' ? `scale (${replicas?.min} to ${replicas?.max} replicas)` : verb,
-  );
-  const only = names === undefined ? '' : `, only for the names ${names.join(', ')}`;
-  return `${allowed.join(', ')} in ${namespaces.join(', ')}${namesCluster ? ` on ${cluster}` : ''}${only}`;
-}
+/** The same words for a field of JSON, a cell or a report, which must not depend on the reader's clock. Not escaped. */
+export const configTitle = (change: ConfigChange): string =>
+  configSentence(change)
+    .parts.map(({ type, value }) => (type === 'time' ? `${value.slice(0, 16).replace('T', ' ')} UTC` : value))
+    .join('');
+
+export const accessText = (grant: AccessGrant, namesClusters = true): string =>
+  plainText(accessScope(grant, { ...ALL_NAMES, namesClusters }));

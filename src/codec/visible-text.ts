@@ -6,6 +6,8 @@ export function visibleText(text: string): string {
   return text.replace(UNSEEN, (character) => `\\u{${(character.codePointAt(0) ?? 0).toString(16)}}`);
 }
 
+export const hasUnseen = (text: string): boolean => text.search(UNSEEN) >= 0;
+
 /** Also what YAML does not allow in a file. */
 const UNSEEN_IN_DATA = new RegExp(`(?!\\n)(?:${UNSEEN.source}|\\p{Noncharacter_Code_Point})`, 'gu');
 

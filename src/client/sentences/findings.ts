@@ -1,6 +1,8 @@
 import type { Finding, FindingKind } from '../../modules/findings/types.ts';
 import { objectName } from './objects.ts';
 import type { Wording } from './wording.ts';
+import { joined, named, say, words, type Sentence } from '../../text/sentence.ts';
+import { ofCluster, type Naming } from './naming.ts';
 
 type Found = Pick<Finding, 'id' | 'kind' | 'subject' | 'state' | 'objects'> & { readonly cluster: string };
 
@@ -28,6 +30,15 @@ const STATES: Readonly<Record<Finding['state'], string>> = {
 };
 
 /** `finding/1: something changed without a record (configmap shop/prices)`. Each cluster numbers its own findings. */
+export function foundSentence({ id, cluster, kind, subject, state, objects }: Found, n: Naming): Sentence {
+  const names = [...new Set(objects.map((object) => objectName({ ...object, subresource: '' })))];
+  // The subject of the other kinds is a webhook, a user or an organisation.
+  const shown = [...(subject === 'objects' || subject === '' ? [] : [subject]), ...names.slice(0, NAMED_MAX)];
+  const more = names.length > NAMED_MAX ? say` and more` : '';
+  const which = shown.length === 0 ? '' : say` (${joined(shown.map(named), ', ')}${more})`;
+  return say`finding/${id}${ofCluster(cluster, n)}${words(STATES[state])}: ${words(WHAT_HAPPENED[kind])}${which}`;
+}
+
 export function findingSentence({ id, cluster, kind, subject, state, objects }: Found, w: Wording): string {
   const names = [...new Set(objects.map((object) => objectName({ ...object, subresource: '' })))];
   // The subject of the other kinds is a webhook, a user or an organisation.

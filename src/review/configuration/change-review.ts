@@ -1,17 +1,22 @@
 import { Document, isScalar, visit } from 'yaml';
 import type { ConfigChange } from '../../types/config-change.ts';
 import { lineDiff, marked } from '../diff/line-diff.ts';
-import { printable } from '../../text/printable.ts';
+import type { Known } from '../../client/config-title.ts';
+import { hasUnseen } from '../../codec/visible-text.ts';
+import type { Text } from '../../text/sentence.ts';
+import type { ObjectsReview } from '../objects/objects-review.ts';
+import type { Remark } from '../remark.ts';
 
 export type ChangeOf<T extends ConfigChange['type']> = Extract<ConfigChange, { readonly type: T }>;
 
-/** One change of the configuration for people, and in JSON for scripts; fields may be added, never removed. */
+/** One change of the configuration, as plain data. No text in it is escaped or wrapped. */
 export interface ChangeReview {
-  readonly title: string;
+  readonly title: Text;
   /** What it allows that was not allowed before, and which protection it takes away. */
   readonly weakenings: readonly string[];
-  /** Why it may not do what its author expects, and what could not be shown. */
+  /** Why it may not do what its author expects. */
   readonly warnings: readonly string[];
+  readonly unchecked: readonly Remark[];
   /** Its other effects. */
   readonly notes: readonly string[];
   /** YAML, each line behind `- `, `+ ` or two spaces. */
@@ -22,10 +27,21 @@ export interface ChangeReview {
   readonly briefDiff?: readonly string[];
   /** Of a change of exemptions: the name of its policy. */
   readonly exemptionsOf?: string;
+  /** Of a change of exemptions: the ServiceAccounts that it exempts for good, as NAMESPACE:NAME. */
+  readonly exemptAccounts?: readonly string[];
+  /** Of a change of exemptions: who can act as its users. */
+  readonly standIns?: readonly string[];
   /** The records that it is about. */
   readonly records: readonly RecordReview[];
   /** Of a ratification: each object before and after. People then see `weakenings`, `diff` and `records` only with --full. */
-  readonly objects?: readonly string[];
+  readonly objects?: RatifiedObjects;
+}
+
+export interface RatifiedObjects {
+  readonly counts: readonly { readonly action: 'created' | 'changed' | 'deleted'; readonly count: number }[];
+  readonly review: ObjectsReview;
+  /** The attempts that the API server did not store. */
+  readonly unstored?: readonly string[];
 }
 
 export interface RecordReview {
@@ -35,20 +51,25 @@ export interface RecordReview {
   readonly diff: readonly string[];
 }
 
-/** A review that leaves out what is empty. */
-export type PartialReview = Pick<ChangeReview, 'title'> & Partial<ChangeReview>;
+/** A review that leaves out what is empty. Its title follows from the change, and from what is `known`. */
+export type PartialReview = Partial<Omit<ChangeReview, 'title'>> & { readonly known?: Known };
 
 export type Remarks = Pick<ChangeReview, 'warnings' | 'notes'>;
 
 export const withRemarks = (
   review: PartialReview,
-  { weakenings, warnings = [], notes = [] }: Partial<Remarks & Pick<ChangeReview, 'weakenings'>>,
+  { weakenings = [], warnings = [], unchecked = [], notes = [] }: PartialReview,
 ): PartialReview => ({
   ...review,
-  ...(weakenings && { weakenings: [...(review.weakenings ?? []), ...weakenings] }),
+  weakenings: [...(review.weakenings ?? []), ...weakenings],
   warnings: [...(review.warnings ?? []), ...warnings],
+  unchecked: [...(review.unchecked ?? []), ...unchecked],
   notes: [...(review.notes ?? []), ...notes],
 });
+
+/** A remark on what could not be found out, in a list, if the condition holds. */
+export const uncheckedIf = (condition: boolean, kind: string, text: Text): readonly Remark[] =>
+  condition ? [{ kind, level: 'unchecked', text }] : [];
 
 /** The sentence in a list, if the condition holds. */
 export const when = (condition: boolean, sentence: string): readonly string[] => (condition ? [sentence] : []);
@@ -67,7 +88,7 @@ export function yamlDiff(before: unknown, after: unknown): readonly string[] {
 export const yamlContext = (value: unknown): readonly string[] => marked(' ', yamlLines(value));
 
 /** Each value is in one line, so that no text can pass for a field. The keys are sorted as in the state, except that a name comes first. */
-function yamlLines(value: unknown): readonly string[] {
+export function yamlLines(value: unknown): readonly string[] {
   if (value === undefined) return [];
   const place = (key: unknown): string => (['name', 'user'].includes(String(key)) ? '' : String(key));
   const document = new Document(value, {
@@ -79,9 +100,9 @@ function yamlLines(value: unknown): readonly string[] {
       node.flow = node.items.every(isScalar);
     },
     Scalar: (_key, node) => {
-      if (typeof node.value === 'string' && printable(node.value) !== node.value) node.type = 'QUOTE_DOUBLE';
+      if (typeof node.value === 'string' && hasUnseen(node.value)) node.type = 'QUOTE_DOUBLE';
     },
   });
   const text = document.toString({ lineWidth: 0, flowCollectionPadding: false, doubleQuotedAsJSON: true });
-  return text.trimEnd().split('\n').map(printable);
+  return text.trimEnd().split('\n');
 }

@@ -25,6 +25,7 @@ import { reviewAccess } from './emergencies/review-access.ts';
 import { reviewTeam } from './committee/review-team.ts';
 import { reviewBrakeEnd, reviewBrakePlan } from './emergencies/review-planned-brake.ts';
 import type { Sources } from '../sources.ts';
+import { configSentence, UNREADABLE_CHANGE } from '../../client/config-title.ts';
 
 /** Undefined if it cannot be decoded. `all`: the changes of the same proposal. */
 type ChangeView<C> = (
@@ -33,7 +34,7 @@ type ChangeView<C> = (
   all: readonly ConfigChange[],
 ) => PartialReview | Promise<PartialReview | undefined>;
 
-/** How voters see each kind of configuration change. There is no default: a new kind does not compile without its line. */
+/** What each kind of configuration change does; `configSentence` names it. There is no default: a new kind does not compile without its line. */
 const CHANGE_VIEWS: { readonly [T in ConfigChange['type']]: ChangeView<ChangeOf<T>> } = {
   'policy-put': reviewPolicyWithHoles,
   'policy-delete': reviewPolicyWithHoles,
@@ -56,7 +57,7 @@ const CHANGE_VIEWS: { readonly [T in ConfigChange['type']]: ChangeView<ChangeOf<
   // An upgrade is signed as the erasure of a reserved hash.
   tombstone: (context, change) => {
     const version = versionActivatedBy(change.body);
-    return version === undefined ? reviewErasure(context, change.body) : reviewUpgrade(change, version);
+    return version === undefined ? reviewErasure(context, change.body) : reviewUpgrade(version);
   },
   'finding-ratify': reviewFinding,
   'amendment-put': reviewAmendment,
@@ -74,27 +75,33 @@ const CHANGE_VIEWS: { readonly [T in ConfigChange['type']]: ChangeView<ChangeOf<
 
 /** One review for each change. Without a proposal, they are about to be proposed. */
 export async function reviewConfig(
-  session: Sources,
+  sources: Sources,
   changes: readonly ConfigChange[],
   proposal?: Proposal,
 ): Promise<readonly ChangeReview[]> {
-  const context = new ReviewContext(session, proposal);
+  const context = new ReviewContext(sources, proposal);
   const reviews: ChangeReview[] = [];
   // A later version may have added a kind or a field, which must not be dropped.
   const readable = changes.filter((change) => configChangeSchema.safeParse(change).success);
-  const separating = context.isPending ? await separatingChange(session, readable) : undefined;
+  const separating = context.isPending ? await separatingChange(sources, readable) : undefined;
   for (const change of changes) {
     const view = CHANGE_VIEWS[change.type] as ChangeView<ConfigChange>;
-    const described = (readable.includes(change) && (await view(context, change, changes))) || undecoded(change);
-    const { title, ...parts } =
-      change === separating ? withRemarks(described, await separationRemarks(session)) : described;
-    reviews.push({ title, weakenings: [], warnings: [], notes: [], diff: [], records: [], ...parts });
+    const described = readable.includes(change) ? await view(context, change, changes) : undefined;
+    const remarks = change === separating ? await separationRemarks(sources) : {};
+    const { known, ...parts } = withRemarks(described ?? undecoded(change), remarks);
+    const title = described === undefined ? UNREADABLE_CHANGE : configSentence(change, undefined, known);
+    reviews.push({ title, weakenings: [], warnings: [], unchecked: [], notes: [], diff: [], records: [], ...parts });
   }
   return reviews;
 }
 
 const undecoded = (change: ConfigChange): PartialReview => ({
-  title: change.type,
-  warnings: ['this release of kubectl-chain cannot read this change, so it is shown as it is signed'],
+  unchecked: [
+    {
+      kind: 'unreadable-change',
+      level: 'unchecked',
+      text: 'this release of kubectl-chain cannot read this change, so it is shown as it is signed',
+    },
+  ],
   diff: yamlDiff(undefined, change),
 });

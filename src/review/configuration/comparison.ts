@@ -1,4 +1,3 @@
-import { documentTitle } from '../../client/sentences/configuration.ts';
 import { nativeBackend } from '../../crypto/index.ts';
 import { versionHash } from '../../ledger/version-hash.ts';
 import type { Hash } from '../../types/brand.ts';
@@ -31,12 +30,10 @@ export async function compare<T>(context: ReviewContext, comparison: Comparison<
   const hashOf = (document: T | undefined): Hash | null =>
     document === undefined ? null : comparison.versionOf(document);
   const yaml = (document: T | undefined): unknown => (document === undefined ? undefined : shown(document));
-  const title = documentTitle(subject, replaces, after === undefined);
   const against = (before: T | undefined, stale: readonly string[]): PartialReview => {
     const { weakenings = [], warnings = [], notes = [] } = comparison.effects(before);
     const same = when(hashOf(before) === hashOf(after), 'this changes nothing');
     return {
-      title,
       warnings: [...stale, ...warnings],
       weakenings,
       notes: [...same, ...notes],
@@ -54,8 +51,8 @@ export async function compare<T>(context: ReviewContext, comparison: Comparison<
     return against(isKnown ? replaced : current, [`${staleWarning(subject)}. The diff below compares it with ${base}`]);
   }
   if (isKnown) return against(replaced, []);
-  const warning = `the version of ${subject} that this was proposed for (${replaces}) was not found, so no difference can be shown`;
-  return { title, warnings: [warning], diff: yamlContext(yaml(after)) };
+  const text = `the version of ${subject} that this was proposed for (${replaces}) was not found, so no difference can be shown`;
+  return { unchecked: [{ kind: 'earlier-version', level: 'unchecked', text }], diff: yamlContext(yaml(after)) };
 }
 
 export const staleWarning = (subject: string): string =>

@@ -15,7 +15,7 @@ const RECORDS_PER_PAGE = 200;
 
 /** What the review of one proposal reads. Everything is proven. */
 export class ReviewContext {
-  readonly session: Sources;
+  readonly sources: Sources;
   /** What earlier changes of the same proposal made of their subjects: they are executed in order. */
   readonly changed = new Map<string, unknown>();
   /** Exempt users of whom the review has said who can act as them. */
@@ -24,8 +24,8 @@ export class ReviewContext {
   readonly proposal: Proposal | undefined;
   readonly #pages = new Map<string, Promise<RecordList | undefined>>();
 
-  constructor(session: Sources, proposal: Proposal | undefined) {
-    this.session = session;
+  constructor(sources: Sources, proposal: Proposal | undefined) {
+    this.sources = sources;
     this.proposal = proposal;
   }
 
@@ -35,7 +35,7 @@ export class ReviewContext {
   }
 
   async document<T>(key: StateKey<T>): Promise<T | undefined> {
-    return readDocument(this.session.reader, key);
+    return readDocument(this.sources.reader, key);
   }
 
   /** Records from before the proposal, newest first. A node could leave some out, so they serve only to find what a hash names. */
@@ -56,7 +56,7 @@ export class ReviewContext {
       ...(before !== undefined && { before: String(before) }),
     };
     const key = JSON.stringify(paged);
-    const page = this.#pages.get(key) ?? this.session.reader.records(paged).catch(orUndefined);
+    const page = this.#pages.get(key) ?? this.sources.reader.records(paged).catch(orUndefined);
     this.#pages.set(key, page);
     return page;
   }

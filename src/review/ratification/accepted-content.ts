@@ -35,9 +35,9 @@ async function acceptedBy(
   { record, place }: OtherWrite,
 ): Promise<Omit<AcceptedContent, 'leaf'>> {
   if (place.operation === 'DELETE') return { content: null, isExact: true };
-  const identity = await context.session.requester();
+  const requester = await context.sources.requester();
   const read = async (change: ProposedChange | undefined, side: 'old' | 'new'): Promise<Side> =>
-    identity && change && (await fetchBody(context.session, identity, change).catch(orUndefined))?.whole[side];
+    requester && change && (await fetchBody(context.sources, requester, change).catch(orUndefined))?.whole[side];
   const written = admittedIn(record);
   const { result, delta } = written?.commitment ?? {};
   const basis = basisOf(record);
@@ -49,7 +49,7 @@ async function acceptedBy(
       ? basis.proposal
       : undefined;
   if (proposal === undefined || delta === undefined) return { content: await read(written, 'new'), isExact: true };
-  const all = (await changesIn(context.session, proposal).catch(orUndefined)) ?? [];
+  const all = (await changesIn(context.sources, proposal).catch(orUndefined)) ?? [];
   const reviewed = all.filter(({ attributes }) => isWriteTo(place)(attributes) && attributes.subresource === '');
   const isExact = reviewed.some(({ commitment }) => commitment[isBack ? 'base' : 'result'] === result);
   const content = await (isExact ? read(written, 'new') : read(reviewed.at(-1), isBack ? 'old' : 'new'));

@@ -15,10 +15,10 @@ const WRITES_MAX = 1_000;
  * The state lists a finding's first writes; the observers' reports on the log name all. Undefined if there are too
  * many, or if a report is missing: the state has each observer's last sequence number, so a node cannot hide one.
  */
-export async function withAllWrites(session: ChainAccess, finding: Finding): Promise<Finding | undefined> {
+export async function withAllWrites(sources: ChainAccess, finding: Finding): Promise<Finding | undefined> {
   if (finding.objects.length < FINDING_OBJECTS_MAX) return finding;
-  const reports = (await reportsOn(session, finding).catch(orUndefined)) ?? [];
-  const validators = (await readDocument(session.reader, KEY.validators)) ?? [];
+  const reports = (await reportsOn(sources, finding).catch(orUndefined)) ?? [];
+  const validators = (await readDocument(sources.reader, KEY.validators)) ?? [];
   let whole = finding;
   for (const { org, sequence } of finding.reports) {
     const own = reports.filter(

@@ -8,7 +8,6 @@ import { mapConcurrently } from '../chain/concurrency.ts';
 import { evaluateOnState } from '../chain/state-documents.ts';
 import { diffOrReason } from '../records/bodies.ts';
 import { isNeverStored, isSeenStored } from '../records/record.ts';
-import { printable } from '../../text/printable.ts';
 import { isSameEdit, type Step } from './net-change.ts';
 import { READ_AT_ONCE_MAX, recentHistory } from './recent-records.ts';
 import type { ChainAccess, Requester } from '../sources.ts';
@@ -23,20 +22,20 @@ export interface Use extends Step {
 
 /** Reads the changes among these records, in their order. */
 export async function readUses(
-  session: ChainAccess,
-  identity: Requester | undefined,
+  sources: ChainAccess,
+  requester: Requester | undefined,
   indexes: readonly number[],
 ): Promise<readonly Use[]> {
   const uses = await mapConcurrently(indexes, READ_AT_ONCE_MAX, async (index): Promise<readonly Use[]> => {
-    const [leaf] = await session.reader.leaves([index]);
+    const [leaf] = await sources.reader.leaves([index]);
     const record = leaf?.decoded.kind === 'transaction' ? recordOf(leaf) : undefined;
     if (record?.transaction.payload.kind !== 'mutation') return [];
     const { attestation } = record.transaction.payload;
     const place = attestation.attributes;
-    const { body, diff, reason } = await diffOrReason(session, identity, attestation, null);
+    const { body, diff, reason } = await diffOrReason(sources, requester, attestation, null);
     const before = place.operation === 'CREATE' ? null : body?.whole.old;
     const after = place.operation === 'DELETE' ? null : body?.whole.new;
-    return [{ place, uid: place.uid, leaf: index, before, after, record, diff: diff ?? [`(${printable(reason)})`] }];
+    return [{ place, uid: place.uid, leaf: index, before, after, record, diff: diff ?? [`(${reason})`] }];
   });
   return uses.flat();
 }
@@ -45,14 +44,14 @@ export async function readUses(
  * Without connections, and without the writes that the API server refused after their admission. If a controller writes the object first, as it often
  * does during a rollout, the API server asks again about the same edit. Only the last of these attempts is a step.
  */
-export async function storedWrites(session: ChainAccess, uses: readonly Use[]): Promise<readonly Use[]> {
+export async function storedWrites(sources: ChainAccess, uses: readonly Use[]): Promise<readonly Use[]> {
   const writes = uses.filter(({ place }) => place.operation !== 'CONNECT');
   const clusters = new Set(writes.map(({ place }) => clusterKey(place.cluster)));
-  const { values } = await session.reader.state([KEY.validators, ...clusters]);
+  const { values } = await sources.reader.state([KEY.validators, ...clusters]);
   const objects = [...Map.groupBy(writes, ({ place }) => auditKey.object(place)).values()];
   const stored = await mapConcurrently(objects, READ_AT_ONCE_MAX, async (own) => {
     // Only the records of a history come with the reports of observers.
-    const { records: history } = await recentHistory(session, (own[0] as Use).place);
+    const { records: history } = await recentHistory(sources, (own[0] as Use).place);
     const kept: Use[] = [];
     for (const [i, use] of [...own.entries()].toReversed()) {
       const record = history.find(({ index }) => index === use.record.index) ?? use.record;

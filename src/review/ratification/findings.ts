@@ -10,11 +10,8 @@ import type { Finding } from '../../modules/findings/types.ts';
 import { FINDING_OBJECTS_MAX } from '../../schema/limits.ts';
 import { documentOf, readDocument } from '../chain/state-documents.ts';
 import { qualifiedResource } from '../cluster/objects.ts';
-import { ageOf } from '../../text/durations.ts';
-import type { View } from '../../../cmd/kubectl-chain/core/output/print.ts';
 import { objectName } from '../objects/names.ts';
 import type { RecordJson } from '../records/record.ts';
-import { printable } from '../../text/printable.ts';
 import { usageError } from '../../errors/usage-error.ts';
 
 /** A finding in JSON for scripts; fields may be added, never removed. */
@@ -124,33 +121,14 @@ export function findingLine(finding: FindingJson, namesCluster: boolean): string
   return `${what}: ${detail}; ${step}`;
 }
 
-export const findingView: View<FindingJson> = {
-  kind: 'Finding',
-  name: ({ id }) => `finding/${id}`,
-  columns: [
-    { header: 'ID', cell: ({ id }) => String(id) },
-    { header: 'AGE', cell: ({ opened }, nowMs) => ageOf(opened, nowMs) },
-    { header: 'CLUSTER', cell: ({ cluster }) => cluster },
-    { header: 'TYPE', cell: ({ type }) => type },
-    { header: 'SUBJECT', cell: ({ subject }) => subject },
-    { header: 'STATE', cell: ({ state }) => state },
-    {
-      header: 'OBSERVERS',
-      cell: ({ observers }) => observers.map(({ org, holds }) => (holds ? org : `${org}(repaired)`)).join(','),
-    },
-    { header: 'OBJECTS', cell: ({ objectCount }) => String(objectCount) },
-    { header: 'DETAIL', cell: ({ detail }) => detail },
-  ],
-};
-
 /** The complete finding in readable form. */
-export function findingText(finding: FindingJson): string {
+export function findingLines(finding: FindingJson): readonly string[] {
   const { compared, watchedSince, objects, objectCount, observers } = finding;
   // Observers count what is wrong at one moment, and the list has a line for each write.
   const named = new Set(objects.map((object) => objectName({ ...object, subresource: '' }))).size;
   const isCut = objects.length >= FINDING_OBJECTS_MAX || objectCount > objects.length;
   const writes = named < objects.length ? `, with ${objects.length} writes` : '';
-  const lines = [
+  return [
     `Finding:    ${finding.id} (${finding.type} ${finding.subject}, episode ${finding.episode})`,
     `Cluster:    ${finding.cluster}`,
     `State:      ${finding.state}`,
@@ -169,5 +147,4 @@ export function findingText(finding: FindingJson): string {
         (reportedMs === undefined ? '' : ` at ${timeOf(reportedMs)}`),
     ),
   ];
-  return `${lines.map(printable).join('\n')}\n`;
 }

@@ -41,12 +41,12 @@ export interface FoundStep extends Step {
  * attest it as confirm a finding, because a ratification accepts no others.
  */
 export async function foundSteps(
-  session: ChainAccess,
-  identity: Requester | undefined,
+  sources: ChainAccess,
+  requester: Requester | undefined,
   finding: Finding,
 ): Promise<readonly FoundStep[]> {
   const { cluster } = finding;
-  const { values } = await session.reader.state([KEY.validators, clusterKey(cluster)]);
+  const { values } = await sources.reader.state([KEY.validators, clusterKey(cluster)]);
   const observers = documentOf(values, clusterKey(cluster))?.observers ?? [];
   const needed = observersNeeded(documentOf(values, KEY.validators)?.length ?? 0, { observers });
   const isAgreed = ({ by }: Pick<ListedSnapshot, 'by'>): boolean =>
@@ -55,8 +55,8 @@ export async function foundSteps(
     const hash = finding.snapshots?.find((one) => one.object === object && one.side === side && isAgreed(one))?.body;
     if (hash === null || hash === undefined) return hash;
     return (
-      identity &&
-      requestBody(session, identity, hash, (bytes) => openBody(bytes, hash, sha256).whole.new).catch(orUndefined)
+      requester &&
+      requestBody(sources, requester, hash, (bytes) => openBody(bytes, hash, sha256).whole.new).catch(orUndefined)
     );
   };
   const listed = finding.objects
@@ -71,8 +71,8 @@ export async function foundSteps(
     const after = reason === 'deleted' ? null : asRecorded(await read(index, 'after'));
     const step = { place, uid, leaf: finding.openedLeaf, resourceVersion, before, after };
     const isFirst = listed.find((other) => auditKey.object(other) === auditKey.object(place)) === object;
-    if (before || !isFirst || (before === null && !(await replacesAccepted(session, finding, step)))) return step;
-    return { ...step, before: identity && (await lastRecorded(session, identity, finding, step)) };
+    if (before || !isFirst || (before === null && !(await replacesAccepted(sources, finding, step)))) return step;
+    return { ...step, before: requester && (await lastRecorded(sources, requester, finding, step)) };
   });
 }
 
@@ -87,23 +87,23 @@ function replacesAccepted({ reader }: ChainAccess, { openedLeaf }: Finding, { pl
 
 /** The object as the log has it before this step. After a long outage, observers have not seen that version. */
 async function lastRecorded(
-  session: ChainAccess,
-  identity: Requester,
+  sources: ChainAccess,
+  requester: Requester,
   { openedLeaf }: Finding,
   { place, resourceVersion, after }: FoundStep,
 ): Promise<Side> {
-  const { values } = await session.reader.state([KEY.validators, clusterKey(place.cluster)]);
+  const { values } = await sources.reader.state([KEY.validators, clusterKey(place.cluster)]);
   const isEarlier = (write: ChangeAttributes): boolean =>
     newestVersionFirst(resourceVersion, write.resourceVersion) < 0;
   let replicas: number | undefined;
-  for (const record of (await recentHistory(session, place)).records) {
+  for (const record of (await recentHistory(sources, place)).records) {
     if (record.index > openedLeaf || isNeverStored(record, values)) continue;
     const writes = writesIn(record).filter(isWriteTo(place)).filter(isEarlier);
     if (writes.some(({ operation }) => operation === 'DELETE')) return null;
     replicas ??= writes.find(({ scaleTo }) => scaleTo !== undefined)?.scaleTo;
     const attestation = admittedIn(record);
     if (attestation?.attributes.subresource !== '' || writes.length === 0) continue;
-    const recorded = (await fetchBody(session, identity, attestation).catch(orUndefined))?.whole.new;
+    const recorded = (await fetchBody(sources, requester, attestation).catch(orUndefined))?.whole.new;
     if (!recorded) return undefined;
     const stored = after ? withAssignedValues(attestation.attributes, recorded, after) : recorded;
     return replicas === undefined || at(stored, 'spec', 'replicas') === undefined

@@ -41,16 +41,16 @@ export interface IncidentObject {
 
 /** `steps`: oldest first. */
 export async function incidentObjects(
-  session: ChainAccess,
+  sources: ChainAccess,
   steps: readonly Step[],
 ): Promise<readonly IncidentObject[]> {
   const objects = [...Map.groupBy(steps, ({ place }) => auditKey.object(place)).values()];
   const clusters = new Set(steps.map(({ place }) => clusterKey(place.cluster)));
-  const { values } = await session.reader.state([KEY.validators, ...clusters]);
+  const { values } = await sources.reader.state([KEY.validators, ...clusters]);
   return mapConcurrently(objects, READ_AT_ONCE_MAX, async (own) => {
     const { place } = own[0] as Step;
-    const { records, readFrom } = await recentHistory(session, place);
-    const states = await evaluateOnState(session.reader, (docs) =>
+    const { records, readFrom } = await recentHistory(sources, place);
+    const states = await evaluateOnState(sources.reader, (docs) =>
       acceptedStatesOf(historyOf(docs, nativeBackend.sha256, place)),
     );
     const others = records

@@ -7,13 +7,14 @@ import { recordAt } from '../configuration/record-review.ts';
 import type { ReviewContext } from '../configuration/review-context.ts';
 import { isOpposed, OBJECTION_MS, objectionsTo } from '../context/objections.ts';
 import { proposalIds } from '../proposal/proposal.ts';
+import type { PartialReview } from '../configuration/change-review.ts';
 
 const PROPOSALS_PER_REQUEST = 100;
 const PROPOSALS_MAX = 1_000;
 
 /** Warnings for those who ratify these records: who had voted against their changes. A failed search must not keep anybody from voting. */
-export async function overriddenVotes(context: ReviewContext, uses: readonly number[]): Promise<readonly string[]> {
-  const { reader } = context.session;
+export async function overriddenVotes(context: ReviewContext, uses: readonly number[]): Promise<PartialReview> {
+  const { reader } = context.sources;
   const record = async (index: number): Promise<VerifiedRecord> =>
     recordOf((await reader.leaves([index]))[0] as VerifiedLeaf);
   const warnings: string[] = [];
@@ -35,9 +36,10 @@ export async function overriddenVotes(context: ReviewContext, uses: readonly num
     }
   } catch (error) {
     if (!isChainError(error)) throw error;
-    warnings.push(`cannot tell whether voters had rejected these changes: ${error.message}`);
+    const text = `cannot tell whether voters had rejected these changes: ${error.message}`;
+    return { warnings, unchecked: [{ kind: 'overridden-votes', level: 'unchecked', text }] };
   }
-  return warnings;
+  return { warnings };
 }
 
 async function opposedSince(reader: ChainReader, lastId: number, sinceMs: number): Promise<readonly Proposal[]> {

@@ -2,13 +2,12 @@ import { counted } from '../../codec/english.ts';
 import { breakGlassKey } from '../../modules/emergency/state-keys.ts';
 import { mapConcurrently } from '../chain/concurrency.ts';
 import { scopeText } from '../cluster/scope.ts';
-import { when, yamlContext, type ChangeOf, type PartialReview } from '../configuration/change-review.ts';
+import { when, withRemarks, yamlContext, type ChangeOf, type PartialReview } from '../configuration/change-review.ts';
 import { recordAt, recordTitle } from '../configuration/record-review.ts';
 import type { ReviewContext } from '../configuration/review-context.ts';
 import { exactDuration } from '../../text/durations.ts';
 import { objectName } from '../objects/names.ts';
 import type { Risk } from '../risks/risk.ts';
-import { printable } from '../../text/printable.ts';
 import { readUses, stillCounted, storedWrites, type Use } from './break-glass-steps.ts';
 import { hasLeaf } from './net-change.ts';
 import { overriddenVotes } from './overridden-votes.ts';
@@ -21,40 +20,35 @@ export async function reviewBreakGlass(
 ): Promise<PartialReview> {
   const { org, id, uses: indexes } = change;
   const waiting = (await context.document(breakGlassKey(org)))?.unratified.find((one) => one.id === id);
-  const uses = await readUses(context.session, await context.session.requester(), indexes);
-  const writes = await storedWrites(context.session, uses);
+  const uses = await readUses(context.sources, await context.sources.requester(), indexes);
+  const writes = await storedWrites(context.sources, uses);
   const connections = uses.filter(({ place }) => place.operation === 'CONNECT');
   const unstored = uses.filter(
     (use) => !writes.some((write) => hasLeaf(write, use.leaf)) && !connections.includes(use),
   );
   const permission = await permissionAt(context, id);
-  const users = [...new Set(uses.map(({ place }) => place.user))].join(', ');
+  const users = [...new Set(uses.map(({ place }) => place.user))];
   const why = permission?.['incident'] === undefined ? 'with a ticket' : `for ${permission['incident']}`;
+  const counting = await stillCounted(context.sources, unstored);
+  const { objects, unchecked } = await reviewSteps(context, writes, connections.map(connectionRisk), counting);
+  const overridden = await overriddenVotes(context, indexes);
   return {
-    title: `accept what ${users || org} changed without votes (breakglass/${id})`,
-    warnings: [
-      ...(await overriddenVotes(context, indexes)),
-      ...when(
+    ...withRemarks(overridden, {
+      warnings: when(
         context.isPending && waiting?.uses.join() !== indexes.join(),
         `breakglass/${id} is no longer waiting for this decision, so the proposal will fail`,
       ),
-    ],
+      unchecked,
+    }),
+    known: { users },
     notes: [
-      `${users} has already made these changes, ${why}`,
+      `${users.join(', ')} has already made these changes, ${why}`,
       ...when(
         context.isPending,
         `rejecting leaves them in place, and blocks break-glass for ${org} until a later vote accepts them`,
       ),
     ],
-    objects: [
-      ...(await reviewSteps(
-        context,
-        writes,
-        connections.map(connectionRisk),
-        await stillCounted(context.session, unstored),
-      )),
-      ...new Set(unstored.map(unstoredLine)),
-    ],
+    objects: { ...objects, unstored: [...new Set(unstored.map(unstoredLine))] },
     diff: yamlContext(permission),
     records: await mapConcurrently(uses, READ_AT_ONCE_MAX, async ({ record, diff }) => {
       return { index: record.index, title: await recordTitle(context, record), diff };
@@ -69,7 +63,7 @@ const connectionRisk = ({ place }: Use): Risk => ({
 });
 
 const unstoredLine = ({ place }: Use): string =>
-  printable(`tried to ${place.operation.toLowerCase()} ${objectName(place)}, which the API server did not store`);
+  `tried to ${place.operation.toLowerCase()} ${objectName(place)}, which the API server did not store`;
 
 /** The record that opened the break-glass, or that used a ticket. Later records may have widened or extended it. */
 async function permissionAt(context: ReviewContext, index: number): Promise<Record<string, string> | undefined> {

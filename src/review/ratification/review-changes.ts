@@ -1,16 +1,15 @@
 import { allOf } from '../../codec/english.ts';
 import { mapConcurrently } from '../chain/concurrency.ts';
 import { policiesInForce } from '../chain/policies-in-force.ts';
-import { when } from '../configuration/change-review.ts';
+import { uncheckedIf, when, type RatifiedObjects } from '../configuration/change-review.ts';
 import type { ReviewContext } from '../configuration/review-context.ts';
 import { bodyBetween, type ObjectChange } from '../objects/object-change.ts';
 import { accountRisks } from '../accounts/account-risks.ts';
 import { objectRisks } from '../risks/object-risks.ts';
-import { reviewLines, reviewObjects } from '../objects/objects-review.ts';
+import { reviewObjects } from '../objects/objects-review.ts';
 import { ofCronJob } from '../objects/precedents.ts';
 import type { Risk } from '../risks/risk.ts';
 import { orUndefined } from '../../errors/or-undefined.ts';
-import { printable } from '../../text/printable.ts';
 import type { Use } from './break-glass-steps.ts';
 import { openFindings } from './findings.ts';
 import { incidentObjects, type IncidentObject } from './incident-objects.ts';
@@ -25,6 +24,8 @@ import {
 } from './net-change.ts';
 import { READ_AT_ONCE_MAX } from './recent-records.ts';
 import { unreviewedChanges, unreviewedDeletion, type Unreviewed } from './unreviewed-changes.ts';
+import type { Remark } from '../remark.ts';
+import { objectName } from '../objects/names.ts';
 
 /** A change in the review, with the remark after its name and the sentences below it. */
 interface Shown {
@@ -47,13 +48,15 @@ export async function reviewSteps(
   steps: readonly Step[],
   moreRisks: readonly Risk[] = [],
   unstored: readonly Step[] = [],
-): Promise<readonly string[]> {
-  const objects = await incidentObjects(context.session, steps);
-  const policies = await policiesInForce(context.session);
-  const findings = await openFindings(context.session.reader, [...new Set(steps.map(({ place }) => place.cluster))]);
+): Promise<{ readonly objects: RatifiedObjects; readonly unchecked: readonly Remark[] }> {
+  const objects = await incidentObjects(context.sources, steps);
+  const policies = await policiesInForce(context.sources);
+  const findings = await openFindings(context.sources.reader, [...new Set(steps.map(({ place }) => place.cluster))]);
+  const partlyRead = new Set<IncidentObject>();
   const ofObjects = await mapConcurrently(objects, READ_AT_ONCE_MAX, async (object): Promise<readonly Shown[]> => {
     const { changes, isComplete } = await unreviewedChanges(context, object, policies, findings);
-    const atEnd = [...(context.isPending ? laterVote(object) : []), ...when(!isComplete, NOT_ALL_READ)];
+    if (!isComplete) partlyRead.add(object);
+    const atEnd = context.isPending ? laterVote(object) : [];
     return object.changes
       .map((net, i, all): readonly Shown[] => [
         ...changes.filter(({ precedes }) => net.steps.includes(precedes)).map(takenAlong),
@@ -89,7 +92,11 @@ export async function reviewSteps(
       groupsEdits: false,
     },
   );
-  return [countsOf(objects), ...reviewLines(review), ...review.note.split('\n').filter(Boolean)];
+  const unchecked = objects.flatMap((object) => {
+    const { place } = object.changes[0] as NetChange;
+    return uncheckedIf(partlyRead.has(object), 'object-history', `${objectName(place)}: ${NOT_ALL_READ}`);
+  });
+  return { objects: { counts: countsOf(objects), review }, unchecked };
 }
 
 const takenAlong = (net: Unreviewed): Shown => ({
@@ -108,14 +115,13 @@ function deletionRisks({ place, before }: Use): readonly Risk[] {
 const asWhole = (step: Step): Step =>
   step.place.subresource === '' && step.before && step.after ? { ...step, before: undefined } : step;
 
-function countsOf(objects: readonly IncidentObject[]): string {
+function countsOf(objects: readonly IncidentObject[]): RatifiedObjects['counts'] {
   const byVerb = Map.groupBy(objects, ({ changes }) => {
     const { place, after } = changes.at(-1) as NetChange;
     if (place.subresource === 'eviction') return 'deleted';
     return changes[0]?.before === null ? 'created' : after === null ? 'deleted' : 'changed';
   });
-  const counts = [...byVerb].map(([verb, { length }]) => `${length} ${verb}`);
-  return `Objects: ${counts.join(', ') || 'none changed'}`;
+  return [...byVerb].map(([action, { length: count }]) => ({ action, count }));
 }
 
 /** Tells the changes of one object apart, by naming the writes of others between them. */
@@ -151,7 +157,7 @@ function interimRisks({ place, before = null, after, steps }: NetChange): readon
 function objectChange({ place, before, after, steps }: NetChange, remarks: readonly string[]): ObjectChange {
   // What was created and deleted again has run meanwhile.
   const last = before === null && after === null ? steps.findLast((step) => step.after !== null)?.after : after;
-  const extra = (sentences: readonly string[]) => [...remarks, ...sentences].map((one) => `@@ ${printable(one)}`);
+  const extra = (sentences: readonly string[]) => [...remarks, ...sentences].map((one) => `@@ ${one}`);
   if (last === undefined || (last === null && !before)) {
     const operation = after === null ? 'DELETE' : before === null ? 'CREATE' : 'UPDATE';
     const why = "its content cannot be read: it was erased, no node has it, or you have no member's key";
@@ -189,8 +195,8 @@ async function withPrecedent(
   { place, before }: NetChange,
   change: ObjectChange,
 ): Promise<ObjectChange> {
-  const [identity, created] = [await context.session.requester(), change.body?.whole.new];
-  if (before !== null || !identity || !created) return change;
-  const precedent = await ofCronJob(context.session, identity, place, created).catch(orUndefined);
+  const [requester, created] = [await context.sources.requester(), change.body?.whole.new];
+  if (before !== null || !requester || !created) return change;
+  const precedent = await ofCronJob(context.sources, requester, place, created).catch(orUndefined);
   return { ...change, ...(precedent && { precedent }) };
 }

@@ -8,11 +8,17 @@ import { findingKey } from '../../modules/findings/state-keys.ts';
 import type { FindingFacts } from '../../modules/findings/types.ts';
 import { auditKey } from '../../schema/audit-keys.ts';
 import { FINDING_OBJECTS_MAX } from '../../schema/limits.ts';
-import { when, type ChangeOf, type PartialReview, type RecordReview } from '../configuration/change-review.ts';
+import {
+  uncheckedIf,
+  when,
+  type ChangeOf,
+  type PartialReview,
+  type RecordReview,
+} from '../configuration/change-review.ts';
 import { staleWarning } from '../configuration/comparison.ts';
 import type { ReviewContext } from '../configuration/review-context.ts';
 import { withAllWrites } from './all-writes.ts';
-import { describeFinding, findingText } from './findings.ts';
+import { describeFinding, findingLines } from './findings.ts';
 import { marked } from '../diff/line-diff.ts';
 import { objectName } from '../objects/names.ts';
 import { bodyBetween } from '../objects/object-change.ts';
@@ -24,33 +30,35 @@ export async function reviewFinding(
   { cluster: name, finding: id, replaces }: ChangeOf<'finding-ratify'>,
 ): Promise<PartialReview> {
   const subject = `finding/${id} of cluster ${name}`;
-  const title = `accept ${subject}`;
   const finding = await context.document(findingKey(name, id));
   const cluster = await context.document(clusterKey(name));
-  if (finding === undefined || cluster === undefined) return { title, warnings: [`there is no ${subject}`] };
+  if (finding === undefined || cluster === undefined) return { warnings: [`there is no ${subject}`] };
   const validators = (await context.document(KEY.validators)) ?? [];
   const facts = factsOf(finding, cluster.observers, observersNeeded(validators.length, cluster));
   const isSame = factsHash(nativeBackend.sha256, facts) === replaces;
   const since = `${subject} has changed since this was proposed; its current state is shown below`;
   const review = {
-    title,
     warnings: context.isPending
       ? when(!isSame || !isOpenFinding(finding), staleWarning(subject))
       : when(!isSame, since),
     weakenings: findingWeakenings(isSame && finding.confirmedMs !== null ? facts : undefined),
-    diff: marked(' ', findingText(describeFinding(finding)).trimEnd().split('\n')),
+    diff: marked(' ', findingLines(describeFinding(finding))),
   };
   if (finding.kind !== 'unattributed' || facts.objects.length === 0) return review;
   if (finding.snapshots === undefined)
     return {
       ...review,
-      notes: [
-        'no contents were recorded (that needs version 10 of the rules), so inspect these objects in the cluster before you vote',
+      unchecked: [
+        {
+          kind: 'content',
+          level: 'unchecked',
+          text: 'no contents were recorded (that needs version 10 of the rules), so inspect these objects in the cluster before you vote',
+        },
       ],
     };
-  const whole = await withAllWrites(context.session, finding);
+  const whole = await withAllWrites(context.sources, finding);
   const shown = whole ?? finding;
-  const steps = await foundSteps(context.session, await context.session.requester(), shown);
+  const steps = await foundSteps(context.sources, await context.sources.requester(), shown);
   // An observer counts all writes before it has named them.
   const isCut =
     whole === undefined || (finding.objects.length >= FINDING_OBJECTS_MAX && steps.length < facts.objectCount);
@@ -58,10 +66,15 @@ export async function reviewFinding(
   const unconfirmed = shown.objects.length - steps.length;
   const unshown = `this vote may also accept ${counted(unconfirmed, 'write')} that too few nodes have confirmed: see --full`;
   const count = new Set(steps.map(({ place }) => auditKey.object(place))).size;
+  const { objects, unchecked } = await reviewSteps(context, steps);
   return {
     ...review,
     ...(!isCut && { weakenings: acceptedWith({ ...facts, objectCount: count }) }),
-    warnings: [...review.warnings, ...when(isCut, cut), ...when(unconfirmed > 0, unshown)],
+    unchecked: [
+      ...uncheckedIf(isCut, 'later-writes', cut),
+      ...uncheckedIf(unconfirmed > 0, 'unconfirmed-writes', unshown),
+      ...unchecked,
+    ],
     notes: [
       'these changes were already made, without votes; the log does not say by whom',
       ...when(
@@ -69,7 +82,7 @@ export async function reviewFinding(
         finding.detail,
       ),
     ],
-    objects: await reviewSteps(context, steps),
+    objects,
     records: steps.map(reviewVersion),
   };
 }

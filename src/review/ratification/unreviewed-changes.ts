@@ -101,7 +101,7 @@ export async function unreviewedDeletion(
   const deletion = unreviewedWrites(object, net, policies, accepted.leaf < 0).findLast(
     ({ leaf, operation }) => operation === 'DELETE' && leaf > accepted.leaf && leaf < net.leaf,
   );
-  return deletion && (await readUses(context.session, await context.session.requester(), [deletion.index]))[0];
+  return deletion && (await readUses(context.sources, await context.sources.requester(), [deletion.index]))[0];
 }
 
 const byLeaf = (a: Step, b: Step): number => a.leaf - b.leaf;

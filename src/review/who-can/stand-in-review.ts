@@ -24,7 +24,7 @@ export async function withStandIns(
   const users = exemptUsersIn(exempted).filter((user) => !context.describedUsers.has(user));
   if (!context.isPending || users.length === 0) return review;
   for (const user of users) context.describedUsers.add(user);
-  const { session } = context;
+  const { sources: session } = context;
   const here = await session.clusters?.current();
   const all = (await registeredClusters(session.reader)).filter((name) => matchesAnyGlob(clusters, name));
   const others = all.filter((name) => name !== here);

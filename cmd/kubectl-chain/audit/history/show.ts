@@ -18,8 +18,7 @@ import {
   describeFinding,
   findingById,
   findingNumber,
-  findingText,
-  findingView,
+  findingLines,
   impersonationOf,
 } from '../../../../src/review/ratification/findings.ts';
 import type { KeyOptions, ListOptions } from '../../core/output/options.ts';
@@ -57,6 +56,9 @@ import { printable } from '../../../../src/text/printable.ts';
 import { paintDiff, type Terminal } from '../../core/terminal/terminal.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
 import { sourcesOf } from '../../core/proposals/sources.ts';
+import { answer } from '../../core/terminal/tell.ts';
+import { findingView } from '../findings/finding-view.ts';
+import { changeReviewJson } from '../../../../src/review/terminal/configuration.ts';
 
 export interface ShowOptions extends ListOptions, KeyOptions, ReviewOptions {
   /** Show every diff of a proposal, however many there are. */
@@ -86,7 +88,7 @@ async function showFinding(session: Session, id: number, options: ShowOptions): 
   const name = await clusterNameOf(session);
   const described = describeFinding(await findingById(session.reader, name, id));
   if (!isTable(options)) return printOne(session.terminal, options, findingView, described);
-  session.terminal.stdout(findingText(described));
+  answer(session.terminal, ...findingLines(described));
 }
 
 async function showRecord(session: Session, reference: RecordReference, options: ShowOptions): Promise<void> {
@@ -233,7 +235,11 @@ async function showConfig(session: Session, loaded: LoadedProposal, options: Sho
       return undefined;
     });
   const review = await reviewConfig(sourcesOf(session, identity), proposal.config, proposal);
-  if (!isReview(options)) return printOne(terminal, options, proposalView, { ...described, review } as ProposalJson);
+  if (!isReview(options))
+    return printOne(terminal, options, proposalView, {
+      ...described,
+      review: review.map(changeReviewJson),
+    } as ProposalJson);
   const isFull = options.full === true;
   const configOn = (on: Terminal) => configText(on, review, isFull, proposal);
   await printReview(terminal, options, described, {

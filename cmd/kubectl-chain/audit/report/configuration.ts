@@ -78,7 +78,6 @@ export interface VotedPolicy extends Policy, Voted {
 }
 
 interface Effect {
-  readonly title?: string;
   readonly weakenings?: readonly string[];
   readonly notes?: readonly string[];
   readonly diff?: readonly string[];
@@ -204,7 +203,6 @@ export class Configuration implements Voters {
         const before = this.policies.put(name, timeMs, policy)?.spec;
         const isFirst = before === undefined || before.mode === 'warn';
         return {
-          title: `${spec === undefined ? 'remove' : before === undefined ? 'add' : 'change'} policy ${name}`,
           weakenings: [
             ...(isFirst && spec ? anyCompanyLines(placedDeployers(spec)) : []),
             ...(before ? policyChangeWeakenings(before, spec, this.clusters.allAt(timeMs), isSole) : []),
@@ -224,18 +222,15 @@ export class Configuration implements Voters {
       case 'cluster-put': {
         const after = votedCluster(this.clusters.at(change.cluster.name, timeMs), change.cluster);
         const before = this.clusters.put(after.name, timeMs, after);
-        const title = `${before === undefined ? 'add' : 'change'} cluster ${after.name}`;
-        return { title, weakenings: clusterWeakenings(before, after), diff: yamlDiff(before, after) };
+        return { weakenings: clusterWeakenings(before, after), diff: yamlDiff(before, after) };
       }
       case 'params-put': {
         const [before, after] = [this.#params, (this.#params = change.params)];
-        const title = 'change the parameters of the chain';
-        return { title, weakenings: paramsWeakenings(before, after), diff: yamlDiff(before, after) };
+        return { weakenings: paramsWeakenings(before, after), diff: yamlDiff(before, after) };
       }
       case 'config-policy-put': {
         const [before, after] = [this.#configPolicy, (this.#configPolicy = change.configPolicy)];
-        const title = 'change the votes that configuration needs';
-        return { title, weakenings: configPolicyWeakenings(before, after), diff: yamlDiff(before, after) };
+        return { weakenings: configPolicyWeakenings(before, after), diff: yamlDiff(before, after) };
       }
       case 'votes-required-put':
         this.votesRequired.put(change.org, timeMs, change.votesRequired);
@@ -259,9 +254,7 @@ export class Configuration implements Voters {
       case 'team-delete': {
         const after = teamAfter(change);
         const before = this.teams.put(change.name, timeMs, after);
-        const title = `${after === undefined ? 'remove' : before === undefined ? 'add' : 'change'} team ${change.name}`;
         const effect = {
-          title,
           ...teamEffects(change, before, this.policies.allAt(timeMs)),
           diff: yamlDiff(before, after),
         };
@@ -346,14 +339,14 @@ function endOf(change: ConfigChange, timeMs: number): Pick<Row, 'until'> {
 }
 
 function rowOf(proposal: Proposal, change: ConfigChange, effect: Effect, voters: Voters): Row {
-  const { title = configTitle(change), weakenings = [], notes = [], diff = [] } = effect;
+  const { weakenings = [], notes = [], diff = [] } = effect;
   const eyes = fourEyesOf(proposal, voters);
   const own = eyes.selfApprovals;
   const exception = weakenings.length > 0 ? 'weakened' : own.length > 0 ? 'self-approved' : null;
   return newRow('configuration', inForceMs(proposal), {
     exception: OWN_EXCEPTIONS[change.type] ?? exception,
     operation: 'CONFIGURE',
-    object: title,
+    object: configTitle(change),
     author: authorOf(proposal),
     approvers: approversOf(proposal),
     ...agreedBy(eyes),

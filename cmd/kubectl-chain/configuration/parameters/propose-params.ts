@@ -9,7 +9,6 @@ import type { ChainParams, ConfigPolicy } from '../../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import { rulesOf, type Rules } from '../../../../src/review/chain/app-version.ts';
-import type { Session } from '../../core/chain/session.ts';
 import { documentOf, readDocument } from '../../../../src/review/chain/state-documents.ts';
 import {
   documentHeader,
@@ -20,7 +19,6 @@ import {
   type FileOptions,
 } from '../../core/config/propose-config.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
-import { upgradeNote } from '../../../../src/review/configuration/others/review-upgrade.ts';
 import { documentsOf } from '../../core/terminal/files.ts';
 import { contentError } from '../../core/terminal/home.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
@@ -72,7 +70,7 @@ export function proposeParams(terminal: Terminal, options: FileOptions): Promise
       // A chain can have receipts without the parameter, and its printed parameters must then ask for no vote.
       return paramsPut(before, { ...numbers, ...kept, ...(receipts && !rules.hasReceipts && { receipts }) });
     });
-    return withUpgradeNote(terminal, session, changes);
+    return changes;
   });
 }
 
@@ -81,7 +79,7 @@ export function proposeReceipts(terminal: Terminal, options: SigningOptions): Pr
     const rules = await rulesOf(session.reader);
     if (rules.hasReceipts) throw new ChainError('CLI_NOTHING', { what: 'the chain already has receipts' });
     const before = await readDocument(session.reader, KEY.params);
-    return withUpgradeNote(terminal, session, paramsPut(before, { receipts: true }));
+    return paramsPut(before, { receipts: true });
   });
 }
 
@@ -101,9 +99,4 @@ function paramsPut(before: ChainParams | undefined, changed: Partial<ChainParams
     params,
     replaces: requireVersion(replaces, 'the parameters'),
   }));
-}
-
-async function withUpgradeNote(terminal: Terminal, session: Session, changes: ConfigChange[]): Promise<ConfigChange[]> {
-  terminal.stderr(await upgradeNote(session, changes));
-  return changes;
 }

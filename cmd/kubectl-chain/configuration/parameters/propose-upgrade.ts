@@ -8,7 +8,6 @@ import { companyStatuses, everyStatus } from '../../core/chain/replica-statuses.
 import type { Session } from '../../core/chain/session.ts';
 import { proposeConfig } from '../../core/config/propose-config.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
-import { upgradeNote } from '../../../../src/review/configuration/others/review-upgrade.ts';
 import { isEndpoint } from '../../core/terminal/home.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
@@ -37,7 +36,6 @@ export function proposeUpgrade(terminal: Terminal, options: UpgradeOptions): Pro
     const version = rules.versionAfter(upgrade);
     const behind = (await nodesBehind(session, version)).filter(({ org }) => options.without?.includes(org) !== true);
     if (behind.length > 0) throw new ChainError('CLI_UPGRADE_TOO_EARLY', { version, behind });
-    terminal.stderr(await upgradeNote(session, upgrade));
     return upgrade;
   });
 }

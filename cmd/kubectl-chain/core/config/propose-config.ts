@@ -8,7 +8,6 @@ import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { freshNonce, identityOf, signAndSubmit, type Identity } from '../chain/identity.ts';
 import { withSession, type Session } from '../chain/session.ts';
 import { reviewConfig } from '../../../../src/review/configuration/change-views.ts';
-import { configText } from '../../../../src/review/configuration/review-text.ts';
 import { followProposal } from '../installed-gate/follow-votes.ts';
 import { widen, wideningsOf } from '../installed-gate/widen.ts';
 import type { SigningOptions } from '../output/options.ts';
@@ -17,10 +16,14 @@ import { printPaged, type PagerOptions } from '../output/pager.ts';
 import { apiVersion } from '../output/print.ts';
 import { addAuthorVote, confirmWithVote } from '../proposals/author-vote.ts';
 import { confirm } from '../terminal/confirm.ts';
-import type { Terminal } from '../terminal/terminal.ts';
+import { tell } from '../terminal/tell.ts';
+import { paintDiff, type Terminal } from '../terminal/terminal.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
 import { versionOf } from '../../../../src/review/configuration/comparison.ts';
 import { sourcesOf } from '../proposals/sources.ts';
+import { say } from '../../../../src/text/sentence.ts';
+import { configurationLines } from '../../../../src/review/terminal/configuration.ts';
+import { upgradeRemarks } from '../../../../src/review/configuration/others/review-upgrade.ts';
 
 export interface FileOptions extends SigningOptions {
   readonly filename?: readonly string[];
@@ -57,10 +60,12 @@ export async function submitConfig(
 ): Promise<number | undefined> {
   const { terminal } = session;
   if (config.length === 0) throw new ChainError('CLI_NOTHING', { what: 'the chain already has this configuration' });
-  const reviews = await reviewConfig(sourcesOf(session, identity), config);
-  const { text, note } = configText(terminal, reviews, options.full === true);
-  await printPaged(terminal, options, 'stderr', text);
-  terminal.stderr(note);
+  const sources = sourcesOf(session, identity);
+  const { lines, notes, reminder } = configurationLines(await reviewConfig(sources, config), options.full === true);
+  await printPaged(terminal, options, 'stderr', paintDiff(terminal, lines));
+  const reminders = reminder !== undefined && lines.length >= terminal.rows ? [reminder] : [];
+  tell(terminal, ...[...notes, ...reminders].map((note) => say`note: ${note}`));
+  for (const { level, text } of await upgradeRemarks(sources, config)) tell(terminal, say`${level}: ${text}`);
   const { org, member } = identity;
   const what = counted(config.length, 'configuration change');
   if (options.dryRun === true) {

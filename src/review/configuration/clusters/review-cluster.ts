@@ -34,7 +34,7 @@ export async function reviewCluster(
     after,
     versionOf,
     async *candidates() {
-      const first = (await context.session.reader.genesis()).genesis.clusters;
+      const first = (await context.sources.reader.genesis()).genesis.clusters;
       yield* first;
       for await (const [earlier] of context.earlierChanges())
         if (earlier.type === 'cluster-put')
@@ -81,7 +81,7 @@ async function movedNodes(
   after: ClusterRecord,
 ): Promise<readonly string[]> {
   const added = missingIn(before === undefined ? [] : serving(before), serving(after));
-  const clusters = added.length === 0 ? [] : await clusterRecords(context.session.reader);
+  const clusters = added.length === 0 ? [] : await clusterRecords(context.sources.reader);
   const warnings: string[] = [];
   for (const { name, hooks } of clusters.filter((one) => one.name !== after.name))
     for (const hook of hooks) {
@@ -176,7 +176,7 @@ export async function reviewUserBinding(
   const after = change.type === 'binding-put' ? change.binding : undefined;
   const { cluster, user } = change.type === 'binding-put' ? change.binding : change;
   const ofPerson = (text: string | undefined): string[] => (after?.member && text !== undefined ? [text] : []);
-  const ofDeployer = after && context.isPending ? await mappingWeakenings(context.session, after) : [];
+  const ofDeployer = after && context.isPending ? await mappingWeakenings(context.sources, after) : [];
   return compare<UserBinding>(context, {
     subject: `the mapping of Kubernetes user ${user} in cluster ${cluster}`,
     inForce: await context.document(userBindingKey(nativeBackend.sha256, cluster, user)),
@@ -184,7 +184,7 @@ export async function reviewUserBinding(
     after,
     versionOf,
     async *candidates() {
-      yield* (await context.session.reader.genesis()).genesis.bindings;
+      yield* (await context.sources.reader.genesis()).genesis.bindings;
       for await (const [earlier] of context.earlierChanges()) if (earlier.type === 'binding-put') yield earlier.binding;
     },
     effects: (before) => ({

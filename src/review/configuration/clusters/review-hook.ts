@@ -15,7 +15,6 @@ export async function reviewHook(
   const isInForce = expected !== undefined && versionOf(expected) === replaces;
   const earlier = isInForce ? expected.announced.length : 0;
   return {
-    title: `announce the next addresses and CAs of ${subject}`,
     warnings: when(context.isPending && !isInForce, staleWarning(subject)),
     weakenings: hookWeakenings(announced),
     notes: when(earlier > 0, `it withdraws ${counted(earlier, 'earlier announcement')}`),

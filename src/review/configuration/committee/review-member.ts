@@ -44,7 +44,7 @@ export async function reviewMember(
   // A vote on roles leaves the key as the member has replaced or frozen it since.
   const isAboutRoles = inForce !== undefined && proposed !== undefined && voted?.key === proposed.key;
   const after = isAboutRoles ? { ...inForce, roles: proposed.roles } : proposed;
-  const staff = context.isPending ? await readStaff(context.session) : { orgs: [], teams: [], policies: [] };
+  const staff = context.isPending ? await readStaff(context.sources) : { orgs: [], teams: [], policies: [] };
   const orgs = staff.orgs.map((one) =>
     one.name === org
       ? { ...one, members: [...one.members.filter((other) => other.name !== name), ...(after ? [after] : [])] }
@@ -68,7 +68,7 @@ export async function reviewMember(
     effects: (before) => ({ ...memberEffects(`${org}/${name}`, before, after, staff), warnings }),
   });
   const isLeaving = context.isPending && inForce !== undefined && after === undefined;
-  return isLeaving ? withRemarks(review, await removalRemarks(context.session, org, name)) : review;
+  return isLeaving ? withRemarks(review, await removalRemarks(context.sources, org, name)) : review;
 }
 
 /** Voters must know whose word the freeze is: only they can tell who the thief is. */
@@ -104,11 +104,10 @@ export async function reviewVotesRequired(
   const inForce = (await context.document(orgKey(org)))?.votesRequired;
   const current = context.changed.get(subject) ?? inForce;
   context.changed.set(subject, votesRequired);
-  const staff = context.isPending && votesRequired < from ? await readStaff(context.session) : undefined;
+  const staff = context.isPending && votesRequired < from ? await readStaff(context.sources) : undefined;
   const orgs = staff?.orgs.map((one) => (one.name === org ? { ...one, votesRequired } : one)) ?? [];
   const effect = `the vote of ${org} needs ${counted(votesRequired, 'member')} instead of ${from}, even for open proposals and unused approvals`;
   return {
-    title: `change how many members must vote for ${org}`,
     weakenings: when(votesRequired < from, effect),
     warnings: [
       ...when(context.isPending && current !== from, staleWarning(subject)),
@@ -162,7 +161,7 @@ async function* earlierVersions(context: ReviewContext, org: string, name: strin
       .filter((member) => member.name === name)
       .flatMap((member) => [member.key, ...rotated].map((key) => ({ ...member, key })))
       .flatMap((member) => [member, { ...member, frozen: true as const }]);
-  const { genesis } = await context.session.reader.genesis();
+  const { genesis } = await context.sources.reader.genesis();
   yield* versions(genesis.orgs.find((one) => one.name === org)?.members);
   for await (const [earlier] of context.earlierChanges()) {
     if (earlier.type === 'member-put' && earlier.org === org) yield* versions([earlier.member]);

@@ -14,7 +14,7 @@ export const teamAfter = (change: TeamChange): Team | undefined =>
 
 export async function reviewTeam(context: ReviewContext, change: TeamChange): Promise<PartialReview> {
   const { name, replaces } = change;
-  const staff = await readStaff(context.session);
+  const staff = await readStaff(context.sources);
   const after = teamAfter(change);
   const policies = context.isPending ? policiesNaming(staff.policies, name) : [];
   const teams = [...staff.teams.filter((team) => team.name !== name), ...(after ? [after] : [])];
@@ -81,7 +81,7 @@ export async function withApprovers(
   policy: Staff['policies'][number],
 ): Promise<PartialReview> {
   const names = new Set(policy.spec.require.approvers?.flatMap((group) => group.teams));
-  const staff = await readStaff(context.session);
+  const staff = await readStaff(context.sources);
   const teams = [...names].flatMap(
     (name) =>
       (context.changed.get(`team ${name}`) as Team | undefined) ?? staff.teams.find((team) => team.name === name) ?? [],

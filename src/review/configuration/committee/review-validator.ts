@@ -24,7 +24,7 @@ const validatorsOf = async (context: ReviewContext): Promise<readonly Validator[
 /** Names the proposals that a change of the committee would end if it happened now. */
 async function supersededWarnings(context: ReviewContext): Promise<readonly string[]> {
   if (!context.isPending) return [];
-  const live = await liveProposals(context.session.reader);
+  const live = await liveProposals(context.sources.reader);
   const open = live.filter(({ id, state }) => state === 'OPEN' && id !== context.proposal?.id);
   const names = open.map(({ id }) => `proposal/${id}`).join(', ');
   return when(open.length > 0, `these open proposals lose their votes and end as SUPERSEDED: ${names}`);
@@ -32,7 +32,7 @@ async function supersededWarnings(context: ReviewContext): Promise<readonly stri
 
 /** For the committee with all organisations that the proposal adds, so only the first of them has these warnings. */
 async function sharedVoters(
-  { isPending, session }: ReviewContext,
+  { isPending, sources }: ReviewContext,
   change: ConfigChange,
   all: readonly ConfigChange[],
 ): Promise<readonly string[]> {
@@ -41,9 +41,9 @@ async function sharedVoters(
   const added = joins
     .flatMap(({ descriptor }) => descriptorIn(descriptor) ?? [])
     .map((one) => ({ ...one, name: one.org }));
-  const present = (await organisations(session)).filter(({ name }) => !added.some(({ org }) => org === name));
+  const present = (await organisations(sources)).filter(({ name }) => !added.some(({ org }) => org === name));
   return sharedVoterWarnings(
-    session.ownKeyIds,
+    sources.ownKeyIds,
     [...present, ...added],
     [],
     added.map(({ org }) => org),
@@ -78,7 +78,6 @@ export async function reviewJoin(
   const isKnown = validators.some((one) => one.org === org) || (await context.document(joinerKey(org))) !== undefined;
   context.changed.set(`the node of ${org}`, validator);
   return {
-    title: `add organisation ${org}`,
     warnings: isKnown
       ? when(context.isPending, staleWarning(`organisation ${org}`))
       : [...(await sharedVoters(context, change, all)), ...(await supersededWarnings(context))],
@@ -142,12 +141,12 @@ export async function reviewRemoval(
       notes: when(joiner === undefined, SUPERSEDES),
     }),
   });
-  const remarks = shrinks ? await removalRemarks(context.session, org) : {};
-  return withRemarks({ ...review, title: `remove organisation ${org}` }, remarks);
+  const remarks = shrinks ? await removalRemarks(context.sources, org) : {};
+  return withRemarks(review, remarks);
 }
 
 async function* earlierValidators(context: ReviewContext): AsyncGenerator<Validator> {
-  for (const { validators } of await context.session.reader.validatorSets()) yield* validators;
+  for (const { validators } of await context.sources.reader.validatorSets()) yield* validators;
   for await (const [earlier] of context.earlierChanges()) {
     const descriptor = earlier.type === 'validator-join' ? descriptorIn(earlier.descriptor) : undefined;
     if (descriptor !== undefined) yield descriptor.validator;

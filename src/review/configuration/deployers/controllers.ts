@@ -27,20 +27,20 @@ interface Found {
 const LISTED_AT_ONCE = 2;
 
 /** Only the cluster of the kube context is read. */
-export async function knownControllers(session: Sources): Promise<Found> {
-  const [policies, registered] = await Promise.all([policiesInForce(session), registeredClusters(session.reader)]);
+export async function knownControllers(sources: Sources): Promise<Found> {
+  const [policies, registered] = await Promise.all([policiesInForce(sources), registeredClusters(sources.reader)]);
   const enforcedIn = (cluster: string): readonly Policy[] => policies.filter(({ spec }) => isEnforcedIn(spec, cluster));
   const clusters = registered.filter((cluster) => enforcedIn(cluster).length > 0);
-  const kube = session.clusters?.open();
-  const named = await session.clusters?.current();
+  const kube = sources.clusters?.open();
+  const named = await sources.clusters?.current();
   const here = clusters.find((cluster) => cluster === named);
-  const found = kube && here && (await controllersIn(session, kube, here, enforcedIn(here)).catch(orUndefined));
+  const found = kube && here && (await controllersIn(sources, kube, here, enforcedIn(here)).catch(orUndefined));
   const others = clusters.filter((cluster) => !found || cluster !== here).map((cluster) => `cluster ${cluster}`);
   return found ? { ...found, unread: [...found.unread, ...others] } : { controllers: [], unread: others };
 }
 
 async function controllersIn(
-  session: Sources,
+  sources: Sources,
   kube: ClusterReader,
   cluster: ClusterId,
   policies: readonly Policy[],
@@ -53,7 +53,7 @@ async function controllersIn(
   const namespaces = all.filter((name) => matchesAnyGlob(patterns, name));
   const parts = await mapConcurrently(namespaces, LISTED_AT_ONCE, async (namespace): Promise<Found> => {
     const { objects, isPartial } = await namespaceObjects(kube, namespace);
-    const users = await evaluateOnState(session.reader, (docs) =>
+    const users = await evaluateOnState(sources.reader, (docs) =>
       objects.flatMap(
         (object) =>
           acceptedStatesOf(historyOf(docs, nativeBackend.sha256, { ...object, cluster, namespace })).controllers ?? [],

@@ -19,15 +19,15 @@ const unmappedWarning = (one: NamedDeployer): string =>
   `${one.name} is not mapped to a member, and so stays a deployer of policy ${one.policy.name} even after leaving. Map the user with kubectl chain propose binding, or run ${removalCommand(one)}`;
 
 /** Without `member`, the whole organisation leaves. */
-export async function removalRemarks(session: ChainAccess, org: string, member?: string): Promise<Remarks> {
+export async function removalRemarks(sources: ChainAccess, org: string, member?: string): Promise<Remarks> {
   const isOwn = (binding: UserBinding): boolean =>
     binding.org === org && binding.member !== null && binding.member === (member ?? binding.member);
   const [policies, clusters, deployers] = await Promise.all([
-    policiesInForce(session),
-    clusterRecords(session.reader),
-    namedDeployers(session),
+    policiesInForce(sources),
+    clusterRecords(sources.reader),
+    namedDeployers(sources),
   ]);
-  const bindings = await Promise.all(clusters.map(({ name }) => userBindings(session.reader, name)));
+  const bindings = await Promise.all(clusters.map(({ name }) => userBindings(sources.reader, name)));
   const own = bindings.flat().filter(isOwn);
   const leaving = deployers.filter((one) => [...one.bindings, ...one.formerBindings].some(isOwn));
   const exempt = own.flatMap(({ cluster, user }) => {

@@ -28,9 +28,9 @@ export interface NamedDeployer {
   readonly hasLeft: boolean;
 }
 
-export async function namedDeployers(session: ChainAccess): Promise<readonly NamedDeployer[]> {
-  const [policies, all] = await Promise.all([policiesInForce(session), registeredClusters(session.reader)]);
-  return evaluateOnState(session.reader, (docs) =>
+export async function namedDeployers(sources: ChainAccess): Promise<readonly NamedDeployer[]> {
+  const [policies, all] = await Promise.all([policiesInForce(sources), registeredClusters(sources.reader)]);
+  return evaluateOnState(sources.reader, (docs) =>
     policies.flatMap((policy) =>
       placedDeployers(policy.spec).map((entry): NamedDeployer => {
         const user = entry.users?.find((one) => !one.includes('*'));

@@ -14,7 +14,7 @@ import type { ConfigChange } from '../../../types/config-change.ts';
 import { rulesOf } from '../../chain/app-version.ts';
 import { organisations } from '../../chain/state-documents.ts';
 import { listedDocuments } from '../../chain/state-documents.ts';
-import { when, type Remarks } from '../change-review.ts';
+import { uncheckedIf, type PartialReview } from '../change-review.ts';
 import { distinct } from '../../coverage/selectors.ts';
 import { governsAll } from '../policies/namespace-policy.ts';
 import { knownControllers } from './controllers.ts';
@@ -29,18 +29,18 @@ const SEPARATION = [
 const areSeveral = (all: readonly Organisation[]): boolean => all.filter(canVote).length > 1;
 
 /** With those whose node is still catching up, because they begin to vote without a further review. */
-async function admittedOrganisations(session: Sources): Promise<readonly Organisation[]> {
-  const joiners = await listedDocuments(session.reader, JOINERS_KEY, joinerKey);
-  return [...(await organisations(session)), ...joiners.map(({ organisation }) => organisation)];
+async function admittedOrganisations(sources: Sources): Promise<readonly Organisation[]> {
+  const joiners = await listedDocuments(sources.reader, JOINERS_KEY, joinerKey);
+  return [...(await organisations(sources)), ...joiners.map(({ organisation }) => organisation)];
 }
 
 /** A deployer may roll back the releases of the company to which its user is mapped. */
 export async function mappingWeakenings(
-  session: Sources,
+  sources: Sources,
   { cluster, user, org }: UserBinding,
 ): Promise<readonly string[]> {
-  if (!areSeveral(await admittedOrganisations(session))) return [];
-  const naming = (await namedDeployers(session)).filter(
+  if (!areSeveral(await admittedOrganisations(sources))) return [];
+  const naming = (await namedDeployers(sources)).filter(
     (one) =>
       one.user === user &&
       !one.entry.anyCompany &&
@@ -56,7 +56,7 @@ export async function mappingWeakenings(
 
 /** The change with which that begins; undefined if none does. */
 export async function separatingChange(
-  session: Sources,
+  sources: Sources,
   changes: readonly ConfigChange[],
 ): Promise<ConfigChange | undefined> {
   const isUpgrade = (change: ConfigChange): boolean =>
@@ -64,7 +64,7 @@ export async function separatingChange(
   const isAboutVoters = ({ type }: ConfigChange): boolean =>
     ['validator-join', 'member-put', 'votes-required-put'].includes(type);
   if (!changes.some((change) => isUpgrade(change) || isAboutVoters(change))) return undefined;
-  const [rules, orgs] = await Promise.all([rulesOf(session.reader), admittedOrganisations(session)]);
+  const [rules, orgs] = await Promise.all([rulesOf(sources.reader), admittedOrganisations(sources)]);
   if (!areSeveral(changes.reduce(after, orgs))) return undefined;
   if (rules.version < APP_VERSION_OLDEST_SERVED) return changes.find(isUpgrade);
   return areSeveral(orgs) ? undefined : changes.find(isAboutVoters);
@@ -85,10 +85,8 @@ function after(orgs: readonly Organisation[], change: ConfigChange): readonly Or
     : orgs;
 }
 
-export async function separationRemarks(
-  session: Sources,
-): Promise<Remarks & { readonly weakenings: readonly string[] }> {
-  const [all, { controllers, unread }] = await Promise.all([namedDeployers(session), knownControllers(session)]);
+export async function separationRemarks(sources: Sources): Promise<PartialReview> {
+  const [all, { controllers, unread }] = await Promise.all([namedDeployers(sources), knownControllers(sources)]);
   const undoing = all.filter(({ entry, hasLeft }) => entry.anyCompany && !hasLeft);
   const mayUndo = (policy: Policy, user: string | undefined): boolean =>
     undoing.some((one) => one.policy.name === policy.name && one.user === user);
@@ -109,16 +107,13 @@ export async function separationRemarks(
         ({ user, namespace }) =>
           `${shortUser(user)} became a deployer in ${namespace} by being the first to apply an approved change. It can no longer roll back, and can correct an object's drift only until that object's next approval`,
       ),
-      ...when(
-        unread.length > 0,
-        `cannot read the objects of ${unread.join(', ')}, so this review cannot list the controllers that became deployers there by being the first to apply a change. They can no longer roll back, and can correct drift only until an object's next approval`,
-      ),
       ...tools,
-      ...when(
-        unread.length > 0,
-        'so that such a controller can still roll back and correct drift, run this after the vote: kubectl chain propose govern NAMESPACE --deployer USER',
-      ),
     ]),
+    unchecked: uncheckedIf(
+      unread.length > 0,
+      'controllers',
+      `cannot read the objects of ${unread.join(', ')}, so this review cannot list the controllers that became deployers there by being the first to apply a change. They can no longer roll back, and can correct drift only until an object's next approval; so that such a controller can still roll back and correct drift, run this after the vote: kubectl chain propose govern NAMESPACE --deployer USER`,
+    ),
     notes: SEPARATION,
   };
 }

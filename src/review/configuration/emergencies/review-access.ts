@@ -1,4 +1,4 @@
-import { accessText, configTitle } from '../../../client/config-title.ts';
+import { accessText } from '../../../client/config-title.ts';
 import { counted } from '../../../codec/english.ts';
 import { accessKey } from '../../../modules/access/state-keys.ts';
 import type { AccessGrant } from '../../../modules/access/types.ts';
@@ -16,7 +16,6 @@ export async function reviewAccess(context: ReviewContext, grant: AccessGrant): 
   const { type: _type, org, member, forMs, ...scope } = grant;
   const { verbs, replicas } = scope;
   return {
-    title: configTitle(grant),
     weakenings: [
       grantText(grant),
       ...when(
@@ -49,7 +48,7 @@ export async function reviewAccess(context: ReviewContext, grant: AccessGrant): 
 
 async function brakeWarnings(context: ReviewContext, grant: AccessGrant): Promise<readonly string[]> {
   if (!context.isPending || grant.verbs.every((verb) => verb === 'exec' || verb === 'port-forward')) return [];
-  const endMs = context.session.nowMs() + grant.forMs;
+  const endMs = context.sources.nowMs() + grant.forMs;
   const isThere = ({ namespaces = ['*'] }: Scope): boolean =>
     grant.namespaces.some((one) => matchesAnyGlob(namespaces, one));
   return ((await context.document(PLANNED_BRAKES_KEY)) ?? [])

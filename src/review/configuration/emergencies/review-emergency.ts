@@ -1,4 +1,3 @@
-import { configTitle } from '../../../client/config-title.ts';
 import { counted } from '../../../codec/english.ts';
 import { BRAKES_KEY } from '../../../modules/emergency/state-keys.ts';
 import { scopeText } from '../../cluster/scope.ts';
@@ -10,10 +9,8 @@ export async function reviewBrake(context: ReviewContext, change: ChangeOf<'brak
   const { org, untilMs, replaces } = change;
   const brake = (await context.document(BRAKES_KEY))?.find((one) => one.org === org && versionOf(one) === replaces);
   const until = untilMs === 0 ? 'the end of the vote' : dateOf(untilMs);
-  const title = untilMs === 0 ? configTitle(change) : `move the end of the brake of ${org}`;
   if (brake === undefined) {
     return {
-      title,
       warnings: when(context.isPending, staleWarning(`the brake of ${org}`)),
       diff: yamlDiff(undefined, { until }),
     };
@@ -22,7 +19,6 @@ export async function reviewBrake(context: ReviewContext, change: ChangeOf<'brak
   const stops = `${scopeText(match)} on ${clusters.join(', ')}`;
   const facts = { by: `${org}/${member}`, reason, since: dateOf(sinceMs), stops };
   return {
-    title,
     weakenings: when(untilMs < brake.untilMs, `the brake ends early: changes of ${stops} are admitted again`),
     diff: yamlDiff({ ...facts, until: dateOf(brake.untilMs) }, { ...facts, until }),
   };
@@ -32,7 +28,6 @@ export function reviewTickets(change: ChangeOf<'tickets-put'>): PartialReview {
   const { org, member, cluster, match, untilMs, count } = change;
   const until = dateOf(untilMs);
   return {
-    title: configTitle(change),
     weakenings: [
       `until ${until}, ${org}/${member} may make ${counted(count, 'change')} of ${scopeText(match)} on ${cluster} without votes while the chain has no quorum`,
     ],

@@ -1,14 +1,14 @@
-import { configTitle } from '../../../client/config-title.ts';
 import { matchesAnyGlob } from '../../../governance/pattern.ts';
 import { PLANNED_BRAKES_KEY } from '../../../modules/emergency/state-keys.ts';
 import type { PlannedBrake } from '../../../modules/emergency/types.ts';
 import { KEY } from '../../../execution/state-keys.ts';
 import { policiesInForce } from '../../chain/policies-in-force.ts';
 import { scopeText } from '../../cluster/scope.ts';
-import { when, yamlDiff, type ChangeOf, type PartialReview } from '../change-review.ts';
+import { when, yamlLines, type ChangeOf, type PartialReview } from '../change-review.ts';
 import type { ReviewContext } from '../review-context.ts';
 import { exactDuration } from '../../../text/durations.ts';
 import { brakeTime } from '../../context/planned-brakes.ts';
+import { marked } from '../../diff/line-diff.ts';
 
 /** Voters may be in other time zones than the author. */
 function bothTimes(ms: number): string {
@@ -21,20 +21,20 @@ export const stoppedText = ({ match, clusters }: Pick<PlannedBrake, 'match' | 'c
   `${scopeText(match)} on ${clusters.includes('*') ? 'all clusters' : clusters.join(', ')}`;
 
 /** A list, because the times must stay in this order. */
-const factLines = (sign: string, brake: Omit<PlannedBrake, 'id'>): readonly string[] =>
+const factLines = (brake: Omit<PlannedBrake, 'id'>): readonly string[] =>
   [
     { stops: `new changes of ${stoppedText(brake)}` },
     { from: bothTimes(brake.sinceMs) },
     { until: bothTimes(brake.untilMs) },
     { length: exactDuration(Math.max(0, brake.untilMs - brake.sinceMs)) },
     { reason: brake.reason },
-  ].flatMap((fact) => yamlDiff(undefined, fact).map((line) => sign + line.slice(1)));
+  ].flatMap(yamlLines);
 
 export async function reviewBrakePlan(context: ReviewContext, change: ChangeOf<'brake-plan'>): Promise<PartialReview> {
   const { fromMs, untilMs } = change;
-  const review = { title: 'plan a brake', diff: factLines('+', { ...change, sinceMs: fromMs }) };
+  const review = { diff: marked('+', factLines({ ...change, sinceMs: fromMs })) };
   if (!context.isPending) return review;
-  const nowMs = context.session.nowMs();
+  const nowMs = context.sources.nowMs();
   const votingEndMs =
     context.proposal?.deadlineVotingMs ?? nowMs + ((await context.document(KEY.configPolicy))?.votingMs ?? 0);
   const others = ((await context.document(PLANNED_BRAKES_KEY)) ?? []).filter(
@@ -62,10 +62,10 @@ export async function reviewBrakePlan(context: ReviewContext, change: ChangeOf<'
 
 /** A misspelt namespace would otherwise be noticed only on the holiday. */
 async function ungovernedNamespaces(
-  { session }: ReviewContext,
+  { sources }: ReviewContext,
   { match }: ChangeOf<'brake-plan'>,
 ): Promise<readonly string[]> {
-  const enforced = (await policiesInForce(session)).filter(({ spec }) => spec.mode !== 'warn');
+  const enforced = (await policiesInForce(sources)).filter(({ spec }) => spec.mode !== 'warn');
   const entries = enforced.flatMap(({ spec }) => spec.match);
   return [...new Set(match.flatMap(({ namespaces = [] }) => namespaces))].filter(
     (name) => !name.includes('*') && !entries.some(({ namespaces = ['*'] }) => matchesAnyGlob(namespaces, name)),
@@ -86,7 +86,7 @@ export async function reviewBrakeEnd(context: ReviewContext, change: ChangeOf<'b
   const { brake: id, untilMs } = change;
   const planned = context.isPending ? await context.document(PLANNED_BRAKES_KEY) : [];
   const brake = planned?.find((one) => one.id === id);
-  const review = { title: configTitle(change), weakenings: [brakeEndWeakening(change, brake, bothTimes)] };
+  const review = { weakenings: [brakeEndWeakening(change, brake, bothTimes)] };
   if (brake === undefined)
     return {
       ...review,
@@ -94,10 +94,8 @@ export async function reviewBrakeEnd(context: ReviewContext, change: ChangeOf<'b
     };
   // It may have begun with a ballot, whose milliseconds would clutter its length.
   const shown = { ...brake, sinceMs: brake.sinceMs - (brake.sinceMs % 1_000) };
-  if (untilMs === 0) return { ...review, diff: factLines('-', shown) };
-  const [before, after] = [factLines(' ', shown), factLines(' ', { ...shown, untilMs })];
-  const diff = before.flatMap((line, i) =>
-    line === after[i] ? line : [`-${line.slice(1)}`, `+${after[i]?.slice(1)}`],
-  );
+  const [before, after] = [factLines(shown), factLines({ ...shown, untilMs })];
+  if (untilMs === 0) return { ...review, diff: marked('-', before) };
+  const diff = before.flatMap((line, i) => (line === after[i] ? `  ${line}` : [`- ${line}`, `+ ${after[i]}`]));
   return { ...review, diff };
 }

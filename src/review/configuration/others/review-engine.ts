@@ -1,4 +1,3 @@
-import { configTitle } from '../../../client/config-title.ts';
 import type { ChainReader } from '../../../client/reader.ts';
 import { isChainError, type ChainError } from '../../../errors/chain-error.ts';
 import { faultyMax } from '../../../math/quorum.ts';
@@ -44,10 +43,9 @@ export async function reviewEngine(context: ReviewContext, change: ChangeOf<'eng
   const before = { engine: engine === 'cometbft' ? 'embedded' : 'cometbft', period: period - 1 };
   const notReady = context.proposal?.notReady ?? [];
   return {
-    title: configTitle(change),
     ...EFFECTS_OF_MOVE[engine],
     warnings: context.isPending
-      ? await presentWarnings(context.session.reader, change)
+      ? await presentWarnings(context.sources.reader, change)
       : when(notReady.length > 0, `when the move was due, these validators were not ready: ${notReady.join(', ')}`),
     diff: yamlDiff(before, { engine, period }),
   };

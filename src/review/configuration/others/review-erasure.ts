@@ -1,6 +1,5 @@
 import { openBody, renderDiff, textAt, type VerifiedBody } from '../../../change/index.ts';
 import type { VerifiedRecord } from '../../../client/answer.ts';
-import { configTitle } from '../../../client/config-title.ts';
 import type { RecordQuery } from '../../../client/history.ts';
 import { nativeBackend } from '../../../crypto/index.ts';
 import { isChainError } from '../../../errors/chain-error.ts';
@@ -10,12 +9,11 @@ import type { Amendment } from '../../../modules/amendments/types.ts';
 import { auditKey } from '../../../schema/audit-keys.ts';
 import type { ClusterId, Hash } from '../../../types/brand.ts';
 import { resourceOfKind } from '../../../client/builtin-resources.ts';
-import { when, type ChangeOf, type PartialReview } from '../change-review.ts';
+import { uncheckedIf, when, withRemarks, type ChangeOf, type PartialReview } from '../change-review.ts';
 import { compare, versionOf } from '../comparison.ts';
 import { recordTitle, reviewRecord } from '../record-review.ts';
 import type { ReviewContext } from '../review-context.ts';
 import { requestBody } from '../../records/bodies.ts';
-import { printable } from '../../../text/printable.ts';
 
 export const ERASURE_WEAKENINGS = ['every node deletes this content permanently; the record and its proofs stay'];
 
@@ -24,17 +22,19 @@ export async function reviewErasure(context: ReviewContext, hash: Hash): Promise
   const isErased = (await context.document(tombstoneKey(hash))) !== undefined;
   const body = isErased ? 'BODY_ERASED: the committee voted to erase it' : await bodyWith(context, hash);
   const record = await recordWith(context, hash, typeof body === 'string' ? undefined : body);
-  const diff = typeof body === 'string' ? [`(${printable(body)})`] : renderDiff(body);
+  const diff = typeof body === 'string' ? [`(${body})`] : renderDiff(body);
   const title = record === undefined ? `content ${hash}` : await recordTitle(context, record);
   return {
-    title: record === undefined ? `erase content ${hash}` : `erase the content of record ${record.index}`,
+    known: record ? { record: record.index } : {},
     weakenings: ERASURE_WEAKENINGS,
-    warnings: [
-      ...when(context.isPending && isErased, 'this content is already erased, so the whole proposal will fail'),
-      ...when(
+    warnings: when(context.isPending && isErased, 'this content is already erased, so the whole proposal will fail'),
+    unchecked: [
+      ...uncheckedIf(
         record === undefined,
+        'record',
         'no record with this content was found; its record may be old, or it may belong to a proposal',
       ),
+      ...uncheckedIf(typeof body === 'string' && !isErased, 'content', 'the content to be erased could not be read'),
     ],
     notes: when(record !== undefined, `this also applies to every other record whose content has the hash ${hash}`),
     records: [{ index: record?.index ?? null, title, diff }],
@@ -43,10 +43,10 @@ export async function reviewErasure(context: ReviewContext, hash: Hash): Promise
 
 /** The content, or why it cannot be shown. */
 async function bodyWith(context: ReviewContext, hash: Hash): Promise<VerifiedBody | string> {
-  const identity = await context.session.requester();
-  if (identity === undefined) return 'BODY_UNAVAILABLE: only members may read it; use --key';
+  const requester = await context.sources.requester();
+  if (requester === undefined) return 'BODY_UNAVAILABLE: only members may read it; use --key';
   try {
-    return await requestBody(context.session, identity, hash, (bytes) => openBody(bytes, hash, nativeBackend.sha256));
+    return await requestBody(context.sources, requester, hash, (bytes) => openBody(bytes, hash, nativeBackend.sha256));
   } catch (error) {
     if (!isChainError(error)) throw error;
     return `BODY_UNAVAILABLE: ${error.message}`;
@@ -94,5 +94,6 @@ export async function reviewAmendment(
     shown: ({ proposal: _proposal, ...said }) => said,
     effects: () => ({ notes: ['readers see this next to the record; the record itself never changes'] }),
   });
-  return { ...review, title: configTitle(change), records: [await reviewRecord(context, record)] };
+  const { unchecked, ...amended } = await reviewRecord(context, record);
+  return withRemarks({ ...review, records: [amended] }, { unchecked });
 }

@@ -24,7 +24,7 @@ export async function reviewParams(
     after: params,
     versionOf,
     async *candidates() {
-      yield (await context.session.reader.genesis()).genesis.params;
+      yield (await context.sources.reader.genesis()).genesis.params;
       for await (const [earlier] of context.earlierChanges()) if (earlier.type === 'params-put') yield earlier.params;
     },
     shown: (document) => Object.fromEntries(Object.entries(document).map(shown)),
@@ -77,7 +77,7 @@ export async function reviewConfigPolicy(
     after,
     versionOf,
     async *candidates() {
-      yield (await context.session.reader.genesis()).genesis.configPolicy;
+      yield (await context.sources.reader.genesis()).genesis.configPolicy;
       for await (const [earlier] of context.earlierChanges())
         if (earlier.type === 'config-policy-put') yield earlier.configPolicy;
     },

@@ -2,7 +2,6 @@ import { yamlDiff, type ChangeOf, type PartialReview } from '../change-review.ts
 
 export function reviewStore({ type: _type, ...definition }: ChangeOf<'store-put'>): PartialReview {
   return {
-    title: `keep cluster ${definition.cluster} in the store, in place of etcd`,
     weakenings: [
       'every organisation can read all Secrets of the cluster, and write any object that no policy governs',
       'without a quorum the cluster can neither be read nor written, and tickets do not work',

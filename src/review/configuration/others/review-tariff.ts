@@ -105,7 +105,6 @@ export async function reviewCorrection(
   );
   const direction = amount.startsWith('-') ? 'less' : 'more';
   return {
-    title: `correct the statement ${period} of cluster ${cluster}`,
     warnings: earlier.map(
       (other) =>
         `proposal/${other.proposal} has already corrected the amount between this payer and provider, by ${other.amount} ${other.currency}`,

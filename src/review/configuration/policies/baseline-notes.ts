@@ -21,7 +21,7 @@ export async function baselineNotes(
   spec: PolicySpec,
 ): Promise<readonly string[]> {
   const {
-    session: { reader },
+    sources: { reader },
     proposal,
   } = context;
   const moment =

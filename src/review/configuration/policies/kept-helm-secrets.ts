@@ -16,15 +16,15 @@ import type { Sources } from '../../sources.ts';
 
 /** `former`: one entry for each user, with the namespaces that it loses. */
 export async function keptHelmSecrets(
-  session: Sources,
+  sources: Sources,
   spec: PolicySpec,
   former: readonly DeployerEntry[],
 ): Promise<readonly string[]> {
   const lines: string[] = [];
   for (const entry of former) {
     const who = deployerNames([entry]).join(', ');
-    const kept = await keptReleases(session, spec, entry).catch(orUndefined);
-    const others = kept?.isComplete ? [] : [await generalRule(session)];
+    const kept = await keptReleases(sources, spec, entry).catch(orUndefined);
+    const others = kept?.isComplete ? [] : [await generalRule(sources)];
     for (const release of [...(kept?.releases ?? []), ...others])
       lines.push(`${who} can still write the Helm Secrets of ${release}`);
   }
@@ -33,19 +33,19 @@ export async function keptHelmSecrets(
 
 /** The releases as `who-can` finds them. Undefined if the voter cannot look for them. */
 async function keptReleases(
-  session: Sources,
+  sources: Sources,
   { clusters }: PolicySpec,
   { users: [user] = [], namespaces = ['*'] }: DeployerEntry,
 ): Promise<{ readonly releases: readonly string[]; readonly isComplete: boolean } | undefined> {
   if (user === undefined || [user, ...namespaces].some((name) => name.includes('*'))) return undefined;
-  const kube = session.clusters?.open();
-  const [name, all] = await Promise.all([session.clusters?.current(), registeredClusters(session.reader)]);
-  const cluster = name && (await readDocument(session.reader, clusterKey(name)));
+  const kube = sources.clusters?.open();
+  const [name, all] = await Promise.all([sources.clusters?.current(), registeredClusters(sources.reader)]);
+  const cluster = name && (await readDocument(sources.reader, clusterKey(name)));
   if (!kube || !cluster) return undefined;
   let isComplete = all.every((other) => other === cluster.name || !matchesAnyGlob(clusters, other));
   const releases: string[] = [];
   for (const namespace of namespaces) {
-    const { rights, unread } = await readApprovalRights(session, kube, { cluster }, namespace);
+    const { rights, unread } = await readApprovalRights(sources, kube, { cluster }, namespace);
     isComplete &&= unread.length === 0;
     for (const one of rights)
       if (one.release !== undefined && one.subject === subjectOf(user))

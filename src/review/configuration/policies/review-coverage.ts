@@ -15,9 +15,9 @@ export async function reviewPolicyWithHoles(
 ): Promise<PartialReview | undefined> {
   const review = await reviewPolicy(context, change);
   if (review === undefined || !context.isPending) return review;
-  const records = await clusterRecords(context.session.reader);
+  const records = await clusterRecords(context.sources.reader);
   const clusters = new Map(records.map((record) => [record.name, record]));
-  const specs = new Map((await policiesInForce(context.session)).map(({ name, spec }) => [name, spec]));
+  const specs = new Map((await policiesInForce(context.sources)).map(({ name, spec }) => [name, spec]));
   const before = specs.get(change.name);
   for (const one of all.filter((each) => configChangeSchema.safeParse(each).success)) {
     if (one.type === 'cluster-put') clusters.set(one.cluster.name, one.cluster);

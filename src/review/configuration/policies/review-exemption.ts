@@ -4,7 +4,7 @@ import { leavingUsers, usersIn, type ExemptionChange } from '../../../governance
 import { parseExemptions } from '../../../governance/policy-parse.ts';
 import type { Selector } from '../../../governance/policy.ts';
 import { policyKey } from '../../../execution/state-keys.ts';
-import { when, yamlDiff, type ChangeOf, type PartialReview } from '../change-review.ts';
+import { when, withRemarks, yamlDiff, type ChangeOf, type PartialReview } from '../change-review.ts';
 import type { ReviewContext } from '../review-context.ts';
 import { exactDuration } from '../../../text/durations.ts';
 import { orUndefined } from '../../../errors/or-undefined.ts';
@@ -30,8 +30,10 @@ export async function reviewExemption(
   const listed = (exclude: readonly Selector[]): unknown =>
     exclude.length === 0 ? undefined : { exclude: exclude.map(inOneLine) };
   const review = {
-    title: `change the exemptions of policy ${change.policy}`,
     exemptionsOf: change.policy,
+    exemptAccounts: usersIn(granted)
+      .filter((user) => accountOf(user) !== undefined)
+      .map(shortUser),
     weakenings: exemptionWeakenings(exemptions),
     warnings: [
       ...when(
@@ -44,7 +46,6 @@ export async function reviewExemption(
       ),
     ],
     notes: [
-      ...lastingNotes(granted, change.policy),
       ...when(
         isDelayed,
         `the whole proposal comes into force no sooner than ${exactDuration(change.delayMs ?? 0)} after its approval`,
@@ -57,17 +58,9 @@ export async function reviewExemption(
     ],
     diff: yamlDiff(listed(removed), listed(added)),
   };
-  return withStandIns(context, review, granted, policy?.spec.clusters ?? ['*']);
+  const { notes: standIns = [], ...remarks } = await withStandIns(context, {}, granted, policy?.spec.clusters ?? ['*']);
+  return withRemarks({ ...review, standIns }, remarks);
 }
-
-/** An exemption that comes with a release is easily taken for a part of it. */
-const lastingNotes = (granted: readonly Selector[], policy: string): readonly string[] =>
-  usersIn(granted)
-    .filter((user) => accountOf(user) !== undefined)
-    .map(
-      (user) =>
-        `this exemption does not expire; to remove it: kubectl chain propose exemption --serviceaccount ${shortUser(user)} --policy ${policy} --remove`,
-    );
 
 const names = (entries: readonly Selector[]): string => usersIn(entries).map(shortUser).join(', ');
 

@@ -39,11 +39,11 @@ export async function reviewPolicy(
   if (change.type === 'policy-put' && after === undefined) return undefined;
   const orgs = (await context.document(KEY.orgs)) ?? [];
   const isSole = orgs.length === 1;
-  const clusters = context.isPending ? await clusterRecords(context.session.reader) : [];
+  const clusters = context.isPending ? await clusterRecords(context.sources.reader) : [];
   const zone = after && zoneNotes(clusters, after);
   const baseline = after?.baseline === undefined ? [] : await baselineNotes(context, name, after);
   const inForce = (await context.document(policyKey(name)))?.spec;
-  const committee = after === undefined && context.isPending ? await organisations(context.session) : undefined;
+  const committee = after === undefined && context.isPending ? await organisations(context.sources) : undefined;
   let replaced: PolicySpec | undefined;
   const review = await compare<PolicySpec>(context, {
     subject: `policy ${name}`,
@@ -54,7 +54,7 @@ export async function reviewPolicy(
     shown: (spec) => ({ ...spec, exclude: spec.exclude.map(inOneLine) }),
     async *candidates() {
       yield* canonical((await context.document(policyVersionKey(replaces ?? '')))?.spec);
-      const { genesis } = await context.session.reader.genesis();
+      const { genesis } = await context.sources.reader.genesis();
       for (const first of genesis.policies) if (first.name === name) yield* canonical(first.spec);
       for await (const [earlier] of context.earlierChanges())
         if (earlier.type === 'policy-put' && earlier.name === name) yield* canonical(earlier.spec);
@@ -95,7 +95,7 @@ export async function reviewPolicy(
   const notes = brief?.notes ?? (isSole && showsApprovals ? await approvalsNotes(context, orgs) : []);
   const kept =
     after && inForce && context.isPending
-      ? await keptHelmSecrets(context.session, after, lostPlaces(placedDeployers(inForce), placedDeployers(after)))
+      ? await keptHelmSecrets(context.sources, after, lostPlaces(placedDeployers(inForce), placedDeployers(after)))
       : [];
   const whole = { ...withRemarks(staffed, { notes: [...kept, ...notes] }), ...(brief && { briefDiff: brief.diff }) };
   return withStandIns(context, whole, exempted, after?.clusters ?? []);
@@ -110,7 +110,7 @@ async function briefly(
   wholeDiff: readonly string[],
 ): Promise<{ readonly diff: readonly string[]; readonly notes: readonly string[] } | undefined> {
   if (!context.isPending || !governsAll(after, name)) return undefined;
-  const orgs = (await organisations(context.session)).filter(canVote);
+  const orgs = (await organisations(context.sources)).filter(canVote);
   const diff = againstStandard(standardSpec(name, orgs), before, after, wholeDiff);
   const start = after.mode === 'warn' ? 'once it is enforced, ' : '';
   return diff && { diff, notes: [`${start}changes in ${name} need ${votesText(after.require, orgs)}`] };

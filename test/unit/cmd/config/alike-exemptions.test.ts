@@ -1,9 +1,6 @@
 import { expect, test } from 'vitest';
 import type { ChangeReview } from '../../../../src/review/configuration/change-review.ts';
-import { configText } from '../../../../src/review/configuration/review-text.ts';
-import { cleanUp, newWorld, terminalOf } from '../fake-terminal.ts';
-
-cleanUp();
+import { configurationLines } from '../../../../src/review/terminal/configuration.ts';
 
 const REMOVE = 'kubectl chain propose exemption --serviceaccount databases:postgres-operator';
 const exemption = (policy: string, kinds: string, sign = '+'): ChangeReview => ({
@@ -11,12 +8,14 @@ const exemption = (policy: string, kinds: string, sign = '+'): ChangeReview => (
   exemptionsOf: policy,
   weakenings: sign === '+' ? [`operator can change ${kinds} without votes`] : [],
   warnings: [],
-  notes: [`this exemption does not expire; to remove it: ${REMOVE} --policy ${policy} --remove`],
+  unchecked: [],
+  exemptAccounts: ['databases:postgres-operator'],
+  notes: [],
   diff: [`${sign} exclude:`, `${sign}   - operator: UPDATE ${kinds}`],
   records: [],
 });
 const textOf = (reviews: readonly ChangeReview[], isFull = false): string =>
-  configText(terminalOf(newWorld()), reviews, isFull).text;
+  `${configurationLines(reviews, isFull).lines.join('\n')}\n`;
 
 test('the same exemption in several policies is said once, and names them all', () => {
   const reviews = [exemption('a', 'crds'), exemption('b', 'pods'), exemption('c', 'crds')];

@@ -5,7 +5,6 @@ import { beforeEach, describe, expect, test } from 'vitest';
 import * as z from 'zod';
 import { withSession } from '../../../../cmd/kubectl-chain/core/chain/session.ts';
 import { reviewConfig } from '../../../../src/review/configuration/change-views.ts';
-import { configText } from '../../../../src/review/configuration/review-text.ts';
 import { signMemberDescriptor } from '../../../../src/client/descriptor.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { APP_VERSION_NEWEST, upgradeMark } from '../../../../src/ledger/index.ts';
@@ -19,6 +18,7 @@ import { cleanUp, keyFile, newWorld, terminalOf, type World } from '../fake-term
 import * as samples from './config-samples.ts';
 import { requestAccess } from '../../modules/access/grants.ts';
 import { sourcesOf } from '../../../../cmd/kubectl-chain/core/proposals/sources.ts';
+import { configurationLines } from '../../../../src/review/terminal/configuration.ts';
 
 const { KINDS, sampleOf, beta, versionOf } = samples;
 cleanUp();
@@ -42,7 +42,7 @@ async function reviewed(change: unknown): Promise<string> {
   let text = '';
   await withSession(terminal, {}, async (session) => {
     const reviews = await reviewConfig(sourcesOf(session), [change as ConfigChange]);
-    ({ text } = configText(terminal, reviews, false));
+    text = `${configurationLines(reviews, false).lines.join('\n')}\n`;
   });
   return text;
 }
