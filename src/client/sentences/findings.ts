@@ -1,8 +1,9 @@
 import type { Finding, FindingKind } from '../../modules/findings/types.ts';
 import { objectName } from './objects.ts';
 import type { Wording } from './wording.ts';
-import { joined, named, say, words, type Sentence } from '../../text/sentence.ts';
+import { command, joined, named, say, words, type Sentence } from '../../text/sentence.ts';
 import { ofCluster, type Naming } from './naming.ts';
+import { toPropose } from '../problems/problem.ts';
 
 type Found = Pick<Finding, 'id' | 'kind' | 'subject' | 'state' | 'objects'> & { readonly cluster: string };
 
@@ -46,4 +47,22 @@ export function findingSentence({ id, cluster, kind, subject, state, objects }: 
   const more = names.length > NAMED_MAX ? ' and more' : '';
   const which = named.length === 0 ? '' : ` (${named.map((one) => w.name(one)).join(', ')}${more})`;
   return `finding/${id}${w.namesClusters ? ` of cluster ${cluster}` : ''}${STATES[state]}: ${WHAT_HAPPENED[kind]}${which}`;
+}
+
+export const isRatifiable = ({ kind, state }: Pick<Found, 'kind' | 'state'>): boolean =>
+  state === 'CONFIRMED' && !GATE_FINDINGS.includes(kind);
+
+/** The next step for an open finding. */
+export function findingCommand(finding: Omit<Found, 'subject' | 'objects'>, n: Naming): Sentence {
+  const which = `${finding.id}${n.namesClusters ? ` --cluster-name ${finding.cluster}` : ''}`;
+  return isRatifiable(finding) ? toPropose(`ratify ${which}`) : command(`kubectl chain show finding/${which}`);
+}
+
+/** An open finding with its next step. */
+export function findingAdvice(finding: Found & Pick<Finding, 'detail'>, n: Naming): Sentence {
+  const [what, step] = [foundSentence(finding, n), findingCommand(finding, n)];
+  if (!isRatifiable(finding)) return say`${what}: ${finding.detail}; for details: ${step}`;
+  return finding.kind === 'unattributed' && finding.subject === 'objects'
+    ? say`${what}. It may be a colleague's repair during an outage, so ask before you revert it. To review it and vote to keep it: ${step}`
+    : say`${what}: ${finding.detail}; correct it, or accept it: ${step}`;
 }

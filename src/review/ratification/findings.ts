@@ -1,7 +1,6 @@
 import { GATE_SUBJECT } from '../../change/index.ts';
 import type { ChainReader } from '../../client/reader.ts';
-import { findingSentence, GATE_FINDINGS } from '../../client/sentences/findings.ts';
-import { plainWording } from '../../client/sentences/wording.ts';
+import { findingAdvice } from '../../client/sentences/findings.ts';
 import { timeOf } from '../../client/time-text.ts';
 import { nativeBackend } from '../../crypto/index.ts';
 import { ChainError } from '../../errors/chain-error.ts';
@@ -13,6 +12,7 @@ import { qualifiedResource } from '../cluster/objects.ts';
 import { objectName } from '../objects/names.ts';
 import type { RecordJson } from '../records/record.ts';
 import { usageError } from '../../errors/usage-error.ts';
+import { plainText } from '../../text/sentence.ts';
 
 /** A finding in JSON for scripts; fields may be added, never removed. */
 export interface FindingJson {
@@ -107,19 +107,8 @@ export function findingNumber(text: string): number {
   return Number(number);
 }
 
-/** One line in readable form. `namesCluster`: the chain has several, and each numbers its own findings. */
-export function findingLine(finding: FindingJson, namesCluster: boolean): string {
-  const { id, cluster, type, subject, state, detail } = finding;
-  const what = findingSentence({ ...finding, kind: type }, { ...plainWording(0, 0), namesClusters: namesCluster });
-  const flag = namesCluster ? ` --cluster-name ${cluster}` : '';
-  const ratify = `kubectl chain propose ratify ${id}${flag}`;
-  const step = GATE_FINDINGS.includes(type)
-    ? `for details: kubectl chain show finding/${id}${flag}`
-    : `correct it, or accept it: ${ratify}`;
-  if (type === 'unattributed' && subject === 'objects' && state === 'CONFIRMED')
-    return `${what}. It may be a colleague's repair during an outage, so ask before you revert it. To review it and vote to keep it: ${ratify}`;
-  return `${what}: ${detail}; ${step}`;
-}
+export const findingLine = (finding: FindingJson, namesClusters: boolean): string =>
+  plainText(findingAdvice({ ...finding, kind: finding.type }, { namesOrgs: true, namesClusters }));
 
 /** The complete finding in readable form. */
 export function findingLines(finding: FindingJson): readonly string[] {

@@ -7,7 +7,7 @@ import { recordAt, recordTitle } from '../configuration/record-review.ts';
 import type { ReviewContext } from '../configuration/review-context.ts';
 import { exactDuration } from '../../text/durations.ts';
 import { objectName } from '../objects/names.ts';
-import type { Risk } from '../risks/risk.ts';
+import { risk, type Risk } from '../risks/risk.ts';
 import { readUses, stillCounted, storedWrites, type Use } from './break-glass-steps.ts';
 import { hasLeaf } from './net-change.ts';
 import { overriddenVotes } from './overridden-votes.ts';
@@ -56,11 +56,8 @@ export async function reviewBreakGlass(
   };
 }
 
-const connectionRisk = ({ place }: Use): Risk => ({
-  label: 'access',
-  place: { ...place, subresource: '' },
-  text: `${place.subresource}; the log does not show what was done there`,
-});
+const connectionRisk = ({ place }: Use): Risk =>
+  risk('connection', `${place.subresource}; the log does not show what was done there`, { ...place, subresource: '' });
 
 const unstoredLine = ({ place }: Use): string =>
   `tried to ${place.operation.toLowerCase()} ${objectName(place)}, which the API server did not store`;

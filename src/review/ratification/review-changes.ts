@@ -147,10 +147,10 @@ function interimRisks({ place, before = null, after, steps }: NetChange): readon
     return [...objectRisks(change, false), ...accountRisks([change])];
   };
   const shown = after ?? (before === null ? steps.findLast((step) => step.after)?.after : null);
-  const lasting = new Set(risksOf(shown).map(({ label, text }) => label + text));
+  const lasting = new Set(risksOf(shown).map(({ kind, text }) => kind + text));
   return steps
     .flatMap((step) => risksOf(step.after))
-    .filter(({ label, text }) => !lasting.has(label + text))
+    .filter(({ kind, text }) => !lasting.has(kind + text))
     .map((risk) => ({ ...risk, text: `${risk.text} (temporarily)` }));
 }
 

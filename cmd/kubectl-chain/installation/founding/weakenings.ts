@@ -14,6 +14,7 @@ import { ADDS } from '../../../../src/review/configuration/others/review-upgrade
 import { reviewStore } from '../../../../src/review/configuration/others/review-store.ts';
 import type { Founder, Terms } from './exchange.ts';
 import { holesOf, policyGaps } from './policy-terms.ts';
+import { configTitle } from '../../../../src/client/config-title.ts';
 
 type Checks<T> = { readonly [Field in keyof T]-?: (value: T, terms: Terms) => readonly string[] };
 
@@ -103,9 +104,13 @@ const TERMS: Checks<Terms> = {
   params: ({ params }) => paramsWeakenings(PARAMS_OF_NEW_CHAIN, params),
   store: ({ store }) => {
     if (store === undefined) return [];
-    const { title, weakenings = [], notes = [] } = reviewStore({ type: 'store-put', ...store });
+    const change = { type: 'store-put', ...store } as const;
+    const { weakenings = [], notes = [] } = reviewStore(change);
     const imported = when(store.importSha256 !== undefined, `the hash is ${store.importSha256}`);
-    return [`the nodes ${title}`, ...[...weakenings, ...notes, ...imported].map((line) => `store: ${line}`)];
+    return [
+      `the nodes ${configTitle(change)}`,
+      ...[...weakenings, ...notes, ...imported].map((line) => `store: ${line}`),
+    ];
   },
   replicas: ({ replicas = [] }) =>
     when(
