@@ -29,6 +29,6 @@ export function checkDeletion(
   const where = differences.length === 0 ? '' : ` (${someOf(pathsOfChanges(differences).paths)})`;
   const warning = `assumes an old object that does not match the result of record ${record}${where}`;
   if (object === null) return { ...unconfirmed, warning, isReplaced };
-  const { lines } = section(`also approved: the change from the result of record ${record}`, shown, object, []);
-  return { lines, warning, isReplaced, checkedOld: isStored ? object : null };
+  const { rows } = section(`also approved: the change from the result of record ${record}`, shown, object, []);
+  return { rows, warning, isReplaced, checkedOld: isStored ? object : null };
 }

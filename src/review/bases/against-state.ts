@@ -15,15 +15,14 @@ import { isIncomparable, newestRequest } from '../../modules/admission/results/w
 import type { JsonObject } from '../../types/json.ts';
 import type { approvedObjects } from '../proposal/approved-object.ts';
 import { restOfWorkload } from '../diff/rest-of-workload.ts';
+import { sentenceRow } from '../diff/row.ts';
 import { isBuiltIn } from '../objects/names.ts';
 import { changesOnlyVersion } from '../objects/objects-review.ts';
-import { INDENT } from '../objects/rows.ts';
-import { rows } from '../../text/terminal.ts';
 import {
   CONFIRMED,
   section,
   wholeResult,
-  withLines,
+  withRows,
   type BoundChange,
   type CheckedBase,
   type ReviewedChange,
@@ -57,12 +56,12 @@ export async function checkCreation(
   const found = deleted === null ? CONFIRMED : asRecreated(shown, deleted);
   const accepted = acceptedState(results);
   if (accepted?.removed && deleted === null)
-    return withLines(found, [`@@ this brings back an object that proposal ${accepted.proposal} deleted`]);
+    return withRows(found, [sentenceRow(`this brings back an object that proposal ${accepted.proposal} deleted`)]);
   if (accepted === undefined || accepted.adopted || accepted.object === shown.change.commitment.result) return found;
   const before = await approved(accepted);
   if (before === undefined || (deleted && normalDifference(shown.change.attributes, before, deleted).length === 0))
     return found;
-  const { lines, briefLines = lines } = differenceFrom(
+  const { rows, briefRows = rows } = differenceFrom(
     `the object that proposal ${accepted.proposal} approved`,
     shown,
     before,
@@ -70,8 +69,8 @@ export async function checkCreation(
   return {
     ...found,
     checkedOld: before,
-    lines: [...found.lines, ...lines],
-    briefLines: [...(found.briefLines ?? []), ...briefLines],
+    rows: [...found.rows, ...rows],
+    briefRows: [...(found.briefRows ?? []), ...briefRows],
   };
 }
 
@@ -149,21 +148,19 @@ export async function checkAgainstState(
 const unseen = (shown: ReviewedChange): CheckedBase => ({
   ...CONFIRMED,
   checkedOld: null,
-  lines: wholeResult(shown, 'no earlier approval shows its other fields'),
+  rows: wholeResult(shown, 'no earlier approval shows its other fields'),
 });
 
 /** Of an object that is older than its policy. If observers have attested the stated old object, the summary can rely on it. */
 function firstChange(shown: ReviewedChange, baseline: AcceptedState | undefined): CheckedBase {
   const { attributes, commitment } = shown.change;
-  const briefLines = restOfWorkload(attributes, shown.body)?.flatMap((line, i) =>
-    i === 0 ? line : rows(`${INDENT}  `, line.trimStart()).map((row) => row.slice(INDENT.length)),
-  );
+  const briefRows = restOfWorkload(attributes, shown.body);
   const isAttested = baseline !== undefined && isFormOf(baseline, commitment.base);
   // A chart writes its version into every object. The rest of such an object is its accepted state, before and after this vote.
-  if (isAttested && briefLines === undefined && changesOnlyVersion({ place: attributes, body: shown.body }))
-    return { ...CONFIRMED, lines: unseen(shown).lines, briefLines: [], isRestFolded: true };
+  if (isAttested && briefRows === undefined && changesOnlyVersion({ place: attributes, body: shown.body }))
+    return { ...CONFIRMED, rows: unseen(shown).rows, briefRows: [], isRestFolded: true };
   return {
-    ...(isAttested ? { ...CONFIRMED, lines: unseen(shown).lines } : unseen(shown)),
-    ...(briefLines && { briefLines }),
+    ...(isAttested ? { ...CONFIRMED, rows: unseen(shown).rows } : unseen(shown)),
+    ...(briefRows && { briefRows }),
   };
 }

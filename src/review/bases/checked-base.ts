@@ -1,17 +1,20 @@
-import { renderDiff, type Change, type VerifiedBody } from '../../change/index.ts';
+import type { Change, VerifiedBody } from '../../change/index.ts';
 import { jsonEqual } from '../../change/json.ts';
 import type { ProposedChange } from '../../modules/proposals/types.ts';
 import type { BindingMode } from '../../types/change.ts';
 import type { JsonObject } from '../../types/json.ts';
-import { editLines } from '../objects/edits.ts';
+import { diffOf } from '../diff/body-diff.ts';
+import type { Row } from '../diff/row.ts';
+import { yamlLines } from '../diff/yaml.ts';
+import { editRows } from '../objects/edit-rows.ts';
 
 /** The proposer states the old object of a change, so its diff alone may hide what an approval of the result admits. */
 export interface CheckedBase {
   /** What else the approval admits, to show after the diff. */
-  readonly lines: readonly string[];
+  readonly rows: readonly Row[];
   /** The same without `--full`, if it is shorter. */
-  readonly briefLines?: readonly string[];
-  /** `briefLines` omits the unchanged rest of an adopted object. */
+  readonly briefRows?: readonly Row[];
+  /** `briefRows` omits the unchanged rest of an adopted object. */
   readonly isRestFolded?: true;
   /** For the screen with the question; empty if there is none. */
   readonly warning: string;
@@ -21,7 +24,7 @@ export interface CheckedBase {
   readonly checkedOld?: JsonObject | null;
 }
 
-export const CONFIRMED: CheckedBase = { lines: [], warning: '', isReplaced: false };
+export const CONFIRMED: CheckedBase = { rows: [], warning: '', isReplaced: false };
 
 export type BoundChange = ProposedChange & { readonly binding: BindingMode };
 
@@ -30,10 +33,10 @@ export interface ReviewedChange {
   readonly body: VerifiedBody;
 }
 
-export const withLines = (base: CheckedBase, more: readonly string[]): CheckedBase => ({
+export const withRows = (base: CheckedBase, more: readonly Row[]): CheckedBase => ({
   ...base,
-  lines: [...base.lines, ...more],
-  ...(base.briefLines && { briefLines: [...base.briefLines, ...more] }),
+  rows: [...base.rows, ...more],
+  ...(base.briefRows && { briefRows: [...base.briefRows, ...more] }),
 });
 
 /** For a follow-up, whose old object does not exist yet, and for a stored proposal that does not bind its old objects. */
@@ -41,27 +44,26 @@ export function unchecked(body: VerifiedBody | undefined): CheckedBase {
   if (body?.whole.operation !== 'UPDATE') return CONFIRMED;
   return {
     ...CONFIRMED,
-    lines: wholeResult({ body }, 'only the proposer vouches for the old object'),
+    rows: wholeResult({ body }, 'only the proposer vouches for the old object'),
     checkedOld: null,
   };
 }
 
 /** Controllers report a status all the time, so no base has one. A change of the status is approved as a whole, whatever the old one was. */
-export function wholeStatus({ body: { whole } }: ReviewedChange): readonly string[] {
+export function wholeStatus({ body: { whole } }: ReviewedChange): readonly Row[] {
   const [old, changed] = [whole.old?.['status'], whole.new?.['status']];
   if (whole.old === null || changed === undefined || jsonEqual(old, changed)) return [];
-  return ['@@ also approved: the whole resulting status', ...asContext({ status: changed })];
+  return asContext('also approved: the whole resulting status', { status: changed });
 }
 
-export function wholeResult({ body: { whole } }: Pick<ReviewedChange, 'body'>, why: string): readonly string[] {
-  return [`@@ also approved: the whole resulting object, because ${why}`, ...asContext(whole.new)];
+export function wholeResult({ body: { whole } }: Pick<ReviewedChange, 'body'>, why: string): readonly Row[] {
+  return asContext(`also approved: the whole resulting object, because ${why}`, whole.new);
 }
 
 /** As lines of a diff that neither add nor remove anything. */
-function asContext(object: JsonObject | null): readonly string[] {
-  const whole = { v: 1, operation: 'CREATE', options: '', old: null, new: object } as const;
-  return renderDiff({ whole, changes: [] }).map((line) => ` ${line.slice(1)}`);
-}
+const asContext = (text: string, object: JsonObject | null): readonly Row[] => [
+  { kind: 'sentence', text, rows: yamlLines(object ?? {}, ' ') },
+];
 
 /** Empty if there is no difference between `old` and the result, or the deleted object. */
 export function section(
@@ -69,12 +71,12 @@ export function section(
   { change, body: { whole } }: ReviewedChange,
   old: JsonObject,
   changes: readonly Change[],
-): Pick<CheckedBase, 'lines' | 'briefLines'> {
-  if (whole.new !== null && changes.length === 0) return { lines: [] };
+): Pick<CheckedBase, 'rows' | 'briefRows'> {
+  if (whole.new !== null && changes.length === 0) return { rows: [] };
   const { operation, options } = whole;
   const body: VerifiedBody = { whole: { v: 1, operation, options, old, new: whole.new }, changes };
   return {
-    lines: [`@@ ${title}`, ...renderDiff(body)],
-    briefLines: [`@@ ${title}`, ...editLines(change.attributes, body)],
+    rows: [{ kind: 'sentence', text: title, rows: diffOf(body) }],
+    briefRows: [{ kind: 'sentence', text: title, rows: editRows(change.attributes, body) }],
   };
 }

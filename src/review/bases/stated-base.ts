@@ -9,6 +9,7 @@ import type { JsonObject } from '../../types/json.ts';
 import { mapConcurrently } from '../chain/concurrency.ts';
 import { policiesInForce } from '../chain/policies-in-force.ts';
 import { evaluateOnState } from '../chain/state-documents.ts';
+import { sentenceRow } from '../diff/row.ts';
 import { approvedObjects } from '../proposal/approved-object.ts';
 import { checkDeletion } from './against-log.ts';
 import { checkAgainstState, checkCreation, withoutEndedApproval } from './against-state.ts';
@@ -16,7 +17,7 @@ import {
   CONFIRMED,
   unchecked,
   wholeStatus,
-  withLines,
+  withRows,
   type BoundChange,
   type CheckedBase,
   type ReviewedChange,
@@ -39,20 +40,20 @@ interface Stating extends Pick<Proposal, 'origin' | 'cluster' | 'changeCount' | 
 
 /** For each change and follow-up of a proposal. Only approvals that may still be used are checked. `bodies`: undefined for those that cannot be read. */
 export function checkedBases(
-  session: ChainAccess,
-  identity: Requester,
+  chain: ChainAccess,
+  requester: Requester,
   { proposal, details, uses }: LoadedProposal,
   bodies: readonly (VerifiedBody | undefined)[],
 ): Promise<readonly CheckedBase[]> {
   const isWaiting = proposal.state === 'OPEN' || (proposal.state === 'APPROVED' && proposal.unused === 'READY');
   const all = details === undefined || !isWaiting ? [] : changesOf(details, sha256);
-  return basesOf(session, identity, { ...proposal, hasReviews: hasReviewedBases(proposal) }, all, bodies, uses);
+  return basesOf(chain, requester, { ...proposal, hasReviews: hasReviewedBases(proposal) }, all, bodies, uses);
 }
 
 /** The same for what its author is about to propose. */
 export function draftBases(
-  session: ChainAccess,
-  identity: Requester,
+  chain: ChainAccess,
+  requester: Requester,
   terms: Pick<Proposal, 'cluster' | 'grants'>,
   changes: readonly ReviewedChange[],
   followUps: readonly ReviewedChange[],
@@ -66,12 +67,12 @@ export function draftBases(
     hasReviews: true,
   };
   const bodies = [...changes, ...followUps].map(({ body }) => body);
-  return basesOf(session, identity, draft, all, bodies, []);
+  return basesOf(chain, requester, draft, all, bodies, []);
 }
 
 async function basesOf(
-  session: ChainAccess,
-  identity: Requester,
+  chain: ChainAccess,
+  requester: Requester,
   proposal: Stating,
   all: readonly BoundChange[],
   bodies: readonly (VerifiedBody | undefined)[],
@@ -87,11 +88,11 @@ async function basesOf(
     return [{ index, change, body, isLinked: change.binding === 'result' && proposal.hasReviews && !isObserved }];
   });
   const linked = waiting.filter(({ isLinked }) => isLinked);
-  const states = await evaluateOnState(session.reader, (docs) =>
+  const states = await evaluateOnState(chain.reader, (docs) =>
     linked.map(({ change }) => objectStateOf(docs, sha256, change.attributes)),
   );
-  const policies = linked.length > 0 ? await policiesInForce(session) : [];
-  const approved = approvedObjects(session, identity);
+  const policies = linked.length > 0 ? await policiesInForce(chain) : [];
+  const approved = approvedObjects(chain, requester);
   const steps = all.map(({ attributes }) => attributes);
   const deletedBefore = ({ change }: ReviewedChange): JsonObject | null =>
     bodies[otherRecreationStep(steps, change.attributes)]?.whole.old ?? null;
@@ -108,10 +109,18 @@ async function basesOf(
     const wayBack = rollbackLines(one, names, state.results, proposal.grants?.helm !== undefined);
     // A restart accepts nothing of its object.
     const isRestart = onlyRestarts(one.change);
-    checked.set(one.index, isRestart ? { ...CONFIRMED, warning: found.warning } : withLines(found, wayBack));
+    checked.set(
+      one.index,
+      isRestart
+        ? { ...CONFIRMED, warning: found.warning }
+        : withRows(
+            found,
+            wayBack.map((one) => sentenceRow(typeof one === 'string' ? one.replace(/^@@ /, '') : one)),
+          ),
+    );
   });
   const unlinked = waiting.filter(({ isLinked }) => !isLinked);
-  const recorded = unlinked.length === 0 ? undefined : await recordedObjects(session, identity, proposal.cluster);
+  const recorded = unlinked.length === 0 ? undefined : await recordedObjects(chain, requester, proposal.cluster);
   await mapConcurrently(unlinked, CHECKED_AT_ONCE_MAX, async (one) => {
     const found =
       one.body.whole.new === null
@@ -119,7 +128,7 @@ async function basesOf(
         : unchecked(one.body);
     checked.set(one.index, found);
   });
-  for (const one of waiting) checked.set(one.index, withLines(checked.get(one.index) ?? CONFIRMED, wholeStatus(one)));
+  for (const one of waiting) checked.set(one.index, withRows(checked.get(one.index) ?? CONFIRMED, wholeStatus(one)));
   return bodies.map((body, index) =>
     index < proposal.changeCount ? (checked.get(index) ?? CONFIRMED) : unchecked(body),
   );

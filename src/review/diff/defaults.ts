@@ -1,5 +1,6 @@
 import type { ObjectPlace } from '../../types/change.ts';
-import { diffTree, type DiffNode } from './diff-tree.ts';
+import { startsWith, type Line, type Row } from './row.ts';
+import { yamlScalar } from './yaml.ts';
 
 /** What a diff is about. It is attested, unlike the `kind` in a proposed object. */
 export type Place = Pick<ObjectPlace, 'group' | 'resource' | 'namespace' | 'name'> & { readonly subresource: string };
@@ -89,29 +90,24 @@ export function defaultsOf({ group, resource, subresource, namespace, name }: Pl
 }
 
 /** The diff of a workload without the harmless defaults in its whole objects, and without what its title says. A changed field is always shown. */
-export function foldDefaults(diff: readonly string[], place: Place | undefined): readonly string[] {
+export function foldDefaults(diff: readonly Row[], place: Place | undefined): readonly Row[] {
   const known = place && defaultsOf(place);
   if (known === undefined) return diff;
-  const starts = [...diff.keys()].filter((at) => at === 0 || diff[at]?.startsWith('@@ '));
-  return starts.flatMap((start, i) => foldHunk(diff.slice(start, starts[i + 1]), known));
-}
-
-function foldHunk(hunk: readonly string[], known: ReadonlySet<string>): readonly string[] {
-  if (hunk[0]?.startsWith('@@ /') === true) return hunk;
-  const { lines, root } = diffTree(hunk);
-  const hidden = new Set<number>();
-  const visit = ({ name, own: [at = -1], children }: DiffNode, above: readonly string[]): boolean => {
-    const text = lines[at]?.slice(2).trimStart() ?? '';
-    const path = name === '' ? above : [...above, name];
-    const inner = children.map((child) => visit(child, path));
+  const rows = diff.map((row) =>
+    row.kind === 'sentence' && row.rows ? { ...row, rows: foldDefaults(row.rows, place) } : row,
+  );
+  const lines = rows.filter((row) => row.kind === 'line');
+  const hidden = new Set<Row>();
+  let nextShown: Line | undefined;
+  for (const [at, line] of [...lines.entries()].reverse()) {
+    const { path, indent, text } = line;
+    const contains = (other: Line | undefined): boolean => other !== undefined && startsWith(other.path, path);
+    const above = path.slice(0, -1).flatMap((step) => (typeof step === 'string' ? yamlScalar(step) : []));
+    const isDefault = contains(lines[at + 1]) ? !contains(nextShown) : known.has([...above, text].join(' '));
     // The dash of an element stays, or its fields would seem to be those of the element before.
-    if (name === '' || text.startsWith('- ')) return false;
-    const isDefault = inner.length === 0 ? known.has([...above, text].join(' ')) : !inner.includes(false);
-    if (isDefault) hidden.add(at);
-    return isDefault;
-  };
-  visit(root, []);
-  if (hidden.size < 2) return hunk;
-  const fold = `~ ${hidden.size} lines folded: kind, name and Kubernetes defaults; see --full`;
-  return [...lines.filter((_, at) => !hidden.has(at)), fold];
+    if (isDefault && typeof path.at(-1) === 'string' && indent.trim() === '') hidden.add(line);
+    else nextShown = line;
+  }
+  if (hidden.size < 2) return rows;
+  return [...rows.filter((row) => !hidden.has(row)), { kind: 'fold', reason: 'defaults', count: hidden.size }];
 }

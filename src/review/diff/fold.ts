@@ -1,4 +1,4 @@
-import { foldDefaults, type Place } from './defaults.ts';
+import { defaultsOf, type Place } from './defaults.ts';
 import { diffTree, type DiffNode, type DiffTree } from './diff-tree.ts';
 
 /** A review of more rows on the screen is folded. All bodies were still verified. */
@@ -125,4 +125,32 @@ function shortened(line: string, counterpart: string): string {
   const to = from + 3 * part;
   const gap = (count: number): string => (count > 0 ? `[~ ${count} characters folded]` : '');
   return `${line.slice(0, part)}${gap(from - part)}${line.slice(from, to)}${gap(line.length - to)}`.toWellFormed();
+}
+
+/** The diff of a workload without the harmless defaults in its whole objects, and without what its title says. A changed field is always shown. */
+function foldDefaults(diff: readonly string[], place: Place | undefined): readonly string[] {
+  const known = place && defaultsOf(place);
+  if (known === undefined) return diff;
+  const starts = [...diff.keys()].filter((at) => at === 0 || diff[at]?.startsWith('@@ '));
+  return starts.flatMap((start, i) => foldHunk(diff.slice(start, starts[i + 1]), known));
+}
+
+function foldHunk(hunk: readonly string[], known: ReadonlySet<string>): readonly string[] {
+  if (hunk[0]?.startsWith('@@ /') === true) return hunk;
+  const { lines, root } = diffTree(hunk);
+  const hidden = new Set<number>();
+  const visit = ({ name, own: [at = -1], children }: DiffNode, above: readonly string[]): boolean => {
+    const text = lines[at]?.slice(2).trimStart() ?? '';
+    const path = name === '' ? above : [...above, name];
+    const inner = children.map((child) => visit(child, path));
+    // The dash of an element stays, or its fields would seem to be those of the element before.
+    if (name === '' || text.startsWith('- ')) return false;
+    const isDefault = inner.length === 0 ? known.has([...above, text].join(' ')) : !inner.includes(false);
+    if (isDefault) hidden.add(at);
+    return isDefault;
+  };
+  visit(root, []);
+  if (hidden.size < 2) return hunk;
+  const fold = `~ ${hidden.size} lines folded: kind, name and Kubernetes defaults; see --full`;
+  return [...lines.filter((_, at) => !hidden.has(at)), fold];
 }

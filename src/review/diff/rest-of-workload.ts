@@ -1,7 +1,10 @@
-import { isTokenVolume, yamlScalar, type VerifiedBody } from '../../change/index.ts';
+import { isTokenVolume, type VerifiedBody } from '../../change/index.ts';
 import { at, isList, isObject, jsonEqual } from '../../change/json.ts';
+import { words } from '../../text/sentence.ts';
 import type { Json, JsonObject } from '../../types/json.ts';
 import { defaultsOf, type Place } from './defaults.ts';
+import { sentenceRow, type Row } from './row.ts';
+import { yamlScalar } from './yaml.ts';
 
 // Fields are written as in `defaults.ts`.
 
@@ -39,19 +42,19 @@ const TOLERATIONS = ['not-ready', 'unreachable'].map((state) => ({
 const isOwnToken = (volume: JsonObject): boolean =>
   volume['name'] === 'kube-api-access-*****' && isTokenVolume({ ...volume, name: 'kube-api-access-xxxxx' });
 
-const TITLE = '@@ also approved: the rest of the object, which stays as it is (--full shows all)';
+const TITLE = words('also approved: the rest of the object, which stays as it is (--full shows all)');
 
 /** What an UPDATE leaves of a workload, in a line for each container and one for the Pod. Undefined for any other object. */
-export function restOfWorkload(place: Place, body: VerifiedBody): readonly string[] | undefined {
+export function restOfWorkload(place: Place, body: VerifiedBody): readonly Row[] | undefined {
   const lines = workloadLines(place, body);
-  return lines && [TITLE, ...lines];
+  return lines && [sentenceRow(TITLE), ...lines.map((text): Row => ({ kind: 'detail', text }))];
 }
 
 /** The same for a new hook or test, with all its labels. Undefined if it has a script, which is easier to read as YAML. */
-export function compactWorkload(place: Place, body: VerifiedBody): readonly string[] | undefined {
-  const lines = workloadLines(place, body)?.map((line) => line.trimStart());
+export function compactWorkload(place: Place, body: VerifiedBody): readonly Row[] | undefined {
+  const lines = workloadLines(place, body);
   if (lines === undefined || lines.some((line) => line.includes('\\n'))) return undefined;
-  return [...lines, '~ harmless fields folded; see --full'];
+  return [...lines.map(sentenceRow), { kind: 'fold', reason: 'harmless' }];
 }
 
 function workloadLines(place: Place, { whole, changes }: VerifiedBody): readonly string[] | undefined {
@@ -96,7 +99,7 @@ function workloadLines(place: Place, { whole, changes }: VerifiedBody): readonly
     // The second name is a copy that the API server keeps.
     const { serviceAccount, ...pod } = value;
     const text = fields(serviceAccount === pod['serviceAccountName'] ? pod : value, path);
-    if (text !== undefined) lines.push(`  pod: ${text}`);
+    if (text !== undefined) lines.push(`pod: ${text}`);
     return undefined;
   };
   const fields = (object: JsonObject, path: string): string | undefined =>
@@ -118,11 +121,11 @@ function workloadLines(place: Place, { whole, changes }: VerifiedBody): readonly
     if (list !== 'containers' && list !== 'initContainers') return flow(value, path);
     const { image: _image, ...withoutImage } = others;
     const text = fields(hasNewImage(path, name) ? withoutImage : others, path);
-    if (text !== undefined) lines.push(`  ${list.slice(0, -1)} ${yamlScalar(name)}: ${text}`);
+    if (text !== undefined) lines.push(`${list.slice(0, -1)} ${yamlScalar(name)}: ${text}`);
     return undefined;
   };
   const outside = fields(whole.new, '');
-  return [...lines, ...(outside === undefined ? [] : [`  object: ${outside}`])];
+  return [...lines, ...(outside === undefined ? [] : [`object: ${outside}`])];
 }
 
 function joined([open, close]: '[]' | '{}', parts: readonly (string | undefined)[]): string | undefined {

@@ -1,21 +1,30 @@
-import { isList, isObject, mapAt } from '../../change/json.ts';
+import { at, isList, isObject, listAt } from '../../change/json.ts';
 import type { Json, JsonObject } from '../../types/json.ts';
 import { leavesOf } from '../risks/fact.ts';
 import type { Place } from './defaults.ts';
+import { startsWith, type Row } from './row.ts';
+import { yamlLines } from './yaml.ts';
 
 /** A shorter schema is shown. */
 const LEAVES_MAX = 40;
 
-/** A CRD in which each long schema is replaced by its defaults, the only part that puts values into objects. Any other object as it is. */
-export function withoutSchemas({ group, resource }: Place, object: JsonObject): JsonObject {
-  if (group !== 'apiextensions.k8s.io' || resource !== 'customresourcedefinitions') return object;
-  const fold = (schema: Json): Json =>
-    leavesOf(schema).length <= LEAVES_MAX
-      ? schema
-      : { '~ folded, except for these defaults; see --full': defaultsIn(schema, []) };
-  const inVersion = (version: Json): Json =>
-    isObject(version) ? mapAt(version, ['schema', 'openAPIV3Schema'], fold) : version;
-  return mapAt(object, ['spec', 'versions'], (versions) => (isList(versions) ? versions.map(inVersion) : versions));
+/** A new object. Of each long schema of a CRD only the defaults stay, because no other part puts values into objects. */
+export function withoutSchemas({ group, resource }: Place, object: JsonObject): readonly Row[] {
+  const lines = yamlLines(object, '+');
+  if (group !== 'apiextensions.k8s.io' || resource !== 'customresourcedefinitions') return lines;
+  return listAt(object, 'spec', 'versions').reduce<readonly Row[]>((rows, version, i) => {
+    const schema = at(version, 'schema', 'openAPIV3Schema');
+    if (!isObject(schema) || leavesOf(schema).length <= LEAVES_MAX) return rows;
+    const path = ['spec', 'versions', i, 'schema', 'openAPIV3Schema'];
+    const defaults = defaultsIn(schema, []);
+    return rows.flatMap((row): readonly Row[] => {
+      if (row.kind !== 'line' || !startsWith(row.path, path)) return [row];
+      if (row.path.length > path.length) return [];
+      const depth = row.indent.length + 2;
+      const kept = defaults.length === 0 ? [] : yamlLines(defaults, '+', [...path, 'default'], ' '.repeat(depth));
+      return [row, { kind: 'fold', reason: 'schema', depth }, ...kept];
+    });
+  }, lines);
 }
 
 function defaultsIn(schema: Json, path: readonly string[]): readonly Json[] {

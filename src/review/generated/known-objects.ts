@@ -47,18 +47,18 @@ interface Live {
 }
 
 export class KnownObjects {
-  readonly #session: Sources;
-  readonly #identity: Requester | undefined;
+  readonly #sources: Sources;
+  readonly #requester: Requester | undefined;
   /** Undefined for a draft. */
   readonly #loaded: LoadedProposal | undefined;
   readonly #approved: ReturnType<typeof approvedObjects> | undefined;
   readonly #live = new Map<string, Promise<Live | undefined>>();
 
-  constructor(session: Sources, identity: Requester | undefined, loaded: LoadedProposal | undefined) {
-    this.#session = session;
-    this.#identity = identity;
+  constructor(sources: Sources, requester: Requester | undefined, loaded: LoadedProposal | undefined) {
+    this.#sources = sources;
+    this.#requester = requester;
     this.#loaded = loaded;
-    this.#approved = identity && approvedObjects(session, identity);
+    this.#approved = requester && approvedObjects(sources, requester);
   }
 
   /** A workload before its change. */
@@ -126,12 +126,12 @@ export class KnownObjects {
   }
 
   async #recorded(place: ChangeAttributes, before?: number): Promise<RecordedObject | undefined> {
-    const identity = this.#identity;
-    return identity && (await recordedObjects(this.#session, identity, place.cluster, before))(place);
+    const requester = this.#requester;
+    return requester && (await recordedObjects(this.#sources, requester, place.cluster, before))(place);
   }
 
   #stateOf(place: ChangeAttributes): Promise<ObjectState> {
-    return evaluateOnState(this.#session.reader, (docs) => objectStateOf(docs, sha256, place));
+    return evaluateOnState(this.#sources.reader, (docs) => objectStateOf(docs, sha256, place));
   }
 
   /** Undefined if the kube context has another object of that name, as another cluster would. */
@@ -146,7 +146,7 @@ export class KnownObjects {
     const steps = [...(group === '' ? ['api'] : ['apis', group]), version, 'namespaces', namespace, resource, name];
     const path = `/${steps.map(encodeURIComponent).join('/')}`;
     const read = async (): Promise<Live | undefined> => {
-      const kube = this.#session.clusters?.open(place.cluster);
+      const kube = this.#sources.clusters?.open(place.cluster);
       if (kube === undefined) return undefined;
       const live = parseJson(await kube.run(['get', '--request-timeout=5s', '--raw', path]));
       if (!isObject(live) || textAt(live, 'metadata', 'name') !== name) return undefined;

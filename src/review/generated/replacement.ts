@@ -1,13 +1,13 @@
-/** A ConfigMap or Secret that takes the place of another one, and the lines that show how the two differ. */
-import { difference, isRedacted, yamlScalar, type Change } from '../../change/index.ts';
+/** A ConfigMap or Secret that takes the place of another one, and the rows that show how the two differ. */
+import { difference, isRedacted, type Change } from '../../change/index.ts';
 import { isObject, mapAt, without } from '../../change/json.ts';
 import type { Json, JsonObject } from '../../types/json.ts';
 import type { Place } from '../diff/defaults.ts';
-import { editLines } from '../objects/edits.ts';
+import { sentenceRow, type Row } from '../diff/row.ts';
+import { yamlScalar } from '../diff/yaml.ts';
+import { editRows } from '../objects/edit-rows.ts';
 import { objectNames, quotedIfAmbiguous } from '../objects/names.ts';
 import { bodyBetween } from '../objects/object-change.ts';
-import { INDENT } from '../objects/rows.ts';
-import { rows } from '../../text/terminal.ts';
 
 const HIDDEN = '(hidden)';
 
@@ -36,8 +36,8 @@ export function replacementRemark({ oldName, workloads, exists }: Replacement): 
   return `${exists ? 'already exists, and ' : ''}replaces ${quotedIfAmbiguous(oldName)} in ${names}`;
 }
 
-/** Everything that differs except the name, indented and escaped. */
-export function replacementLines({ place, next, oldName, old }: Replacement): readonly string[] {
+/** Everything that differs except the name. */
+export function replacementRows({ place, next, oldName, old }: Replacement): readonly Row[] {
   if (old === undefined) return [];
   const isSecret = place.resource === 'secrets';
   const [before, after] = [comparable(old.object), comparable(next.object)];
@@ -49,17 +49,17 @@ export function replacementLines({ place, next, oldName, old }: Replacement): re
     isSecret && hiddenEffect(change) !== undefined ? 'hidden' : 'clear',
   );
   const changes = clear.map((one) => (isSecret && 'old' in one && isRedacted(one.old) ? { ...one, old: HIDDEN } : one));
-  const lines = [
-    ...editLines(place, { ...bodyBetween(before, after), changes }),
-    ...[...Map.groupBy(hidden, hiddenEffect)].flatMap(([effect, alike]) =>
-      rows(INDENT, `${effect}: ${alike.map(({ path }) => hiddenField(path)).join(', ')}`),
+  const rows = [
+    ...editRows(place, { ...bodyBetween(before, after), changes }),
+    ...[...Map.groupBy(hidden, hiddenEffect)].map(([effect, alike]) =>
+      sentenceRow(`${effect}: ${alike.map(({ path }) => hiddenField(path)).join(', ')}`),
     ),
   ];
   const read = [old.context === undefined ? [] : oldName, next.context === undefined ? [] : place.name].flat();
   const source = `read from your kube context ${old.context ?? next.context}: ${read.map(quotedIfAmbiguous).join(', ')}`;
   return [
-    ...(lines.length === 0 ? [`${INDENT}only the name differs`] : lines),
-    ...(read.length === 0 ? [] : rows(INDENT, source)),
+    ...(rows.length === 0 ? [sentenceRow('only the name differs')] : rows),
+    ...(read.length === 0 ? [] : [sentenceRow(source)]),
   ];
 }
 

@@ -6,6 +6,7 @@ import type { FollowUpGrant } from '../../types/grant.ts';
 import { printable } from '../../text/printable.ts';
 import type { AccountFacts } from '../accounts/account-risks.ts';
 import type { Replacement } from '../generated/replacement.ts';
+import { sentenceRow, type Row } from '../diff/row.ts';
 import { editsOf } from './edits.ts';
 import { bodyBetween, isSamePlace, type ObjectChange, type Precedent } from './object-change.ts';
 import { reviewObjects, type ObjectsReview } from './objects-review.ts';
@@ -20,7 +21,7 @@ export interface Content {
   /** Undefined if it cannot be read. */
   readonly body: VerifiedBody | undefined;
   /** By default that of the body. */
-  readonly diff?: readonly string[];
+  readonly diff?: readonly Row[];
   /** Set for a follow-up. */
   readonly grant?: FollowUpGrant | undefined;
   /** Follows the name of the object. */
@@ -54,17 +55,17 @@ export async function contentReview(
 ): Promise<ObjectsReview> {
   const changes = contents.map((content, i): ObjectChange => {
     const { change, body, diff, remark = '' } = content;
-    const { lines = [], briefLines = lines, checkedOld } = bases[i] ?? {};
+    const { rows = [], briefRows = rows, checkedOld } = bases[i] ?? {};
     const role = roleOf(content);
     const precedent = isFull ? undefined : (precedents[i] ?? precedentAmong(contents.slice(0, i), content));
     const known = isFull ? precedents[i]?.body.whole.old : undefined;
-    const brief = precedent ? [] : briefLines;
+    const brief = precedent ? [] : briefRows;
     const namesRest = brief.length === 0 && (contents.length === 1 || (precedent !== undefined && role === undefined));
     return {
       place: change.attributes,
       body,
       remark,
-      extra: isFull ? lines : namesRest ? unchangedLines(content, precedent) : brief,
+      extra: isFull ? rows : namesRest ? unchangedLines(content, precedent) : brief,
       ...(diff && (body === undefined || body.whole.operation === 'CONNECT') && { diff }),
       ...(role && { role }),
       ...(precedent && { precedent }),
@@ -106,7 +107,7 @@ function precedentAmong(before: readonly Content[], { change, body, grant }: Con
 }
 
 /** What a new image, or the run of a CronJob, can reach. */
-function unchangedLines({ change: { attributes }, body }: Content, precedent: Precedent | undefined): string[] {
+function unchangedLines({ change: { attributes }, body }: Content, precedent: Precedent | undefined): Row[] {
   const update = precedent?.body ?? body;
   if (!update?.whole.old || !update.whole.new) return [];
   if (!precedent && !editsOf(attributes, update).some(({ topic }) => topic === 'image')) return [];
@@ -119,7 +120,7 @@ function unchangedLines({ change: { attributes }, body }: Content, precedent: Pr
       .concat(precedent ? commandsOf(object).map((line) => `command ${line}`) : []),
   );
   const kept = [...new Set(after)].filter((text) => before.includes(text));
-  return kept.length === 0 ? [] : [printable(`@@ unchanged: ${kept.join('; ')}`)];
+  return kept.length === 0 ? [] : [sentenceRow(`unchanged: ${kept.join('; ')}`)];
 }
 
 function caveat(

@@ -1,4 +1,5 @@
 import { allOf, counted } from '../../codec/english.ts';
+import { named, say, type Text } from '../../text/sentence.ts';
 import { isRbac } from '../accounts/role-states.ts';
 import { actionOf, type ObjectChange } from './object-change.ts';
 import { rows } from '../../text/terminal.ts';
@@ -22,14 +23,19 @@ export function foldedObjects(changes: readonly ObjectChange[]): ReadonlySet<Obj
 }
 
 /** The last line of the risks. */
-export function foldedLines(folded: ReadonlySet<ObjectChange>): readonly string[] {
+export function foldedText(folded: ReadonlySet<ObjectChange>): Text | undefined {
   const [first] = folded;
-  if (first === undefined) return [];
+  if (first === undefined) return undefined;
   const roles = [...folded].filter(({ place }) => isRbac(place)).length;
   const kinds = folded.size - roles;
   const counts = [
     kinds > 0 && counted(kinds, 'CRD'),
     roles > 0 && counted(roles, 'role or binding', 'roles and bindings'),
   ].filter((count) => count !== false);
-  return rows('  also: ', `${allOf(counts)}, ungoverned and listed by ${first.statedBy} (--full lists them)`, '    ');
+  return say`${allOf(counts)}, ungoverned and listed by ${named(first.statedBy ?? '')} (--full lists them)`;
+}
+
+export function foldedLines(folded: ReadonlySet<ObjectChange>): readonly string[] {
+  const text = foldedText(folded);
+  return text ? rows('  also: ', text, '    ') : [];
 }

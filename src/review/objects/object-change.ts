@@ -3,20 +3,21 @@ import type { ChangeAttributes } from '../../types/change.ts';
 import type { FollowUpGrant } from '../../types/grant.ts';
 import type { JsonObject } from '../../types/json.ts';
 import type { Place } from '../diff/defaults.ts';
+import type { Row } from '../diff/row.ts';
 
 /** What a review says about one object. */
 export interface ObjectChange {
   readonly place: Place & { readonly operation?: string } & Pick<ChangeAttributes, 'gracePeriod'>;
   /** Undefined if it cannot be read. */
   readonly body: VerifiedBody | undefined;
-  /** Replaces the diff of the body: why it cannot be read, or a connection with its command line. Already escaped. */
-  readonly diff?: readonly string[];
+  /** Replaces the diff of the body: why it cannot be read, or a connection with its command line. */
+  readonly diff?: readonly (Row | string)[];
   /** Of an update, if another section of the review already says the rest. */
   readonly shownChanges?: readonly Change[];
   /** Follows the name of the object. */
   readonly remark?: string;
-  /** Lines below its changes, already escaped. One that begins with `@@ ` is a sentence, and is wrapped. */
-  readonly extra?: readonly string[];
+  /** What the review adds below its changes. */
+  readonly extra?: readonly (Row | string)[];
   /** Set if no policy governs the object: the user who states this change, which nobody checks. */
   readonly statedBy?: string;
   /** Set for a hook, and for a request that Helm may send after the changes. */
@@ -49,7 +50,7 @@ export function bodyBetween(old: JsonObject | null, changed: JsonObject | null):
   };
 }
 
-type Action = 'create' | 'change' | 'delete' | 'access';
+export type Action = 'create' | 'change' | 'delete' | 'access';
 
 export function actionOf({ place, body }: ObjectChange): Action {
   const operation = body?.whole.operation ?? place.operation;

@@ -1,7 +1,4 @@
-import { renderDiff } from '../../change/index.ts';
-import { changeTitle } from '../../codec/change-title.ts';
 import { counted } from '../../codec/english.ts';
-import { printable } from '../../text/printable.ts';
 import { accountRisks, type AccountFacts } from '../accounts/account-risks.ts';
 import type { Replacement } from '../generated/replacement.ts';
 import { editsOf } from './edits.ts';
@@ -10,14 +7,16 @@ import { objectName } from './names.ts';
 import { actionOf, isSamePlace, otherStep, type ObjectChange } from './object-change.ts';
 import { objectRisks } from '../risks/object-risks.ts';
 import { riskLines, worstLabels, type Risk } from '../risks/risk.ts';
-import { sectionsOf, type Section } from './sections.ts';
+import { sectionLines, type SectionLines } from '../terminal/sections.ts';
+import { hasFolds } from './section.ts';
+import { briefSections, fullSections } from './sections.ts';
 
 /** The parts of a review, in the order in which they are read. All text is escaped. */
 export interface ObjectsReview {
   /** For example "1 to create, 56 to change, 1 to delete". */
   readonly counts: string;
   readonly risks: readonly string[];
-  readonly sections: readonly Section[];
+  readonly sections: readonly SectionLines[];
   /** For the screen with the question; empty, or whole lines. */
   readonly note: string;
 }
@@ -57,13 +56,14 @@ export function reviewObjects(
     ...moreRisks,
   ];
   const risks = [...riskLines(found), ...foldedLines(folded)];
-  const sections = isFull ? changes.map(fullSection) : sectionsOf(shown, groupsEdits, replacements);
+  const data = isFull ? fullSections(changes) : briefSections(shown, groupsEdits, replacements);
+  const sections = data.map(sectionLines);
   const lines = sections.flatMap(({ title, lines }) => [...title, ...lines]);
   const notes = [
     found.length > 0 &&
       risks.length + lines.length > SCREEN_LINES &&
       `see the risks at the top of the review: ${worstLabels(found).join('; ')}; ...`,
-    !isFull && lines.some((line) => /~.* folded(?!.*--full)/.test(line)) && 'parts are folded; --full shows everything',
+    data.some(hasFolds) && 'parts are folded; --full shows everything',
   ].filter(Boolean);
   const note = notes.map((line) => `note: ${line}\n`).join('');
   return { counts: countsOf(steps), risks, sections, note };
@@ -137,16 +137,3 @@ function ungovernedRisks(changes: readonly ObjectChange[]): readonly Risk[] {
 /** Whether an update only sets the labels in which a chart repeats its version. */
 export const changesOnlyVersion = ({ place, body }: Pick<ObjectChange, 'place' | 'body'>): boolean =>
   body !== undefined && body.changes.length > 0 && editsOf(place, body).every(({ topic }) => topic === 'version');
-
-function fullSection({ place, body, diff, extra = [], role, remark, statedBy }: ObjectChange): Section {
-  const title = [
-    changeTitle({ ...place, operation: body?.whole.operation ?? place.operation ?? 'UPDATE' }),
-    role !== undefined && role !== 'hook' && `[afterwards: ${role}]`,
-    statedBy !== undefined && '[ungoverned]',
-    remark,
-  ];
-  return {
-    title: ['', printable(title.filter(Boolean).join(' '))],
-    lines: [...(diff ?? (body ? renderDiff(body) : [])), ...extra],
-  };
-}

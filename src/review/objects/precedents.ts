@@ -37,13 +37,13 @@ type Approved = Pick<Wanted, 'change' | 'grant' | 'isUngoverned'> & Pick<Proposa
  * runs. Without a precedent, the review shows the whole object. `id`: that of the proposal; Infinity for a draft.
  */
 export async function precedentsOf(
-  session: Sources,
-  identity: Requester,
+  sources: Sources,
+  requester: Requester,
   contents: readonly Wanted[],
   id: number,
 ): Promise<readonly (Precedent | undefined)[]> {
   const places = contents.map(({ change }) => change.attributes);
-  const approved = approvedObjects(session, identity);
+  const approved = approvedObjects(sources, requester);
   let states: Promise<readonly ObjectState[]> | undefined;
   let earlier: Promise<readonly Approved[]> | undefined;
 
@@ -52,9 +52,9 @@ export async function precedentsOf(
     const object = content.body?.whole.new;
     const role = roleOf(content);
     if (!object || attributes.operation !== 'CREATE' || role === 'revert') return undefined;
-    if (role === undefined) return ofCronJob(session, identity, attributes, object);
+    if (role === undefined) return ofCronJob(sources, requester, attributes, object);
 
-    const all = await (states ??= statesOf(session, places));
+    const all = await (states ??= statesOf(sources, places));
     const { results } = all[i] as ObjectState;
     const accepted = content.isUngoverned ? undefined : acceptedState(results);
     const deletion = contents[otherRecreationStep(places, attributes)];
@@ -69,9 +69,9 @@ export async function precedentsOf(
         isAccepted: deletion !== undefined || isRunnable(attributes) || isDeletedAfterRun(known),
       };
     } else if (role !== 'hook' || content.isUngoverned || isRunnable(attributes)) {
-      const creations = await (earlier ??= earlierCreations(session, all, id));
+      const creations = await (earlier ??= earlierCreations(sources, all, id));
       const since = creations.filter(({ openedLeaf }) => openedLeaf > results.voted);
-      found = await amongEarlier(session, identity, since, content, object);
+      found = await amongEarlier(sources, requester, since, content, object);
     }
     // The cluster writes into Pods and Jobs. If another hook has changed without votes, voters must read what this vote undoes.
     if (isRunnable(attributes)) return found;
@@ -85,8 +85,8 @@ const isDeletedAfterRun = (hook: JsonObject): boolean => /hook-?succeeded/i.test
 
 /** Tests, rollback hooks, ungoverned hooks and Jobs with a new name have no accepted state, but voters have read them in an earlier release. */
 async function amongEarlier(
-  session: Sources,
-  identity: Requester,
+  sources: Sources,
+  requester: Requester,
   earlier: readonly Approved[],
   content: Wanted,
   object: JsonObject,
@@ -102,7 +102,7 @@ async function amongEarlier(
   const same = named.length > 0 ? named : alike;
   const found: Precedent[] = [];
   for (const one of same.filter((other) => other.id === same[0]?.id)) {
-    const known = (await fetchBody(session, identity, one.change)).whole.new;
+    const known = (await fetchBody(sources, requester, one.change)).whole.new;
     found.push({ title: `as in proposal ${one.id}`, body: bodyBetween(known, object) });
   }
   return found.toSorted((a, b) => a.body.changes.length - b.body.changes.length)[0];
@@ -112,14 +112,14 @@ const statesOf = ({ reader }: Sources, places: readonly ObjectPlace[]): Promise<
   evaluateOnState(reader, (docs) => places.map((place) => objectStateOf(docs, sha256, place)));
 
 /** Newest first. The proven state names these proposals, so the proposer cannot point to one that was never approved. */
-async function earlierCreations(session: Sources, states: readonly ObjectState[], id: number): Promise<Approved[]> {
+async function earlierCreations(sources: Sources, states: readonly ObjectState[], id: number): Promise<Approved[]> {
   const ids = states.flatMap(({ results }) => results.approved.flatMap((one) => (one.adopted ? [] : one.proposal)));
   const newest = [...new Set(ids)].filter((other) => other < id).toSorted((a, b) => b - a);
   const found: Approved[] = [];
-  for (const { proposal } of await loadProposals(session.reader, newest.slice(0, EARLIER_PROPOSALS_MAX), false)) {
+  for (const { proposal } of await loadProposals(sources.reader, newest.slice(0, EARLIER_PROPOSALS_MAX), false)) {
     // Voters have taken back the approval of a stopped proposal.
     if (proposal.details === '' || proposal.stop !== undefined) continue;
-    const details = await session.reader.details(proposal.details);
+    const details = await sources.reader.details(proposal.details);
     if (details === undefined) continue;
     const source = { id: proposal.id, openedLeaf: proposal.openedLeaf };
     for (const [i, change] of reviewedRequests(details, sha256).entries()) {
@@ -132,15 +132,15 @@ async function earlierCreations(session: Sources, states: readonly ObjectState[]
 }
 
 export async function ofCronJob(
-  session: Sources,
-  identity: Requester,
+  sources: Sources,
+  requester: Requester,
   place: ObjectPlace,
   job: JsonObject,
 ): Promise<Precedent | undefined> {
   const [owner] = referencesOf(job);
   if (place.group !== 'batch' || place.resource !== 'jobs' || owner?.kind !== 'CronJob') return undefined;
   const parent = { ...place, resource: 'cronjobs', subresource: '', name: owner.name };
-  const [state] = await statesOf(session, [parent]);
+  const [state] = await statesOf(sources, [parent]);
   const { results, witnessed } = state as ObjectState;
   const accepted = acceptedState(results);
   if (accepted === undefined || accepted.removed) return undefined;
@@ -150,15 +150,15 @@ export async function ofCronJob(
   if (accepted.adopted && Math.max(written, witnessed.found?.leaf ?? -1) > (results.accepted?.leaf ?? -1))
     return undefined;
   const cronJob = await (accepted.adopted
-    ? liveCronJob(session, parent, owner.uid)
-    : approvedObjects(session, identity)(accepted));
+    ? liveCronJob(sources, parent, owner.uid)
+    : approvedObjects(sources, requester)(accepted));
   if (cronJob === undefined) return undefined;
   const source = accepted.adopted ? 'in your kube context' : `in proposal ${accepted.proposal}`;
   return { title: `the template of ${objectName(parent)}, as ${source}`, body: againstTemplate(cronJob, job) };
 }
 
-async function liveCronJob(session: Sources, place: ObjectPlace, uid: string): Promise<JsonObject | undefined> {
-  const kube = session.clusters?.open(place.cluster);
+async function liveCronJob(sources: Sources, place: ObjectPlace, uid: string): Promise<JsonObject | undefined> {
+  const kube = sources.clusters?.open(place.cluster);
   if (kube === undefined) return undefined;
   const path = `/apis/batch/v1/namespaces/${encodeURIComponent(place.namespace)}/cronjobs/${encodeURIComponent(place.name)}`;
   const live = parseJson(await kube.run(['get', '--request-timeout=5s', '--raw', path]));

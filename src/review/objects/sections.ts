@@ -1,31 +1,61 @@
-import { renderDiff, type VerifiedBody } from '../../change/index.ts';
-import { foldDiffs } from '../diff/fold.ts';
+import type { VerifiedBody } from '../../change/index.ts';
+import { changeTitle } from '../../codec/change-title.ts';
+import { words } from '../../text/sentence.ts';
+import { diffOf, unknownRows } from '../diff/body-diff.ts';
+import { foldRows, heightOf } from '../diff/folds.ts';
 import { compactWorkload } from '../diff/rest-of-workload.ts';
+import { sentenceRow, type Row } from '../diff/row.ts';
 import { withoutSchemas } from '../diff/schemas.ts';
+import { yamlLines } from '../diff/yaml.ts';
 import { changesBesides } from '../generated/references.ts';
-import { replacementLines, replacementRemark, type Replacement } from '../generated/replacement.ts';
-import { editsOf, type Edit } from './edits.ts';
+import { replacementRemark, replacementRows, type Replacement } from '../generated/replacement.ts';
+import { shownEdits, type ShownEdit } from './edit-rows.ts';
+import { TOPICS } from './edits.ts';
 import { objectCount, objectNames } from './names.ts';
-import { actionOf, isSamePlace, type ObjectChange } from './object-change.ts';
-import { INDENT } from './rows.ts';
-import { rows } from '../../text/terminal.ts';
+import { actionOf, isSamePlace, type Action, type ObjectChange } from './object-change.ts';
+import type { Section } from './section.ts';
 
-/** Objects, and what happens to each of them. */
-export interface Section {
-  /** Their names, and their new images. Markdown keeps these lines when it cuts or omits the others. */
-  readonly title: readonly string[];
-  readonly lines: readonly string[];
-}
+const asRows = (given: readonly (Row | string)[] = []): readonly Row[] =>
+  given.map((one) =>
+    typeof one !== 'string'
+      ? one
+      : one.startsWith('@@ ')
+        ? sentenceRow(one.slice(3))
+        : { kind: 'line', sign: '+', path: [], indent: '', text: one.replace(/^\+ /, '') },
+  );
 
 /** More objects are counted, if they share only the version of their chart or are hooks that voters know. */
 const NAMED_MAX = 2;
-const EXTRA_LINES_MAX = 5;
-const TOPICS: readonly Edit['topic'][] = ['image', 'content', 'metadata', 'version', 'extra'];
+const EXTRA_ROWS_MAX = 5;
 const ROLES = { hook: 'hook', test: 'test', 'rollback-hook': 'rollback hook', revert: 'rollback step' };
-const SIGNS = { create: '+', change: '~', delete: '-', access: '>' };
+
+/** Each object by itself, with its whole diff. */
+export const fullSections = (changes: readonly ObjectChange[]): readonly Section[] =>
+  changes.map((change) => {
+    const { place, body, diff, extra, role, remark, statedBy } = change;
+    const title = [
+      changeTitle({ ...place, operation: body?.whole.operation ?? place.operation ?? 'UPDATE' }),
+      role !== undefined && role !== 'hook' && `[afterwards: ${role}]`,
+      statedBy !== undefined && '[ungoverned]',
+      remark,
+    ];
+    const rows = [...(diff ? asRows(diff) : body ? diffOf(body) : []), ...asRows(extra)];
+    return { ...sectionOf(actionOf(change), [change], title.filter(Boolean).join(' '), rows), isFull: true };
+  });
+
+function sectionOf(action: Action, changes: readonly ObjectChange[], title: string, rows: readonly Row[]): Section {
+  const objects = changes.map(({ place: { group, resource, subresource, namespace, name } }) => ({
+    group,
+    resource,
+    subresource,
+    namespace,
+    name,
+  }));
+  return { action, objects, title, images: [], rows, isFull: false };
+}
 
 /** The changes below the risks: first the edits, then the objects that are shown whole. A deletion is already among the risks. */
-export function sectionsOf(
+export function briefSections(
   all: readonly ObjectChange[],
   groupsEdits: boolean,
   found: readonly Replacement[],
@@ -65,10 +95,8 @@ const isCreationOf = ({ place }: Replacement, change: ObjectChange): boolean =>
 function replacementSection(replacement: Replacement, creation: ObjectChange | undefined): Section {
   const change: ObjectChange = creation ?? { place: replacement.place, body: undefined };
   const remark = [change.remark, replacementRemark(replacement)].filter(Boolean).join(', ');
-  return {
-    title: titleRows('~', namesOf([{ ...change, remark }])),
-    lines: [...replacementLines(replacement), ...extraLines(change)],
-  };
+  const rows = [...replacementRows(replacement), ...extraRows(change)];
+  return sectionOf('change', [change], namesOf([{ ...change, remark }]), rows);
 }
 
 /** The title of a replacement names its workloads, so their edits need not repeat the two names. */
@@ -81,7 +109,7 @@ function withoutNewNames(change: ObjectChange, replacements: readonly Replacemen
   const changes = changesBesides(switches, body);
   if (changes.length === body.changes.length) return change;
   // A workload of which there is more to say keeps its section, and that needs an edit.
-  const hasMore = remark !== '' || statedBy !== undefined || extraLines(change).length > 0;
+  const hasMore = remark !== '' || statedBy !== undefined || extraRows(change).length > 0;
   if (changes.length === 0 && hasMore) return change;
   return { ...change, shownChanges: changes };
 }
@@ -93,48 +121,52 @@ function updateOf({ precedent, body }: ObjectChange): VerifiedBody | undefined {
   return precedent?.body ?? (body?.whole.old && body.whole.new ? body : undefined);
 }
 
+/** The same field has another path in a CronJob than in a Deployment. */
+const keyOf = (rows: readonly Row[]): string =>
+  JSON.stringify(rows, (key, value: unknown) => (key === 'path' ? undefined : value));
+
 /** One section for each set of objects that have the same edits. */
 function editSections(changes: readonly ObjectChange[]): readonly Section[] {
   const all = changes.flatMap((change, index) => editsIn(change).map((edit) => ({ change, index, edit })));
-  const distinct = [...Map.groupBy(all, ({ edit }) => edit.shared.join('\n')).values()];
+  const distinct = [...Map.groupBy(all, ({ edit }) => keyOf(edit.shared)).values()];
   // The long, unchanged rest of one object must not bury the edits of the next.
-  const isApart = ({ topic, lines }: Edit): boolean =>
-    changes.length > 1 && topic === 'extra' && lines.length > EXTRA_LINES_MAX;
+  const isApart = ({ topic, rows }: ShownEdit): boolean =>
+    changes.length > 1 && topic === 'extra' && heightOf(rows) > EXTRA_ROWS_MAX;
   const sets = Map.groupBy(distinct, (alike) =>
     [alike.some(({ edit }) => isApart(edit)), ...new Set(alike.map(({ index }) => index))].join(),
   );
-  const rankOf = ({ topic }: Edit): number => TOPICS.indexOf(topic);
+  const rankOf = ({ topic }: ShownEdit): number => [...TOPICS, 'extra'].indexOf(topic);
   return [...sets.values()]
     .map((set) => {
       const objects = [...new Set(set[0]?.map(({ change }) => change))];
       const edits = set
         .flatMap((alike) =>
-          alike.slice(0, 1).map(({ edit }) => ({ ...edit, lines: alike.length > 1 ? edit.shared : edit.lines })),
+          alike.slice(0, 1).map(({ edit }) => ({ ...edit, rows: alike.length > 1 ? edit.shared : edit.rows })),
         )
         .toSorted((a, b) => rankOf(a) - rankOf(b));
-      return { objects, edits, rank: rankOf(edits[0] as Edit) };
+      return { objects, edits, rank: rankOf(edits[0] as ShownEdit) };
     })
     .toSorted((a, b) => a.rank - b.rank || a.objects.length - b.objects.length)
     .map(({ objects, edits }) => {
-      const linesOf = (isImage: boolean) =>
-        edits.flatMap((one) => ((one.topic === 'image') === isImage ? one.lines : []));
+      const rowsOf = (isImage: boolean) =>
+        edits.flatMap((one) => ((one.topic === 'image') === isImage ? one.rows : []));
       const isCounted = edits.every(({ topic }) => topic === 'version') && objects.length > NAMED_MAX;
       const count = `${objects.some(isWayBack) ? 'rollback step: ' : ''}${objectCount(objects.map(({ place }) => place))}`;
       return {
-        title: [...titleRows('~', isCounted ? count : namesOf(objects)), ...linesOf(true)],
-        lines: linesOf(false),
+        ...sectionOf('change', objects, isCounted ? count : namesOf(objects), rowsOf(false)),
+        images: rowsOf(true),
       };
     });
 }
 
-function editsIn(change: ObjectChange): readonly Edit[] {
+function editsIn(change: ObjectChange): readonly ShownEdit[] {
   const update = updateOf(change) as VerifiedBody;
   const { shownChanges = update.changes } = change;
-  const edits = editsOf(change.place, { ...update, changes: shownChanges });
+  const edits = shownEdits(change.place, { ...update, changes: shownChanges });
   if (change.precedent !== undefined && !isWayBack(change)) return edits;
   const isEdited = edits.length > 0 || shownChanges.length < update.changes.length;
-  const lines = [...(isEdited ? [] : [`${INDENT}no field changes`]), ...extraLines(change)];
-  return lines.length === 0 ? edits : [...edits, { topic: 'extra', lines, shared: lines }];
+  const rows = [...(isEdited ? [] : [sentenceRow(words('no field changes'))]), ...extraRows(change)];
+  return rows.length === 0 ? edits : [...edits, { topic: 'extra', rows, shared: rows }];
 }
 
 /** Names the objects of which only the difference to a known one is shown. */
@@ -146,53 +178,40 @@ function precedentSections(changes: readonly ObjectChange[]): readonly Section[]
         ? `hooks and tests, ${objectCount(alike.map(({ place }) => place))}`
         : namesOf(alike);
     const isEdited = alike.some(({ precedent }) => precedent?.body.changes.length !== 0);
-    return {
-      title: titleRows('+', `${names}: ${title}${isEdited ? ', edited above' : ''}`),
-      lines: alike.flatMap(extraLines),
-    };
+    return sectionOf(
+      'create',
+      alike,
+      `${names}: ${title}${isEdited ? ', edited above' : ''}`,
+      alike.flatMap(extraRows),
+    );
   });
 }
 
 function wholeSections(changes: readonly ObjectChange[]): readonly Section[] {
-  const { diffs } = foldDiffs(
+  const diffs = foldRows(
     changes.map(wholeDiff),
-    false,
     changes.map(({ place }) => place),
   );
   return changes.flatMap((change, i) => {
     const { place, body, role } = change;
     const compact = role && role !== 'revert' && body ? compactWorkload(place, body) : undefined;
-    const shown =
-      compact?.flatMap((line) => rows(INDENT, line)) ??
-      (diffs[i] ?? []).map((line) => INDENT + line.replace(/^\+ /, ''));
-    const lines = [...shown, ...extraLines(change)];
+    const rows = [...(compact ?? diffs[i] ?? []), ...extraRows(change)];
     const action = actionOf(change);
-    return action === 'delete' && lines.length === 0
-      ? []
-      : [{ title: titleRows(SIGNS[action], namesOf([change])), lines }];
+    return action === 'delete' && rows.length === 0 ? [] : [sectionOf(action, [change], namesOf([change]), rows)];
   });
 }
 
-function wholeDiff({ place, body, diff }: ObjectChange): readonly string[] {
-  if (diff !== undefined || body === undefined) return diff ?? [];
-  const { unknown: _unknown, ...whole } = body.whole;
-  if (whole.new === null) return [];
+function wholeDiff({ place, body, diff }: ObjectChange): readonly Row[] {
+  if (diff !== undefined || !body?.whole.new) return asRows(diff);
+  if (place.subresource !== 'eviction') return withoutSchemas(place, body.whole.new);
   // Only its options are not in the line of its risk.
-  const { deleteOptions } = whole.new;
-  const object =
-    place.subresource === 'eviction' ? deleteOptions && { deleteOptions } : withoutSchemas(place, whole.new);
-  return object ? renderDiff({ whole: { ...whole, new: object }, changes: [] }) : [];
+  const { deleteOptions } = body.whole.new;
+  return deleteOptions ? yamlLines({ deleteOptions }, '+') : [];
 }
 
-/** With the fields of the request that this version does not know. */
-function extraLines({ place, body, diff, extra = [] }: ObjectChange): readonly string[] {
-  const unknown = body && !diff ? renderDiff({ whole: { ...body.whole, old: {}, new: {} }, changes: [] }) : [];
-  return [...unknown, ...foldDiffs([extra], false, [place]).diffs.flat()].flatMap((line) =>
-    /^@@ [^/]/.test(line) ? rows(INDENT, line.slice('@@ '.length)) : [INDENT + line],
-  );
+function extraRows({ place, body, diff, extra }: ObjectChange): readonly Row[] {
+  return [...(body && !diff ? unknownRows(body) : []), ...foldRows([asRows(extra)], [place]).flat()];
 }
-
-const titleRows = (sign: string, text: string): readonly string[] => rows(`${sign} `, text, `${sign}   `);
 
 function namesOf(changes: readonly ObjectChange[]): string {
   const remarkOf = ({ role, remark, statedBy, precedent }: ObjectChange): string =>

@@ -7,8 +7,8 @@ import type { ProposalDetails } from '../../modules/proposals/types.ts';
 import { mapConcurrently } from '../chain/concurrency.ts';
 import { policiesInForce } from '../chain/policies-in-force.ts';
 import { readDocument } from '../chain/state-documents.ts';
+import { reasonRow } from '../diff/row.ts';
 import { diffOrReason } from '../records/bodies.ts';
-import { printable } from '../../text/printable.ts';
 import type { BoundChange } from '../bases/checked-base.ts';
 import { highlightsOf } from '../risks/summary.ts';
 import type { ObjectChange } from './object-change.ts';
@@ -74,7 +74,7 @@ export function ungovernedChanges({ changes }: Ungoverned, statedBy: string, isF
     ...(commitment.passing && { role: 'hook' as const }),
     // Some charts bring dozens.
     ...(!isFull && attributes.group === 'apiextensions.k8s.io' && attributes.operation === 'CREATE' && { diff: [] }),
-    ...(body === undefined && { diff: [`(${printable(reason)})`] }),
+    ...(body === undefined && { diff: [reasonRow(reason)] }),
   }));
 }
 

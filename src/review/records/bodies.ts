@@ -1,4 +1,4 @@
-import { renderDiff, verifyBody, type Attested, type VerifiedBody } from '../../change/index.ts';
+import { verifyBody, type Attested, type VerifiedBody } from '../../change/index.ts';
 import { nativeBackend } from '../../crypto/index.ts';
 import { ChainError, isChainError } from '../../errors/chain-error.ts';
 import { begunBefore, concernsObject } from '../../governance/governed-object.ts';
@@ -9,6 +9,9 @@ import type { Hash } from '../../types/brand.ts';
 import { mapConcurrently } from '../chain/concurrency.ts';
 import { policiesInForce } from '../chain/policies-in-force.ts';
 import { readDocument } from '../chain/state-documents.ts';
+import { diffOf } from '../diff/body-diff.ts';
+import { reasonRow, type Row } from '../diff/row.ts';
+import { diffLines } from '../terminal/diff.ts';
 import { hidesCommandLine, withCommandLine } from './exec-command.ts';
 import type { ChainAccess, Requester } from '../sources.ts';
 
@@ -19,15 +22,13 @@ const NOT_KEPT = 'the log keeps no values of this write, because no policy was a
 const FOR_AUDITORS = 'only auditors may read the values of this write, because no policy was about it';
 
 /** Fetches a body with a member's signed request, and opens it only if it matches the record. */
-export function fetchBody(session: ChainAccess, identity: Requester, attested: Attested): Promise<VerifiedBody> {
-  return requestBody(session, identity, attested.bodyHash, (bytes) =>
-    verifyBody(bytes, attested, nativeBackend.sha256),
-  );
+export function fetchBody(chain: ChainAccess, requester: Requester, attested: Attested): Promise<VerifiedBody> {
+  return requestBody(chain, requester, attested.bodyHash, (bytes) => verifyBody(bytes, attested, nativeBackend.sha256));
 }
 
 /** The same, as the bytes whose hash is in the record. */
-export function fetchBodyBytes(session: ChainAccess, identity: Requester, attested: Attested): Promise<Uint8Array> {
-  return requestBody(session, identity, attested.bodyHash, (bytes) => {
+export function fetchBodyBytes(chain: ChainAccess, requester: Requester, attested: Attested): Promise<Uint8Array> {
+  return requestBody(chain, requester, attested.bodyHash, (bytes) => {
     verifyBody(bytes, attested, nativeBackend.sha256);
     return bytes;
   });
@@ -35,37 +36,69 @@ export function fetchBodyBytes(session: ChainAccess, identity: Requester, attest
 
 /** `open` must verify the bytes: if it throws, the next node is asked. */
 export function requestBody<T>(
-  session: ChainAccess,
-  identity: Requester,
+  chain: ChainAccess,
+  requester: Requester,
   hash: Hash,
   open: (bytes: Uint8Array) => T,
 ): Promise<T> {
   const request = { kind: 'body-request', hash } as const;
-  const sign = (audience: Hash): Promise<Uint8Array> => identity.signRequest(request, audience);
-  return session.reader.signed('/v1/bodies', sign, open);
+  const sign = (audience: Hash): Promise<Uint8Array> => requester.signRequest(request, audience);
+  return chain.reader.signed('/v1/bodies', sign, open);
 }
 
-/**
- * The diff of a recorded change, or why it cannot be shown: BODY_ERASED if a vote erased it, otherwise BODY_UNAVAILABLE. Voters of the proposal also
- * see the command line in it. `height`: that of its record, if it has one.
- */
-export async function diffOrReason(
-  session: ChainAccess,
-  identity: Requester | undefined,
+/** Why the content of a change cannot be read. */
+interface Missing {
+  readonly code: 'BODY_ERASED' | 'BODY_UNAVAILABLE';
+  readonly cause: 'erased' | 'ungoverned' | 'not-approved' | 'no-member' | 'failed';
+  readonly why: string;
+}
+
+interface RecordedBody {
+  /** The diff, or one row with the reason. */
+  readonly rows: readonly Row[];
+  /** For JSON and for reports: why the body is missing, with its code. Empty if it is there. */
+  readonly reason: string;
+  readonly body?: VerifiedBody;
+  /** `text` is the reason for people. */
+  readonly missing?: Missing & { readonly text: string };
+}
+
+/** The diff of a recorded change. Voters of the proposal also see the command line in it. `height`: that of its record, if it has one. */
+export async function bodyOrReason(
+  chain: ChainAccess,
+  requester: Requester | undefined,
   attested: Attested,
   proposal: number | null,
   height?: number,
-): Promise<{ readonly diff: readonly string[] | null; readonly reason: string; readonly body?: VerifiedBody }> {
-  if (identity === undefined) return { diff: null, reason: 'BODY_UNAVAILABLE: only members may read it; use --key' };
+): Promise<RecordedBody> {
+  if (requester === undefined) return withoutDiff(unavailable('no-member', 'only members may read it; use --key'));
   try {
-    const body = await fetchBody(session, identity, attested);
-    return { diff: await readableDiff(session, identity, attested, proposal, body), reason: '', body };
+    const body = await fetchBody(chain, requester, attested);
+    const rows = await readableDiff(chain, requester, attested, proposal, body);
+    return { rows, reason: '', body };
   } catch (error) {
     if (!isChainError(error)) throw error;
-    const [code, why] = await whyMissing(session, attested, error, height);
-    const isDeleted = code === 'BODY_UNAVAILABLE' && (await wasNotApproved(session, proposal));
-    return { diff: null, reason: `${code}: ${isDeleted ? NOT_APPROVED : why}` };
+    const missing = await missingBody(chain, attested, error, height);
+    const isDeleted = missing.cause !== 'erased' && (await wasNotApproved(chain, proposal));
+    return withoutDiff(isDeleted ? unavailable('not-approved', NOT_APPROVED) : missing);
   }
+}
+
+/** With the lines of the diff, or null if the body is missing. */
+export async function diffOrReason(
+  ...request: Parameters<typeof bodyOrReason>
+): Promise<RecordedBody & { readonly diff: readonly string[] | null }> {
+  const found = await bodyOrReason(...request);
+  return { ...found, diff: found.body ? diffLines(found.rows) : null };
+}
+
+const unavailable = (cause: Missing['cause'], why: string): Missing => ({ code: 'BODY_UNAVAILABLE', cause, why });
+
+function withoutDiff(missing: Missing): RecordedBody {
+  const reason = `${missing.code}: ${missing.why}`;
+  // It is normal that an ungoverned write or an unapproved change has no values, so people need no error code for that.
+  const text = missing.cause === 'ungoverned' || missing.cause === 'not-approved' ? missing.why : reason;
+  return { rows: [reasonRow(reason)], reason, missing: { ...missing, text } };
 }
 
 async function wasNotApproved({ reader }: ChainAccess, id: number | null): Promise<boolean> {
@@ -75,44 +108,50 @@ async function wasNotApproved({ reader }: ChainAccess, id: number | null): Promi
 
 /** If the command line is unavailable, the rest is still shown. */
 async function readableDiff(
-  session: ChainAccess,
-  identity: Requester,
+  chain: ChainAccess,
+  requester: Requester,
   attested: Attested,
   proposal: number | null,
   body: VerifiedBody,
-): Promise<readonly string[]> {
-  if (proposal === null || !hidesCommandLine(attested, body)) return renderDiff(body);
+): Promise<readonly Row[]> {
+  if (proposal === null || !hidesCommandLine(attested, body)) return diffOf(body);
   const key = proposalKey(proposal);
-  const { kind } = (await readDocument(session.reader, key)) ?? {};
+  const { kind } = (await readDocument(chain.reader, key)) ?? {};
   if (kind !== 'change')
     return [
-      ...renderDiff(body),
-      '  (the command line is not stored: nodes keep it only when members vote on that exact command)',
+      ...diffOf(body),
+      {
+        kind: 'detail',
+        text: '(the command line is not stored: nodes keep it only when members vote on that exact command)',
+      },
     ];
   try {
-    return renderDiff(await withCommandLine(session, identity, proposal, attested, body));
+    return diffOf(await withCommandLine(chain, requester, proposal, attested, body));
   } catch (error) {
     if (!isChainError(error, 'CLI_COMMAND_LINE')) throw error;
-    return [...renderDiff(body), `  (${error.message})`];
+    return [...diffOf(body), { kind: 'detail', text: `(${error.message})` }];
   }
 }
 
 /** Checked in the state of the chain, because a node could lie about a body that it does not return. */
-export async function whyMissing(
-  session: ChainAccess,
+export async function missingBody(
+  chain: ChainAccess,
   attested: Attested,
   error: ChainError,
   height = Infinity,
-): Promise<readonly [code: 'BODY_ERASED' | 'BODY_UNAVAILABLE', reason: string]> {
+): Promise<Missing> {
   const key = tombstoneKey(attested.bodyHash);
-  const erased = (await session.reader.state([key])).values.get(key) !== undefined;
-  if (erased) return ['BODY_ERASED', 'the members voted to erase it'];
+  const erased = (await chain.reader.state([key])).values.get(key) !== undefined;
+  if (erased) return { code: 'BODY_ERASED', cause: 'erased', why: 'the members voted to erase it' };
   const code = isChainError(error, 'CLIENT_REFUSED') ? error.payload.code : error.code;
   const isRefused = code === 'BODY_UNKNOWN' || code === 'BODY_FORBIDDEN';
-  if (!isRefused || concernsObject(begunBefore(await policiesInForce(session), height), attested.attributes))
-    return ['BODY_UNAVAILABLE', error.message];
-  return ['BODY_UNAVAILABLE', code === 'BODY_UNKNOWN' ? NOT_KEPT : FOR_AUDITORS];
+  if (!isRefused || concernsObject(begunBefore(await policiesInForce(chain), height), attested.attributes))
+    return unavailable('failed', error.message);
+  return unavailable('ungoverned', code === 'BODY_UNKNOWN' ? NOT_KEPT : FOR_AUDITORS);
 }
+
+export const whyMissing = (...given: Parameters<typeof missingBody>) =>
+  missingBody(...given).then(({ code, why }) => [code, why] as const);
 
 /** Whether the reason for a missing body is that no policy was about its write. */
 export const isUngoverned = (reason: string): boolean => reason.endsWith(NOT_KEPT) || reason.endsWith(FOR_AUDITORS);
@@ -123,14 +162,14 @@ export const withoutCodeIfUngoverned = (reason: string): string =>
 
 /** The opened bodies of all changes of a proposal, in order. Throws CLI_BODY if one is unavailable: nobody should approve the proposal then. */
 export async function allBodies(
-  session: ChainAccess,
-  identity: Requester,
+  chain: ChainAccess,
+  requester: Requester,
   proposal: number,
   changes: readonly (Attested & { readonly title: string })[],
 ): Promise<readonly VerifiedBody[]> {
   return mapConcurrently(changes, FETCHED_AT_ONCE_MAX, async (change) => {
     try {
-      return await withCommandLine(session, identity, proposal, change, await fetchBody(session, identity, change));
+      return await withCommandLine(chain, requester, proposal, change, await fetchBody(chain, requester, change));
     } catch (error) {
       if (!isChainError(error)) throw error;
       throw new ChainError('CLI_BODY', { proposal, object: change.title, reason: error.message }, { cause: error });

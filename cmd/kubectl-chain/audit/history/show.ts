@@ -37,6 +37,7 @@ import { proposalNumber, terminalStates, type LoadedProposal } from '../../../..
 import { readUngoverned, ungovernedJson } from '../../../../src/review/objects/ungoverned.ts';
 import { loadWithRights } from '../../../../src/review/rights/load.ts';
 import { sourceText } from '../../../../src/review/proposal/source.ts';
+import { diffLines } from '../../../../src/review/terminal/diff.ts';
 import { checkedBases } from '../../../../src/review/bases/stated-base.ts';
 import { proposalHighlights } from '../../../../src/review/risks/summary.ts';
 import { diffOrReason, fetchBody, withoutCodeIfUngoverned } from '../../../../src/review/records/bodies.ts';
@@ -158,7 +159,10 @@ async function showProposal(session: Session, id: number, options: ShowOptions):
   const bases = identity === undefined ? [] : await checkedBases(session, identity, loaded, bodies);
   const appliedBy = await otherAppliers(session, loaded, attested.slice(0, described.changes.length));
   if (!isReview(options)) {
-    const diffs = read.map(({ diff, reason }, i) => ({ diff: diff && [...diff, ...(bases[i]?.lines ?? [])], reason }));
+    const diffs = read.map(({ diff, reason }, i) => ({
+      diff: diff && [...diff, ...diffLines(bases[i]?.rows ?? [])],
+      reason,
+    }));
     const highlights = proposalHighlights(described, bodies, bases);
     const contentAt = (i: number) => ({
       summary: highlights[i] ?? null,
@@ -183,7 +187,7 @@ async function showProposal(session: Session, id: number, options: ShowOptions):
   const contents = attested.map((change, i) => ({
     change,
     body: bodies[i],
-    diff: read[i]?.diff ?? [`(${printable(read[i]?.reason ?? '')})`],
+    diff: read[i]?.rows ?? [],
     remark: appliedBy[i]?.length ? `applied by ${allOf(appliedBy[i])}` : '',
   }));
   const objects = await loadReview(sourcesOf(session, identity), { contents, bases, isFull }, loaded);

@@ -1,7 +1,8 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { renderDiff, verifyBody } from '../../../../src/change/index.ts';
+import { verifyBody } from '../../../../src/change/index.ts';
+import { renderDiff } from '../../../../src/review/terminal/diff.ts';
 import { attestReview, bytesOf, review, sha256 } from '../reviews.ts';
 
 const target = { group: 'example.com', resource: 'things', kind: 'Thing', name: 'one' };

@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest';
-import { foldDiffs } from '../../../../src/review/diff/fold.ts';
+import { valueDiff } from '../../../../src/review/diff/body-diff.ts';
+import { foldRows, isFolded } from '../../../../src/review/diff/folds.ts';
 import { restOfWorkload } from '../../../../src/review/diff/rest-of-workload.ts';
+import { diffLines } from '../../../../src/review/terminal/diff.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 
 const PLACE = { group: 'apps', resource: 'deployments', subresource: '', namespace: 'shop', name: 'web' };
@@ -38,10 +40,11 @@ function rest(
     },
     spec: { replicas: 2, selector: { matchLabels: { app: 'web', ...selector } }, template },
   };
-  return restOfWorkload(place, {
+  const rows = restOfWorkload(place, {
     whole: { v: 1, operation: 'UPDATE', options: '', old: {}, new: object },
     changes: [{ path: changed, old: 'web:1', new: 'web:2' }],
-  })?.slice(1);
+  });
+  return rows && diffLines(rows.slice(1));
 }
 
 test('labels, ports, probes, resources and defaults take no line', () => {
@@ -112,9 +115,9 @@ test.each(['volumes', 'initContainers'])(
 );
 
 test('P1 a long change of an annotation is not folded for a Pod, which may read it in a field that the diff lacks', () => {
-  const diff = ['@@ /metadata/annotations/script', `+ ${'x'.repeat(30_000)}`];
-  expect(foldDiffs([diff], false, [PLACE]).diffs).not.toEqual([diff]);
-  expect(foldDiffs([diff], false, [{ ...PLACE, group: '', resource: 'pods' }]).diffs).toEqual([diff]);
+  const diff = valueDiff(undefined, 'x'.repeat(30_000), ['metadata', 'annotations', 'script']);
+  expect(foldRows([diff], [PLACE]).map(isFolded)).toEqual([true]);
+  expect(foldRows([diff], [{ ...PLACE, group: '', resource: 'pods' }])).toEqual([diff]);
 });
 
 test('P1 nothing is known to be harmless in a custom resource', () => {
