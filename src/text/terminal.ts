@@ -1,6 +1,6 @@
 /** The renderer for a terminal. Nothing that it returns can move the cursor, begin a line or change the direction of the text. */
 import { eastAsianWidth } from 'get-east-asian-width';
-import { visibleText } from '../codec/visible-text.ts';
+import { visibleLines, visibleText } from '../codec/visible-text.ts';
 import { linesOf, partsOf, type Part, type Text } from './sentence.ts';
 import { zonedMinute } from './zoned-time.ts';
 
@@ -20,6 +20,9 @@ export const inline = (text: Text): string =>
 
 /** Lines as the text of a screen. They may already be rendered, because escaping twice changes nothing. */
 export const screen = (lines: readonly Text[]): string => lines.map((line) => `${inline(line)}\n`).join('');
+
+/** For text that must keep its line breaks, such as an error or the output of another program. It can begin a line, and nothing else. */
+export const multiline = (text: string): string => visibleLines(text);
 
 /** The width of rendered text. Terminals disagree on which characters they join, so even a combining mark counts as a column. */
 export function columnsOf(line: string): number {
@@ -58,7 +61,7 @@ export function rows(start: string, text: Text, nextStart = `${start}  `, wrappi
     [row, used] = ['', 0];
     add(inline(nextStart));
   };
-  for (const [i, { word, isWhole }] of piecesOf(text).entries()) {
+  for (const [i, { word, isWhole }] of piecesOf(text, columns - columnsOf(inline(nextStart))).entries()) {
     const fits = (more: string): boolean => used + columnsOf(more) <= columns;
     if (i > 0 && fits(` ${word}`)) add(' ');
     else if (i > 0) beginRow();
@@ -72,13 +75,15 @@ export function rows(start: string, text: Text, nextStart = `${start}  `, wrappi
   return [...done, row.trimEnd()];
 }
 
-/** The text, split at each space where a row may end. */
-function piecesOf(text: Text): readonly { readonly word: string; readonly isWhole: boolean }[] {
+/** The text, split at each space where a row may end. A quotation that fits the `room` of a row stays together, so that one can search for it. */
+function piecesOf(text: Text, room: number): readonly { readonly word: string; readonly isWhole: boolean }[] {
   let last = { word: '', isWhole: false };
   const pieces = [last];
   for (const part of partsOf(text)) {
     const isWhole = part.type === 'command' || part.type === 'time';
-    const [first = '', ...others] = isWhole ? [shown(part)] : shown(part).split(' ');
+    const value = shown(part);
+    const isQuotation = part.type === 'text' && /^".*"$/.test(value) && columnsOf(value) < room;
+    const [first = '', ...others] = isWhole || isQuotation ? [value] : value.split(' ');
     last.word += first;
     last.isWhole ||= isWhole;
     for (const word of others) pieces.push((last = { word, isWhole: false }));

@@ -11,15 +11,16 @@ import { scopeText } from '../../../src/review/cluster/scope.ts';
 import { humanDuration } from '../../../src/text/durations.ts';
 import type { SigningOptions } from '../core/output/options.ts';
 import { printOutcome } from '../core/output/outcome.ts';
-import { hanging } from '../../../src/text/prose.ts';
 import { confirm } from '../core/terminal/confirm.ts';
 import { orUndefined } from '../../../src/errors/or-undefined.ts';
-import { printable } from '../../../src/text/printable.ts';
 import type { Terminal } from '../core/terminal/terminal.ts';
 import { askedOpening, planOpening, type BreakGlassOptions } from './break-glass-plan.ts';
 import { boundUsers } from './incident.ts';
 import { checkLogin } from './own-login.ts';
 import { isOffCall, readEndingFacts, stoppingByVote } from './ways-to-end.ts';
+import { command, say } from '../../../src/text/sentence.ts';
+import { hanging, inline } from '../../../src/text/terminal.ts';
+import { tell } from '../core/terminal/tell.ts';
 
 const WHILE_DOWN =
   'Break-glass needs a running node. If you were given --may-repair, you can use kubectl as usual.\nTo see why the node is down, and what else you can do: kubectl chain status';
@@ -40,24 +41,23 @@ export async function openBreakGlass(
       throw new ChainError('GOVERNANCE_ROLE', { org, member: member.name, role: 'emergency' });
     const ofLogin = await checkLogin(session, cluster, identity, users);
     const { open, warnings } = await planOpening(session, identity, { ...asked, cluster }, options);
-    for (const warning of [...ofLogin, ...warnings]) terminal.stderr(hanging('warning: ', warning));
+    for (const warning of [...ofLogin, ...warnings]) tell(terminal, ...hanging('warning: ', warning));
     const changes = counted(open.uses, open.continues === undefined ? 'change' : 'more change');
     const what = `up to ${changes} of ${scopeText(open.match)} on cluster ${cluster} without votes for ${humanDuration(open.forMs)}`;
-    const who = `${org}/${member.name} (Kubernetes user ${users.map(printable).join(', ')})`;
+    const who = `${org}/${member.name} (Kubernetes user ${users.join(', ')})`;
     if (options.dryRun === true)
       return printOutcome(terminal, options, 'breakglass', `would allow ${who} ${what} (dry run)`);
-    terminal.stderr(
-      hanging('', `Break-glass allows ${who} ${what}. Afterwards the other voters review the whole incident.`),
+    tell(
+      terminal,
+      ...hanging('', `Break-glass allows ${who} ${what}. Afterwards the other voters review the whole incident.`),
     );
     await confirm(
       terminal,
       options,
-      `${open.continues === undefined ? 'open' : 'continue'} break-glass for ${printable(open.incident)}`,
+      `${open.continues === undefined ? 'open' : 'continue'} break-glass for ${open.incident}`,
     );
     const { index } = await signAndSubmit(session, identity, { kind: 'breakglass', nonce: freshNonce(), open });
-    terminal.stderr(
-      `run your commands now as ${anyOf(users.map(printable))}; when done: kubectl chain breakglass close\n`,
-    );
+    tell(terminal, `run your commands now as ${anyOf(users)}; when done: kubectl chain breakglass close`);
     const fields = { org, member: member.name, users, record: index, usesLeft: open.uses };
     await printOutcome(terminal, options, `breakglass/${open.continues ?? index}`, 'opened', fields);
   });
@@ -114,9 +114,8 @@ export async function closeBreakGlass(terminal: Terminal, options: SigningOption
     }
     const waiting = (await read().catch(orUndefined))?.unratified.find(({ id }) => id === (open ?? last)?.id);
     if (waiting === undefined || waiting.isOverdue) return;
-    terminal.stderr(
-      hanging('', `Ask the other voters to ratify ${waiting.incident}: kubectl chain approve ${waiting.proposal}`),
-    );
+    const approve = command(`kubectl chain approve ${waiting.proposal}`);
+    tell(terminal, ...hanging('', say`Ask the other voters to ratify ${waiting.incident}: ${approve}`));
   });
 }
 
@@ -134,7 +133,7 @@ async function waysToStopOthers(session: Session, { org, member }: Identity): Pr
   const ways = holders.map((one) =>
     isOffCall(facts, one)
       ? `The break-glass of ${one.org}/${one.member} admits no more changes, because ${one.member} is no longer on call.`
-      : `${one.org}/${one.member} has break-glass open. ${stoppingByVote(facts, one)}`,
+      : say`${one.org}/${one.member} has break-glass open. ${stoppingByVote(facts, one)}`,
   );
-  return ways.map(printable).join('\n');
+  return ways.map(inline).join('\n');
 }

@@ -6,8 +6,8 @@ import {
   breakGlassSentence,
   incidentSentence,
   plannedBrakeSentence,
-} from '../../../src/client/sentences/emergencies.ts';
-import { plainWording, type Wording } from '../../../src/client/sentences/wording.ts';
+} from '../../../src/client/sentences/without-votes.ts';
+import { namingOf, type Naming } from '../../../src/client/sentences/naming.ts';
 import { timeOf } from '../../../src/client/time-text.ts';
 import { shellWord } from '../../../src/errors/shell-word.ts';
 import { KEY } from '../../../src/execution/state-keys.ts';
@@ -25,6 +25,9 @@ import { offer, proposersIn } from '../core/chain/who-may.ts';
 import { closing, closingAccess, isOfAnotherOrg, isOffCall, stoppingByVote, type EndingFacts } from './ways-to-end.ts';
 import { accessText } from '../../../src/client/config-title.ts';
 import { ACCESSES_KEY, accessKey } from '../../../src/modules/access/state-keys.ts';
+import type { AccessGrant } from '../../../src/modules/access/types.ts';
+import { offered, toPropose } from '../../../src/client/problems/problem.ts';
+import { moment, say, type Sentence } from '../../../src/text/sentence.ts';
 
 /** What organisations do without votes now, and what of it the committee has not decided. Times are RFC 3339. */
 export interface EmergenciesJson {
@@ -69,6 +72,7 @@ export interface EmergenciesJson {
     readonly user: string;
     readonly cluster: string;
     readonly scope: string;
+    readonly grant: AccessGrant;
     readonly reason: string;
     readonly until: string;
     readonly uses: number;
@@ -136,7 +140,18 @@ export async function emergencies(reader: ChainReader, values: State, nowMs: num
       .filter(({ end, untilMs }) => end === undefined && nowMs < untilMs)
       .map(({ proposal, grant, reason, untilMs, useCount: uses }) => {
         const { org, member, user, cluster } = grant;
-        return { proposal, org, member, user, cluster, scope: accessText(grant), reason, until: timeOf(untilMs), uses };
+        return {
+          proposal,
+          org,
+          member,
+          user,
+          cluster,
+          scope: accessText(grant),
+          grant,
+          reason,
+          until: timeOf(untilMs),
+          uses,
+        };
       }),
     ratifications: glasses.flatMap(({ org, unratified }) =>
       unratified.map(({ id, member, incident, uses, proposal, isOverdue = false }) => {
@@ -159,23 +174,22 @@ export async function emergencies(reader: ChainReader, values: State, nowMs: num
   };
 }
 
-const MAY_REPAIR =
-  'To let a member on call make repairs while the node is down: kubectl chain propose cluster --may-repair MEMBER';
+const MAY_REPAIR = say`To let a member on call make repairs while the node is down: ${toPropose('cluster --may-repair MEMBER')}`;
 
-export const noTickets = (hasReplicas: boolean): string =>
+export const noTickets = (hasReplicas: boolean): Sentence =>
   hasReplicas
-    ? `tickets are for chains of several companies, and do not work with a node that runs as replicas. ${MAY_REPAIR}`
-    : `tickets do not work with one node, because a running node must accept them. ${MAY_REPAIR}`;
+    ? say`tickets are for chains of several companies, and do not work with a node that runs as replicas. ${MAY_REPAIR}`
+    : say`tickets do not work with one node, because a running node must accept them. ${MAY_REPAIR}`;
 
 export function plannedBrakeLines(
   found: Pick<EmergenciesJson, 'plannedBrakes'> & { readonly clusters: readonly unknown[] },
-): readonly string[] {
-  const w = plainWording(0, found.clusters.length);
+): readonly Sentence[] {
+  const n = namingOf(0, found.clusters.length);
   return found.plannedBrakes.map((brake) => {
     const { id, reason, from, until } = brake;
     return brake.running
-      ? `${plannedBrakeSentence(brake, w)} (to propose an exception, use --pass-brake ${id})`
-      : `the planned brake/${id} will stop new ${brakedText(brake, w)} from ${from} until ${until}: ${reason}`;
+      ? say`${plannedBrakeSentence(brake, n)} (to propose an exception, use --pass-brake ${id})`
+      : say`the planned brake/${id} will stop new ${brakedText(brake, n)} from ${moment(from)} until ${moment(until)}: ${reason}`;
   });
 }
 
@@ -184,22 +198,25 @@ export function ticketLines({
   tickets,
   validators,
   replicas,
-}: Pick<EmergenciesJson, 'tickets'> & { readonly validators: number; readonly replicas?: object }): readonly string[] {
+}: Pick<EmergenciesJson, 'tickets'> & {
+  readonly validators: number;
+  readonly replicas?: object;
+}): readonly Sentence[] {
   const lines = tickets.flatMap(({ org, member, cluster, scope, until, ended, proposal, count, used }) => {
     const left = count - new Set(used.map(({ ticket }) => ticket)).size;
     if (ended || left === 0) return [];
-    return `${org}/${member} has ${left} of ${count} tickets of proposal/${proposal} until ${until}, for ${scope} on ${cluster} while the chain has no quorum`;
+    return say`${org}/${member} has ${left} of ${count} tickets of proposal/${proposal} until ${moment(until)}, for ${scope} on ${cluster} while the chain has no quorum`;
   });
   return (validators === 1 || replicas !== undefined) && lines.length > 0 ? [noTickets(replicas !== undefined)] : lines;
 }
 
 /** Nodes that admitted two changes with one ticket. */
-export function brokenTicketLines({ tickets }: Pick<EmergenciesJson, 'tickets'>): readonly string[] {
+export function brokenTicketLines({ tickets }: Pick<EmergenciesJson, 'tickets'>): readonly Sentence[] {
   return tickets.flatMap(({ used }) =>
     used.flatMap((one, i) => {
       const before = used.slice(0, i).find(({ ticket, org }) => ticket === one.ticket && org === one.org);
       if (before === undefined) return [];
-      return `the node of ${one.org} admitted two changes with ticket ${one.ticket}, although a ticket allows only one. That node is faulty or dishonest: see records ${before.record} and ${one.record}`;
+      return say`the node of ${one.org} admitted two changes with ticket ${one.ticket}, although a ticket allows only one. That node is faulty or dishonest: see records ${before.record} and ${one.record}`;
     }),
   );
 }
@@ -208,53 +225,55 @@ export function brokenTicketLines({ tickets }: Pick<EmergenciesJson, 'tickets'>)
 export function emergencyLines(
   { brakes, breakGlass, access, clusters }: EmergenciesJson & { readonly clusters: readonly unknown[] },
   viewer: EndingFacts,
-): readonly string[] {
-  const w = plainWording(viewer.orgs.length, clusters.length);
+): readonly Sentence[] {
+  const n = namingOf(viewer.orgs.length, clusters.length);
   return [
     ...brakes.map((brake) => {
       const { org, member } = brake;
       const whose = brakes.filter((one) => one.org === org).length > 1 ? shellWord(`${org}/${member}`) : org;
       const release = offer(viewer, proposersIn(viewer.orgs), `kubectl chain propose brake --release ${whose}`);
-      return `BRAKE: ${brakeSentence(brake, w)}; to release it: ${release}`;
+      return say`BRAKE: ${brakeSentence(brake, n)}; to release it: ${release}`;
     }),
-    ...breakGlass.map((one) => breakGlassLine(one, viewer, w)),
+    ...breakGlass.map((one) => breakGlassLine(one, viewer, n)),
     ...access.map(
       (one) =>
-        `ACCESS: ${accessSentence(one, w)} (uses so far: ${one.uses}); to end it: ${closingAccess(viewer, one.proposal)}`,
+        say`ACCESS: ${accessSentence(one, n)} (uses so far: ${one.uses}); to end it: ${closingAccess(viewer, one.proposal)}`,
     ),
   ];
 }
 
-function breakGlassLine(open: EmergenciesJson['breakGlass'][number], viewer: EndingFacts, w: Wording): string {
+function breakGlassLine(open: EmergenciesJson['breakGlass'][number], viewer: EndingFacts, n: Naming): Sentence {
   const { org, member, incident, until } = open;
   if (isOffCall(viewer, open))
-    return `BREAK-GLASS of ${org}/${member} admits no more changes, because ${member} is no longer on call: ${incident}. The vote on the changes made so far begins at ${until}; to begin it now: ${closing(viewer, open)}`;
-  const what = `BREAK-GLASS: ${breakGlassSentence(open, w)}`;
+    return say`BREAK-GLASS of ${org}/${member} admits no more changes, because ${member} is no longer on call: ${incident}. The vote on the changes made so far begins at ${moment(until)}; to begin it now: ${closing(viewer, open)}`;
+  const what = say`BREAK-GLASS: ${breakGlassSentence(open, n)}`;
   return isOfAnotherOrg(viewer, open)
-    ? `${what}. ${stoppingByVote(viewer, open)}`
-    : `${what}; to end it: ${closing(viewer, open)}`;
+    ? say`${what}. ${stoppingByVote(viewer, open)}`
+    : say`${what}; to end it: ${closing(viewer, open)}`;
 }
 
 /** Each ratification, and the organisations that have too many to open break-glass again. */
 export function ratificationLines(
   { ratifications }: Pick<EmergenciesJson, 'ratifications'>,
-  w: Wording,
-): readonly string[] {
+  n: Naming,
+): readonly Sentence[] {
   // The use of a ticket names its own record, and does not count.
   const incidents = ratifications.filter(({ breakGlass, records }) => breakGlass !== records[0]);
   const blocked = [...Map.groupBy(incidents, ({ org }) => org)].filter(([, own]) => own.length >= UNRATIFIED_MAX);
   return [
-    ...ratifications.map((one) => ratificationLine(one, w)),
+    ...ratifications.map((one) => ratificationLine(one, n)),
     ...blocked.map(
-      ([org]) => `${org} cannot open break-glass for a new incident until one of these ${UNRATIFIED_MAX} is ratified`,
+      ([org]) =>
+        say`${org} cannot open break-glass for a new incident until one of these ${UNRATIFIED_MAX} is ratified`,
     ),
   ];
 }
 
-function ratificationLine(one: EmergenciesJson['ratifications'][number], w: Wording): string {
+function ratificationLine(one: EmergenciesJson['ratifications'][number], n: Naming): Sentence {
   const { org, breakGlass, proposal, overdue } = one;
-  const what = incidentSentence(one, w);
+  const what = incidentSentence(one, n);
+  const undo = toPropose(`change --undo breakglass/${breakGlass}`, 'run');
   return overdue
-    ? `${what}, and the voters did not accept it, so ${org} cannot open break-glass. To revert it, run \`kubectl chain propose change --undo breakglass/${breakGlass}\`. Whether or not you revert it, ask for a new vote: kubectl chain propose ratify breakglass/${breakGlass}`
-    : `${what}. The other voters must now review it: kubectl chain approve ${proposal}`;
+    ? say`${what}, and the voters did not accept it, so ${org} cannot open break-glass. To revert it, ${undo}. Whether or not you revert it, ask for a new vote: ${toPropose(`ratify breakglass/${breakGlass}`)}`
+    : say`${what}. The other voters must now review it: ${offered({ voteOn: proposal }, `kubectl chain approve ${proposal}`)}`;
 }

@@ -5,7 +5,7 @@ import { withClusterContext, type Session } from '../core/chain/session.ts';
 import { registeredClusters, userBindings } from '../../../src/review/chain/state-documents.ts';
 import { currentUser } from '../core/cluster/current-user.ts';
 import { changesAtEachLogin, isInstallerUser, userNameWarning } from '../../../src/review/cluster/user-names.ts';
-import { printable } from '../../../src/text/printable.ts';
+import { inline } from '../../../src/text/terminal.ts';
 import { usageError } from '../../../src/errors/usage-error.ts';
 
 /**
@@ -23,7 +23,7 @@ export async function checkLogin(
   const flaws = (users: readonly string[]): readonly string[] => users.flatMap((one) => userNameWarning(one) ?? []);
   if (user === undefined && mapped.every(changesAtEachLogin))
     throw usageError(
-      printable(
+      inline(
         `cannot tell which Kubernetes user you are, and ${anyOf(mapped)} may be left over from an earlier login. Log in, and check that this command works: kubectl auth whoami`,
       ),
     );
@@ -40,5 +40,5 @@ export async function checkLogin(
     'Log in under that name, or choose it with --context. Otherwise, propose to map your new name to you:',
     `kubectl chain propose binding --kube-user ${name} --member ${shellWord(`${org}/${member.name}`)}`,
   ];
-  throw usageError(lines.map(printable).join('\n'));
+  throw usageError(lines.map(inline).join('\n'));
 }

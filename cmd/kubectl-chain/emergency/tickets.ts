@@ -25,10 +25,10 @@ import type { SigningOptions } from '../core/output/options.ts';
 import { printOutcome } from '../core/output/outcome.ts';
 import { confirm } from '../core/terminal/confirm.ts';
 import { countOption } from '../core/terminal/count-option.ts';
-import { printable } from '../../../src/text/printable.ts';
 import type { Terminal } from '../core/terminal/terminal.ts';
 import { usageError } from '../../../src/errors/usage-error.ts';
 import { noTickets } from './emergencies.ts';
+import { inline } from '../../../src/text/terminal.ts';
 
 const dayMs = 86_400_000;
 const countMax = 20;
@@ -56,7 +56,7 @@ export function issueTickets(terminal: Terminal, words: readonly string[], optio
     throw usageError(`--member ${options.member}: must be ORG/NAME`);
   return proposeConfig(terminal, options, async (session, identity) => {
     const validators = (await session.reader.validatorSets()).at(-1)?.validators ?? [];
-    if (organisationsOf(validators).length === 1) throw usageError(noTickets(hasReplicas(validators)));
+    if (organisationsOf(validators).length === 1) throw usageError(inline(noTickets(hasReplicas(validators))));
     const owner = { org: (org ?? identity.org) as OrgId, member: member ?? identity.member.name };
     const { name: cluster, hooks } = await clusterOf(session);
     const nodes = hooks[0]?.orgs.length ?? 1;
@@ -91,7 +91,7 @@ export async function useTicket(
       const request = ['create', 'configmap', name, '--dry-run=server', '--validate=false', ...where];
       const replies = (await kube.warnings(request)).flatMap((line) => readTicketReply(line) ?? []);
       const refusals = replies.filter(({ word }) => word === 'refuses');
-      if (refusals.length > 0) throw refuse(refusals.map(({ org, text }) => `${org}: ${printable(text)}`).join('; '));
+      if (refusals.length > 0) throw refuse(refusals.map(({ org, text }) => `${org}: ${inline(text)}`).join('; '));
       if (replies.length === 0)
         throw refuse('no node answered the request for a ticket; use -n with a namespace that the gate covers');
       return replies;

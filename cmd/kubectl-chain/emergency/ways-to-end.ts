@@ -10,6 +10,7 @@ import type { Session } from '../core/chain/session.ts';
 import { listedDocuments, readDocument } from '../../../src/review/chain/state-documents.ts';
 import { offer, proposersIn, signersWith, type Viewer } from '../core/chain/who-may.ts';
 import { humanDuration } from '../../../src/text/durations.ts';
+import { command, say, type Sentence } from '../../../src/text/sentence.ts';
 
 export interface EndingFacts extends Viewer {
   readonly configPolicy?: ConfigPolicy | undefined;
@@ -39,35 +40,35 @@ export const isOffCall = (viewer: Viewer, holder: Holder): boolean =>
 export const isOfAnotherOrg = ({ me }: Viewer, { org }: Holder): boolean => me !== undefined && me.org !== org;
 
 /** Only the organisation that has opened a break-glass can close it. */
-export function closing(viewer: Viewer, { org }: Holder): string {
+export function closing(viewer: Viewer, { org }: Holder): Sentence {
   const own = viewer.orgs.filter(({ name }) => name === org);
   return offer(viewer, signersWith(own, 'emergency', 'member', 'operator'), 'kubectl chain breakglass close');
 }
 
 /** The only way for the other organisations: a brake does not stop break-glass, they cannot freeze the key, and its ratification has not begun. */
-export function stoppingByVote(facts: EndingFacts, holder: Holder): string {
+export function stoppingByVote(facts: EndingFacts, holder: Holder): Sentence {
   const { orgs, configPolicy } = facts;
   const { org, member } = holder;
   const closes = `Only ${org} can close it`;
   const needed = configPolicy && configurationApprovals(configPolicy.rule, orgs.length);
   if (needed === orgs.length)
-    return `${closes}, and a vote to take ${member} off call would also need the approval of ${org}. Ask ${org} to close it, or ask a cluster-admin to revoke the Kubernetes rights of ${member}`;
+    return say`${closes}, and a vote to take ${member} off call would also need the approval of ${org}. Ask ${org} to close it, or ask a cluster-admin to revoke the Kubernetes rights of ${member}`;
   const delay = configPolicy?.delayMs ? `, which takes effect after ${humanDuration(configPolicy.delayMs)}` : '';
   // A member needs at least one role.
   const [effect, flag] =
     rolesOf(facts, holder).length > 1 ? [`take ${member} off call`, '--off-call'] : [`remove ${member}`, '--delete'];
-  const command = `kubectl chain propose member ${flag} ${shellWord(`${org}/${member}`)}`;
-  return `${closes}. To stop it, ${needed ?? 'the other'} organisations can ${effect} by a vote${delay}: ${offer(facts, proposersIn(orgs), command)}`;
+  const line = `kubectl chain propose member ${flag} ${shellWord(`${org}/${member}`)}`;
+  return say`${closes}. To stop it, ${needed ?? 'the other'} organisations can ${effect} by a vote${delay}: ${offer(facts, proposersIn(orgs), line)}`;
 }
 
 /** The member who has an access can close it, and so can the organisations that had a say in it. */
-export function closingAccess(facts: EndingFacts, proposal: number): string {
-  const command = `kubectl chain withdraw ${proposal}`;
+export function closingAccess(facts: EndingFacts, proposal: number): Sentence {
+  const line = `kubectl chain withdraw ${proposal}`;
   const access = facts.accesses?.find((one) => one.proposal === proposal);
-  if (access === undefined) return command;
+  if (access === undefined) return command(line);
   const { grant, approvers, requirements } = access;
   const names = [grant.org, ...approvers.map(({ org }) => org), ...requirements.flatMap(({ veto }) => veto)];
   const orgs = facts.orgs.filter(({ name }) => names.includes(name));
   const others = signersWith(orgs, 'member', 'operator').filter((one) => !isSamePerson(one, grant));
-  return offer(facts, [grant, ...others], command);
+  return offer(facts, [grant, ...others], line);
 }

@@ -8,8 +8,8 @@ import { openSession } from '../core/chain/session.ts';
 import type { GlobalOptions } from '../core/output/options.ts';
 import { confirm } from '../core/terminal/confirm.ts';
 import { lastSeenFile } from '../core/terminal/home.ts';
-import { printable } from '../../../src/text/printable.ts';
 import type { Terminal } from '../core/terminal/terminal.ts';
+import { tell } from '../core/terminal/tell.ts';
 
 /** Gives up the newest head that this machine has seen. Unless a loss explains why the nodes lack that head, it throws what every read throws. */
 export async function acceptLoss(
@@ -30,10 +30,11 @@ export async function acceptLoss(
     const loss = lossOf(documentOf(values, LOSSES_KEY), seen);
     const { appVersion } = head.header;
     if (loss === undefined && appVersion >= SINCE_VERSION.dataLosses) throw error;
-    terminal.stderr(
+    tell(
+      terminal,
       loss === undefined
-        ? `warning: the nodes are missing a block that this machine has seen, and version ${appVersion} of the rules cannot record why. Ask the people who run them whether they restored a backup.\n`
-        : `${printable(describeLoss(loss))}\n`,
+        ? `warning: the nodes are missing a block that this machine has seen, and version ${appVersion} of the rules cannot record why. Ask the people who run them whether they restored a backup.`
+        : describeLoss(loss),
     );
     await confirm(
       terminal,

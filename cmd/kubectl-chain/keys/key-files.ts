@@ -13,9 +13,9 @@ import type { KeyOptions, ListOptions } from '../core/output/options.ts';
 import { printOutcome } from '../core/output/outcome.ts';
 import { printList, type View } from '../core/output/print.ts';
 import { homeFolder, keysFolder, readHomeConfig, writeHomeConfig } from '../core/terminal/home.ts';
-import { printable } from '../../../src/text/printable.ts';
 import type { Terminal } from '../core/terminal/terminal.ts';
 import { usageError } from '../../../src/errors/usage-error.ts';
+import { tell } from '../core/terminal/tell.ts';
 
 export interface GenerateOptions extends KeyOptions {
   readonly org: string;
@@ -181,6 +181,6 @@ export async function listKeys(terminal: Terminal, options: ListOptions): Promis
 
 /** Shells that outlive their session name an agent that has ended. */
 function ignored(terminal: Terminal, error: Error): [] {
-  terminal.stderr(`note: the keys in ssh-agent are not listed: ${printable(error.message)}\n`);
+  tell(terminal, `note: the keys in ssh-agent are not listed: ${error.message}`);
   return [];
 }

@@ -3,9 +3,9 @@ import { openSession } from '../core/chain/session.ts';
 import { signingKey } from '../core/chain/signing-key.ts';
 import { passOfKey } from '../core/chain/stored-pass.ts';
 import type { KeyOptions } from '../core/output/options.ts';
-import { printable } from '../../../src/text/printable.ts';
 import type { Terminal } from '../core/terminal/terminal.ts';
 import { usageError } from '../../../src/errors/usage-error.ts';
+import { tell } from '../core/terminal/tell.ts';
 
 /** Prints a bearer token for one node, for a program that reads the API without this plugin. */
 export async function printReadToken(terminal: Terminal, options: KeyOptions): Promise<void> {
@@ -19,7 +19,7 @@ export async function printReadToken(terminal: Terminal, options: KeyOptions): P
     const nowMs = terminal.nowMs();
     terminal.stdout(`${tokensOf(await passOfKey(chain.genesisHash, key, nowMs))(audience)}\n`);
     const end = new Date(nowMs + PASS_LIFE_MS).toISOString();
-    terminal.stderr(`This token can read the log at ${printable(endpoint)} until ${end}.\n`);
+    tell(terminal, `This token can read the log at ${endpoint} until ${end}.`);
   } finally {
     reader.close();
   }

@@ -15,9 +15,9 @@ import type { SigningOptions } from '../core/output/options.ts';
 import { printOutcome } from '../core/output/outcome.ts';
 import { confirm } from '../core/terminal/confirm.ts';
 import { keysFolder, readHomeConfig, writeHomeConfig } from '../core/terminal/home.ts';
-import { printable } from '../../../src/text/printable.ts';
 import type { Terminal } from '../core/terminal/terminal.ts';
 import { usageError } from '../../../src/errors/usage-error.ts';
+import { tell } from '../core/terminal/tell.ts';
 
 interface RotateOptions extends SigningOptions {
   readonly ssh?: string;
@@ -66,7 +66,7 @@ async function register(session: Session, identity: Identity, next: SigningKey):
   const { terminal, chain } = session;
   const { org, member } = identity;
   const { publicKey: to } = next;
-  terminal.stderr(`The new key is in ${printable(next.origin)}. If this command does not finish, run it again.\n`);
+  tell(terminal, `The new key is in ${next.origin}. If this command does not finish, run it again.`);
   const bytes = rotationBytes({
     chain: chain.genesisHash,
     owner: `${org}/${member.name}`,

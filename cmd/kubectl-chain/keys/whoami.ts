@@ -6,10 +6,12 @@ import { currentUser } from '../core/cluster/current-user.ts';
 import { userNameNote, userNameWarning } from '../../../src/review/cluster/user-names.ts';
 import type { KeyOptions, ListOptions } from '../core/output/options.ts';
 import { isTable, printOne, type View } from '../core/output/print.ts';
-import { hanging } from '../../../src/text/prose.ts';
 import { orUndefined } from '../../../src/errors/or-undefined.ts';
 import { shellWord } from '../../../src/errors/shell-word.ts';
 import type { Terminal } from '../core/terminal/terminal.ts';
+import { command, say, type Text } from '../../../src/text/sentence.ts';
+import { hanging } from '../../../src/text/terminal.ts';
+import { tell } from '../core/terminal/tell.ts';
 
 interface IdentityJson {
   readonly chain: string;
@@ -48,24 +50,25 @@ export function whoami(terminal: Terminal, options: KeyOptions & ListOptions): P
       frozen: member.frozen === true,
     });
     // A script asks only for the key, and must not wait for a login.
-    if (isTable(options)) terminal.stderr((await userWarnings(session, identity).catch(orUndefined)) ?? '');
+    if (isTable(options)) tell(terminal, ...((await userWarnings(session, identity).catch(orUndefined)) ?? []));
   });
 }
 
 /** What keeps the Kubernetes user of the kube context from standing for this member. */
-async function userWarnings(session: Session, { org, member }: Identity): Promise<string> {
+async function userWarnings(session: Session, { org, member }: Identity): Promise<readonly string[]> {
   const bindings = await userBindings(session.reader, await clusterNameOf(session));
   const mapped = bindings.filter((one) => one.org === org && one.member === member.name).map(({ user }) => user);
   const user = await currentUser(session.terminal, session.options);
-  const lines = (label: string, texts: readonly (string | undefined)[]): string =>
-    texts.map((text) => (text === undefined ? '' : hanging(label, text))).join('');
+  const lines = (label: string, texts: readonly (Text | undefined)[]): readonly string[] =>
+    texts.flatMap((text) => (text === undefined ? [] : hanging(label, text)));
   if (user === undefined) return lines('warning: ', mapped.map(userNameWarning));
   if (mapped.includes(user))
-    return lines('warning: ', mapped.map(userNameWarning)) + lines('note: ', [userNameNote(user)]);
+    return [...lines('warning: ', mapped.map(userNameWarning)), ...lines('note: ', [userNameNote(user)])];
   const who = `${org}/${member.name}`;
   const warning = userNameWarning(user);
   const canMap = warning === undefined && !bindings.some((one) => one.user === user);
-  const remedy = `. If that user is yours, map it with: kubectl chain propose binding --kube-user ${shellWord(user)} --member ${who}`;
-  const other = `your Kubernetes user is ${user}, but ${who} is mapped to ${mapped.join(', ')}${canMap ? remedy : ''}`;
+  const mapping = command(`kubectl chain propose binding --kube-user ${shellWord(user)} --member ${who}`);
+  const remedy = say`. If that user is yours, map it with: ${mapping}`;
+  const other = say`your Kubernetes user is ${user}, but ${who} is mapped to ${mapped.join(', ')}${canMap ? remedy : ''}`;
   return lines('warning: ', [mapped.length === 0 ? undefined : other, warning]);
 }

@@ -1,4 +1,4 @@
-import { printable } from '../../../src/text/printable.ts';
+import { inline } from '../../../src/text/terminal.ts';
 
 /** What people type from the habits of kubectl and of code review, and what they mean. The first that fits counts. Commander finds misspellings itself. */
 const NEAR_MISSES: readonly (readonly [typed: RegExp, meant: string])[] = [
@@ -34,7 +34,7 @@ export function nearMissHint(args: readonly string[]): string {
   const line = (secret < 0 ? args : args.slice(0, secret)).map(quoted).join(' ');
   const meant = NEAR_MISSES.find(([typed]) => typed.test(line));
   const hint = meant === undefined ? line : line.replace(...meant);
-  return hint === line ? '' : `\nDid you mean this?\n  kubectl chain ${printable(hint)}\n`;
+  return hint === line ? '' : `\nDid you mean this?\n  kubectl chain ${inline(hint)}\n`;
 }
 
 const quoted = (word: string): string => (/^[\w#./:=,@-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`);

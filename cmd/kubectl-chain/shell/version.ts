@@ -1,8 +1,8 @@
 import { version as clientVersion } from '../../../src/version.ts';
 import { jsonText } from '../core/output/json.ts';
 import type { GlobalOptions } from '../core/output/options.ts';
-import { printable } from '../../../src/text/printable.ts';
 import type { Terminal } from '../core/terminal/terminal.ts';
+import { answer } from '../core/terminal/tell.ts';
 
 export interface VersionOptions extends GlobalOptions {
   readonly client?: boolean;
@@ -22,9 +22,7 @@ export async function version(terminal: Terminal, options: VersionOptions): Prom
   if (options.output === 'yaml') return terminal.stdout((await import('../core/output/yaml.ts')).stringify(document));
   terminal.stdout(`Client Version: ${own.version}\n`);
   for (const { endpoint, org, version: theirs } of nodes ?? [])
-    terminal.stdout(
-      `Node Version: ${theirs === '' ? 'unreachable' : printable(theirs)} (${org === '' ? endpoint : printable(org)})\n`,
-    );
+    answer(terminal, `Node Version: ${theirs === '' ? 'unreachable' : theirs} (${org === '' ? endpoint : org})`);
 }
 
 /** Right after the installation no chain is trusted, and that is no error. */

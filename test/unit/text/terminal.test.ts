@@ -39,3 +39,8 @@ test('labels form a column, and a label without texts is left out', () => {
     '価格  low',
   ]);
 });
+
+test('a quotation stays in one row if it fits', () => {
+  expect(rows('', say`carol wrote ${'"not in here"'}`, '', { columns: 20 })).toEqual(['carol wrote', '"not in here"']);
+  expect(rows('', '"not in here"', '', { columns: 10 })).toEqual(['"not in', 'here"']);
+});

@@ -15,10 +15,10 @@ import { printOutcome } from '../../core/output/outcome.ts';
 import { fetchBodyBytes, whyMissing } from '../../../../src/review/records/bodies.ts';
 import { parseReference, recordByIndex } from '../../core/records/record-reference.ts';
 import { checkEmptyFolder, digestOf, writeFolder } from '../../core/terminal/files.ts';
-import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
 import { exportPeriod, type PeriodOptions } from './export-period.ts';
+import { tell } from '../../core/terminal/tell.ts';
 
 /** With approvals, the bundle is in this directory, unchanged for verifiers that know nothing else. */
 export const RECORD_FOLDER = 'record';
@@ -77,7 +77,7 @@ export async function exportBundle(
     else if (name !== undefined)
       terminal.stderr('note: the bundle does not show the votes on this record; --approvals adds them\n');
     else if (options.approvals === true) terminal.stderr('note: there are no votes for this record\n');
-    const subject = record === undefined ? `file/${printable(content?.name ?? '')}` : `record/${record.index}`;
+    const subject = record === undefined ? `file/${content?.name ?? ''}` : `record/${record.index}`;
     const outcome = record === undefined ? `is not notarised; the proof is in ${out}` : `exported to ${out}`;
     await printOutcome(terminal, options, subject, outcome, {
       record: record?.index ?? null,
@@ -117,8 +117,9 @@ async function bodyOf(
     return body;
   } catch (error) {
     if (!isChainError(error)) throw error;
-    stderr(
-      `note: the bundle does not include the content of the change: ${printable((await whyMissing(session, payload.attestation, error)).join(': '))}\n`,
+    tell(
+      session.terminal,
+      `note: the bundle does not include the content of the change: ${(await whyMissing(session, payload.attestation, error)).join(': ')}`,
     );
     return undefined;
   }

@@ -7,8 +7,8 @@ import { AMENDED_KEY, amendmentKey } from '../../../../src/modules/amendments/st
 import { withSession, type Session } from '../../core/chain/session.ts';
 import { readDocument } from '../../../../src/review/chain/state-documents.ts';
 import type { GlobalOptions } from '../../core/output/options.ts';
-import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
+import { tell } from '../../core/terminal/tell.ts';
 
 /** An export proves itself, so unreachable nodes cause only a note. */
 export function ifReachable<T>(
@@ -18,8 +18,9 @@ export function ifReachable<T>(
 ): Promise<T | undefined> {
   return withSession(terminal, options, ask).catch((error: unknown) => {
     if (!isChainError(error, 'CLIENT_UNREACHABLE')) throw error;
-    terminal.stderr(
-      `note: cannot ask the nodes about later amendments: ${printable(error.message)}; use --offline to skip this check\n`,
+    tell(
+      terminal,
+      `note: cannot ask the nodes about later amendments: ${error.message}; use --offline to skip this check`,
     );
     return undefined;
   });

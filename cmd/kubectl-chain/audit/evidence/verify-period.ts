@@ -25,13 +25,13 @@ import { accountPath, ExportSource } from '../report/source/export-source.ts';
 import { linesIn } from '../report/source/log-file.ts';
 import { jsonLines, tableLines } from '../report/text-formats.ts';
 import { verdictText } from '../report/verdict.ts';
-import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { approvalText } from './approval-text.ts';
 import type { PeriodOptions } from './export-period.ts';
 import { RecordCounts } from './record-counts.ts';
 import type { Verification } from './verification.ts';
 import { PeriodApprovals } from './verify-approvals.ts';
+import { screen } from '../../../../src/text/terminal.ts';
 
 type Options = PeriodOptions & OutputOptions & { readonly lines?: boolean; readonly rows?: boolean };
 
@@ -85,7 +85,7 @@ export async function verifyPeriod(
         const notes = remarks.get(record.index) ?? [];
         const text = [...(approval === undefined ? [] : [approvalText(approval)]), ...texts, ...notes].join('; ');
         if (isText)
-          await print([`${printable(`record/${line.record} ${line.time} ${line.what} by ${line.actor}: ${text}`)}\n`]);
+          await print([screen([`record/${line.record} ${line.time} ${line.what} by ${line.actor}: ${text}`])]);
         else if (options.lines === true && approval !== undefined)
           await print([`${jsonText({ ...line, approval, notes })}\n`]);
       }

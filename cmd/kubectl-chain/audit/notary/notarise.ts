@@ -8,8 +8,8 @@ import type { SigningOptions } from '../../core/output/options.ts';
 import { printOutcome } from '../../core/output/outcome.ts';
 import { confirm } from '../../core/terminal/confirm.ts';
 import { digestOf } from '../../core/terminal/files.ts';
-import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
+import { tell } from '../../core/terminal/tell.ts';
 
 /** They are decided in the same block, if there is room. */
 const sentAtOnceMax = 16;
@@ -26,7 +26,7 @@ export async function notarise(terminal: Terminal, paths: readonly string[], opt
       const own = notarisedIn(values, sha256).filter(({ org }) => org === identity.org);
       for (const mark of own) {
         known.set(sha256, mark.record);
-        terminal.stderr(`note: ${printable(name)} is already notarised by ${notarisedText([mark])}\n`);
+        tell(terminal, `note: ${name} is already notarised by ${notarisedText([mark])}`);
       }
     }
     // Two names of the same content are one file.
@@ -38,7 +38,7 @@ export async function notarise(terminal: Terminal, paths: readonly string[], opt
       printOutcome(
         terminal,
         options,
-        files.map(({ name }) => `file/${printable(name)}`),
+        files.map(({ name }) => `file/${name}`),
         outcome,
         {
           files: files.map((file) => ({ ...file, record: known.get(file.sha256) ?? null })),
@@ -46,7 +46,7 @@ export async function notarise(terminal: Terminal, paths: readonly string[], opt
       );
     if (options.dryRun === true) return print(`would be notarised as ${as} (dry run)`);
     if (fresh.length > 0) {
-      terminal.stderr(fresh.map(line).join(''));
+      tell(terminal, ...fresh.map(line));
       await confirm(
         terminal,
         options,
@@ -61,4 +61,4 @@ export async function notarise(terminal: Terminal, paths: readonly string[], opt
   });
 }
 
-const line = ({ name, sha256, size }: NotarisedFile): string => `${sha256}  ${printable(name)} (${size} bytes)\n`;
+const line = ({ name, sha256, size }: NotarisedFile): string => `${sha256}  ${name} (${size} bytes)`;

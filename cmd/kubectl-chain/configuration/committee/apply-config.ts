@@ -14,7 +14,7 @@ import { loadProposal } from '../../../../src/review/proposal/proposal.ts';
 import { endedError } from '../../../../src/review/context/rejections.ts';
 import { confirm } from '../../core/terminal/confirm.ts';
 import { poll } from '../../core/terminal/poll.ts';
-import { printable } from '../../../../src/text/printable.ts';
+import { tell } from '../../core/terminal/tell.ts';
 
 const POLL_INTERVAL_MS = 1_000;
 
@@ -70,7 +70,7 @@ async function awaitExecution(session: Session, id: number, timeoutMs: number): 
       state === 'OPEN'
         ? describeProposal(loaded).progress
         : `approved; takes effect at ${timeOf(deadlineExecutionMs ?? 0)}`;
-    if (progress !== shown) terminal.stderr(`${printable(`proposal/${id}: ${progress}`)}\n`);
+    if (progress !== shown) tell(terminal, `proposal/${id}: ${progress}`);
     if (isLast)
       throw new ChainError('CLI_WAIT_TIMEOUT', {
         what: `proposal/${id}`,

@@ -3,7 +3,7 @@ import { namespaceOfPods } from '../../core/chain/committee-nodes.ts';
 import { clusterOf, type Session } from '../../core/chain/session.ts';
 import { CLIENT_ROLE, withUsers, type ClientBinding, type UserChange } from '../../core/cluster/client-access.ts';
 import { KubeApi, objectsIn } from '../../core/cluster/kube-api.ts';
-import { printable } from '../../../../src/text/printable.ts';
+import { answer } from '../../core/terminal/tell.ts';
 
 /** Changes who may reach the nodes' pods, with the caller's own rights. Without pods there is nothing to do. Throws CLI_NODE_ACCESS. */
 export async function updateNodeAccess(session: Session, change: UserChange): Promise<void> {
@@ -19,7 +19,7 @@ export async function updateNodeAccess(session: Session, change: UserChange): Pr
       if (updated === binding) continue;
       await kube.run(['replace', '--filename=-'], JSON.stringify(updated));
       const users = updated.subjects?.map(({ name }) => name).join(', ') || 'nobody';
-      terminal.stdout(`${printable(`rolebinding/${binding.metadata.name} in ${namespace} updated: ${users}`)}\n`);
+      answer(terminal, `rolebinding/${binding.metadata.name} in ${namespace} updated: ${users}`);
     }
   } catch (cause) {
     if (!isChainError(cause, 'CLI_KUBECTL')) throw cause;

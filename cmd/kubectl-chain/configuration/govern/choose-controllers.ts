@@ -13,7 +13,9 @@ import { candidatesIn, isProgram, type Candidate } from '../exemptions/candidate
 import { allowedBy, copiesFor, exemptionOf, unknownControllerError, type Wish } from '../exemptions/exemption.ts';
 import type { Site } from '../../../../src/review/cluster/survey.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
-import { agrees, mayAsk, say, type GovernOptions } from './dialogue.ts';
+import { mayAsk, type GovernOptions } from './dialogue.ts';
+import { tell } from '../../core/terminal/tell.ts';
+import { isConfirmed } from '../../core/terminal/confirm.ts';
 
 /** `sites`: one for each of `specs`. Throws CLI_USAGE. */
 export async function withControllers(
@@ -31,7 +33,7 @@ export async function withControllers(
     const candidates = candidatesIn(site, namespace).map((one): Candidate =>
       one.sort === 'reporter' && !freesReports(spec, [namespace]) ? { ...one, sort: 'controller' } : one,
     );
-    say(terminal, candidateLines(site, spec, candidates));
+    tell(terminal, ...candidateLines(site, spec, candidates));
     const open = candidates.filter(
       ({ user, sort }) => sort === 'controller' && !exemptUsersIn(spec.exclude).includes(user),
     );
@@ -65,7 +67,7 @@ function withExemption(terminal: Terminal, site: Site, spec: PolicySpec, { user,
     inForce: spec.exclude,
   });
   if (entries.length === 0) return spec;
-  say(terminal, [`note: ${note}`]);
+  tell(terminal, `note: ${note}`);
   const outdated =
     site.rbac.unread.length > 0 ? [] : copies.filter((old) => !entries.some((one) => isDeepStrictEqual(one, old)));
   return { ...spec, exclude: distinct([...missingIn(outdated, spec.exclude), ...entries]) };
@@ -130,13 +132,14 @@ function candidateLines(site: Site, { exclude }: PolicySpec, candidates: readonl
 async function ask(terminal: Terminal, site: Site, open: readonly Candidate[]): Promise<readonly Wish[]> {
   const place = `in ${site.inventory.namespace}, as listed`;
   const takesAll =
-    open.length > 1 && (await agrees(terminal, `exempt all ${open.length} suggested controllers ${place}`));
+    open.length > 1 && (await isConfirmed(terminal, `exempt all ${open.length} suggested controllers ${place}`));
   const wishes: Wish[] = [];
   for (const { user, extras } of open) {
-    if (!takesAll && !(await agrees(terminal, `exempt ${user} ${place}`))) continue;
+    if (!takesAll && !(await isConfirmed(terminal, `exempt ${user} ${place}`))) continue;
     const allowed: Allowance[] = [];
     for (const right of extras)
-      if (await agrees(terminal, `also exempt the ${right} that RBAC allows ${shortUser(user)}`)) allowed.push(right);
+      if (await isConfirmed(terminal, `also exempt the ${right} that RBAC allows ${shortUser(user)}`))
+        allowed.push(right);
     wishes.push({ user, allowed });
   }
   return wishes;

@@ -14,9 +14,10 @@ import { candidatesIn } from '../exemptions/candidates.ts';
 import { deployerEntry, opensHelm } from '../../../../src/review/configuration/policies/namespace-policy.ts';
 import { uncovered } from '../../../../src/review/configuration/policies/policy-weakenings.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
-import { say, type GovernOptions } from './dialogue.ts';
+import type { GovernOptions } from './dialogue.ts';
 import { refuse } from './namespaces.ts';
 import type { Electorate } from '../../../../src/review/configuration/policies/required-votes.ts';
+import { tell } from '../../core/terminal/tell.ts';
 
 interface Plan {
   readonly drafts: readonly NamedSpec[];
@@ -49,7 +50,7 @@ export async function withDeployers(
   const undecided = drafts.filter(({ name }) => !continued.some((one) => one.name === name));
   const needsDefault = options.deployer === undefined && undecided.length > 0;
   const proposer = needsDefault && !isShared ? [(await currentUser(terminal, options)) ?? ''].filter(isExactUser) : [];
-  if (needsDefault && proposer.length === 0) say(terminal, [isShared ? NO_DEFAULT : UNKNOWN_USER]);
+  if (needsDefault && proposer.length === 0) tell(terminal, isShared ? NO_DEFAULT : UNKNOWN_USER);
   return drafts.map((draft) => {
     const users = new Set(options.deployer ?? (undecided.includes(draft) ? proposer : []));
     const wanted = [...users].map((user): Deployer => ({

@@ -13,7 +13,9 @@ import { orUndefined } from '../../../../src/errors/or-undefined.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import type { Platform } from '../cluster-records/platforms.ts';
 import { ROLE_POWERS, withRoles } from '../../../../src/review/configuration/clusters/roles.ts';
-import { agrees, mayAsk, say, type GovernOptions } from './dialogue.ts';
+import { mayAsk, type GovernOptions } from './dialogue.ts';
+import { tell } from '../../core/terminal/tell.ts';
+import { isConfirmed } from '../../core/terminal/confirm.ts';
 
 export interface RoleEvidence {
   readonly platform?: Platform | undefined;
@@ -84,18 +86,20 @@ export async function chooseRoles(
     ({ user, role }) => role && options[role]?.includes(user) && evidence.rbac?.users.includes(ACCOUNT_PREFIX + user),
   );
   if (short !== undefined)
-    say(terminal, [
+    tell(
+      terminal,
       `warning: ${short.user} is read as a plain user name; for the ServiceAccount, write ${ACCOUNT_PREFIX}${short.user}`,
-    ]);
+    );
   const open = suggestedRoles(evidence).filter(({ role, user }) => !hasRole(operators, role, user));
   if (open.length === 0) return operators;
-  say(terminal, [
+  tell(
+    terminal,
     'Schedulers and autoscalers with non-standard user names are refused, unless you add these flags:',
     ...open.map(({ role, user, why }) => `  --${role} ${user}   ${why}`),
-  ]);
+  );
   if (!mayAsk(terminal, options)) return operators;
   for (const { role, user } of open)
-    if (options[role] === undefined && (await agrees(terminal, `let ${user} ${ROLE_POWERS[role]}`)))
+    if (options[role] === undefined && (await isConfirmed(terminal, `let ${user} ${ROLE_POWERS[role]}`)))
       operators = withRoles(operators, { [role]: [user] });
   return operators;
 }

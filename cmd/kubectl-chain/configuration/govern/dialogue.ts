@@ -1,7 +1,5 @@
 /** How `propose govern` and `init --govern` learn what the user wants. */
 import type { SigningOptions } from '../../core/output/options.ts';
-import { isConfirmed } from '../../core/terminal/confirm.ts';
-import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import type { TemplateMode } from './store-templates.ts';
 import type { RoleOptions } from '../../../../src/review/configuration/clusters/roles.ts';
@@ -18,14 +16,8 @@ export interface GovernOptions extends SigningOptions, RoleOptions {
   readonly requireReason?: string | false;
 }
 
-export const say = (terminal: Terminal, lines: readonly string[]): void =>
-  terminal.stderr(lines.map((line) => `${printable(line)}\n`).join(''));
-
 export const hasApiServer = ({ env }: Terminal, options: SigningOptions): boolean =>
   kubeContext(env, options).server !== '' || env['KUBERNETES_SERVICE_HOST'] !== undefined;
 
 export const mayAsk = (terminal: Terminal, { yes, dryRun }: SigningOptions): boolean =>
   terminal.isInteractive && yes !== true && dryRun !== true;
-
-export const agrees = (terminal: Terminal, question: string): Promise<boolean> =>
-  isConfirmed(terminal, printable(question));

@@ -8,8 +8,8 @@ import { nameOf } from '../../../../src/review/cluster/objects.ts';
 import { describeDriver } from '../../installation/gate/driver-layer.ts';
 import { detectDrivers } from '../../installation/gate/drivers.ts';
 import { didYouMean } from '../../../../src/text/nearest.ts';
-import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
+import { tell } from '../../core/terminal/tell.ts';
 
 export function refuse(problem: string, remedy: string): never {
   throw new ChainError('CLI_GOVERN', { problem, remedy });
@@ -48,8 +48,9 @@ export async function warnOfMissing(terminal: Terminal, kube: KubeApi, patterns:
     if (exists === undefined)
       terminal.stderr(`warning: cannot check that the namespace ${pattern} exists: check its spelling\n`);
     else if (!exists)
-      terminal.stderr(
-        `warning: ${absent}${printable(didYouMean(pattern, names ?? []))}: the policy has no effect there until the namespace is created\n`,
+      tell(
+        terminal,
+        `warning: ${absent}${didYouMean(pattern, names ?? [])}: the policy has no effect there until the namespace is created`,
       );
   }
 }
@@ -64,7 +65,8 @@ async function existsByName(kube: KubeApi, pattern: string): Promise<boolean | u
 export async function warnOfDrivers(terminal: Terminal, kube: KubeApi, namespaces: readonly string[]): Promise<void> {
   for (const driver of (await detectDrivers((path) => listOf(kube, path))) ?? [])
     if (namespaces.includes(driver.workload?.namespace ?? ''))
-      terminal.stderr(
-        `warning: ${printable(describeDriver(driver))} would be governed: nobody could fix it while the node is down, and the node's pods may need it in order to start\n`,
+      tell(
+        terminal,
+        `warning: ${describeDriver(driver)} would be governed: nobody could fix it while the node is down, and the node's pods may need it in order to start`,
       );
 }

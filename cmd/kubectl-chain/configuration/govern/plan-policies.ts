@@ -16,11 +16,12 @@ import { readFacts, type People } from '../../../../src/review/who-can/facts.ts'
 import { summaryLines } from '../../../../src/review/who-can/summary.ts';
 import { withControllers } from './choose-controllers.ts';
 import { deployerWarnings, forControllers, withDeployers } from './choose-deployers.ts';
-import { say, type GovernOptions, hasApiServer } from './dialogue.ts';
+import { type GovernOptions, hasApiServer } from './dialogue.ts';
 import { refuse, warnOfDrivers, warnOfMissing } from './namespaces.ts';
 import { votesText, type Electorate } from '../../../../src/review/configuration/policies/required-votes.ts';
 import { withTemplates } from './store-templates.ts';
 import { freeLines, inventoryLine, inventoryWarnings, warnModeLines } from './summary.ts';
+import { tell } from '../../core/terminal/tell.ts';
 
 /** A policy that has the name of its namespace. */
 export type Named = Pick<Policy, 'name' | 'spec'>;
@@ -59,7 +60,7 @@ export async function planPolicies(terminal: Terminal, options: GovernOptions, p
   const kube = new KubeApi(terminal, { requestTimeout: '30s', ...options });
   kube.readOnce();
   const { isBrief = false } = plan;
-  const explain = (lines: readonly string[]): void => say(terminal, isBrief ? [] : lines);
+  const explain = (lines: readonly string[]): void => tell(terminal, ...(isBrief ? [] : lines));
   const namespaces = plan.drafts.map(({ name }) => name);
   const inventories = await inventoriesOf(terminal, kube, namespaces, forControllers(options));
   const drafts = await withDeployers(terminal, options, plan);
@@ -71,7 +72,7 @@ export async function planPolicies(terminal: Terminal, options: GovernOptions, p
     await warnOfMissing(terminal, kube, namespaces);
     await warnOfDrivers(terminal, kube, namespaces);
     explain(inventories.map(inventoryLine));
-    say(terminal, inventories.flatMap(inventoryWarnings));
+    tell(terminal, ...inventories.flatMap(inventoryWarnings));
   }
   explain([
     ...when(options.mode === 'warn', 'For now, this only warns. Once you enforce it:'),
@@ -90,7 +91,7 @@ export async function planPolicies(terminal: Terminal, options: GovernOptions, p
       governsMutators: plan.cluster.namespaces === undefined,
       inventory: inventories?.[i],
     });
-    say(terminal, lines);
+    tell(terminal, ...lines);
     return { name, spec };
   });
   if (inventories !== undefined) {
@@ -102,14 +103,14 @@ export async function planPolicies(terminal: Terminal, options: GovernOptions, p
       sites,
       forControllers(options),
     );
-    say(terminal, deployerWarnings(survey, policies, options));
+    tell(terminal, ...deployerWarnings(survey, policies, options));
     policies = policies.map(({ name }, i) => ({ name, spec: parsePolicySpec(specs[i], APP_VERSION_NEWEST) }));
     policies = await withCovers(terminal, kube, { ...plan, drafts: policies }, options);
     const rules = { cluster: plan.cluster, policies: [...plan.others, ...policies] };
-    if (!isBrief) say(terminal, summaryLines(await readFacts(kube, rules, plan.people, survey), namespaces));
+    if (!isBrief) tell(terminal, ...summaryLines(await readFacts(kube, rules, plan.people, survey), namespaces));
   }
   if (options.mode !== 'warn') return policies;
-  say(terminal, warnModeLines(namespaces));
+  tell(terminal, ...warnModeLines(namespaces));
   return policies.map(({ name, spec }) => ({ name, spec: { ...spec, mode: 'warn' } }));
 }
 
@@ -130,9 +131,10 @@ async function inventoriesOf(
   const without = (reason: string): undefined => {
     if ((options.exempt ?? options.allow ?? options.cover) !== undefined)
       refuse(`--exempt and --cover need access to the cluster: ${reason}`, 'Choose its kube context with --context.');
-    say(terminal, [
+    tell(
+      terminal,
       `warning: cannot check that ${namespaces.join(', ')} exists, or which controllers would be refused there: ${reason}`,
-    ]);
+    );
   };
   if (!hasApiServer(terminal, options)) return without('no kube context names an API server');
   try {
@@ -155,7 +157,8 @@ async function withCovers(
     const covered = ways.filter(({ name }) => cover.includes(name) || cover.includes('all'));
     const shown =
       isBrief === true ? ways.filter((way) => covered.includes(way) || !USUAL_WAYS.includes(way.name)) : ways;
-    say(terminal, [
+    tell(
+      terminal,
       ...when(shown.length > 0, `Ways into ${policy.name} from outside:`),
       ...shown.flatMap((way) => [
         `  - ${way.title}`,
@@ -166,7 +169,7 @@ async function withCovers(
       ...missingIn(['all', ...ways.map(({ name }) => name)], cover).map(
         (name) => `note: --cover ${name} has no effect: no open way of that kind into ${policy.name} was found`,
       ),
-    ]);
+    );
     result.push(
       extended(
         policy,

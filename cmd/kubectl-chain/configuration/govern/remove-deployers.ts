@@ -8,8 +8,8 @@ import { deployerNames, deployersIn } from '../../../../src/review/coverage/depl
 import { isOutsideNamespaces, overlaps } from '../../../../src/review/coverage/selectors.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { withoutDeployers } from '../policies/deployer-changes.ts';
-import { say } from './dialogue.ts';
 import { refuse } from './namespaces.ts';
+import { tell } from '../../core/terminal/tell.ts';
 
 export interface RemovalOptions {
   readonly removeDeployer?: readonly string[];
@@ -43,7 +43,7 @@ export function removeDeployers(
     const pattern = usersIn(entries).find((one) => !names.includes(one) && matchesGlob(one, name));
     const remedy = `To remove every user who matches this pattern, give --remove-deployer '${pattern}'.`;
     if (spellings.some((one) => named.includes(one))) {
-      if (pattern !== undefined) say(terminal, [`warning: ${name} stays a deployer through ${pattern}. ${remedy}`]);
+      if (pattern !== undefined) tell(terminal, `warning: ${name} stays a deployer through ${pattern}. ${remedy}`);
     } else if (pattern !== undefined) refuse(`${name} is a deployer in ${place} only through ${pattern}`, remedy);
     else
       refuse(

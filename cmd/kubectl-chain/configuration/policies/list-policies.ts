@@ -10,7 +10,6 @@ import { readTeams } from '../../../../src/review/chain/staff.ts';
 import { listedDocuments } from '../../../../src/review/chain/state-documents.ts';
 import type { ListOptions } from '../../core/output/options.ts';
 import { isTable, printList, printOne, withoutKind, type View } from '../../core/output/print.ts';
-import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { baselineStatus } from '../../../../src/review/configuration/policies/baseline-notes.ts';
 import { fewestApprovals } from '../../../../src/governance/approvers.ts';
@@ -19,6 +18,7 @@ import { qualifiedResource } from '../../../../src/review/cluster/objects.ts';
 import { organisations } from '../../../../src/review/chain/state-documents.ts';
 import { pipelineWarnings } from '../../../../src/review/who-can/with-pipeline.ts';
 import { exemptIn, neededVotes, placesText } from '../../../../src/review/configuration/policies/policy-words.ts';
+import { tell } from '../../core/terminal/tell.ts';
 
 interface PolicyJson {
   readonly name: string;
@@ -87,7 +87,7 @@ export async function policies(terminal: Terminal, name: string | undefined, opt
     const found = name === undefined ? all : all.filter((policy) => policy.name === withoutKind(name, 'policy'));
     const staff = { orgs: await organisations({ reader }), teams: await readTeams({ reader }), policies: found };
     for (const warning of [...conditionWarnings(found), ...pipelineWarnings(staff)])
-      terminal.stderr(`warning: ${printable(warning)}\n`);
+      tell(terminal, `warning: ${warning}`);
     const isForPerson = terminal.isStdoutTerminal && options.output === undefined && options.headers !== false;
     const usual = isForPerson ? viewForPeople(staff.orgs) : policyView;
     const hasReasons = found.some(({ spec }) => spec.require.reason !== undefined);

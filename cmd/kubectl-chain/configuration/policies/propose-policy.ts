@@ -25,10 +25,10 @@ import { apiVersion } from '../../core/output/print.ts';
 import { meansTheSame } from './deployer-changes.ts';
 import { checkNames } from './served-resources.ts';
 import { documentsOf } from '../../core/terminal/files.ts';
-import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { checkNamedMembers, checkStaffed } from '../../../../src/governance/teams/staffing.ts';
 import { readTeams } from '../../../../src/review/chain/staff.ts';
+import { tell } from '../../core/terminal/tell.ts';
 
 interface PolicyOptions extends FileOptions {
   readonly delete?: readonly string[];
@@ -148,7 +148,7 @@ async function checkPolicies(session: Session, puts: readonly Put[]): Promise<vo
     session,
     puts.map(({ spec }) => spec),
   );
-  for (const note of unchecked) session.terminal.stderr(`note: ${printable(note)}\n`);
+  for (const note of unchecked) tell(session.terminal, `note: ${note}`);
   for (const { document, name, spec } of puts) {
     const dead = document.check(() => {
       checkCondition(spec.when, APP_VERSION_NEWEST);
@@ -162,7 +162,7 @@ async function checkPolicies(session: Session, puts: readonly Put[]): Promise<vo
     const absent = problemsOf(spec).filter(({ path }) => !dead.some((part) => part.path === path));
     for (const { path, reason } of [...dead, ...absent]) {
       const { file, line, column } = document.placeOf(path);
-      session.terminal.stderr(`warning: ${file}:${line}:${column}: ${printable(reason)}\n`);
+      tell(session.terminal, `warning: ${file}:${line}:${column}: ${reason}`);
     }
     const weakness = singleOrgWeakness(spec, orgs);
     if (weakness !== undefined) session.terminal.stderr(`warning: policy ${name}: ${weakness}\n`);

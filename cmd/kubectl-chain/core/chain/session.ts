@@ -27,13 +27,14 @@ import {
   type PinnedChain,
 } from '../terminal/home.ts';
 import { orUndefined } from '../../../../src/errors/or-undefined.ts';
-import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
 import { readDocument, registeredClusters } from '../../../../src/review/chain/state-documents.ts';
 import { storedPass } from './stored-pass.ts';
 import { isUnavailable } from './tolerant-reader.ts';
 import type { ChainAccess } from '../../../../src/review/sources.ts';
+import { tell } from '../terminal/tell.ts';
+import { inline } from '../../../../src/text/terminal.ts';
 
 const requestTimeoutDefaultMs = 15_000;
 /** A longer timer of Node.js fires at once. */
@@ -157,7 +158,7 @@ export function withSession<T>(
       if (lastVerifiedIn(file) !== undefined) await storeLastVerified(session.reader, file, terminal.nowMs());
       return body(session);
     }
-    const note = `note: cannot confirm that this is the newest state: ${printable(reason)}\n`;
+    const note = `note: cannot confirm that this is the newest state: ${inline(reason)}\n`;
     if (!hasNoState) terminal.stderr(note);
     try {
       return await body(session);
@@ -184,7 +185,7 @@ export async function withUnconfirmedSession<T>(
     return result;
   } finally {
     for (const { endpoint, code, message } of session.reader.liars) {
-      terminal.stderr(`warning: ${endpoint} returned an invalid answer: ${printable(message)} [${code}]\n`);
+      tell(terminal, `warning: ${endpoint} returned an invalid answer: ${message} [${code}]`);
     }
     session.reader.close();
   }

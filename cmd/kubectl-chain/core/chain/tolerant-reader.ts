@@ -1,7 +1,7 @@
 import type { ChainReader } from '../../../../src/client/reader.ts';
 import { isChainError } from '../../../../src/errors/chain-error.ts';
-import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
+import { tell } from '../terminal/tell.ts';
 
 const CONFIRM_EVERY_MS = 60_000;
 
@@ -28,7 +28,7 @@ export function tolerantReader({ terminal, reader }: Reading): <T>(read: () => P
       return found;
     } catch (error) {
       if (!isUnavailable(error)) throw error;
-      if (!isDown) terminal.stderr(`note: no node is answering, trying again: ${printable(error.message)}\n`);
+      if (!isDown) tell(terminal, `note: no node is answering, trying again: ${error.message}`);
       isDown = true;
       return undefined;
     }

@@ -2,6 +2,7 @@
 import { isSamePerson, type Person } from '../../../../src/governance/author.ts';
 import { idOf } from '../../../../src/governance/teams/roster.ts';
 import type { MemberRole, Organisation } from '../../../../src/types/chain.ts';
+import { command, say, type Sentence } from '../../../../src/text/sentence.ts';
 
 const NAMED_MAX = 4;
 
@@ -37,7 +38,7 @@ export function whomToAsk({ orgs, me }: Viewer, people: readonly Person[]): stri
 }
 
 /** The command alone if the viewer is one of `people`, who may run it. */
-export function offer(viewer: Viewer, people: readonly Person[], command: string): string {
+export function offer(viewer: Viewer, people: readonly Person[], line: string): Sentence {
   const whom = whomToAsk(viewer, people);
-  return whom === undefined ? command : `ask ${whom} to run ${command}`;
+  return whom === undefined ? command(line) : say`ask ${whom} to run ${command(line)}`;
 }

@@ -1,6 +1,6 @@
 import { apiVersion, formatOf, hasRows, printDocument } from './print.ts';
-import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
+import { answer } from '../terminal/tell.ts';
 
 /**
  * Prints the result of a command that changed something: `proposal/7 voted`, `proposal/7` with -o name, or an Outcome with -o json. For several
@@ -19,5 +19,5 @@ export async function printOutcome(
   if (!hasRows(format))
     return printDocument(terminal, format, { apiVersion, kind: 'Outcome', name, outcome, ...fields });
   const suffix = format.kind === 'name' ? '' : ` ${outcome}`;
-  terminal.stdout(names.map((one) => `${printable(one)}${suffix}\n`).join(''));
+  answer(terminal, ...names.map((one) => one + suffix));
 }

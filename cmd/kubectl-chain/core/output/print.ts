@@ -1,11 +1,11 @@
-import { visibleLines } from '../../../../src/codec/visible-text.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { jsonPath, textOf, valuesAt } from './json-path.ts';
 import { jsonText } from './json.ts';
 import { columnWidths, table } from './table.ts';
-import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
+import type { Text } from '../../../../src/text/sentence.ts';
+import { multiline, screen } from '../../../../src/text/terminal.ts';
 
 export const apiVersion = 'kubectl-chain.dev/v1alpha1';
 
@@ -19,7 +19,7 @@ export interface View<T> {
 
 export interface Column<T> {
   readonly header: string;
-  readonly cell: (object: T, nowMs: number) => string;
+  readonly cell: (object: T, nowMs: number) => Text;
   /** Only with -o wide. */
   readonly isWide?: boolean;
   /** Room that it keeps with --watch, for the longer cells that usually follow. */
@@ -112,7 +112,7 @@ function printRows<T extends object>(
   items: readonly T[],
 ): void {
   if (items.length === 0) return terminal.stderr('No resources found\n');
-  if (format.kind === 'name') return terminal.stdout(items.map((item) => `${printable(view.name(item))}\n`).join(''));
+  if (format.kind === 'name') return terminal.stdout(screen(items.map((item) => view.name(item))));
   const columns: readonly Column<T>[] =
     format.kind === 'custom-columns'
       ? customColumns(format.template)
@@ -135,7 +135,7 @@ export async function printDocument(terminal: Terminal, format: Format, document
   switch (format.kind) {
     case 'jsonpath':
       // A script needs the exact text.
-      return terminal.stdout(jsonPath(format.template, terminal.isStdoutTerminal ? visibleLines : undefined)(document));
+      return terminal.stdout(jsonPath(format.template, terminal.isStdoutTerminal ? multiline : undefined)(document));
     case 'yaml':
       // With --watch, more documents follow.
       return terminal.stdout(`---\n${(await import('./yaml.ts')).stringify(document)}`);

@@ -1,17 +1,18 @@
-import { printable } from '../../../../src/text/printable.ts';
+import type { Text } from '../../../../src/text/sentence.ts';
+import { columnsOf, inline, labelled, padded, screen } from '../../../../src/text/terminal.ts';
 
 const gap = '   ';
 
-type Rows = readonly (readonly string[])[];
+type Rows = readonly (readonly Text[])[];
 
-function cellsOf(headers: readonly string[], rows: Rows, withHeaders: boolean): Rows {
-  const cells = rows.map((row) => row.map((cell) => (cell === '' ? '<none>' : printable(cell))));
+function cellsOf(headers: readonly string[], rows: Rows, withHeaders: boolean): readonly (readonly string[])[] {
+  const cells = rows.map((row) => row.map((cell) => inline(cell) || '<none>'));
   return withHeaders ? [headers, ...cells] : cells;
 }
 
 export function columnWidths(headers: readonly string[], rows: Rows, withHeaders: boolean): readonly number[] {
   const all = cellsOf(headers, rows, withHeaders);
-  return headers.map((_, i) => Math.max(0, ...all.map((row) => (row[i] ?? '').length)));
+  return headers.map((_, i) => Math.max(0, ...all.map((row) => columnsOf(row[i] ?? ''))));
 }
 
 /** Columns as wide as their longest cell, three spaces apart, no spaces at the end of a line: kubectl's tables. */
@@ -26,25 +27,11 @@ export function table(
     .join('');
 }
 
-export function tableLine(cells: readonly string[], widths: readonly number[]): string {
-  const padded = cells.map((cell, i) => cell.padEnd(widths[i] ?? 0));
-  return `${padded.join(gap).trimEnd()}\n`;
+export function tableLine(cells: readonly Text[], widths: readonly number[]): string {
+  const filled = cells.map((cell, i) => padded(cell, widths[i] ?? 0));
+  return `${filled.join(gap).trimEnd()}\n`;
 }
-
-const paragraphWidth = 100;
 
 /** `Name:   text` as in `kubectl describe`, with long texts wrapped. */
-export function paragraphs(fields: readonly (readonly [name: string, text: string])[]): string {
-  const indent = Math.max(...fields.map(([name]) => name.length)) + gap.length + 1;
-  return fields
-    .map(([name, text]) => {
-      const lines = [''];
-      for (const word of printable(text).split(' ')) {
-        const line = `${lines.at(-1)} ${word}`.trimStart();
-        if (line.length <= paragraphWidth || line === word) lines[lines.length - 1] = line;
-        else lines.push(word);
-      }
-      return `${`${name}:`.padEnd(indent)}${lines.join(`\n${' '.repeat(indent)}`)}\n`;
-    })
-    .join('');
-}
+export const paragraphs = (fields: readonly (readonly [name: string, text: Text])[]): string =>
+  screen(labelled(fields.map(([name, text]) => [`${name}: `, text])));

@@ -1,10 +1,10 @@
-import { visibleLines } from '../../../../src/codec/visible-text.ts';
 import { isChainError } from '../../../../src/errors/chain-error.ts';
 import { statusIn } from '../../../../src/review/cluster/api-status.ts';
 import { UsageProblem } from './arguments.ts';
 import { exitCode } from './exit-code.ts';
 import type { Terminal } from './terminal.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
+import { multiline } from '../../../../src/text/terminal.ts';
 
 const HOOK_DOWN =
   'The API server cannot reach any node that serves this webhook, so neither votes nor a ticket can admit a change. Start a node, or renew its certificate. `kubectl chain status` shows the cause, the fix, and who may change objects in the meantime.';
@@ -22,13 +22,13 @@ export function reportFailure(terminal: Terminal, failure: unknown, args: readon
   if (isChainError(error)) {
     const { remedy: own = isHookDown(error) ? HOOK_DOWN : '' } = error.payload as { readonly remedy?: string };
     // A message with several lines comes from another command (kubectl): it is shown unchanged, but without control characters.
-    const [message, remedy] = [error.message, own === '' ? error.remedy : own].map(visibleLines);
+    const [message, remedy] = [error.message, own === '' ? error.remedy : own].map(multiline);
     const code = isChainError(error, 'CLIENT_REFUSED') ? '' : ` [${error.code}]`;
     terminal.stderr(`error: ${message}${code}\n${remedy}\n`);
   } else {
-    terminal.stderr(`error: ${visibleLines(error instanceof Error ? error.message : String(error))}\n`);
+    terminal.stderr(`error: ${multiline(error instanceof Error ? error.message : String(error))}\n`);
   }
-  if (isVerbose && error instanceof Error) terminal.stderr(`${visibleLines(error.stack ?? '')}\n`);
+  if (isVerbose && error instanceof Error) terminal.stderr(`${multiline(error.stack ?? '')}\n`);
   return exitCodeOf(error);
 }
 

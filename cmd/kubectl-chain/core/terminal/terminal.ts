@@ -84,7 +84,7 @@ function paint(terminal: Terminal, text: string, colour: keyof typeof ansi): str
 
 /** Colours a diff: removed lines, added lines, their headings, folds and warnings. */
 export function paintDiff(terminal: Terminal, lines: readonly string[]): string {
-  const colours = { '-': 'red', '+': 'green', '@': 'cyan', '~': 'cyan', '!': 'yellow' } as const;
+  const colours = { '-': 'red', '+': 'green', '@': 'cyan', '~': 'cyan', '!': 'yellow', '\\': 'yellow' } as const;
   return lines
     .map((line) => {
       const colour = colours[line.charAt(0) as keyof typeof colours] as keyof typeof ansi | undefined;

@@ -1,3 +1,4 @@
+import { plainText } from '../../../../src/text/sentence.ts';
 import { counted } from '../../../../src/codec/english.ts';
 import { timeOf } from '../../../../src/client/time-text.ts';
 import { KEY } from '../../../../src/execution/state-keys.ts';
@@ -172,15 +173,17 @@ export async function provenPart(
       ...(freshness.isFresh ? [] : [`${NOT_FRESH}: ${freshness.reason}`]),
       ...joiners.map(joinerLine),
       ...rollbacks.map((one) => rollbackLine(one, names.length > 1)),
-      ...ratificationLines(exceptions, plainWording(documentOf(values, KEY.orgs)?.length ?? 0, names.length)),
-      ...brokenTicketLines(exceptions),
+      ...ratificationLines(exceptions, plainWording(documentOf(values, KEY.orgs)?.length ?? 0, names.length)).map(
+        plainText,
+      ),
+      ...brokenTicketLines(exceptions).map(plainText),
       ...findings.map((finding) => findingLine(finding, names.length > 1)),
       ...pastGapLines(gaps, nowMs),
       ...records.flatMap(spoolWarning),
       ...doubleSigners.map(doubleSignerLine),
       ...clusters.flatMap(({ record }) => clusterWarnings(record, companies)),
       ...clusters.flatMap(({ notes }) => notes),
-      ...taskWarnings(tasks),
+      ...taskWarnings(tasks).map(plainText),
       ...votingWarnings(voting),
     ],
   };

@@ -1,3 +1,4 @@
+import { plainText } from '../../../../src/text/sentence.ts';
 import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts';
 import { storeLastVerified } from '../../core/chain/last-verified.ts';
 import { isUnavailable } from '../../core/chain/tolerant-reader.ts';
@@ -142,7 +143,7 @@ async function outageAdvice(session: Session, { store, replicas }: StatusJson): 
 const remedyLines = (found: StatusJson): readonly string[] => [
   ...found.alarms,
   ...found.warnings,
-  ...ticketLines(found),
+  ...ticketLines(found).map(plainText),
 ];
 
 const hasRemedies = (found: StatusJson): boolean =>
@@ -180,7 +181,9 @@ async function printForPrograms(
   governance: Governance | undefined,
   fit: (line: string) => string,
 ): Promise<void> {
-  const emergencies = isTable(options) ? emergencyLines(found, governance ?? { orgs: [], me: undefined }) : [];
+  const emergencies = isTable(options)
+    ? emergencyLines(found, governance ?? { orgs: [], me: undefined }).map(plainText)
+    : [];
   for (const line of emergencies) terminal.stderr(`${printable(line)}\n`);
   for (const line of isTable(options) ? leadingWarnings(found).map(fit) : found.liars.map(liarLine))
     terminal.stderr(`warning: ${printable(line)}\n`);
@@ -195,7 +198,7 @@ async function printForPrograms(
   if (found.store !== undefined) await printSection(terminal, options, replicaView(found.store), found.store.replicas);
   if (found.voting.some(({ asked }) => asked > 0)) await printSection(terminal, options, votingView, found.voting);
   await printSection(terminal, options, releaseView, found.releases);
-  for (const line of plannedBrakeLines(found)) terminal.stderr(`note: ${printable(line)}\n`);
-  for (const line of ticketLines(found)) terminal.stderr(`note: ${printable(fit(line))}\n`);
+  for (const line of plannedBrakeLines(found).map(plainText)) terminal.stderr(`note: ${printable(line)}\n`);
+  for (const line of ticketLines(found).map(plainText)) terminal.stderr(`note: ${printable(fit(line))}\n`);
   for (const warning of found.warnings) terminal.stderr(`warning: ${printable(fit(warning))}\n`);
 }

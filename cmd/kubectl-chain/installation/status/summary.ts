@@ -1,3 +1,4 @@
+import { plainText } from '../../../../src/text/sentence.ts';
 /** `status` for a person: what is protected, and what needs somebody. */
 import { counted } from '../../../../src/codec/english.ts';
 import { quantityText } from '../../../../src/files/disk-space.ts';
@@ -35,7 +36,7 @@ export function summary(
   const explained = [...found.notes, ...(isStarting ? startWarnings(found) : [])];
   const problems = [
     ...leadingWarnings(found).map(fit),
-    ...emergencyLines(found, governance),
+    ...emergencyLines(found, governance).map(plainText),
     ...missingIn(explained, found.warnings).map(withoutRepetition).map(fit),
   ];
   const attention = `${counted(problems.length, 'thing')} ${problems.length === 1 ? 'needs' : 'need'} attention`;
@@ -52,11 +53,11 @@ export function summary(
     '\n',
     labelled([
       ['Rules', ...rules, ...when(rules.length === 0, fit(NO_RULES))],
-      ['Brakes', ...plannedBrakeLines(found).map(withLocalTimes)],
+      ['Brakes', ...plannedBrakeLines(found).map(plainText).map(withLocalTimes)],
       ['Votes', votesText(found, governance)],
       [isOneNode(found) ? 'Node' : 'Nodes', nodesText(found, nowMs)],
       ['Setup', ...when(problems.length === 0, fit(NOT_EXAMINED))],
-      ['Notes', ...[...ticketLines(found), ...found.notes].map(fit).map(withLocalTimes)],
+      ['Notes', ...[...ticketLines(found).map(plainText), ...found.notes].map(fit).map(withLocalTimes)],
     ]),
   ].join('');
 }

@@ -1,9 +1,9 @@
 import { decimalOf, divideRounded, MILLION, millionths } from '../../../../src/modules/metering/money.ts';
 import { unitOf } from '../../../../src/modules/metering/tariff.ts';
 import type { Remarks, Statement, StatementLine } from '../../../../src/modules/metering/types.ts';
-import { printable } from '../../../../src/text/printable.ts';
 import { shortest } from '../../../../src/review/configuration/others/amounts.ts';
 import { descriptionOf, hoursOf } from './statement-text.ts';
+import { inline } from '../../../../src/text/terminal.ts';
 
 /** FOCUS has no empty text: a cell without a value is null. */
 const NULL = '';
@@ -22,7 +22,7 @@ const CHARGE_CATEGORIES = {
  * the comma is the decimal sign, it begins a cell at each semicolon.
  */
 const text = (value: string): string =>
-  `"${printable(value)
+  `"${inline(value)
     .replaceAll(/(^|;)(?=[\s"]*[=+@-])/g, "$1'")
     .replaceAll('"', '""')}"`;
 

@@ -12,10 +12,10 @@ import { KubeApi } from '../../core/cluster/kube-api.ts';
 import { versionOf } from '../../../../src/review/configuration/comparison.ts';
 import { requiredFiles, proposeConfig, type FileOptions } from '../../core/config/propose-config.ts';
 import { documentsOf } from '../../core/terminal/files.ts';
-import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
 import { tariffIn, type TariffFile } from './tariff-file.ts';
+import { tell } from '../../core/terminal/tell.ts';
 
 interface TariffOptions extends FileOptions {
   readonly allowEmptyPools?: boolean;
@@ -68,7 +68,7 @@ async function checkPools(session: Session, { cluster, tariff, refusal }: Tariff
   for (const [i, pool] of tariff.pools.entries()) {
     const isKnown = await existsIn(api, pool).catch((error: unknown) => {
       if (!isChainError(error)) throw error;
-      terminal.stderr(`note: pool ${pool.name} was not compared with the cluster: ${printable(error.message)}\n`);
+      tell(terminal, `note: pool ${pool.name} was not compared with the cluster: ${error.message}`);
       return true;
     });
     if (isKnown) continue;

@@ -7,12 +7,12 @@ import { proposeConfig } from '../../core/config/propose-config.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
 import { printOutcome } from '../../core/output/outcome.ts';
 import { confirm } from '../../core/terminal/confirm.ts';
-import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
 import { parseAmount, refuseFlag } from '../../../../src/review/configuration/others/amounts.ts';
 import { descriptionOf } from './statement-text.ts';
 import { provenStatement } from './statement.ts';
+import { tell } from '../../core/terminal/tell.ts';
 
 export async function dispute(
   terminal: Terminal,
@@ -27,7 +27,7 @@ export async function dispute(
     const disputed = lines[line - 1];
     if (disputed === undefined) throw refuseFlag('--line')(`the statement has ${lines.length} lines, numbered from 1`);
     const { payer, provider, amount } = disputed;
-    terminal.stderr(`${payer} owes ${provider} ${amount} ${tariff.currency}: ${printable(descriptionOf(disputed))}\n`);
+    tell(terminal, `${payer} owes ${provider} ${amount} ${tariff.currency}: ${descriptionOf(disputed)}`);
     const [name, as] = [`statement/${period}`, `${identity.org}/${identity.member.name}`];
     if (options.dryRun === true)
       return printOutcome(terminal, options, name, `line ${line} would be disputed as ${as} (dry run)`);

@@ -3,8 +3,8 @@ import { decimalOf, divideRounded, MILLION, millionths } from '../../../../src/m
 import { unitOf } from '../../../../src/modules/metering/tariff.ts';
 import type { Remarks, Settlement, Statement, StatementLine } from '../../../../src/modules/metering/types.ts';
 import { table } from '../../core/output/table.ts';
-import { printable } from '../../../../src/text/printable.ts';
 import { shortest } from '../../../../src/review/configuration/others/amounts.ts';
+import { screen } from '../../../../src/text/terminal.ts';
 
 type UsageLine = Extract<StatementLine, { readonly type: 'usage' }>;
 
@@ -82,7 +82,7 @@ function section(title: string, headers: readonly string[], rows: readonly (read
 }
 
 const notes = (sentences: readonly string[]): readonly string[] =>
-  sentences.length === 0 ? [] : [`Notes\n${sentences.map((one) => `- ${printable(one)}\n`).join('')}`];
+  sentences.length === 0 ? [] : [screen(['Notes', ...sentences.map((one) => `- ${one}`)])];
 
 function limitsOf({ gaps, observers, unpriced }: Statement['measured']): readonly string[] {
   return [

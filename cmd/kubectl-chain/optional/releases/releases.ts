@@ -31,8 +31,8 @@ import { isTable, printList, type View } from '../../core/output/print.ts';
 import type { Use } from '../../../../src/review/proposal/archived-uses.ts';
 import { authorOf } from '../../../../src/review/proposal/proposal-json.ts';
 import { loadProposals, type LoadedProposal } from '../../../../src/review/proposal/proposal.ts';
-import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
+import { tell } from '../../core/terminal/tell.ts';
 
 /** An observer repeats its heartbeat; one may be late. */
 const heartbeatValidMs = 2.5 * OBSERVER_HEARTBEAT_MS;
@@ -263,6 +263,6 @@ export async function releases(terminal: Terminal, options: ListOptions): Promis
     if (!isTable(options) || !isWaiting) return;
     // Only the node that applies a release knows why it waits.
     const reports = (await reader.statuses()).flatMap(({ status }) => clusterReports(status));
-    for (const line of notAppliedLines(reports)) terminal.stderr(`warning: ${printable(line)}\n`);
+    for (const line of notAppliedLines(reports)) tell(terminal, `warning: ${line}`);
   });
 }

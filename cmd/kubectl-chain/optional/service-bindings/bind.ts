@@ -6,12 +6,13 @@ import { durationOption } from '../../core/chain/session.ts';
 import { kubeContext } from '../../core/cluster/kubeconfig.ts';
 import { checkNamespace } from '../../../../src/review/cluster/resource-types.ts';
 import { printOutcome } from '../../core/output/outcome.ts';
-import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
 import { apiTransport } from './api-transport.ts';
 import { BrokerClient, type BrokerBinding, type BrokerOptions } from './broker-client.ts';
 import { SecretApi } from './secret-api.ts';
+import { tell } from '../../core/terminal/tell.ts';
+import { inline } from '../../../../src/text/terminal.ts';
 
 const SECRET_TYPE = 'servicebinding.io/kubectl-chain';
 const INSTANCE_ANNOTATION = 'kubectl-chain.dev/service-instance';
@@ -62,8 +63,7 @@ export async function bind(terminal: Terminal, name: string, options: BindOption
     if (!isUnchanged) await api.write({ type: SECRET_TYPE, metadata: secret?.metadata ?? fresh, data });
     // Pods read the new Secret within minutes, so the previous password stays.
     for (const older of known) if (older < number - 1) await broker.delete(ids, older);
-    const expires = printable(metadata.expires_at);
-    terminal.stderr(`note: the password is valid until ${expires}; replace it before that with --rotate\n`);
+    tell(terminal, `note: the password is valid until ${metadata.expires_at}; replace it before that with --rotate`);
     const outcome = secret === undefined ? 'created' : isUnchanged ? 'unchanged' : 'configured';
     await printOutcome(terminal, options, `secret/${name}`, outcome, { instance, expires: metadata.expires_at });
   });
@@ -79,8 +79,8 @@ export async function unbind(terminal: Terminal, name: string, options: UnbindOp
       service_id: id,
       plan_id: (await broker.instance())?.plan ?? plans[0]?.id ?? '',
     });
-    const what = `instance ${printable(instance)}`;
-    terminal.stderr(`note: ${revoked ? `the passwords of ${what} are revoked` : `the broker has no ${what}`}\n`);
+    const what = `instance ${instance}`;
+    tell(terminal, `note: ${revoked ? `the passwords of ${what} are revoked` : `the broker has no ${what}`}`);
     if (opened.status === 'rejected') throw opened.reason;
     const { api, secret } = opened.value;
     if (secret === undefined && !revoked) throw new ChainError('CLI_NOT_FOUND', { what: `secret/${name}` });
@@ -158,6 +158,6 @@ function checkOwner(secret: V1Secret | undefined, instance: string): void {
   const problem =
     owner === undefined
       ? 'it already exists, and was not created by `kubectl chain bind`'
-      : `the Secret claims to belong to the instance ${printable(owner)}; if that is true, use --instance; otherwise delete the Secret`;
+      : `the Secret claims to belong to the instance ${inline(owner)}; if that is true, use --instance; otherwise delete the Secret`;
   throw new ChainError('BROKER_SECRET', { secret: `${secret.metadata?.namespace}/${secret.metadata?.name}`, problem });
 }

@@ -9,9 +9,9 @@ import type { KeyOptions, ListOptions } from '../../core/output/options.ts';
 import { printList } from '../../core/output/print.ts';
 import { requestBody } from '../../../../src/review/records/bodies.ts';
 import { newestTasks, NO_RESULT, taskView } from './tasks.ts';
-import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
+import { multiline } from '../../../../src/text/terminal.ts';
 
 interface TasksOptions extends ListOptions, KeyOptions {
   /** Print only the text that the clusters computed. */
@@ -30,7 +30,7 @@ export async function tasks(terminal: Terminal, word: string | undefined, option
     if (found.state !== 'counted')
       throw new ChainError('CLI_NO_RESULT', { task: found.task, reason: NO_RESULT[found.state] });
     const text = await valueOf(session, found.result as Hash, options);
-    terminal.stdout(terminal.isStdoutTerminal ? `${text.split('\n').map(printable).join('\n')}\n` : text);
+    terminal.stdout(terminal.isStdoutTerminal ? `${multiline(text)}\n` : text);
   });
 }
 

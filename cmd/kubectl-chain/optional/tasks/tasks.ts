@@ -9,6 +9,7 @@ import type { Hash, StateKey } from '../../../../src/types/brand.ts';
 import { documentOf, readDocument } from '../../../../src/review/chain/state-documents.ts';
 import { ageOf } from '../../../../src/text/durations.ts';
 import type { View } from '../../core/output/print.ts';
+import { command, say, type Sentence } from '../../../../src/text/sentence.ts';
 
 /** The same Job in several clusters, in JSON for scripts; fields may be added, never removed. */
 export interface TaskJson {
@@ -87,12 +88,12 @@ function stateOf(task: Task, proposals: readonly Proposal[]): TaskJson['state'] 
   return 2 * (most + missing) > task.parts.length ? 'running' : 'different';
 }
 
-export function taskWarnings(tasks: readonly TaskJson[]): readonly string[] {
+export function taskWarnings(tasks: readonly TaskJson[]): readonly Sentence[] {
   return tasks.flatMap(({ task, title, state, contradictedBy }) => {
     if (state !== 'different' && contradictedBy.length === 0) return [];
     const what =
       state === 'different' ? NO_RESULT.different : `${contradictedBy.join(', ')} reported a different result`;
-    return [`task ${task} (${title}): ${what}; kubectl chain tasks ${task}`];
+    return [say`task ${task} (${title}): ${what}; ${command(`kubectl chain tasks ${task}`)}`];
   });
 }
 
