@@ -1,14 +1,12 @@
 /** The rights from approvals as `who-can` prints them. */
 import { timeOf } from '../../client/time-text.ts';
-import { firstOf } from '../../codec/english.ts';
 import type { Subject } from '../cluster/rbac.ts';
-import { table } from '../../../cmd/kubectl-chain/core/output/table.ts';
 import { zonedTime } from '../../text/zoned-time.ts';
 import type { HeldRight } from './approval-rights.ts';
 import type { Way } from './ways.ts';
 
 /** These admit only what people have accepted. The keys are in the JSON for scripts. */
-const RIGHTS = {
+export const RIGHTS = {
   apply: 'apply',
   test: 'run the tests of',
   attach: 'attach to the Pod of',
@@ -29,8 +27,6 @@ export interface RightRow {
   readonly companies?: readonly string[];
 }
 
-const PROPOSALS_MAX = 3;
-
 /** One for each subject and right. */
 export function rightRows(rights: readonly HeldRight[]): readonly RightRow[] {
   const bySubject = [...Map.groupBy(rights, ({ subject }) => subject)].sort(([a], [b]) => (a < b ? -1 : 1));
@@ -46,20 +42,6 @@ export function rightRows(rights: readonly HeldRight[]): readonly RightRow[] {
     }),
   );
 }
-
-export const rightsTable = (rows: readonly RightRow[]): string =>
-  table(
-    ['SUBJECT', 'RIGHT FROM APPROVALS', 'UNTIL'],
-    rows.map(({ subject, right, until, proposals, companies }) => [
-      subject,
-      `${RIGHTS[right]} ${firstOf(
-        proposals.map((id) => `proposal/${id}`),
-        PROPOSALS_MAX,
-      ).join(', ')}`.trim() + (companies ? ` of ${companies.join(', ')}` : ''),
-      until === null ? 'no deadline' : zonedTime(Date.parse(until)),
-    ]),
-    true,
-  );
 
 /** When a right to write Helm's Secrets ends. */
 export function storageEndText({ release, untilMs }: HeldRight): string {

@@ -27,12 +27,12 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   'state-machine': [...pure, 'governance', 'change', ...chain],
   crypto: pure,
   files: ['types', 'errors', 'codec', 'governance'],
+  text: [...pure, 'files'],
   db: [...pure, 'files', 'time-slicer.ts'],
   net: [...pure, 'crypto'],
   api: [...pure, ...chain, 'time-slicer.ts'],
   'vote-formats.ts': ['types', 'consensus', 'crypto', 'ledger'],
   client: [...plain, 'change', 'governance', 'vote-formats.ts', 'files', 'text'],
-  text: [...pure, 'files'],
   // The plugin and the page share it, so it knows neither a terminal nor a node.
   review: [...plain, 'change', 'governance', 'client', 'files', 'kube', 'text'],
   pki: [...pure, 'crypto'],
@@ -263,7 +263,7 @@ const KUBECTL_WORDS = /\((?:AlreadyExists|Conflict|Forbidden|NotFound)\\?\)|fail
 const API_STATUS = 'src/review/cluster/api-status.ts';
 
 export function bypassesApiStatus(path: string, text: string): string[] {
-  if (!path.startsWith('cmd/kubectl-chain/') || path === API_STATUS) return [];
+  if (!/^(?:cmd\/kubectl-chain|src\/review)\//.test(path) || path === API_STATUS) return [];
   const words = KUBECTL_WORDS.exec(text)?.[0];
   return words === undefined ? [] : [`${path} matches "${words}": use ${API_STATUS}`];
 }

@@ -21,7 +21,6 @@ import type { Session } from '../chain/session.ts';
 import { clusterRecords, readDocument } from '../../../../src/review/chain/state-documents.ts';
 import { loadProposal } from '../../../../src/review/proposal/proposal.ts';
 import { orUndefined } from '../../../../src/errors/or-undefined.ts';
-import { printable } from '../../../../src/text/printable.ts';
 import { entryOf } from '../../../../src/review/cluster/configurations.ts';
 import { expectedHooks, installedZone, plannedZone } from './planned-zone.ts';
 import { gateEntries } from './settings.ts';
@@ -32,6 +31,7 @@ import {
   type Obstacle,
   type VerifiedGate,
 } from './verified-gate.ts';
+import { tell } from '../terminal/tell.ts';
 
 /** The changes on which the gate depends. Members, their users and their organisations decide who may repair, and an upgrade (a tombstone) what. */
 const GATE_CHANGES = /^(policy|exemption|cluster|member|binding|validator)-|^tombstone$/;
@@ -71,10 +71,11 @@ async function followIn(session: Session, record: ClusterRecord): Promise<void> 
   }
   const lag = await reportedLag(session, record.name);
   if (lag.length === 0) return;
-  terminal.stderr(
-    `warning: ${printable(gateLagText(record.name, lag))}.\n` +
-      `  This command cannot update it: ${last.obstacle}.\n` +
-      '  A cluster-admin must run this, unless one is already waiting for this vote with --apply: kubectl chain install\n',
+  tell(
+    terminal,
+    `warning: ${gateLagText(record.name, lag)}.`,
+    `  This command cannot update it: ${last.obstacle}.`,
+    '  A cluster-admin must run this, unless one is already waiting for this vote with --apply: kubectl chain install',
   );
 }
 

@@ -18,7 +18,6 @@ import { clusterNameOf, withClusterContext, type Session } from '../chain/sessio
 import { KubeApi } from '../cluster/kube-api.ts';
 import { nameOf } from '../../../../src/review/cluster/objects.ts';
 import { failedWith } from '../../../../src/review/cluster/api-status.ts';
-import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import {
   chooseGate,
@@ -55,7 +54,7 @@ export function withVerifiedGate<T>(
   }).catch((error: unknown) => {
     if (!isChainError(error)) throw error;
     return {
-      obstacle: failedWith(error, 'Forbidden') ? 'you may not edit webhook configurations' : printable(error.message),
+      obstacle: failedWith(error, 'Forbidden') ? 'you may not edit webhook configurations' : error.message,
     };
   });
 }

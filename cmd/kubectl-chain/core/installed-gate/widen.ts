@@ -17,6 +17,7 @@ import {
   type Obstacle,
   type VerifiedGate,
 } from './verified-gate.ts';
+import { tell } from '../terminal/tell.ts';
 
 /** A cluster whose gate must cover more if a proposal is executed. */
 export interface Widening {
@@ -42,13 +43,14 @@ export async function wideningsOf(session: Session, config: readonly ConfigChang
 
 export async function widen(session: Session, widening: Widening, config: readonly ConfigChange[]): Promise<void> {
   const { record, afterVote } = widening;
-  const note = (text: string): void => session.terminal.stderr(`note: ${text}\n`);
+  const note = (text: string, ...more: readonly string[]): void => tell(session.terminal, `note: ${text}`, ...more);
   const later = 'The command that casts the deciding vote will update the gate, or say who must do so.';
   if (config.some(({ type }) => type === 'policy-put')) {
     const outcome = await withVerifiedGate(session, record, (gate) => widenGate(session, record, config, gate));
     if ('obstacle' in outcome)
       return note(
-        `the gate of cluster ${record.name} was not yet extended to what this proposal governs: ${outcome.obstacle}\n  ${later}`,
+        `the gate of cluster ${record.name} was not yet extended to what this proposal governs: ${outcome.obstacle}`,
+        `  ${later}`,
       );
     const { zone } = outcome;
     if (coversScope({ ...requiredScope({ ...record, failClosed: 'all' }, []), ...(zone && { zone }) }, afterVote))
@@ -57,7 +59,8 @@ export async function widen(session: Session, widening: Widening, config: readon
       );
   }
   note(
-    `the gate of cluster ${record.name} cannot fail closed for all that this proposal covers until it is approved\n  ${later}`,
+    `the gate of cluster ${record.name} cannot fail closed for all that this proposal covers until it is approved`,
+    `  ${later}`,
   );
 }
 

@@ -4,11 +4,11 @@ import { signAndSubmit, type Identity } from '../chain/identity.ts';
 import type { Session } from '../chain/session.ts';
 import type { SigningOptions } from '../output/options.ts';
 import { confirm } from '../terminal/confirm.ts';
-import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { ballotOf, isTooLate } from './ballot.ts';
 import { describeProposal } from '../../../../src/review/proposal/proposal-json.ts';
 import { checkedTerms, loadProposal } from '../../../../src/review/proposal/proposal.ts';
+import { tell } from '../terminal/tell.ts';
 
 /** Asks once whether to propose, and to vote too. True if the author wants to vote, which --yes never implies. Throws as `confirm` does. */
 export async function confirmWithVote(
@@ -42,6 +42,6 @@ export async function addAuthorVote(session: Session, identity: Identity, ids: r
       });
     }
     const { progress } = describeProposal(await loadProposal(reader, id, false));
-    terminal.stderr(`proposal/${id}: ${printable(progress)}\n`);
+    tell(terminal, `proposal/${id}: ${progress}`);
   }
 }

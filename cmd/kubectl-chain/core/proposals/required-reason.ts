@@ -10,9 +10,10 @@ import { policiesInForce } from '../../../../src/review/chain/policies-in-force.
 import type { Session } from '../chain/session.ts';
 import { signingKey } from '../chain/signing-key.ts';
 import type { SigningOptions } from '../output/options.ts';
-import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
+import { tell } from '../terminal/tell.ts';
+import { inline } from '../../../../src/text/terminal.ts';
 
 /** The reason of `--reason`, or the one that the author types instead. A dry run only warns. Throws GOVERNANCE_REASON_REQUIRED. */
 export async function matchingReason(
@@ -25,12 +26,12 @@ export async function matchingReason(
     const error = reasonError(requirements, reason);
     if (error === undefined) return reason;
     if (dryRun === true) {
-      terminal.stderr(`warning: ${printable(error.message)}; give it with --reason\n`);
+      tell(terminal, `warning: ${error.message}; give it with --reason`);
       return reason;
     }
     if (!terminal.isInteractive || yes === true) throw error;
-    const needs = printable(reasonText(patternsOf(requirements)));
-    reason = (await terminal.ask(`This needs ${needs}. Reason (empty to stop): `, false)).trim();
+    const question = inline(`This needs ${reasonText(patternsOf(requirements))}. Reason (empty to stop): `);
+    reason = (await terminal.ask(question, false)).trim();
     if (reason === '') throw error;
   }
 }

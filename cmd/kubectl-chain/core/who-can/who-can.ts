@@ -11,16 +11,17 @@ import { overlaps } from '../../../../src/review/coverage/requests.ts';
 import type { ListOptions } from '../output/options.ts';
 import { isTable, printList, type View } from '../output/print.ts';
 import { didYouMean } from '../../../../src/text/nearest.ts';
-import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { presentFacts } from '../../../../src/review/who-can/facts.ts';
 import { readApprovalRights } from '../../../../src/review/who-can/read-approvals.ts';
-import { grantedWays, rightRows, rightsTable } from '../../../../src/review/who-can/right-rows.ts';
+import { grantedWays, rightRows } from '../../../../src/review/who-can/right-rows.ts';
+import { rightsTable } from './rights-table.ts';
 import { whoCanChange, type Answer } from '../../../../src/review/who-can/search.ts';
 import { SHARED_KEYS_UNSEEN, sharedVoterWarnings } from '../../../../src/review/who-can/shared-voters.ts';
 import { NEVER_SEEN, unreadLines } from '../../../../src/review/who-can/summary.ts';
 import { pipelineWarnings } from '../../../../src/review/who-can/with-pipeline.ts';
 import { ownKeyIds } from '../chain/own-keys.ts';
+import { tell } from '../terminal/tell.ts';
 
 const view: View<Answer> = {
   kind: 'Way',
@@ -66,7 +67,7 @@ export async function whoCan(terminal: Terminal, [word]: readonly string[], opti
       ...when(orgs > 1, `note: nor can it show ${SHARED_KEYS_UNSEEN}`),
       'note: this list omits the control plane, and the writes that need no votes in a governed namespace: evictions, Leases and Events',
     ];
-    terminal.stderr(remarks.map((line) => `${printable(line)}\n`).join(''));
+    tell(terminal, ...remarks);
   });
 }
 
