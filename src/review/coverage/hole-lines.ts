@@ -64,14 +64,14 @@ function linesOf(namespaces: readonly string[], holes: readonly Hole[]): HoleLin
   const isOpen = ({ actor, limit }: Hole): boolean => actor + limit === '';
   const open = byEffect(holes.filter(isOpen));
   const limited = holes.filter((hole) => !isOpen(hole));
-  const ofPeople = limitedLines(limited.filter(({ actor }) => !isProgram(actor)));
+  const ofPeople = limited.filter(({ actor }) => !isProgram(actor));
   const named = namespaces.some((name) => name.includes(ANY)) ? 'NAMESPACE...' : namespaces.join(' ');
-  const isConditional = (line: string): boolean => line.includes('`when`');
+  const isConditional = (hole: Hole): boolean => hole.isConditional;
   const remedies = [
     ...when(ofPeople.some(isConditional), 'remove `when`'),
     ...when(!ofPeople.every(isConditional), 'narrow the exclusions'),
     ...when(
-      ofPeople.some((line) => line.includes('sh.helm.release.')),
+      ofPeople.some(({ hasHelmName }) => hasHelmName),
       `give Helm's exclusion secretTypes: [${HELM_RELEASE}]`,
     ),
     ...when(open.length > 0, `widen the policy, or run: kubectl chain propose govern ${named}`),
@@ -79,7 +79,7 @@ function linesOf(namespaces: readonly string[], holes: readonly Hole[]): HoleLin
   return {
     warnings: [
       ...open.map(([effect, titles]) => `${place}, one person can still ${effect}: ${titles.join(', ')}`),
-      ...ofPeople.map((line) => `${place}, ${line}`),
+      ...limitedLines(ofPeople).map((line) => `${place}, ${line}`),
       ...when(remedies.length > 0, `to require votes for these, ${remedies.join('; ')}`),
     ],
     notes: limitedLines(limited.filter(({ actor }) => isProgram(actor))).map((line) => `${place}, ${line}`),

@@ -38,6 +38,10 @@ export interface Hole {
   readonly actor: string;
   /** Such as `under the name cache-*`; empty: always. */
   readonly limit: string;
+  /** The `when` of a policy leaves it open, and no exclusion. */
+  readonly isConditional: boolean;
+  /** It is open under the names of Helm's Secrets. */
+  readonly hasHelmName: boolean;
   /** Free for anybody, and for every name and field. */
   readonly isComplete: boolean;
 }
@@ -93,7 +97,7 @@ function holesOf(rules: Rules, namespace: string, { effect, title, probes }: Act
       .filter((part) => part.secretType !== HELM_RELEASE)
       // A namespace that is excluded as a whole has no covered workload.
       .filter((part) => part.namespace === request.namespace || coveredWorkloads(rules, part.namespace).length > 0)
-      .map((part) => ({ request, actor: actorOf(part), limit: limitOf(rules, request, part) })),
+      .map((part) => ({ request, part, actor: actorOf(part), limit: limitOf(rules, request, part) })),
   );
   return [...Map.groupBy(found, ({ actor, limit }) => `${actor}\n${limit}`).values()].map((same) => {
     const { actor = '', limit = '' } = same[0] ?? {};
@@ -105,6 +109,8 @@ function holesOf(rules: Rules, namespace: string, { effect, title, probes }: Act
       title: `${which}${title}${isPartial ? ' (in part)' : ''}`,
       actor,
       limit,
+      isConditional: same.some(({ part }) => conditionalPolicies(rules, part).length > 0),
+      hasHelmName: same.some(({ part }) => part.name.startsWith('sh.helm.release.')),
       isComplete: actor + limit === '' && !isPartial,
     };
   });
@@ -139,8 +145,11 @@ function actorOf({ user, groups }: ChangeAttributes): string {
   return user !== ANY ? user : named.length === 0 ? '' : `a member of ${allOf(named)}`;
 }
 
+const conditionalPolicies = (rules: Rules, part: ChangeAttributes): readonly string[] =>
+  enforcer(rules, part) === undefined ? matching(rules, part).map(({ name }) => name) : [];
+
 function limitOf(rules: Rules, whole: ChangeAttributes, part: ChangeAttributes): string {
-  const conditional = enforcer(rules, part) === undefined ? matching(rules, part).map(({ name }) => name) : [];
+  const conditional = conditionalPolicies(rules, part);
   return [
     part.namespace !== whole.namespace && `in ${part.namespace}`,
     part.name !== whole.name && `under the name ${part.name}`,

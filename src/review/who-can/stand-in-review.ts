@@ -7,7 +7,13 @@ import { listerOf } from '../cluster/list-of.ts';
 import { Rbac } from '../cluster/rbac.ts';
 import { exemptUsersIn } from '../coverage/deployers.ts';
 import { didYouMean } from '../../text/nearest.ts';
-import { when, withRemarks, type PartialReview, type Remarks } from '../configuration/change-review.ts';
+import {
+  when,
+  withRemarks,
+  type PartialReview,
+  type ChangeReview,
+  uncheckedIf,
+} from '../configuration/change-review.ts';
 import type { ReviewContext } from '../configuration/review-context.ts';
 import { orUndefined } from '../../errors/or-undefined.ts';
 import { byRbacAlone, standInsOf } from './stand-ins.ts';
@@ -29,17 +35,20 @@ export async function withStandIns(
   const all = (await registeredClusters(session.reader)).filter((name) => matchesAnyGlob(clusters, name));
   const others = all.filter((name) => name !== here);
   const kube = others.length < all.length ? session.clusters?.open() : undefined;
-  const { warnings, notes } = await standInReview(kube, exempted, users);
+  const { unchecked, ...remarks } = await standInReview(kube, exempted, users);
   const elsewhere = `the exemption applies in the clusters ${others.join(', ')}, whose RBAC was not checked; to check one, use --cluster-name`;
-  return withRemarks(review, { warnings, notes: [...notes, ...when(others.length > 0, elsewhere)] });
+  return withRemarks(review, {
+    ...remarks,
+    unchecked: [...unchecked, ...uncheckedIf(others.length > 0, 'other-clusters', elsewhere)],
+  });
 }
 
 export async function standInReview(
   kube: ClusterReader | undefined,
   exempted: readonly Selector[],
   users = exemptUsersIn(exempted),
-): Promise<Remarks> {
-  if (users.length === 0) return { warnings: [], notes: [] };
+): Promise<Pick<ChangeReview, 'warnings' | 'notes' | 'unchecked'>> {
+  if (users.length === 0) return { warnings: [], notes: [], unchecked: [] };
   const read = kube && (await Rbac.read(listerOf(kube)).catch(orUndefined));
   const rbac = read?.unread.length === 0 ? read : undefined;
   const known = (rbac?.users ?? []).map(shortUser);
@@ -70,7 +79,8 @@ export async function standInReview(
     const [first, ...others] = linesOf(same[0] as string);
     return [`who can act as ${same.map(shortUser).join(', ')}: ${first}`, ...others];
   });
-  return { warnings, notes };
+  const unread = 'RBAC could not be read, so those who can act as these users are not listed';
+  return { warnings, notes, unchecked: uncheckedIf(rbac === undefined, 'rbac-unread', unread) };
 }
 
 /** False if the API server does not tell. */
@@ -85,7 +95,7 @@ function standInLines(rbac: Rbac | undefined, user: string, needsToken: boolean)
   const isAccount = user.startsWith(ACCOUNT_PREFIX);
   if (rbac === undefined)
     return [
-      `whoever may impersonate it${needsToken ? ' with a uid' : ''}, or ${isAccount ? 'create tokens, Pods or Secrets in its namespace' : 'has its credentials'}. RBAC could not be read, so they are not listed`,
+      `whoever may impersonate it${needsToken ? ' with a uid' : ''}, or ${isAccount ? 'create tokens, Pods or Secrets in its namespace' : 'has its credentials'}`,
     ];
   const standIns = standInsOf(byRbacAlone(rbac), user, needsToken ? 'uid' : 'name');
   const byWays = Map.groupBy(new Set(standIns.flatMap(({ subjects }) => subjects)), (subject) =>
