@@ -19,13 +19,10 @@ import {
   controllersFor,
   exemptionCommand,
   type CustomResource,
-} from '../../../cmd/kubectl-chain/configuration/exemptions/controllers.ts';
-import {
-  chainRulesOf,
-  obstacleTo,
-  type Writer,
-} from '../../../cmd/kubectl-chain/configuration/exemptions/of-release.ts';
-import { refusalLines, refusedParts } from '../../../cmd/kubectl-chain/configuration/exemptions/refusal.ts';
+} from '../controllers/controllers.ts';
+import { chainRulesOf } from '../../../cmd/kubectl-chain/configuration/exemptions/of-release.ts';
+import { obstacleTo, type Writer } from '../controllers/writer.ts';
+import { refusalLines, refusedParts } from '../controllers/refusal.ts';
 
 /** Empty if the reader cannot see the cluster's RBAC: a voter needs neither kubectl nor an account there. */
 export async function controllerNote(session: Session, { proposal, details }: LoadedProposal): Promise<string> {

@@ -12,7 +12,7 @@ import { checkNamespace, resourceType } from '../../../../src/review/cluster/res
 import type { SigningOptions } from '../../core/output/options.ts';
 import { loadProposal, proposalNumber } from '../../../../src/review/proposal/proposal.ts';
 import { recordByIndex, recordIndex } from '../../core/records/record-reference.ts';
-import { PROFILES, type Profile } from './profiles.ts';
+import { PROFILES, type Profile } from '../../../../src/review/controllers/profiles.ts';
 import { distinct, WRITE } from '../../../../src/review/coverage/selectors.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
 

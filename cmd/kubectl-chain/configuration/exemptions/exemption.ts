@@ -1,16 +1,17 @@
 /** The entries that exempt one controller in one namespace. */
-import { accountOf, isDeployer, shortUser } from '../../../../src/governance/accounts.ts';
+import { isDeployer, shortUser } from '../../../../src/governance/accounts.ts';
 import type { Selector } from '../../../../src/governance/policy.ts';
 import { rightFor, RIGHTS, type Right } from '../../../../src/governance/rights.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
 import { isCopied } from '../../../../src/review/coverage/powers.ts';
 import { inGroup, isOutsideNamespaces } from '../../../../src/review/coverage/selectors.ts';
 import { didYouMean } from '../../../../src/text/nearest.ts';
+import { boundTo } from '../../../../src/review/controllers/writer.ts';
 import { deployerError, type Allowance } from './arguments.ts';
-import { candidateOf } from './candidates.ts';
-import { copiedEntries, grantedRights } from './copy-rbac.ts';
-import { covering, profileEntries, profileOf } from './narrowest.ts';
-import type { Profile } from './profiles.ts';
+import { candidateOf } from '../../../../src/review/controllers/candidates.ts';
+import { copiedEntries, grantedRights } from '../../../../src/review/controllers/copy-rbac.ts';
+import { covering, profileEntries, profileOf } from '../../../../src/review/controllers/narrowest.ts';
+import type { Profile } from '../../../../src/review/controllers/profiles.ts';
 import type { Site, Survey } from '../../../../src/review/cluster/survey.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
 import { isDeployersWrite } from '../../../../src/governance/controllers/refused.ts';
@@ -89,16 +90,6 @@ const PLACING: Selector = {
 /** A Binding also counts as an update of its Pod. An entry with `rights` admits it without freeing other updates. */
 export const withPlacing = (entry: Selector): Selector =>
   entry.resources?.[0]?.resource === 'pods/binding' ? { ...entry, ...PLACING } : entry;
-
-export function boundTo(entry: Selector, { user, allowed }: Wish, namespace: string): Selector {
-  const needsToken = accountOf(user) && !allowed.includes('impersonation');
-  return {
-    ...entry,
-    ...(namespace !== '' && { namespaces: [namespace] }),
-    users: [user],
-    ...(needsToken && { credentials: ['token'] }),
-  };
-}
 
 /** The copied entries of a user that a new copy for this namespace replaces. */
 export const copiesFor = (exclude: readonly Selector[], user: string, namespace: string): readonly Selector[] =>

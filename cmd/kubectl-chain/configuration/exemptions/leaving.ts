@@ -13,8 +13,8 @@ import type { NamedSpec, Rules } from '../../../../src/review/coverage/requests.
 import { distinct } from '../../../../src/review/coverage/selectors.ts';
 import type { PredictedRequest } from '../../core/prediction/canonical.ts';
 import { isBuiltIn } from '../../../../src/review/objects/names.ts';
-import { mayControl } from './controllers.ts';
-import { groupsByRole } from './narrowest.ts';
+import { mayControl } from '../../../../src/review/controllers/controllers.ts';
+import { groupsByRole } from '../../../../src/review/controllers/narrowest.ts';
 import { accountsOf } from './of-release.ts';
 
 export const policiesOf = ({ cluster, policies }: Rules): readonly NamedSpec[] =>

@@ -3,10 +3,9 @@ import { isToolHook } from '../../../../src/change/index.ts';
 import { at, isObject, jsonEqual, listAt, textAt, without } from '../../../../src/change/json.ts';
 import { utf8Decode } from '../../../../src/codec/index.ts';
 import { pathOf } from '../../../../src/codec/object-path.ts';
-import { ACCOUNT_PREFIX, accountOf, isDeployer } from '../../../../src/governance/accounts.ts';
+import { ACCOUNT_PREFIX, accountOf } from '../../../../src/governance/accounts.ts';
 import { grouped } from '../../../../src/governance/exemptions.ts';
-import type { Selector } from '../../../../src/governance/policy.ts';
-import { RBAC_GROUP, RIGHTS, TOKEN_SECRET, type Right } from '../../../../src/governance/rights.ts';
+import { RBAC_GROUP, RIGHTS } from '../../../../src/governance/rights.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import { policiesInForce } from '../../../../src/review/chain/policies-in-force.ts';
@@ -14,44 +13,16 @@ import { clusterOf, type Session } from '../../core/chain/session.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
 import { nameOf, namespaceOf } from '../../../../src/review/cluster/objects.ts';
 import type { List } from '../../../../src/review/cluster/list-of.ts';
-import { groupsOf, Rbac, subjectOf } from '../../../../src/review/cluster/rbac.ts';
+import { Rbac } from '../../../../src/review/cluster/rbac.ts';
 import type { Survey } from '../../../../src/review/cluster/survey.ts';
-import {
-  matching,
-  operatorEntries,
-  requestOf,
-  type NamedSpec,
-  type Rules,
-} from '../../../../src/review/coverage/requests.ts';
+import type { Rules } from '../../../../src/review/coverage/requests.ts';
 import { distinct, isOutsideNamespaces } from '../../../../src/review/coverage/selectors.ts';
 import type { PredictedRequest } from '../../core/prediction/canonical.ts';
 import { ifPermitted } from '../../../../src/review/cluster/api-status.ts';
 import { uncovered } from '../../../../src/review/configuration/policies/policy-weakenings.ts';
 import type { Allowance } from './arguments.ts';
-import { isUnlimited } from './candidates.ts';
-import { copiedEntries, singleEntries } from './copy-rbac.ts';
-import { boundTo } from './exemption.ts';
-
-/** A ServiceAccount under which a release runs Pods. */
-export interface ReleaseAccount {
-  readonly user: string;
-  /** The first object that uses it: `job/keygen`. Empty if it is not among those of the release. */
-  readonly workload: string;
-  readonly isHook: boolean;
-  /** The release creates its workload, or changes permissions. */
-  readonly isNew: boolean;
-}
-
-/** An account whose writes the gate may refuse. */
-export interface Writer extends ReleaseAccount {
-  readonly survey: ReleaseSurvey;
-  /** Those in which it gets its exemption. */
-  readonly namespaces: readonly string[];
-  /** The custom resources of the proposal that it controls. */
-  readonly controls?: readonly string[];
-}
-
-export type ReleaseSurvey = Survey & Rules;
+import { copiedEntries } from '../../../../src/review/controllers/copy-rbac.ts';
+import { boundTo, refusedWrites, type ReleaseAccount, type Writer } from '../../../../src/review/controllers/writer.ts';
 
 export async function chainRulesOf(session: Session): Promise<Rules> {
   const [cluster, policies] = await Promise.all([clusterOf(session), policiesInForce(session)]);
@@ -158,50 +129,6 @@ function aggregated(role: JsonObject, all: readonly JsonObject[]): JsonObject {
   return selectors.length === 0
     ? role
     : { ...role, rules: all.filter(isSelected).flatMap((one) => listAt(one, 'rules')) };
-}
-
-/** Each write that its RBAC allows in a namespace and that needs votes, with the policies that ask for them. */
-export function refusedWrites(
-  survey: ReleaseSurvey,
-  user: string,
-  namespace: string,
-  rights: readonly Right[],
-): readonly { readonly entry: Selector; readonly policies: readonly NamedSpec[] }[] {
-  return singleEntries(survey, user, namespace, rights).flatMap((entry) => {
-    const { operations: [operation] = [], resources: [pattern] = [], names: [name] = [] } = entry;
-    if (operation === undefined || pattern === undefined) return [];
-    const home = isOutsideNamespaces(entry) ? '' : namespace;
-    const request = requestOf(survey, home, {
-      ...pattern,
-      operation,
-      user,
-      groups: groupsOf(subjectOf(user)).map((group) => group.replace('Group ', '')),
-      credential: 'token',
-      paths: ['/spec'],
-      ...(name !== undefined && { name }),
-      ...(pattern.resource === 'secrets' && { secretType: entry.rights?.[0] === 'tokens' ? TOKEN_SECRET : 'Opaque' }),
-      ...(pattern.resource.endsWith('/status') && { trait: 'status-report', paths: ['/status'] }),
-    });
-    const bound = boundTo(entry, { user, allowed: [] }, home);
-    const policies = matching(survey, request).filter(
-      ({ spec }) => uncovered([bound], [...spec.exclude, ...operatorEntries(survey.cluster)]).length > 0,
-    );
-    return policies.length === 0 ? [] : [{ entry, policies }];
-  });
-}
-
-/** Why a copy of its RBAC would be no narrow exemption. */
-export function obstacleTo(
-  survey: ReleaseSurvey,
-  { user, isHook }: ReleaseAccount,
-  namespaces: readonly string[],
-): string | undefined {
-  const { name = '' } = accountOf(user) ?? {};
-  if (name === 'default') return 'every Pod without an account of its own would get the exemption';
-  if (namespaces.some((namespace) => isUnlimited(survey, user, namespace))) return 'its RBAC allows nearly everything';
-  return !isHook && isDeployer(name)
-    ? "it seems to be a deployment tool that applies other people's changes"
-    : undefined;
 }
 
 /** One change for each policy that would refuse one of these accounts. */

@@ -12,7 +12,7 @@ import { recentRequests } from '../../core/records/recent-requests.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
 import { peopleOf } from '../../../../src/review/who-can/facts.ts';
 import { allowancesOf, deployerError } from './arguments.ts';
-import { isLiteral } from './narrowest.ts';
+import { isLiteral } from '../../../../src/review/controllers/narrowest.ts';
 import type { Request } from './wanted.ts';
 
 /** The request for the user's latest refused writes that still need votes, each in its own namespace. Throws CLI_USAGE, CLI_NOTHING. */

@@ -16,6 +16,7 @@ import type { KubeApi } from '../../core/cluster/kube-api.ts';
 import { nameOf } from '../../../../src/review/cluster/objects.ts';
 import { checkNames } from '../policies/served-resources.ts';
 import { didYouMean } from '../../../../src/text/nearest.ts';
+import { boundTo } from '../../../../src/review/controllers/writer.ts';
 import { printable } from '../../../../src/text/printable.ts';
 import { Rbac } from '../../../../src/review/cluster/rbac.ts';
 import { isCopied } from '../../../../src/review/coverage/powers.ts';
@@ -23,14 +24,13 @@ import { distinct, isOutsideNamespaces, merged, overlaps } from '../../../../src
 import { allowancesOf, deployerError, type Flags } from './arguments.ts';
 import {
   allowedBy,
-  boundTo,
   copiesFor,
   exemptionOf,
   unknownControllerError,
   type Wish,
   withPlacing,
 } from './exemption.ts';
-import { covering, isLiteral } from './narrowest.ts';
+import { covering, isLiteral } from '../../../../src/review/controllers/narrowest.ts';
 import { surveyOf, type Site } from '../../../../src/review/cluster/survey.ts';
 import { orUndefined } from '../../../../src/errors/or-undefined.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';

@@ -7,7 +7,7 @@ import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
 import type { OperatorWrites } from '../../../../src/types/chain.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
 import { distinct, inGroup, without, WRITE, isOutsideNamespaces } from '../../../../src/review/coverage/selectors.ts';
-import { PLAIN_SECRETS } from './profiles.ts';
+import { PLAIN_SECRETS } from '../../../../src/review/controllers/profiles.ts';
 
 const REASON = 'must work without a quorum';
 

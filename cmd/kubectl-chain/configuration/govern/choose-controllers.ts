@@ -9,7 +9,7 @@ import { exemptUsersIn } from '../../../../src/review/coverage/deployers.ts';
 import { powersText } from '../../../../src/review/coverage/powers.ts';
 import { distinct } from '../../../../src/review/coverage/selectors.ts';
 import { allowancesOf, userNamed, type Allowance } from '../exemptions/arguments.ts';
-import { candidatesIn, isProgram, type Candidate } from '../exemptions/candidates.ts';
+import { candidatesIn, isProgram, type Candidate } from '../../../../src/review/controllers/candidates.ts';
 import { allowedBy, copiesFor, exemptionOf, unknownControllerError, type Wish } from '../exemptions/exemption.ts';
 import type { Site } from '../../../../src/review/cluster/survey.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';

@@ -10,7 +10,7 @@ import type { Survey } from '../../../../src/review/cluster/survey.ts';
 import { missingIn, when } from '../../../../src/review/configuration/change-review.ts';
 import { deployersIn } from '../../../../src/review/coverage/deployers.ts';
 import type { NamedSpec } from '../../../../src/review/coverage/requests.ts';
-import { candidatesIn } from '../exemptions/candidates.ts';
+import { candidatesIn } from '../../../../src/review/controllers/candidates.ts';
 import { deployerEntry, opensHelm } from '../../../../src/review/configuration/policies/namespace-policy.ts';
 import { uncovered } from '../../../../src/review/configuration/policies/policy-weakenings.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { candidatesIn, type Candidate } from '../../../../cmd/kubectl-chain/configuration/exemptions/candidates.ts';
+import { candidatesIn, type Candidate } from '../../../../src/review/controllers/candidates.ts';
 import { byRbacAlone, standInsOf } from '../../../../src/review/who-can/stand-ins.ts';
 import { account, siteOf, type Granted } from './sites.ts';
 

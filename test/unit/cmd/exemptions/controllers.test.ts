@@ -1,9 +1,7 @@
 import { expect, test } from 'vitest';
-import { controllersFor } from '../../../../cmd/kubectl-chain/configuration/exemptions/controllers.ts';
-import {
-  exemptionChanges,
-  type ReleaseSurvey,
-} from '../../../../cmd/kubectl-chain/configuration/exemptions/of-release.ts';
+import { controllersFor } from '../../../../src/review/controllers/controllers.ts';
+import { exemptionChanges } from '../../../../cmd/kubectl-chain/configuration/exemptions/of-release.ts';
+import type { ReleaseSurvey } from '../../../../src/review/controllers/writer.ts';
 import { afterVote, governedWith } from './release-fixtures.ts';
 import { account, type Granted } from './sites.ts';
 

@@ -1,13 +1,7 @@
 import { expect, test } from 'vitest';
-import {
-  accountsOf,
-  exemptionChanges,
-  obstacleTo,
-  refusedWrites,
-  surveyOfRelease,
-  type ReleaseSurvey,
-} from '../../../../cmd/kubectl-chain/configuration/exemptions/of-release.ts';
-import { refusedAnyway, refusedParts } from '../../../../cmd/kubectl-chain/configuration/exemptions/refusal.ts';
+import { accountsOf, exemptionChanges, surveyOfRelease } from '../../../../cmd/kubectl-chain/configuration/exemptions/of-release.ts';
+import { obstacleTo, refusedWrites, type ReleaseSurvey } from '../../../../src/review/controllers/writer.ts';
+import { refusedAnyway, refusedParts } from '../../../../src/review/controllers/refusal.ts';
 import { namespacePolicy } from '../../../../src/review/configuration/policies/namespace-policy.ts';
 import { KubeApi } from '../../../../cmd/kubectl-chain/core/cluster/kube-api.ts';
 import { matching, requestOf, type Probe } from '../../../../src/review/coverage/requests.ts';

@@ -1,4 +1,4 @@
-import type { ReleaseSurvey } from '../../../../cmd/kubectl-chain/configuration/exemptions/of-release.ts';
+import type { ReleaseSurvey } from '../../../../src/review/controllers/writer.ts';
 import { namespacePolicy } from '../../../../src/review/configuration/policies/namespace-policy.ts';
 import { parseExemptions, parsePolicySpec } from '../../../../src/governance/policy-parse.ts';
 import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';

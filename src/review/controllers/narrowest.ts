@@ -1,14 +1,14 @@
 /** Entries from a profile or from refused writes, for a controller whose RBAC does not say what it needs. */
-import { customOwnerOf, hasRandomSuffix } from '../../../../src/change/index.ts';
-import { effectsOf } from '../../../../src/governance/effects.ts';
-import { PATTERNS_MAX } from '../../../../src/governance/policy-parse.ts';
-import type { ResourcePattern, Selector } from '../../../../src/governance/policy.ts';
-import type { ChangeAttributes } from '../../../../src/types/change.ts';
-import { allows, subjectOf, VERBS } from '../../../../src/review/cluster/rbac.ts';
+import { customOwnerOf, hasRandomSuffix } from '../../change/index.ts';
+import { effectsOf } from '../../governance/effects.ts';
+import { PATTERNS_MAX } from '../../governance/policy-parse.ts';
+import type { ResourcePattern, Selector } from '../../governance/policy.ts';
+import type { ChangeAttributes } from '../../types/change.ts';
+import { allows, subjectOf, VERBS } from '../cluster/rbac.ts';
 import { DEPENDENTS, OPERATOR, profileNamed, PROFILES, type Profile } from './profiles.ts';
-import { distinct, excludes, inGroup, merged, WRITE } from '../../../../src/review/coverage/selectors.ts';
-import type { Site, Survey } from '../../../../src/review/cluster/survey.ts';
-import { isCopied } from '../../../../src/review/coverage/powers.ts';
+import { distinct, excludes, inGroup, merged, WRITE } from '../coverage/selectors.ts';
+import type { Site, Survey } from '../cluster/survey.ts';
+import { isCopied } from '../coverage/powers.ts';
 
 /** The changed paths of a write to `status` count for its metadata too. */
 const BOOKKEEPING = ['/metadata/annotations/**', '/metadata/finalizers/**', '/metadata/labels/**', '/status/**'];

@@ -1,12 +1,12 @@
 /** What the gate will refuse of an account, split as an exemption covers it. Warnings, questions and the exemption all come from these parts. */
-import { someOf, firstOf } from '../../../../src/codec/english.ts';
-import { shortUser } from '../../../../src/governance/accounts.ts';
-import type { Selector } from '../../../../src/governance/policy.ts';
-import { RBAC_GROUP, RIGHTS, type Right } from '../../../../src/governance/rights.ts';
-import { subjectOf, VERBS } from '../../../../src/review/cluster/rbac.ts';
-import { matching, requestOf } from '../../../../src/review/coverage/requests.ts';
-import { distinct, inGroup, isOutsideNamespaces, resourceText } from '../../../../src/review/coverage/selectors.ts';
-import { refusedWrites, type Writer } from './of-release.ts';
+import { someOf, firstOf } from '../../codec/english.ts';
+import { shortUser } from '../../governance/accounts.ts';
+import type { Selector } from '../../governance/policy.ts';
+import { RBAC_GROUP, RIGHTS, type Right } from '../../governance/rights.ts';
+import { subjectOf, VERBS } from '../cluster/rbac.ts';
+import { matching, requestOf } from '../coverage/requests.ts';
+import { distinct, inGroup, isOutsideNamespaces, resourceText } from '../coverage/selectors.ts';
+import { refusedWrites, type Writer } from './writer.ts';
 
 /** The refused writes that an exemption covers if it has this right. Every exemption has `objects`. */
 export interface RefusedPart {

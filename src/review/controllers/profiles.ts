@@ -1,6 +1,6 @@
 /** What well-known controllers write, for `--profile`, and for those whose RBAC is unknown or unlimited. */
-import type { Selector } from '../../../../src/governance/policy.ts';
-import { inGroup, WRITE } from '../../../../src/review/coverage/selectors.ts';
+import type { Selector } from '../../governance/policy.ts';
+import { inGroup, WRITE } from '../coverage/selectors.ts';
 
 export interface Profile {
   readonly name: string;

@@ -1,21 +1,21 @@
 /** What RBAC lets a controller write in a namespace, as entries of `exclude`. They are a copy: wider RBAC gains nothing until the next vote. */
-import { reachOf } from '../../../../src/change/index.ts';
-import { canonicalText } from '../../../../src/codec/index.ts';
-import { partsOf } from '../../../../src/governance/match.ts';
-import type { ResourcePattern, Selector } from '../../../../src/governance/policy.ts';
-import { RBAC_GROUP, type Right } from '../../../../src/governance/rights.ts';
-import type { Operation } from '../../../../src/types/change.ts';
-import { allows, subjectOf, VERBS, type PolicyRule } from '../../../../src/review/cluster/rbac.ts';
+import { reachOf } from '../../change/index.ts';
+import { canonicalText } from '../../codec/index.ts';
+import { partsOf } from '../../governance/match.ts';
+import type { ResourcePattern, Selector } from '../../governance/policy.ts';
+import { RBAC_GROUP, type Right } from '../../governance/rights.ts';
+import type { Operation } from '../../types/change.ts';
+import { allows, subjectOf, VERBS, type PolicyRule } from '../cluster/rbac.ts';
 import {
   inGroup,
   isOutsideNamespaces,
   merged,
   resourceText,
   WRITE,
-} from '../../../../src/review/coverage/selectors.ts';
+} from '../coverage/selectors.ts';
 import { groupsByRole } from './narrowest.ts';
 import { profileNamed } from './profiles.ts';
-import type { Survey } from '../../../../src/review/cluster/survey.ts';
+import type { Survey } from '../cluster/survey.ts';
 
 /** One operation on one resource. */
 export interface Write extends ResourcePattern {

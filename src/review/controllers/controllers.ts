@@ -1,14 +1,14 @@
 /** The controllers of custom resources that the gate will refuse. Only RBAC says who they are. */
-import { accountOf, isDeployer } from '../../../../src/governance/accounts.ts';
-import { isEnforcedIn } from '../../../../src/governance/match.ts';
-import type { Selector } from '../../../../src/governance/policy.ts';
-import { allows, subjectOf, VERBS, type PolicyRule, type Rbac } from '../../../../src/review/cluster/rbac.ts';
-import { isForHelm } from '../../../../src/review/coverage/deployers.ts';
-import { isCopied } from '../../../../src/review/coverage/powers.ts';
-import { operatorEntries, type Rules } from '../../../../src/review/coverage/requests.ts';
-import { distinct, isOutsideNamespaces, overlaps } from '../../../../src/review/coverage/selectors.ts';
+import { accountOf, isDeployer } from '../../governance/accounts.ts';
+import { isEnforcedIn } from '../../governance/match.ts';
+import type { Selector } from '../../governance/policy.ts';
+import { allows, subjectOf, VERBS, type PolicyRule, type Rbac } from '../cluster/rbac.ts';
+import { isForHelm } from '../coverage/deployers.ts';
+import { isCopied } from '../coverage/powers.ts';
+import { operatorEntries, type Rules } from '../coverage/requests.ts';
+import { distinct, isOutsideNamespaces, overlaps } from '../coverage/selectors.ts';
 import { isUnlimited } from './candidates.ts';
-import { refusedWrites, type ReleaseSurvey, type Writer } from './of-release.ts';
+import { refusedWrites, type ReleaseSurvey, type Writer } from './writer.ts';
 import { refusedParts } from './refusal.ts';
 
 export interface CustomResource {

@@ -1,10 +1,10 @@
 /** Everybody whom RBAC lets write in a namespace. Names and roles only sort them: people choose. */
-import { accountOf, isDeployer } from '../../../../src/governance/accounts.ts';
-import { RIGHTS, type Right } from '../../../../src/governance/rights.ts';
-import { subjectOf, userOf } from '../../../../src/review/cluster/rbac.ts';
-import { observerRole } from '../../../../src/review/cluster/observer-rbac.ts';
+import { accountOf, isDeployer } from '../../governance/accounts.ts';
+import { RIGHTS, type Right } from '../../governance/rights.ts';
+import { subjectOf, userOf } from '../cluster/rbac.ts';
+import { observerRole } from '../cluster/observer-rbac.ts';
 import { allowedWrites, type Write } from './copy-rbac.ts';
-import type { Survey } from '../../../../src/review/cluster/survey.ts';
+import type { Survey } from '../cluster/survey.ts';
 
 export interface Candidate {
   readonly user: string;
