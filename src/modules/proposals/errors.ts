@@ -177,9 +177,10 @@ export const proposalsErrors = {
     (p) => `a member proposed the change of proposal ${p.proposal} again`,
     'Vote on the newer proposal.',
   ),
-  GOVERNANCE_OBJECT_CHANGED: entry<{ proposal: number }>(
+  GOVERNANCE_OBJECT_CHANGED: entry<{ proposal: number; first?: string; remedy?: string }>(
     409,
-    (p) => `the object has changed since proposal ${p.proposal} was opened, so an approval does not count`,
+    (p) =>
+      `the object has changed since proposal ${p.proposal} was opened, so an approval does not count${p.first === undefined ? '' : `: ${p.first}`}`,
     'Propose the change again, or run the refused command again, which opens a new proposal.',
   ),
   GOVERNANCE_INCIDENT_ENDED: entry<{ proposal: number }>(

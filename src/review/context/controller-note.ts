@@ -1,69 +1,70 @@
 /** For voters: the controllers that will be refused when they act on the custom resources of a proposal. */
-import { nativeBackend } from '../../crypto/index.ts';
+import { isBuiltIn } from '../../client/sentences/objects.ts';
+import { clusterKey } from '../../execution/state-keys.ts';
 import { shortUser } from '../../governance/accounts.ts';
 import { usersIn } from '../../governance/exemptions.ts';
 import { parseExemptions } from '../../governance/policy-parse.ts';
 import { APP_VERSION_NEWEST } from '../../ledger/index.ts';
-import { changesOf } from '../../modules/proposals/details.ts';
 import type { Proposal } from '../../modules/proposals/types.ts';
-import type { Session } from '../../../cmd/kubectl-chain/core/chain/session.ts';
-import { sourcesOf } from '../../../cmd/kubectl-chain/core/proposals/sources.ts';
+import { command, joined, named, say } from '../../text/sentence.ts';
+import { policiesInForce } from '../chain/policies-in-force.ts';
+import { readDocument } from '../chain/state-documents.ts';
+import { ifReadable } from '../cluster/api-status.ts';
 import { surveyOf } from '../cluster/survey.ts';
-import { liveProposals } from '../configuration/live-proposals.ts';
-import { distinct } from '../coverage/selectors.ts';
-import type { LoadedProposal } from '../proposal/proposal.ts';
-import { isBuiltIn } from '../objects/names.ts';
-import { orUndefined } from '../../errors/or-undefined.ts';
-import { printable } from '../../text/printable.ts';
-import {
-  controllersFor,
-  exemptionCommand,
-  type CustomResource,
-} from '../controllers/controllers.ts';
-import { chainRulesOf } from '../../../cmd/kubectl-chain/configuration/exemptions/of-release.ts';
+import { controllersFor, exemptionCommand } from '../controllers/controllers.ts';
+import { refusalClauses, refusedParts } from '../controllers/refusal.ts';
 import { obstacleTo, type Writer } from '../controllers/writer.ts';
-import { refusalLines, refusedParts } from '../controllers/refusal.ts';
+import { distinct } from '../coverage/selectors.ts';
+import type { Remark } from '../remark.ts';
+import type { Sources } from '../sources.ts';
+import type { OtherProposals } from './other-proposals.ts';
+import { clusterOf, type Focus } from './subject.ts';
 
-/** Empty if the reader cannot see the cluster's RBAC: a voter needs neither kubectl nor an account there. */
-export async function controllerNote(session: Session, { proposal, details }: LoadedProposal): Promise<string> {
-  if (proposal.state !== 'OPEN' || proposal.kind !== 'change' || details === undefined) return '';
-  const custom = changesOf(details, nativeBackend.sha256)
-    .map(({ attributes }) => attributes)
+const UNCHECKED: Remark = {
+  kind: 'controllers-unchecked',
+  level: 'unchecked',
+  text: say`cannot see whether the controllers of these custom resources have an exemption`,
+};
+
+/** The author of a draft is offered the exemptions instead. */
+export async function refusedControllers(sources: Sources, others: OtherProposals, focus: Focus): Promise<Remark[]> {
+  const custom = focus.changes
+    .map(({ change }) => change.attributes)
     .filter((one) => !isBuiltIn(one) && one.subresource === '' && one.operation !== 'DELETE');
-  if (custom.length === 0) return '';
-  const lines = await warningsFor(session, proposal, custom).catch(orUndefined);
-  return (lines ?? []).map((line) => `${printable(line)}\n`).join('');
+  if (focus.proposal?.state !== 'OPEN' || custom.length === 0) return [];
+  const kube = await clusterOf(sources, focus);
+  if (kube === undefined) return [];
+  const [cluster, policies, survey] = await Promise.all([
+    readDocument(sources.reader, clusterKey(focus.cluster)),
+    policiesInForce(sources),
+    ifReadable(surveyOf(kube, distinct(custom.map(({ namespace }) => namespace).filter(Boolean)))),
+  ]);
+  if (cluster === undefined || survey === undefined) return [UNCHECKED];
+  const controllers = controllersFor({ cluster, policies, ...survey }, custom);
+  if (controllers.length === 0 && survey.rbac.unread.length > 0) return [UNCHECKED];
+  const live = await others.live();
+  return controllers.filter(({ namespaces }) => namespaces.length > 0).map((writer) => remarkOn(writer, live));
 }
 
-async function warningsFor(
-  given: Session,
-  { cluster }: Proposal,
-  custom: readonly CustomResource[],
-): Promise<readonly string[]> {
-  const session = given;
-  const kube = sourcesOf(session).clusters?.open(cluster);
-  if (kube === undefined) return [];
-  const [rules, survey] = await Promise.all([
-    chainRulesOf({ ...session, options: { ...session.options, clusterName: cluster } }),
-    surveyOf(kube, distinct(custom.map(({ namespace }) => namespace).filter(Boolean))),
-  ]);
-  const refused = controllersFor({ ...rules, ...survey }, custom).filter(({ namespaces }) => namespaces.length > 0);
-  const live = refused.length === 0 ? [] : await liveProposals(session.reader);
-  return refused.flatMap((writer) => {
-    const parts = refusedParts(writer);
-    const name = shortUser(writer.user);
-    const pending = live.find((one) => exempts(one, writer));
-    if (pending !== undefined)
-      return [`note: the controller ${name} cannot act on this change without the exemption in proposal/${pending.id}`];
-    const obstacle = obstacleTo(writer.survey, writer, writer.namespaces);
-    const rights = parts.flatMap(({ right }) => (right === 'objects' ? [] : right));
-    return [
-      ...refusalLines(writer, parts),
-      obstacle === undefined
-        ? `  To exempt it: ${exemptionCommand(name, writer.namespaces, rights)}`
-        : `  Do not exempt all of its writes, because ${obstacle}.`,
-    ];
-  });
+function remarkOn(writer: Writer, live: readonly Proposal[]): Remark {
+  const name = shortUser(writer.user);
+  const pending = live.find((one) => exempts(one, writer));
+  if (pending !== undefined)
+    return {
+      kind: 'controller-exemption-pending',
+      level: 'note',
+      proposal: pending.id,
+      text: say`the controller ${named(name)} cannot act on this change without the exemption in proposal/${pending.id}`,
+    };
+  const parts = refusedParts(writer);
+  const obstacle = obstacleTo(writer.survey, writer, writer.namespaces);
+  const rights = parts.flatMap(({ right }) => (right === 'objects' ? [] : right));
+  const remedy =
+    obstacle === undefined
+      ? say`To exempt it: ${command(exemptionCommand(name, writer.namespaces, rights))}`
+      : say`Do not exempt all of its writes, because ${obstacle}.`;
+  const text = say`${joined(refusalClauses(writer, parts), ' ')}. ${remedy}`;
+  return { kind: 'controller-refused', level: 'warning', text };
 }
 
 const exempts = ({ config }: Proposal, { user }: Writer): boolean =>

@@ -1,18 +1,23 @@
 import type { ChainReader } from '../../client/reader.ts';
 import { changeTitle } from '../../codec/change-title.ts';
+import { someOf } from '../../codec/english.ts';
 import { nativeBackend } from '../../crypto/index.ts';
 import { isSuperseded, objectStateOf } from '../../modules/admission/results/reviewed-base.ts';
 import { changesOf } from '../../modules/proposals/details.ts';
 import { digestKey } from '../../modules/proposals/state-keys.ts';
+import type { ChangeAttributes } from '../../types/change.ts';
 import { evaluateOnState } from '../chain/state-documents.ts';
 import type { LoadedProposal } from '../proposal/proposal.ts';
 import type { CheckedBase } from '../bases/checked-base.ts';
-import { printable } from '../../text/printable.ts';
+import { named, say } from '../../text/sentence.ts';
+import type { Remark } from '../remark.ts';
+import { whoCameFirst } from './race.ts';
+import type { Subject } from './subject.ts';
 
 const { sha256 } = nativeBackend;
 
 interface Outdated {
-  readonly titles: readonly string[];
+  readonly changes: readonly ChangeAttributes[];
   /** Nothing else is in the proposal. */
   readonly isAll: boolean;
 }
@@ -24,7 +29,7 @@ export async function outdatedChanges(
   bases: readonly CheckedBase[] = [],
 ): Promise<Outdated> {
   const all = details === undefined || proposal.state !== 'OPEN' ? [] : changesOf(details, sha256);
-  if (all.length === 0) return { titles: [], isAll: false };
+  if (all.length === 0) return { changes: [], isAll: false };
   const outdated = await evaluateOnState(reader, (docs) =>
     all.filter(({ attributes, commitment, digest, binding }, index) => {
       if (binding !== 'result' || digest.result === undefined) return false;
@@ -40,15 +45,17 @@ export async function outdatedChanges(
     }),
   );
   return {
-    titles: outdated.map(({ attributes }) => changeTitle(attributes)),
+    changes: outdated.map(({ attributes }) => attributes),
     isAll: outdated.length === all.length,
   };
 }
 
-/** A warning for voters; empty if there is none. */
-export const outdatedNote = ({ titles }: Outdated): string =>
-  titles.length === 0
-    ? ''
-    : printable(
-        `warning: an approval does not count for ${titles.join(', ')}: the object has changed since it was proposed`,
-      ) + '\npropose the change again, or rerun the original command, whose refusal opens a new proposal\n';
+export async function outdatedRemarks(reader: ChainReader, { loaded, bases }: Subject): Promise<Remark[]> {
+  if (loaded === undefined) return [];
+  const { changes } = await outdatedChanges(reader, loaded, bases);
+  if (changes.length === 0) return [];
+  const { text: why = say`the object has changed since it was proposed`, ...winner } =
+    (await whoCameFirst(reader, [loaded.proposal], changes)) ?? {};
+  const text = say`an approval does not count for ${named(someOf(changes.map(changeTitle)))}: ${why}. Its author must propose it again`;
+  return [{ kind: 'outdated-change', level: 'warning', text, ...winner }];
+}

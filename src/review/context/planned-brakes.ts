@@ -1,11 +1,15 @@
 /** Planned brakes in words, and what the review of a change says about them. */
+import { timeOf } from '../../client/time-text.ts';
 import { nativeBackend } from '../../crypto/index.ts';
 import type { ReadDocuments } from '../../execution/documents.ts';
 import { plannedBrakesAbout, plannedBrakesOf } from '../../modules/emergency/planned-brake.ts';
 import type { PlannedBrake } from '../../modules/emergency/types.ts';
 import { changesOf } from '../../modules/proposals/details.ts';
+import { command, joined, moment, plainText, say, words, type Text } from '../../text/sentence.ts';
 import { zonedTime } from '../../text/zoned-time.ts';
+import type { Remark } from '../remark.ts';
 import type { Granting } from '../rights/held.ts';
+import { quotedReason } from './rejections.ts';
 
 /** The number in `12`, `brake/12` or `proposal/12`. */
 export function brakeNumber(text: string): number | undefined {
@@ -17,8 +21,8 @@ export function brakeNumber(text: string): number | undefined {
 export const brakeTime = (ms: number, timeZone?: string): string =>
   zonedTime(ms, timeZone).replace(/(?<= \d\d:\d\d):00/, '');
 
-const periodOf = ({ sinceMs, untilMs }: PlannedBrake, nowMs: number): string =>
-  `${sinceMs > nowMs ? `from ${brakeTime(sinceMs)} ` : ''}until ${brakeTime(untilMs)}`;
+const periodOf = ({ sinceMs, untilMs }: PlannedBrake, nowMs: number): Text =>
+  say`${sinceMs > nowMs ? say`from ${moment(timeOf(sinceMs))} ` : ''}until ${moment(timeOf(untilMs))}`;
 
 /** The earliest and the latest moment at which the changes may be applied. */
 function windowOf(proposal: Granting, nowMs: number): readonly [fromMs: number, untilMs: number] {
@@ -29,7 +33,7 @@ function windowOf(proposal: Granting, nowMs: number): readonly [fromMs: number, 
 }
 
 /** For the author and the voters: the brakes that a proposal passes, and those that it may run into. */
-export function brakeWarnings(docs: ReadDocuments, nowMs: number, proposal: Granting): readonly string[] {
+export function brakeRemarks(docs: ReadDocuments, nowMs: number, proposal: Granting): readonly Remark[] {
   const { id, details, uses, grants, unused = 'OPEN' } = proposal;
   const brakes = plannedBrakesOf(docs);
   if (brakes.length === 0 || (unused !== 'OPEN' && unused !== 'READY')) return [];
@@ -41,14 +45,27 @@ export function brakeWarnings(docs: ReadDocuments, nowMs: number, proposal: Gran
     (one) => about.has(one.id) && !passed.includes(one) && one.sinceMs <= untilMs && fromMs < one.untilMs,
   );
   const flags = [...passed, ...inTheWay].map((one) => `--pass-brake ${one.id}`).join(' ');
-  const way = id === undefined ? `add ${flags}` : `its author must run: kubectl chain propose again ${id} ${flags}`;
-  const lines = (first: string, brake: PlannedBrake, ...more: readonly string[]): string =>
-    [first, `The brake applies ${periodOf(brake, nowMs)}.`, `Its reason: ${brake.reason}`, ...more].join('\n');
+  const way =
+    id === undefined
+      ? say`add ${command(flags)}`
+      : say`its author must run: ${command(`kubectl chain propose again ${id} ${flags}`)}`;
+  const remark = (kind: string, first: Text, brake: PlannedBrake, ...more: readonly Text[]): Remark => {
+    const about = say`The brake applies ${periodOf(brake, nowMs)}. Its reason: ${quotedReason(brake.reason)}`;
+    return { kind, level: 'warning', text: joined([first, about, ...more], '. ') };
+  };
   return [
-    ...passed.map((one) => lines(`this change PASSES the planned brake/${one.id}`, one)),
+    ...passed.map((one) => remark('brake-passed', say`this change PASSES the planned brake/${one.id}`, one)),
     ...inTheWay.map((one) => {
-      const limit = one.sinceMs <= fromMs ? 'even if it is approved' : 'unless it is applied before the brake begins';
-      return lines(`the planned brake/${one.id} stops this change, ${limit}`, one, `To let it through, ${way}`);
+      const [kind, limit] =
+        one.sinceMs <= fromMs
+          ? ['brake-in-the-way', 'even if it is approved']
+          : ['brake-ahead', 'unless it is applied before the brake begins'];
+      const first = say`the planned brake/${one.id} stops this change, ${words(limit)}`;
+      return remark(kind, first, one, say`To let it through, ${way}`);
     }),
   ];
 }
+
+/** For the field of that name in a proposal's JSON. */
+export const brakeWarnings = (docs: ReadDocuments, nowMs: number, proposal: Granting): readonly string[] =>
+  brakeRemarks(docs, nowMs, proposal).map(({ text }) => plainText(text));

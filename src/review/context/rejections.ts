@@ -1,7 +1,7 @@
 import { ChainError } from '../../errors/chain-error.ts';
 import { currentVotes } from '../../governance/progress/later-votes.ts';
 import { stopText } from '../../governance/progress/stop.ts';
-import { printable } from '../../text/printable.ts';
+import { inline } from '../../text/terminal.ts';
 import type { Proposal, Vote } from '../../modules/proposals/types.ts';
 
 /** An earlier proposal that voters rejected. `votes` is empty if it was not read. */
@@ -32,7 +32,7 @@ export const quotedReason = (reason: string): string => (reason.trim() === '' ? 
 
 /** For an author who waits to apply a proposal that has ended. */
 export const endedError = (proposal: Proposal): ChainError =>
-  new ChainError('CLI_NOT_APPLIED', { reason: printable(whyEnded(proposal)) });
+  new ChainError('CLI_NOT_APPLIED', { reason: inline(whyEnded(proposal)) });
 
 export function whyEnded(proposal: Proposal): string {
   const { id, state, unused, endCode, stop } = proposal;
@@ -40,6 +40,8 @@ export function whyEnded(proposal: Proposal): string {
   if (stop !== undefined) return [`proposal/${id} ${stopText(stop)}`, ...against].join('; ');
   if (endCode === 'GOVERNANCE_OBJECT_CHANGED')
     return `proposal/${id} was overtaken by another change to the same object`;
+  if (endCode === 'GOVERNANCE_CONFIG_CONFLICT')
+    return `proposal/${id} was overtaken by another change of the configuration`;
   if (wasRejected(proposal)) return `rejected in ${against.join('; ')}`;
   if (state === 'EXPIRED' || endCode === 'GOVERNANCE_VOTING_OVER')
     return `proposal/${id} expired before it got enough votes`;

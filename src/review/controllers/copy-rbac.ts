@@ -6,13 +6,7 @@ import type { ResourcePattern, Selector } from '../../governance/policy.ts';
 import { RBAC_GROUP, type Right } from '../../governance/rights.ts';
 import type { Operation } from '../../types/change.ts';
 import { allows, subjectOf, VERBS, type PolicyRule } from '../cluster/rbac.ts';
-import {
-  inGroup,
-  isOutsideNamespaces,
-  merged,
-  resourceText,
-  WRITE,
-} from '../coverage/selectors.ts';
+import { inGroup, isOutsideNamespaces, merged, resourceText, WRITE } from '../coverage/selectors.ts';
 import { groupsByRole } from './narrowest.ts';
 import { profileNamed } from './profiles.ts';
 import type { Survey } from '../cluster/survey.ts';

@@ -53,20 +53,17 @@ export function refusedParts({ survey, user, namespaces }: Account): readonly Re
   });
 }
 
-/** The warning about these parts, one line for each. */
-export function refusalLines(writer: Writer, parts: readonly RefusedPart[]): readonly string[] {
+/** The clauses of the warning about these parts, one for each. */
+export function refusalClauses(writer: Writer, parts: readonly RefusedPart[]): readonly string[] {
   const { user, workload, isHook, controls = [] } = writer;
   const who = workload === '' ? shortUser(user) : `${isHook ? 'the hook ' : ''}${workload}`;
-  const refusals = parts.map(({ text }, i) => (i === 0 ? `will be refused if it ${text}` : `  or if it ${text}`));
-  const [first, ...more] = refusals;
-  if (first === undefined) return [];
-  if (controls.length === 0) return [`warning: ${who} ${first}`, ...more];
-  return [
-    `warning: ${someOf(distinct(controls), 2)} may have no effect, because the controller has no exemption:`,
-    `  ${who} ${first}`,
-    ...more,
-  ];
+  const refusals = parts.map(({ text }, i) => (i === 0 ? `${who} will be refused if it ${text}` : `or if it ${text}`));
+  if (refusals.length === 0 || controls.length === 0) return refusals;
+  return [`${someOf(distinct(controls), 2)} may have no effect, because the controller has no exemption:`, ...refusals];
 }
+
+export const refusalLines = (writer: Writer, parts: readonly RefusedPart[]): readonly string[] =>
+  refusalClauses(writer, parts).map((clause, i) => `${i === 0 ? 'warning: ' : '  '}${clause}`);
 
 function isWorthNaming({ rights: [right] = [], resources: [pattern] = [], names }: Selector): boolean {
   // Few of those who write Secrets write tokens.

@@ -31,7 +31,11 @@ export interface Writer extends ReleaseAccount {
 
 export type ReleaseSurvey = Survey & Rules;
 
-export function boundTo(entry: Selector, { user, allowed }: { readonly user: string; readonly allowed: readonly (Right | 'impersonation')[] }, namespace: string): Selector {
+export function boundTo(
+  entry: Selector,
+  { user, allowed }: { readonly user: string; readonly allowed: readonly (Right | 'impersonation')[] },
+  namespace: string,
+): Selector {
   const needsToken = accountOf(user) && !allowed.includes('impersonation');
   return {
     ...entry,

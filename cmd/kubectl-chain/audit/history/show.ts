@@ -24,10 +24,9 @@ import {
 import type { KeyOptions, ListOptions } from '../../core/output/options.ts';
 import { printPaged } from '../../core/output/pager.ts';
 import { isTable, printList, printOne } from '../../core/output/print.ts';
-import { controllerNote } from '../../../../src/review/context/controller-note.ts';
 import { upgradeNote } from '../../../../src/review/configuration/others/review-upgrade.ts';
 import { loadReview } from '../../../../src/review/proposal/load-review.ts';
-import { outdatedChanges, outdatedNote } from '../../../../src/review/context/outdated.ts';
+import { contextNote } from '../../../../src/review/context/context.ts';
 import { isReview, printReview, type ReviewOptions } from '../../core/proposals/print-review.ts';
 import { describeProposal, type ProposalJson } from '../../../../src/review/proposal/proposal-json.ts';
 import { authorLine } from '../../../../src/review/proposal/heading.ts';
@@ -199,8 +198,7 @@ async function showProposal(session: Session, id: number, options: ShowOptions):
     },
     notes: [
       objects.note,
-      outdatedNote(await outdatedChanges(session.reader, loaded, bases)),
-      await controllerNote(session, loaded),
+      await contextNote(sourcesOf(session, identity), { loaded, contents, bases }),
       loaded.details === undefined
         ? 'note: no node has the content of this proposal: it has expired, or the nodes never received it\n'
         : '',

@@ -7,7 +7,12 @@ import { allowancesOf, userNamed, type Allowance } from '../../configuration/exe
 import { exemptionCommand } from '../../../../src/review/controllers/controllers.ts';
 import { chainRulesOf, exemptionChanges } from '../../configuration/exemptions/of-release.ts';
 import { obstacleTo, type Writer } from '../../../../src/review/controllers/writer.ts';
-import { refusalLines, refusedAnyway, refusedParts, type RefusedPart } from '../../../../src/review/controllers/refusal.ts';
+import {
+  refusalLines,
+  refusedAnyway,
+  refusedParts,
+  type RefusedPart,
+} from '../../../../src/review/controllers/refusal.ts';
 import { writersOf } from '../../configuration/exemptions/writers.ts';
 import type { Identity } from '../../core/chain/identity.ts';
 import type { Session } from '../../core/chain/session.ts';

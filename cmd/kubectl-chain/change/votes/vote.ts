@@ -20,12 +20,12 @@ import { followProposal } from '../../core/installed-gate/follow-votes.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
 import { printOutcome } from '../../core/output/outcome.ts';
 import { printPaged, type PagerOptions } from '../../core/output/pager.ts';
-import { controllerNote } from '../../../../src/review/context/controller-note.ts';
+import { contextNote } from '../../../../src/review/context/context.ts';
 import { upgradeNote } from '../../../../src/review/configuration/others/review-upgrade.ts';
 import { ballotOf, isTooLate } from '../../core/proposals/ballot.ts';
 import type { Content } from '../../../../src/review/objects/content-review.ts';
 import { loadReview } from '../../../../src/review/proposal/load-review.ts';
-import { outdatedChanges, outdatedNote } from '../../../../src/review/context/outdated.ts';
+import { outdatedChanges } from '../../../../src/review/context/outdated.ts';
 import { describeProposal } from '../../../../src/review/proposal/proposal-json.ts';
 import { proposalReview } from '../../../../src/review/proposal/proposal-review.ts';
 import {
@@ -145,7 +145,7 @@ export async function review(
   const isNeeded = proposal.release !== undefined && proposal.overtaken !== undefined;
   if (outdated.isAll && !isNeeded && choice === 'approve')
     throw new ChainError('GOVERNANCE_OBJECT_CHANGED', { proposal: id });
-  const note = ofContent + outdatedNote(outdated) + (await controllerNote(session, loaded));
+  const note = ofContent + (await contextNote(sourcesOf(session, identity), { loaded, bases }));
   return { proposal, termsHash, text, note };
 }
 

@@ -22,14 +22,7 @@ import { Rbac } from '../../../../src/review/cluster/rbac.ts';
 import { isCopied } from '../../../../src/review/coverage/powers.ts';
 import { distinct, isOutsideNamespaces, merged, overlaps } from '../../../../src/review/coverage/selectors.ts';
 import { allowancesOf, deployerError, type Flags } from './arguments.ts';
-import {
-  allowedBy,
-  copiesFor,
-  exemptionOf,
-  unknownControllerError,
-  type Wish,
-  withPlacing,
-} from './exemption.ts';
+import { allowedBy, copiesFor, exemptionOf, unknownControllerError, type Wish, withPlacing } from './exemption.ts';
 import { covering, isLiteral } from '../../../../src/review/controllers/narrowest.ts';
 import { surveyOf, type Site } from '../../../../src/review/cluster/survey.ts';
 import { orUndefined } from '../../../../src/errors/or-undefined.ts';

@@ -13,7 +13,12 @@ import { distinct } from '../../../../src/review/coverage/selectors.ts';
 import type { PredictedRequest } from '../../core/prediction/canonical.ts';
 import type { ClusterRequests } from '../../core/prediction/cluster-requests.ts';
 import { isBuiltIn } from '../../../../src/review/objects/names.ts';
-import { controllersFor, exemptionsOf, isEnforcedFor, type CustomResource } from '../../../../src/review/controllers/controllers.ts';
+import {
+  controllersFor,
+  exemptionsOf,
+  isEnforcedFor,
+  type CustomResource,
+} from '../../../../src/review/controllers/controllers.ts';
 import { accountsOf, changesPermissions, clusterScopedWith, rbacAfter, surveyOfRelease } from './of-release.ts';
 import { refusedWrites, type ReleaseSurvey, type Writer } from '../../../../src/review/controllers/writer.ts';
 import { refusedParts } from '../../../../src/review/controllers/refusal.ts';

@@ -67,7 +67,7 @@ test.each([
   refused(audited, 'web:1', 'web:2');
   const { out } = await audited.world.run('show', 'proposal/2', '--key', keyFile(audited.world, 'ann of alpha'));
   expect(out).toContain('web:2');
-  expect(/brake\/1 stops this change, (.*)/.exec(out)?.[1]).toBe(words);
+  expect(/brake\/1 stops this change, ([^.]*)/.exec(out)?.[1]).toBe(words);
 });
 
 test('the report lists each brake with its approvers, its real end, and what got in during it', async () => {

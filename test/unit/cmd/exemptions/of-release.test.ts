@@ -1,5 +1,9 @@
 import { expect, test } from 'vitest';
-import { accountsOf, exemptionChanges, surveyOfRelease } from '../../../../cmd/kubectl-chain/configuration/exemptions/of-release.ts';
+import {
+  accountsOf,
+  exemptionChanges,
+  surveyOfRelease,
+} from '../../../../cmd/kubectl-chain/configuration/exemptions/of-release.ts';
 import { obstacleTo, refusedWrites, type ReleaseSurvey } from '../../../../src/review/controllers/writer.ts';
 import { refusedAnyway, refusedParts } from '../../../../src/review/controllers/refusal.ts';
 import { namespacePolicy } from '../../../../src/review/configuration/policies/namespace-policy.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { outdatedChanges, outdatedNote } from '../../../../src/review/context/outdated.ts';
+import { outdatedChanges } from '../../../../src/review/context/outdated.ts';
 import type { ChainReader } from '../../../../src/client/reader.ts';
 import { applied, chainOf, leading } from '../../modules/admission/results/results.ts';
 
@@ -9,13 +9,11 @@ test('a voter is warned that the object has changed since, so that an approval w
     state: (keys: readonly string[]) =>
       Promise.resolve({ values: new Map(keys.map((key) => [key, chain.app.stateGet(key)])) }),
   } as unknown as ChainReader;
-  const noteOn = async (id: number): Promise<string> =>
-    outdatedNote(
-      await outdatedChanges(reader, { proposal: chain.proposal(id), details: chain.app.gatheredDetails(id) }),
-    );
+  const outdated = (id: number) =>
+    outdatedChanges(reader, { proposal: chain.proposal(id), details: chain.app.gatheredDetails(id) });
   applied(chain, leading({ to: 'v1' }));
   const id = chain.review(leading({ to: 'v2' })).result.proposal as number;
-  expect(await noteOn(id)).toBe('');
+  expect(await outdated(id)).toEqual({ changes: [], isAll: false });
   applied(chain, leading({ to: 'v1 with a fix' }));
-  expect(await noteOn(id)).toContain('does not count for UPDATE deployments.apps prod-web/web');
+  expect(await outdated(id)).toMatchObject({ changes: [{ resource: 'deployments', name: 'web' }], isAll: true });
 });

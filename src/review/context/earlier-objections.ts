@@ -1,0 +1,156 @@
+/** Ballots against the same change in other proposals. The chain links only those that ended their proposal, so we search the recent ones. */
+import { timeOf } from '../../client/time-text.ts';
+import { counted, someOf } from '../../codec/english.ts';
+import { nativeBackend } from '../../crypto/index.ts';
+import { currentVotes } from '../../governance/progress/later-votes.ts';
+import { objectHash } from '../../modules/proposals/review-hashes.ts';
+import { targetsKey } from '../../modules/proposals/state-keys.ts';
+import type { Proposal, Vote } from '../../modules/proposals/types.ts';
+import { moment, named, say, words, type Text } from '../../text/sentence.ts';
+import { mapConcurrently } from '../chain/concurrency.ts';
+import { documentsBy } from '../chain/state-documents.ts';
+import type { Remark } from '../remark.ts';
+import { comparableChange, comparableConfig, LIKENESS, likenessOf, type Comparable } from './likeness.ts';
+import { memberName, RECENT_MS, SEARCHED_MAX, type OtherProposals } from './other-proposals.ts';
+import { isObjection, quotedReason, wasRejected } from './rejections.ts';
+import type { Focus } from './subject.ts';
+
+const SHOWN_MAX = 5;
+const READ_AT_ONCE = 8;
+
+/** A change of ours, and the most similar one that somebody has voted against. */
+interface Match {
+  readonly ours: Comparable;
+  readonly theirs: Comparable;
+  readonly likeness: number;
+}
+
+interface Objection extends Match {
+  /** The proposal that has the ballot. */
+  readonly proposal: Proposal;
+  readonly vote: Vote;
+}
+
+interface Listed {
+  readonly proposal: Proposal;
+  /** Undefined if no node has the list of its changes. */
+  readonly changes: readonly Comparable[] | undefined;
+}
+
+export async function earlierObjections(others: OtherProposals, focus: Focus, nowMs: number): Promise<Remark[]> {
+  const ours = [...focus.changes.map(({ change }) => comparableChange(change)), ...focus.config.map(comparableConfig)];
+  if (ours.length === 0) return [];
+  const { searched, gaveUp } = await search(others, focus, nowMs);
+  const candidates = searched.filter(({ id, cluster }) => cluster === focus.cluster && !focus.own.includes(id));
+  const byId = new Map(searched.map((proposal) => [proposal.id, proposal]));
+  // The parts of a release are decided together, so a ballot on one of them is about all.
+  const ballotsOn = ({ id, release }: Proposal) =>
+    (release?.proposals ?? [id])
+      .flatMap((part) => byId.get(part) ?? [])
+      .flatMap((proposal) => currentVotes(proposal).flatMap((vote) => (isObjection(vote) ? { proposal, vote } : [])));
+  const opposed = await listed(
+    others,
+    candidates.filter((one) => ballotsOn(one).length > 0),
+  );
+  const found = opposed.flatMap(({ proposal, changes = [] }) =>
+    matchesOf(ours, changes).flatMap((match) => ballotsOn(proposal).map((ballot) => ({ ...match, ...ballot }))),
+  );
+  const standing = await withoutSettled(others, focus, found, candidates);
+  const unread = opposed.flatMap(({ proposal, changes }) => (changes ? [] : `proposal/${proposal.id}`));
+  const lost = say`no node has the changes of ${someOf(unread)}, so the objections there were not compared`;
+  return [...remarksOn(standing, ours.length > 1), ...gaveUp, ...(unread.length > 0 ? [unchecked(lost)] : [])];
+}
+
+const unchecked = (text: Text): Remark => ({ kind: 'objections-unchecked', level: 'unchecked', text });
+
+/** A proposal that has ended is compared only with those before it, so that its review does not change afterwards. */
+async function search(others: OtherProposals, { proposal, isLive }: Focus, nowMs: number) {
+  const ended = isLive ? undefined : proposal;
+  const live = ended ? [] : await others.live();
+  const { found, isComplete } = await others.since((ended?.openedMs ?? nowMs) - RECENT_MS, ended?.id);
+  const linked = await others.load(proposal?.rejections ?? []);
+  const oldest = moment(timeOf(found.at(-1)?.openedMs ?? nowMs));
+  const text = say`only the last ${SEARCHED_MAX} proposals, back to ${oldest}, were searched for earlier objections`;
+  return { searched: [...new Set([...live, ...found, ...linked])], gaveUp: isComplete ? [] : [unchecked(text)] };
+}
+
+const listed = (others: OtherProposals, proposals: readonly Proposal[]): Promise<readonly Listed[]> =>
+  mapConcurrently(proposals, READ_AT_ONCE, async (proposal) => ({
+    proposal,
+    changes: (await others.changesOf(proposal))?.map(comparableChange).concat(proposal.config.map(comparableConfig)),
+  }));
+
+function matchesOf(own: readonly Comparable[], changes: readonly Comparable[]): readonly Match[] {
+  const byKey = Map.groupBy(changes, ({ key }) => key);
+  return own.flatMap((ours) =>
+    (byKey.get(ours.key) ?? []).map((theirs) => ({ ours, theirs, likeness: likenessOf(ours, theirs) })),
+  );
+}
+
+/** The record of the last vote in favour, if the proposal is approved. */
+const approvedAt = ({ state, stop, votes }: Proposal): number =>
+  (state === 'APPROVED' || state === 'EXECUTED') && stop === undefined
+    ? Math.max(-1, ...votes.flatMap(({ choice, leaf }) => (choice === 'approve' ? leaf : [])))
+    : -1;
+
+/**
+ * A later approval settles an objection, but only if it came at least as close to the opposed change as ours does. Otherwise an author could bury an
+ * objection under a harmless change of the same object.
+ */
+async function withoutSettled(
+  others: OtherProposals,
+  focus: Focus,
+  found: readonly Objection[],
+  candidates: readonly Proposal[],
+): Promise<readonly Objection[]> {
+  const first = found.reduce((oldest, { vote }) => Math.min(oldest, vote.leaf), Infinity);
+  const later = candidates.filter((one) => approvedAt(one) > first);
+  const objects = new Set(focus.changes.map(({ change }) => objectHash(nativeBackend.sha256, change.attributes)));
+  // The targets in the state spare us the list of each unrelated approval.
+  const targets = await documentsBy(others.reader, focus.cluster === '' ? [] : later, ({ id }) => targetsKey(id));
+  const approvals = await listed(
+    others,
+    later.filter((one) => targets.get(one)?.some(({ object, generated }) => generated ?? objects.has(object)) ?? true),
+  );
+  return found.filter(
+    ({ vote, theirs, likeness }) =>
+      !approvals.some(
+        ({ proposal, changes = [] }) =>
+          approvedAt(proposal) > vote.leaf && changes.some((one) => likenessOf(one, theirs) >= likeness),
+      ),
+  );
+}
+
+/** One remark for each ballot, the closest and newest first. */
+function remarksOn(objections: readonly Objection[], isBundle: boolean): readonly Remark[] {
+  const sorted = objections.toSorted((a, b) => b.likeness - a.likeness || b.vote.leaf - a.vote.leaf);
+  const ballots = [...Map.groupBy(sorted, ({ vote }) => vote.leaf).values()];
+  const shown = ballots.slice(0, SHOWN_MAX).map((same) => remarkOn(same, isBundle));
+  const rest = ballots.slice(SHOWN_MAX).map(([one]) => `proposal/${one?.proposal.id}`);
+  if (rest.length === 0) return shown;
+  const text = say`${counted(rest.length, 'more objection')} in ${someOf([...new Set(rest)])}`;
+  return [...shown, { kind: 'more-objections', level: shown.at(-1)?.level ?? 'note', text }];
+}
+
+function remarkOn(matches: readonly Objection[], isBundle: boolean): Remark {
+  const { proposal, vote, likeness } = matches[0] as Objection;
+  const names = named(someOf([...new Set(matches.flatMap((one) => (one.likeness === likeness ? one.ours.name : [])))]));
+  const [kind, what] =
+    likeness === LIKENESS.same
+      ? ['earlier-objection', isBundle ? say`the same change of ${names}` : say`the same change`]
+      : likeness === LIKENESS.sameParts
+        ? ['similar-objection', say`a similar change of ${names}`]
+        : ['objection-to-object', say`another change of ${names}`];
+  const place = say`${what} in proposal/${proposal.id}`;
+  const act = wasRejected(proposal) ? say`rejected ${place}` : say`voted against ${place} (${words(fateOf(proposal))})`;
+  return {
+    kind,
+    level: likeness === LIKENESS.sameThing ? 'note' : 'warning',
+    proposal: proposal.id,
+    // The member's words come last, so that they cannot pass for ours.
+    text: say`${memberName(proposal, vote.org, vote.member)} ${act}: ${quotedReason(vote.reason)}`,
+  };
+}
+
+const fateOf = ({ state, stop }: Proposal): string =>
+  stop ? 'stopped' : state === 'OPEN' ? 'still open' : state.toLowerCase();

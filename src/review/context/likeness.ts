@@ -1,0 +1,130 @@
+/** How alike two changes are, of objects or of the configuration. It needs no contents, which a withdrawal deletes. */
+import { descriptorIn } from '../../client/config-title.ts';
+import { objectName } from '../../client/sentences/objects.ts';
+import { digestName } from '../../codec/change-digest.ts';
+import { canonicalText } from '../../codec/index.ts';
+import { listAt } from '../../change/json.ts';
+import { auditKey } from '../../schema/audit-keys.ts';
+import type { AttestedChange, ChangeAttributes } from '../../types/change.ts';
+import type { ConfigChange } from '../../types/config-change.ts';
+import type { Json } from '../../types/json.ts';
+
+export interface Comparable {
+  /** Equal for all changes of one thing. */
+  readonly key: string;
+  /** What people call that thing. */
+  readonly name: string;
+  /** Two changes of a thing are the same if they share one of these. */
+  readonly identities: readonly string[];
+  /** The parts of the thing that it changes, as JSON pointers. */
+  readonly paths: readonly string[];
+}
+
+export const LIKENESS = { unrelated: 0, sameThing: 1, sameParts: 2, same: 3 } as const;
+
+export const pathsOverlap = (one: string, other: string): boolean =>
+  `${one}/`.startsWith(`${other}/`) || `${other}/`.startsWith(`${one}/`);
+
+export function likenessOf(one: Comparable, other: Comparable): number {
+  if (one.key !== other.key) return LIKENESS.unrelated;
+  if (one.identities.some((identity) => other.identities.includes(identity))) return LIKENESS.same;
+  const isOverlap = one.paths.some((path) => other.paths.some((theirs) => pathsOverlap(path, theirs)));
+  return isOverlap ? LIKENESS.sameParts : LIKENESS.sameThing;
+}
+
+/** A connection or a token leaves its object as it is. */
+export const isWrite = ({ operation, subresource }: ChangeAttributes): boolean =>
+  operation !== 'CONNECT' && subresource !== 'token';
+
+/** Kustomize names an object after its content, so the smallest difference would make it another object. */
+const CONTENT_SUFFIX = /-[2456789bcdfghkmt]{10}$/;
+
+export function comparableChange({ attributes, commitment, digest }: AttestedChange): Comparable {
+  const name = digestName(attributes).replace(CONTENT_SUFFIX, '');
+  // The commitments do not contain the replicas, but the digest of the result does.
+  const scales = commitment.replicas?.asked !== commitment.replicas?.was;
+  const isOnlyContent = !scales && commitment.base !== commitment.result;
+  return {
+    key: `${auditKey.object({ ...attributes, name })} ${isWrite(attributes)}`,
+    name: objectName(attributes),
+    identities: [digest.diff, digest.result, isOnlyContent ? commitment.delta : undefined].filter(
+      (one) => one !== undefined,
+    ),
+    paths: attributes.paths,
+  };
+}
+
+export function comparableConfig(change: ConfigChange): Comparable {
+  // The version that it replaces changes with every other vote on the same thing.
+  const identity = canonicalText({ ...change, replaces: null } as Json);
+  const name = thingOf(change);
+  const entries = change.type === 'exemption-put' ? ([...change.added, ...change.removed] as Json[]) : undefined;
+  return {
+    key: name ?? identity,
+    name: name ?? 'the configuration',
+    identities: [identity],
+    paths: entries?.flatMap((entry) => listAt(entry, 'users').map((user) => `/${canonicalText(user)}`)) ?? [''],
+  };
+}
+
+/** Undefined for a change that adds something new, and so is comparable only with itself. */
+function thingOf(change: ConfigChange): string | undefined {
+  switch (change.type) {
+    case 'policy-put':
+    case 'policy-delete':
+      return `policy ${change.name}`;
+    case 'exemption-put':
+      return `policy ${change.policy}`;
+    case 'team-put':
+    case 'team-delete':
+      return `team ${change.name}`;
+    case 'member-put':
+      return `member ${change.org}/${change.member.name}`;
+    case 'member-delete':
+      return `member ${change.org}/${change.name}`;
+    case 'binding-put':
+      return `user ${change.binding.user} of cluster ${change.binding.cluster}`;
+    case 'binding-delete':
+      return `user ${change.user} of cluster ${change.cluster}`;
+    case 'cluster-put':
+      return `cluster ${change.cluster.name}`;
+    case 'guard-put':
+      return `webhook ${change.hook} of cluster ${change.cluster}`;
+    case 'votes-required-put':
+      return `the number of votes that ${change.org} needs`;
+    case 'params-put':
+      return 'the parameters';
+    case 'config-policy-put':
+      return 'the rules for changing the configuration';
+    case 'validator-join':
+    case 'validator-replace':
+      return `the node of ${descriptorIn(change.descriptor)?.org ?? 'an unknown organisation'}`;
+    case 'validator-remove':
+      return `the node of ${change.org}`;
+    case 'replicas-put':
+      return 'the replicas of the node';
+    case 'engine-set':
+      return 'the engine';
+    case 'store-put':
+      return 'the store';
+    case 'tariff-put':
+      return `the tariff of cluster ${change.cluster}`;
+    case 'brake-set':
+      return `the brake of ${change.org}`;
+    case 'brake-end':
+      return `brake/${change.brake}`;
+    case 'access-grant':
+      return `the access of ${change.org}/${change.member} to cluster ${change.cluster}`;
+    case 'tickets-put':
+      return `the tickets of ${change.org}/${change.member} for cluster ${change.cluster}`;
+    case 'amendment-put':
+      return `the amendment of record ${change.record}`;
+    case 'finding-ratify':
+      return `finding ${change.finding} of cluster ${change.cluster}`;
+    case 'brake-plan':
+    case 'breakglass-ratify':
+    case 'correction-put':
+    case 'tombstone':
+      return undefined;
+  }
+}

@@ -1,0 +1,71 @@
+/** The proposals with which a review compares its own. All of it is proven, and anybody may read it. */
+import type { ChainReader } from '../../client/reader.ts';
+import { nativeBackend } from '../../crypto/index.ts';
+import { changesOf } from '../../modules/proposals/details.ts';
+import type { Proposal } from '../../modules/proposals/types.ts';
+import { named, say, type Sentence } from '../../text/sentence.ts';
+import type { BoundChange } from '../bases/checked-base.ts';
+import { proposalIds } from '../proposal/proposal.ts';
+import { ProposalCache } from '../records/proposal-cache.ts';
+
+/** By default, an ended proposal stays this long in the state. */
+export const RECENT_MS = 30 * 86_400_000;
+export const SEARCHED_MAX = 1_000;
+const PAGE = 100;
+
+export class OtherProposals {
+  readonly reader: ChainReader;
+  readonly #cache: ProposalCache;
+  readonly #changes = new Map<number, Promise<readonly BoundChange[] | undefined>>();
+  #ids: ReturnType<typeof proposalIds> | undefined;
+  #live: Promise<readonly Proposal[]> | undefined;
+
+  constructor(reader: ChainReader) {
+    this.reader = reader;
+    this.#cache = new ProposalCache(reader);
+  }
+
+  load(ids: readonly number[]): Promise<readonly Proposal[]> {
+    return this.#cache.load(ids);
+  }
+
+  live(): Promise<readonly Proposal[]> {
+    return (this.#live ??= this.#readIds().then(({ live }) => this.load(live)));
+  }
+
+  /** Those that were opened since this time, up to the id `newest`, newest first. The search gives up after `SEARCHED_MAX`. */
+  async since(sinceMs: number, newest?: number): Promise<{ found: readonly Proposal[]; isComplete: boolean }> {
+    const first = newest ?? (await this.#readIds()).last;
+    const found: Proposal[] = [];
+    for (let from = first; from > 0; from -= PAGE) {
+      if (first - from >= SEARCHED_MAX) return { found, isComplete: false };
+      const page = await this.load(Array.from({ length: Math.min(PAGE, from) }, (_, i) => from - i));
+      found.push(...page.filter(({ openedMs }) => openedMs >= sinceMs));
+      if (page.some(({ openedMs }) => openedMs < sinceMs)) break;
+    }
+    return { found, isComplete: true };
+  }
+
+  /** Undefined if no node has the list. Nodes keep it when they delete the contents of a withdrawn proposal. */
+  changesOf({ id, details: hash }: Proposal): Promise<readonly BoundChange[] | undefined> {
+    return this.#changes.getOrInsertComputed(id, async () => {
+      if (hash === '') return [];
+      const details = await this.reader.details(hash);
+      return details && changesOf(details, nativeBackend.sha256);
+    });
+  }
+
+  #readIds(): ReturnType<typeof proposalIds> {
+    return (this.#ids ??= proposalIds(this.reader));
+  }
+}
+
+/** A single company counts people, so its name is left out. */
+export const memberName = ({ electors }: Pick<Proposal, 'electors'>, org: string, member: string): Sentence =>
+  named(electors.length === 1 && electors[0] === org ? member : `${org}/${member}`);
+
+/** For example "proposal/7 by dave". */
+export function proposalBy(proposal: Proposal): Sentence {
+  const { user, org, member } = proposal.requester;
+  return say`proposal/${proposal.id} by ${org === null || member === null ? named(user) : memberName(proposal, org, member)}`;
+}
