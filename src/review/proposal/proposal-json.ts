@@ -47,6 +47,7 @@ export interface ProposalJson {
   readonly changeCount: number;
   /** The progress of the changes as text. */
   readonly execution: string;
+  readonly executionCounts: ExecutionCounts;
   /** Empty if the body of the proposal is unavailable. */
   readonly changes: readonly ChangeJson[];
   /** Requests that Helm may send after the changes: tests, and steps of a rollback. */
@@ -198,6 +199,7 @@ export function describeProposal(loaded: LoadedProposal): ProposalJson {
     title: proposal.title,
     changeCount: proposal.changeCount,
     execution: executionOf(proposal),
+    executionCounts: executionCountsOf(proposal),
     changes: changesJson(loaded),
     ...(details?.followUps && { followUps: details.followUps.map(followUpJson) }),
     config: proposal.config,
@@ -311,16 +313,24 @@ function changesJson({ proposal, details, uses, secondSteps }: LoadedProposal): 
   });
 }
 
-/** The progress of the changes: `READY 3, EXECUTED 2`, or a single state. */
-export function executionOf(
-  proposal: Pick<Proposal, 'changeCount' | 'unused' | 'reserved' | 'executed' | 'uncertain'>,
-): string {
+type Counted = Pick<Proposal, 'changeCount' | 'unused' | 'reserved' | 'executed' | 'uncertain'>;
+/** How many changes are in each state. A state without any is absent. */
+type ExecutionCounts = Partial<Record<Proposal['unused'] | 'RESERVED' | 'EXECUTED' | 'UNCERTAIN', number>>;
+
+function executionCountsOf(proposal: Counted): ExecutionCounts {
   const counts = [
     [proposal.unused, unusedCount(proposal)],
     ['RESERVED', proposal.reserved.length],
     ['EXECUTED', proposal.executed],
     ['UNCERTAIN', proposal.uncertain],
   ] as const;
-  const states = counts.filter(([, count]) => count > 0);
-  return states.length === 1 ? (states[0]?.[0] ?? '') : states.map(([state, count]) => `${state} ${count}`).join(', ');
+  return Object.fromEntries(counts.filter(([, count]) => count > 0));
 }
+
+/** The common state of all changes, or else how many are in each. `wait` follows READY. */
+export const executionText = (counts: ExecutionCounts, wait = ''): string =>
+  Object.entries(counts)
+    .map(([state, count], _i, all) => `${state}${state === 'READY' ? wait : ''}${all.length > 1 ? ` ${count}` : ''}`)
+    .join(', ');
+
+export const executionOf = (proposal: Counted): string => executionText(executionCountsOf(proposal));

@@ -4,8 +4,8 @@ import type { Session } from '../../core/chain/session.ts';
 import { documentOf, listedDocuments, userBindings } from '../../../../src/review/chain/state-documents.ts';
 import { proposalIds } from '../../../../src/review/proposal/proposal.ts';
 import { HOUSEKEEPING_OPERATIONS, OPERATIONS } from '../../../../src/review/records/transaction-views.ts';
-import { printable } from '../../../../src/text/printable.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
+import { tell } from '../../core/terminal/tell.ts';
 
 // The filters of `audit`. A mistyped one would find nothing, as if there were no such records, so each is checked.
 
@@ -56,7 +56,7 @@ export async function actorsOf(session: Session, name: string): Promise<readonly
     bound === ''
       ? `no Kubernetes user is currently mapped to ${name}, so this list shows only the records that the member signed`
       : `this list includes changes by the Kubernetes users currently mapped to ${name}: ${bound}`;
-  terminal.stderr(`note: ${printable(note)}\n`);
+  tell(terminal, `note: ${note}`);
   return [{ name }, ...users];
 }
 

@@ -11,12 +11,12 @@ import { ProposalCache } from '../../../../src/review/records/proposal-cache.ts'
 import { linesAt, parseReference, recordByIndex, type RecordReference } from '../../core/records/record-reference.ts';
 import { amendmentText, describeRecords, recordView, type RecordJson } from '../../../../src/review/records/record.ts';
 import { poll } from '../../core/terminal/poll.ts';
-import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
 import type { Log } from './log/log.ts';
 import { otherCompanyNote } from './other-company-note.ts';
 import { undecidedNote } from './undecided-lines.ts';
+import { tell } from '../../core/terminal/tell.ts';
 
 const LIMIT_DEFAULT = 50;
 const FOLLOW_EVERY_MS = 2_000;
@@ -41,7 +41,7 @@ export async function audit(terminal: Terminal, words: readonly string[], option
       ...completenessNotes({ ...found, hasMore }, count, options, isLog),
       ...(count + found.leftOut === 0 ? await whyEmpty(session, query, options) : []),
     ];
-    for (const note of notes) terminal.stderr(`note: ${printable(note)}\n`);
+    for (const note of notes) tell(terminal, `note: ${note}`);
     if (options.follow === true || options.watch === true) await follow(session, query, found, options, log);
   });
 }
@@ -80,7 +80,7 @@ function noteAmendments(terminal: Terminal, lines: readonly RecordJson[]): void 
   const notes = lines.flatMap((line) =>
     line.amendment === null ? [] : `record ${line.index} was ${amendmentText(line)}`,
   );
-  for (const note of new Set(notes)) terminal.stderr(`note: ${printable(note)}\n`);
+  for (const note of new Set(notes)) tell(terminal, `note: ${note}`);
 }
 
 /**

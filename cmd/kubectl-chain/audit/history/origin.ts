@@ -10,7 +10,7 @@ import {
   shownDecision,
   type RecordJson,
 } from '../../../../src/review/records/record.ts';
-import { printable } from '../../../../src/text/printable.ts';
+import { screen } from '../../../../src/text/terminal.ts';
 
 /** One step from an object that a controller made to the object that it was made for. */
 export interface OriginJson {
@@ -112,5 +112,5 @@ export function originText(origin: readonly OriginJson[]): string {
     const who = step.org === '' ? step.actor : `${step.actor} (${step.org})`;
     return `${what}: record ${referenceText({ index: step.index, entry: step.entry })}, ${step.operation} by ${who}, ${step.decision}${proposal}`;
   });
-  return `Made for:\n${lines.map((line, i) => `${'  '.repeat(i + 1)}${printable(line)}\n`).join('')}`;
+  return screen(['Made for:', ...lines.map((line, i) => '  '.repeat(i + 1) + line)]);
 }

@@ -5,7 +5,7 @@ import {
   type OtherRollback,
 } from '../../../../src/modules/admission/other-company-text.ts';
 import type { RecordJson } from '../../../../src/review/records/record.ts';
-import { printable } from '../../../../src/text/printable.ts';
+import { screen } from '../../../../src/text/terminal.ts';
 
 const rollbackIn = (line: RecordJson): OtherRollback | undefined =>
   otherRollbackOf(line, { ...line, user: line.actor });
@@ -16,5 +16,5 @@ export function otherCompanyNote(lines: readonly RecordJson[]): string {
   const texts = [...Map.groupBy(rollbacks, rollbackKey).values()].map((same) =>
     otherRollbackText({ ...(same[0] as OtherRollback), objects: same.flatMap(({ objects }) => objects) }),
   );
-  return texts.map((text) => `warning: ${printable(text)}\n`).join('');
+  return screen(texts.map((text) => `warning: ${text}`));
 }

@@ -67,11 +67,9 @@ export class Changes {
    */
   async recallEmergencies(before: number): Promise<void> {
     const listed = new Set<string>();
-    for (const [index, { id, incident, ratification }] of [...this.#decisions.emergencyUses].toSorted(
-      ([a], [b]) => a - b,
-    )) {
-      if (index >= before || (ratifiedMs(ratification) < this.#scope.sinceMs && !incident.startsWith('ticket ')))
-        continue;
+    for (const [index, { id, ratification }] of [...this.#decisions.emergencyUses].toSorted(([a], [b]) => a - b)) {
+      // A ticket's change has the id of its own first record, and a break-glass that of the record that opened it.
+      if (index >= before || (ratifiedMs(ratification) < this.#scope.sinceMs && index !== id)) continue;
       const record = await this.#source.record(index);
       const { payload } = record.transaction;
       if (payload.kind !== 'mutation') continue;
@@ -89,8 +87,8 @@ export class Changes {
   async addLateTickets(after: number): Promise<void> {
     const { head, usesLaterReports = false } = this.#scope;
     const end = usesLaterReports && this.#source.isEarlierExport !== true ? Infinity : head.state.logSize;
-    for (const [index, { id, incident }] of this.#decisions.emergencyUses) {
-      if (index !== id || index < after || index >= end || !incident.startsWith('ticket ')) continue;
+    for (const [index, { id }] of this.#decisions.emergencyUses) {
+      if (index !== id || index < after || index >= end) continue;
       const record = await this.#source.record(index);
       const { payload } = record.transaction;
       if (payload.kind !== 'mutation' || payload.ticket === undefined) continue;

@@ -24,6 +24,7 @@ import { lapseOf } from './events.ts';
 import type { Progress } from './progress.ts';
 import { type Row } from './row.ts';
 import { documentsOf, type Source } from './source/source.ts';
+import { titledChange } from '../../../../src/codec/change-title.ts';
 
 const PROPOSALS_PER_REQUEST = 100;
 /** Proposals are mostly used in the order of their ids. */
@@ -35,7 +36,8 @@ const idsBetween = (first: number, last: number): number[] =>
 
 /** A proposal does not say whether it is part of a task, so one Job for several clusters counts as none. */
 const isRelease = ({ release, changeCount, title }: Proposal): boolean =>
-  release !== undefined && !(release.proposals.length > 1 && changeCount === 1 && /^\S+ jobs\b/.test(title));
+  release !== undefined &&
+  !(release.proposals.length > 1 && changeCount === 1 && titledChange(title)?.resource === 'jobs');
 
 /**
  * What the committee and the observers decided. The log has ballots and reports, but only the state says what came of them. The ids of proposals and

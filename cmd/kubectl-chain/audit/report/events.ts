@@ -11,6 +11,7 @@ import { when } from '../../../../src/review/configuration/change-review.ts';
 import { approversOf, authorOf } from '../history/approvals/approvers.ts';
 import { newRow, timeText, type Row } from './row.ts';
 import { coversCluster, isInPeriod, overlapsPeriod, type Selection } from './scope.ts';
+import { titledChange } from '../../../../src/codec/change-title.ts';
 
 /** The exceptions that one record shows, and that are not changes. They are about whole clusters, so `--namespace` hides none. */
 export function eventsIn(
@@ -141,7 +142,7 @@ function eventOf(proposal: Proposal | undefined, timeMs: number, fields: Partial
   const about = `${title}${changeCount > 1 ? ` and ${changeCount - 1} more` : ''}${config.map(configTitle).join(', ')}`;
   const object = `proposal/${fields.proposal}${about === '' ? '' : `: ${about}`}`;
   // The log names only the first change of a proposal.
-  const namespace = changeCount === 1 ? (/^\S+ \S+ ([^/]+)\//.exec(title)?.[1] ?? '') : '';
+  const namespace = changeCount === 1 ? (titledChange(title)?.namespace ?? '') : '';
   const policies = requirements.map(({ policy }) => policy);
   const source = proposal?.source && { source: proposal.source };
   return newRow('event', timeMs, { cluster, namespace, object, policies, ...source, ...fields });

@@ -50,7 +50,7 @@ export async function report(terminal: Terminal, options: ReportOptions): Promis
     const identity = output === 'html' && Number(maxDiffs) > 0 ? await identityIfAny(session, options) : undefined;
     const progress = new Progress(terminal);
     return Report.with(new NodeSource(session.reader, scope.head, progress), scope, progress, async (made) => {
-      const earlier = file === undefined ? undefined : await earlierFormatOf(file, output === 'table', made.summary);
+      const earlier = file === undefined ? undefined : await earlierFormatOf(file, output === 'table', made);
       const columnCount = output === 'csv' ? earlier?.csvColumns : undefined;
       const pieces =
         columnCount === undefined ? format(made, options.headers !== false) : csvLines(made, true, columnCount);

@@ -1,12 +1,11 @@
-import { visibleLines } from '../../../../src/codec/visible-text.ts';
 import { jsonText } from '../../core/output/json.ts';
 import { apiVersion } from '../../core/output/print.ts';
 import { tableLine } from '../../core/output/table.ts';
 import { sourceText } from '../../../../src/review/proposal/source.ts';
-import { printable } from '../../../../src/text/printable.ts';
 import type { Report } from './collect.ts';
 import { headline } from './headline.ts';
 import { approverText, effectText, ratificationText, referenceOf, shortTime, type Row } from './row.ts';
+import { inline, multiline } from '../../../../src/text/terminal.ts';
 
 type Column = readonly [header: string, cell: (row: Row) => string];
 
@@ -60,7 +59,7 @@ const wrappedAtCommas = (line: string): string => line.match(/\S.{0,96}(?:,(?= )
 /** Like `table`, without holding the rows. */
 export function* tableLines(report: Report, withHeaders: boolean): Generator<string> {
   const headers = TABLE.map(([header]) => header);
-  const cellsOf = (row: Row): readonly string[] => TABLE.map(([, cell]) => printable(cell(row)) || '<none>');
+  const cellsOf = (row: Row): readonly string[] => TABLE.map(([, cell]) => inline(cell(row)) || '<none>');
   let widths = headers.map(({ length }) => length);
   let isEmpty = true;
   for (const row of report.rows()) {
@@ -79,7 +78,7 @@ const CONVERTED = /^\s*(?:[$(.]?\d[\d\s.,:/eE+%)-]*|true|false)\s*$/i;
 
 /** Text of other people stays text: an apostrophe keeps a spreadsheet from interpreting it. */
 function textCell(text: string): string {
-  const visible = visibleLines(text);
+  const visible = multiline(text);
   return CONVERTED.test(visible) ? `'${visible}` : visible.replace(FORMULA, "$1'");
 }
 

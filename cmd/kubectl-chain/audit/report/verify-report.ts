@@ -9,13 +9,13 @@ import { WITH_PIPELINE } from '../../../../src/review/who-can/with-pipeline.ts';
 import type { Identity } from '../../core/chain/identity.ts';
 import type { Session } from '../../core/chain/session.ts';
 import { exitCode } from '../../core/terminal/exit-code.ts';
-import { printable } from '../../../../src/text/printable.ts';
-import type { Summary } from './collect.ts';
+import type { Report } from './collect.ts';
 import { diffsOf, hasContent } from './diffs.ts';
 import { NO_SEARCH_FOR_DELETIONS } from './gate/gap-effects.ts';
 import { diffIn } from './page/markup.ts';
 import type { Piece } from './page/page.ts';
 import type { Row } from './row.ts';
+import { answer } from '../../core/terminal/tell.ts';
 
 const DIFFS_AT_ONCE = 50;
 const EARLIER_HEADERS = [
@@ -47,6 +47,11 @@ const UNTIL_0_6 = {
   /** The 21st cell is "Second person". */
   csvSecondPerson: /^((?:(?:"(?:[^"]|"")*"|[^",]*),){20})no,/,
 };
+/** Until 0.6.0, a report had other words for a change of the configuration. These match a row up to the end of its object. */
+const TITLED = {
+  csv: /^((?:[^",]*,){3},,(?:CONFIGURE|REJECT|WITHDRAW|LAPSE),)(?:"(?:[^"]|"")*"|[^",]*)/,
+  table: /^((?:[^\t]*\t){3}<none>\t<none>\t(?:CONFIGURE|REJECT|WITHDRAW|LAPSE)\t)[^\t]*/,
+};
 /** The header of a CSV, and the first lines of a table, fit into this. */
 const BEGINNING_BYTES = 4_096;
 const STATED_VERSION =
@@ -68,7 +73,7 @@ interface EarlierFormat {
 export async function earlierFormatOf(
   file: string,
   isTable: boolean,
-  { withPipeline, verdict }: Summary,
+  report: Report,
 ): Promise<EarlierFormat | undefined> {
   // A pipe can be read only once.
   if ((await stat(file).catch(() => undefined))?.isFile() !== true) return undefined;
@@ -76,16 +81,32 @@ export async function earlierFormatOf(
     createReadStream(file, { encoding: 'utf8', end: BEGINNING_BYTES }),
   ).catch(() => []);
   const beginning = chunks.join('');
-  if (UNTIL_0_5.csvHeader.test(beginning)) return { ...UNTIL_0_5, mayHaveWritten: wasWrittenDifferently };
-  const hasOlderGap = verdict.notes.some((note) => note.includes(NO_SEARCH_FOR_DELETIONS));
+  if (UNTIL_0_5.csvHeader.test(beginning))
+    return { ...UNTIL_0_5, mayHaveWritten: apartFromTitle(wasWrittenDifferently) };
+  const hasOlderGap = Iterator.from(report.rows()).some(({ effect }) => effect?.why === NO_SEARCH_FOR_DELETIONS);
   if (UNTIL_0_6.csvHeader.test(beginning))
-    return { ...UNTIL_0_6, mayHaveWritten: hasOlderGap ? () => true : countedPipeline };
+    return { ...UNTIL_0_6, mayHaveWritten: hasOlderGap ? () => true : apartFromTitle(countedPipeline) };
   if (UNTIL_0_5.headline.test(beginning)) return { release: UNTIL_0_5.release, mayHaveWritten: () => true };
-  const lacksPipeline = withPipeline > 0 && !beginning.includes(WITH_PIPELINE);
+  const lacksPipeline = report.summary.withPipeline > 0 && !beginning.includes(WITH_PIPELINE);
   const callsGapHarmless = hasOlderGap && beginning.includes('harmless');
-  return isTable && (lacksPipeline || callsGapHarmless)
-    ? { release: UNTIL_0_6.release, mayHaveWritten: () => true }
-    : undefined;
+  if (!isTable) return undefined;
+  return {
+    release: UNTIL_0_6.release,
+    mayHaveWritten: lacksPipeline || callsGapHarmless ? () => true : isSameTableRow,
+  };
+}
+
+const apartFromTitle =
+  (isExplained: EarlierFormat['mayHaveWritten']): EarlierFormat['mayHaveWritten'] =>
+  (expected, found) => {
+    const [own, other] = [expected.replace(TITLED.csv, '$1'), found.replace(TITLED.csv, '$1')];
+    return own === other || isExplained(own, other);
+  };
+
+/** Other titles also give the columns other widths. */
+function isSameTableRow(expected: string, found: string): boolean {
+  const [own, other] = [expected, found].map((line) => line.replaceAll(/ {3,}/g, '\t').replace(TITLED.table, '$1'));
+  return own === other;
 }
 
 /** Prints the verdict on a file, and returns its exit code. Throws CLI_FILE. */
@@ -97,20 +118,20 @@ export async function verifyReport(
   earlier: EarlierFormat | undefined,
 ): Promise<number> {
   const { terminal, chain } = session;
-  const say = (code: number, verdict: string): number => {
-    terminal.stdout(`${verdict}\n`);
+  const say = (code: number, ...verdict: readonly string[]): number => {
+    answer(terminal, ...verdict);
     return code;
   };
-  const name = printable(file);
   const result = await compareReport(session, identity, pieces, file);
   if (result.differsAt === null) {
     const same = `matches the report made from the log of chain ${chain.genesisHash}`;
-    if (result.uncheckedDiffs === 0) return say(exitCode.ok, `MATCH: ${name} ${same}`);
+    if (result.uncheckedDiffs === 0) return say(exitCode.ok, `MATCH: ${file} ${same}`);
     const why =
       identity === undefined ? 'only members may read contents; use --key' : 'no node provided their contents';
     return say(
       exitCode.couldNot,
-      `UNPROVEN: ${counted(result.uncheckedDiffs, 'diff')} in ${name} could not be checked: ${why}\n  everything else ${same}`,
+      `UNPROVEN: ${counted(result.uncheckedDiffs, 'diff')} in ${file} could not be checked: ${why}`,
+      `  everything else ${same}`,
     );
   }
   const { differsAt, expected, found } = result;
@@ -119,14 +140,17 @@ export async function verifyReport(
   if (release !== undefined)
     return say(
       exitCode.couldNot,
-      `UNPROVEN: nothing was checked: ${name} appears to come from kubectl chain ${release}, but you are running ${version}\n  run the same command with that release, or without --verify for today's report of the period`,
+      `UNPROVEN: nothing was checked: ${file} appears to come from kubectl chain ${release}, but you are running ${version}`,
+      "  run the same command with that release, or without --verify for today's report of the period",
     );
   const from = Math.max(0, expected.split('').findIndex((unit, i) => unit !== found[i]) - 60);
-  const excerpt = (text: string): string => printable(text.slice(from, from + 200));
+  const excerpt = (text: string): string => text.slice(from, from + 200);
   terminal.stderr('note: use the same flags and the same version of kubectl-chain that made the report\n');
   return say(
     exitCode.refused,
-    `DIFFERENT: line ${differsAt} of ${name}\n  file: ${excerpt(found)}\n  log:  ${excerpt(expected)}`,
+    `DIFFERENT: line ${differsAt} of ${file}`,
+    `  file: ${excerpt(found)}`,
+    `  log:  ${excerpt(expected)}`,
   );
 }
 

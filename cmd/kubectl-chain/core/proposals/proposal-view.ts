@@ -2,20 +2,23 @@ import { configTitle } from '../../../../src/client/config-title.ts';
 import { personOf } from '../../../../src/governance/teams/roster.ts';
 import { ageOf, humanDuration } from '../../../../src/text/durations.ts';
 import type { OutputOptions, View } from '../output/print.ts';
-import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
-import type { ProposalJson } from '../../../../src/review/proposal/proposal-json.ts';
+import { executionText, type ProposalJson } from '../../../../src/review/proposal/proposal-json.ts';
 import { objectName } from '../../../../src/review/objects/names.ts';
+import { inline } from '../../../../src/text/terminal.ts';
+import { titledChange } from '../../../../src/codec/change-title.ts';
+import { shortUser } from '../../../../src/governance/accounts.ts';
 
 /** More do not fit into a cell. */
 const PEOPLE_MAX = 5;
 
-function changesCell({ title, changeCount, config }: ProposalJson): string {
-  const count = changeCount + config.length;
-  const [first] = config;
-  const shown = first === undefined ? title : configTitle(first);
-  return count > 1 ? `${shown} (+${count - 1})` : shown;
+function othersText({ changeCount, config }: ProposalJson): string {
+  const others = changeCount + config.length - 1;
+  return others > 0 ? ` (+${others})` : '';
 }
+
+const firstChange = ({ title, config: [first] }: ProposalJson): string =>
+  first === undefined ? title : configTitle(first);
 
 /** Counts people where only one organisation votes. */
 function missingApprovals({ electors, missing, requirements }: ProposalJson): readonly string[] {
@@ -44,20 +47,21 @@ function missingCell(proposal: ProposalJson): string {
   return (parts.length > 0 ? parts : others).join('; ');
 }
 
-function executionCell({ state, execution, notBefore, applier, stop }: ProposalJson, nowMs: number): string {
+const isReady = ({ executionCounts }: ProposalJson): boolean => executionCounts.READY !== undefined;
+
+function executionCell(proposal: ProposalJson, nowMs: number): string {
+  const { state, execution, executionCounts, notBefore, applier, stop } = proposal;
   if (state !== 'APPROVED') return '';
   if (stop !== undefined) return `${execution} (stopped)`;
   const waitMs = notBefore === undefined ? 0 : Date.parse(notBefore) - nowMs;
-  const when = waitMs > 0 ? ` in ${humanDuration(waitMs)}` : '';
-  return (
-    execution.replace('READY', (ready) => ready + when) +
-    (applier !== undefined && execution.includes('READY') ? ` (only ${applier})` : '')
-  );
+  const text = executionText(executionCounts, waitMs > 0 ? ` in ${humanDuration(waitMs)}` : '');
+  return applier !== undefined && isReady(proposal) ? `${text} (only ${applier})` : text;
 }
 
 /** The next deadline: of the vote, or of the use of the approval. */
-function deadlineCell({ state, execution, deadlineVoting, deadlineExecution }: ProposalJson, nowMs: number): string {
-  const isUsable = state === 'APPROVED' && execution.includes('READY');
+function deadlineCell(proposal: ProposalJson, nowMs: number): string {
+  const { state, deadlineVoting, deadlineExecution } = proposal;
+  const isUsable = state === 'APPROVED' && isReady(proposal);
   const deadline = state === 'OPEN' ? deadlineVoting : isUsable ? deadlineExecution : null;
   if (deadline === null) return '';
   const left = Date.parse(deadline) - nowMs;
@@ -74,7 +78,7 @@ export const proposalView: View<ProposalJson> = {
     { header: 'EXECUTION', cell: executionCell },
     { header: 'AGE', cell: ({ opened }, nowMs) => ageOf(opened, nowMs) },
     { header: 'AUTHOR', cell: ({ author }) => author },
-    { header: 'CHANGE', cell: changesCell },
+    { header: 'CHANGE', cell: (proposal) => firstChange(proposal) + othersText(proposal) },
     { header: 'POLICY', cell: ({ policy }) => policy },
     {
       header: 'VOTES',
@@ -95,26 +99,21 @@ export const proposalView: View<ProposalJson> = {
   ],
 };
 
-/** Keeps the number of further changes at the end. */
-function clipped(text: string, columns: number): string {
-  const shown = printable(text);
-  const end = `...${/ \(\+\d{1,5}\)$/.exec(shown)?.[0] ?? ''}`;
-  return shown.length <= columns ? shown : shown.slice(0, columns - end.length).toWellFormed() + end;
+/** `end` stays whole. */
+function clipped(text: string, columns: number, end = ''): string {
+  const [shown, room] = [inline(text), columns - end.length];
+  return (shown.length <= room ? shown : `${shown.slice(0, room - '...'.length).toWellFormed()}...`) + end;
 }
 
-/** A list has only the title of a proposal, as `changeTitle` writes it. */
-function briefChanges(proposal: ProposalJson): string {
-  const cell = changesCell(proposal);
-  const [, operation, resource = '', group = '', subresource = '', name = ''] =
-    /^([A-Z]+) ([^ ./]+)\.?([^ /]*)\/?(\S*) (.*)$/.exec(cell) ?? [];
-  if (operation === undefined) return cell;
-  return `${operation.toLowerCase()} ${objectName({ group, resource, subresource, namespace: '', name: '' })}${name}`;
+function briefChange(proposal: ProposalJson): string {
+  const change = proposal.config.length === 0 ? titledChange(proposal.title) : undefined;
+  return change ? `${change.operation.toLowerCase()} ${objectName(change)}` : firstChange(proposal);
 }
 
 /** A proposal stays APPROVED after its changes were applied, or its approval has lapsed. */
-function briefState({ state, execution, stop }: ProposalJson): string {
+function briefState({ state, execution, executionCounts, stop }: ProposalJson): string {
   if (state !== 'APPROVED' || execution === '' || execution === 'READY') return state;
-  return stop !== undefined ? 'STOPPED' : execution.includes(',') ? 'PARTLY USED' : execution;
+  return stop !== undefined ? 'STOPPED' : Object.keys(executionCounts).length > 1 ? 'PARTLY USED' : execution;
 }
 
 function briefVotes({ requirements, missing }: ProposalJson): string {
@@ -132,8 +131,8 @@ const briefView: View<ProposalJson> = {
     { header: 'ID', cell: ({ id }) => String(id) },
     { header: 'STATE', cell: briefState, watchWidth: 'UNAVAILABLE'.length },
     { header: 'AGE', cell: ({ opened }, nowMs) => ageOf(opened, nowMs) },
-    { header: 'AUTHOR', cell: ({ author }) => clipped(author.replace(/^system:serviceaccount:/, ''), 15) },
-    { header: 'CHANGE', cell: (proposal) => clipped(briefChanges(proposal), 39) },
+    { header: 'AUTHOR', cell: ({ author }) => clipped(shortUser(author), 15) },
+    { header: 'CHANGE', cell: (proposal) => clipped(briefChange(proposal), 39, othersText(proposal)) },
     { header: 'VOTES', cell: briefVotes },
   ],
 };

@@ -17,7 +17,7 @@ break-glass   -          delta/ann            !< deployments.apps/earlier
 break-glass   -          alpha/ann            -  break-glass opened
 break-glass   emergency  alpha/ann            -  deployments.apps/hotfix
 ticket        emergency  alpha/ann            !  deployments.apps/web
-access        -          alpha/ann            -  access for alpha/ann in prod-web
+access        -          alpha/ann            -  give alpha/ann access
 access        access     alpha/ann            -  deployments.apps/stuck
 access        -          alpha/ann            -  was closed
 no-quorum     no-quorum  beta/ann             -  pods/alone
@@ -29,10 +29,10 @@ other-company rollback   beta/ann             -  apps.shop.example/web
 other-company rollback   gamma/ann            -  carts.shop.example/web
 self-approved approval   alpha/ann            -  deployments.apps/own
 exempt        -          admin                +  2 exempt writes of admin
-weakened      -          alpha/ann            -  change policy production
-weakened      -          alpha/ann            -  member-put beta/bob
+weakened      -          alpha/ann            -  change the exemptions of policy production
+weakened      -          alpha/ann            -  change member beta/bob
 weakened      -          alpha/ann            -  remove policy lax
-weakened      -          alpha/ann            -  finding-ratify prod/2
+weakened      -          alpha/ann            -  accept finding/2 of cluster prod
 weakened      -          alpha/ann            -  2 tickets for alpha/ann
 gate-open     -          unknown              ~  had seen no gate in cluster prod
 gate-open     -          unknown              -  gate of cluster prod was not installed
@@ -124,7 +124,7 @@ describe('a quarter with every kind of event has one account', { timeout: 300_00
       scale: { retries: { length: 3 } },
       injector: { appliedBy: 'unknown', approvers: { length: 2 } },
       'UPDATE apps': { notes: [having('overtaken')] },
-      'member-put': { notes: [having('gains the role emergency')] },
+      'change member': { notes: [having('gains the role emergency')] },
     };
     for (const [what, fields] of Object.entries(details))
       expect(rows.find(({ object }) => object.includes(what))).toMatchObject(fields);

@@ -112,6 +112,22 @@ describe('the report', () => {
     expect(await verdict((text) => overstated(withoutLastColumn(text)))).toMatch(/^UNPROVEN: .*0\.6\.0/);
     expect(await verdict(overstated)).toMatch(/^DIFFERENT/);
   });
+
+  test.each(['csv', 'table'])('P9: a %s of 0.6.0 is not called forged for its words for a vote', async (format) => {
+    const { audited, decide } = company(['proposer']);
+    const { world, chain } = audited;
+    decide(team(chain, 'shop', 'alpha/bob'), 'eve');
+    const file = join(world.home, 'report');
+    const flags = [`--as-of=${new Date(chain.nowMs).toISOString()}`, `-o=${format}`];
+    const { out } = await world.run('report', ...flags);
+    const earlier = out.replaceAll(/,[^,\r]*\r\n/g, '\r\n').replace('add team shop', 'team-put shop');
+    const verdict = async (text: string): Promise<string> => {
+      writeFileSync(file, text);
+      return (await world.run('report', ...flags, `--verify=${file}`)).out;
+    };
+    expect(await verdict(earlier)).toMatch(/^UNPROVEN: .*0\.6\.0/);
+    expect(await verdict(earlier.replace(/(team-put shop.*?)alpha\/eve/, '$1alpha/bob'))).toMatch(/^DIFFERENT/);
+  });
 });
 
 describe('a review', () => {

@@ -5,7 +5,6 @@ import { FINDING_OBJECTS_MAX } from '../../../../../src/schema/limits.ts';
 import { clusterNameOf, type Session } from '../../../core/chain/session.ts';
 import { registeredClusters } from '../../../../../src/review/chain/state-documents.ts';
 import { ageOf } from '../../../../../src/text/durations.ts';
-import { printable } from '../../../../../src/text/printable.ts';
 import { withAllWrites } from '../../../../../src/review/ratification/all-writes.ts';
 import { describeFinding, openFindings } from '../../../../../src/review/ratification/findings.ts';
 import { bypassesIn, listedWrites, type Bypass, type FoundWrite } from '../approvals/bypasses.ts';
@@ -13,6 +12,9 @@ import type { Query } from '../audit-query.ts';
 import { atMost, objectWords } from './change-words.ts';
 import type { LogRow, RowContext } from './row.ts';
 import type { Cells } from './wrapped-table.ts';
+import { tell } from '../../../core/terminal/tell.ts';
+import { say, type Text } from '../../../../../src/text/sentence.ts';
+import { findingCommand, isRatifiable } from '../../../../../src/client/sentences/findings.ts';
 
 const OBJECTS_MAX = 5;
 
@@ -110,18 +112,18 @@ function objectsOf(finding: Finding): readonly string[] {
 export async function noteOpenFindings(session: Session, query: Query): Promise<void> {
   for (const finding of await findingsFor(session, query, 0))
     if (isRelevant(finding, query))
-      session.terminal.stderr(
-        `note: finding/${finding.id} of cluster ${finding.cluster} is open: ${printable(objectsOf(finding).join(', '))}\n`,
+      tell(
+        session.terminal,
+        `note: finding/${finding.id} of cluster ${finding.cluster} is open: ${objectsOf(finding).join(', ')}`,
       );
 }
 
 /** For the oldest open finding, because a later one may depend on it; empty if none is open. */
-export function nextStep(findings: readonly Finding[], namesCluster: boolean): string {
+export function nextStep(findings: readonly Finding[], namesClusters: boolean): readonly Text[] {
   const open = findings.findLast(isOpenFinding);
-  if (open === undefined) return '';
-  const flag = namesCluster ? ` --cluster-name ${open.cluster}` : '';
-  // To ratify a missing webhook would be to accept it.
-  return open.objects.length === 0
-    ? `For details: kubectl chain show finding/${open.id}${flag}\n`
-    : `To review finding/${open.id} and vote to keep it: kubectl chain propose ratify ${open.id}${flag}\n`;
+  if (open === undefined) return [];
+  const step = findingCommand(open, { namesOrgs: true, namesClusters });
+  return [
+    isRatifiable(open) ? say`To review finding/${open.id} and vote to keep it: ${step}` : say`For details: ${step}`,
+  ];
 }

@@ -5,7 +5,6 @@ import { documentOf } from '../../../../../src/review/chain/state-documents.ts';
 import { ageOf } from '../../../../../src/text/durations.ts';
 import { printPaged } from '../../../core/output/pager.ts';
 import type { RecordJson } from '../../../../../src/review/records/record.ts';
-import { printable } from '../../../../../src/text/printable.ts';
 import { paintDiff } from '../../../core/terminal/terminal.ts';
 import { isFiltered, type AuditOptions, type Query } from '../audit-query.ts';
 import type { SearchResult, Sources } from '../audit-search.ts';
@@ -24,6 +23,8 @@ import { recordRows } from './record-rows.ts';
 import { withoutRetries } from './retries.ts';
 import type { LogRow, RowContext } from './row.ts';
 import { wrappedRows, type Cells } from './wrapped-table.ts';
+import { tell } from '../../../core/terminal/tell.ts';
+import { inline } from '../../../../../src/text/terminal.ts';
 
 const COLUMNS_DEFAULT = 100;
 /** `show` and `--diff` have the whole reason. */
@@ -127,7 +128,7 @@ export class Log {
     const rows = [...(await recordRows(context, found.lines, found))];
     if (cells.length > 0 && rows.length > 0) terminal.stdout('\n');
     await this.#write(rows, true, context.namesCluster);
-    terminal.stderr(nextStep(shown, context.namesCluster));
+    tell(terminal, ...nextStep(shown, context.namesCluster));
     return { count: shown.length + rows.length, hasMore: found.hasMore || findings.length > limit };
   }
 
@@ -168,11 +169,11 @@ export class Log {
     const cells = rows.map((row) => Object.values(columns).map((cell) => cell(row)));
     const [header = '', ...texts] = this.#table(Object.keys(columns), cells);
     const entries = rows.map(
-      (row, i) => `${texts[i]}${row.diff.length === 0 ? '' : `${paintDiff(terminal, row.diff)}\n`}`,
+      (row, i) => `${texts[i]}${row.diff.length === 0 ? '' : `${paintDiff(terminal, row.diff.map(inline))}\n`}`,
     );
     await printPaged(terminal, { pager: pager && diff && !follow && !watch }, 'stdout', header + entries.join(''));
     const { note } = (await this.#contentReader) ?? {};
-    if (note !== undefined && !this.#isContinued) terminal.stderr(`note: ${printable(note)}\n`);
+    if (note !== undefined && !this.#isContinued) tell(terminal, `note: ${note}`);
   }
 
   #table(headers: readonly string[], rows: readonly Cells[]): readonly string[] {

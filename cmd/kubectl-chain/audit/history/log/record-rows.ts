@@ -6,7 +6,6 @@ import { mapConcurrently } from '../../../../../src/review/chain/concurrency.ts'
 import { diffOrReason, fetchBody, withoutCodeIfUngoverned } from '../../../../../src/review/records/bodies.ts';
 import { referenceText, type RecordJson } from '../../../../../src/review/records/record.ts';
 import { orUndefined } from '../../../../../src/errors/or-undefined.ts';
-import { printable } from '../../../../../src/text/printable.ts';
 import type { Sources } from '../audit-search.ts';
 import { changeWords, hasValues, objectWords } from './change-words.ts';
 import type { LogRow, RowContext } from './row.ts';
@@ -70,8 +69,8 @@ async function contentOf(
   if (!withDiffs) return { body: await fetchBody(session, identity, payload.attestation).catch(orUndefined), diff: [] };
   const { body, diff, reason } = await diffOrReason(session, identity, payload.attestation, line.proposal, leaf.height);
   if (diff !== null) return { body, diff };
-  const fields = line.operation === 'UPDATE' ? line.paths.map((path) => `~ ${printable(path)}`) : [];
-  return { diff: [...fields, `(no diff: ${printable(withoutCodeIfUngoverned(reason))})`] };
+  const fields = line.operation === 'UPDATE' ? line.paths.map((path) => `~ ${path}`) : [];
+  return { diff: [...fields, `(no diff: ${withoutCodeIfUngoverned(reason)})`] };
 }
 
 /** A record that changes no object of a cluster, such as a ballot. */

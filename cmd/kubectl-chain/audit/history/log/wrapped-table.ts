@@ -1,4 +1,4 @@
-import { printable } from '../../../../../src/text/printable.ts';
+import { columnsOf, inline, padded, rows } from '../../../../../src/text/terminal.ts';
 
 const GAP = '  ';
 /** A narrower column is not worth reading, so a small screen gets longer lines instead. */
@@ -8,23 +8,26 @@ const WIDTH_MIN = 12;
 export type Cells = readonly (readonly string[])[];
 
 /** The text of each row, at most `columnsMax` wide. Long cells continue below, in their column. */
-export function wrappedRows(rows: readonly Cells[], columnsMax: number): readonly string[] {
-  const safe = rows.map((row) => row.map((cell) => cell.map(printable)));
+export function wrappedRows(table: readonly Cells[], columnsMax: number): readonly string[] {
+  const safe = table.map((row) => row.map((cell) => cell.map(inline)));
   const widths = fittedWidths(safe, columnsMax);
   return safe.map((row) => {
-    const cells = row.map((cell, i) => cell.flatMap((text) => wrapped(text, widths[i] ?? WIDTH_MIN)));
+    const cells = row.map((cell, i) =>
+      cell.flatMap((text) => rows('', text, '', { columns: widths[i] ?? WIDTH_MIN, breaksWords: true })),
+    );
     const height = Math.max(...cells.map(({ length }) => length));
     return Array.from({ length: height }, (_, line) => {
-      const parts = cells.map((cell, i) => (cell[line] ?? '').padEnd(widths[i] ?? 0));
+      const parts = cells.map((cell, i) => padded(cell[line] ?? '', widths[i] ?? 0));
       return `${parts.join(GAP).trimEnd()}\n`;
     }).join('');
   });
 }
 
 /** Narrows the widest columns. A word, such as a name that somebody will copy, is split only as a last resort. */
-function fittedWidths(rows: readonly Cells[], columnsMax: number): readonly number[] {
-  const columns = (rows[0] ?? []).map((_, i) => rows.flatMap((row) => row[i] ?? []));
-  const longest = (texts: readonly string[]): number => texts.reduce((most, { length }) => Math.max(most, length), 0);
+function fittedWidths(table: readonly Cells[], columnsMax: number): readonly number[] {
+  const columns = (table[0] ?? []).map((_, i) => table.flatMap((row) => row[i] ?? []));
+  const longest = (texts: readonly string[]): number =>
+    texts.reduce((most, text) => Math.max(most, columnsOf(text)), 0);
   const widths = columns.map(longest);
   const words = columns.map((texts) => longest(texts.flatMap((text) => text.split(' '))));
   let excess = widths.reduce((sum, width) => sum + width + GAP.length, -GAP.length) - columnsMax;
@@ -36,15 +39,4 @@ function fittedWidths(rows: readonly Cells[], columnsMax: number): readonly numb
       widths[candidates.lastIndexOf(widest)] = widest - 1;
     }
   return widths;
-}
-
-function wrapped(text: string, width: number): readonly string[] {
-  const lines: string[] = [];
-  let rest = Array.from(text);
-  while (rest.length > width) {
-    const space = rest.lastIndexOf(' ', width);
-    lines.push(rest.slice(0, space > 0 ? space : width).join(''));
-    rest = rest.slice(space > 0 ? space + 1 : width);
-  }
-  return [...lines, rest.join('')];
 }
