@@ -6,6 +6,7 @@ import { hasUnseen } from '../../codec/visible-text.ts';
 import type { Text } from '../../text/sentence.ts';
 import type { ObjectsReview } from '../objects/objects-review.ts';
 import type { Remark } from '../remark.ts';
+import type { Row } from '../diff/row.ts';
 
 export type ChangeOf<T extends ConfigChange['type']> = Extract<ConfigChange, { readonly type: T }>;
 
@@ -48,7 +49,8 @@ export interface RecordReview {
   /** Null for content of which no record was found. */
   readonly index: number | null;
   readonly title: string;
-  readonly diff: readonly string[];
+  /** Its diff, or why it cannot be read. */
+  readonly rows: readonly Row[];
 }
 
 /** A review that leaves out what is empty. Its title follows from the change, and from what is `known`. */

@@ -3,7 +3,7 @@ import { changeTitle } from '../../codec/change-title.ts';
 import { someOf } from '../../codec/english.ts';
 import { uncheckedIf, when, type ChangeReview, type RecordReview } from './change-review.ts';
 import type { ReviewContext } from './review-context.ts';
-import { diffOrReason } from '../records/bodies.ts';
+import { bodyOrReason } from '../records/bodies.ts';
 import { describeRecords } from '../records/record.ts';
 
 /** Undefined if the leaf at this index is that of a block. */
@@ -18,18 +18,18 @@ export async function reviewRecord(
   index: number,
 ): Promise<RecordReview & Pick<ChangeReview, 'unchecked'>> {
   const record = await recordAt(context, index);
-  if (record === undefined) return { index, title: `record ${index} is the end of a block`, diff: [], unchecked: [] };
+  if (record === undefined) return { index, title: `record ${index} is the end of a block`, rows: [], unchecked: [] };
   const { payload } = record.transaction;
   const title = await recordTitle(context, record);
-  if (payload.kind !== 'mutation') return { index, title, diff: [], unchecked: [] };
-  const { diff, reason } = await diffOrReason(
+  if (payload.kind !== 'mutation') return { index, title, rows: [], unchecked: [] };
+  const { rows, body } = await bodyOrReason(
     context.sources,
     await context.sources.requester(),
     payload.attestation,
     null,
   );
-  const unchecked = uncheckedIf(diff === null, 'content', `the content of record ${index} could not be read`);
-  return { index, title, diff: diff ?? [`(${reason})`], unchecked };
+  const unchecked = uncheckedIf(body === undefined, 'content', `the content of record ${index} could not be read`);
+  return { index, title, rows, unchecked };
 }
 
 export async function recordTitle({ sources }: ReviewContext, record: VerifiedRecord): Promise<string> {

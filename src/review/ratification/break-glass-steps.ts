@@ -6,18 +6,19 @@ import { auditKey } from '../../schema/audit-keys.ts';
 import type { ChangeAttributes } from '../../types/change.ts';
 import { mapConcurrently } from '../chain/concurrency.ts';
 import { evaluateOnState } from '../chain/state-documents.ts';
-import { diffOrReason } from '../records/bodies.ts';
+import { bodyOrReason } from '../records/bodies.ts';
 import { isNeverStored, isSeenStored } from '../records/record.ts';
 import { isSameEdit, type Step } from './net-change.ts';
 import { READ_AT_ONCE_MAX, recentHistory } from './recent-records.ts';
 import type { ChainAccess, Requester } from '../sources.ts';
+import type { Row } from '../diff/row.ts';
 
 /** One record of a break-glass or a ticket. */
 export interface Use extends Step {
   readonly place: ChangeAttributes;
   readonly record: VerifiedRecord;
-  /** Or why it cannot be read. */
-  readonly diff: readonly string[];
+  /** Its diff, or why it cannot be read. */
+  readonly rows: readonly Row[];
 }
 
 /** Reads the changes among these records, in their order. */
@@ -32,10 +33,10 @@ export async function readUses(
     if (record?.transaction.payload.kind !== 'mutation') return [];
     const { attestation } = record.transaction.payload;
     const place = attestation.attributes;
-    const { body, diff, reason } = await diffOrReason(sources, requester, attestation, null);
+    const { body, rows } = await bodyOrReason(sources, requester, attestation, null);
     const before = place.operation === 'CREATE' ? null : body?.whole.old;
     const after = place.operation === 'DELETE' ? null : body?.whole.new;
-    return [{ place, uid: place.uid, leaf: index, before, after, record, diff: diff ?? [`(${reason})`] }];
+    return [{ place, uid: place.uid, leaf: index, before, after, record, rows }];
   });
   return uses.flat();
 }

@@ -7,7 +7,7 @@ import { recordAt } from '../configuration/record-review.ts';
 import type { ReviewContext } from '../configuration/review-context.ts';
 import { isOpposed, OBJECTION_MS, objectionsTo } from '../context/objections.ts';
 import { proposalIds } from '../proposal/proposal.ts';
-import type { PartialReview } from '../configuration/change-review.ts';
+import { uncheckedIf, type PartialReview } from '../configuration/change-review.ts';
 
 const PROPOSALS_PER_REQUEST = 100;
 const PROPOSALS_MAX = 1_000;
@@ -18,7 +18,7 @@ export async function overriddenVotes(context: ReviewContext, uses: readonly num
   const record = async (index: number): Promise<VerifiedRecord> =>
     recordOf((await reader.leaves([index]))[0] as VerifiedLeaf);
   const warnings: string[] = [];
-  let opposed: readonly Proposal[] | undefined;
+  let opposed: Opposed | undefined;
   try {
     for (const index of uses) {
       const use = await recordAt(context, index);
@@ -31,7 +31,7 @@ export async function overriddenVotes(context: ReviewContext, uses: readonly num
         timeMs - 2 * OBJECTION_MS,
       );
       warnings.push(
-        ...(await objectionsTo({ record }, use, timeMs, opposed)).map((line) => `record ${index}: ${line}`),
+        ...(await objectionsTo({ record }, use, timeMs, opposed.found)).map((line) => `record ${index}: ${line}`),
       );
     }
   } catch (error) {
@@ -39,10 +39,16 @@ export async function overriddenVotes(context: ReviewContext, uses: readonly num
     const text = `cannot tell whether voters had rejected these changes: ${error.message}`;
     return { warnings, unchecked: [{ kind: 'overridden-votes', level: 'unchecked', text }] };
   }
-  return { warnings };
+  const limit = `only the last ${PROPOSALS_MAX} proposals were searched for votes against these changes`;
+  return { warnings, unchecked: uncheckedIf(opposed?.isCut === true, 'overridden-votes', limit) };
 }
 
-async function opposedSince(reader: ChainReader, lastId: number, sinceMs: number): Promise<readonly Proposal[]> {
+interface Opposed {
+  readonly found: readonly Proposal[];
+  readonly isCut: boolean;
+}
+
+async function opposedSince(reader: ChainReader, lastId: number, sinceMs: number): Promise<Opposed> {
   const found: Proposal[] = [];
   for (let last = lastId; last > Math.max(0, lastId - PROPOSALS_MAX); last -= PROPOSALS_PER_REQUEST) {
     const page = await proposalsOf(
@@ -50,7 +56,7 @@ async function opposedSince(reader: ChainReader, lastId: number, sinceMs: number
       Array.from({ length: Math.min(last, PROPOSALS_PER_REQUEST) }, (_, i) => last - i),
     );
     found.push(...page.filter(isOpposed));
-    if (page.some(({ openedMs }) => openedMs < sinceMs)) break;
+    if (page.some(({ openedMs }) => openedMs < sinceMs)) return { found, isCut: false };
   }
-  return found;
+  return { found, isCut: lastId > PROPOSALS_MAX };
 }

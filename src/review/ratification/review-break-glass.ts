@@ -50,8 +50,8 @@ export async function reviewBreakGlass(
     ],
     objects: { ...objects, unstored: [...new Set(unstored.map(unstoredLine))] },
     diff: yamlContext(permission),
-    records: await mapConcurrently(uses, READ_AT_ONCE_MAX, async ({ record, diff }) => {
-      return { index: record.index, title: await recordTitle(context, record), diff };
+    records: await mapConcurrently(uses, READ_AT_ONCE_MAX, async ({ record, rows }) => {
+      return { index: record.index, title: await recordTitle(context, record), rows };
     }),
   };
 }

@@ -26,6 +26,7 @@ import { READ_AT_ONCE_MAX } from './recent-records.ts';
 import { unreviewedChanges, unreviewedDeletion, type Unreviewed } from './unreviewed-changes.ts';
 import type { Remark } from '../remark.ts';
 import { objectName } from '../objects/names.ts';
+import { sentenceRow } from '../diff/row.ts';
 
 /** A change in the review, with the remark after its name and the sentences below it. */
 interface Shown {
@@ -157,7 +158,7 @@ function interimRisks({ place, before = null, after, steps }: NetChange): readon
 function objectChange({ place, before, after, steps }: NetChange, remarks: readonly string[]): ObjectChange {
   // What was created and deleted again has run meanwhile.
   const last = before === null && after === null ? steps.findLast((step) => step.after !== null)?.after : after;
-  const extra = (sentences: readonly string[]) => [...remarks, ...sentences].map((one) => `@@ ${one}`);
+  const extra = (sentences: readonly string[]) => [...remarks, ...sentences].map(sentenceRow);
   if (last === undefined || (last === null && !before)) {
     const operation = after === null ? 'DELETE' : before === null ? 'CREATE' : 'UPDATE';
     const why = "its content cannot be read: it was erased, no node has it, or you have no member's key";

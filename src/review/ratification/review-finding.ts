@@ -1,4 +1,4 @@
-import { isOpenFinding, renderDiff } from '../../change/index.ts';
+import { isOpenFinding } from '../../change/index.ts';
 import { counted } from '../../codec/english.ts';
 import { nativeBackend } from '../../crypto/index.ts';
 import { observersNeeded } from '../../execution/active-config.ts';
@@ -24,6 +24,7 @@ import { objectName } from '../objects/names.ts';
 import { bodyBetween } from '../objects/object-change.ts';
 import { foundSteps, type FoundStep } from './found-steps.ts';
 import { reviewSteps } from './review-changes.ts';
+import { diffOf } from '../diff/body-diff.ts';
 
 export async function reviewFinding(
   context: ReviewContext,
@@ -88,8 +89,8 @@ export async function reviewFinding(
 }
 
 function reviewVersion({ place, resourceVersion, before = null, after }: FoundStep): RecordReview {
-  const diff = after === undefined || (before ?? after) === null ? [] : renderDiff(bodyBetween(before, after));
-  return { index: null, title: `${objectName(place)} at resourceVersion ${resourceVersion}`, diff };
+  const rows = after === undefined || (before ?? after) === null ? [] : diffOf(bodyBetween(before, after));
+  return { index: null, title: `${objectName(place)} at resourceVersion ${resourceVersion}`, rows };
 }
 
 /** `facts`: of a confirmed finding. */

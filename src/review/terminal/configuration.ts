@@ -4,8 +4,9 @@ import type { Proposal } from '../../modules/proposals/types.ts';
 import { command, plainText, say, type Text } from '../../text/sentence.ts';
 import { COLUMNS, inline, rows } from '../../text/terminal.ts';
 import { when, type ChangeReview, type RatifiedObjects } from '../configuration/change-review.ts';
-import { foldDiffs } from '../diff/fold.ts';
 import { reviewLines } from '../objects/objects-review.ts';
+import { foldRows, isFolded } from '../diff/folds.ts';
+import { diffLines } from './diff.ts';
 
 /** Weakenings that are longer than this together get a line each. */
 const JOINED_WEAKENINGS_MAX = 120;
@@ -25,10 +26,8 @@ export function configurationLines(given: readonly ChangeReview[], isFull: boole
     review.objects && !isFull ? { ...review, weakenings: [], diff: [], records: [] } : review,
   );
   const records = reviews.flatMap((review) => review.records);
-  const folded = foldDiffs(
-    records.map(({ diff }) => diff),
-    isFull,
-  );
+  const whole = records.map((one) => one.rows);
+  const diffs = isFull ? whole : foldRows(whole);
   const weakenings = reviews.flatMap((review) => review.weakenings);
   const lines = [
     ...(reviews.length === 0 ? [] : outcomeLines(state)),
@@ -39,8 +38,8 @@ export function configurationLines(given: readonly ChangeReview[], isFull: boole
       ...warningsOf(review).flatMap((text) => fitted(review, '! warning: ', text, '!     ')),
       ...notesOf(review, isJoined).flatMap((text) => fitted(review, 'note: ', text, '  ')),
       ...(review.objects ? ['', ...objectLines(review.objects), ...when(isFull, '')] : []),
-      ...diffLines(review, isFull),
-      ...review.records.flatMap((one) => ['', one.title, ...(folded.diffs[records.indexOf(one)] ?? [])].map(inline)),
+      ...documentLines(review, isFull),
+      ...review.records.flatMap((one) => ['', inline(one.title), ...diffLines(diffs[records.indexOf(one)] ?? [])]),
     ]),
   ];
   const warnings = reviews.flatMap(warningsOf);
@@ -50,7 +49,7 @@ export function configurationLines(given: readonly ChangeReview[], isFull: boole
   ];
   return {
     lines,
-    notes: when(folded.note !== '', 'parts are folded; --full shows everything'),
+    notes: when(diffs.some(isFolded), 'parts are folded; --full shows everything'),
     ...(above.length > 0 && { reminder: `the review above has ${allOf(above)}, marked with !` }),
   };
 }
@@ -63,6 +62,7 @@ export function changeReviewJson(review: ChangeReview): object {
     ...same,
     warnings: warningsOf(review).map(plainText),
     notes: notesOf(review, false).map(plainText),
+    records: review.records.map((one) => ({ index: one.index, title: one.title, diff: diffLines(one.rows) })),
     ...(objects && { objects: objectLines(objects) }),
   };
 }
@@ -114,7 +114,7 @@ function weakeningLines(review: ChangeReview): readonly string[] {
   return [...heading, ...weakenings.flatMap((one) => fitted(review, '!   ', one, '!     '))];
 }
 
-function diffLines(review: ChangeReview, isFull: boolean): readonly string[] {
+function documentLines(review: ChangeReview, isFull: boolean): readonly string[] {
   const { diff, briefDiff = diff, isDiffOptional } = review;
   if (isFull) return diff.map(inline);
   if (isDiffOptional) return [`--full shows its ${counted(diff.length, 'line')}.`];

@@ -1,13 +1,14 @@
-import { renderDiff, type VerifiedBody } from '../../../../src/change/index.ts';
+import type { VerifiedBody } from '../../../../src/change/index.ts';
 import type { Finding, FoundObject } from '../../../../src/modules/findings/types.ts';
 import type { Identity } from '../../core/chain/identity.ts';
 import type { Session } from '../../core/chain/session.ts';
 import { bodyBetween } from '../../../../src/review/objects/object-change.ts';
 import { foundSteps } from '../../../../src/review/ratification/found-steps.ts';
 import { netChanges, pathsBetween, type NetChange } from '../../../../src/review/ratification/net-change.ts';
+import { renderDiff } from '../../../../src/review/terminal/diff.ts';
 
 interface FoundContent {
-  /** Printable lines, with the values of Secrets hidden; null if no node gives the content. */
+  /** Escaped lines, with the values of Secrets hidden; null if no node gives the content. */
   readonly diff: readonly string[] | null;
   /** Only if the object is known both before and after. */
   readonly change?: { readonly body: VerifiedBody; readonly paths: readonly string[] };

@@ -23,7 +23,10 @@ const WHY_ALONE: Readonly<Record<string, string>> = {
 };
 
 /** What an auditor asks first. Each number names what it counts. It contains no text of users. */
-export function headline(summary: Summary): readonly string[] {
+export const headline = (summary: Summary): readonly string[] => headlineLists(summary).map((list) => list.join(', '));
+
+/** Each line as a list of phrases, which a table keeps whole when it wraps the line. */
+export function headlineLists(summary: Summary): readonly (readonly string[])[] {
   const { changes, governed, withSecondPerson, withoutSecondPerson, bases, occurrences, exceptions, unenforced } =
     summary;
   // Helm's history of an approved release changes nothing that runs, and would read as so many unreviewed changes.
@@ -50,14 +53,22 @@ export function headline(summary: Summary): readonly string[] {
     ];
     return `${occurrenceText(kind, count)}${states.length === 0 ? '' : ` (${states.join('; ')})`}`;
   });
-  return [
-    `${counted(governed - ofHelm, 'governed change')}: ${withSecondPerson} with a second person${access}${alone === 0 ? '' : `, ${alone} without`}`,
-    ...when(alone > 0, `without a second person: ${reasons.join(', ')}`),
-    `exceptions: ${events.join(', ') || 'none'}`,
+  const listed = (label: string, phrases: readonly string[]): readonly (readonly string[])[] =>
+    phrases.length === 0 ? [] : [phrases.with(0, `${label}: ${phrases[0]}`)];
+  const remarks = [
     ...when(exceptions.finding > 0, 'a change that bypassed the gate is counted only if a finding names its object'),
     ...unenforced.map(
       ({ since, until }) => `no policy was enforced from ${shortTime(since)} to ${shortTime(until)} UTC`,
     ),
-    ...when(others.length > 0, `also recorded: ${others.join(', ')}`),
+  ];
+  return [
+    ...listed(counted(governed - ofHelm, 'governed change'), [
+      `${withSecondPerson} with a second person${access}`,
+      ...when(alone !== 0, `${alone} without`),
+    ]),
+    ...listed('without a second person', alone > 0 ? reasons : []),
+    ...listed('exceptions', events.length === 0 ? ['none'] : events),
+    ...remarks.map((remark) => [remark]),
+    ...listed('also recorded', others),
   ];
 }

@@ -18,6 +18,7 @@ import { NodeSource } from './source/node-source.ts';
 import { csvLines, jsonLines, tableLines } from './text-formats.ts';
 import { verdictLines } from './verdict.ts';
 import { earlierFormatOf, verifyReport } from './verify-report.ts';
+import { tell } from '../../core/terminal/tell.ts';
 
 export interface ReportOptions extends ScopeOptions, KeyOptions {
   readonly maxDiffs?: string;
@@ -61,15 +62,15 @@ export async function report(terminal: Terminal, options: ReportOptions): Promis
         await print(session, identity, pieces, withDiff, progress);
         const flags = `${flagsOf(scope)} -o ${output}${options.headers === false ? ' --no-headers' : ''}`;
         if (output !== 'table' || options.headers === false)
-          for (const line of headline(made.summary)) terminal.stderr(`note: ${line}\n`);
-        for (const line of verdictLines(made.summary.verdict)) terminal.stderr(`note: ${line}\n`);
+          for (const line of headline(made.summary)) tell(terminal, `note: ${line}`);
+        for (const line of verdictLines(made.summary.verdict)) tell(terminal, `note: ${line}`);
         terminal.stderr(summaryNote(made));
-        if (output !== 'table') terminal.stderr(`note: to verify it: kubectl chain report ${flags} --verify FILE\n`);
+        if (output !== 'table') tell(terminal, `note: to verify it: kubectl chain report ${flags} --verify FILE`);
         if (output === 'html' && identity === undefined && Number(maxDiffs) > 0)
           terminal.stderr('note: the page has no diffs: only members may read contents; use --key\n');
       } else await warnOfLaterExceptions(session, made, progress);
-      for (const cluster of made.summary.openZones) terminal.stderr(`note: ${openZoneLimit(cluster)}\n`);
-      for (const problem of made.summary.problems) terminal.stderr(`warning: NOT PROVEN COMPLETE: ${problem}\n`);
+      for (const cluster of made.summary.openZones) tell(terminal, `note: ${openZoneLimit(cluster)}`);
+      for (const problem of made.summary.problems) tell(terminal, `warning: NOT PROVEN COMPLETE: ${problem}`);
       return made.summary.provenComplete ? verdict : exitCode.couldNot;
     });
   });

@@ -3,7 +3,7 @@ import { apiVersion } from '../../core/output/print.ts';
 import { tableLine } from '../../core/output/table.ts';
 import { sourceText } from '../../../../src/review/proposal/source.ts';
 import type { Report } from './collect.ts';
-import { headline } from './headline.ts';
+import { headlineLists } from './headline.ts';
 import { approverText, effectText, ratificationText, referenceOf, shortTime, type Row } from './row.ts';
 import { inline, multiline } from '../../../../src/text/terminal.ts';
 
@@ -53,8 +53,17 @@ const TABLE: readonly Column[] = [
 /** A longer cell moves the rest of its line, and does not widen all others. */
 const COLUMN_WIDTH_MAX = 80;
 
+const PHRASES_WIDTH_MAX = 97;
+
 /** Keeps each count on one line with its noun. */
-const wrappedAtCommas = (line: string): string => line.match(/\S.{0,96}(?:,(?= )|$)|\S.*/g)?.join('\n  ') ?? line;
+function wrapped(phrases: readonly string[]): string {
+  const lines: string[] = [];
+  for (const phrase of phrases) {
+    const fits = lines.length > 0 && `${lines.at(-1)}, ${phrase}`.length <= PHRASES_WIDTH_MAX;
+    lines.push(fits ? `${lines.pop()}, ${phrase}` : phrase);
+  }
+  return lines.join(',\n  ');
+}
 
 /** Like `table`, without holding the rows. */
 export function* tableLines(report: Report, withHeaders: boolean): Generator<string> {
@@ -66,7 +75,7 @@ export function* tableLines(report: Report, withHeaders: boolean): Generator<str
     widths = cellsOf(row).map(({ length }, i) => Math.max(widths[i] ?? 0, Math.min(length, COLUMN_WIDTH_MAX)));
     isEmpty = false;
   }
-  if (withHeaders) yield `${headline(report.summary).map(wrappedAtCommas).join('\n')}\n`;
+  if (withHeaders) yield `${headlineLists(report.summary).map(wrapped).join('\n')}\n`;
   if (withHeaders && !isEmpty) yield `\n${tableLine(headers, widths)}`;
   for (const row of report.rows()) yield tableLine(cellsOf(row), widths);
 }

@@ -1,4 +1,4 @@
-import { openBody, renderDiff, textAt, type VerifiedBody } from '../../../change/index.ts';
+import { openBody, textAt, type VerifiedBody } from '../../../change/index.ts';
 import type { VerifiedRecord } from '../../../client/answer.ts';
 import type { RecordQuery } from '../../../client/history.ts';
 import { nativeBackend } from '../../../crypto/index.ts';
@@ -14,6 +14,8 @@ import { compare, versionOf } from '../comparison.ts';
 import { recordTitle, reviewRecord } from '../record-review.ts';
 import type { ReviewContext } from '../review-context.ts';
 import { requestBody } from '../../records/bodies.ts';
+import { reasonRow } from '../../diff/row.ts';
+import { diffOf } from '../../diff/body-diff.ts';
 
 export const ERASURE_WEAKENINGS = ['every node deletes this content permanently; the record and its proofs stay'];
 
@@ -22,7 +24,7 @@ export async function reviewErasure(context: ReviewContext, hash: Hash): Promise
   const isErased = (await context.document(tombstoneKey(hash))) !== undefined;
   const body = isErased ? 'BODY_ERASED: the committee voted to erase it' : await bodyWith(context, hash);
   const record = await recordWith(context, hash, typeof body === 'string' ? undefined : body);
-  const diff = typeof body === 'string' ? [`(${body})`] : renderDiff(body);
+  const rows = typeof body === 'string' ? [reasonRow(body)] : diffOf(body);
   const title = record === undefined ? `content ${hash}` : await recordTitle(context, record);
   return {
     known: record ? { record: record.index } : {},
@@ -37,7 +39,7 @@ export async function reviewErasure(context: ReviewContext, hash: Hash): Promise
       ...uncheckedIf(typeof body === 'string' && !isErased, 'content', 'the content to be erased could not be read'),
     ],
     notes: when(record !== undefined, `this also applies to every other record whose content has the hash ${hash}`),
-    records: [{ index: record?.index ?? null, title, diff }],
+    records: [{ index: record?.index ?? null, title, rows }],
   };
 }
 

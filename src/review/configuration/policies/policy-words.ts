@@ -30,11 +30,14 @@ function placesOf(specs: readonly PolicySpec[]): readonly string[] {
     const own = match.filter((selector) => !isForMutators(selector));
     const where = clusters.includes('*') ? '' : ` (cluster ${clusters.join(', ')})`;
     return (own.length === 0 ? match : own).flatMap(({ namespaces = ['the cluster'], ...narrowing }) => {
-      const part = condition !== undefined || Object.keys(narrowing).length > 0 ? 'parts of ' : '';
-      return namespaces.map((name) => `${part}${name === '*' ? 'all namespaces' : name}${where}`);
+      const isPart = condition !== undefined || Object.keys(narrowing).length > 0;
+      return namespaces.map((name) => ({ place: `${name === '*' ? 'all namespaces' : name}${where}`, isPart }));
     });
   });
-  return [...new Set(places)].filter((place) => !places.some((whole) => place === `parts of ${whole}`));
+  const whole = new Set(places.flatMap(({ place, isPart }) => (isPart ? [] : place)));
+  return distinct(
+    places.flatMap(({ place, isPart }) => (!isPart ? place : whole.has(place) ? [] : `parts of ${place}`)),
+  );
 }
 
 export const placesText = (specs: readonly PolicySpec[]): string => someOf(placesOf(specs), NAMED_MAX);

@@ -25,7 +25,13 @@ test.each<[string, string, JsonObject, JsonObject]>([
   ],
 ])('an update reads "%s", and without a key "%s"', (withKey, withoutKey, old, now) => {
   const changes = difference(old, now);
-  const line = { operation: 'UPDATE', subresource: '', paths: pathsOfChanges(changes).paths };
+  const line = {
+    operation: 'UPDATE',
+    group: 'apps',
+    resource: 'deployments',
+    subresource: '',
+    paths: pathsOfChanges(changes).paths,
+  };
   const whole = { v: 1, operation: 'UPDATE', options: '', old, new: now } as const;
   expect(changeWords(line, { whole, changes }).join('; ')).toBe(withKey);
   expect(changeWords(line, undefined).join('; ')).toBe(withoutKey);

@@ -19,6 +19,8 @@ export async function bypassContent(
   const diff = contents.length === 0 ? [NO_DIFF] : contents.flatMap((one) => one.diff ?? [NO_DIFF]);
   const change = contents
     .flatMap((one) => one.change ?? [])
-    .flatMap(({ body, paths }) => changeWords({ operation: body.whole.operation, subresource: '', paths }, body));
+    .flatMap(({ body, paths }) =>
+      changeWords({ ...last, operation: body.whole.operation, subresource: '', paths }, body),
+    );
   return { change, diff: context.withDiffs ? diff : [] };
 }

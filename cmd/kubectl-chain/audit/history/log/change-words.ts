@@ -3,6 +3,8 @@ import { BUILTIN_RESOURCES } from '../../../../../src/client/builtin-resources.t
 import type { Json } from '../../../../../src/types/json.ts';
 import { qualifiedResource } from '../../../../../src/review/cluster/objects.ts';
 import type { RecordJson } from '../../../../../src/review/records/record.ts';
+import { editsOf, type Edit } from '../../../../../src/review/objects/edits.ts';
+import { fieldWords, isRestart, type ChangedField } from '../../../../../src/client/sentences/fields.ts';
 
 const FIELDS_MAX = 3;
 const VALUE_CHARS_MAX = 60;
@@ -21,20 +23,15 @@ export function objectWords(
 
 /** What a request did, as one text for each changed field. Values come only from the body. */
 export function changeWords(
-  { operation, subresource, paths }: Pick<RecordJson, 'operation' | 'subresource' | 'paths'>,
+  request: Pick<RecordJson, 'operation' | 'group' | 'resource' | 'subresource' | 'paths'>,
   body: VerifiedBody | undefined,
 ): readonly string[] {
+  const { operation, subresource, paths } = request;
   if (operation !== 'UPDATE') return [subresource || operation.toLowerCase()];
-  const fields =
-    body?.changes.flatMap((change) => {
-      if ('added' in change) return [];
-      const pointer = pointerOf(change.path);
-      return 'order' in change ? [{ pointer, values: 'reordered' }] : fieldsOf(pointer, change.old, change.new, paths);
-    }) ?? paths.map((pointer) => ({ pointer, values: '' }));
-  const texts = fields
-    .toSorted((a, b) => rankOf(a.pointer) - rankOf(b.pointer))
-    .map(({ pointer, values }) => (isRestart(pointer) ? 'restart' : `${fieldName(pointer)} ${values}`.trim()));
-  return atMost(FIELDS_MAX, texts.length === 0 ? ['no field changed'] : [...new Set(texts)]);
+  const texts = fieldWords(
+    body ? editsOf(request, body).flatMap((edit) => fieldsOf(edit, paths)) : paths.map((pointer) => ({ pointer })),
+  );
+  return atMost(FIELDS_MAX, texts.length === 0 ? ['no field changed'] : texts);
 }
 
 export function atMost(max: number, texts: readonly string[], total = texts.length): readonly string[] {
@@ -46,15 +43,11 @@ export function atMost(max: number, texts: readonly string[], total = texts.leng
 export const hasValues = ({ operation, group, resource, paths }: RecordJson): boolean =>
   operation === 'UPDATE' && !(group === '' && resource === 'secrets') && !paths.every(isRestart);
 
-const isRestart = (pointer: string): boolean =>
-  pointer === '/spec/template/metadata/annotations/kubectl.kubernetes.io~1restartedAt';
-
-function fieldsOf(
-  pointer: string,
-  old: Json | undefined,
-  now: Json | undefined,
-  paths: readonly string[],
-): readonly { readonly pointer: string; readonly values: string }[] {
+function fieldsOf({ change }: Edit, paths: readonly string[]): readonly ChangedField[] {
+  if ('added' in change) return [];
+  const pointer = pointerOf(change.path);
+  if ('order' in change) return [{ pointer, values: 'reordered' }];
+  const { old, new: now } = change;
   if (old === undefined || now === undefined) {
     // The first label arrives as a whole map, but people know it by its key.
     const entries = /\/(labels|annotations|data|env)$/.test(pointer)
@@ -82,22 +75,4 @@ function shortImages(old: Json, now: Json): readonly Json[] {
   const pathOf = (image: string): string => image.slice(0, image.lastIndexOf('/') + 1);
   const from = pathOf(old) === pathOf(now) ? pathOf(old).length : 0;
   return [old, now].map((image) => image.slice(from).replace(/(@sha256:[\da-f]{12})[\da-f]{52}$/, '$1...'));
-}
-
-/** What runs comes first, and the labels that every release touches come last. */
-function rankOf(pointer: string): number {
-  if (pointer.endsWith('/image')) return 0;
-  return !isRestart(pointer) && /\/metadata\/|^\/status/.test(pointer) ? 2 : 1;
-}
-
-/** A path as people say it: `image`, `env LOG_LEVEL`, `label team`, `resources.limits.cpu`. */
-function fieldName(pointer: string): string {
-  const name = pointer
-    .replace(/^(?:\/spec\/jobTemplate)?(?:\/spec\/template)?(?:\/spec)?(?=\/)/, '')
-    .replace(/^\/containers\/\[[^/]*\](?=\/)/, '')
-    .replace(/^\/env\/\[name=([^/]*)\](?:\/name|\/value)?(?=\/|$)/, '/env $1')
-    .replace(/^\/metadata\/(label|annotation)s\//, '/$1 ')
-    .replaceAll('/[name=', '[')
-    .replaceAll('/[', '[');
-  return name.slice(1).replaceAll('/', '.').replaceAll('~1', '/').replaceAll('~0', '~') || 'many fields';
 }

@@ -3,12 +3,13 @@ import type { VerifiedRecord } from '../../../../../src/client/answer.ts';
 import { configTitle } from '../../../../../src/client/config-title.ts';
 import { someOf } from '../../../../../src/codec/english.ts';
 import { mapConcurrently } from '../../../../../src/review/chain/concurrency.ts';
-import { diffOrReason, fetchBody, withoutCodeIfUngoverned } from '../../../../../src/review/records/bodies.ts';
+import { diffOrReason, fetchBody } from '../../../../../src/review/records/bodies.ts';
 import { referenceText, type RecordJson } from '../../../../../src/review/records/record.ts';
 import { orUndefined } from '../../../../../src/errors/or-undefined.ts';
 import type { Sources } from '../audit-search.ts';
 import { changeWords, hasValues, objectWords } from './change-words.ts';
 import type { LogRow, RowContext } from './row.ts';
+import { shortUser } from '../../../../../src/governance/accounts.ts';
 
 /** Requests that start together share the question for the node's certificate. */
 const BODIES_AT_ONCE = 50;
@@ -42,10 +43,7 @@ export async function recordRows(
     rows.push({
       index: referenceText(line),
       time,
-      by:
-        'node' in payload
-          ? actor.replace(/^system:serviceaccount:/, '')
-          : context.approvals.person(`${payload.org}/${payload.member}`),
+      by: 'node' in payload ? shortUser(actor) : context.approvals.person(`${payload.org}/${payload.member}`),
       cluster,
       object:
         !isChange(line) && line.proposal !== null ? `proposal/${line.proposal}` : objectWords(line, context.namespace),
@@ -67,10 +65,16 @@ async function contentOf(
   const identity = await context.identity();
   if (identity === undefined) return { diff: [] };
   if (!withDiffs) return { body: await fetchBody(session, identity, payload.attestation).catch(orUndefined), diff: [] };
-  const { body, diff, reason } = await diffOrReason(session, identity, payload.attestation, line.proposal, leaf.height);
+  const { body, diff, missing } = await diffOrReason(
+    session,
+    identity,
+    payload.attestation,
+    line.proposal,
+    leaf.height,
+  );
   if (diff !== null) return { body, diff };
   const fields = line.operation === 'UPDATE' ? line.paths.map((path) => `~ ${path}`) : [];
-  return { diff: [...fields, `(no diff: ${withoutCodeIfUngoverned(reason)})`] };
+  return { diff: [...fields, `(no diff: ${missing?.text})`] };
 }
 
 /** A record that changes no object of a cluster, such as a ballot. */
