@@ -60,12 +60,12 @@ export const governanceErrors = {
   // Configuration
   GOVERNANCE_CONFIG_INVALID: entry<{ type: string; reason: string }>(
     400,
-    (p) => `invalid configuration change ${p.type}: ${p.reason}`,
+    (p) => `invalid configuration change: ${p.reason}`,
     'Correct the change and propose it again.',
   ),
   GOVERNANCE_CONFIG_CONFLICT: entry<{ type: string; name: string }>(
     409,
-    (p) => `the change ${p.type} of ${p.name} is not based on the current configuration`,
+    (p) => `the change of ${p.name} is not based on the current configuration`,
     'The configuration may have changed in the meantime. Check it, and propose the change again.',
   ),
   // Acting on a proposal

@@ -3,10 +3,11 @@ import type { ConfigChange } from '../../types/config-change.ts';
 import { lineDiff, marked } from '../diff/line-diff.ts';
 import type { Known } from '../../client/config-title.ts';
 import { hasUnseen } from '../../codec/visible-text.ts';
-import type { Text } from '../../text/sentence.ts';
+import { command, say, type Text } from '../../text/sentence.ts';
 import type { ObjectsReview } from '../objects/objects-review.ts';
 import type { Remark } from '../remark.ts';
 import type { Row } from '../diff/row.ts';
+import type { Proposal } from '../../modules/proposals/types.ts';
 
 export type ChangeOf<T extends ConfigChange['type']> = Extract<ConfigChange, { readonly type: T }>;
 
@@ -51,6 +52,33 @@ export interface RecordReview {
   readonly title: string;
   /** Its diff, or why it cannot be read. */
   readonly rows: readonly Row[];
+}
+
+export const warningsOf = ({ warnings, unchecked }: ChangeReview): readonly Text[] => [
+  ...warnings,
+  ...unchecked.map(({ text }) => text),
+];
+
+/** An exemption that comes with a release is easily taken for a part of it. Without --policy, one command removes it from all policies. */
+export function notesOf(review: ChangeReview, isJoined = false): readonly Text[] {
+  const { exemptionsOf, exemptAccounts = [], notes, standIns = [] } = review;
+  const policy = isJoined ? '' : ` --policy ${exemptionsOf}`;
+  const lasting = exemptAccounts.map((account) => {
+    const removal = `kubectl chain propose exemption --serviceaccount ${account}${policy} --remove`;
+    return say`this exemption does not expire; to remove it: ${command(removal)}`;
+  });
+  return [...lasting, ...notes, ...standIns];
+}
+
+export const ratifiedCounts = ({ counts }: RatifiedObjects): string =>
+  `Objects: ${counts.map(({ action, count }) => `${count} ${action}`).join(', ') || 'none changed'}`;
+
+/** Undefined until the proposal has ended. */
+export function outcomeText(state: Proposal['state'] | undefined): string | undefined {
+  if (state === undefined || state === 'OPEN' || state === 'APPROVED') return undefined;
+  return state === 'EXECUTED'
+    ? 'This was executed. The diff compares it with the configuration at that time; later votes may have changed it again.'
+    : `This ended as ${state} and changed nothing. The diff compares it with the configuration that it was proposed for.`;
 }
 
 /** A review that leaves out what is empty. Its title follows from the change, and from what is `known`. */

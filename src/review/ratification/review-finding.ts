@@ -26,6 +26,9 @@ import { foundSteps, type FoundStep } from './found-steps.ts';
 import { reviewSteps } from './review-changes.ts';
 import { diffOf } from '../diff/body-diff.ts';
 
+const NO_CONTENTS =
+  'no contents were recorded (that needs version 10 of the rules), so inspect these objects in the cluster before you vote';
+
 export async function reviewFinding(
   context: ReviewContext,
   { cluster: name, finding: id, replaces }: ChangeOf<'finding-ratify'>,
@@ -47,16 +50,9 @@ export async function reviewFinding(
   };
   if (finding.kind !== 'unattributed' || facts.objects.length === 0) return review;
   if (finding.snapshots === undefined)
-    return {
-      ...review,
-      unchecked: [
-        {
-          kind: 'content',
-          level: 'unchecked',
-          text: 'no contents were recorded (that needs version 10 of the rules), so inspect these objects in the cluster before you vote',
-        },
-      ],
-    };
+    return context.isPending
+      ? { ...review, unchecked: [{ kind: 'content', level: 'unchecked', text: NO_CONTENTS }] }
+      : { ...review, notes: [NO_CONTENTS] };
   const whole = await withAllWrites(context.sources, finding);
   const shown = whole ?? finding;
   const steps = await foundSteps(context.sources, await context.sources.requester(), shown);

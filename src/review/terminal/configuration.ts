@@ -1,9 +1,17 @@
 /** The layout of the review of configuration changes and ratifications. */
 import { allOf, counted } from '../../codec/english.ts';
 import type { Proposal } from '../../modules/proposals/types.ts';
-import { command, plainText, say, type Text } from '../../text/sentence.ts';
+import { plainText, say, type Text } from '../../text/sentence.ts';
 import { COLUMNS, inline, rows } from '../../text/terminal.ts';
-import { when, type ChangeReview, type RatifiedObjects } from '../configuration/change-review.ts';
+import {
+  notesOf,
+  outcomeText,
+  ratifiedCounts,
+  warningsOf,
+  when,
+  type ChangeReview,
+  type RatifiedObjects,
+} from '../configuration/change-review.ts';
 import { reviewLines } from '../objects/objects-review.ts';
 import { foldRows, isFolded } from '../diff/folds.ts';
 import { diffLines } from './diff.ts';
@@ -29,8 +37,9 @@ export function configurationLines(given: readonly ChangeReview[], isFull: boole
   const whole = records.map((one) => one.rows);
   const diffs = isFull ? whole : foldRows(whole);
   const weakenings = reviews.flatMap((review) => review.weakenings);
+  const outcome = reviews.length === 0 ? undefined : outcomeText(state);
   const lines = [
-    ...(reviews.length === 0 ? [] : outcomeLines(state)),
+    ...(outcome === undefined ? [] : ['', outcome]),
     ...(weakenings.length === 0 ? [] : ['', 'Weakenings:', ...reviews.flatMap(weakeningLines)]),
     ...reviews.flatMap((review) => [
       '',
@@ -61,7 +70,7 @@ export function changeReviewJson(review: ChangeReview): object {
     title: plainText(title),
     ...same,
     warnings: warningsOf(review).map(plainText),
-    notes: notesOf(review, false).map(plainText),
+    notes: notesOf(review).map(plainText),
     records: review.records.map((one) => ({ index: one.index, title: one.title, diff: diffLines(one.rows) })),
     ...(objects && { objects: objectLines(objects) }),
   };
@@ -89,22 +98,6 @@ function joinAlike(reviews: readonly ChangeReview[]): readonly ChangeReview[] {
   }));
 }
 
-const warningsOf = ({ warnings, unchecked }: ChangeReview): readonly Text[] => [
-  ...warnings,
-  ...unchecked.map(({ text }) => text),
-];
-
-/** An exemption that comes with a release is easily taken for a part of it. Without --policy, one command removes it from all policies. */
-function notesOf(review: ChangeReview, isJoined: boolean): readonly Text[] {
-  const { exemptionsOf, exemptAccounts = [], notes, standIns = [] } = review;
-  const policy = isJoined ? '' : ` --policy ${exemptionsOf}`;
-  const lasting = exemptAccounts.map((account) => {
-    const removal = `kubectl chain propose exemption --serviceaccount ${account}${policy} --remove`;
-    return say`this exemption does not expire; to remove it: ${command(removal)}`;
-  });
-  return [...lasting, ...notes, ...standIns];
-}
-
 function weakeningLines(review: ChangeReview): readonly string[] {
   const { title, weakenings, exemptionsOf } = review;
   if (weakenings.length === 0) return [];
@@ -126,18 +119,9 @@ function documentLines(review: ChangeReview, isFull: boolean): readonly string[]
 const fitted = ({ exemptionsOf }: ChangeReview, start: string, text: Text, nextStart: string): readonly string[] =>
   exemptionsOf === undefined ? [start + inline(text)] : rows(start, text, nextStart);
 
-const objectLines = ({ counts, review, unstored = [] }: RatifiedObjects): readonly string[] => [
-  `Objects: ${counts.map(({ action, count }) => `${count} ${action}`).join(', ') || 'none changed'}`,
-  ...reviewLines(review).map(inline),
-  ...review.note.split('\n').filter(Boolean),
-  ...unstored.map(inline),
+const objectLines = (objects: RatifiedObjects): readonly string[] => [
+  ratifiedCounts(objects),
+  ...reviewLines(objects.review).map(inline),
+  ...objects.review.note.split('\n').filter(Boolean),
+  ...(objects.unstored ?? []).map(inline),
 ];
-
-function outcomeLines(state: Proposal['state'] | undefined): readonly string[] {
-  if (state === undefined || state === 'OPEN' || state === 'APPROVED') return [];
-  const outcome =
-    state === 'EXECUTED'
-      ? 'This was executed. The diff compares it with the configuration at that time; later votes may have changed it again.'
-      : `This ended as ${state} and changed nothing. The diff compares it with the configuration that it was proposed for.`;
-  return ['', outcome];
-}

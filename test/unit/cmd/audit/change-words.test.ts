@@ -29,6 +29,8 @@ test.each<[string, string, JsonObject, JsonObject]>([
     operation: 'UPDATE',
     group: 'apps',
     resource: 'deployments',
+    namespace: 'shop',
+    name: 'web',
     subresource: '',
     paths: pathsOfChanges(changes).paths,
   };

@@ -19,6 +19,8 @@ import * as samples from './config-samples.ts';
 import { requestAccess } from '../../modules/access/grants.ts';
 import { sourcesOf } from '../../../../cmd/kubectl-chain/core/proposals/sources.ts';
 import { configurationLines } from '../../../../src/review/terminal/configuration.ts';
+import { configTitle } from '../../../../src/client/config-title.ts';
+import { plainText } from '../../../../src/text/sentence.ts';
 
 const { KINDS, sampleOf, beta, versionOf } = samples;
 cleanUp();
@@ -38,14 +40,11 @@ const propose = (...changes: ConfigChange[]): void =>
 
 /** The confirmation of `propose`, also for changes that the chain would refuse. */
 async function reviewed(change: unknown): Promise<string> {
-  const terminal = terminalOf(world);
-  let text = '';
-  await withSession(terminal, {}, async (session) => {
-    const reviews = await reviewConfig(sourcesOf(session), [change as ConfigChange]);
-    text = `${configurationLines(reviews, false).lines.join('\n')}\n`;
-  });
-  return text;
+  return `${configurationLines(await reviewsOf(change), false).lines.join('\n')}\n`;
 }
+
+const reviewsOf = (change: unknown) =>
+  withSession(terminalOf(world), {}, (session) => reviewConfig(sourcesOf(session), [change as ConfigChange]));
 
 function policy(approvals: number, more: object = {}): Extract<ConfigChange, { type: 'policy-put' }> {
   const { spec, digest } = made.chain.policies()[0]!;
@@ -53,9 +52,12 @@ function policy(approvals: number, more: object = {}): Extract<ConfigChange, { t
   return { type: 'policy-put', name: 'production', spec: next, replaces: digest };
 }
 
-/** The sample policies cover only Deployments. */
+/** The sample policies cover only Deployments, and the sample finding has no contents. */
 const withoutHoles = (text: string): string =>
-  text.replaceAll(/^.*( can still |to require votes for these|the review above has).*\n/gm, '');
+  text.replaceAll(
+    /^.*( can still |to require votes for these|no contents were recorded|the review above has).*\n/gm,
+    '',
+  );
 
 const SAID: Readonly<Record<ConfigChange['type'], readonly string[]>> = {
   'policy-put': ['2 approvals -> 1', '-   approvals: 2\n', '+   approvals: 1\n', '+ when: object.spec.replicas > 1'],
@@ -85,7 +87,11 @@ const SAID: Readonly<Record<ConfigChange['type'], readonly string[]>> = {
   'validator-remove': ['remove organisation delta', 'tolerated faults 1 -> 0', '-   - name: eve'],
   'replicas-put': ['run 4 replicas instead of a single node', 'replica-3.example:7000', 'add no vote'],
   tombstone: ['erase the content of record 3', 'UPDATE deployments.apps dev/web on prod by ann@alpha', '+ personal'],
-  'finding-ratify': ['configmaps prod-web/smuggled: no-record', 'since resourceVersion 44 is accepted'],
+  'finding-ratify': [
+    'configmaps prod-web/smuggled: no-record',
+    'since resourceVersion 44 is accepted',
+    '! warning: no contents were recorded',
+  ],
   'brake-plan': ['plan a brake', '+ length: 1h', '+ reason: the sale'],
   'brake-end': ['no longer stops changes of everything in prod-web', '- length: 2h', '+ length: 1h'],
   'brake-set': ['the brake ends early', 'reason: bad release', '+ until: 2025-10-09T09:43:20'],
@@ -172,6 +178,14 @@ describe.each(KINDS)('P1: a voter can read %s', (kind) => {
     expect(after).not.toMatch(/warning|changes nothing/);
   });
 
+  test('as plain data, under the title of the lists, which is not its type', async () => {
+    const change = sampleOf(kind, made);
+    const [review] = await reviewsOf(change);
+    expect(JSON.parse(JSON.stringify(review))).toEqual(review);
+    expect(configTitle(change)).not.toMatch(/-(put|delete|ratify|set|join|replace|remove)\b|tombstone/);
+    expect(plainText(review?.title ?? '').split(' ')[0]).toBe(configTitle(change).split(' ')[0]);
+  });
+
   test('and no signed field is dropped: another value gives another review', async () => {
     const { type, ...fields } = sampleOf(kind, made);
     const { oneOf } = z.toJSONSchema(configChangeSchema, { io: 'input', unrepresentable: 'any' });
@@ -213,6 +227,8 @@ test.each(['validator-join', 'validator-replace'])('%s shows each field of its d
 test('a kind or a field of a later version is shown as it is signed, with a warning', async () => {
   const later = [{ type: 'new-kind', secret: 'x' }, { ...policy(2), secret: 'x' }, policy(2, { secret: 'x' })];
   for (const change of later) expect(await reviewed(change)).toMatch(/cannot read this change[^]*secret: x/);
+  for (const change of later)
+    expect(await reviewsOf(change)).toMatchObject([{ unchecked: [{ kind: 'unreadable-change' }] }]);
 });
 
 describe('the base of a difference', () => {

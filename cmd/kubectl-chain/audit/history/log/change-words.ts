@@ -23,7 +23,7 @@ export function objectWords(
 
 /** What a request did, as one text for each changed field. Values come only from the body. */
 export function changeWords(
-  request: Pick<RecordJson, 'operation' | 'group' | 'resource' | 'subresource' | 'paths'>,
+  request: Pick<RecordJson, 'operation' | 'group' | 'resource' | 'subresource' | 'namespace' | 'name' | 'paths'>,
   body: VerifiedBody | undefined,
 ): readonly string[] {
   const { operation, subresource, paths } = request;
