@@ -2,7 +2,7 @@
 import htm from 'htm';
 import { Fragment, h, type ComponentChildren, type VNode } from 'preact';
 import { renderToString } from 'preact-render-to-string';
-import { visibleText } from '../codec/visible-text.ts';
+import { visibleLines, visibleText } from '../codec/visible-text.ts';
 import { linesOf, utcMinute, type Part, type Text } from './sentence.ts';
 
 export type Markup = VNode;
@@ -57,5 +57,16 @@ export const withBreaks = (prose: string): Content => linesOf(prose).map((line, 
 /** A style sheet or a script of our own, which is not escaped. */
 export const ownCode = (type: 'style' | 'script', code: string): Markup =>
   h(type, { dangerouslySetInnerHTML: { __html: code } });
+
+/** Data for a script. Without `<`, nothing in it can end the element or begin a comment. */
+export const jsonElement = (json: string, className?: string): Markup =>
+  h('script', {
+    type: 'application/json',
+    class: className,
+    dangerouslySetInnerHTML: { __html: json.replaceAll('<', '\\u003c') },
+  });
+
+/** For text that a script will set as the `textContent` of an element. */
+export const asTextContent = (text: string): string => visibleLines(text);
 
 export const htmlText = (content: Content): string => renderToString(markup`${content}`);

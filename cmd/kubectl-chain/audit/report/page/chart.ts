@@ -3,6 +3,7 @@ import { UNIT_MS } from '../../../../../src/files/duration.ts';
 import { numberText } from '../progress.ts';
 import { isException, type Row } from '../row.ts';
 import type { Scope } from '../scope.ts';
+import { markup, type Content } from '../../../../../src/text/html.ts';
 
 const { m: MINUTE_MS, h: HOUR_MS, d: DAY_MS } = UNIT_MS;
 const STEPS = [
@@ -45,7 +46,7 @@ export class Chart {
       bar[isException(row) || basis === 'exemption' ? 'exception' : proposal === null ? 'free' : 'approved'] += 1;
   }
 
-  markup(): string {
+  figure(): Content {
     return figureOf(this.#bars, this.#startMs, this.#step);
   }
 
@@ -54,7 +55,7 @@ export class Chart {
   }
 }
 
-function figureOf(bars: readonly Bar[], startMs: number, [stepMs, unit]: Step): string {
+function figureOf(bars: readonly Bar[], startMs: number, [stepMs, unit]: Step): Content {
   const { length } = bars;
   const highest = Math.max(2, ...bars.map(({ approved, free, exception }) => approved + free + exception));
   const magnitude = 10 ** Math.floor(Math.log10(highest / 2));
@@ -68,7 +69,7 @@ function figureOf(bars: readonly Bar[], startMs: number, [stepMs, unit]: Step): 
       .replace('T', ' ');
   const grid = [0, top / 2, top].map((count) => {
     const y = floor - heightOf(count);
-    return `<line x1="${LEFT}" x2="${WIDTH}" y1="${y}" y2="${y}"/><text x="${LEFT - 8}" y="${y + 4}" text-anchor="end">${numberText(count)}</text>`;
+    return markup`<line x1="${LEFT}" x2="${WIDTH}" y1="${y}" y2="${y}"/><text x="${LEFT - 8}" y="${y + 4}" text-anchor="end">${numberText(count)}</text>`;
   });
   const drawn = bars.map((bar, i) => {
     const middle = LEFT + (i + 0.5) * slot;
@@ -77,16 +78,15 @@ function figureOf(bars: readonly Bar[], startMs: number, [stepMs, unit]: Step): 
       // One exception among thousands of changes must still be visible.
       const height = Math.max(2, heightOf(bar[name]));
       y -= height;
-      return `<rect class="${name}" x="${(middle - width / 2).toFixed(1)}" y="${y.toFixed(1)}" width="${width.toFixed(1)}" height="${height.toFixed(1)}"/>`;
+      return markup`<rect class="${name}" x="${(middle - width / 2).toFixed(1)}" y="${y.toFixed(1)}" width="${width.toFixed(1)}" height="${height.toFixed(1)}"/>`;
     });
     const title = SERIES.map(([name, words]) => `${numberText(bar[name])} ${words}`).join(', ');
     const isLabelled = i % Math.ceil(length / 6) === 0 && middle < WIDTH - 55;
-    const label = isLabelled
-      ? `<text x="${middle.toFixed(1)}" y="${HEIGHT - 6}" text-anchor="middle">${labelOf(i)}</text>`
-      : '';
-    return `<g><title>${labelOf(i)}: ${title}</title>${parts.join('')}</g>${label}`;
+    const label =
+      isLabelled && markup`<text x="${middle.toFixed(1)}" y="${HEIGHT - 6}" text-anchor="middle">${labelOf(i)}</text>`;
+    return markup`<g><title>${labelOf(i)}: ${title}</title>${parts}</g>${label}`;
   });
-  const legend = SERIES.map(([name, words]) => `<span><i class="${name}"></i>${words}</span>`).join(' ');
-  return `<figure><figcaption><b>Changes per ${unit}</b> ${legend}</figcaption>
-<div class="wide"><svg viewBox="0 0 ${WIDTH} ${HEIGHT}" role="img" aria-label="Bar chart of the changes per ${unit}">${grid.join('')}${drawn.join('')}</svg></div></figure>`;
+  const legend = SERIES.map(([name, words]) => markup` <span><i class=${name}></i>${words}</span>`);
+  return markup`<figure><figcaption><b>Changes per ${unit}</b>${legend}</figcaption>
+    <div class="wide"><svg viewBox="0 0 ${WIDTH} ${HEIGHT}" role="img" aria-label="Bar chart of the changes per ${unit}">${grid}${drawn}</svg></div></figure>`;
 }

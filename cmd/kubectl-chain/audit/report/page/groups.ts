@@ -1,4 +1,5 @@
 import { isException, type RowBasis, type Exception, type Row } from '../row.ts';
+import { markup, type Content } from '../../../../../src/text/html.ts';
 
 /** The rows that a figure counts, a section lists and the filter of the table selects. All three use `groupsOf`, so they agree. */
 export type Group =
@@ -58,6 +59,6 @@ export class Groups {
   }
 }
 
-/** `text` is markup. A click shows the rows of the group in the table. */
-export const linkTo = (group: Group | '', text: string): string =>
-  `<a href="#changes" data-kind="${group}">${text}</a>`;
+/** A click shows the rows of the group in the table. */
+export const linkTo = (group: Group | '', text: string): Content =>
+  markup`<a href="#changes" data-kind=${group}>${text}</a>`;

@@ -1,28 +1,26 @@
-import { visibleLines } from '../../../../../src/codec/visible-text.ts';
+import { htmlText, jsonElement, markup, type Content } from '../../../../../src/text/html.ts';
 import { jsonText } from '../../../core/output/json.ts';
 
-/** Every text that is not a constant of this directory goes through `html` or `dataLine`. */
-export const html = (text: string): string =>
-  visibleLines(text).replace(/[&<>"']/g, (sign) => `&#${sign.charCodeAt(0)};`);
+export const divisions = (texts: readonly string[]): readonly Content[] =>
+  texts.filter((text) => text !== '').map((text) => markup`<div>${text}</div>`);
 
-export const htmlLines = (texts: readonly string[]): string =>
-  texts.map((text) => (text === '' ? '' : `<div>${html(text)}</div>`)).join('');
+export const headerRow = (headers: readonly string[]): Content =>
+  markup`<thead><tr>${headers.map((header) => markup`<th>${header}</th>`)}</tr></thead>`;
 
-/** `rows` are markup. Each cell repeats its header, which a narrow screen shows in place of the first line. */
-export function table(style: string, headers: readonly string[], rows: readonly (readonly string[])[]): string {
+/** Each cell repeats its header, which a narrow screen shows in place of the first line. */
+export function table(style: string, headers: readonly string[], rows: readonly (readonly Content[])[]): Content {
   const lines = rows.map(
-    (cells) => `<tr>${cells.map((cell, i) => `<td data-label="${headers[i]}">${cell}`).join('')}</tr>\n`,
+    (cells) => markup`<tr>${cells.map((cell, i) => markup`<td data-label=${headers[i]}>${cell}</td>`)}</tr>`,
   );
-  return `<table class="${style}"><thead><tr>${headers.map((header) => `<th>${header}`).join('')}</thead><tbody>\n${lines.join('')}</tbody></table>`;
+  return markup`<table class=${style}>${headerRow(headers)}<tbody>${lines}</tbody></table>`;
 }
 
 const [DIFF_START, DATA_END] = ['<script type="application/json" class="diff">', '</script>'];
 
-/** Without `<`, nothing can end the element or begin a comment in it. */
-export const dataLine = (value: unknown, start = '<script type="application/json">'): string =>
-  `${start}${jsonText(value).replaceAll('<', '\\u003c')}${DATA_END}`;
+export const dataLine = (value: unknown, className?: string): string =>
+  htmlText(jsonElement(jsonText(value), className));
 
-export const diffLine = (diff: readonly string[]): string => dataLine(diff, DIFF_START);
+export const diffLine = (diff: readonly string[]): string => dataLine(diff, 'diff');
 
 /** Undefined unless the line is exactly what `diffLine` makes, and so contains nothing else. */
 export function diffIn(line: string): readonly string[] | undefined {

@@ -8,8 +8,9 @@ import { anyCompanyLines, deployerLines, placedDeployers } from '../../../../../
 import { shortTime } from '../row.ts';
 import type { Report } from '../collect.ts';
 import type { VotedPolicy } from '../configuration.ts';
-import { html, htmlLines, table } from './markup.ts';
+import { divisions, table } from './markup.ts';
 import { amount, capitalised } from './words.ts';
+import { markup, type Content } from '../../../../../src/text/html.ts';
 
 const BUILT_IN_GROUP = /^[a-z]*$|\.k8s\.io$/;
 const ACTS = { CREATE: 'creating', UPDATE: 'updating', DELETE: 'deleting', CONNECT: 'connecting to' } as const;
@@ -27,33 +28,40 @@ const AUTHOR_RULES = {
   none: 'The author may approve.',
 } as const;
 
-export function policySection({ summary, scope, decisions: { configuration } }: Report): string {
+export function policySection({ summary, scope, decisions: { configuration } }: Report): Content {
   const voters = organisationsOf(configuration.validatorsAt(scope.untilMs)).map(
     (org) => `${amount(configuration.votesRequired.at(org, scope.untilMs) ?? 1, 'member')} of ${org}`,
   );
   const teams = configuration.teams.allAt(scope.untilMs);
-  const rows = summary.policies.map(({ name, spec, origin, ...last }) => [
-    `<b>${html(name)}</b><small>since ${voteText(origin)}</small>${last.proposal === origin.proposal ? '' : `<small>last changed ${voteText(last)}</small>`}`,
-    htmlLines([
-      ...spec.match.map(selectorSentence),
-      ...when(!spec.clusters.includes('*'), `Only in cluster ${spec.clusters.join(', ')}.`),
-      ...when(spec.when !== undefined, `Only under this condition: ${spec.when}`),
-    ]),
-    `${spec.mode === 'warn' ? '<div class="caution">Not enforced: it only warns.</div>' : ''}${htmlLines([...approversOf(spec, teams, voters.length === 1), ...demandsOf(spec, voters)])}`,
-    htmlLines([...spec.exclude.map(selectorSentence), ...deployerSentences(spec)]) || 'None.',
-  ]);
-  const repairs = summary.clusters.flatMap((cluster) => {
+  const rows = summary.policies.map(({ name, spec, origin, ...last }) => {
+    const exemptions = [...spec.exclude.map(selectorSentence), ...deployerSentences(spec)];
+    return [
+      markup`<b>${name}</b><small>since ${voteText(origin)}</small>
+        ${last.proposal !== origin.proposal && markup`<small>last changed ${voteText(last)}</small>`}`,
+      divisions([
+        ...spec.match.map(selectorSentence),
+        ...when(!spec.clusters.includes('*'), `Only in cluster ${spec.clusters.join(', ')}.`),
+        ...when(spec.when !== undefined, `Only under this condition: ${spec.when}`),
+      ]),
+      [
+        spec.mode === 'warn' && markup`<div class="caution">Not enforced: it only warns.</div>`,
+        divisions([...approversOf(spec, teams, voters.length === 1), ...demandsOf(spec, voters)]),
+      ],
+      exemptions.length === 0 ? 'None.' : divisions(exemptions),
+    ];
+  });
+  const repairs = summary.clusters.map((cluster) => {
     const users = configuration.clusters.at(cluster, scope.untilMs)?.recoveryUsers ?? [];
     const text = `While the gate of cluster ${cluster} is down, ${users.join(', ')} can change what the policies cover without approval. A vote must accept that afterwards.`;
-    return when(users.length > 0, `<p>${html(text)}</p>`);
+    return users.length > 0 && markup`<p>${text}</p>`;
   });
   const content =
     rows.length === 0
-      ? '<p>None at the end of the period: changes needed no approval.</p>'
-      : `<p>These policies were in force at the end of the period. Changes that no policy covers need no approval, and neither does the routine work of Kubernetes itself. A * stands for any text.</p>
-${table('policies', ['Policy', 'Covers', 'Requires', 'Exemptions'], rows)}
-${voters.length === 1 ? '' : `<p class="quiet">An organisation's approval takes ${html(voters.join(', '))}.</p>`}`;
-  return `<section id="policies"><h2>Policies in force</h2>\n${content}${repairs.join('')}</section>`;
+      ? markup`<p>None at the end of the period: changes needed no approval.</p>`
+      : markup`<p>These policies were in force at the end of the period. Changes that no policy covers need no approval, and neither does the routine work of Kubernetes itself. A * stands for any text.</p>
+        ${table('policies', ['Policy', 'Covers', 'Requires', 'Exemptions'], rows)}
+        ${voters.length !== 1 && markup`<p class="quiet">An organisation's approval takes ${voters.join(', ')}.</p>`}`;
+  return markup`<section id="policies"><h2>Policies in force</h2>${content}${repairs}</section>`;
 }
 
 /** Those in `exclude` have their sentence already. */
