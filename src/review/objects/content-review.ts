@@ -3,7 +3,6 @@ import { isObject, mapAt, without } from '../../change/json.ts';
 import { changeTitle } from '../../codec/change-title.ts';
 import type { Proposal } from '../../modules/proposals/types.ts';
 import type { FollowUpGrant } from '../../types/grant.ts';
-import { printable } from '../../text/printable.ts';
 import type { AccountFacts } from '../accounts/account-risks.ts';
 import type { Replacement } from '../generated/replacement.ts';
 import { sentenceRow, type Row } from '../diff/row.ts';
@@ -14,6 +13,8 @@ import { commandsOf } from '../risks/program-risks.ts';
 import type { Risk } from '../risks/risk.ts';
 import type { BoundChange, CheckedBase } from '../bases/checked-base.ts';
 import { objectFacts } from '../risks/object-facts.ts';
+import { named, say } from '../../text/sentence.ts';
+import type { Remark } from '../remark.ts';
 
 /** A change or a follow-up. */
 export interface Content {
@@ -29,7 +30,7 @@ export interface Content {
 }
 
 interface ReviewAdditions {
-  /** Absent for the author, who has read the old objects himself. */
+  /** Absent for the author, who has read the old objects from the cluster. */
   readonly proposal?: Pick<Proposal, 'origin' | 'changeCount'>;
   /** One for each content. */
   readonly precedents?: readonly (Precedent | undefined)[];
@@ -65,7 +66,7 @@ export async function contentReview(
       place: change.attributes,
       body,
       remark,
-      extra: isFull ? rows : namesRest ? unchangedLines(content, precedent) : brief,
+      extra: isFull ? rows : namesRest ? unchangedRows(content, precedent) : brief,
       ...(diff && (body === undefined || body.whole.operation === 'CONNECT') && { diff }),
       ...(role && { role }),
       ...(precedent && { precedent }),
@@ -75,19 +76,32 @@ export async function contentReview(
   });
   const all = [...changes, ...ungoverned];
   const review = reviewObjects(all, isFull, risks, { accounts: await readAccounts?.(all), replacements });
-  const warnings = contents.map(({ change }, i) =>
-    bases[i]?.warning ? `${printable(`warning: ${changeTitle(change.attributes)} ${bases[i].warning}`)}\n` : '',
-  );
+  const warnings = contents.flatMap(({ change }, i): Remark | readonly Remark[] => {
+    const { warning = '' } = bases[i] ?? {};
+    if (warning === '') return [];
+    return { kind: 'doubtful-base', level: 'warning', text: say`${named(changeTitle(change.attributes))} ${warning}` };
+  });
   const adopted = isFull ? 0 : bases.filter(({ isRestFolded }) => isRestFolded).length;
-  const notes = [
-    review.note,
-    adopted === 0
-      ? ''
-      : `note: this also approves the unchanged fields of ${adopted} objects that predate their policy; see --full\n`,
-    proposal ? caveat(proposal, contents, bases) : '',
+  const remarks = [
+    ...review.remarks,
+    ...(adopted === 0 ? [] : [adoptionRemark(adopted)]),
+    ...(proposal && statesOldObjects(proposal, contents, bases) ? [STATED_BASE] : []),
+    ...warnings,
   ];
-  return { ...review, note: [...notes, ...warnings].join('') };
+  return { ...review, remarks };
 }
+
+const adoptionRemark = (count: number): Remark => ({
+  kind: 'adopts-objects',
+  level: 'note',
+  text: say`this also approves the unchanged fields of ${count} objects that predate their policy; see --full`,
+});
+
+const STATED_BASE: Remark = {
+  kind: 'stated-base',
+  level: 'unchecked',
+  text: say`risks may be missing: only the proposer vouches for an old object`,
+};
 
 /** A follow-up whose object the same review shows already: the result of the release for a step back, or another version of a test. */
 function precedentAmong(before: readonly Content[], { change, body, grant }: Content): Precedent | undefined {
@@ -107,7 +121,7 @@ function precedentAmong(before: readonly Content[], { change, body, grant }: Con
 }
 
 /** What a new image, or the run of a CronJob, can reach. */
-function unchangedLines({ change: { attributes }, body }: Content, precedent: Precedent | undefined): Row[] {
+function unchangedRows({ change: { attributes }, body }: Content, precedent: Precedent | undefined): Row[] {
   const update = precedent?.body ?? body;
   if (!update?.whole.old || !update.whole.new) return [];
   if (!precedent && !editsOf(attributes, update).some(({ topic }) => topic === 'image')) return [];
@@ -123,17 +137,15 @@ function unchangedLines({ change: { attributes }, body }: Content, precedent: Pr
   return kept.length === 0 ? [] : [sentenceRow(`unchanged: ${kept.join('; ')}`)];
 }
 
-function caveat(
+function statesOldObjects(
   { origin, changeCount }: Pick<Proposal, 'origin' | 'changeCount'>,
   contents: readonly Content[],
   bases: readonly CheckedBase[],
-): string {
+): boolean {
   // The approval scope `diff` covers the changed fields alone, so only the proposer states the others.
   const isStated = ({ change: { attributes, binding } }: Content, i: number): boolean =>
     attributes.operation === 'UPDATE' &&
     attributes.subresource !== 'scale' &&
     (binding === 'diff' || bases[i]?.checkedOld === null);
-  return origin === 'propose' && contents.slice(0, changeCount).some(isStated)
-    ? 'note: risks may be missing: only the proposer vouches for an old object\n'
-    : '';
+  return origin === 'propose' && contents.slice(0, changeCount).some(isStated);
 }

@@ -2,7 +2,6 @@ import { allOf, counted } from '../../codec/english.ts';
 import { named, say, type Text } from '../../text/sentence.ts';
 import { isRbac } from '../accounts/role-states.ts';
 import { actionOf, type ObjectChange } from './object-change.ts';
-import { rows } from '../../text/terminal.ts';
 
 /** So few objects are shown, because they bury nothing. */
 const SHOWN_MAX = 4;
@@ -33,9 +32,4 @@ export function foldedText(folded: ReadonlySet<ObjectChange>): Text | undefined 
     roles > 0 && counted(roles, 'role or binding', 'roles and bindings'),
   ].filter((count) => count !== false);
   return say`${allOf(counts)}, ungoverned and listed by ${named(first.statedBy ?? '')} (--full lists them)`;
-}
-
-export function foldedLines(folded: ReadonlySet<ObjectChange>): readonly string[] {
-  const text = foldedText(folded);
-  return text ? rows('  also: ', text, '    ') : [];
 }

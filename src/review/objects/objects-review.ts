@@ -2,27 +2,27 @@ import { counted } from '../../codec/english.ts';
 import { accountRisks, type AccountFacts } from '../accounts/account-risks.ts';
 import type { Replacement } from '../generated/replacement.ts';
 import { editsOf } from './edits.ts';
-import { foldedLines, foldedObjects } from './folded-objects.ts';
+import { foldedObjects, foldedText } from './folded-objects.ts';
 import { objectName } from './names.ts';
 import { actionOf, isSamePlace, otherStep, type ObjectChange } from './object-change.ts';
 import { objectRisks } from '../risks/object-risks.ts';
-import { riskLines, worstLabels, type Risk } from '../risks/risk.ts';
-import { sectionLines, type SectionLines } from '../terminal/sections.ts';
-import { hasFolds } from './section.ts';
+import { risk, worstFirst, type Risk } from '../risks/risk.ts';
+import { hasFolds, type Section } from './section.ts';
 import { briefSections, fullSections } from './sections.ts';
+import { say, type Text } from '../../text/sentence.ts';
+import type { Remark } from '../remark.ts';
+import { allRows } from '../diff/row.ts';
 
-/** The parts of a review, in the order in which they are read. All text is escaped. */
+/** The parts of a review, in the order in which they are read. */
 export interface ObjectsReview {
   /** For example "1 to create, 56 to change, 1 to delete". */
   readonly counts: string;
-  readonly risks: readonly string[];
-  readonly sections: readonly SectionLines[];
-  /** For the screen with the question; empty, or whole lines. */
-  readonly note: string;
+  readonly risks: readonly Risk[];
+  /** Counts the objects that have no section; empty if there are none. */
+  readonly foldedObjects: Text;
+  readonly sections: readonly Section[];
+  readonly remarks: readonly Remark[];
 }
-
-/** After a longer review, its risks may have left the screen. */
-const SCREEN_LINES = 40;
 
 /** `isFull`: each object has its own section, with its whole diff. `groupsEdits`: an edit of several objects is shown once, so an object may be in several sections. */
 export function reviewObjects(
@@ -55,18 +55,26 @@ export function reviewObjects(
     ...steps.flatMap((one) => objectRisks(withReplaced(changes, one), otherStep(steps, one) !== undefined)),
     ...moreRisks,
   ];
-  const risks = [...riskLines(found), ...foldedLines(folded)];
-  const data = isFull ? fullSections(changes) : briefSections(shown, groupsEdits, replacements);
-  const sections = data.map(sectionLines);
-  const lines = sections.flatMap(({ title, lines }) => [...title, ...lines]);
-  const notes = [
-    found.length > 0 &&
-      risks.length + lines.length > SCREEN_LINES &&
-      `see the risks at the top of the review: ${worstLabels(found).join('; ')}; ...`,
-    data.some(hasFolds) && 'parts are folded; --full shows everything',
-  ].filter(Boolean);
-  const note = notes.map((line) => `note: ${line}\n`).join('');
-  return { counts: countsOf(steps), risks, sections, note };
+  const sections = isFull ? fullSections(changes) : briefSections(shown, groupsEdits, replacements);
+  return {
+    counts: countsOf(steps),
+    risks: worstFirst(found),
+    foldedObjects: foldedText(folded) ?? '',
+    sections,
+    remarks: remarksOn(changes, sections),
+  };
+}
+
+function remarksOn(changes: readonly ObjectChange[], sections: readonly Section[]): readonly Remark[] {
+  const rows = allRows(sections.flatMap((section) => section.rows));
+  const remarks: Remark[] = [];
+  if (changes.some(({ body }) => body === undefined))
+    remarks.push({ kind: 'unreadable-content', level: 'unchecked', text: say`some contents cannot be read` });
+  if (rows.some((row) => row.kind === 'notice' && row.about === 'gave-up'))
+    remarks.push({ kind: 'diff-gave-up', level: 'unchecked', text: say`a diff may show more lines than were edited` });
+  if (sections.some(hasFolds))
+    remarks.push({ kind: 'folded', level: 'note', text: say`parts are folded; --full shows everything` });
+  return remarks;
 }
 
 /** A new object replaces what the same proposal deletes. One that Helm creates afterwards replaces the result of the release. */
@@ -80,12 +88,6 @@ function withReplaced(all: readonly ObjectChange[], change: ObjectChange): Objec
       ? written
       : steps.flatMap((one) => (actionOf(one) === 'delete' && one.body?.whole.old ? [one.body.whole.old] : []));
   return { ...change, replaces: [...(change.replaces ?? []), ...replaced] };
-}
-
-/** The risks and then the changes, for `paintDiff`. */
-export function reviewLines({ risks, sections }: Pick<ObjectsReview, 'risks' | 'sections'>): readonly string[] {
-  const changes = sections.flatMap(({ title, lines }) => [...title, ...lines]);
-  return [...risks, ...(risks.length > 0 && changes[0] ? [''] : []), ...changes];
 }
 
 function countsOf(changes: readonly ObjectChange[]): string {
@@ -108,10 +110,10 @@ function unreadableRisks(changes: readonly ObjectChange[]): readonly Risk[] {
   const { length } = changes.filter(({ body }) => body === undefined);
   const text = `${length} of ${changes.length} changes are shown without content, so risks may be missing`;
   return [
-    ...(length === 0 ? [] : [{ label: 'unknown', text } as const]),
+    ...(length === 0 ? [] : [risk('unreadable-content', text)]),
     ...changes
       .filter(({ body }) => body?.whole.unknown !== undefined)
-      .map(({ place }): Risk => ({ label: 'unknown', place, text: 'the request has unknown fields' })),
+      .map(({ place }) => risk('unknown-fields', 'the request has unknown fields', place)),
   ];
 }
 
@@ -128,8 +130,8 @@ function ungovernedRisks(changes: readonly ObjectChange[]): readonly Risk[] {
     );
     const rest = `${others.length} of the objects below: ${text}`;
     return [
-      ...named.map(({ place }): Risk => ({ label: 'ungoverned', place, text })),
-      ...(others.length === 0 ? [] : [{ label: 'ungoverned', text: rest } as const]),
+      ...named.map(({ place }) => risk('ungoverned', text, place)),
+      ...(others.length === 0 ? [] : [risk('ungoverned', rest)]),
     ];
   });
 }

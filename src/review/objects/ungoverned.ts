@@ -12,7 +12,7 @@ import { diffOrReason } from '../records/bodies.ts';
 import type { BoundChange } from '../bases/checked-base.ts';
 import { highlightsOf } from '../risks/summary.ts';
 import type { ObjectChange } from './object-change.ts';
-import type { Risk } from '../risks/risk.ts';
+import { risk, type Risk } from '../risks/risk.ts';
 import type { ChainAccess, Requester } from '../sources.ts';
 
 const READ_AT_ONCE_MAX = 8;
@@ -34,29 +34,29 @@ export interface Ungoverned {
 
 /** The vote approves none of them, so one that cannot be read does not prevent it. */
 export async function readUngoverned(
-  session: ChainAccess,
-  identity: Requester | undefined,
+  chain: ChainAccess,
+  requester: Requester | undefined,
   details: ProposalDetails | undefined,
 ): Promise<Ungoverned | undefined> {
   if (details?.ungoverned === undefined) return undefined;
   const changes = await mapConcurrently(
     ungovernedRequests(details, nativeBackend.sha256),
     READ_AT_ONCE_MAX,
-    async (change) => ({ change, ...(await diffOrReason(session, identity, change, null)) }),
+    async (change) => ({ change, ...(await diffOrReason(chain, requester, change, null)) }),
   );
   return { changes, omitted: details.ungoverned.omitted };
 }
 
 /** No node checks the statement. A false one could show harmless content for a governed object that the release reads. */
 export async function withoutGoverned(
-  session: ChainAccess,
+  chain: ChainAccess,
   stated: Ungoverned | undefined,
 ): Promise<Ungoverned | undefined> {
   const cluster = stated?.changes[0]?.change.attributes.cluster;
   if (stated === undefined || cluster === undefined) return stated;
   const [policies, record] = await Promise.all([
-    policiesInForce(session),
-    readDocument(session.reader, clusterKey(cluster)),
+    policiesInForce(chain),
+    readDocument(chain.reader, clusterKey(cluster)),
   ]);
   const { changes = [], governed = [] } = Object.groupBy(stated.changes, ({ change: { attributes } }) =>
     isGated(record?.namespaces, attributes) && matchedPolicies(policies, attributes).length > 0
@@ -79,14 +79,16 @@ export function ungovernedChanges({ changes }: Ungoverned, statedBy: string, isF
 }
 
 export const omittedRisks = ({ omitted, governed = [] }: Ungoverned): readonly Risk[] => [
-  ...governed.map(({ attributes: place }): Risk => ({
-    label: 'unknown',
-    place,
-    text: 'listed as ungoverned, but a policy governs it, and this vote does not approve it',
-  })),
+  ...governed.map(({ attributes }) =>
+    risk(
+      'falsely-ungoverned',
+      'listed as ungoverned, but a policy governs it, and this vote does not approve it',
+      attributes,
+    ),
+  ),
   ...(omitted === 0
     ? []
-    : [{ label: 'unknown', text: `${omitted} more ungoverned objects did not fit into the proposal` } as const]),
+    : [risk('omitted-objects', `${omitted} more ungoverned objects did not fit into the proposal`)]),
 ];
 
 /** For scripts: fields may be added, never removed. */

@@ -3,9 +3,8 @@ import type { ChainReader } from '../../client/reader.ts';
 import { timeOf } from '../../client/time-text.ts';
 import { isSamePerson } from '../../governance/author.ts';
 import type { Proposal } from '../../modules/proposals/types.ts';
-import { wrap } from '../../text/wrap.ts';
 import { orUndefined } from '../../errors/or-undefined.ts';
-import { printable } from '../../text/printable.ts';
+import { named, say, type Text } from '../../text/sentence.ts';
 
 export interface CommentJson {
   readonly org: string;
@@ -47,18 +46,8 @@ export function describeComments(
   }));
 }
 
-/** With its prefix, a row fits a terminal of 80 columns, which therefore never wraps it. */
-const ROW_COLUMNS = 75;
-
-/** Every row of a text is quoted, so that it cannot pass for a vote or a diff. */
-export function commentsText(comments: readonly CommentJson[]): string {
-  return comments
-    .map(({ org, member, isAuthor, time, text }) => {
-      const head = `Comment by ${printable(`${org}/${member}`)}${isAuthor ? ' (author)' : ''}, ${time}`;
-      if (text === null) return `\n${head}: the text is not available from any reachable node\n`;
-      const lines = text.replaceAll(/\n\s*\n/g, '\n\n').split('\n');
-      const rows = lines.flatMap((line) => wrap(printable(line), ROW_COLUMNS));
-      return `\n${head}:\n${rows.map((row) => `${`  | ${row}`.trimEnd()}\n`).join('')}`;
-    })
-    .join('');
+/** It introduces the text, or says why there is none. */
+export function commentTitle({ org, member, isAuthor, time, text }: CommentJson): Text {
+  const title = say`Comment by ${named(`${org}/${member}`)}${isAuthor ? ' (author)' : ''}, ${time}:`;
+  return text === null ? say`${title} the text is not available from any reachable node` : title;
 }

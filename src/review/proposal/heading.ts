@@ -1,15 +1,71 @@
-import { allOf } from '../../codec/english.ts';
+import { allOf, someOf } from '../../codec/english.ts';
 import { approversText } from '../../governance/approvers.ts';
 import { STOP_ENDS, STOP_LEAVES, stopText } from '../../governance/progress/stop.ts';
 import { idOf } from '../../governance/teams/roster.ts';
 import { exactDuration, humanDuration } from '../../text/durations.ts';
 import type { ProposalJson } from './proposal-json.ts';
 import { sourceText } from './source.ts';
-import { printable } from '../../text/printable.ts';
-import { rejectionLines } from '../context/rejections.ts';
-import { COLUMNS } from '../../text/terminal.ts';
-import { rows } from '../../text/terminal.ts';
+import { named, say, type Text } from '../../text/sentence.ts';
+import { inline } from '../../text/terminal.ts';
 import { patternsOf, reasonText } from '../../governance/reasons/required.ts';
+
+/** Who proposes what and why, and where the vote stands. */
+export interface Heading {
+  /** For example "proposal/7 by bob". Empty for a draft, and in a full review, which has fields instead. */
+  readonly title: Text;
+  /** The author's words, which follow the title. */
+  readonly reason: string;
+  /** What it changes and where, and then how the vote stands. */
+  readonly summary: readonly Text[];
+  readonly fields: readonly Field[];
+  /** The long reasons of the author and of those who approve. They belong below the risks, which they would push down. */
+  readonly longReasons: readonly Text[];
+  /** What it changes, if no node has its list of changes. */
+  readonly unlisted: Text;
+}
+
+export interface Field {
+  /** Programs and tests rely on it; the label may change. */
+  readonly kind: keyof typeof LABELS;
+  readonly label: string;
+  readonly text: Text;
+}
+
+const LABELS = {
+  proposal: 'Proposal',
+  stopped: 'Stopped',
+  ended: 'Ended',
+  remains: 'Remains',
+  author: 'Requested by',
+  claimants: 'Claimed by',
+  reason: 'Reason',
+  changes: 'Changes',
+  'passed-brakes': 'Passes',
+  source: 'Source',
+  'rejected-until': 'Rejected until',
+  cluster: 'Cluster',
+  task: 'Task',
+  release: 'Release',
+  replaces: 'Replaces',
+  opened: 'Opened',
+  'voting-until': 'Voting until',
+  'takes-effect': 'Takes effect',
+  'valid-until': 'Valid until',
+  binding: 'Binding',
+  caller: 'Valid only for',
+  policy: 'Policy',
+  vote: 'Vote',
+  'later-vote': 'Later vote',
+  'not-voted': 'Not voted',
+  progress: 'Progress',
+  'last-state': 'Last state',
+  'needs-claim': 'Note',
+} as const;
+
+/** A row without a value is left out. */
+type Row = readonly [Field['kind'], string];
+
+const REASON_ABOVE_RISKS_MAX = 160;
 
 const proposalNames = (ids: readonly number[]): string => ids.map((id) => `proposal/${id}`).join(', ');
 
@@ -23,66 +79,101 @@ export function authorLine(actor: string, org: string): string {
   return org === '' ? `${actor} (not a member)` : `${actor} (${org})`;
 }
 
-/** Who proposes what and why, and where the vote stands. What only an auditor needs is left out, unless `isFull`. */
-export function headingText(proposal: ProposalJson, counts: string, now: number, isFull: boolean): string {
-  const { missing, grants = [] } = proposal;
+const whatText = (counts: string, cluster: string): readonly Text[] => {
+  if (cluster === '') return counts === '' ? [] : [counts];
+  return [counts === '' ? say`In cluster ${named(cluster)}` : say`${counts} in cluster ${named(cluster)}`];
+};
+
+export const draftHeading = (counts = '', cluster = ''): Heading => ({
+  title: '',
+  reason: '',
+  summary: whatText(counts, cluster),
+  fields: [],
+  longReasons: [],
+  unlisted: '',
+});
+
+/** What only an auditor needs is left out, unless `isFull`. */
+export function headingOf(
+  proposal: ProposalJson,
+  counts: string,
+  nowMs: number,
+  { isFull, hasRisks }: { readonly isFull: boolean; readonly hasRisks: boolean },
+): Heading {
+  const { id, reason, cluster, changes, changeCount } = proposal;
+  const isLong = (text: string): boolean => !isFull && hasRisks && shownLength(text) > REASON_ABOVE_RISKS_MAX;
+  const moved = proposal.votes.filter((vote) => vote.choice === 'approve' && isLong(vote.reason));
+  const votes = proposal.votes.map((vote) => (moved.includes(vote) ? { ...vote, reason: '' } : vote));
+  return {
+    title: isFull ? '' : say`proposal/${id} by ${named(authorText(proposal))}`,
+    reason: isFull || isLong(reason) ? '' : reason,
+    summary: isFull ? [] : [...whatText(counts, cluster), standingText(proposal, nowMs)],
+    fields: rowsOf({ ...proposal, votes }, counts, nowMs, isFull)
+      .filter(([, text]) => text !== '')
+      .map(([kind, text]) => ({ kind, label: LABELS[kind], text })),
+    longReasons: [
+      ...(isLong(reason) ? [say`Reason: ${reason}`] : []),
+      ...moved.map((vote) => say`${named(`${vote.org}/${vote.member}`)} approves: ${vote.reason}`),
+    ],
+    unlisted: changes.length === 0 && changeCount > 0 ? someOf([proposal.title], 1, changeCount) : '',
+  };
+}
+
+/** Each character that must be escaped takes several columns. */
+const shownLength = (text: string): number => inline(text).length;
+
+function rowsOf(proposal: ProposalJson, counts: string, now: number, isFull: boolean): readonly Row[] {
+  const { missing, grants = [], rejectedUntil } = proposal;
   const until = (deadline: string | null): string =>
     deadline === null ? '' : `${deadline} (${left(Date.parse(deadline) - now)})`;
   const votingUntil = proposal.state === 'OPEN' ? until(proposal.deadlineVoting) : (proposal.deadlineVoting ?? '');
   const isBrief = !isFull && proposal.state === 'OPEN';
   const detail = (text: string): string => (isFull ? text : '');
   const claimedBy = proposal.claimedBy.join(', ');
-  const fields: readonly (readonly [string, string])[] = [
-    ['Proposal', detail(`proposal/${proposal.id}, instance ${proposal.instance}, ${stateText(proposal)}`)],
+  return [
+    ['proposal', detail(`proposal/${proposal.id}, instance ${proposal.instance}, ${stateText(proposal)}`)],
     ...stopFields(proposal),
+    ['author', detail(`${authorLine(proposal.author, proposal.authorOrg)}${SIGNATURE[proposal.authorSignature]}`)],
     [
-      'Requested by',
-      detail(`${authorLine(proposal.author, proposal.authorOrg)}${SIGNATURE[proposal.authorSignature]}`),
-    ],
-    [
-      'Claimed by',
+      'claimants',
       [proposal.author, `${proposal.authorOrg}/${proposal.author}`].includes(claimedBy) ? detail(claimedBy) : claimedBy,
     ],
-    ['Reason', detail(proposal.reason)],
-    ['Changes', detail(counts)],
+    ['reason', detail(proposal.reason)],
+    ['changes', detail(counts)],
     // While the brake holds, a warning says more.
-    ['Passes', proposal.brakeWarnings ? '' : (proposal.passesBrakes?.map((id) => `brake/${id}`).join(', ') ?? '')],
-    ['Source', sourceText(proposal.source)],
-    ...rejectionFields(proposal),
-    ['Cluster', detail(proposal.cluster)],
-    ['Task', proposal.task ? 'each cluster runs this Job, and all members can read its termination message' : ''],
-    ['Release', proposal.release.length > 1 ? `approved together: ${proposalNames(proposal.release)}` : ''],
-    ['Replaces', proposal.replaces.length > 0 ? `the remaining changes of ${proposalNames(proposal.replaces)}` : ''],
-    ['Opened', isBrief ? '' : `${proposal.opened} at record ${proposal.record}`],
-    ['Voting until', missing.body ? 'voting starts once enough organisations have the content' : detail(votingUntil)],
+    [
+      'passed-brakes',
+      proposal.brakeWarnings ? '' : (proposal.passesBrakes?.map((id) => `brake/${id}`).join(', ') ?? ''),
+    ],
+    ['source', sourceText(proposal.source)],
+    ['rejected-until', rejectedUntil === undefined ? '' : `${rejectedUntil}; a member can propose it again sooner`],
+    ['cluster', detail(proposal.cluster)],
+    ['task', proposal.task ? 'each cluster runs this Job, and all members can read its termination message' : ''],
+    ['release', proposal.release.length > 1 ? `approved together: ${proposalNames(proposal.release)}` : ''],
+    ['replaces', proposal.replaces.length > 0 ? `the remaining changes of ${proposalNames(proposal.replaces)}` : ''],
+    ['opened', isBrief ? '' : `${proposal.opened} at record ${proposal.record}`],
+    ['voting-until', missing.body ? 'voting starts once enough organisations have the content' : detail(votingUntil)],
     // The rights say the same.
     ...(isBrief && grants.length > 0 ? [] : effectFields(proposal, until(proposal.deadlineExecution))),
-    [
-      'Valid only for',
-      proposal.caller === undefined ? '' : `user ${proposal.caller}, and whoever may impersonate this user`,
-    ],
+    ['caller', proposal.caller === undefined ? '' : `user ${proposal.caller}, and whoever may impersonate this user`],
     ...proposal.requirements
       .filter((one) => isFull || !isOnlyACount(one, proposal))
-      .map((requirement) => ['Policy', requirementText(requirement, proposal.electors.length === 1)] as const),
+      .map((requirement) => ['policy', requirementText(requirement, proposal.electors.length === 1)] as const),
     // The progress names those who only approve.
     ...proposal.votes
       .filter(({ choice, reason, frozen }) => !isBrief || choice !== 'approve' || reason !== '' || frozen)
-      .map((vote) => ['Vote', voteText(vote)] as const),
-    ...(proposal.laterVotes ?? []).map((vote) => ['Later vote', voteText(vote)] as const),
-    ['Not voted', proposal.state === 'OPEN' && proposal.electors.length > 1 ? detail(missing.notVoted.join(', ')) : ''],
-    ['Progress', detail(proposal.progress)],
+      .map((vote) => ['vote', voteText(vote)] as const),
+    ...(proposal.laterVotes ?? []).map((vote) => ['later-vote', voteText(vote)] as const),
+    ['not-voted', proposal.state === 'OPEN' && proposal.electors.length > 1 ? detail(missing.notVoted.join(', ')) : ''],
+    ['progress', detail(proposal.progress)],
     [
-      'Last state',
+      'last-state',
       proposal.lastInState === null
         ? ''
         : `${proposal.lastInState.time}, height ${proposal.lastInState.height}: the proposal has ended; this is its state at that time`,
     ],
-    ['Note', missing.claim ? claimNote(proposal) : ''],
+    ['needs-claim', missing.claim ? claimNote(proposal) : ''],
   ];
-  const named = fields
-    .filter(([, value]) => value !== '')
-    .map(([name, value]) => `${`${name}:`.padEnd(18)}${printable(value)}`);
-  return [...(isFull ? [] : firstLines(proposal, counts, now)), ...named].map((line) => `${line}\n`).join('');
 }
 
 const claimNote = ({ id, missing, requirements }: ProposalJson): string =>
@@ -95,26 +186,20 @@ const stateText = ({ state, endCode }: ProposalJson): string => `${state} ${endC
 const voteText = ({ org, member, choice, reason, frozen }: ProposalJson['votes'][number]): string =>
   `${org}/${member}: ${choice}${reason === '' ? '' : ` (${reason})`}${frozen ? '; does not count: the key is frozen or may no longer vote' : ''}`;
 
-function stopFields({ stop }: ProposalJson): readonly (readonly [string, string])[] {
+function stopFields({ stop }: ProposalJson): readonly Row[] {
   if (stop === undefined) return [];
   return [
-    ['Stopped', `${stop.time}: it ${stopText(stop)}`],
-    ['Ended', STOP_ENDS],
-    ['Remains', STOP_LEAVES],
+    ['stopped', `${stop.time}: it ${stopText(stop)}`],
+    ['ended', STOP_ENDS],
+    ['remains', STOP_LEAVES],
   ];
 }
 
-/** The author chooses the reason, so nothing follows it on its line, and its further rows are quoted. */
-function firstLines(proposal: ProposalJson, counts: string, nowMs: number): readonly string[] {
-  const { id, reason, cluster, state, execution, progress, deadlineVoting } = proposal;
-  const title = rows(printable(`proposal/${id} by ${authorText(proposal)}`), reason && `: ${reason}`, '  | ');
+function standingText(proposal: ProposalJson, nowMs: number): Text {
+  const { state, execution, progress, deadlineVoting } = proposal;
   const ends = deadlineVoting === null ? '' : ` (ends ${left(Date.parse(deadlineVoting) - nowMs)})`;
   const used = state === 'APPROVED' && execution !== '' ? ` (${execution})` : '';
-  const votes = state === 'OPEN' ? `Votes: ${progress}${ends}` : `${stateText(proposal)}${used}. Votes: ${progress}`;
-  const what = cluster === '' ? counts : counts === '' ? `In cluster ${cluster}` : `${counts} in cluster ${cluster}`;
-  const parts = [what, votes].filter((part) => part !== '');
-  const joined = parts.join('. ');
-  return [...title, ...(joined.length <= COLUMNS ? [joined] : parts).flatMap((line) => rows('', line))];
+  return state === 'OPEN' ? say`Votes: ${progress}${ends}` : say`${stateText(proposal)}${used}. Votes: ${progress}`;
 }
 
 function authorText({ author, authorOrg, authorSignature, electors }: ProposalJson): string {
@@ -134,34 +219,23 @@ function isOnlyACount(requirement: ProposalJson['requirements'][number], { elect
   return approvers === undefined && signedAuthor !== true && named.length + excludedOrgs.length === 0;
 }
 
-function rejectionFields({ rejections = [], rejectedUntil }: ProposalJson): readonly (readonly [string, string])[] {
-  const earlier = rejections.flatMap((one) =>
-    one.votes.length === 0 ? [`proposal/${one.proposal}`] : rejectionLines(one),
-  );
-  return [
-    ['Rejected before', earlier.length === 0 ? '' : 'this change, or another change to the same object'],
-    ...earlier.map((line) => ['Rejection', line] as const),
-    ['Rejected until', rejectedUntil === undefined ? '' : `${rejectedUntil}; a member can propose it again sooner`],
-  ];
-}
-
 /** When an approval takes effect, or how long and for what it holds. */
 function effectFields(
   { type, state, executionMs, binding, notBefore, notAfter }: ProposalJson,
   deadline: string,
-): readonly (readonly [string, string])[] {
+): readonly Row[] {
   const after = `${exactDuration(executionMs)} after ${notBefore ?? 'its approval'}`;
   const ifOpen = (text: string): string => (state === 'OPEN' ? text : '');
   if (type === 'configuration')
     return [
       [
-        'Takes effect',
+        'takes-effect',
         state === 'APPROVED' ? deadline : ifOpen(executionMs === 0 ? 'as soon as it is approved' : after),
       ],
     ];
   return [
-    ['Valid until', deadline === '' ? ifOpen(notAfter ?? after) : deadline],
-    ['Binding', binding],
+    ['valid-until', deadline === '' ? ifOpen(notAfter ?? after) : deadline],
+    ['binding', binding],
   ];
 }
 

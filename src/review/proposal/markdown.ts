@@ -1,68 +1,69 @@
 import { someOf } from '../../codec/english.ts';
-import { printable } from '../../text/printable.ts';
-import type { ProposalJson } from './proposal-json.ts';
+import { codeBlock, codeSpan } from '../../text/markdown.ts';
+import type { Review, ReviewedProposal } from '../review.ts';
+import { noteLines, reviewLines } from '../terminal/review.ts';
+import { sectionLines } from '../terminal/sections.ts';
 
 /** A comment on GitHub has 65,536 characters, and other forges allow more. The rest is for what a workflow adds. */
 const MARKDOWN_BYTES_MAX = 60_000;
 /** Less of a diff would show nothing. */
 const DIFF_BYTES_MIN = 200;
 const VOTERS_MAX = 20;
-/** Such a line could end the code block, or be a quick action or a quote on GitLab. */
-const ACTIVE_LINE = /^ {0,3}(?:```|\/|>>>)/;
 
 type Lines = readonly string[];
-type Described = Pick<ProposalJson, 'id' | 'state' | 'execution' | 'missing'>;
 
-/**
- * The terminal's review as a comment on a pull request. All text of other people is in one code block, where a forge makes no link, mention or HTML.
- * `review` makes that text from the diffs; `diffs` is undefined to leave them out.
- */
-export function proposalMarkdown(
-  proposal: Described,
-  diffs: readonly Lines[] | undefined,
-  review: (diffs: readonly Lines[]) => string,
-): string {
-  const show = `\`kubectl chain show proposal/${proposal.id}\``;
+/** The review as a comment on a pull request. All text of other people is in one code block, where a forge makes no link, mention or HTML. */
+export function reviewMarkdown(review: Review, hasDiffs = true): string {
+  const { proposal } = review;
+  const see = proposal === null ? 'the terminal' : codeSpan(`kubectl chain show proposal/${proposal.id}`);
   const page = (lines: Lines, remark: string): string =>
-    `${[...heading(proposal), block(lines, 'diff'), remark].filter((part) => part !== '').join('\n\n')}\n`;
-  const linesOf = (shown: readonly Lines[]): Lines => review(shown).trimEnd().split('\n');
+    `${[...(proposal ? heading(proposal) : []), codeBlock(lines, 'diff'), remark].filter((part) => part !== '').join('\n\n')}\n`;
+  const sections = review.sections.map(sectionLines);
+  const diffs = sections.map(({ lines }) => lines);
+  const notes = noteLines(review);
+  const linesOf = (shown: readonly Lines[]): Lines => [
+    ...reviewLines(
+      review,
+      sections.flatMap(({ title }, i) => [...title, ...(shown[i] ?? [])]),
+      hasDiffs ? undefined : [],
+    ),
+    ...(notes.length === 0 ? [] : ['', ...notes]),
+  ];
   const fits = (text: string): boolean => Buffer.byteLength(text) <= MARKDOWN_BYTES_MAX;
 
-  const whole = page(linesOf(diffs ?? []), diffs === undefined ? `The diffs are left out: see ${show}.` : '');
+  const whole = hasDiffs ? page(linesOf(diffs), '') : page(linesOf([]), `The diffs are left out: see ${see}.`);
   if (fits(whole)) return whole;
   // Each diff gets the same room, so that a long one pushes no other object out.
-  for (let room = MARKDOWN_BYTES_MAX; diffs !== undefined && room >= DIFF_BYTES_MIN; room *= 0.75) {
+  for (let room = MARKDOWN_BYTES_MAX; hasDiffs && room >= DIFF_BYTES_MIN; room *= 0.75) {
     const shown = diffs.map((diff) => cut(diff, room));
     const count = shown.filter((diff, i) => diff !== diffs[i]).length;
-    const text = page(linesOf(shown), `**Cut to fit:** the end of ${count} of ${diffs.length} diffs. See ${show}.`);
+    const text = page(linesOf(shown), `**Cut to fit:** the end of ${count} of ${diffs.length} diffs. See ${see}.`);
     if (fits(text)) return text;
   }
   const bare = linesOf([]);
+  // The weakenings of a configuration can stand anywhere in its review.
+  const riskRows = review.configuration.length > 0 ? bare.length : topLines(review).length;
   for (let room = MARKDOWN_BYTES_MAX; ; room *= 0.75) {
     const shown = cut(bare, room);
-    const lost = bare.slice(shown.length - 1).some((line) => line.startsWith('!')) ? ', **including risks**' : '';
+    const lost = shown.length <= riskRows ? ', **including risks**' : '';
     const rest = shown === bare ? '' : `, and the end of the review${lost}`;
-    const text = page(shown, `**Cut to fit:** all diffs${rest}. See ${show}.`);
+    const text = page(shown, `**Cut to fit:** all diffs${rest}. See ${see}.`);
     if (fits(text)) return text;
   }
 }
 
-function heading({ id, state, execution, missing: { people } }: Described): Lines {
+/** The review up to its last risk. */
+const topLines = (review: Review): Lines => reviewLines({ ...review, comments: [], rights: [] }, [], []);
+
+function heading({ id, state, execution, waitingFor }: ReviewedProposal): Lines {
   if (state !== 'OPEN')
     return [`### proposal/${id}: ${state}${state === 'APPROVED' && execution !== '' ? ` (${execution})` : ''}`];
-  const names = people.map((name) => `\`${printable(name).replaceAll('`', "'")}\``);
   return [
     `### proposal/${id} is waiting for votes`,
-    names.length === 0 ? '' : `Can still vote: ${someOf(names, VOTERS_MAX)}.`,
+    waitingFor.length === 0 ? '' : `Can still vote: ${someOf(waitingFor.map(codeSpan), VOTERS_MAX)}.`,
     'This comment is not signed. Vote in your terminal, which shows exactly what you sign:',
-    block([`kubectl chain approve ${id}`], 'sh'),
+    codeBlock([`kubectl chain approve ${id}`], 'sh'),
   ];
-}
-
-/** A longer fence would not do: some parsers count only 255 of its characters. */
-function block(lines: Lines, language: string): string {
-  const inert = lines.map(printable).map((line) => (ACTIVE_LINE.test(line) ? `    ${line}` : line));
-  return ['```' + language, ...inert, '```'].join('\n');
 }
 
 /** The same array if it fits. */

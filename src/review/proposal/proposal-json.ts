@@ -270,10 +270,11 @@ function grantsJson({
   'grants' | 'rights' | 'notBefore' | 'notAfter' | 'applier' | 'passesBrakes' | 'brakeWarnings'
 > {
   const { grants } = proposal;
-  if (grants === undefined) return { ...admits };
+  const { rows: _rows, ...admitted } = admits ?? {};
+  if (grants === undefined) return admitted;
   const { notBeforeMs, notAfterMs, applier, passesBrakes } = grants;
   return {
-    ...(details === undefined ? { grants: [] } : admits),
+    ...(details === undefined ? { grants: [] } : admitted),
     ...(notBeforeMs !== undefined && { notBefore: timeOf(notBeforeMs) }),
     ...(notAfterMs !== undefined && { notAfter: timeOf(notAfterMs) }),
     ...(applier !== undefined && { applier }),

@@ -4,8 +4,6 @@ import { goesBack, GRANTS, type Right } from '../../modules/admission/grants/rul
 import { isRun } from '../../modules/admission/results/leads-to.ts';
 import { SESSION_GRANTS, type GrantName } from '../../types/grant.ts';
 import { joined, plainText, say, type Text } from '../../text/sentence.ts';
-import { inline } from '../../text/terminal.ts';
-import { rightsLines } from '../terminal/rights.ts';
 import type { Granting, Held, HeldRights } from './held.ts';
 import {
   labelsOf,
@@ -66,26 +64,6 @@ const plainTexts = (statements: readonly Statement[]): readonly string[] =>
 
 function grantJson({ name, right, objects, text, who, what, when }: RightLine): GrantLine {
   return { name, right, objects, text: plainText(text), who: plainText(who), what, when: plainText(when) };
-}
-
-export const brakeWarningsText = ({ brakeWarnings = [] }: Pick<Rights, 'brakeWarnings'>): string =>
-  brakeWarnings.map((one) => `warning: ${one.split('\n').map(inline).join('\n  ')}\n`).join('');
-
-export function rightsText({ grants, rights }: Pick<Rights, 'grants' | 'rights'>, isFull: boolean): string {
-  const labels = { apply: 'Apply', 'roll-back': 'Roll back', repair: 'Drift' };
-  const all: RightsRow[] = [
-    ...(Object.keys(labels) as Right[]).map((kind) => ({
-      kind,
-      label: labels[kind],
-      statements: rights[kind].map((text) => ({ kind, text })),
-    })),
-    ...(isFull ? grants : []).map(({ name, text }) => ({
-      kind: 'grant' as const,
-      label: name,
-      statements: [{ kind: name, text }],
-    })),
-  ];
-  return `\n${rightsLines(all).join('\n')}\n`;
 }
 
 const isSame = (text: Text, other: Text | undefined): boolean =>

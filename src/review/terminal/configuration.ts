@@ -12,9 +12,10 @@ import {
   type ChangeReview,
   type RatifiedObjects,
 } from '../configuration/change-review.ts';
-import { reviewLines } from '../objects/objects-review.ts';
 import { foldRows, isFolded } from '../diff/folds.ts';
 import { diffLines } from './diff.ts';
+import { objectLines, riskReminder } from './objects.ts';
+import { remarkLines } from './remarks.ts';
 
 /** Weakenings that are longer than this together get a line each. */
 const JOINED_WEAKENINGS_MAX = 120;
@@ -46,7 +47,7 @@ export function configurationLines(given: readonly ChangeReview[], isFull: boole
       ...fitted(review, '', review.title, '  '),
       ...warningsOf(review).flatMap((text) => fitted(review, '! warning: ', text, '!     ')),
       ...notesOf(review, isJoined).flatMap((text) => fitted(review, 'note: ', text, '  ')),
-      ...(review.objects ? ['', ...objectLines(review.objects), ...when(isFull, '')] : []),
+      ...(review.objects ? ['', ...ratifiedLines(review.objects), ...when(isFull, '')] : []),
       ...documentLines(review, isFull),
       ...review.records.flatMap((one) => ['', inline(one.title), ...diffLines(diffs[records.indexOf(one)] ?? [])]),
     ]),
@@ -72,7 +73,7 @@ export function changeReviewJson(review: ChangeReview): object {
     warnings: warningsOf(review).map(plainText),
     notes: notesOf(review).map(plainText),
     records: review.records.map((one) => ({ index: one.index, title: one.title, diff: diffLines(one.rows) })),
-    ...(objects && { objects: objectLines(objects) }),
+    ...(objects && { objects: ratifiedLines(objects) }),
   };
 }
 
@@ -119,9 +120,10 @@ function documentLines(review: ChangeReview, isFull: boolean): readonly string[]
 const fitted = ({ exemptionsOf }: ChangeReview, start: string, text: Text, nextStart: string): readonly string[] =>
   exemptionsOf === undefined ? [start + inline(text)] : rows(start, text, nextStart);
 
-const objectLines = (objects: RatifiedObjects): readonly string[] => [
+const ratifiedLines = (objects: RatifiedObjects): readonly string[] => [
   ratifiedCounts(objects),
-  ...reviewLines(objects.review).map(inline),
-  ...objects.review.note.split('\n').filter(Boolean),
+  ...objectLines(objects.review),
+  ...riskReminder(objects.review),
+  ...remarkLines(objects.review.remarks),
   ...(objects.unstored ?? []).map(inline),
 ];

@@ -7,10 +7,8 @@ import type { GrantList } from '../../../../src/types/grant.ts';
 import { policiesInForce } from '../../../../src/review/chain/policies-in-force.ts';
 import type { Session } from '../../core/chain/session.ts';
 import { PHASES } from '../../core/prediction/helm-aftermath.ts';
-import { loadRights } from '../../../../src/review/rights/load.ts';
-import { brakeWarningsText, rightsOf } from '../../../../src/review/rights/rows.ts';
-import { rightsLines } from '../../../../src/review/terminal/rights.ts';
 import { bodyOf, type ProposalPlan } from './submit-proposal.ts';
+import type { Granting } from '../../../../src/review/rights/held.ts';
 
 /** The list of grants that the chain will store for a plan. */
 export function plannedList(plan: ProposalPlan): GrantList {
@@ -18,22 +16,16 @@ export function plannedList(plan: ProposalPlan): GrantList {
   return { ...grantsOf(bodyOf(plan), nativeBackend.sha256), ...(caller !== undefined && { applier: caller }) };
 }
 
-/** The lines that the voters will read, because an author's signature can be a vote too. */
-export async function plannedGrants(
-  session: Session,
-  plan: ProposalPlan,
-  org: OrgId,
-  isFull: boolean,
-): Promise<string> {
+/** The terms that the chain will store for a plan. Its author reads the rights that follow from them, because an author's signature can be a vote too. */
+export async function plannedTerms(session: Session, plan: ProposalPlan, org: OrgId): Promise<Granting> {
   const stated = new Set([...plan.fresh, ...(plan.followUps ?? [])].flatMap(({ policies }) => policies));
   const deadlines = deadlinesOf((await policiesInForce(session)).filter(({ digest }) => stated.has(digest)));
-  const grants = plannedList(plan);
-  const { executionMs, rollbackMs = executionMs } = deadlines;
-  const warning =
-    grants.release && (grants.helm?.finishMs ?? 0) / PHASES >= rollbackMs
-      ? "warning: the rollback deadline may pass while Helm is still waiting; lower Helm's --timeout, or raise deadlines.rollback in the policy\n"
-      : '';
-  const draft = { ...deadlines, grants, requester: { org }, details: bodyOf(plan), uses: [] };
-  const [admits] = await loadRights(session.reader, [draft]);
-  return `\n${rightsLines(rightsOf({ admits }, isFull)).join('\n')}\n${brakeWarningsText(admits ?? {})}${warning}`;
+  return { ...deadlines, grants: plannedList(plan), requester: { org }, details: bodyOf(plan), uses: [] };
+}
+
+export function deadlineWarnings({ grants, executionMs, rollbackMs = executionMs }: Granting): readonly string[] {
+  if (!grants?.release || (grants.helm?.finishMs ?? 0) / PHASES < rollbackMs) return [];
+  return [
+    "the rollback deadline may pass while Helm is still waiting; lower Helm's --timeout, or raise deadlines.rollback in the policy",
+  ];
 }

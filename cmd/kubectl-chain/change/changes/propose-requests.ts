@@ -21,7 +21,6 @@ import { predictAdmissions, warnOfOtherCompanies } from './existing-proposal.ts'
 import { classifyChanges, printTitles, shortTitle } from './governed-changes.ts';
 import { withHelmGrants } from './helm/follow-ups.ts';
 import { storageObstacle } from './helm/storage.ts';
-import { plannedGrants } from './planned-grants.ts';
 import { distinct, type RenderedPart } from './pull-request/comparison.ts';
 import { checkApproval, withoutEarlierCommits } from './pull-request/pull-request.ts';
 import { showPlans } from './show-plans.ts';
@@ -193,8 +192,7 @@ async function proposeParts(
   const reason = await reasonUnder(session, stated, options);
   // Before the review, so that its warnings are read first.
   const exemptions = await chooseExemptions(wanted, options);
-  const rights = await Promise.all(fresh.map((plan) => plannedGrants(session, plan, org, options.full === true)));
-  const reminder = await showPlans(session, identity, fresh, options, rights.join(''));
+  const reminder = await showPlans(session, identity, fresh, options, replaces);
   for (const { proposal, others } of earlier)
     if (replaces.includes(proposal.id) && others.length > 0)
       terminal.stderr(

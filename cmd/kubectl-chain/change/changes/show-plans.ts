@@ -2,57 +2,61 @@ import { someOf } from '../../../../src/codec/english.ts';
 import type { Identity } from '../../core/chain/identity.ts';
 import type { Session } from '../../core/chain/session.ts';
 import { printPaged, type PagerOptions } from '../../core/output/pager.ts';
-import { loadReview } from '../../../../src/review/proposal/load-review.ts';
-import { reviewLines } from '../../../../src/review/objects/objects-review.ts';
 import { rows } from '../../../../src/text/terminal.ts';
-import { draftBases } from '../../../../src/review/bases/stated-base.ts';
-import { printable } from '../../../../src/text/printable.ts';
 import { paintDiff } from '../../core/terminal/terminal.ts';
-import { WARNING } from '../../core/terminal/warning-log.ts';
 import { shortTitle } from './governed-changes.ts';
-import { plannedList } from './planned-grants.ts';
-import type { ProposalPlan } from './submit-proposal.ts';
+import { deadlineWarnings, plannedList, plannedTerms } from './planned-grants.ts';
+import type { ProposalPlan, ShownChange } from './submit-proposal.ts';
 import { sourcesOf } from '../../core/proposals/sources.ts';
+import { tell } from '../../core/terminal/tell.ts';
+import { buildReview } from '../../../../src/review/build-review.ts';
+import { headingLines } from '../../../../src/review/terminal/heading.ts';
+import { objectLines } from '../../../../src/review/terminal/objects.ts';
+import { remarkLines } from '../../../../src/review/terminal/remarks.ts';
+import { noteLines } from '../../../../src/review/terminal/review.ts';
+import { rightsLines } from '../../../../src/review/terminal/rights.ts';
+import type { Text } from '../../../../src/text/sentence.ts';
 
 /** After a longer review, the warnings above it have left the screen. */
 const SCREEN_LINES = 24;
 
 /**
- * The review for the proposer, below all warnings. A member gets that of the voters, because his signature can be a vote too. Returns a line that
- * recalls the warnings after a long review, for the question; otherwise nothing. `rights` ends the review.
+ * The review for the proposer, below all warnings. A member gets that of the voters, because an author's signature can be a vote too. Returns a line that
+ * recalls the warnings after a long review, for the question; otherwise nothing. `replaces` are the earlier releases that these plans end.
  */
 export async function showPlans(
   session: Session,
   identity: Identity | undefined,
   plans: readonly ProposalPlan[],
   options: PagerOptions & { readonly full?: boolean },
-  rights = '',
+  replaces: readonly number[] = [],
 ): Promise<string> {
   const { terminal } = session;
-  const isFull = options.full === true;
-  let [text, notes] = ['', ''];
+  const texts: string[] = [];
+  const notes: Text[] = [];
+  const rights: string[] = [];
   for (const plan of plans) {
-    const { cluster, fresh, followUps = [] } = plan;
-    const contents = [...fresh, ...followUps];
-    const bases = identity?.member.roles.includes('member')
-      ? await draftBases(session, identity, { cluster, grants: plannedList(plan) }, fresh, followUps)
-      : [];
-    for (const warning of plan.warnings ?? []) notes += `warning: ${printable(warning)}\n`;
+    const { cluster, fresh: changes, followUps = [], ungoverned } = plan;
+    const contents = [...changes, ...followUps];
+    const granting = identity && (await plannedTerms(session, plan, identity.org));
+    const own = [
+      ...(plan.warnings ?? []),
+      ...contentWarnings(contents),
+      ...(granting ? deadlineWarnings(granting) : []),
+    ];
+    tell(terminal, ...own.map((warning) => `warning: ${warning}`));
     if (contents.length === 0) continue;
-    const review = await loadReview(sourcesOf(session, identity), {
-      contents,
-      bases,
-      isFull,
-      ungoverned: plan.ungoverned,
-    });
-    text += `${text && '\n'}${review.counts} in cluster ${cluster}\n\n${paintDiff(terminal, reviewLines(review))}`;
-    notes += review.note + contents.flatMap(({ remarks }) => remarks.map((line) => `${printable(line)}\n`)).join('');
-    for (const [warning, alike] of Map.groupBy(contents, (one) => one.warning))
-      if (warning !== undefined)
-        notes += `warning: ${someOf([...new Set(alike.map(({ change }) => shortTitle(change)))])}: ${printable(warning)}\n`;
+    const isByVoter = identity?.member.roles.includes('member') === true;
+    const draft = { cluster, changes, followUps, ungoverned, grants: plannedList(plan), isByVoter, granting, replaces };
+    const review = await buildReview(sourcesOf(session, identity), draft, { isFull: options.full });
+    // The author's other warnings stand above the review too, and are recalled together with these.
+    const { warning = [], note = [] } = Object.groupBy([...review.context, ...review.notes], ({ level }) => level);
+    tell(terminal, ...remarkLines(warning));
+    texts.push(paintDiff(terminal, [...headingLines(review.heading), '', ...objectLines(review)]));
+    notes.push(...noteLines({ ...review, context: [], notes: note }), ...contents.flatMap(({ remarks }) => remarks));
+    if (granting !== undefined) rights.push('', ...rightsLines(review.rights));
   }
-  const below = notes + rights;
-  terminal.stderr(below.match(WARNING)?.join('') ?? '');
+  const text = texts.join('\n');
   const warnings = terminal.warnings?.() ?? [];
   await printPaged(
     terminal,
@@ -61,9 +65,14 @@ export async function showPlans(
     warnings.length > 0 && text !== '' ? `\n${text}` : text,
     warnings.join(''),
   );
-  terminal.stderr(below.replaceAll(WARNING, ''));
-  return (text + below).split('\n').length > SCREEN_LINES ? recalled(warnings) : '';
+  tell(terminal, ...notes, ...rights);
+  return text.split('\n').length + notes.length + rights.length > SCREEN_LINES ? recalled(warnings) : '';
 }
+
+const contentWarnings = (contents: readonly ShownChange[]): readonly string[] =>
+  [...Map.groupBy(contents, ({ warning }) => warning)].flatMap(([warning, alike]) =>
+    warning === undefined ? [] : `${someOf([...new Set(alike.map(({ change }) => shortTitle(change)))])}: ${warning}`,
+  );
 
 function recalled(warnings: readonly string[]): string {
   const [first, ...others] = warnings.map((warning) => warning.slice('warning: '.length, warning.indexOf('\n')));

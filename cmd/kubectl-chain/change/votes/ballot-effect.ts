@@ -10,7 +10,6 @@ import { authorOf, describeProposal, executionOf } from '../../../../src/review/
 import { loadProposal, type LoadedProposal } from '../../../../src/review/proposal/proposal.ts';
 import { isRestricted, restrictionText } from '../../core/proposals/window.ts';
 import { poll } from '../../core/terminal/poll.ts';
-import { printable } from '../../../../src/text/printable.ts';
 import { grantOf } from '../../../../src/modules/access/coverage.ts';
 import { orUndefined } from '../../../../src/errors/or-undefined.ts';
 
@@ -23,7 +22,7 @@ const OVERRULED =
 interface BallotEffect {
   /** For scripts. */
   readonly fields?: { readonly state: Proposal['state']; readonly progress: string; readonly deciding: boolean };
-  readonly text: string;
+  readonly lines: readonly string[];
 }
 
 /** Where the vote stands after the ballot of this record, and what happens next. The ballot counts already, so a failed read is no error. */
@@ -31,7 +30,7 @@ export async function ballotEffect(session: Session, before: Proposal, record: n
   const { id } = before;
   const loaded = await loadAfterBallot(session, id, record).catch(orUndefined);
   if (loaded === undefined || !currentVotes(loaded.proposal).some(({ leaf }) => leaf === record))
-    return { text: `note: to see the state of the vote: kubectl chain proposals ${id}\n` };
+    return { lines: [`note: to see the state of the vote: kubectl chain proposals ${id}`] };
   const { proposal } = loaded;
   const { progress } = describeProposal(loaded);
   const deciding = before.state === 'OPEN' ? isDeciding(loaded, record) : isStoppedBy(proposal, record);
@@ -42,10 +41,7 @@ export async function ballotEffect(session: Session, before: Proposal, record: n
     ...(next === undefined ? [] : [`${deciding ? 'Your vote decides: ' : ''}proposal/${id} ${next}`]),
     ...(await applyStep(session, proposal)),
   ];
-  return {
-    fields: { state: proposal.state, progress, deciding },
-    text: lines.map((line) => `${printable(line)}\n`).join(''),
-  };
+  return { fields: { state: proposal.state, progress, deciding }, lines };
 }
 
 const isOverruled = (proposal: Proposal, record: number): boolean =>

@@ -8,13 +8,12 @@ import { followProposal } from '../../core/installed-gate/follow-votes.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
 import { printOutcome } from '../../core/output/outcome.ts';
 import { printPaged, type PagerOptions } from '../../core/output/pager.ts';
-import { describeProposal, executionOf } from '../../../../src/review/proposal/proposal-json.ts';
-import { proposalReview } from '../../../../src/review/proposal/proposal-review.ts';
+import { executionOf } from '../../../../src/review/proposal/proposal-json.ts';
 import { checkedTerms, loadProposal, proposalNumber } from '../../../../src/review/proposal/proposal.ts';
 import { loadWithRights } from '../../../../src/review/rights/load.ts';
 import { isWithdrawableRefusal } from '../../core/proposals/of-source.ts';
 import { confirm } from '../../core/terminal/confirm.ts';
-import type { Terminal } from '../../core/terminal/terminal.ts';
+import { paintDiff, type Terminal } from '../../core/terminal/terminal.ts';
 import { stopNote } from './stopping.ts';
 import { review } from './vote.ts';
 import { grantOf } from '../../../../src/modules/access/coverage.ts';
@@ -24,8 +23,11 @@ import { isSamePerson, countsOnlySignatures } from '../../../../src/governance/a
 import { awaitsReason, missingReason, lackingBeforePassphrase, personOf } from './give-reason.ts';
 import { matchingReason } from '../../core/proposals/required-reason.ts';
 import { checkReasonIsOpen } from '../../../../src/modules/proposals/claim.ts';
-import { printable } from '../../../../src/text/printable.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
+import { tell } from '../../core/terminal/tell.ts';
+import { sourcesOf } from '../../core/proposals/sources.ts';
+import { buildReview } from '../../../../src/review/build-review.ts';
+import { noteLines, reviewLines } from '../../../../src/review/terminal/review.ts';
 
 export interface ClaimOptions extends SigningOptions, PagerOptions {
   /** Shows every diff, however many there are. */
@@ -65,13 +67,14 @@ async function claimOne(session: Session, identity: Identity, id: number, option
     member.roles.includes('member') &&
     proposal.requirements.some(({ requiredOrgs }) => requiredOrgs.includes(org));
   const reviewed = isConsent ? await review(session, identity, id, 'approve', options.full === true) : undefined;
-  if (reviewed !== undefined) {
-    await printPaged(terminal, options, 'stderr', reviewed.text);
-    terminal.stderr(
-      `${reviewed.note}note: a policy requires the consent of ${org}, so this claim counts as your consent\n`,
-    );
-  } else if (isClaim) terminal.stderr(`${proposalReview(terminal, describeProposal(loaded), false)}\n`);
-  if (reason !== '') terminal.stderr(`note: your claim sets the reason of the proposal to: ${printable(reason)}\n`);
+  if (isClaim) {
+    const shown =
+      reviewed?.review ?? (await buildReview(sourcesOf(session, identity), loaded, { isFull: options.full }));
+    await printPaged(terminal, options, 'stderr', paintDiff(terminal, reviewLines(shown)));
+    tell(terminal, ...noteLines(shown, terminal.rows));
+  }
+  if (isConsent) tell(terminal, `note: a policy requires the consent of ${org}, so this claim counts as your consent`);
+  if (reason !== '') tell(terminal, `note: your claim sets the reason of the proposal to: ${reason}`);
   if (options.dryRun === true)
     return printOutcome(terminal, options, name, `would be ${outcome} as ${org}/${member.name} (dry run)`);
   await confirm(terminal, options, `${isClaim ? 'claim' : 'withdraw the claim on'} ${name} as ${org}/${member.name}`);
@@ -121,7 +124,7 @@ export async function withdraw(terminal: Terminal, word: string, options: Signin
         proposal: id,
         reason: whyNotWithdrawable(proposal),
       });
-    if (isStop) terminal.stderr(stopNote(proposal, 'withdraw'));
+    if (isStop) tell(terminal, ...stopNote(proposal, 'withdraw'));
     const { org, member } = identity;
     if (options.dryRun === true)
       return printOutcome(terminal, options, `proposal/${id}`, `would be withdrawn as ${org}/${member.name} (dry run)`);

@@ -8,7 +8,6 @@ import type { Session } from '../../core/chain/session.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
 import { checkedTerms, loadProposal, loadProposals } from '../../../../src/review/proposal/proposal.ts';
 import { needsPassphrase } from '../../core/proposals/required-reason.ts';
-import { printable } from '../../../../src/text/printable.ts';
 
 type Terms = Pick<Proposal, 'termsHash'> & { readonly proposal: Proposal };
 
@@ -37,7 +36,7 @@ export function missingReason(proposal: Proposal): ChainError {
     remedy:
       member === null
         ? `A member must sign it as its author, and give the reason: ${claim}`
-        : `Its author ${printable(member)} must give the reason: ${own ? `kubectl chain approve ${id} --reason TEXT` : claim}`,
+        : `Its author ${member} must give the reason: ${own ? `kubectl chain approve ${id} --reason TEXT` : claim}`,
   });
 }
 

@@ -6,13 +6,13 @@ import { withSession, type Session } from '../../core/chain/session.ts';
 import { awaitsVoteOf, loadProposals, proposalIds } from '../../../../src/review/proposal/proposal.ts';
 import { exitCode } from '../../core/terminal/exit-code.ts';
 import { exitCodeOf, reportFailure } from '../../core/terminal/failure.ts';
-import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
 import { checkedComment, sendComment } from './comment.ts';
 import { castBallots, review, showReviews, type Reviewed, type VoteOptions } from './vote.ts';
 import { approvesAsAuthor, awaitsReason, missingReason, personOf } from './give-reason.ts';
 import { matchingReason } from '../../core/proposals/required-reason.ts';
+import { tell } from '../../core/terminal/tell.ts';
 
 type Action = BallotChoice | 'comment' | 'skip' | 'quit';
 
@@ -33,18 +33,18 @@ export async function voteInTurn(terminal: Terminal, options: VoteOptions): Prom
     const { org, member } = identity;
     if (!member.roles.includes('member'))
       throw new ChainError('GOVERNANCE_ROLE', { org, member: member.name, role: 'member' });
-    const who = printable(`${org}/${member.name}`);
+    const who = `${org}/${member.name}`;
     let left = await stillWaiting(session, identity, (await proposalIds(session.reader)).live);
     if (left.length === 0) {
       await refuseOldRules(session.reader);
-      terminal.stderr(`No proposal is waiting for the vote of ${who}\n`);
+      tell(terminal, `No proposal is waiting for the vote of ${who}`);
     } else if (!terminal.isInteractive && options.dryRun !== true)
       throw usageError(
         `without a terminal, you must specify the proposals and your vote. These are waiting for ${who}: ${left.flat().join(' ')}`,
       );
     let code: number = exitCode.ok;
     for (let [ids] = left; ids !== undefined; [ids] = left) {
-      terminal.stderr(`\n== ${left.length} left for ${who}\n`);
+      tell(terminal, '', `== ${left.length} left for ${who}`);
       try {
         if ((await decide(session, identity, ids, options)) === 'quit') break;
       } catch (error) {
@@ -81,24 +81,16 @@ async function decide(
   options: VoteOptions,
 ): Promise<Action> {
   const { terminal } = session;
-  const reviewAll = async (choice: BallotChoice): Promise<readonly Reviewed[]> => {
-    const all: Reviewed[] = [];
-    for (const id of ids) all.push(await review(session, identity, id, choice, options.full === true));
-    return all;
-  };
-  let obstacle = '';
-  const reviewed = await reviewAll('approve').catch((error: unknown) => {
-    if (!isChainError(error)) throw error;
-    obstacle = `warning: this cannot be approved: ${printable(error.message)}\n`;
-    return reviewAll('reject');
-  });
+  const reviewed: Reviewed[] = [];
+  // An approval is offered only if nothing is in its way, so the review itself must not fail on an obstacle.
+  for (const id of ids) reviewed.push(await review(session, identity, id, 'abstain', options.full === true));
   const lacking = reviewed.map(({ proposal }) => proposal).find(awaitsReason);
-  if (lacking !== undefined && !approvesAsAuthor(lacking, personOf(identity)))
-    obstacle ||= `warning: ${printable(missingReason(lacking).message)}, which its author must give\n`;
+  const needsAuthor = lacking !== undefined && !approvesAsAuthor(lacking, personOf(identity));
   await showReviews(terminal, reviewed, options);
-  terminal.stderr(obstacle);
+  if (needsAuthor) tell(terminal, `warning: ${missingReason(lacking).message}, which its author must give`);
   if (options.dryRun === true) return 'skip';
-  const offered = (Object.keys(ACTIONS) as Action[]).filter((one) => one !== 'approve' || obstacle === '');
+  const isApprovable = !needsAuthor && reviewed.every((one) => one.review.obstacle === null);
+  const offered = (Object.keys(ACTIONS) as Action[]).filter((one) => one !== 'approve' || isApprovable);
   const names = ids.map((id) => `proposal/${id}`).join(', ');
   for (;;) {
     const action = await askAction(terminal, names, offered);

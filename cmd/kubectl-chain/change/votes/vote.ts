@@ -1,52 +1,37 @@
 // This file runs `kubectl chain approve`, `reject` and `vote`. The plugin trusts neither the proposer nor the node, so
-// it recomputes the proposal's hashes from the contents that it shows to the member. It then asks for confirmation,
-// signs a ballot for exactly those terms, and sends it to a node, where src/modules/proposals/ballot.ts executes it.
+// `buildReview` recomputes the proposal's hashes from the contents that the member is shown. The plugin then asks for
+// confirmation, signs a ballot for exactly those terms, and sends it to a node, where src/modules/proposals/ballot.ts
+// executes it.
 
-import { changeTitle } from '../../../../src/codec/change-title.ts';
-import { nativeBackend } from '../../../../src/crypto/index.ts';
-import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts';
+import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { isStoppable } from '../../../../src/governance/progress/later-votes.ts';
-import { checkDetails, digestsOf, reviewedRequests } from '../../../../src/modules/proposals/details.ts';
 import type { BallotChoice, Proposal } from '../../../../src/modules/proposals/types.ts';
 import { REASON_MAX } from '../../../../src/schema/limits.ts';
 import type { Hash } from '../../../../src/types/brand.ts';
 import { identityOf, signAndSubmit, type Identity } from '../../core/chain/identity.ts';
 import { isUpgrade, refuseOldRules } from '../../core/chain/old-rules.ts';
-import { policiesInForce } from '../../../../src/review/chain/policies-in-force.ts';
 import { withSession, type Session } from '../../core/chain/session.ts';
-import { reviewConfig } from '../../../../src/review/configuration/change-views.ts';
-import { configText } from '../../../../src/review/configuration/review-text.ts';
 import { followProposal } from '../../core/installed-gate/follow-votes.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
 import { printOutcome } from '../../core/output/outcome.ts';
 import { printPaged, type PagerOptions } from '../../core/output/pager.ts';
-import { contextNote } from '../../../../src/review/context/context.ts';
-import { upgradeNote } from '../../../../src/review/configuration/others/review-upgrade.ts';
 import { ballotOf, isTooLate } from '../../core/proposals/ballot.ts';
-import type { Content } from '../../../../src/review/objects/content-review.ts';
-import { loadReview } from '../../../../src/review/proposal/load-review.ts';
-import { outdatedChanges } from '../../../../src/review/context/outdated.ts';
-import { describeProposal } from '../../../../src/review/proposal/proposal-json.ts';
-import { proposalReview } from '../../../../src/review/proposal/proposal-review.ts';
-import {
-  checkedTerms,
-  missingBody,
-  proposalNumber,
-  type LoadedProposal,
-} from '../../../../src/review/proposal/proposal.ts';
+import { proposalNumber } from '../../../../src/review/proposal/proposal.ts';
 import { loadWithRights } from '../../../../src/review/rights/load.ts';
-import type { CheckedBase } from '../../../../src/review/bases/checked-base.ts';
-import { checkedBases } from '../../../../src/review/bases/stated-base.ts';
-import { allBodies } from '../../../../src/review/records/bodies.ts';
 import { confirm } from '../../core/terminal/confirm.ts';
-import { printable } from '../../../../src/text/printable.ts';
-import type { Terminal } from '../../core/terminal/terminal.ts';
+import { paintDiff, type Terminal } from '../../core/terminal/terminal.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
 import { ballotEffect } from './ballot-effect.ts';
 import { stopNote } from './stopping.ts';
 import { awaitsReason, checkApprovable, giveReason, lackingBeforePassphrase, personOf } from './give-reason.ts';
 import { mayVote } from '../../../../src/governance/author.ts';
 import { sourcesOf } from '../../core/proposals/sources.ts';
+import { tell } from '../../core/terminal/tell.ts';
+import { buildReview } from '../../../../src/review/build-review.ts';
+import { overtakenError } from '../../../../src/review/context/race.ts';
+import { termsToSign, type Review } from '../../../../src/review/review.ts';
+import { noteLines, reviewLines } from '../../../../src/review/terminal/review.ts';
+import type { Text } from '../../../../src/text/sentence.ts';
 
 export interface VoteOptions extends SigningOptions, PagerOptions {
   readonly approve?: boolean;
@@ -60,8 +45,9 @@ export interface VoteOptions extends SigningOptions, PagerOptions {
 export interface Reviewed {
   readonly proposal: Proposal;
   readonly termsHash: Hash;
-  readonly text: string;
-  readonly note: string;
+  readonly review: Review;
+  /** The lines for the screen with the question. */
+  readonly notes: readonly Text[];
 }
 
 /**
@@ -120,7 +106,7 @@ export async function review(
   choice: BallotChoice,
   isFull: boolean,
 ): Promise<Reviewed> {
-  const { reader, chain } = session;
+  const { reader, terminal } = session;
   const loaded = await loadWithRights(reader, id);
   const { proposal } = loaded;
   if (!isUpgrade(proposal.config)) await refuseOldRules(reader);
@@ -129,40 +115,14 @@ export async function review(
     proposal.overtaken !== undefined &&
     proposal.endCode === 'GOVERNANCE_OBJECT_CHANGED'
   )
-    throw new ChainError('GOVERNANCE_OBJECT_CHANGED', { proposal: id });
+    throw await overtakenError(reader, loaded);
   if (loaded.lastInState !== null) throw closedError(id, proposal.state);
   if (proposal.stop !== undefined) throw closedError(id, 'stopped');
-  if (proposal.kind === 'change' && loaded.details === undefined) throw missingBody(proposal);
-  const termsHash = checkedTerms(chain.genesisHash, proposal, loaded.details);
-  if (proposal.kind === 'configuration')
-    return { proposal, termsHash, ...(await configReview(session, identity, loaded, isFull)) };
-  const { text, note: ofContent, bases } = await reviewFor(session, identity, loaded, choice, isFull);
-  if (choice !== 'approve' && isStoppable(proposal))
-    return { proposal, termsHash, text, note: stopNote(proposal, 'reject') };
-  const outdated = await outdatedChanges(reader, loaded, bases);
-  // Normally there is no point in approving a proposal whose objects have all changed since. But the other clusters of
-  // a release cannot go ahead until this part is approved too.
-  const isNeeded = proposal.release !== undefined && proposal.overtaken !== undefined;
-  if (outdated.isAll && !isNeeded && choice === 'approve')
-    throw new ChainError('GOVERNANCE_OBJECT_CHANGED', { proposal: id });
-  const note = ofContent + (await contextNote(sourcesOf(session, identity), { loaded, bases }));
-  return { proposal, termsHash, text, note };
-}
-
-async function configReview(
-  session: Session,
-  identity: Identity,
-  loaded: LoadedProposal,
-  isFull: boolean,
-): Promise<Pick<Reviewed, 'text' | 'note'>> {
-  const { terminal } = session;
-  const { proposal } = loaded;
-  const reviews = await reviewConfig(sourcesOf(session, identity), proposal.config, proposal);
-  const { text, note } = configText(terminal, reviews, isFull, proposal);
-  return {
-    text: `${proposalReview(terminal, describeProposal(loaded), isFull)}${text}`,
-    note: note + (await upgradeNote(session, proposal.config)),
-  };
+  const built = await buildReview(sourcesOf(session, identity), loaded, { isFull });
+  const termsHash = termsToSign(built, choice);
+  const mayStop = proposal.kind === 'change' && choice !== 'approve' && isStoppable(proposal);
+  const notes = mayStop ? stopNote(proposal, 'reject') : noteLines(built, terminal.rows);
+  return { proposal, termsHash, review: built, notes };
 }
 
 async function voteOn(
@@ -178,9 +138,7 @@ async function voteOn(
   const names = reviewed.map(({ proposal }) => `proposal/${proposal.id}`);
   for (const { proposal } of choice === 'approve' ? reviewed : [])
     if (awaitsReason(proposal))
-      terminal.stderr(
-        `note: you sign proposal/${proposal.id} as its author, with the reason: ${printable(options.reason ?? '')}\n`,
-      );
+      tell(terminal, `note: you sign proposal/${proposal.id} as its author, with the reason: ${options.reason ?? ''}`);
   if (options.dryRun === true) {
     const outcome = `would be voted ${choice} as ${org}/${member.name} (dry run)`;
     for (const name of names) await printOutcome(terminal, options, name, outcome);
@@ -200,9 +158,10 @@ export async function showReviews(
   const { config = [], others = [] } = Object.groupBy(reviewed, ({ proposal }) =>
     proposal.config.length > 0 && proposal.config.every(({ type }) => type === 'exemption-put') ? 'config' : 'others',
   );
-  await printPaged(terminal, options, 'stderr', [...others, ...config].map(({ text }) => text).join('\n'));
+  const texts = [...others, ...config].map((one) => paintDiff(terminal, reviewLines(one.review)));
+  await printPaged(terminal, options, 'stderr', texts.join('\n'));
   // Print the notes after the pager has closed, so that they are still on the screen when we ask for confirmation.
-  terminal.stderr(reviewed.map(({ note }) => note).join(''));
+  tell(terminal, ...reviewed.flatMap(({ notes }) => notes));
   if (others.length > 0)
     for (const { proposal } of config)
       terminal.stderr(`note: proposal/${proposal.id}, at the end of the review, changes exemptions\n`);
@@ -219,6 +178,8 @@ export async function castBallots(
   const { org, member } = identity;
   const { reason = '' } = options;
   for (const [i, shown] of reviewed.entries()) {
+    // The member may have been shown the review before choosing.
+    termsToSign(shown.review, choice);
     const givesReason = choice === 'approve' && awaitsReason(shown.proposal);
     const terms = givesReason ? await giveReason(session, identity, shown, reason) : shown;
     const { proposal } = terms;
@@ -254,62 +215,9 @@ export async function castBallots(
       record: index,
       ...effect.fields,
     });
-    terminal.stderr(effect.text);
+    tell(terminal, ...effect.lines);
     await followProposal(session, proposal);
   }
-}
-
-/**
- * Builds the review of a change. A member may reject or abstain even if the content is unavailable, but can approve
- * only content that was shown and that matches the hashes on the chain.
- */
-async function reviewFor(
-  session: Session,
-  identity: Identity,
-  loaded: LoadedProposal,
-  choice: BallotChoice,
-  isFull: boolean,
-): Promise<Pick<Reviewed, 'text' | 'note'> & { readonly bases?: readonly CheckedBase[] }> {
-  const { terminal } = session;
-  const described = describeProposal(loaded);
-  try {
-    const contents = await verifiedContents(session, identity, loaded);
-    const bases = await checkedBases(
-      session,
-      identity,
-      loaded,
-      contents.map(({ body }) => body),
-    );
-    const objects = await loadReview(sourcesOf(session, identity), { contents, bases, isFull }, loaded);
-    return { text: proposalReview(terminal, described, isFull, objects), note: objects.note, bases };
-  } catch (error) {
-    const isContent = isChainError(error, 'CLI_BODY') || isChainError(error, 'GOVERNANCE_DETAILS');
-    if (choice === 'approve' || !isContent) throw error;
-    return {
-      text: `${proposalReview(terminal, described, isFull)}\nwarning: ${printable(error.message)}\n`,
-      note: '',
-    };
-  }
-}
-
-/**
- * Recomputes everything that the proposer has claimed, so that a false claim cannot mislead the voter. The digests,
- * approval scope, title and policies are checked against the proposal's details, and each change against its own body.
- */
-async function verifiedContents(
-  session: Session,
-  identity: Identity,
-  { proposal, details }: LoadedProposal,
-): Promise<readonly Content[]> {
-  if (details === undefined) return [];
-  const { sha256 } = nativeBackend;
-  checkDetails(proposal, digestsOf(details, sha256), details, await policiesInForce(session), sha256);
-  const changes = reviewedRequests(details, sha256).map((change) => ({
-    ...change,
-    title: changeTitle(change.attributes),
-  }));
-  const bodies = await allBodies(session, identity, proposal.id, changes);
-  return changes.map((change, i) => ({ change, body: bodies[i] }));
 }
 
 function choiceOf(options: VoteOptions): BallotChoice {

@@ -11,7 +11,6 @@ import { policiesInForce } from '../../chain/policies-in-force.ts';
 import { when, type PartialReview } from '../change-review.ts';
 import type { ChainAccess } from '../../sources.ts';
 import { command, say, type Text } from '../../../text/sentence.ts';
-import { inline } from '../../../text/terminal.ts';
 import type { Remark } from '../../remark.ts';
 
 const RECEIPTS =
@@ -52,9 +51,6 @@ export async function upgradeRemarks(chain: ChainAccess, changes: readonly Confi
     ...remarks('warning', 'policy-condition', conditionWarnings(to > from ? await policiesInForce(chain) : [])),
   ];
 }
-
-export const upgradeNote = async (chain: ChainAccess, changes: readonly ConfigChange[]): Promise<string> =>
-  (await upgradeRemarks(chain, changes)).map(({ level, text }) => `${level}: ${inline(text)}\n`).join('');
 
 async function roleWarnings(chain: ChainAccess): Promise<readonly string[]> {
   const people = (await organisations(chain)).flatMap(({ name: org, members }) =>

@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import type { AccountFacts } from '../../../../src/review/accounts/account-risks.ts';
 import { bodyBetween, type ObjectChange } from '../../../../src/review/objects/object-change.ts';
-import { reviewLines, reviewObjects } from '../../../../src/review/objects/objects-review.ts';
+import { reviewObjects } from '../../../../src/review/objects/objects-review.ts';
+import { objectLines, summaryLines } from '../../../../src/review/terminal/objects.ts';
 import type { Plain } from '../../change/reviews.ts';
 import { changeOf } from './chart.ts';
 
@@ -42,7 +43,7 @@ const running = (serviceAccountName: string, more: Plain = {}): Plain => ({
 
 /** Each risk as one line, with single spaces. */
 function risksOf(changes: ObjectChange[], facts: Partial<AccountFacts> = {}): string[] {
-  const { risks } = reviewObjects(changes, false, [], { accounts: { rbac: {}, exemptions: [], ...facts } });
+  const risks = summaryLines(reviewObjects(changes, false, [], { accounts: { rbac: {}, exemptions: [], ...facts } }));
   const joined = risks.join('\n').replaceAll(/\n! {2,}/g, ' ');
   return joined === '' ? [] : joined.replaceAll(/ +/g, ' ').split('\n');
 }
@@ -187,7 +188,9 @@ describe('P1 what only the proposer states hides nothing that the vote gives:', 
 });
 
 test('a label stands once beside all who have the right', () => {
-  expect(reviewObjects(created(role('web', SECRETS), binding('web'), role('spare', SECRETS)), false).risks).toEqual([
+  expect(
+    summaryLines(reviewObjects(created(role('web', SECRETS), binding('web'), role('spare', SECRETS)), false)),
+  ).toEqual([
     '! reads all Secrets  serviceaccount shop/web',
     '!                    whoever gets the unbound clusterrole spare',
   ]);
@@ -231,7 +234,7 @@ test('P1 no number of accounts or lesser risks pushes a dangerous right off the 
     ),
     changeOf('pods', 'needle', null, running('default', { securityContext: { privileged: true } })),
   ];
-  const { risks } = reviewObjects(changes, false);
+  const risks = summaryLines(reviewObjects(changes, false));
   const top = risks.slice(0, 19).join('\n');
   for (const text of [
     /can do anything/,
@@ -249,7 +252,7 @@ test('many ungoverned roles take one line, unless --full is given', () => {
   const changes = stated(
     ['a', 'b', 'c'].flatMap((name) => created(role(name, name === 'c' ? GATE : HARMLESS), binding(name))),
   );
-  expect(reviewLines(reviewObjects(changes, false))).toEqual([
+  expect(objectLines(reviewObjects(changes, false))).toEqual([
     '! can remove the gate  serviceaccount shop/web (edits validating webhooks)',
     '  also: 6 roles and bindings, ungoverned and listed by ci (--full lists them)',
   ]);

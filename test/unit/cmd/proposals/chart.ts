@@ -1,6 +1,7 @@
 /** The objects of a large chart, and their review as lines. */
 import { bodyBetween, type ObjectChange } from '../../../../src/review/objects/object-change.ts';
-import { reviewLines, reviewObjects } from '../../../../src/review/objects/objects-review.ts';
+import { reviewObjects } from '../../../../src/review/objects/objects-review.ts';
+import { objectLines } from '../../../../src/review/terminal/objects.ts';
 import type { Plain } from '../../change/reviews.ts';
 
 const RBAC = 'rbac.authorization.k8s.io';
@@ -15,7 +16,7 @@ export const changeOf = (resource: string, name: string, old: Plain | null, chan
   body: bodyBetween(old, changed),
 });
 
-export const linesOf = (...changes: ObjectChange[]): readonly string[] => reviewLines(reviewObjects(changes, false));
+export const linesOf = (...changes: ObjectChange[]): readonly string[] => objectLines(reviewObjects(changes, false));
 
 export const podOf = (workload: Plain): Plain => workload['spec'].template.spec;
 export const containerOf = (workload: Plain): Plain => podOf(workload)['containers'][0];

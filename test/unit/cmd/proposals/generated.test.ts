@@ -3,7 +3,8 @@ import { expect, test } from 'vitest';
 import { switchesBetween } from '../../../../src/review/generated/references.ts';
 import type { Replacement } from '../../../../src/review/generated/replacement.ts';
 import type { ObjectChange } from '../../../../src/review/objects/object-change.ts';
-import { reviewLines, reviewObjects } from '../../../../src/review/objects/objects-review.ts';
+import { reviewObjects } from '../../../../src/review/objects/objects-review.ts';
+import { objectLines } from '../../../../src/review/terminal/objects.ts';
 import type { Plain } from '../../change/reviews.ts';
 import { changeOf, linesOf } from './chart.ts';
 
@@ -28,7 +29,7 @@ function replacement(
 }
 
 const reviewOf = (changes: ObjectChange[], ...replacements: Replacement[]): readonly string[] =>
-  reviewLines(reviewObjects(changes, false, [], { replacements }));
+  objectLines(reviewObjects(changes, false, [], { replacements }));
 
 /** A release that replaces `a` with `b`. */
 const released = (resource: string, old: Plain, next: Plain): readonly string[] =>

@@ -2,7 +2,8 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { againstTemplate } from '../../../../src/review/objects/cron-job-run.ts';
 import { bodyBetween, isSameHook } from '../../../../src/review/objects/object-change.ts';
-import { reviewLines, reviewObjects } from '../../../../src/review/objects/objects-review.ts';
+import { reviewObjects } from '../../../../src/review/objects/objects-review.ts';
+import { objectLines } from '../../../../src/review/terminal/objects.ts';
 import type { Json } from '../../../../src/types/json.ts';
 import type { Plain } from '../../change/reviews.ts';
 import { changeOf, component, containerOf, linesOf, podOf, release } from './chart.ts';
@@ -35,7 +36,7 @@ test('an edit of many objects is shown once, below the one that only one object 
         label helm.sh/chart: shop-2.3.0 -> shop-2.4.0
     + pod shop/ping (test): as in proposal 3, edited above"
   `);
-  expect(reviewLines(reviewObjects(changes, true)).filter((line) => /^(UPDATE|CREATE) /.test(line))).toHaveLength(38);
+  expect(objectLines(reviewObjects(changes, true)).filter((line) => /^(UPDATE|CREATE) /.test(line))).toHaveLength(38);
 });
 
 test('P1 a known test shows its new command among the risks, and with its value', () => {
@@ -209,5 +210,5 @@ test('without groups, each object is named once, and a scaled one by its kind', 
     { ...cart, place: { ...cart.place, subresource: 'scale' } },
   ];
   const { sections } = reviewObjects(changes, false, [], { groupsEdits: false });
-  expect(sections.flatMap(({ title }) => title)).toEqual(['~ deployment shop/web', '~ deployment shop/cart']);
+  expect(sections.map(({ objects }) => objects.map(({ name }) => name))).toEqual([['web'], ['cart']]);
 });

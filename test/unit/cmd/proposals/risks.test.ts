@@ -1,9 +1,11 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { proposalMarkdown } from '../../../../src/review/proposal/markdown.ts';
-import { reviewLines, reviewObjects } from '../../../../src/review/objects/objects-review.ts';
+import { reviewMarkdown } from '../../../../src/review/proposal/markdown.ts';
+import { reviewObjects } from '../../../../src/review/objects/objects-review.ts';
+import { objectLines, summaryLines } from '../../../../src/review/terminal/objects.ts';
 import type { Plain } from '../../change/reviews.ts';
 import { changeOf, component, containerOf, linesOf, podOf, release, type Resource } from './chart.ts';
+import { asReview } from './as-review.ts';
 
 type Edit = ((object: Plain) => unknown) | 'delete';
 
@@ -82,9 +84,6 @@ const names = (prefix: string, length: number): string[] => Array.from({ length 
 const leadingRisks = (text: string): readonly string[] =>
   (/^(!.*\n)*/.exec(text)?.[0] ?? '').replaceAll(/\n! {2,}/g, ' ').split('\n');
 
-const missing = { approvals: 1, requiredOrgs: [], notVoted: [], people: [], claim: false, body: false };
-const PROPOSAL = { id: 7, state: 'OPEN', execution: 'OPEN', missing } as const;
-
 test.each(DANGERS)(
   'P1 "%s" of one of the %s of any large release is among the risks',
   async (words, resource, edit) => {
@@ -113,13 +112,11 @@ test.each(DANGERS)(
           ...release(names('old', removed), '2.3.0', null),
           ...release(names('part', changed), '2.3.0', '2.4.0'),
         ];
-        const { risks, sections } = reviewObjects(others.toSpliced(at % others.length, 0, planted), false);
-        const textOf = (diffs: readonly (readonly string[])[]): string =>
-          reviewLines({ risks, sections: sections.map(({ title }, i) => ({ title, lines: diffs[i] ?? [] })) }).join(
-            '\n',
-          );
-        const diffs = sections.map(({ lines }) => lines);
-        for (const text of [textOf(diffs), proposalMarkdown(PROPOSAL, diffs, textOf).split('```diff\n')[1] ?? ''])
+        const review = reviewObjects(others.toSpliced(at % others.length, 0, planted), false);
+        for (const text of [
+          objectLines(review).join('\n'),
+          reviewMarkdown(asReview(review)).split('```diff\n')[1] ?? '',
+        ])
           expect(leadingRisks(text).filter((risk) => risk.includes('needle'))).toContainEqual(
             expect.stringContaining(words),
           );
@@ -148,7 +145,9 @@ test.each([
     { containers: [{ name: 'a' }] },
   ],
 ])('"%s" is a risk', (words, resource, old, spec) => {
-  expect(reviewObjects([changeOf(resource, 'web', { spec: old }, { spec })], false).risks.join()).toContain(words);
+  expect(summaryLines(reviewObjects([changeOf(resource, 'web', { spec: old }, { spec })], false)).join()).toContain(
+    words,
+  );
 });
 
 test.each<[string, string, Plain, Plain]>([
@@ -161,11 +160,12 @@ test.each<[string, string, Plain, Plain]>([
     {},
   ],
 ])('"%s" is a risk of %s', (words, resource, old, changed) => {
-  expect(reviewObjects([changeOf(resource, 'web', old, changed)], false).risks.join()).toContain(words);
+  expect(summaryLines(reviewObjects([changeOf(resource, 'web', old, changed)], false)).join()).toContain(words);
 });
 
 test("a new Pod's claims and tolerations are risks, but not the tolerations that every Pod gets", () => {
-  const risksOf = (spec: Plain): string => reviewObjects([changeOf('pods', 'p', null, { spec })], false).risks.join();
+  const risksOf = (spec: Plain): string =>
+    summaryLines(reviewObjects([changeOf('pods', 'p', null, { spec })], false)).join();
   const volumes = [{ name: 'v', persistentVolumeClaim: { claimName: 'orders' } }];
   expect(risksOf({ volumes, tolerations: [{ operator: 'Exists' }] })).toMatch(/claim orders.*sets its tolerations/);
   expect(risksOf({ tolerations: [{ key: 'node.kubernetes.io/not-ready', operator: 'Exists' }] })).toBe('');
@@ -233,9 +233,4 @@ test('an ungoverned object says who states it, and has its risks', () => {
 test('content that cannot be read is the first risk', () => {
   const unread = { ...changeOf('roles', 'web', null, {}), body: undefined };
   expect(linesOf(...release(['old'], '1', null), unread)[0]).toMatch(/^! unknown +1 of 13 changes/);
-});
-
-test('Markdown says so if even the risks exceed a comment', () => {
-  const risks = names('! deletes        configmap shop/settings', 2_000).join('\n');
-  expect(proposalMarkdown(PROPOSAL, [], () => risks)).toContain('the end of the review, **including risks**');
 });
