@@ -23,6 +23,7 @@ import {
 } from './harness/objects.ts';
 import { twoApprovals } from './harness/policies.ts';
 import { withPlayground } from './harness/with-playground.ts';
+import { shownProposal } from './harness/review.ts';
 
 const CLUSTER = 'main' as ClusterId;
 const NS = 'prod-shop';
@@ -489,7 +490,7 @@ describe('P4 no silent bypass', () => {
     const id = proposalIn((await pay('admin', '--as=dave', '--as-group=system:masters')).stderr);
     await committee.approve(id, ['alice'], 'OPEN');
     expect((await pay('alice')).stderr).toContain('required delta: 0 of 1');
-    expect((await playground.chain('alice', ['show', `proposal/${id}`])).stdout).toContain('dave (delta) (according to the cluster; not signed)');
+    expect(await shownProposal(playground, 'alice', id)).toMatchObject({ author: 'dave', authorOrg: 'delta', authorSignature: 'unsigned' });
     const finding = await confirmed('impersonation', ({ subject }) => subject === 'dave');
     expect(finding.detail).toContain(`requested proposal/${id} as dave`);
     // The name has not taken the vote from delta.

@@ -8,11 +8,7 @@ import { changeReviewJson } from '../terminal/configuration.ts';
 import { diffLines } from '../terminal/diff.ts';
 
 /** The same data, with each sentence as a string. */
-export type Plain<T> = T extends Sentence
-  ? string
-  : T extends string | number
-    ? T
-    : { readonly [K in keyof T]: Plain<T[K]> };
+type Plain<T> = T extends Sentence ? string : T extends string | number ? T : { readonly [K in keyof T]: Plain<T[K]> };
 
 export interface ShownJson extends ProposalJson {
   /** Of a configuration, as before there was `voterReview`. */

@@ -16,6 +16,7 @@ import {
 } from '../harness/objects.ts';
 import { twoApprovals } from '../harness/policies.ts';
 import { plugin, world } from './shared-playground.ts';
+import { reviewOf } from '../harness/review.ts';
 
 const NS = 'reviewed-shop';
 const DEPLOYMENTS = `/apis/apps/v1/namespaces/${NS}/deployments`;
@@ -81,9 +82,10 @@ describe('P1 an approval covers only the reviewed difference', { timeout: 240_00
     const evil = deployment('stated', { image: 'evil:1' }, { team: 'shop' });
     const [id = 0] = await proposed(evil, { KUBECTL_CHAIN_KUBECTL: lying });
     await world.committee.approve(id, ['bob', 'carol']);
-    const { stdout, stderr } = await chain('bob', 'show', `proposal/${id}`);
+    const { stdout } = await chain('bob', 'show', `proposal/${id}`);
     expect(stdout).toMatch(/label team: \(none\) -> shop\n +also approved[^]*nginx:1 -> evil:1/);
-    expect(stderr).toContain('assumes an old object that does not match the result of record');
+    const { notes } = await reviewOf(world.playground, 'bob', id);
+    expect(notes.find(({ kind }) => kind === 'doubtful-base')?.text).toContain('does not match');
     expect((await apply('stated', evil)).status).toBe(403);
     expect(await imageOf(world.playground, NS, 'stated')).toBe('nginx:1');
   });

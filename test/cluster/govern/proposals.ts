@@ -1,6 +1,7 @@
 import { beforeAll, describe, expect, test } from 'vitest';
 import { proposalIn } from '../harness/committee.ts';
 import { manifest, Pipeline, TIMEOUT_MS } from '../harness/pipeline.ts';
+import { reviewOf } from '../harness/review.ts';
 import { govern, world } from './shared-playground.ts';
 
 const NS = 'dead-proposals';
@@ -53,9 +54,15 @@ describe('no dead proposal asks for votes', { timeout: TIMEOUT_MS }, () => {
     expect(reopened.code, reopened.stderr).toBe(0);
     const second = proposalIn(reopened.stdout);
     await committee.approve(second, ['bob', 'carol']);
-    expect(await alice.passes(`kubectl chain show proposal/${second}`)).toMatch(
-      new RegExp(`proposal/${first}, by beta/bob: "what for.*Valid only for: +user alice`, 's'),
+    const { context, heading } = await reviewOf(world.playground, 'alice', second);
+    expect(context).toContainEqual(
+      expect.objectContaining({
+        kind: 'earlier-objection',
+        proposal: first,
+        text: expect.stringContaining('what for?'),
+      }),
     );
+    expect(heading.fields.find(({ kind }) => kind === 'caller')?.text).toContain('alice');
     await reject(proposalIn(await refusal(`${token} --context=dave`)), ['bob', 'carol']);
     await alice.passes(token);
   });
