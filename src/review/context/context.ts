@@ -1,7 +1,6 @@
 /** What else is going on around a proposal or a draft: everything that its own diff cannot show. */
 import { isChainError } from '../../errors/chain-error.ts';
 import { say, words } from '../../text/sentence.ts';
-import { inline } from '../../text/terminal.ts';
 import { evaluateOnState } from '../chain/state-documents.ts';
 import type { Remark } from '../remark.ts';
 import type { Sources } from '../sources.ts';
@@ -46,8 +45,3 @@ async function plannedBrakes({ reader }: Sources, { loaded, draft }: Subject): P
   if (granting === undefined) return [];
   return evaluateOnState(reader, (docs) => brakeRemarks(docs, reader.requestTimeMs(), granting));
 }
-
-export const contextNote = async (sources: Sources, subject: Subject): Promise<string> =>
-  (await contextOf(sources, subject))
-    .map(({ level, text }) => `${level === 'warning' ? level : 'note'}: ${inline(text)}\n`)
-    .join('');
