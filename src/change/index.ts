@@ -169,6 +169,6 @@ export { installedHook, NARROWED, type InstalledHook } from './gate/installed-ho
 export { ACCESS_REQUESTS, DEFAULT_REPLICAS, attestedReplicas, verbOf } from './workloads/access-verbs.ts';
 
 export { contentPaths, normalForm, withoutEmptyMetadata } from './canonical/result.ts';
-export { gateLagText, OUTDATED_EXEMPTIONS, proposedPolicies, scopeLag } from './gate/gate-lag.ts';
+export { OUTDATED_EXEMPTIONS, proposedPolicies, scopeLag } from './gate/gate-lag.ts';
 export { OPERATOR_CONDITION } from './gate/match-conditions.ts';
 export { askedSeconds, shortensGracePeriod } from './workloads/grace-period.ts';

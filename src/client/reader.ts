@@ -48,6 +48,8 @@ export interface NodeAnswer {
   readonly endpoint: string;
   readonly status: JsonObject | null;
   readonly error: string;
+  /** The error without the endpoint, if that cannot be reached. */
+  readonly reason?: string | undefined;
 }
 
 /** An earlier state, proven against the leaf of its block. */
@@ -209,7 +211,8 @@ export class ChainReader extends LogReader {
           const answer = await this.pool.failover.run(() => this.pool.get(endpoint, '/v1/status'));
           return { endpoint, status: objectOf(answer, '/v1/status'), error: '' };
         } catch (error) {
-          return { endpoint, status: null, error: (error as Error).message };
+          const reason = isChainError(error, 'CLIENT_UNREACHABLE') ? error.payload.reason : undefined;
+          return { endpoint, status: null, error: (error as Error).message, reason };
         }
       }),
     );

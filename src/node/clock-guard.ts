@@ -1,9 +1,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { warning } from '../client/problems/problem.ts';
+import { timeOf } from '../client/time-text.ts';
+import { moment, say } from '../text/sentence.ts';
 import type { NodeDatabase } from '../db/index.ts';
 import { ChainError } from '../errors/chain-error.ts';
 import { organisationsOf } from '../governance/replicas.ts';
 import { apiServerTimeMs } from '../kube/server-time.ts';
-import type { Condition } from '../notify/conditions.ts';
+import type { LastingProblem } from '../notify/conditions.ts';
 import type { NodeCore } from './core.ts';
 import { accessTo, isObserving } from './observer-service.ts';
 
@@ -93,19 +96,12 @@ export class ClockGuard {
   }
 
   /** The other direction: this node's clock is behind, or the chain has followed a wrong one. */
-  conditions(): readonly Condition[] {
+  problems(): readonly LastingProblem[] {
     const [nowMs, chainMs] = [this.#deps.nowMs(), this.#deps.chainTimeMs()];
     if (chainMs <= nowMs + TOLERANCE_MS) return [];
-    const [now, chain] = [nowMs, chainMs].map((ms) => new Date(ms).toJSON());
-    const text = `the chain's time (${chain}) is ahead of the node's clock (${now}), so approvals and break-glass do not expire, and delays do not end`;
-    return [
-      {
-        subject: 'clock/chain',
-        state: 'ahead',
-        text,
-        remedy: 'Check the clock, and see docs/reference/recovery.md#wrong-clocks',
-      },
-    ];
+    const text = say`the chain's time (${moment(timeOf(chainMs))}) is ahead of the node's clock (${moment(timeOf(nowMs))}), so approvals and break-glass do not expire, and delays do not end`;
+    const remedy = say`Check the clock, and see docs/reference/recovery.md#wrong-clocks`;
+    return [{ ...warning('clock-behind', text, remedy), subject: 'clock/chain', state: 'ahead' }];
   }
 
   async #watch(): Promise<void> {

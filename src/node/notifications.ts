@@ -1,12 +1,13 @@
+import { namingIn } from '../notify/notice.ts';
+import { prefixed } from '../client/problems/problem.ts';
+import { controllerProblem, gateProblems } from '../notify/gate-problems.ts';
+import { named, say } from '../text/sentence.ts';
 import type { BackgroundTask, NodeCore } from './core.ts';
 import { replicaNumber } from '../governance/replicas.ts';
-import { chatWording } from '../notify/chat-wording.ts';
 import { Conditions, type Condition, type ConditionCheck } from '../notify/conditions.ts';
 import { expiringTickets } from '../notify/expiry.ts';
-import { outdatedGate } from '../notify/outdated-gate.ts';
 import { Receivers } from '../notify/receivers.ts';
 import type { NodeParts, Services } from './services.ts';
-import { refusedCondition } from '../notify/refused-controllers.ts';
 import { conditionsOfReplica, LostReplicas, mergedConditions } from '../notify/replica-conditions.ts';
 import { SharedProgress } from '../notify/shared-progress.ts';
 
@@ -22,15 +23,15 @@ export function notificationsOf(core: NodeCore, parts: NodeParts, services: Serv
   const { metrics, readiness, clock, offChain, validator } = parts;
   const { app, mesh, store } = host;
   const checks: readonly ConditionCheck[] = [
-    () => services.expiry.conditions(self.org),
-    () => clock.conditions(),
+    () => services.expiry.problems().map((one) => prefixed(say`the node of ${named(self.org)}: `, one)),
+    () => clock.problems(),
     () =>
       services.observers.flatMap((observer) =>
-        outdatedGate(observer.clusterName, observer.status()?.gateLag, chatWording(app, now()).namesClusters),
+        gateProblems(observer.clusterName, observer.status()?.gateLag, namingIn(app).namesClusters),
       ),
-    () => services.hook.refusedControllers().map(refusedCondition),
+    () => services.hook.refusedControllers().map(controllerProblem),
     () => expiringTickets(app, self.org, now()),
-    () => services.volume.conditions(),
+    () => services.volume.problems(),
   ];
   const conditions = new Conditions(checks, warn);
   const ofReplica = (): readonly Condition[] => conditionsOfReplica(self, conditions.current, host.halted);

@@ -1,3 +1,5 @@
+import { problemLine } from '../client/problems/problem.ts';
+import { plainText } from '../text/sentence.ts';
 import { OPERATORS_NOT_INSTALLED } from '../change/index.ts';
 import { replicaNumber } from '../governance/replicas.ts';
 import { APP_VERSION_NEWEST, type LoadedGenesis } from '../ledger/index.ts';
@@ -38,21 +40,21 @@ interface StatusSources {
 export function nodeStatus(sources: StatusSources): NodeStatus {
   const { host, hook, ends } = sources;
   const { ready, reasons } = hook.ready();
-  const ofClock = sources.clock.conditions().map(({ text, remedy }) => `${text}. ${remedy}`);
+  const problems = [...ends.problems(), ...sources.clock.problems()];
   const warnings = [
     host.fenceReason,
     host.receiptsReason,
     host.clockReason,
     missingHistory(host.store.gap),
     sources.reserve.warning(),
-    ...ends.warnings(),
-    ...ofClock,
+    ...problems.map(problemLine).map(plainText),
   ];
   return {
     ...hostStatus(sources),
     ...(isReplica(sources) && { replica: { number: replicaNumber(sources.self), fence: host.fenceReason } }),
     ready,
     notReady: [...reasons, ...warnings.filter((reason) => reason !== '')],
+    problems,
     cluster: clusterStatus(sources),
     store: sources.store,
     volume: sources.volume,

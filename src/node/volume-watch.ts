@@ -1,13 +1,15 @@
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { lateBackup } from '../client/problems/backups.ts';
+import { offered, onNode, problemLine, warning } from '../client/problems/problem.ts';
+import { named, plainText, say, words } from '../text/sentence.ts';
 import { quantityThousandths } from '../codec/quantity.ts';
 import { storeDirOf, type NodeConfig } from '../config/config.ts';
 import { databaseFolder, type NodeDatabase } from '../db/index.ts';
 import { diskSpaceAt, fileBytes, quantityText } from '../files/disk-space.ts';
 import { lastBackupMs, lastJobUpload, lastUploadMs } from '../files/last-backup.ts';
 import { removeAbandonedScratch } from '../files/scratch-dir.ts';
-import { DAY_MS, type Condition } from '../notify/conditions.ts';
-import { escapeForChat } from '../notify/escape.ts';
+import { DAY_MS, type LastingProblem } from '../notify/conditions.ts';
 import type { VolumeStatus } from '../ports/api-backend.ts';
 import type { BackgroundTask } from './core.ts';
 import { bytesWritten, largestShares, summed, topWriters, type BytesByUser } from './top-writers.ts';
@@ -19,9 +21,7 @@ const HOUR_MS = 3_600_000;
 const WEEK_MS = 7 * DAY_MS;
 /** The writers are counted again when the log has grown by this share of what was counted. */
 const RECOUNT_GROWTH = 0.1;
-/** The default schedule of uploads is hourly, so one run may fail. */
-const UPLOAD_GRACE_MS = 2 * HOUR_MS;
-const SEE_UPLOAD_PODS = 'See why: kubectl describe pods -A -l app.kubernetes.io/name=kubectl-chain-upload';
+const SEE_UPLOAD_PODS = say`See why: ${offered('list-pods', 'kubectl describe pods -A -l app.kubernetes.io/name=kubectl-chain-upload')}`;
 
 interface Deps {
   readonly config: Pick<NodeConfig, 'file' | 'org' | 'dataDir' | 'backup'>;
@@ -73,23 +73,23 @@ export class VolumeWatch implements BackgroundTask {
   status(): VolumeStatus | null {
     try {
       const { isFilling, ...volume } = this.#volume();
-      const found = [
-        ...(isFilling ? [this.#filling(volume, (user) => user)] : []),
+      const problems = [
+        ...(isFilling ? [this.#filling(volume)] : []),
         ...this.#withoutBackup(),
         ...this.#withoutUpload(),
       ];
-      return { ...volume, warnings: found.map(({ text, remedy }) => `${text}. ${remedy}`) };
+      return { ...volume, warnings: problems.map(problemLine).map(plainText), problems };
     } catch {
       return null;
     }
   }
 
-  conditions(): readonly Condition[] {
+  problems(): readonly LastingProblem[] {
     const volume = this.#volume();
     // A new installation gets a day for its first backup.
     const isNew = this.#deps.now() - (this.#samples[0]?.timeMs ?? Infinity) < DAY_MS && volume.lastBackupMs === null;
     return [
-      ...(volume.isFilling ? [this.#filling(volume, escapeForChat)] : []),
+      ...(volume.isFilling ? [this.#filling(volume)] : []),
       ...(isNew ? [] : this.#withoutBackup()),
       ...this.#withoutUpload(),
     ];
@@ -134,61 +134,56 @@ export class VolumeWatch implements BackgroundTask {
     };
   }
 
-  #filling(volume: Omit<VolumeStatus, 'warnings'>, shown: (user: string) => string): Condition {
+  #filling(volume: Omit<VolumeStatus, 'warnings'>): LastingProblem {
     const { totalBytes, freeBytes, bytesPerDay, fullInMs, writersByBytes = [] } = volume;
     const { org, file } = this.#deps.config;
     const [top] = writersByBytes;
     const size = `${Math.ceil((2 * Math.max(totalBytes, claimedBytes(file))) / 2 ** 30)}Gi`;
-    const parts = [
-      `the volume of ${org} has ${quantityText(freeBytes)} free`,
-      ...(fullInMs === null ? [] : [`, and will be full in ${roughly(fullInMs)}`]),
-      ...(top === undefined ? [] : [`; ${shown(top.user)} wrote ${top.percent} % of the bytes`]),
-    ];
+    const end = fullInMs === null ? '' : say`, and will be full in ${words(roughly(fullInMs))}`;
+    const writer = top === undefined ? '' : say`; ${named(top.user)} wrote ${top.percent} % of the bytes`;
+    const text = say`the volume of ${named(org)} has ${words(quantityText(freeBytes))} free${end}${writer}`;
+    const remedy = say`Enlarge the volume. If the node is a pod, ${onNode(`set --volume-size ${size}`, 'run')}`;
     return {
+      ...warning('volume-filling', text, remedy),
       subject: `volume/${org}`,
       state: 'filling',
-      text: parts.join(''),
-      remedy: `Enlarge the volume. If the node is a pod, run kubectl chain node set --volume-size ${size}`,
       remindMs: fullInMs !== null && fullInMs <= WEEK_MS ? DAY_MS : WEEK_MS,
       data: { totalBytes, freeBytes, bytesPerDay, fullInMs },
     };
   }
 
-  #withoutUpload(): readonly Condition[] {
+  #withoutUpload(): readonly LastingProblem[] {
     const { org, backup, dataDir } = this.#deps.config;
     if (backup?.expectUpload !== true) return [];
     const lastMs = backup.job === undefined ? lastUploadMs(backup.dir) : (lastJobUpload(dataDir)?.timeMs ?? null);
-    if (this.#deps.now() - (lastMs ?? this.#startedMs) <= backup.everyMs + UPLOAD_GRACE_MS) return [];
-    const lastUpload = lastMs === null ? null : new Date(lastMs).toISOString();
-    const text = `the backups of ${org} have ${lastUpload === null ? 'never been uploaded' : `not been uploaded since ${lastUpload}`}`;
-    const remedy = SEE_UPLOAD_PODS;
-    return [
-      { subject: `backup/${org}/upload`, state: 'overdue', text, remedy, remindMs: DAY_MS, data: { lastUpload } },
-    ];
+    const late = lateBackup(
+      'upload',
+      { org, everyMs: backup.everyMs, lastMs, startedMs: this.#startedMs },
+      this.#deps.now(),
+    );
+    if (late === undefined) return [];
+    const data = { lastUpload: lastMs === null ? null : new Date(lastMs).toISOString() };
+    return [{ ...late, remedies: [SEE_UPLOAD_PODS], subject: `backup/${org}/upload`, state: 'overdue', data }];
   }
 
   /** A node with peers gets its blocks from them, so it needs backups only if it has a schedule. */
-  #withoutBackup(): readonly Condition[] {
+  #withoutBackup(): readonly LastingProblem[] {
     const { config, chain, now } = this.#deps;
     const { org, backup, dataDir } = config;
     const lastMs = lastBackupMs(dataDir);
-    const ageMsMax = backup === undefined ? WEEK_MS : backup.everyMs + HOUR_MS;
-    const isRecent = lastMs !== null && Math.abs(now() - lastMs) <= ageMsMax;
-    if (isRecent || (backup === undefined && chain().validators > 1)) return [];
-    const age = lastMs === null ? 'no backup' : `no recent backup: the last is from ${new Date(lastMs).toISOString()}`;
+    const late = lateBackup('backup', { org, everyMs: backup?.everyMs, lastMs }, now());
+    if (late === undefined || (backup === undefined && chain().validators > 1)) return [];
     const ofSchedule =
       backup?.job === undefined
-        ? "If the scheduled backups are failing, the node's output says why"
-        : `A CronJob fetches the backups on a schedule. ${SEE_UPLOAD_PODS}`;
+        ? say`If the scheduled backups are failing, the node's output says why`
+        : say`A CronJob fetches the backups on a schedule. ${SEE_UPLOAD_PODS}`;
     const remedy =
       backup === undefined
-        ? 'Its volume has the only copy of the log. Run kubectl chain node backup FILE, or see docs/operate/backup.md'
+        ? say`Its volume has the only copy of the log. ${offered('enter-pod', 'kubectl chain node backup FILE', 'Run')}, or see docs/operate/backup.md`
         : ofSchedule;
     const remindMs = backup === undefined ? WEEK_MS : DAY_MS;
     const data = { lastBackup: lastMs === null ? null : new Date(lastMs).toISOString() };
-    return [
-      { subject: `backup/${org}`, state: 'overdue', text: `the node of ${org} has ${age}`, remedy, remindMs, data },
-    ];
+    return [{ ...late, remedies: [remedy], subject: `backup/${org}`, state: 'overdue', remindMs, data }];
   }
 }
 

@@ -1,6 +1,6 @@
 /** The namespaces that an event concerns, as globs: `*` for the whole cluster, and an empty list if this node cannot tell. */
+import { changedSettings } from '../client/config-title.ts';
 import { at, listAt } from '../change/json.ts';
-import { changedSettings } from '../client/sentences/configuration.ts';
 import { GATE_FINDINGS } from '../client/sentences/findings.ts';
 import { policyKey } from '../execution/state-keys.ts';
 import { BRAKES_KEY, PLANNED_BRAKES_KEY } from '../modules/emergency/state-keys.ts';

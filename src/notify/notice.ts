@@ -1,3 +1,7 @@
+import { namingOf, type Naming } from '../client/sentences/naming.ts';
+import { KEY } from '../execution/state-keys.ts';
+import { stateDocument } from '../replica/state-document.ts';
+import { command, say, type Sentence } from '../text/sentence.ts';
 import type { Person } from '../governance/author.ts';
 import type { Proposal } from '../modules/proposals/types.ts';
 import type { LedgerReader } from '../ports/ledger-reader.ts';
@@ -20,29 +24,32 @@ export interface Notice {
   /** It also concerns the namespaces that are remembered for these keys. */
   readonly follows?: readonly string[];
   /** The text for the time when it has left the state, which then cannot say what has ended. */
-  readonly endText?: string;
+  readonly endText?: Sentence;
 }
 
 export interface Message {
-  readonly text: string;
+  readonly text: Sentence;
   readonly data: { readonly [field: string]: Json };
   /** The members who should act on it. Those with a chat name are mentioned. */
   readonly awaited?: readonly Person[];
 }
 
+export const namingIn = (reader: Pick<LedgerReader, 'stateGet'>): Naming =>
+  namingOf(stateDocument(reader, KEY.orgs)?.length ?? 0, stateDocument(reader, KEY.clusters)?.length ?? 0);
+
 /** A notice that ends with the command to run. */
 export function notice(
   eventType: string,
-  text: string,
-  command: string,
+  text: Sentence,
+  step: string,
   data: Message['data'],
   namespaces: readonly string[] = [],
 ): Notice {
-  const run = `kubectl chain ${command}`;
+  const run = `kubectl chain ${step}`;
   return {
     eventType,
     isLast: false,
-    message: () => ({ text: `${text}. Run: ${run}`, data: { ...data, command: run } }),
+    message: () => ({ text: say`${text}. Run: ${command(run)}`, data: { ...data, command: run } }),
     namespaces: () => namespaces,
   };
 }

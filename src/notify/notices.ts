@@ -1,6 +1,8 @@
+import { chat } from '../text/markdown.ts';
+import { command, plainText, say, words, type Sentence } from '../text/sentence.ts';
 import { isOpenFinding } from '../change/index.ts';
-import { findingSentence, GATE_FINDINGS } from '../client/sentences/findings.ts';
-import { personText, type Wording } from '../client/sentences/wording.ts';
+import { findingCommand, foundSentence, isRatifiable } from '../client/sentences/findings.ts';
+import { personText, type Naming } from '../client/sentences/naming.ts';
 import { KEY } from '../execution/state-keys.ts';
 import { STOP_ENDS, STOP_LEAVES, stopText } from '../governance/progress/stop.ts';
 import { OTHER_ROLLBACKS_KEY } from '../modules/admission/other-company.ts';
@@ -11,9 +13,8 @@ import { COMMENTS_KEY, LIVE_PROPOSALS_KEY, STOPS_KEY } from '../modules/proposal
 import type { CommentExcerpt, Proposal } from '../modules/proposals/types.ts';
 import { stateDocument } from '../replica/state-document.ts';
 import type { OrgId, StateKey } from '../types/brand.ts';
-import { chatWording } from './chat-wording.ts';
 import { namespacesOfFinding } from './concerned.ts';
-import type { LocalDetails, Message, Notice, NoticeReader } from './notice.ts';
+import { namingIn, type LocalDetails, type Message, type Notice, type NoticeReader } from './notice.ts';
 import { audienceOf, proposalNotice, proposalText } from './proposal-notices.ts';
 import { changesText } from './summary.ts';
 
@@ -53,17 +54,17 @@ export function noticeOf(
     const proposal = reader.proposal(Number(number));
     return proposal && proposalNotice(reader, proposal, org, nowMs, detailsOf);
   }
-  const w = chatWording(reader, nowMs);
-  const changesOf = (proposal: Proposal): string => {
+  const n = namingIn(reader);
+  const changesOf = (proposal: Proposal): Sentence => {
     const details = detailsOf?.(proposal);
-    return changesText(proposal, details ? decodeDetails(details).changes : [], w, reader);
+    return changesText(proposal, details ? decodeDetails(details).changes : [], n, reader);
   };
   if (kind === 'comment') {
     const comment = stateDocument(reader, key as StateKey<CommentExcerpt>);
     if (comment === undefined) return undefined;
     const proposal = reader.proposal(comment.proposal);
     const message = (): Message =>
-      aboutComment(comment, proposal && `${proposalText(proposal, w)}, which would ${changesOf(proposal)}`, w);
+      aboutComment(comment, proposal && say`${proposalText(proposal, n)}, which would ${changesOf(proposal)}`, n);
     return { eventType: 'added', isLast: true, message, ...audienceOf(reader, proposal, detailsOf) };
   }
   // A stop has its own list, because it may come after the last notice about its proposal.
@@ -72,11 +73,11 @@ export function noticeOf(
     const proposal = reader.proposal(proposals[last - Number(number)] ?? 0);
     if (proposal?.stop === undefined) return undefined;
     const { id, cluster, stop } = proposal;
-    const by = (name: string): string => w.name(w.namesOrgs ? name : name.slice(name.indexOf('/') + 1));
-    const command = `kubectl chain show proposal/${id}`;
+    const by = (name: string): string => chat(n.namesOrgs ? name : name.slice(name.indexOf('/') + 1));
+    const run = `kubectl chain show proposal/${id}`;
     const message = (): Message => ({
-      text: `${proposalText(proposal, w)} ${stopText(stop, by)}: ${changesOf(proposal)}. Ended: ${STOP_ENDS}. Remains: ${STOP_LEAVES}. Run: ${command}`,
-      data: { proposal: id, cluster, by: stop.by ?? '', code: stop.code, command },
+      text: say`${proposalText(proposal, n)} ${words(stopText(stop, by))}: ${changesOf(proposal)}. Ended: ${words(STOP_ENDS)}. Remains: ${words(STOP_LEAVES)}. Run: ${command(run)}`,
+      data: { proposal: id, cluster, by: stop.by ?? '', code: stop.code, command: run },
     });
     return { eventType: 'added', isLast: true, message, ...audienceOf(reader, proposal, detailsOf) };
   }
@@ -86,30 +87,27 @@ export function noticeOf(
   return {
     eventType: isOpen ? 'open' : 'closed',
     isLast: !isOpen,
-    message: () => aboutFinding(finding, w),
+    message: () => aboutFinding(finding, n),
     namespaces: () => namespacesOfFinding(finding),
   };
 }
 
 /** The member's words cannot close their quotes, so they cannot pass for ours. */
-function aboutComment(comment: CommentExcerpt, subject: string | undefined, w: Wording): Message {
+function aboutComment(comment: CommentExcerpt, subject: Sentence | undefined, n: Naming): Message {
   const { proposal, org, member, excerpt } = comment;
-  const command = `kubectl chain show proposal/${proposal}`;
+  const run = `kubectl chain show proposal/${proposal}`;
   return {
-    text: `${personText(comment, w)} commented on ${subject ?? `proposal/${proposal}`}: "${w.prose(excerpt)}". Run: ${command}`,
-    data: { proposal, author: `${org}/${member}`, excerpt, command },
+    text: say`${personText(comment, n)} commented on ${subject ?? say`proposal/${proposal}`}: "${excerpt.trim()}". Run: ${command(run)}`,
+    data: { proposal, author: `${org}/${member}`, excerpt, command: run },
   };
 }
 
-function aboutFinding(finding: Finding, w: Wording): Message {
+function aboutFinding(finding: Finding, n: Naming): Message {
   const { id, cluster, kind, subject, state } = finding;
-  const isOpen = isOpenFinding(finding);
-  const flag = w.namesClusters ? ` --cluster-name ${cluster}` : '';
-  const isRatifiable = state === 'CONFIRMED' && !GATE_FINDINGS.includes(kind);
-  const step = isRatifiable ? `propose ratify ${id}` : `show finding/${id}`;
-  const command = isOpen ? `kubectl chain ${step}${flag}` : 'kubectl chain audit --findings';
+  const step = isOpenFinding(finding) ? findingCommand(finding, n) : command('kubectl chain audit --findings');
+  const verb = isRatifiable(finding) ? say`To review the change and propose keeping it, run` : say`Run`;
   return {
-    text: `${findingSentence(finding, w)}. ${isRatifiable ? 'To review the change and propose keeping it, run' : 'Run'}: ${command}`,
-    data: { id, cluster, type: kind, subject, state, command },
+    text: say`${foundSentence(finding, n)}. ${verb}: ${step}`,
+    data: { id, cluster, type: kind, subject, state, command: plainText(step) },
   };
 }

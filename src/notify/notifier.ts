@@ -1,3 +1,4 @@
+import { chat } from '../text/markdown.ts';
 import type { Receiver } from '../config/receiver.ts';
 import type { Hash, OrgId } from '../types/brand.ts';
 import { ConditionNotices } from './condition-notices.ts';
@@ -163,7 +164,11 @@ export class Notifier {
           accepted();
           continue;
         }
-        const problem = await turn.share(this.#post(turn, () => ({ key, eventType, ...message() }), accepted));
+        const event = (): Event => {
+          const { text, ...rest } = message();
+          return { key, eventType, ...rest, text: chat(text, this.#deps.nowMs()) };
+        };
+        const problem = await turn.share(this.#post(turn, event, accepted));
         if (this.#isOver(turn)) return problem;
         if (problem !== undefined) {
           // The others come first next time: the receiver may refuse only this one.
@@ -183,7 +188,7 @@ export class Notifier {
   #remember(key: string, notice: Notice): readonly string[] {
     const receiver = this.#deps.receiver();
     const before = this.#remembered.get(key);
-    const endText = notice.endText ?? before?.endText;
+    const endText = notice.endText === undefined ? before?.endText : chat(notice.endText);
     if (receiver.namespaces === undefined && endText === undefined) return [];
     const known = [key, ...(notice.follows ?? [])].flatMap((one) => this.#remembered.get(one)?.namespaces ?? []);
     const namespaces = [...new Set([...known, ...notice.namespaces()])];

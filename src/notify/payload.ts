@@ -1,11 +1,13 @@
+import { chat } from '../text/markdown.ts';
 import { textAt } from '../change/json.ts';
 import { mentionInText } from '../config/chat-name.ts';
 import type { Receiver } from '../config/receiver.ts';
 import type { Hash, OrgId } from '../types/brand.ts';
-import { escapeForChat } from './escape.ts';
 import type { Message } from './notice.ts';
 
-export interface Event extends Message {
+export interface Event extends Omit<Message, 'text'> {
+  /** As a chat shows it. */
+  readonly text: string;
   readonly key: string;
   readonly eventType: string;
   /** Tells a reminder from the event that it repeats, which receivers would drop as a duplicate. */
@@ -87,11 +89,11 @@ function cloudEvent(event: Event & Source, mentions: readonly Mention[]): object
  * For the trigger "When a Teams webhook request is received". Unlike a TextBlock, a RichTextBlock is not read as Markdown. Mentions need a TextBlock,
  * so they have one of their own, which contains nothing but the names of members.
  */
-function teamsMessage({ text, data }: Message, mentions: readonly Mention[]): object {
+function teamsMessage({ text, data }: Event, mentions: readonly Mention[]): object {
   const entities = mentions.map(({ member, chatName }) => ({
     type: 'mention',
-    text: `<at>${escapeForChat(member)}</at>`,
-    mentioned: { id: chatName, name: escapeForChat(member) },
+    text: `<at>${chat(member)}</at>`,
+    mentioned: { id: chatName, name: chat(member) },
   }));
   const called = { type: 'TextBlock', text: entities.map((entity) => entity.text).join(', '), wrap: true };
   const url = textAt(data, 'source', 'url');

@@ -1,4 +1,6 @@
-import { personText, type Wording } from '../client/sentences/wording.ts';
+import { chat } from '../text/markdown.ts';
+import { command, joined, moment, named, say, words, type Sentence } from '../text/sentence.ts';
+import { personText, type Naming } from '../client/sentences/naming.ts';
 import { timeOf } from '../client/time-text.ts';
 import { awaitsClaim, isSamePerson, mayVote, type Person } from '../governance/author.ts';
 import { voters } from '../governance/electors.ts';
@@ -15,9 +17,8 @@ import { decodeDetails } from '../modules/proposals/details.ts';
 import type { Proposal } from '../modules/proposals/types.ts';
 import { stateDocument } from '../replica/state-document.ts';
 import type { OrgId } from '../types/brand.ts';
-import { chatWording } from './chat-wording.ts';
 import { namespacesOfProposal } from './concerned.ts';
-import type { LocalDetails, Message, Notice, NoticeReader } from './notice.ts';
+import { namingIn, type LocalDetails, type Message, type Notice, type NoticeReader } from './notice.ts';
 import { changesText, statementsOf, summaryOf, titlesOf } from './summary.ts';
 
 /** An author's own vote follows the proposal within moments, and so do the further refusals of one release. */
@@ -148,36 +149,38 @@ function aboutProposal(
   details: Uint8Array | undefined,
 ): Message {
   const { id, state, cluster, reason, source, deadlineVotingMs, deadlineExecutionMs } = proposal;
-  const w = chatWording(reader, nowMs);
+  const n = namingIn(reader);
   const changes = details === undefined ? [] : decodeDetails(details).changes;
   const endMs = state === 'OPEN' ? deadlineVotingMs : deadlineExecutionMs;
   const deadline = endMs === null ? null : timeOf(endMs);
-  const end = deadline === null ? '' : w.time(deadline);
+  const end = deadline === null ? '' : moment(deadline);
   const verb = state === 'OPEN' ? 'approve' : eventType === 'unused' ? 'apply' : 'show';
-  const command = `kubectl chain ${verb} proposal/${id}`;
+  const run = `kubectl chain ${verb} proposal/${id}`;
   const status = {
     ...OUTCOMES,
-    waiting: `is waiting for ${w.namesOrgs ? `the vote of ${org}` : 'votes'} until ${end}`,
-    lapsing: isSupportedRatification(proposal) ? 'is still not decided' : `is not decided, and its vote ends at ${end}`,
+    waiting: say`is waiting for ${n.namesOrgs ? `the vote of ${org}` : 'votes'} until ${end}`,
+    lapsing: isSupportedRatification(proposal)
+      ? 'is still not decided'
+      : say`is not decided, and its vote ends at ${end}`,
     approved: 'is approved',
-    unopposed: `was approved only with frozen keys. If one of them was stolen, reject the proposal by ${end}, or that key may become valid again`,
-    unused: `is approved but not applied, and expires at ${end}`,
+    unopposed: say`was approved only with frozen keys. If one of them was stolen, reject the proposal by ${end}, or that key may become valid again`,
+    unused: say`is approved but not applied, and expires at ${end}`,
   }[eventType];
   const cause = eventType === 'superseded' ? CAUSES[proposal.endCode] : undefined;
-  const terms = describeRestriction(proposal.grants, (ms) => w.time(timeOf(ms)), w.name);
+  const terms = describeRestriction(proposal.grants, (ms) => chat(moment(timeOf(ms)), nowMs), chat);
   const { notBeforeMs, notAfterMs, applier } = proposal.grants ?? {};
   const counts = reader.countsOf(proposal);
   const progress = counts.map((count) => count.progress);
-  const what = changesText(proposal, changes, w, reader);
+  const what = changesText(proposal, changes, n, reader);
   const text = [
-    `${proposalText(proposal, w)} ${status ?? eventType}${cause === undefined ? '' : `, because ${cause}`}: ${what}.${statementsOf(proposal)}`,
-    ...(terms === '' ? [] : [`Terms: ${terms}.`]),
-    `Votes: ${progressText(proposal, progress, w.name)}.`,
-    ...(eventType === 'rejected' ? objectionOf(proposal, w) : []),
-    nextStep(proposal, command),
+    say`${proposalText(proposal, n)} ${status ?? eventType}${cause === undefined ? '' : say`, because ${cause}`}: ${what}.${statementsOf(proposal)}`,
+    ...(terms === '' ? [] : [words(`Terms: ${terms}.`)]),
+    words(`Votes: ${progressText(proposal, progress, chat)}.`),
+    ...(eventType === 'rejected' ? objectionOf(proposal, n) : []),
+    nextStep(proposal, command(run)),
   ];
   return {
-    text: text.join(' '),
+    text: joined(text, ' '),
     awaited: state === 'OPEN' || eventType === 'unopposed' ? calledFor(reader, proposal) : [],
     data: {
       id,
@@ -194,30 +197,36 @@ function aboutProposal(
       ...(applier !== undefined && { applier }),
       votes: counts.map(({ progress: _progress, ...count }) => count),
       progress: progressText(proposal, progress),
-      command,
+      command: run,
     },
   };
 }
 
 /** `proposal/4 by alice`. For a refused request that nobody has claimed, only the cluster states who sent it. */
-export function proposalText({ id, origin, requester, claims }: Proposal, w: Wording): string {
+export function proposalText({ id, origin, requester, claims }: Proposal, n: Naming): Sentence {
   const { user, org, member } = requester;
-  if (origin === 'refusal' && claims.length === 0) return `proposal/${id} (requested by user ${w.name(user)})`;
+  if (origin === 'refusal' && claims.length === 0) return say`proposal/${id} (requested by user ${named(user)})`;
   const authors = origin !== 'refusal' && org !== null && member !== null ? [{ org, member }] : claims;
-  return `proposal/${id} by ${authors.map((author) => personText(author, w)).join(', ') || w.name(user)}`;
+  return say`proposal/${id} by ${
+    authors.length === 0
+      ? named(user)
+      : joined(
+          authors.map((author) => personText(author, n)),
+          ', ',
+        )
+  }`;
 }
 
-function objectionOf(proposal: Proposal, w: Wording): readonly string[] {
+function objectionOf(proposal: Proposal, n: Naming): readonly Sentence[] {
   const last = currentVotes(proposal).findLast(
     ({ choice, reason, frozen }) => choice === 'reject' && frozen !== true && reason.trim() !== '',
   );
-  return last === undefined ? [] : [`${personText(last, w)} wrote: "${w.prose(last.reason)}".`];
+  return last === undefined ? [] : [say`${personText(last, n)} wrote: "${last.reason.trim()}".`];
 }
 
-function nextStep(proposal: Proposal, command: string): string {
-  if (proposal.state !== 'OPEN' || !awaitsClaim(proposal)) return `Run: ${command}`;
-  if (lacksReason(proposal) && proposal.requester.member !== null)
-    return `Its author must first run: kubectl chain approve proposal/${proposal.id} --reason TEXT. Then run: ${command}`;
-  const claim = `kubectl chain claim proposal/${proposal.id}${lacksReason(proposal) ? ' --reason TEXT' : ''}`;
-  return `Its author must first run: ${claim}. Then run: ${command}`;
+function nextStep(proposal: Proposal, step: Sentence): Sentence {
+  if (proposal.state !== 'OPEN' || !awaitsClaim(proposal)) return say`Run: ${step}`;
+  const verb = lacksReason(proposal) && proposal.requester.member !== null ? 'approve' : 'claim';
+  const first = `kubectl chain ${verb} proposal/${proposal.id}${lacksReason(proposal) ? ' --reason TEXT' : ''}`;
+  return say`Its author must first run: ${command(first)}. Then run: ${step}`;
 }

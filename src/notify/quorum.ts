@@ -1,5 +1,6 @@
+import { chat } from '../text/markdown.ts';
+import { moment } from '../text/sentence.ts';
 import type { OrgId } from '../types/brand.ts';
-import { chatTime } from './chat-wording.ts';
 import type { LocalEvent } from './payload.ts';
 import type { Progress } from './turn.ts';
 
@@ -54,7 +55,11 @@ export class QuorumNotices {
     if (outage === null || (isLost && outage.isHeard)) return undefined;
 
     const since = new Date(outage.sinceMs).toJSON();
-    const text = (replica === undefined ? textOfNode : textOfReplica)(this.#org, this.#seen, chatTime(since, nowMs));
+    const text = (replica === undefined ? textOfNode : textOfReplica)(
+      this.#org,
+      this.#seen,
+      chat(moment(since), nowMs),
+    );
     const command = 'kubectl chain status';
     return {
       key: `quorum/${outage.sinceMs}`,

@@ -1,8 +1,10 @@
+import { fault } from '../client/problems/problem.ts';
+import { command, named, say, type Text } from '../text/sentence.ts';
 import { replicaNumber } from '../governance/replicas.ts';
 import { quorumOf } from '../math/quorum.ts';
 import type { ValidatorId } from '../types/brand.ts';
 import type { Validator } from '../types/chain.ts';
-import type { Condition } from './conditions.ts';
+import { conditionOf, type Condition } from './conditions.ts';
 
 /** An upgrade takes each replica away for seconds, or for a minute or two if its pod moves or pulls an image. */
 const LOST_AFTER_MS = 5 * 60_000;
@@ -21,15 +23,15 @@ export function conditionsOfReplica(
   halted: string | null,
 ): readonly Condition[] {
   const replica = replicaNumber(self);
-  const named = (condition: Condition): Condition => ({
+  const own = (condition: Condition): Condition => ({
     ...condition,
     subject: `${condition.subject}/${replica}`,
     text: `replica ${replica}: ${condition.text}`,
     data: { ...condition.data, replica },
   });
   return [
-    ...conditions.map((condition) => (OWN_KINDS.includes(kindOf(condition)) ? named(condition) : condition)),
-    ...(halted === null ? [] : [aboutReplica(self, 'halted', `has halted, and no longer signs: ${halted}`)]),
+    ...conditions.map((condition) => (OWN_KINDS.includes(kindOf(condition)) ? own(condition) : condition)),
+    ...(halted === null ? [] : [aboutReplica(self, 'halted', say`has halted, and no longer signs: ${halted}`)]),
   ];
 }
 
@@ -81,7 +83,7 @@ export class LostReplicas {
 
   conditions(): readonly Condition[] {
     const nowMs = this.#deps.nowMs();
-    const text = `has been unreachable for more than ${LOST_AFTER_MS / 60_000} minutes. The other replicas can still approve changes`;
+    const text = say`has been unreachable for more than ${LOST_AFTER_MS / 60_000} minutes. The other replicas can still approve changes`;
     return this.#absent()
       .filter(({ id }) => nowMs - (this.#absentSinceMs.get(id) ?? nowMs) >= LOST_AFTER_MS)
       .map((replica) => aboutReplica(replica, 'lost', text));
@@ -101,13 +103,12 @@ export class LostReplicas {
   }
 }
 
-function aboutReplica(validator: Replica, state: string, text: string): Condition {
+function aboutReplica(validator: Replica, state: string, text: Text): Condition {
   const replica = replicaNumber(validator);
-  return {
-    subject: `replica/${replica}`,
-    state,
-    text: `replica ${replica} of ${validator.org} ${text}`,
-    remedy: 'To see what to do, run: kubectl chain status',
-    data: { replica },
-  };
+  const problem = fault(
+    `replica-${state}`,
+    say`replica ${replica} of ${named(validator.org)} ${text}`,
+    say`To see what to do, run: ${command('kubectl chain status')}`,
+  );
+  return conditionOf({ ...problem, subject: `replica/${replica}`, state, data: { replica } });
 }

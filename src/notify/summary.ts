@@ -1,10 +1,10 @@
-import { configTitle } from '../client/config-title.ts';
-import { configSentence, type PresentConfig } from '../client/sentences/configuration.ts';
+import { chatLink } from '../text/markdown.ts';
+import { joined, named, plainText, say, words, type Sentence, type Text } from '../text/sentence.ts';
+import { configSentence, configTitle, type PresentConfig } from '../client/config-title.ts';
 import { objectName } from '../client/sentences/objects.ts';
-import { clustersText, type Wording } from '../client/sentences/wording.ts';
+import { clustersText, type Naming } from '../client/sentences/naming.ts';
 import { changeTitle } from '../codec/change-title.ts';
-import type { DetailedChange, Proposal, ProposalSource } from '../modules/proposals/types.ts';
-import { excerptForChat } from './chat-wording.ts';
+import type { DetailedChange, Proposal } from '../modules/proposals/types.ts';
 
 /** A message names this many changes, and fields of each. It counts the others. */
 const NAMED_MAX = 3;
@@ -16,11 +16,11 @@ export function titlesOf({ cluster, config, title }: Proposal): readonly string[
 
 /** The field `summary`, for programs: `UPDATE deployments.apps shop/web (image), CREATE secrets shop/db in cluster main`. Not escaped. */
 export function summaryOf(proposal: Proposal, changes: readonly DetailedChange[]): string {
-  const named =
+  const shown =
     changes.length === 0
       ? titlesOf(proposal)
-      : changes.slice(0, NAMED_MAX).map((change) => changeTitle(change) + fieldsOf(change, String));
-  return `${listed(proposal, changes, named, 'DELETE')}${proposal.cluster && ` in cluster ${proposal.cluster}`}`;
+      : changes.slice(0, NAMED_MAX).map((change) => say`${changeTitle(change)}${fieldsOf(change)}`);
+  return `${plainText(listed(proposal, changes, shown, 'DELETE'))}${proposal.cluster && ` in cluster ${proposal.cluster}`}`;
 }
 
 /**
@@ -30,50 +30,44 @@ export function summaryOf(proposal: Proposal, changes: readonly DetailedChange[]
 export function changesText(
   proposal: Proposal,
   changes: readonly DetailedChange[],
-  w: Wording,
+  n: Naming,
   present: PresentConfig,
-): string {
+): Sentence {
   const { cluster, config, title } = proposal;
   if (cluster === '') {
-    const sentences = config.slice(0, NAMED_MAX).map((change) => w.name(configSentence(change, w, present)));
+    const sentences = config.slice(0, NAMED_MAX).map((change) => configSentence(change, n, present));
     return listed(proposal, changes, sentences, 'delete');
   }
-  const named = changes
+  const shown = changes
     .slice(0, NAMED_MAX)
-    .map((one) => `${VERBS[one.operation] ?? 'connect to'} ${w.name(objectName(one))}${fieldsOf(one, w.name)}`);
-  return listed(proposal, changes, named.length === 0 ? [w.name(title)] : named, 'delete') + clustersText([cluster], w);
+    .map((one) => say`${words(VERBS[one.operation] ?? 'connect to')} ${named(objectName(one))}${fieldsOf(one)}`);
+  return say`${listed(proposal, changes, shown.length === 0 ? [title] : shown, 'delete')}${clustersText([cluster], n)}`;
 }
 
 function listed(
   { cluster, config, changeCount }: Proposal,
   changes: readonly DetailedChange[],
-  named: readonly string[],
+  shown: readonly Text[],
   verb: string,
-): string {
-  const others = (cluster === '' ? config.length : changeCount) - named.length;
+): Sentence {
+  const others = (cluster === '' ? config.length : changeCount) - shown.length;
   const deleted = changes.slice(NAMED_MAX).filter(({ operation }) => operation === 'DELETE').length;
   const more = others > 0 ? ` and ${others} more${deleted > 0 ? ` (${deleted} to ${verb})` : ''}` : '';
-  return `${named.join(', ')}${more}`;
+  return say`${joined(shown, ', ')}${words(more)}`;
 }
 
-function fieldsOf({ operation, paths }: DetailedChange, escape: (name: string) => string): string {
+function fieldsOf({ operation, paths }: DetailedChange): Text {
   const lastNames = paths.flatMap((path) => path.split('/').findLast((step) => !/^\d*$/.test(step)) ?? []);
-  const fields = [...new Set(lastNames)].map((step) => escape(step.replaceAll('~1', '/').replaceAll('~0', '~')));
+  const fields = [...new Set(lastNames)].map((step) => named(step.replaceAll('~1', '/').replaceAll('~0', '~')));
   if (operation !== 'UPDATE' || fields.length === 0) return '';
   const more = fields.length > NAMED_MAX ? ` and ${fields.length - NAMED_MAX} more` : '';
-  return ` (${fields.slice(0, NAMED_MAX).join(', ')}${more})`;
+  return say` (${joined(fields.slice(0, NAMED_MAX), ', ')}${words(more)})`;
 }
 
 /** The proposer's own words, as sentences that follow ours. The quotes cannot be closed from inside. */
-export function statementsOf({ reason, source }: Proposal): string {
-  const why = reason.trim() === '' ? '' : ` Reason: "${excerptForChat(reason)}".`;
+export function statementsOf({ reason, source }: Proposal): Text {
+  const why = reason.trim() === '' ? '' : say` Reason: "${reason.trim()}".`;
   if (source === undefined) return why;
-  const commit = source.commit === undefined ? '' : `commit ${source.commit.slice(0, 12)}, `;
-  return `${why} Source: ${linkOf(source)} (${commit}according to the proposer).`;
-}
-
-/** The only link of a message. It is shown whole, and without the characters that could give it another label or call people. */
-function linkOf({ url }: ProposalSource): string {
-  const encode = (character: string): string => `%${character.codePointAt(0)?.toString(16).toUpperCase()}`;
-  return url.replace(/(?<=^https?:\/\/[^/?#]+)[/?#].*/, (rest) => rest.replaceAll(/[[\]()@!*'$;~]/g, encode));
+  const commit = source.commit === undefined ? '' : say`commit ${source.commit.slice(0, 12)}, `;
+  return say`${why} Source: ${chatLink(source.url)} (${commit}according to the proposer).`;
 }

@@ -1,3 +1,4 @@
+import type { Problem } from '../client/problems/problem.ts';
 import type { PathSecretStatus } from '../types/path-secret.ts';
 import type { Hash } from '../types/brand.ts';
 import type { AppState, BlockHeader, Certificate, EngineName } from '../types/chain.ts';
@@ -86,6 +87,8 @@ export interface NodeStatus {
   readonly halted: string | null;
   readonly ready: boolean;
   readonly notReady: readonly string[];
+  /** Those of `notReady` that have a time or a command, with their parts. */
+  readonly problems?: readonly Problem[];
   readonly peers: readonly PeerStatus[];
   readonly cluster: {
     readonly name: string;
@@ -136,6 +139,8 @@ export interface VolumeStatus {
   readonly lastBackupMs: number | null;
   /** Each with its remedy. */
   readonly warnings: readonly string[];
+  /** The same, with their parts. */
+  readonly problems?: readonly Problem[];
 }
 
 export interface StoreStatus {

@@ -76,7 +76,7 @@ const REPLACEMENTS: readonly (readonly [RegExp, string])[] = [
   [/(?<=www)\.|(?<! )\.(?=\p{L}[\p{L}\p{M}\p{N}\p{Cf}-])(?!(?:apps|batch|policy|autoscaling)(?:[ /]|$))/giu, '[.]'],
   [/(?<=\d)\.(?=\d+\.\d+\.\d)|(?<=\d\.\d+)\.(?=\d+\.\d)|(?<=\d\.\d+\.\d+)\.(?=\d)/g, '[.]'],
   [/(?<=\w)[。．｡](?=[a-z]{2})/gi, '[$&]'],
-  [/:(?=\/)|(?<=(?<![a-z])(?:mailto|tel|sms|sips?|xmpp|callto|skype|msteams)):(?! )/gi, '[:]'],
+  [/:(?=\/|$)|(?<=(?<![a-z])(?:mailto|tel|sms|sips?|xmpp|callto|skype|msteams)):(?! )/gi, '[:]'],
   // An entity can spell any of the signs above.
   [/&(?=#?\w+;)/g, '[&]'],
   // Code and emphasis could reach into our own words. `DB_POOL` and `prod-*` begin neither.

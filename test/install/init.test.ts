@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { plainText } from '../../src/text/sentence.ts';
 import { KubeApi } from '../../cmd/kubectl-chain/core/cluster/kube-api.ts';
 import { readInvitation } from '../../cmd/kubectl-chain/installation/founding/exchange.ts';
 import { prepareNode, requestOf } from '../../cmd/kubectl-chain/installation/founding/prepare.ts';
@@ -188,7 +189,7 @@ test('P6: check names the drivers that are neither exempt nor outside the closed
       APP_VERSION_NEWEST,
     );
     const record = { name: 'main', ...fields } as ClusterRecord;
-    return driversIn((await driverLayer((path) => listOf(kube, path), record, [{ spec } as Policy])).found);
+    return driversIn(plainText((await driverLayer((path) => listOf(kube, path), record, [{ spec } as Policy])).found));
   };
   const attacher = {
     user: 'system:serviceaccount:storage:disks',

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { generateIdentity, identityToRecipient } from 'age-encryption';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
+import { itemJson } from '../../cmd/kubectl-chain/installation/production/item-text.ts';
 import { KubeApi } from '../../cmd/kubectl-chain/core/cluster/kube-api.ts';
 import { applyNode, write } from '../../cmd/kubectl-chain/installation/node/apply.ts';
 import { readChecklist } from '../../cmd/kubectl-chain/installation/production/checklist.ts';
@@ -601,10 +602,7 @@ test('check counts an upload only if it has delivered an archive, recently and w
     backup: { upload: { to: ':s3,secret_access_key=hush:bucket', schedule: '@yearly', clearText: true } },
   });
   await applyNode(terminalOf(world), kube, { name: 'acme', namespace, values });
-  const item = async (laterMs = 0) =>
-    (await readChecklist('acme', { kube, namespace, replicas: 1, nowMs: Date.now() + laterMs }))?.find(
-      ({ name }) => name === 'backups',
-    );
+  const item = (laterMs = 0) => backupsIn(namespace, laterMs);
   /** There is no kubelet here, so the test writes the status of the Job's pod. */
   const run = async (job: string, phase: string, name: string, state: object): Promise<void> => {
     await kubectl(`delete jobs --all -n ${namespace}`);
@@ -638,10 +636,11 @@ test('check counts an upload only if it has delivered an archive, recently and w
 const IN_CLEAR = { org: 'acme', backup: { upload: { to: ':s3:bucket' } } };
 const CLEAR_REFUSAL = /would be uploaded unencrypted[^]*backup.recipients[^]*backup.upload.clearText=true/;
 
-const backupsIn = async (namespace: string) =>
-  (await readChecklist('acme', { kube, namespace, replicas: 1, nowMs: Date.now() }))?.find(
-    ({ name }) => name === 'backups',
-  );
+async function backupsIn(namespace: string, laterMs = 0) {
+  const items = await readChecklist('acme', { kube, namespace, replicas: 1, nowMs: Date.now() + laterMs });
+  const item = items?.find(({ name }) => name === 'backups');
+  return item && { ...item, ...itemJson(item) };
+}
 
 /** Installs a node that uploads in clear text without a setting for it, as release 0.6 allowed. */
 const installInClear = (namespace: string) =>

@@ -38,9 +38,6 @@ function closesMore(installed: Zone | undefined, required: Zone, proposed: Zone)
   );
 }
 
-export const gateLagText = (cluster: string, lag: readonly string[], namesCluster = true): string =>
-  `the gate${namesCluster ? ` of cluster ${cluster}` : ''} ${[...new Set(lag)].join(', and ')}`;
-
 export function proposedPolicies(config: readonly ConfigChange[], appVersion: number): readonly Pick<Policy, 'spec'>[] {
   return config.flatMap((change) => {
     try {

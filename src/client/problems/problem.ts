@@ -1,5 +1,5 @@
 /** What `status`, `check`, the trials and the notifications report as being wrong, and what their reader can do about it. */
-import { joined, partsOf, type Part, type Sentence, type Text } from '../../text/sentence.ts';
+import { command, joined, partsOf, plainText, type Part, type Sentence, type Text } from '../../text/sentence.ts';
 
 export interface Problem {
   /** The same wherever the problem is reported, such as `gate-outdated`. */
@@ -22,6 +22,16 @@ export const note = withSeverity('note');
 
 export const problemLine = ({ text, remedies }: Problem): Sentence => joined([text, ...remedies], '. ');
 
+/** Several nodes or clusters may report the same problem. */
+export const distinctProblems = (problems: readonly Problem[]): readonly Problem[] => [
+  ...new Map(problems.map((one) => [plainText(problemLine(one)), one])).values(),
+];
+
+export const prefixed = <P extends Problem>(prefix: Text, problem: P): P => ({
+  ...problem,
+  text: joined([prefix, problem.text]),
+});
+
 /** A permission in Kubernetes, which `status/remedies.ts` spells out. */
 export type Permission =
   | `${'read' | 'change'}-${'gate' | 'node'}`
@@ -30,17 +40,19 @@ export type Permission =
   | 'list-pods'
   | 'change-machine';
 
-export type Right = Permission | 'propose' | { readonly voteOn: number };
+/** `scale` takes both a proposal and a change of the node. */
+export type Right = Permission | 'propose' | 'scale' | { readonly voteOn: number };
 
 export interface OfferedPart extends Part {
-  readonly needs?: Right;
+  readonly needs?: Right | undefined;
+  readonly beginsSentence?: boolean | undefined;
 }
 
 /** A command for the reader, after a verb such as "run". For a reader who lacks the right, `status` replaces the verb with "ask alice to run". */
 export function offered(needs: Right, line: string, verb = ''): Sentence {
   const parts: readonly OfferedPart[] = [
     { type: 'words', value: verb && `${verb} ` },
-    { type: 'command', value: line, needs },
+    { type: 'command', value: line, needs, beginsSentence: verb === 'Run' },
   ];
   return { parts };
 }
@@ -48,6 +60,7 @@ export function offered(needs: Right, line: string, verb = ''): Sentence {
 export const toPropose = (what: string, verb?: string) => offered('propose', `kubectl chain propose ${what}`, verb);
 export const onNode = (what: string, verb?: string) => offered('change-node', `kubectl chain node ${what}`, verb);
 export const toInstall = (verb?: string) => offered('change-gate', 'kubectl chain install', verb);
+export const SEE_STATUS = command('kubectl chain status');
 
 export const commandsIn = (text: Text): readonly OfferedPart[] =>
   partsOf(text).filter(({ type }) => type === 'command');

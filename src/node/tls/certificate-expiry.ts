@@ -1,11 +1,13 @@
+import { problemLine, warning } from '../../client/problems/problem.ts';
+import { moment, plainText, say, words } from '../../text/sentence.ts';
 import { counted } from '../../codec/english.ts';
-import { DAY_MS, type Condition } from '../../notify/conditions.ts';
+import { DAY_MS, type LastingProblem } from '../../notify/conditions.ts';
 import { expiry } from '../../notify/expiry.ts';
 import { earliestExpiryMs } from '../../pki/read-certificate.ts';
 import type { NodeMetrics } from '../../replica/metrics.ts';
 import type { ServerFiles } from './reload.ts';
 
-const MANUAL_PAGE = 'docs/operate/certificates.md';
+const REMEDY = say`Replace it, see docs/operate/certificates.md`;
 /** A committee needs this time to replace an authority. The alert of the chart uses the same. */
 const NOTICE_DAYS = 28;
 const checkIntervalMs = 60_000;
@@ -49,30 +51,19 @@ export class CertificateExpiry {
 
   /** Each warning has the days that are left, so the log gets one a day. */
   check(): void {
-    const warnings = this.warnings();
+    const warnings = this.problems().map(problemLine).map(plainText);
     if (warnings.join() !== this.#lastWarnings) for (const warning of warnings) this.#deps.warn(warning, {});
     this.#lastWarnings = warnings.join();
   }
 
-  warnings(): readonly string[] {
-    return this.#expiring().map(({ text }) => `${text}: replace it, see ${MANUAL_PAGE}`);
-  }
-
-  conditions(org: string): readonly Condition[] {
-    return this.#expiring().map(({ certificate, endMs, text }) => ({
-      subject: `certificate/${certificate}`,
-      ...expiry(endMs, this.#deps.now()),
-      text: `the node of ${org}: ${text}`,
-      remedy: `Replace it, see ${MANUAL_PAGE}`,
-    }));
-  }
-
-  #expiring(): readonly { readonly certificate: string; readonly endMs: number; readonly text: string }[] {
+  problems(): readonly LastingProblem[] {
     return this.ends().flatMap(([certificate, endMs]) => {
       const days = Math.ceil((endMs - this.#deps.now()) / DAY_MS);
       if (days > NOTICE_DAYS) return [];
       const when = days > 0 ? `expires in ${counted(days, 'day')}` : 'has expired';
-      return [{ certificate, endMs, text: `${names[certificate]} ${when} (${new Date(endMs).toISOString()})` }];
+      const text = say`${words(`${names[certificate]} ${when}`)} (${moment(new Date(endMs).toISOString())})`;
+      const subject = `certificate/${certificate}`;
+      return { ...warning('certificate-expiry', text, REMEDY), subject, ...expiry(endMs, this.#deps.now()) };
     });
   }
 

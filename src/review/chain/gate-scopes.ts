@@ -40,7 +40,3 @@ export async function gateScopesOf(reader: Pick<ChainReader, 'state'>, voted: Cl
   const unselected = (record.namespaces ?? []).filter((namespace) => !namespaces.includes(namespace));
   return { first, confirmed, required, missing: [...unselected.map((name) => `namespace ${name}`), ...open] };
 }
-
-export function missingScopeLine(cluster: string, missing: readonly string[]): string {
-  return `the gate of cluster ${cluster} does not fail closed yet for ${missing.join(', ')}: a cluster administrator must run kubectl chain install`;
-}

@@ -102,7 +102,7 @@ export const uncheckedIf = (condition: boolean, kind: string, text: Text): reado
   condition ? [{ kind, level: 'unchecked', text }] : [];
 
 /** The sentence in a list, if the condition holds. */
-export const when = (condition: boolean, sentence: string): readonly string[] => (condition ? [sentence] : []);
+export const when = <T = string>(condition: boolean, item: T): readonly T[] => (condition ? [item] : []);
 
 export const missingIn = <T>(list: readonly T[], wanted: readonly T[]): readonly T[] =>
   wanted.filter((one) => !list.includes(one));

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { plainText } from '../../../src/text/sentence.ts';
 import { makeAuthority } from '../../../src/pki/certificates.ts';
 import { CertificateExpiry } from '../../../src/node/tls/certificate-expiry.ts';
 import { createMetrics } from '../../../src/replica/metrics.ts';
@@ -22,7 +23,7 @@ test('a node warns four weeks before a certificate expires: in its status, each 
     day = then;
     ends.check();
     ends.check();
-    return ends.warnings().map((warning) => warning.replace(/ \(.*/, ''));
+    return ends.problems().map(({ text }) => plainText(text).replace(/ \(.*/, ''));
   };
   expect(at(1)).toEqual([]);
   expect(at(2)).toEqual(['a CA certificate in the webhook configuration expires in 28 days']);
@@ -30,12 +31,12 @@ test('a node warns four weeks before a certificate expires: in its status, each 
     'its webhook certificate expires in 1 day',
     'a CA certificate in the webhook configuration has expired',
   ]);
-  expect(ends.conditions('acme')).toMatchObject([
+  expect(ends.problems()).toMatchObject([
     { subject: 'certificate/webhook', state: 'expiring', remindMs: dayMs },
     { subject: 'certificate/hook-ca', state: 'expired', data: { expires: '2030-01-31T00:00:00.000Z' } },
   ]);
   expect(log).toHaveLength(3);
-  expect(log[0]).toContain('(2030-01-31T00:00:00.000Z): replace it, see docs/operate/certificates.md');
+  expect(log[0]).toContain('(2030-01-31T00:00:00.000Z). Replace it, see docs/operate/certificates.md');
   const shown = await metrics.registry.metrics();
   const line = (certificate: string, days: number): string =>
     `kubectl_chain_certificate_end_timestamp_seconds{certificate="${certificate}"} ${(beginMs + days * dayMs) / 1_000}`;

@@ -76,10 +76,10 @@ test("a clock that was behind is reported and may come back, and the API server'
   const guard = world.start();
   world.ownOffsetMs = world.apiOffsetMs = -MONTH_MS;
   await guard.check();
-  expect(guard.conditions()).toMatchObject([{ subject: 'clock/chain', state: 'ahead' }]);
+  expect(guard.problems()).toMatchObject([{ subject: 'clock/chain', state: 'ahead' }]);
   world.ownOffsetMs = 0;
   await guard.check();
-  expect([guard.blockTimeMs(), guard.conditions(), world.asked]).toEqual([world.trueMs(), [], 0]);
+  expect([guard.blockTimeMs(), guard.problems(), world.asked]).toEqual([world.trueMs(), [], 0]);
 });
 
 test('one of several validators asks nobody', async () => {

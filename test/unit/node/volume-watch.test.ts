@@ -2,6 +2,7 @@ import { createHash, hash } from 'node:crypto';
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { plainText } from '../../../src/text/sentence.ts';
 import { noteBackup, noteJobUpload } from '../../../src/files/last-backup.ts';
 import { newScratchIn } from '../../../src/files/scratch-dir.ts';
 import { forecast, withSample, type Sample } from '../../../src/node/volume-forecast.ts';
@@ -129,8 +130,8 @@ test('backups that stay in the cluster are reported, until an upload succeeds', 
   const watch = new VolumeWatch({ ...deps, config: { ...deps.config, backup }, now: () => nowMs });
   const notified = () =>
     watch
-      .conditions()
-      .map(({ text }) => text)
+      .problems()
+      .map(({ text }) => plainText(text))
       .join();
   expect(notified()).not.toContain('uploaded');
   nowMs += 4 * HOUR_MS;
@@ -157,7 +158,7 @@ test('the only node says at once that it has no backup, and notifies after a day
       now: () => nowMs,
       warn: (message) => expect.fail(message),
     });
-  const notified = (watch: VolumeWatch) => watch.conditions().filter(({ subject }) => subject === 'backup/acme');
+  const notified = (watch: VolumeWatch) => watch.problems().filter(({ subject }) => subject === 'backup/acme');
   const first = watchOf(1);
   await first.sample();
   expect(first.status()?.warnings.join()).toMatch(/acme has no backup.*kubectl chain node backup/);
@@ -169,9 +170,9 @@ test('the only node says at once that it has no backup, and notifies after a day
   noteBackup(dir, nowMs);
   nowMs += 7 * DAY_MS;
   expect(notified(watchOf(1))).toEqual([]);
-  expect(notified(watchOf(4, HOUR_MS))).toMatchObject([{ remedy: expect.stringContaining('scheduled') as string }]);
+  expect(notified(watchOf(4, HOUR_MS))).toMatchObject([{ kind: 'backup-overdue', remindMs: DAY_MS }]);
   nowMs += HOUR_MS;
-  expect(notified(watchOf(1))[0]?.text).toContain('no recent backup: the last is from 2030-01-02');
+  expect(notified(watchOf(1))).toMatchObject([{ data: { lastBackup: '2030-01-02T00:00:00.000Z' } }]);
 });
 
 test('each sample removes the copy that a killed backup has left', async () => {

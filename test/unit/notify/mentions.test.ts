@@ -1,11 +1,13 @@
 import { expect, test } from 'vitest';
-import * as sentences from '../../../src/client/sentences/emergencies.ts';
-import { findingSentence } from '../../../src/client/sentences/findings.ts';
+import * as sentences from '../../../src/client/sentences/without-votes.ts';
+import { problemLine } from '../../../src/client/problems/problem.ts';
+import { namingOf } from '../../../src/client/sentences/naming.ts';
+import { controllerProblem } from '../../../src/notify/gate-problems.ts';
+import { chat } from '../../../src/text/markdown.ts';
+import { foundSentence } from '../../../src/client/sentences/findings.ts';
 import { chatNameProblem, mentionInText } from '../../../src/config/chat-name.ts';
 import { detailsOf } from '../../../src/modules/proposals/details.ts';
-import { chatWording } from '../../../src/notify/chat-wording.ts';
 import { proposalText } from '../../../src/notify/proposal-notices.ts';
-import { refusedCondition } from '../../../src/notify/refused-controllers.ts';
 import { changesText, statementsOf } from '../../../src/notify/summary.ts';
 import { SOURCE_URL_PATTERN } from '../../../src/schema/source.ts';
 import type { OrgId } from '../../../src/types/brand.ts';
@@ -29,7 +31,7 @@ test("other people's text mentions nobody and links to nothing, in any sentence"
   const chain = alone().ready();
   const proposal = chain.proposal(chain.review(changeOf('v2')).result.proposal ?? 0);
   const change = detailsOf([{ ...changeOf('v2'), binding: 'diff' }])!.changes[0]!;
-  const w = { ...chatWording(chain.app, chain.nowMs), namesClusters: true };
+  const w = namingOf(2, 2);
   const org = 'alpha' as OrgId;
   for (let round = 0; round < 500; round += 1) {
     const place = { group: hostile(), resource: hostile(), namespace: hostile(), name: hostile() };
@@ -43,19 +45,23 @@ test("other people's text mentions nobody and links to nothing, in any sentence"
       sentences.brakeSentence(act, w),
       sentences.plannedBrakeSentence(act, w),
       sentences.breakGlassSentence({ ...act, usesLeft: 1, uses: 0 }, w),
-      sentences.accessSentence(act, w),
+      sentences.accessSentence(
+        { ...act, grant: { ...act, verbs: ['exec'], namespaces: [hostile()], names: [hostile()] } as never },
+        w,
+      ),
       sentences.incidentSentence({ ...act, records: [1] }, w),
-      findingSentence({ ...act, kind: 'impersonation', subject: hostile(), state: 'SEEN', objects }, w),
+      foundSentence({ ...act, kind: 'impersonation', subject: hostile(), state: 'SEEN', objects }, w),
       proposalText({ ...proposal, requester: { user: hostile(), org, member: null } }, w),
       changesText(proposal, [{ ...change, ...place, paths: [hostile(), hostile()] }], w, chain.app),
       changesText({ ...proposal, title: hostile() }, [], w, chain.app),
       changesText({ ...proposal, cluster: '', config }, [], w, chain.app),
       statementsOf({ ...proposal, reason: hostile() }),
-      refusedCondition({ user: hostile(), refusals: 3, namespaces: [hostile()], needs: 'exemption' }).text,
-    ];
+      problemLine(controllerProblem({ user: hostile(), refusals: 3, namespaces: [hostile()], needs: 'exemption' })),
+    ].map((text) => chat(text));
     expect(texts.filter((text) => ACTIVE.test(text))).toEqual([]);
     const url = `https://git.example/${hostile()}`;
-    if (SOURCE_URL_PATTERN.test(url)) expect(statementsOf({ ...proposal, source: { url } })).not.toMatch(/[@<>[\]|;]/);
+    if (SOURCE_URL_PATTERN.test(url))
+      expect(chat(statementsOf({ ...proposal, source: { url } }))).not.toMatch(/[@<>[\]|;]/);
   }
 });
 

@@ -1,20 +1,21 @@
 import { expect, test } from 'vitest';
+import { namingOf } from '../../../src/client/sentences/naming.ts';
+import { chat } from '../../../src/text/markdown.ts';
 import { detailsOf } from '../../../src/modules/proposals/details.ts';
 import type { Proposal } from '../../../src/modules/proposals/types.ts';
-import { chatWording } from '../../../src/notify/chat-wording.ts';
 import { changesText, statementsOf, summaryOf } from '../../../src/notify/summary.ts';
 import { alone, changeOf } from '../state-machine/test-chain.ts';
 
 const chain = alone().ready();
 const proposal = chain.proposal(chain.review(changeOf('v2')).result.proposal ?? 0);
 const image = detailsOf([{ ...changeOf('v2'), binding: 'diff' }])!.changes[0]!;
-const stated = (fields: Partial<Proposal>): string => statementsOf({ ...proposal, ...fields });
+const stated = (fields: Partial<Proposal>): string => chat(statementsOf({ ...proposal, ...fields }));
 
 test('a summary names objects and fields, and counts the deletions that it leaves out', () => {
   const secret = { ...image, group: '', resource: 'secrets', name: 'db', paths: ['/data/@here', '/data/a~1b'] };
   const deletion = { ...image, operation: 'DELETE', name: 'old' } as const;
   const [five, changes] = [{ ...proposal, changeCount: 5 }, [image, secret, deletion, image, deletion]];
-  expect(changesText(five, changes, chatWording(chain.app, chain.nowMs), chain.app)).toBe(
+  expect(chat(changesText(five, changes, namingOf(1, 1), chain.app))).toBe(
     'change deployment prod-web/web (image), change secret prod-web/db ([at]here, a/b), delete deployment prod-web/old and 2 more (1 to delete)',
   );
   expect(summaryOf(five, changes)).toBe(

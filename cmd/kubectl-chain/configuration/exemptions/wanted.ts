@@ -27,7 +27,8 @@ import { covering, isLiteral } from '../../../../src/review/controllers/narrowes
 import { surveyOf, type Site } from '../../../../src/review/cluster/survey.ts';
 import { orUndefined } from '../../../../src/errors/or-undefined.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
-import { controllerRemedy } from '../../../../src/governance/controllers/refused.ts';
+import { controllerRemedy } from '../../../../src/client/problems/gate.ts';
+import { inline } from '../../../../src/text/terminal.ts';
 
 export interface Request extends Flags {
   readonly session: Session;
@@ -95,7 +96,7 @@ export async function wantedEntries(request: Request): Promise<readonly Selector
     wanted.filter(({ resources }) => resources?.some((one) => one.resource === 'pods/binding')),
   ))
     request.session.terminal.stderr(
-      `note: a scheduler also binds volumes and preempts Pods, and it must work while the node is down. ${printable(controllerRemedy({ user, needs: 'scheduler' }))}\n`,
+      `note: a scheduler also binds volumes and preempts Pods, and it must work while the node is down. ${inline(controllerRemedy({ user, needs: 'scheduler' }))}\n`,
     );
   return [...distinct(wanted.filter(isCopied)), ...merged(wanted.filter((entry) => !isCopied(entry)))];
 }

@@ -1,7 +1,8 @@
 /** After a vote or a freeze, brings the zone, the repairers and the exemptions of the installed gate up to date. */
+import { outdatedGate } from '../../../../src/client/problems/gate.ts';
+import { say } from '../../../../src/text/sentence.ts';
 import {
   clusterOperators,
-  gateLagText,
   isAsVoted,
   jsonEqual,
   OPERATOR_CONDITION,
@@ -73,7 +74,7 @@ async function followIn(session: Session, record: ClusterRecord): Promise<void> 
   if (lag.length === 0) return;
   tell(
     terminal,
-    `warning: ${gateLagText(record.name, lag)}.`,
+    say`warning: ${outdatedGate(record.name, lag).text}.`,
     `  This command cannot update it: ${last.obstacle}.`,
     '  A cluster-admin must run this, unless one is already waiting for this vote with --apply: kubectl chain install',
   );

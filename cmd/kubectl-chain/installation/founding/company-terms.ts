@@ -1,5 +1,8 @@
 /** The terms of one company on one screen. It leaves out only what holds for every installation; `--full` prints all (terms.ts). */
 import { isDeepStrictEqual } from 'node:util';
+import { toPropose } from '../../../../src/client/problems/problem.ts';
+import { say } from '../../../../src/text/sentence.ts';
+import { hanging, labelled, screen, type LabelledRow } from '../../../../src/text/terminal.ts';
 import { allOf } from '../../../../src/codec/english.ts';
 import { keyIdOf } from '../../../../src/crypto/index.ts';
 import { shortUser } from '../../../../src/governance/accounts.ts';
@@ -17,7 +20,6 @@ import { governsAll } from '../../../../src/review/configuration/policies/namesp
 import { exemptIn, ruleSentences } from '../../../../src/review/configuration/policies/policy-words.ts';
 import { missingIn, when } from '../../../../src/review/configuration/change-review.ts';
 import { deployerNames } from '../../../../src/review/coverage/deployers.ts';
-import { hanging, labelled, type LabelledRow } from '../../../../src/text/prose.ts';
 import type { Founder, Terms } from './exchange.ts';
 import { namespaceOf } from './layout.ts';
 import { weakeningsOf } from './weakenings.ts';
@@ -43,7 +45,7 @@ export function describeCompany(terms: Terms, more: readonly LabelledRow[] = [])
   const special = [
     ...when(
       appVersion < APP_VERSION_NEWEST,
-      `the chain uses version ${appVersion} of the rules, which is less safe than version ${APP_VERSION_NEWEST}. To upgrade: kubectl chain propose upgrade`,
+      say`the chain uses version ${appVersion} of the rules, which is less safe than version ${APP_VERSION_NEWEST}. To upgrade: ${toPropose('upgrade')}`,
     ),
     ...missingIn(weakeningsOf(usualTerms(terms)), weakeningsOf(terms)),
   ];
@@ -66,7 +68,7 @@ export function describeCompany(terms: Terms, more: readonly LabelledRow[] = [])
     ['Node down', ...new Set(clusters.map((one) => `${spare === 0 ? '' : 'if more are down, '}${outageText(one)}`))],
     ...more,
   ]);
-  return rows + special.map((line) => hanging('! ', line)).join('');
+  return screen([...rows, ...special.flatMap((line) => hanging('! ', line))]);
 }
 
 function memberText({ bindings }: Terms, { name, key, roles }: Founder['members'][number]): string {

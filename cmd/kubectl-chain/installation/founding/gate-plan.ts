@@ -1,4 +1,5 @@
 /** Where the gate of a new chain fails closed, and what its creator must know about that before agreeing. */
+import { tell } from '../../core/terminal/tell.ts';
 import { utf8Encode } from '../../../../src/codec/index.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { loadGenesis } from '../../../../src/ledger/index.ts';
@@ -12,7 +13,6 @@ import { when } from '../../../../src/review/configuration/change-review.ts';
 import { listOf } from '../../../../src/review/cluster/list-of.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
 import { genesisFile, homeFolder, readHomeConfig, readIfExists } from '../../core/terminal/home.ts';
-import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { refuse } from './exchange.ts';
 import { namespaceOf } from './layout.ts';
@@ -63,7 +63,7 @@ export async function planGate(terminal: Terminal, places: Places, options: Gate
       : []),
     ...(failClosed === 'all' ? lockWarnings(cluster, places, drivers ?? []) : []),
   ];
-  terminal.stderr(lines.map((line) => `${printable(line)}\n`).join(''));
+  tell(terminal, ...lines);
   return cluster;
 }
 

@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { screen } from '../../../../src/text/terminal.ts';
 import { anyOf } from '../../../../src/codec/english.ts';
 import { replicaCount } from '../../../../src/governance/replicas.ts';
 import { FAIL_CLOSED_MODES } from '../../../../src/types/chain.ts';
@@ -6,7 +7,7 @@ import { KubeApi } from '../../core/cluster/kube-api.ts';
 import { kubeContext } from '../../core/cluster/kubeconfig.ts';
 import { writePlan } from '../../configuration/committee/write-plan.ts';
 import { readChecklist } from '../production/checklist.ts';
-import { missingText } from '../production/item-text.ts';
+import { missingLines } from '../production/item-text.ts';
 import { install } from '../gate/install.ts';
 import { checkGovernable, warnOfMissing } from '../../configuration/govern/namespaces.ts';
 import type { GovernOptions } from '../../configuration/govern/dialogue.ts';
@@ -207,5 +208,5 @@ ${options.mode === 'warn' ? 'The gate is installed, but it only warns' : 'The ga
 Next, send ${file} to your colleagues, who run:
   kubectl chain join ${file}
 
-${missingText(checklist ?? [], terminal.nowMs())}`);
+${screen(missingLines(checklist ?? [], terminal.nowMs()))}`);
 }

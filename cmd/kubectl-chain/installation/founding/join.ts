@@ -1,4 +1,5 @@
 import { join as joinPath } from 'node:path';
+import { tell } from '../../core/terminal/tell.ts';
 import { acceptedFile } from '../../core/chain/node-descriptors.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
 import { kubeContext } from '../../core/cluster/kubeconfig.ts';
@@ -7,7 +8,6 @@ import { ROLLBACK_NOTE } from '../node/gate-bypass.ts';
 import type { GlobalOptions } from '../../core/output/options.ts';
 import { confirm } from '../../core/terminal/confirm.ts';
 import { homeFolder, readHomeConfig, writePrivately } from '../../core/terminal/home.ts';
-import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { SHARED_KEYS_UNSEEN, sharedVoterWarnings } from '../../../../src/review/who-can/shared-voters.ts';
 import {
@@ -51,8 +51,9 @@ export async function join(terminal: Terminal, file: string, options: JoinOption
   await warnOfSharedVoters(terminal, invitation);
   for (const { secrets } of nodesToConfigure(homeFolder(terminal.env), invitation))
     if (secrets !== undefined)
-      terminal.stderr(
-        `note: your node will observe the API server at ${printable(secrets.server)}: check that it is the right one\n`,
+      tell(
+        terminal,
+        `note: your node will observe the API server at ${secrets.server}: check that it is the right one`,
       );
   if (options.yes !== true && (options.image ?? options.cometbft) !== undefined) terminal.stderr(ROLLBACK_NOTE);
   await confirm(terminal, options, `join ${name}: have you compared the fingerprint with the others, by telephone`);
@@ -68,7 +69,7 @@ async function warnOfSharedVoters(terminal: Terminal, { nodes, hash, genesis }: 
   const all = [...earlier.flatMap(({ descriptor }) => descriptorIn(descriptor) ?? []), ...nodes];
   const orgs = new Map(all.map((node) => [node.org, { ...node, name: node.org }]));
   const warnings = await sharedVoterWarnings(() => ownKeyIds(terminal), [...orgs.values()], genesis.bindings);
-  for (const warning of warnings) terminal.stderr(`warning: ${printable(warning)}\n`);
+  for (const warning of warnings) tell(terminal, `warning: ${warning}`);
   if (warnings.length > 0) terminal.stderr(`note: this check cannot tell ${SHARED_KEYS_UNSEEN}\n`);
 }
 
@@ -176,5 +177,5 @@ async function trust(
   const { name: context } = kubeContext(terminal.env, options);
   const contexts = context !== '' && nodes.some(isInsideCluster) ? { kubeContext: [context] } : {};
   await addTrust(withoutOutput(terminal), name, { genesis: genesisFile, ...(!isTrusted && { caBundle }), ...contexts });
-  if ('kubeContext' in contexts) terminal.stderr(`note: using kube context ${printable(context)}\n`);
+  if ('kubeContext' in contexts) tell(terminal, `note: using kube context ${context}`);
 }

@@ -1,13 +1,13 @@
 /** `join --me`: a new colleague, or a member with a new laptop, needs a key and a vote on it. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { inline } from '../../../../src/text/terminal.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { descriptorOf } from '../../core/chain/signing-key.ts';
 import { currentUser } from '../../core/cluster/current-user.ts';
 import { checkedRoles, generateKey } from '../../keys/key-files.ts';
 import type { GlobalOptions, KeyOptions } from '../../core/output/options.ts';
 import { homeFolder, keysFolder } from '../../core/terminal/home.ts';
-import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
 import type { Invitation } from './exchange.ts';
@@ -49,7 +49,7 @@ export async function prepareKey(
   const user = await currentUser(terminal, options);
   // A colleague pastes this line into a shell.
   const word = user !== undefined && /^[\w@][\w@.:/#+-]*$/.test(user) ? user : 'USER';
-  return `Next, send ${printable(descriptor)} to a colleague, and read this key ID to them by telephone: ${descriptorOf(descriptor).keyId.slice(0, 16)}. They run:
+  return `Next, send ${inline(descriptor)} to a colleague, and read this key ID to them by telephone: ${descriptorOf(descriptor).keyId.slice(0, 16)}. They run:
   kubectl chain propose member -f ${name}.descriptor.json --kube-user ${word} --apply
 `;
 }

@@ -2,6 +2,7 @@
  * The chain creator states each member's Kubernetes user, and who may act alone. Both go into the genesis, so every member sees them in `join`, which
  * compares the member's own user with the answer of the API server.
  */
+import { inline } from '../../../../src/text/terminal.ts';
 import { USER_MAX } from '../../../../src/schema/limits.ts';
 import type { ClusterId } from '../../../../src/types/brand.ts';
 import type { ClusterRecord, MemberRole, UserBinding } from '../../../../src/types/chain.ts';
@@ -9,7 +10,6 @@ import { chosenRecoveryUsers } from '../../../../src/review/configuration/cluste
 import { KubeApi } from '../../core/cluster/kube-api.ts';
 import { refuseWildcard, userNameWarning } from '../../../../src/review/cluster/user-names.ts';
 import { when } from '../../../../src/review/configuration/change-review.ts';
-import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
 import { refuse, type Founder, type Terms } from './exchange.ts';
@@ -79,7 +79,7 @@ export async function choosePeople(
   for (const { name } of company.members.filter((one) => !stated.some(({ member }) => member === one.name))) {
     const usual = name === options.me ? (await new KubeApi(terminal, options).whoAmI()).username : '';
     const user = await ask(
-      `Kubernetes user of ${printable(name)}, as \`kubectl auth whoami\` shows it? [${printable(usual) || 'none'}] `,
+      `Kubernetes user of ${inline(name)}, as \`kubectl auth whoami\` shows it? [${inline(usual) || 'none'}] `,
     );
     kubeUser.push(`${name}=${user || usual}`);
   }

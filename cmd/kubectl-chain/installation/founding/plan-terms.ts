@@ -1,3 +1,5 @@
+import { hanging, screen } from '../../../../src/text/terminal.ts';
+import { tell } from '../../core/terminal/tell.ts';
 import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
 import { configPolicyDefault, PARAMS_OF_NEW_CHAIN } from '../../../../src/operate/genesis-command.ts';
 import type { ClusterId } from '../../../../src/types/brand.ts';
@@ -9,18 +11,16 @@ import type { GovernOptions } from '../../configuration/govern/dialogue.ts';
 import { planPolicies } from '../../configuration/govern/plan-policies.ts';
 import { standardSpec } from '../../../../src/review/configuration/policies/standard-spec.ts';
 import { isOpenShift } from '../node/plan.ts';
-import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { parsePolicySpec } from '../../../../src/governance/policy-parse.ts';
 import { surveyOf } from '../../../../src/review/cluster/survey.ts';
-import { hanging } from '../../../../src/text/prose.ts';
 import { readFacts } from '../../../../src/review/who-can/facts.ts';
 import { bypassLines } from '../../../../src/review/who-can/summary.ts';
 import { describeCompany } from './company-terms.ts';
 import { refuse, type Founder, type Terms } from './exchange.ts';
 import { isBrief, joinedGenesis, type GateFields, type GatePlanOptions } from './gate-plan.ts';
 import { clusterName, namespaceOf } from './layout.ts';
-import { peopleWarnings, planUserBindings, planRecoveryUsers, type PeopleOptions } from './people.ts';
+import { peopleWarnings, planRecoveryUsers, planUserBindings, type PeopleOptions } from './people.ts';
 import { describeTerms } from './terms.ts';
 
 type Options = GatePlanOptions & GovernOptions & PeopleOptions;
@@ -82,7 +82,7 @@ async function companyScreen(
   return [
     `\nThe new chain ${options.name} (--full shows all details):\n`,
     describeCompany(terms, [['Bypass', ...(facts === undefined ? [] : bypassLines(facts, govern))]]),
-    ...peopleWarnings(terms).map((warning) => hanging('! ', warning)),
+    screen(peopleWarnings(terms).flatMap((line) => hanging('! ', line))),
   ].join('');
 }
 
@@ -114,7 +114,7 @@ async function governing(
     const exempt = policies.flatMap(({ spec }) => spec.exclude);
     const { warnings, notes } = await standInReview(new KubeApi(terminal, options), exempt);
     for (const line of [...warnings.map((one) => `warning: ${one}`), ...(isBrief(orgs, options) ? [] : notes)])
-      terminal.stderr(`${printable(line)}\n`);
+      tell(terminal, line);
     return policies;
   }
   // A repeated `init` must make the same genesis, whatever runs in these namespaces by now.

@@ -1,11 +1,11 @@
 /** What somebody agrees to by founding or joining a chain. The founder writes all of it, so no free text of the file is shown. */
+import { screen } from '../../../../src/text/terminal.ts';
 import { keyIdOf } from '../../../../src/crypto/index.ts';
 import { recoveryNamespaces } from '../../../../src/governance/zone.ts';
 import { PARAMS_OF_NEW_CHAIN } from '../../../../src/operate/genesis-command.ts';
 import type { ChainParams, ClusterRecord } from '../../../../src/types/chain.ts';
 import { dateOf, when } from '../../../../src/review/configuration/change-review.ts';
 import { exactDuration } from '../../../../src/text/durations.ts';
-import { printable } from '../../../../src/text/printable.ts';
 import { describeCompany } from './company-terms.ts';
 import type { Founder, Invitation, Terms } from './exchange.ts';
 import { describeMode } from './gate-plan.ts';
@@ -18,7 +18,7 @@ export function describeBriefly({ genesis, content, fingerprint }: Invitation, p
   const { chainName, createdMs } = genesis;
   const terms = present ?? { ...content, ...genesis };
   return [
-    textOf([
+    screen([
       present === undefined
         ? `Rules of ${chainName} on ${dateOf(createdMs).slice(0, 10)} (the node is unreachable, so later votes are not shown):`
         : `Current rules of ${chainName}:`,
@@ -33,7 +33,7 @@ export function describeInvitation({ genesis, hash, nodes, content, fingerprint 
   const isFounder = (org: Founder): boolean => genesis.orgs.some(({ name }) => name === org.name);
   const later = all.filter((org) => !isFounder(org));
   return [
-    textOf([
+    screen([
       `chain ${genesis.chainName}, rules ${genesis.appVersion}, genesis ${hash}`,
       `  created ${dateOf(genesis.createdMs)}`,
       ...later.flatMap((org) => [
@@ -49,7 +49,7 @@ export function describeInvitation({ genesis, hash, nodes, content, fingerprint 
 
 export function describeTerms(terms: Terms): string {
   const { rule, delayMs, votingMs } = terms.configPolicy;
-  return textOf([
+  return screen([
     ...terms.orgs.flatMap(orgLines),
     ...terms.clusters.flatMap(clusterLines),
     ...terms.policies.map((policy) => `  policy ${policy.name}: ${policyText(terms, policy)}`),
@@ -72,8 +72,6 @@ export function describeTerms(terms: Terms): string {
     ...peopleWarnings(terms).map((warning) => `warning: ${warning}`),
   ]);
 }
-
-const textOf = (lines: readonly string[]): string => lines.map((line) => `${printable(line)}\n`).join('');
 
 function orgLines({ name: org, validator, members, votesRequired }: Founder): readonly string[] {
   return [

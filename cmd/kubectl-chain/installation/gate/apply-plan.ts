@@ -1,4 +1,5 @@
 /** Makes the writes of `install`: all of them, or none. */
+import { tell } from '../../core/terminal/tell.ts';
 import { canaryNamespace, GUARD_NAME, guardManifests } from '../../../../src/change/index.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import type { Session } from '../../core/chain/session.ts';
@@ -15,7 +16,6 @@ import {
   type Write,
 } from '../../core/installed-gate/writes.ts';
 import { failedWith } from '../../../../src/review/cluster/api-status.ts';
-import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { accessChanges, roleIn, roleNamespaces, type AccessChange } from './access-changes.ts';
 import type { InstallPlan } from './install-plan.ts';
@@ -100,8 +100,7 @@ async function undo(
     const { kind, metadata } = change.manifest;
     const isHeld = (await gateVerdict(kube, change.undo)) === 'held';
     const refusal = isHeld ? 'a policy governs it' : await refusalOf(write(kube, change.undo));
-    if (refusal !== undefined)
-      terminal.stderr(`warning: cannot restore ${kind} ${metadata.name}: ${printable(refusal)}\n`);
+    if (refusal !== undefined) tell(terminal, `warning: cannot restore ${kind} ${metadata.name}: ${refusal}`);
   }
 }
 

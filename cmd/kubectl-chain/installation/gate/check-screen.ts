@@ -1,21 +1,23 @@
 /** `check` for a person: what needs action, then the checklist for production, and the rest in a few lines. */
+import { commandsIn, fault, problemLine, type Problem } from '../../../../src/client/problems/problem.ts';
+import { command, say } from '../../../../src/text/sentence.ts';
+import { hanging, labelled, type LabelledRow } from '../../../../src/text/terminal.ts';
 import { allOf, counted } from '../../../../src/codec/english.ts';
 import { when } from '../../../../src/review/configuration/change-review.ts';
-import { hanging, labelled, type LabelledRow } from '../../../../src/text/prose.ts';
 import { needsAction, type CheckedItem } from '../production/checklist.ts';
-import { actionText, itemActions, itemSentences, PRODUCTION_PAGE, stateWords } from '../production/item-text.ts';
-import { isBroken, type LayerJson } from './layer.ts';
+import { actionLines, itemProblems, itemSentences, PRODUCTION_PAGE, stateWords } from '../production/item-text.ts';
+import { isBroken, problemsOf, type Layer } from './layer.ts';
 
 /** `items` is undefined if the user cannot read the node's settings. */
 export function checkScreen(
-  layers: readonly LayerJson[],
+  layers: readonly Layer[],
   items: readonly CheckedItem[] | undefined,
   nowMs: number,
-): string {
+): readonly string[] {
   // A hole in the protection comes before the checklist, and a mere warning after it.
   const actions = [
     ...brokenActions(layers.filter(isBroken)),
-    ...itemActions(items ?? [], nowMs),
+    ...itemProblems(items ?? [], nowMs),
     ...layers.filter((layer) => !isBroken(layer)).flatMap(layerActions),
   ];
   const calm = layers.filter((layer) => problemsOf(layer).length === 0);
@@ -24,65 +26,49 @@ export function checkScreen(
   const isFolded = ({ state, lastTriedMs }: CheckedItem): boolean => state === 'missing' && lastTriedMs === undefined;
   const itemRows = others
     .filter((item) => !isFolded(item))
-    .map((item): LabelledRow => [item.name, `${stateWords(item)}: ${itemSentences(item, nowMs)}`]);
+    .map((item): LabelledRow => [item.name, say`${stateWords(item)}: ${itemSentences(item, nowMs)}`]);
   const isPartial = items === undefined || [...layers.filter(({ required }) => required), ...items].some(isUnknown);
   return [
-    hanging('', heading(layers, actions.length, isPartial)) + actions.join(''),
+    [...hanging('', heading(layers, actions.length, isPartial)), ...actions.flatMap(actionLines)],
     labelled(itemRows),
     labelled(foldedRows(calm, others.filter(isFolded), items === undefined)),
   ]
-    .filter((part) => part !== '')
-    .join('\n');
+    .filter((part) => part.length > 0)
+    .flatMap((part, i) => (i === 0 ? part : ['', ...part]));
 }
 
-const isUnknown = ({ state }: LayerJson | CheckedItem): boolean => state === 'unknown';
-const namesOf = (layers: readonly LayerJson[]): readonly string[] => layers.map(({ layer }) => layer);
+const isUnknown = ({ state }: Layer | CheckedItem): boolean => state === 'unknown';
+const namesOf = (layers: readonly Layer[]): readonly string[] => layers.map(({ layer }) => layer);
 
-function heading(layers: readonly LayerJson[], actions: number, isPartial: boolean): string {
+function heading(layers: readonly Layer[], actions: number, isPartial: boolean): string {
   if (actions === 0) return `Nothing needs action${isPartial ? ', as far as your permissions let you see' : ''}.`;
   const failure = layers.some(isBroken) ? 'At least one required check has failed. ' : '';
   return `${failure}${counted(actions, 'thing')} ${actions === 1 ? 'needs' : 'need'} action:`;
 }
 
-/** A driver that waits for the chain is no hole, but it can keep the chain from starting again. */
-function problemsOf(one: LayerJson): readonly string[] {
-  const { layer, state, found, warnings = [] } = one;
-  if (warnings.length > 0) return warnings;
-  return isBroken(one) || (layer === 'drivers' && state === 'missing') ? found.split(' | ') : [];
-}
-
 /** Right after `init` or a restart, several layers wait for the same thing, so that is said once. */
-function brokenActions(broken: readonly LayerJson[]): readonly string[] {
-  const isStarting = broken.some(({ layer, found }) => layer === 'observers' && /^0 of 1 .*: starting$/.test(found));
-  if (!isStarting) return broken.flatMap(layerActions);
-  const waits = ({ layer, found }: LayerJson): boolean =>
-    layer === 'observers' || layer === 'canaries' || found.includes('too few observers have reported it');
+function brokenActions(broken: readonly Layer[]): readonly Problem[] {
+  if (!broken.flatMap(problemsOf).some(({ kind }) => kind === 'observer-starting')) return broken.flatMap(layerActions);
+  const text = 'The node is starting, and has not tested its gate yet. Wait a minute, then run:';
   return [
-    actionText(
-      'The node is starting, and has not tested its gate yet. Wait a minute, then run:',
-      'kubectl chain check',
-    ),
-    ...broken.filter((layer) => !waits(layer)).flatMap(layerActions),
+    fault('observer-starting', text, command('kubectl chain check')),
+    ...broken.filter(({ awaitsObservers }) => awaitsObservers !== true).flatMap(layerActions),
   ];
 }
 
-function layerActions(one: LayerJson): readonly string[] {
+function layerActions(one: Layer): readonly Problem[] {
+  const { layer, next = command(`kubectl chain check ${layer}`) } = one;
   const problems = problemsOf(one);
-  const hasCommand = problems.some((problem) => problem.includes('kubectl '));
-  return problems.map((problem, i) =>
-    actionText(`${one.layer}: ${problem}`, hasCommand || i < problems.length - 1 ? '' : remedyOf(one)),
-  );
-}
-
-/** For a layer whose own words name no command. */
-function remedyOf({ layer, found }: LayerJson): string {
-  if (layer === 'observers' || layer === 'canaries' || found.includes('observers')) return 'kubectl chain status';
-  if (layer === 'record hook' || layer.startsWith('webhook ')) return 'kubectl chain install';
-  return layer === 'policy names' ? 'kubectl chain policies' : `kubectl chain check ${layer}`;
+  const hasCommand = problems.map(problemLine).flatMap(commandsIn).length > 0;
+  return problems.map((problem, i) => ({
+    ...problem,
+    text: say`${layer}: ${problemLine(problem)}`,
+    remedies: when(!hasCommand && i === problems.length - 1, next),
+  }));
 }
 
 function foldedRows(
-  layers: readonly LayerJson[],
+  layers: readonly Layer[],
   optionalItems: readonly CheckedItem[],
   isChecklistUnread: boolean,
 ): readonly LabelledRow[] {

@@ -1,27 +1,35 @@
+import { textAt } from '../../../../src/change/json.ts';
+import { problemLine, warning } from '../../../../src/client/problems/problem.ts';
+import { findingAdvice } from '../../../../src/client/sentences/findings.ts';
+import { namingOf, type Naming } from '../../../../src/client/sentences/naming.ts';
+import type { Finding } from '../../../../src/modules/findings/types.ts';
+import { say } from '../../../../src/text/sentence.ts';
+import { hanging, labelled } from '../../../../src/text/terminal.ts';
+import { nodeStatuses } from '../../core/chain/committee-nodes.ts';
+import { answer, tell } from '../../core/terminal/tell.ts';
 import { allOf } from '../../../../src/codec/english.ts';
 import { clusterOperators } from '../../../../src/change/index.ts';
 import { observersNeeded } from '../../../../src/execution/active-config.ts';
 import { organisationsOf } from '../../../../src/governance/replicas.ts';
 import { formerOperatorsKey } from '../../../../src/modules/committee/state-keys.ts';
 import { expectedHooksKey } from '../../../../src/modules/findings/state-keys.ts';
-import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import { policiesInForce } from '../../../../src/review/chain/policies-in-force.ts';
-import { companyStatuses } from '../../core/chain/replica-statuses.ts';
+import { everyStatus } from '../../core/chain/replica-statuses.ts';
 import { clusterOf, withReadSession, type Session } from '../../core/chain/session.ts';
-import { documentOf, registeredClusters } from '../../../../src/review/chain/state-documents.ts';
+import { documentOf, organisations, registeredClusters } from '../../../../src/review/chain/state-documents.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
 import { listerOf } from '../../../../src/review/cluster/list-of.ts';
 import { coveredNamespaces } from '../../../../src/review/coverage/holes.ts';
 import { presentFacts } from '../../../../src/review/who-can/facts.ts';
-import { describeFinding, findingLine, openFindings } from '../../../../src/review/ratification/findings.ts';
+import { openFindings } from '../../../../src/review/ratification/findings.ts';
 import { checkScreen } from './check-screen.ts';
 import { controllerLayers } from './controller-layer.ts';
 import { driverLayer } from './driver-layer.ts';
 import { guardLayers } from './guard-layers.ts';
 import { hookLayers } from './hook-layers.ts';
-import { isBroken, type Layer, type LayerJson } from './layer.ts';
-import { observerLayers } from './observer-layers.ts';
-import { clusterReports, type ClusterReport } from './observer-reports.ts';
+import { isBroken, layerJson, problemsOf, withProblems, type Layer, type LayerJson } from './layer.ts';
+import { observerLayers, reportLayers } from './observer-layers.ts';
+import { clusterReports } from './observer-reports.ts';
 import { policyLayers } from './policy-layers.ts';
 import { rbacLayers, whoCanLayers } from './rbac-layers.ts';
 import { MutatorReports } from './mutator-reports.ts';
@@ -31,18 +39,14 @@ import type { ListOptions } from '../../core/output/options.ts';
 import { isTable, printList, printOne, type View } from '../../core/output/print.ts';
 import { paragraphs } from '../../core/output/table.ts';
 import { exitCode } from '../../core/terminal/exit-code.ts';
-import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
-import { organisations } from '../../../../src/review/chain/state-documents.ts';
 import { votedReplicas } from '../../../../src/review/chain/replicas.ts';
-import { when } from '../../../../src/review/configuration/change-review.ts';
-import { hanging, labelled } from '../../../../src/text/prose.ts';
 import { readChecklist, type CheckedItem } from '../production/checklist.ts';
-import { itemJson, itemSentences, missingText, stateWords, type ItemJson } from '../production/item-text.ts';
+import { itemJson, itemSentences, missingLines, stateWords, type ItemJson } from '../production/item-text.ts';
 import { SETTINGS_OF } from '../production/trial-results.ts';
 
-const stateCell = ({ state, required }: LayerJson): string =>
+const stateCell = ({ state, required }: Pick<Layer, 'state' | 'required'>): string =>
   state === 'missing' && !required ? 'missing (optional)' : state;
 
 const view: View<LayerJson> = {
@@ -72,11 +76,11 @@ export async function check(terminal: Terminal, words: readonly string[], option
   const wanted = words.join(' ').replace(/^(layer|item)\//, '');
   const code = await withReadSession(terminal, options, async (session) => {
     if (Object.hasOwn(SETTINGS_OF, wanted)) return checkItem(session, wanted, options);
-    const layers = (await layersOf(session, options)).map((layer): LayerJson => ({ summary: layer.found, ...layer }));
+    const layers = await layersOf(session, options);
     if (wanted !== '') return checkLayer(terminal, layers, wanted, options);
     const items = await checklistOf(session);
     const asksForTable = options.output !== undefined || options.headers === false || options.sortBy !== undefined;
-    if (terminal.isStdoutTerminal && !asksForTable) terminal.stdout(checkScreen(layers, items, terminal.nowMs()));
+    if (terminal.isStdoutTerminal && !asksForTable) answer(terminal, ...checkScreen(layers, items, terminal.nowMs()));
     else await printLayers(terminal, options, layers, items);
     const hasFailed = layers.some(isBroken) || items?.some(({ failsCheck }) => failsCheck) === true;
     return hasFailed ? exitCode.refused : exitCode.ok;
@@ -86,15 +90,15 @@ export async function check(terminal: Terminal, words: readonly string[], option
 
 async function checkLayer(
   terminal: Terminal,
-  layers: readonly LayerJson[],
+  layers: readonly Layer[],
   wanted: string,
   options: ListOptions,
 ): Promise<number> {
   const layer = layers.find((one) => one.layer === wanted);
   const names = [...layers.map((one) => one.layer), ...Object.keys(SETTINGS_OF)];
   if (layer === undefined) throw usageError(`there is no layer "${wanted}": it must be one of ${names.join(', ')}`);
-  if (isTable(options)) terminal.stdout(layerText(layer));
-  else await printOne(terminal, options, view, layer);
+  if (isTable(options)) terminal.stdout(layerText(layerJson(layer)));
+  else await printOne(terminal, options, view, layerJson(layer));
   return layer.required && layer.state !== 'ok' ? exitCode.refused : exitCode.ok;
 }
 
@@ -111,13 +115,13 @@ async function checkItem(session: Session, wanted: string, options: ListOptions)
     );
   if (isTable(options)) {
     const found = itemSentences(item, terminal.nowMs());
-    const remedies = item.remedy?.split('\n') ?? [];
-    terminal.stdout(
-      labelled([
+    answer(
+      terminal,
+      ...labelled([
         ['Item', item.name],
         ['State', stateWords(item)],
         ['Found', found],
-        ['Next', ...remedies],
+        ['Next', ...item.remedies],
       ]),
     );
   } else await printOne(terminal, options, itemView, itemJson(item));
@@ -127,23 +131,18 @@ async function checkItem(session: Session, wanted: string, options: ListOptions)
 async function printLayers(
   terminal: Terminal,
   options: ListOptions,
-  layers: readonly LayerJson[],
+  layers: readonly Layer[],
   items: readonly CheckedItem[] | undefined,
 ): Promise<void> {
   const broken = layers.filter(isBroken).map(({ layer }) => layer);
-  const beginning = [
-    ...when(
-      broken.length > 0,
-      hanging('', `These required checks have failed: ${allOf(broken)}. See the warnings below.`),
-    ),
-    missingText(items ?? [], terminal.nowMs()),
-  ].join('');
-  if (isTable(options) && beginning !== '') terminal.stderr(`${beginning}\n`);
-  await printList(terminal, options, view, layers, { production: items?.map(itemJson) ?? null });
+  const failed = `These required checks have failed: ${allOf(broken)}. See the warnings below.`;
+  const beginning = [...(broken.length > 0 ? hanging('', failed) : []), ...missingLines(items ?? [], terminal.nowMs())];
+  if (isTable(options) && beginning.length > 0) tell(terminal, ...beginning, '');
+  await printList(terminal, options, view, layers.map(layerJson), { production: items?.map(itemJson) ?? null });
   for (const one of layers) {
-    const { layer, found, warnings = isBroken(one) ? [found] : [], notes = [] } = one;
-    for (const warning of warnings) terminal.stderr(`warning: ${printable(`${layer}: ${warning}`)}\n`);
-    if (isTable(options)) for (const note of notes) terminal.stderr(`note: ${printable(`${layer}: ${note}`)}\n`);
+    const { layer, notes = [] } = one;
+    tell(terminal, ...problemsOf(one).map((problem) => say`warning: ${layer}: ${problemLine(problem)}`));
+    if (isTable(options)) tell(terminal, ...notes.map((text) => say`note: ${layer}: ${text}`));
   }
   const unread = layers.filter(({ state, required }) => required && state === 'unknown').map(({ layer }) => layer);
   if (unread.length > 0)
@@ -176,7 +175,11 @@ async function layersOf(session: Session, options: ListOptions): Promise<readonl
   const guard = documentOf(values, guardName);
   const operators = clusterOperators(record.operators, documentOf(values, formerName)?.operators);
   const validators = organisationsOf((await session.reader.validatorSets()).at(-1)?.validators ?? []).length;
-  const reports = await observersOf(session, record);
+  const answers = await nodeStatuses(session);
+  const reports = answers
+    .flatMap(({ status }) => clusterReports(status))
+    .filter(({ cluster, org }) => cluster === record.name && (record.observers as readonly string[]).includes(org));
+  const naming = namingOf(0, (await registeredClusters(session.reader)).length);
   const kube = new KubeApi(session.terminal, options);
   kube.readOnce();
   const list = listerOf(kube);
@@ -185,7 +188,7 @@ async function layersOf(session: Session, options: ListOptions): Promise<readonl
   const covered = coveredNamespaces(rules);
   const facts = await presentFacts(session, kube, rules, covered);
   const { scopes } = facts;
-  return [
+  const layers = [
     ...(await hookLayers(list, record, { guard, operators, scopes }, validators)),
     ...zoneLayers(record, scopes),
     ...(await policyLayers(session, kube, record, policies)),
@@ -201,20 +204,15 @@ async function layersOf(session: Session, options: ListOptions): Promise<readonl
       facts.people.bindings.map(({ user }) => user),
     ),
     ...(await guardLayers(kube, record)),
-    await findings(session, record),
+    findingsLayer(await openFindings(session.reader, [record.name]), naming),
   ];
+  const statuses = everyStatus(answers).filter((status) => textAt(status, 'cluster', 'name') === record.name);
+  return [...layers, ...reportLayers(layers, record.name, statuses, reports, naming)];
 }
 
-async function observersOf(session: Session, { name, observers }: ClusterRecord): Promise<readonly ClusterReport[]> {
-  const reports = (await companyStatuses(session.reader)).flatMap(({ status }) => clusterReports(status));
-  return reports.filter(({ cluster, org }) => cluster === name && (observers as readonly string[]).includes(org));
-}
-
-async function findings({ reader }: Session, { name }: ClusterRecord): Promise<Layer> {
-  const open = await openFindings(reader, [name]);
+function findingsLayer(open: readonly Finding[], naming: Naming): Layer {
   const layer = { layer: 'findings', required: true, notCovered: 'changes made to a resource before it was governed' };
   if (open.length === 0) return { ...layer, state: 'ok', found: 'none is open' };
-  const namesCluster = (await registeredClusters(reader)).length > 1;
-  const found = open.map((finding) => findingLine(describeFinding(finding), namesCluster)).join(' | ');
-  return { ...layer, state: 'missing', summary: `${open.length} open`, found };
+  const problems = open.map((finding) => warning('finding', findingAdvice(finding, naming)));
+  return { ...layer, ...withProblems(problems), summary: `${open.length} open` };
 }

@@ -1,3 +1,5 @@
+import { problemLine, toInstall, toPropose, warning, type Problem } from '../../../../src/client/problems/problem.ts';
+import { joined, say } from '../../../../src/text/sentence.ts';
 import { someOf } from '../../../../src/codec/english.ts';
 import { shortUser } from '../../../../src/governance/accounts.ts';
 import { freesReports } from '../../../../src/governance/free-writes.ts';
@@ -34,7 +36,7 @@ export function controllerLayers(facts: Facts): readonly Layer[] {
         .flatMap(({ namespaces = [] }) => namespaces.map((namespace): Governed => ({ ...policy, namespace }))),
     );
   if (governed.length === 0) return [];
-  const warnings = [
+  const problems = [
     ...governed.flatMap((one) => [...olderRules(one), ...outgrown(facts, one)]),
     ...closedReports(facts, governed),
   ];
@@ -43,24 +45,28 @@ export function controllerLayers(facts: Facts): readonly Layer[] {
     layer: 'controllers',
     required: false,
     notCovered: 'permissions that come from a group, or from an authorizer other than RBAC',
-    warnings,
+    problems,
     notes,
   };
-  const found = [...warnings, ...notes].join(' | ');
-  if (warnings.length > 0)
+  const found = joined([...problems.map(problemLine), ...notes], ' | ');
+  if (problems.length > 0)
     return [{ ...layer, state: 'missing', summary: 'some of their writes would be refused', found }];
   if (facts.rbac.unread.length > 0) return [{ ...layer, state: 'unknown', found: 'RBAC cannot be read' }];
   const summary = 'their exemptions cover their RBAC';
-  return [{ ...layer, state: 'ok', summary, found: [summary, ...notes].join(' | ') }];
+  return [{ ...layer, state: 'ok', summary, found: joined([summary, ...notes], ' | ') }];
 }
 
-const olderRules = ({ name, spec, namespace }: Governed): readonly string[] =>
+const olderRules = ({ name, spec, namespace }: Governed): readonly Problem[] =>
   when(
     name === namespace && predatesAddOns(spec),
-    `policy ${name} requires votes for status updates, so some Pods never start, and anybody who impersonates an exempt user gets that user's exemptions. Replace it with the standard policy, and give --exempt for each controller: kubectl chain propose govern ${name} --replace`,
+    warning(
+      'old-policy',
+      `policy ${name} requires votes for status updates, so some Pods never start, and anybody who impersonates an exempt user gets that user's exemptions`,
+      say`Replace it with the standard policy, and give --exempt for each controller: ${toPropose(`govern ${name} --replace`)}`,
+    ),
   );
 
-function outgrown(survey: Survey, { spec, namespace }: Governed): readonly string[] {
+function outgrown(survey: Survey, { spec, namespace }: Governed): readonly Problem[] {
   const isFree = ({ resources = [] }: Selector): boolean =>
     resources.every(({ resource }) => resource.endsWith('/status')) && freesReports(spec, [namespace]);
   return exemptUsersIn(spec.exclude).flatMap((user) => {
@@ -74,7 +80,11 @@ function outgrown(survey: Survey, { spec, namespace }: Governed): readonly strin
     const flag = `--${shortUser(user) === user ? 'actor' : 'serviceaccount'} ${shortUser(user)}`;
     return when(
       gained.length > 0,
-      `${shortUser(user)} has gained RBAC permissions since its exemption was approved, and these writes would be refused in ${namespace}: ${merged(gained).map(writesText).join('; ')}. To exempt them: kubectl chain propose exemption ${flag} -n ${namespace}`,
+      warning(
+        'exemption-outgrown',
+        `${shortUser(user)} has gained RBAC permissions since its exemption was approved, and these writes would be refused in ${namespace}: ${merged(gained).map(writesText).join('; ')}`,
+        say`To exempt them: ${toPropose(`exemption ${flag} -n ${namespace}`)}`,
+      ),
     );
   });
 }
@@ -91,7 +101,7 @@ function unexempt(survey: Survey, { spec, namespace }: Governed): readonly strin
 }
 
 /** Only `install` narrows a zone. */
-function closedReports({ gate, rules }: Facts, governed: readonly Governed[]): readonly string[] {
+function closedReports({ gate, rules }: Facts, governed: readonly Governed[]): readonly Problem[] {
   const installed = installedZone(gate);
   const { zone } = requiredScope(rules.cluster, rules.policies);
   const report = {
@@ -110,6 +120,9 @@ function closedReports({ gate, rules }: Facts, governed: readonly Governed[]): r
     );
   return when(
     closed.length > 0,
-    `the installed gate refuses status updates in ${someOf([...new Set(closed)])} while the chain is down: run kubectl chain install`,
+    warning(
+      'gate-outdated',
+      say`the installed gate refuses status updates in ${someOf([...new Set(closed)])} while the chain is down: ${toInstall('run')}`,
+    ),
   );
 }

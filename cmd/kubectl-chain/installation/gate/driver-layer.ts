@@ -1,3 +1,5 @@
+import { toPropose, warning } from '../../../../src/client/problems/problem.ts';
+import { say } from '../../../../src/text/sentence.ts';
 import { isGated } from '../../../../src/change/index.ts';
 import type { Policy } from '../../../../src/governance/policy.ts';
 import { isClosed, requiredScope } from '../../../../src/governance/zone.ts';
@@ -5,7 +7,7 @@ import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import type { GateScope } from '../../../../src/types/zone.ts';
 import { detectDrivers, type Driver } from './drivers.ts';
 import type { List } from '../../../../src/review/cluster/list-of.ts';
-import type { Layer } from './layer.ts';
+import { withProblems, type Layer } from './layer.ts';
 
 /** So that the table fits a terminal. */
 const summaryCharsMax = 80;
@@ -27,13 +29,13 @@ export async function driverLayer(list: List, record: ClusterRecord, policies: r
   const names = blocked.map(({ name }) => name).join(', ');
   const remedy =
     record.failClosed === 'governed'
-      ? 'Narrow the policy that matches them, or exempt their writes. For drivers that have a namespace of their own, run: kubectl chain propose cluster --driver-namespace NAMESPACE'
-      : 'Exempt them (docs/install/platforms.md#network-and-storage-drivers), or: kubectl chain propose cluster --fail-closed governed';
+      ? say`Narrow the policy that matches them, or exempt their writes. For drivers that have a namespace of their own, run: ${toPropose('cluster --driver-namespace NAMESPACE')}`
+      : say`Exempt them (docs/install/platforms.md#network-and-storage-drivers), or: ${toPropose('cluster --fail-closed governed')}`;
+  const text = `the writes of these drivers are refused while the chain is down, which locks the cluster if the nodes or their failovers run in it as pods: ${blocked.map(describeDriver).join('; ')}`;
   return {
     ...layer,
-    state: 'missing',
+    ...withProblems([warning('drivers-blocked', text, remedy)]),
     summary: `can lock the cluster: ${names.length > summaryCharsMax ? `${names.slice(0, summaryCharsMax)}...` : names}`,
-    found: `the writes of these drivers are refused while the chain is down, which locks the cluster if the nodes or their failovers run in it as pods: ${blocked.map(describeDriver).join('; ')}. ${remedy}`,
   };
 }
 

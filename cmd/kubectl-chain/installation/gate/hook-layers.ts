@@ -1,3 +1,6 @@
+import { fault, toInstall } from '../../../../src/client/problems/problem.ts';
+import { plainText, say } from '../../../../src/text/sentence.ts';
+import { secretShown } from './reported-problems.ts';
 import { counted } from '../../../../src/codec/english.ts';
 import {
   announcedClient,
@@ -22,7 +25,7 @@ import type { GateScopes } from '../../../../src/types/zone.ts';
 import { describeWrites } from '../../../../src/review/configuration/clusters/operator-exemptions.ts';
 import type { List } from '../../../../src/review/cluster/list-of.ts';
 import { CONFIGURATIONS, entriesOf } from '../../../../src/review/cluster/configurations.ts';
-import type { Layer } from './layer.ts';
+import { AWAITS_OBSERVERS, withProblems, type Layer } from './layer.ts';
 
 /** Shorter parts of a path can be guessed. */
 const secretLength = 32;
@@ -50,7 +53,7 @@ export async function hookLayers(
     ...scope(record),
     ...names.map((name) => hookLayer(name, configurations, expectation)),
     operatorsLayer(expectation.operators, installed),
-    configurations === undefined ? UNREAD_CALLER : caller(installed),
+    configurations === undefined ? UNREAD_CALLER : caller(record.name, installed),
     witnesses(record, validators),
   ];
 }
@@ -80,6 +83,7 @@ function hookLayer(
   const layer = {
     layer: name === RECORD_HOOK ? 'record hook' : `webhook ${name}`,
     required: true,
+    next: toInstall(),
     notCovered:
       name === RECORD_HOOK
         ? `${removable}; writes that it cannot record still pass (except with the profile strict), and appear in the API server's audit log`
@@ -94,7 +98,12 @@ function hookLayer(
   const { entry, flaw } = own.find((hook) => isExpected(hook.entry)) ?? own[0] ?? {};
   if (entry === undefined) return { ...layer, state: 'missing', found: 'it is not installed' };
   if (known === undefined)
-    return { ...layer, state: 'missing', found: 'installed, but too few observers have reported it to the chain yet' };
+    return {
+      ...layer,
+      ...AWAITS_OBSERVERS,
+      state: 'missing',
+      found: 'installed, but too few observers have reported it to the chain yet',
+    };
   const problems = hookEntryProblems(entry, name, { namespaces: scopes.first.namespaces });
   const client = announcedClient(entry['clientConfig'] ?? null, known.announced, nativeBackend.sha256);
   if (client !== undefined && problems.length === 0)
@@ -114,7 +123,7 @@ const UNREAD_CALLER: Layer = {
 };
 
 /** How the nodes recognise the API server. */
-function caller(entries: readonly JsonObject[]): Layer {
+function caller(cluster: string, entries: readonly JsonObject[]): Layer {
   const urls = entries.filter((entry) => textAt(entry, 'name') !== hookEntryName(RECORD_HOOK)).map(pathOf);
   const isSecret = urls.length > 0 && urls.every((url) => url.split('/').some((part) => part.length >= secretLength));
   const layer = { layer: 'caller', required: false };
@@ -127,9 +136,7 @@ function caller(entries: readonly JsonObject[]): Layer {
       found:
         'the API server calls the webhooks at a secret path, but reveals that path in its error messages while no node answers',
       notCovered: `${readers}, and so does anybody who has seen such an error`,
-      warnings: [
-        `while no node answers, the API server shows the webhook's secret path to everybody whose change fails. A cluster-admin can stop this with: kubectl chain install`,
-      ],
+      problems: [secretShown(cluster)],
     };
   if (isSecret)
     return {
@@ -149,8 +156,11 @@ function caller(entries: readonly JsonObject[]): Layer {
   };
 }
 
+/** With fewer, the dishonest nodes that the committee tolerates could admit a change. */
+export const hooksNeeded = (validators: number): number => Math.min(faultyMax(validators) + 1, HOOKS_MAX);
+
 function witnesses({ hooks }: ClusterRecord, validators: number): Layer {
-  const needed = Math.min(faultyMax(validators) + 1, HOOKS_MAX);
+  const needed = hooksNeeded(validators);
   const isEnough = hooks.length >= needed;
   const summary = `${hooks.length} of ${needed} webhooks`;
   return {
@@ -175,12 +185,12 @@ function operatorsLayer(operators: ClusterOperators, entries: readonly JsonObjec
     voted.length === 0
       ? 'none: the writes of network drivers, storage drivers and cloud controllers wait for the chain, and so do new pods'
       : `these writes are recorded, but never wait for a decision: ${listed}`;
+  const outdated = say`not installed as voted, ${toInstall('run')}`;
   return {
     layer: 'operators',
-    state: isInstalled ? 'ok' : 'missing',
     required: !isInstalled,
-    summary: isInstalled ? count : 'not installed as voted, run kubectl chain install',
-    found: isInstalled ? found : `not installed as voted, run kubectl chain install; ${found}`,
+    summary: isInstalled ? count : plainText(outdated),
+    ...(isInstalled ? { state: 'ok', found } : withProblems([fault('gate-outdated', say`${outdated}; ${found}`)])),
     notCovered:
       'somebody who may impersonate an operator, or run pods as it, can make the same writes; the audit log shows impersonation',
   };

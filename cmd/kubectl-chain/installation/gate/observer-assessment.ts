@@ -1,4 +1,7 @@
 /** Judges a cluster by the reports of its observers. */
+import { alarm, fault, toInstall, warning, type Problem } from '../../../../src/client/problems/problem.ts';
+import { when } from '../../../../src/review/configuration/change-review.ts';
+import { command, say, type Text } from '../../../../src/text/sentence.ts';
 import { RECORD_HOOK } from '../../../../src/change/index.ts';
 import { observersNeeded } from '../../../../src/execution/active-config.ts';
 import type { ExpectedHooks } from '../../../../src/modules/findings/types.ts';
@@ -14,12 +17,7 @@ export interface ObserverAssessment {
   readonly hooks: readonly string[];
   /** Organisations whose observers report that they see everything that they must see. */
   readonly looking: readonly string[];
-  /** Changes may bypass the chain now, as far as the nodes can tell. */
-  readonly alarms: readonly string[];
-  /** Why the cluster is not healthy, one reason per line. */
-  readonly reasons: readonly string[];
-  /** Notes about a healthy cluster. */
-  readonly notes: readonly string[];
+  readonly problems: readonly Problem[];
   /** The webhooks are so new that missing proof is no reason yet. */
   readonly isSettling: boolean;
 }
@@ -38,57 +36,49 @@ export function assessObservers(
   const here = reports.filter(({ cluster }) => cluster === name);
   const asked = here.filter(({ org }) => (record.observers as readonly string[]).includes(org));
   const looking = asked.filter(isWatching);
-  const hooks = (guard?.hooks ?? []).map((hook) => hook.name).filter((hook) => hook !== RECORD_HOOK);
-  const result: ObserverAssessment = {
-    hooks,
-    looking: looking.map(({ org }) => org),
-    alarms: [],
-    reasons: [],
-    notes: [],
-    isSettling: false,
-  };
+  const hooks = gateHooks(guard);
+  const result = { hooks, looking: looking.map(({ org }) => org), problems: [], isSettling: false };
+  const only = (kind: string, text: Text) => ({ ...result, problems: [warning(kind, text)] });
   const sinceMs = hookedSinceMs(guard, here);
   if (sinceMs === undefined)
-    return {
-      ...result,
-      notes: [
-        `cluster ${name} has no webhooks, so nothing is recorded or voted on until you run kubectl chain install`,
-      ],
-    };
+    return only(
+      'no-webhooks',
+      say`cluster ${name} has no webhooks, so nothing is recorded or voted on until you run ${command('kubectl chain install')}`,
+    );
   if (asked.length === 0)
-    return {
-      ...result,
-      notes: [`cluster ${name}: none of the nodes that were asked observes it, so its webhooks cannot be checked`],
-    };
+    return only(
+      'observers-unasked',
+      `cluster ${name}: none of the nodes that were asked observes it, so its webhooks cannot be checked`,
+    );
 
   const needed = Math.min(observersNeeded(validators, record), asked.length);
-  const unproven = hooks.filter((hook) => asked.filter((report) => isProvenBy(report, hook)).length < needed);
-  const unseen = unproven.filter((hook) => !asked.some((report) => isProvenBy(report, hook)));
+  const [unproven, unseen] = [unprovenHooks(hooks, asked, needed), unprovenHooks(hooks, asked, 1)];
   const isBlind = unseen.length > 0 && asked.every((report) => ['late', 'off'].includes(stateOf(report)));
-  const judged: ObserverAssessment = {
-    ...result,
-    alarms: isBlind
-      ? [
-          `cluster ${name} is NOT GOVERNED as far as the nodes can tell (no node has seen webhook ${unseen.join(', ')} refuse a test request): run kubectl chain install, then kubectl chain check`,
-        ]
-      : [],
-    reasons: [
-      ...lateLines(name, asked),
-      ...(looking.length < needed ? [tooFewObserversLine(name, needed, looking.length) + unconfiguredNote(asked)] : []),
-      ...(looking.length >= needed && unproven.length > 0
-        ? [
-            `cluster ${name}: fewer than ${needed} observers have seen webhook ${unproven.join(', ')} refuse a test request`,
-          ]
-        : []),
-    ],
-  };
+  const blind = `as far as the nodes can tell (no node has seen webhook ${unseen.join(', ')} refuse a test request)`;
+  const tooFew = `cluster ${name} has too few nodes that fully observe it: it needs ${needed}, and has ${looking.length}`;
+  const unrefused = `cluster ${name}: fewer than ${needed} observers have seen webhook ${unproven.join(', ')} refuse a test request`;
+  const problems = [
+    ...when(isBlind, notGoverned(name, blind)),
+    ...lateObservers(name, asked),
+    ...when(looking.length < needed, fault('too-few-observers', tooFew + unconfiguredNote(asked))),
+    ...when(looking.length >= needed && unproven.length > 0, fault('webhook-unproven', unrefused)),
+  ];
   // Without a guard, the API server already asks a webhook that the observers have not reported yet.
-  const isSound = guard !== undefined && judged.alarms.length + judged.reasons.length === 0;
-  return isSound || nowMs - sinceMs >= SETTLED_AFTER_MS ? judged : { ...result, isSettling: true };
+  const isSound = guard !== undefined && problems.length === 0;
+  return isSound || nowMs - sinceMs >= SETTLED_AFTER_MS ? { ...result, problems } : { ...result, isSettling: true };
 }
 
-export const tooFewObserversLine = (cluster: string, needed: number, watching: number): string =>
-  `cluster ${cluster} has too few nodes that fully observe it: it needs ${needed}, and has ${watching}`;
+export const gateHooks = (guard: ExpectedHooks | undefined): readonly string[] =>
+  (guard?.hooks ?? []).map(({ name }) => name).filter((name) => name !== RECORD_HOOK);
+
+/** The webhooks that fewer than `needed` observers have recently seen refuse a test. */
+export const unprovenHooks = (hooks: readonly string[], reports: readonly ClusterReport[], needed: number) =>
+  hooks.filter((hook) => reports.filter((report) => isProvenBy(report, hook)).length < needed);
+
+export function notGoverned(cluster: string, evidence: string): Problem {
+  const remedy = say`${toInstall('Run')}, then ${command('kubectl chain check')}`;
+  return alarm('not-governed', `cluster ${cluster} is NOT GOVERNED ${evidence}`, remedy);
+}
 
 /** When the cluster got its webhooks: from the chain, or else from the first request to a node. Undefined if it has none. */
 function hookedSinceMs(guard: ExpectedHooks | undefined, reports: readonly ClusterReport[]): number | undefined {
@@ -105,10 +95,14 @@ function lateOf({ observing }: ClusterReport): readonly CheckStatus[] {
 }
 
 /** Observers with the same reason share a line. */
-function lateLines(cluster: string, reports: readonly ClusterReport[]): readonly string[] {
+export function lateObservers(cluster: string, reports: readonly ClusterReport[]): readonly Problem[] {
   const late = reports.flatMap((report) => lateOf(report).map((look) => ({ ...look, org: report.org })));
   return [...Map.groupBy(late, ({ name, reason }) => `${name}: ${reason || 'not finished in time'}`)].map(
-    ([line, looks]) => `cluster ${cluster} is not fully observed by ${looks.map(({ org }) => org).join(', ')}: ${line}`,
+    ([line, looks]) =>
+      fault(
+        'observer-late',
+        `cluster ${cluster} is not fully observed by ${looks.map(({ org }) => org).join(', ')}: ${line}`,
+      ),
   );
 }
 

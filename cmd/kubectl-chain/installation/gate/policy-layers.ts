@@ -1,3 +1,5 @@
+import { toPropose, warning } from '../../../../src/client/problems/problem.ts';
+import { command, joined, plainText, say, type Text } from '../../../../src/text/sentence.ts';
 import { counted, someOf } from '../../../../src/codec/english.ts';
 import { at } from '../../../../src/change/json.ts';
 import type { Policy } from '../../../../src/governance/policy.ts';
@@ -16,7 +18,7 @@ import { checkNames } from '../../configuration/policies/served-resources.ts';
 import { nameOf, namespaceOf } from '../../../../src/review/cluster/objects.ts';
 import { selects } from '../../core/prediction/mutating-webhooks.ts';
 import { pipelineWarnings, WITH_PIPELINE } from '../../../../src/review/who-can/with-pipeline.ts';
-import type { Layer } from './layer.ts';
+import { withProblems, type Layer } from './layer.ts';
 
 /** Whether the policies protect what they seem to protect. */
 export async function policyLayers(
@@ -36,11 +38,11 @@ export async function policyLayers(
   return [...layers, ...secondPersonLayers(withPipeline)];
 }
 
-function secondPersonLayers(warnings: readonly string[]): readonly Layer[] {
+function secondPersonLayers(warnings: readonly Text[]): readonly Layer[] {
   if (warnings.length === 0) return [];
-  const [summary, found] = [`${WITH_PIPELINE} are enough`, warnings.join(' | ')];
-  const notCovered = 'who is behind the key of a voter';
-  return [{ layer: 'second person', state: 'missing', required: false, summary, found, warnings, notCovered }];
+  const layer = { layer: 'second person', required: false, notCovered: 'who is behind the key of a voter' };
+  const problems = warnings.map((text) => warning('pipeline-is-enough', text));
+  return [{ ...layer, ...withProblems(problems), summary: `${WITH_PIPELINE} are enough` }];
 }
 
 async function namesLayer(session: Session, policies: readonly Policy[]): Promise<Layer> {
@@ -53,6 +55,7 @@ async function namesLayer(session: Session, policies: readonly Policy[]): Promis
   ];
   const layer = {
     layer: 'policy names',
+    next: command('kubectl chain policies'),
     required: false,
     notCovered: 'names of objects and fields, and of users that are not ServiceAccounts',
   };
@@ -63,7 +66,7 @@ async function namesLayer(session: Session, policies: readonly Policy[]): Promis
       state: 'missing',
       summary: `${counted(warnings.length, 'name')} without a match`,
       found,
-      warnings,
+      problems: warnings.map((text) => warning('unknown-name', text)),
     };
   if (unchecked.length > 0)
     return { ...layer, state: 'unknown', summary: 'cannot be compared with the cluster', found };
@@ -79,11 +82,11 @@ async function workloadsLayer(kube: KubeApi, rules: Rules, covered: readonly str
       state: 'missing',
       required: false,
       summary,
-      found: `${summary}: run kubectl chain propose govern NAMESPACE`,
+      found: say`${summary}: ${toPropose('govern NAMESPACE', 'run')}`,
     };
   }
   const { warnings: holes, notes: general } = holeLines(rules, covered);
-  const warnings = [...holes, ...openToEditors(rules)];
+  const problems = [...holes, ...openToEditors(rules)].map((text) => warning('policy-hole', text));
   const exposed = await withoutBudget(
     kube,
     covered.filter((name) => isEvictionFree(rules, name, 'drain')),
@@ -95,8 +98,8 @@ async function workloadsLayer(kube: KubeApi, rules: Rules, covered: readonly str
       `evictions can stop all pods of ${someOf([...new Set(exposed)])}: add a PodDisruptionBudget`,
     ),
   ];
-  const told = { ...layer, warnings, notes, notCovered: notes.join(' | ') };
-  if (warnings.length === 0)
+  const told = { ...layer, problems, notes, notCovered: plainText(joined(notes, ' | ')) };
+  if (problems.length === 0)
     return {
       ...told,
       state: 'ok',
@@ -106,7 +109,7 @@ async function workloadsLayer(kube: KubeApi, rules: Rules, covered: readonly str
     };
   const required = covered.some((name) => isCircumvented(rules, name));
   const summary = required ? 'one person can change what runs' : 'one person can still affect them';
-  return { ...told, state: 'missing', required, summary, found: warnings.join(' | ') };
+  return { ...told, ...withProblems(problems), required, summary };
 }
 
 async function withoutBudget(kube: KubeApi, namespaces: readonly string[]): Promise<readonly string[]> {
@@ -134,10 +137,10 @@ async function waysInLayer(kube: KubeApi, rules: Rules, covered: readonly string
   };
   if (ways.length === 0) return { ...layer, state: 'ok', found: 'the known ways in from outside need votes' };
   const [only = '*'] = covered.length === 1 ? covered : [];
-  const command = `kubectl chain propose govern ${only.includes('*') ? 'NAMESPACE' : only}`;
+  const govern = `kubectl chain propose govern ${only.includes('*') ? 'NAMESPACE' : only}`;
   const notes = ways.map(
     ({ name, title, cost, match }) =>
-      `${title}; ${match.length === 0 ? cost : `to require votes: ${command} --cover ${name}`}`,
+      `${title}; ${match.length === 0 ? cost : `to require votes: ${govern} --cover ${name}`}`,
   );
   const summary = `open from outside: ${someOf([...new Set(ways.map(({ name }) => name))])}`;
   return { ...layer, state: 'missing', summary, found: notes.join(' | '), notes };

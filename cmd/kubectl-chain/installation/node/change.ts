@@ -1,5 +1,6 @@
 /** Changes a running node: review, preflight, apply, wait, and roll back if it does not become ready. */
 import { isDeepStrictEqual } from 'node:util';
+import { tell } from '../../core/terminal/tell.ts';
 import { visibleLines } from '../../../../src/codec/visible-text.ts';
 import type { Secret } from '../../../../src/kube/objects.ts';
 import { version } from '../../../../src/version.ts';
@@ -7,7 +8,6 @@ import { durationOption } from '../../core/chain/session.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
 import { statusIn } from '../../../../src/review/cluster/api-status.ts';
 import { confirm } from '../../core/terminal/confirm.ts';
-import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { printWarnings, replaceStuckPods, write } from './apply.ts';
 import { changedSettings, helmCommand } from './describe.ts';
@@ -53,7 +53,7 @@ export async function changeNode(
   const first = secret === undefined ? [] : [secret];
   const plan = await planNode(kube, wanted);
   let writes: readonly Write[] = [...first, ...plan.writes];
-  for (const line of changedSettings(node.values, values)) terminal.stderr(`  ${printable(line)}\n`);
+  for (const line of changedSettings(node.values, values)) tell(terminal, `  ${line}`);
   if (secret?.after !== undefined) terminal.stderr(`  the URLs in ${titleOf(secret.after)} change\n`);
   printWarnings(terminal, plan);
   if (options.dryRun === true) {

@@ -1,4 +1,5 @@
 /** Who may reach the pods of a chain that has run. Its genesis cannot say: it still names leavers, and no newcomer. */
+import { tell } from '../../core/terminal/tell.ts';
 import { memoryLastSeen } from '../../../../src/client/last-seen.ts';
 import { ChainReader } from '../../../../src/client/reader.ts';
 import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts';
@@ -11,7 +12,6 @@ import { flagsOf, KubeApi } from '../../core/cluster/kube-api.ts';
 import { kubeContext } from '../../core/cluster/kubeconfig.ts';
 import { applying, write } from '../../core/installed-gate/writes.ts';
 import type { KubectlOptions } from '../../core/output/options.ts';
-import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 
 const REQUEST_TIMEOUT_MS = 15_000;
@@ -39,13 +39,14 @@ export async function restoreClientBinding(
     if ((await kube.get(path)) !== undefined) return;
     const users = await usersOfMembers(terminal, options, installation);
     await write(kube, applying(clientBinding(namespace, users)));
-    terminal.stderr(`${printable(`${title} created: ${users.join(', ') || 'nobody'}`)}\n`);
+    tell(terminal, `${title} created: ${users.join(', ') || 'nobody'}`);
   } catch (error) {
     if (!isChainError(error)) throw error;
-    terminal.stderr(
-      `warning: cannot restore ${printable(`${title}: ${error.message}`)}\n` +
-        `Members cannot reach the node without it. Ask an administrator to run this for the users that \`kubectl chain bindings\` lists:\n` +
-        `  kubectl create rolebinding ${CLIENT_ROLE} -n ${printable(namespace)} --role ${CLIENT_ROLE} --user USER --user USER\n`,
+    tell(
+      terminal,
+      `warning: cannot restore ${title}: ${error.message}`,
+      `Members cannot reach the node without it. Ask an administrator to run this for the users that \`kubectl chain bindings\` lists:`,
+      `  kubectl create rolebinding ${CLIENT_ROLE} -n ${namespace} --role ${CLIENT_ROLE} --user USER --user USER`,
     );
   }
 }

@@ -1,6 +1,7 @@
 /** Finds mistakes while the old pod still runs: a rollback costs an outage of the node. */
 import { randomBytes } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
+import { tell } from '../../core/terminal/tell.ts';
 import { textAt } from '../../../../src/change/json.ts';
 import { nodeConfigSchema } from '../../../../src/config/config.ts';
 import { isChainError } from '../../../../src/errors/chain-error.ts';
@@ -9,7 +10,6 @@ import type { Pod, Secret } from '../../../../src/kube/objects.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
 import { ifPermitted } from '../../../../src/review/cluster/api-status.ts';
 import { pollUntil } from '../../core/terminal/poll.ts';
-import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { ACCEPT_CLEAR_UPLOAD, ENCRYPT_UPLOAD, uploadsInClearUnasked } from '../production/clear-upload.ts';
 import { getObjects } from './installed.ts';
@@ -139,7 +139,7 @@ export async function testImage(terminal: Terminal, kube: KubeApi, node: NodeSpe
   };
   const manifest = JSON.stringify({ apiVersion: 'v1', kind: 'Pod', metadata, spec });
   const create = ['create', '--filename=-'];
-  const skip = (reason: string): void => terminal.stderr(`note: the image is not tested first: ${printable(reason)}\n`);
+  const skip = (reason: string): void => tell(terminal, `note: the image is not tested first: ${reason}`);
   try {
     // The refusal of a real request would open a proposal.
     const warnings = await kube.warnings([...create, '--dry-run=server'], manifest);
@@ -150,7 +150,7 @@ export async function testImage(terminal: Terminal, kube: KubeApi, node: NodeSpe
     if (!isChainError(error, 'CLI_KUBECTL')) throw error;
     return skip(error.payload.reason);
   }
-  terminal.stderr(`testing the image ${printable(image)}\n`);
+  tell(terminal, `testing the image ${image}`);
   const target = [`pod/${metadata.name}`, `--namespace=${namespace}`];
   const remedy =
     'Nothing was changed. Check the name, and load the image into the cluster or push it to your registry (docs/install/packages.md).';

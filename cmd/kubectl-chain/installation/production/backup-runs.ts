@@ -1,11 +1,12 @@
 /** Reads how a Job for backups has ended, or why it is stuck. `check` and the trial share this. */
+import { fault, onNode, SEE_STATUS, type Problem } from '../../../../src/client/problems/problem.ts';
+import { command, say } from '../../../../src/text/sentence.ts';
 import { listAt, textAt } from '../../../../src/change/json.ts';
 import type { CronJob, Job, Pod } from '../../../../src/kube/objects.ts';
 import type { Json } from '../../../../src/types/json.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
 import { humanDuration } from '../../../../src/text/durations.ts';
 import { ifReadable } from '../../../../src/review/cluster/api-status.ts';
-import { NODE_SET } from './item.ts';
 import { rcloneErrorIn } from './rclone-error.ts';
 
 /** A new pod may wait this long for its volume to be bound, or for a kubelet's cache to fill. */
@@ -15,11 +16,6 @@ const START_MAX_MS = 900_000;
 const SETTINGS_ANNOTATION = 'kubectl-chain.dev/configuration';
 /** Events that outdate earlier warnings: an autoscaler or Karpenter is adding a machine, or the kubelet has got as far as the images. */
 const PROGRESS = ['TriggeredScaleUp', 'Nominated', 'Pulling', 'Pulled'];
-
-export interface Problem {
-  readonly summary: string;
-  readonly remedy: string;
-}
 
 export interface Uploader {
   readonly kube: KubeApi;
@@ -50,13 +46,14 @@ export const cronJobPath = (namespace: string, name: string, replicas: number): 
 /** Undefined if its runs can show that an archive has arrived. */
 export function cronJobProblem(cronJob: CronJob | undefined): Problem | undefined {
   if (cronJob === undefined)
-    return { summary: 'The CronJob for the upload does not exist.', remedy: 'kubectl chain node upgrade' };
+    return fault('upload-missing', 'The CronJob for the upload does not exist.', onNode('upgrade'));
   const { name, namespace } = cronJob.metadata ?? {};
   if (cronJob.spec?.suspend !== true) return undefined;
-  return {
-    summary: `The CronJob ${name} is suspended.`,
-    remedy: `kubectl patch cronjob ${name} -n ${namespace} -p '{"spec":{"suspend":false}}'`,
-  };
+  return fault(
+    'upload-suspended',
+    `The CronJob ${name} is suspended.`,
+    command(`kubectl patch cronjob ${name} -n ${namespace} -p '{"spec":{"suspend":false}}'`),
+  );
 }
 
 export async function readUploader(kube: KubeApi, namespace: string, job: Pick<Job, 'spec'>): Promise<Uploader> {
@@ -72,10 +69,11 @@ export async function readUploader(kube: KubeApi, namespace: string, job: Pick<J
   const lacking = (what: string, create: string): Uploader => ({
     kube,
     namespace,
-    missing: {
-      summary: `The ${what} that the upload needs does not exist.`,
-      remedy: `kubectl create ${create} -n ${namespace}`,
-    },
+    missing: fault(
+      'upload-lacks',
+      `The ${what} that the upload needs does not exist.`,
+      command(`kubectl create ${create} -n ${namespace}`),
+    ),
   });
   if (secret === null) return lacking(`Secret ${secretName}`, `secret generic ${secretName} --from-file rclone.conf`);
   if (serviceAccount === null) return lacking(`ServiceAccount ${account}`, `serviceaccount ${account}`);
@@ -115,48 +113,54 @@ export async function readRun(uploader: Uploader, job: Job, ageMs: number): Prom
     .map(({ state }) => msOf(state?.terminated?.message))
     .filter((ms) => ms > 0);
   if (archiveMs !== undefined) return { hasSucceeded: true, archiveMs };
-  const remedy = `kubectl describe job ${job.metadata?.name} -n ${uploader.namespace}`;
+  const remedy = command(`kubectl describe job ${job.metadata?.name} -n ${uploader.namespace}`);
   if (condition('Complete') !== undefined) {
     // The last step fails without a recent archive, so the Job is evidence even after its pod has been removed.
     if (!pods?.some(({ status }) => status?.phase === 'Succeeded')) return { hasSucceeded: true };
     return {
       hasSucceeded: false,
-      problem: { summary: 'The upload finished, but no backup arrived at the destination.', remedy },
+      problem: fault('nothing-arrived', 'The upload finished, but no backup arrived at the destination.', remedy),
     };
   }
   const failed = condition('Failed');
   const problem =
     pods?.map((pod) => podProblem(uploader, pod)).find((one) => one !== undefined) ??
-    (failed && { summary: `The upload has failed: ${failed.message}`, remedy });
+    (failed && fault('upload-failed', `The upload has failed: ${failed.message}`, remedy));
   const hasStarted = pods?.flatMap(containersOf).some(({ state }) => state?.waiting === undefined) ?? true;
   if (problem !== undefined || hasStarted || ageMs < PATIENCE_MS) return { hasSucceeded: false, problem };
   const isStuck = ageMs > START_MAX_MS;
   const reason = await whyNotStarted(uploader, job, pods?.[0], isStuck);
-  const stuck = isStuck ? { summary: `The upload has not started for ${humanDuration(ageMs)}.`, remedy } : undefined;
+  const stuck = isStuck
+    ? fault('upload-stuck', `The upload has not started for ${humanDuration(ageMs)}.`, remedy)
+    : undefined;
   return { hasSucceeded: false, problem: reason ?? stuck };
 }
 
 function podProblem({ namespace, rclone }: Uploader, pod: Pod): Problem | undefined {
-  const describe = `kubectl describe pods -n ${namespace} -l app.kubernetes.io/name=kubectl-chain-upload`;
+  const describe = command(`kubectl describe pods -n ${namespace} -l app.kubernetes.io/name=kubectl-chain-upload`);
   if (pod.status?.phase === 'Failed' && pod.status.message !== undefined)
-    return { summary: `The upload's pod was stopped: ${pod.status.message}`, remedy: describe };
+    return fault('upload-failed', `The upload's pod was stopped: ${pod.status.message}`, describe);
   for (const { name, image, state } of containersOf(pod)) {
     const { reason = '', message = reason } = state?.waiting ?? {};
     if (reason.includes('Image'))
-      return {
-        summary: `The cluster cannot pull the image ${image} (${reason}): ${message}`,
-        remedy:
-          name === 'upload'
-            ? `Copy rclone's image to your registry, and run: ${NODE_SET} backup.upload.image=IMAGE`
-            : "Make the node's image available on every machine, as in docs/install/packages.md.",
-      };
+      return fault(
+        'upload-image',
+        `The cluster cannot pull the image ${image} (${reason}): ${message}`,
+        name === 'upload'
+          ? say`Copy rclone's image to your registry, and run: ${onNode('set backup.upload.image=IMAGE')}`
+          : "Make the node's image available on every machine, as in docs/install/packages.md.",
+      );
     if (reason === 'CreateContainerError' || /not found|couldn't find key|runAsNonRoot/.test(message))
-      return { summary: `The upload cannot start: ${message}`, remedy: 'Correct the settings in backup.upload.' };
+      return fault(
+        'upload-cannot-start',
+        `The upload cannot start: ${message}`,
+        'Correct the settings in backup.upload.',
+      );
     const exit = state?.terminated;
     if (exit === undefined || exit.exitCode === 0) continue;
     const log = exit.message?.trim() || `${exit.reason}, exit code ${exit.exitCode}`;
     if (name === 'upload') return rcloneProblem('rclone has failed', log, rclone?.config);
-    return { summary: `The step "${name}" has failed: ${lastError(log)}`, remedy: 'kubectl chain status' };
+    return fault('upload-failed', `The step "${name}" has failed: ${lastError(log)}`, SEE_STATUS);
   }
   return undefined;
 }
@@ -178,7 +182,7 @@ export function rcloneProblem(what: string, log: string, config: string | undefi
   const hint =
     hints.find(([pattern]) => pattern.test(error))?.[1] ??
     'Correct rclone.conf in the Secret, or backup.upload.to. See "On a schedule"';
-  return { summary: `${what}: ${error}`, remedy: `${hint} in docs/operate/backup.md.` };
+  return fault('rclone-failed', `${what}: ${error}`, `${hint} in docs/operate/backup.md.`);
 }
 
 async function whyNotStarted(
@@ -192,15 +196,18 @@ async function whyNotStarted(
   if (!isStuck && events.some(({ reason }) => PROGRESS.includes(reason))) return undefined;
   const scheduled = pod?.status?.conditions?.find(({ type }) => type === 'PodScheduled');
   if (scheduled?.reason === 'Unschedulable')
-    return {
-      summary: `The upload's pod cannot be scheduled: ${scheduled.message}`,
-      remedy: `It needs room on a machine that can run the node, and its claim needs a volume: kubectl get pods,pvc -n ${namespace} -o wide`,
-    };
+    return fault(
+      'upload-unschedulable',
+      `The upload's pod cannot be scheduled: ${scheduled.message}`,
+      say`It needs room on a machine that can run the node, and its claim needs a volume: ${command(`kubectl get pods,pvc -n ${namespace} -o wide`)}`,
+    );
   const event = events.findLast(({ reason }) => /^Failed(Create|Mount|AttachVolume)/.test(reason));
   return (
-    event && {
-      summary: `The upload's pod cannot ${pod === undefined ? 'be created' : 'start'}: ${event.message}`,
-      remedy: `kubectl get events -n ${namespace} --field-selector type=Warning`,
-    }
+    event &&
+    fault(
+      'upload-cannot-start',
+      `The upload's pod cannot ${pod === undefined ? 'be created' : 'start'}: ${event.message}`,
+      command(`kubectl get events -n ${namespace} --field-selector type=Warning`),
+    )
   );
 }

@@ -1,28 +1,18 @@
 /** Backups are done when a recent archive has arrived at its destination, with the present settings. */
-import { at, textAt } from '../../../../src/change/json.ts';
+import { lateBackup } from '../../../../src/client/problems/backups.ts';
+import { fault, onNode, type Problem } from '../../../../src/client/problems/problem.ts';
+import { textSchema } from '../../../../src/client/problems/schema.ts';
+import { joined, say } from '../../../../src/text/sentence.ts';
+import { at, listAt, textAt } from '../../../../src/change/json.ts';
 import { parseDuration, UNIT_MS } from '../../../../src/files/duration.ts';
 import type { CronJob, Job } from '../../../../src/kube/objects.ts';
-import { humanDuration } from '../../../../src/text/durations.ts';
 import { ifReadable } from '../../../../src/review/cluster/api-status.ts';
-import {
-  cronJobPath,
-  cronJobProblem,
-  msOf,
-  newestFirst,
-  readRun,
-  readUploader,
-  settingsOf,
-  type Problem,
-} from './backup-runs.ts';
+import { cronJobPath, cronJobProblem, msOf, newestFirst, readRun, readUploader, settingsOf } from './backup-runs.ts';
 import { ACCEPT_CLEAR_UPLOAD, CLEAR_UPLOAD, ENCRYPT_UPLOAD, uploadsInClearUnasked } from './clear-upload.ts';
-import { NODE_SET, type Item, type ItemContext } from './item.ts';
+import { verdict, type Item, type ItemContext, type Verdict } from './item.ts';
 import { withoutCredentials } from './rclone-error.ts';
 
-const TRY = 'kubectl chain node try backups';
-/** As in the node's own warning: the default schedule is hourly, so one run may fail. */
-const GRACE_MS = 2 * UNIT_MS.h;
-
-type Verdict = Omit<Item, 'name'>;
+const TRY = onNode('try backups');
 
 /** The last trial, or a run of the CronJob. */
 interface Attempt {
@@ -36,35 +26,29 @@ export const destinationText = (to: string, claim: string): string =>
   to === '' ? `the claim ${claim}` : withoutCredentials(to);
 
 export async function backupsItem(context: ItemContext): Promise<Item> {
-  const verdict = await verdictOf(context);
-  if (!uploadsInClearUnasked(context.values)) return { name: 'backups', ...verdict };
+  const found = await verdictOf(context);
+  if (!uploadsInClearUnasked(context.values)) return { name: 'backups', ...found };
   // The open decision must not hide that the upload has stopped working.
-  const other = verdict.state === 'failing' ? [verdict] : [];
-  const decisions = [ENCRYPT_UPLOAD, ACCEPT_CLEAR_UPLOAD].map((setting) => `${NODE_SET} ${setting}`);
-  return {
-    name: 'backups',
-    state: 'failing',
-    failsCheck: true,
-    lastWorkedMs: verdict.lastWorkedMs,
-    summary: [...other.map(({ summary }) => summary), CLEAR_UPLOAD, 'Encrypt them, or accept that.'].join(' '),
-    remedy: [...other.flatMap(({ remedy }) => remedy ?? []), ...decisions].join('\n'),
-  };
+  const { text, remedies } = found.state === 'failing' ? found : { text: '', remedies: [] };
+  const decisions = [ENCRYPT_UPLOAD, ACCEPT_CLEAR_UPLOAD].map((setting) => onNode(`set ${setting}`));
+  const both = joined([text, CLEAR_UPLOAD, 'Encrypt them, or accept that.'], ' ');
+  return { ...found, ...verdict('failing', both, ...remedies, ...decisions), name: 'backups', failsCheck: true };
 }
 
 async function verdictOf(context: ItemContext): Promise<Verdict> {
   const { kube, namespace, name, config, values, replicas } = context;
   if (at(config, 'backup') === undefined)
-    return {
-      state: 'missing',
-      summary: `${replicas === 1 ? "The node's volume has the only copy" : 'Only the replicas have copies'} of the log.`,
-      remedy: `${NODE_SET} backup.upload.to=REMOTE:BUCKET backup.upload.secret=rclone ${ENCRYPT_UPLOAD}`,
-    };
+    return verdict(
+      'missing',
+      `${replicas === 1 ? "The node's volume has the only copy" : 'Only the replicas have copies'} of the log.`,
+      onNode(`set backup.upload.to=REMOTE:BUCKET backup.upload.secret=rclone ${ENCRYPT_UPLOAD}`),
+    );
   const [to, claim] = [textAt(values, 'backup', 'upload', 'to'), textAt(values, 'backup', 'claim')];
   if (to === '' && claim === '')
-    return {
-      state: 'unknown',
-      summary: 'Backups are configured directly in node.yaml, so this command cannot check that they arrive.',
-    };
+    return verdict(
+      'unknown',
+      'Backups are configured directly in node.yaml, so this command cannot check that they arrive.',
+    );
   const destination = destinationText(to, claim);
   if (to === '' && replicas === 1) return judge(context, destination, await writtenByNode(context));
   const [cronJob, jobs] = await Promise.all([
@@ -72,7 +56,7 @@ async function verdictOf(context: ItemContext): Promise<Verdict> {
     ifReadable(kube.items<Job>(`/apis/batch/v1/namespaces/${namespace}/jobs`)),
   ]);
   if (cronJob === undefined || jobs === undefined)
-    return { state: 'unknown', summary: `You may not read the Jobs in ${namespace}.` };
+    return verdict('unknown', `You may not read the Jobs in ${namespace}.`);
   const broken = cronJobProblem(cronJob ?? undefined);
   const template = cronJob?.spec?.jobTemplate ?? {};
   if (broken !== undefined)
@@ -95,10 +79,10 @@ async function verdictOf(context: ItemContext): Promise<Verdict> {
   const valid = attempts.filter(
     ({ atMs, workedMs = atMs, problem }) => (problem === undefined ? workedMs : atMs) >= changedMs,
   );
-  const verdict = judge(context, destination, valid);
-  if (uploader.missing !== undefined) return { ...verdict, state: 'failing', ...uploader.missing };
-  if (verdict.state !== 'untried' || valid.length === attempts.length) return verdict;
-  return { ...verdict, summary: `No backup has arrived at ${destination} since the Secret was changed.` };
+  const found = judge(context, destination, valid);
+  if (uploader.missing !== undefined) return { ...found, state: 'failing', ...uploader.missing };
+  if (found.state !== 'untried' || valid.length === attempts.length) return found;
+  return { ...found, text: `No backup has arrived at ${destination} since the Secret was changed.` };
 }
 
 const instanceOf = ({ spec }: Job): string | undefined =>
@@ -107,8 +91,14 @@ const instanceOf = ({ spec }: Job): string | undefined =>
 function trialOf({ trials: { backups } }: ItemContext): readonly Attempt[] {
   if (backups === undefined) return [];
   const { atMs, problem, lastWorkedMs, evidence } = backups;
-  const remedy = textAt(evidence, 'remedy');
-  return [{ atMs, workedMs: lastWorkedMs, problem: problem === undefined ? undefined : { summary: problem, remedy } }];
+  const remedies = listAt(evidence, 'remedies').flatMap((one) => textSchema.safeParse(one).data ?? []);
+  return [
+    {
+      atMs,
+      workedMs: lastWorkedMs,
+      problem: problem === undefined ? undefined : fault('trial-failed', problem, ...remedies),
+    },
+  ];
 }
 
 /** A single node writes to its claim itself. Its status also counts manual backups, so only a trial shows that the claim works. */
@@ -123,24 +113,19 @@ async function writtenByNode(context: ItemContext): Promise<readonly Attempt[]> 
   return [...tried, ...times.map((atMs) => ({ atMs, workedMs: atMs }))];
 }
 
-function judge({ config, nowMs }: ItemContext, destination: string, attempts: readonly Attempt[]): Verdict {
+function judge({ config, values, nowMs }: ItemContext, destination: string, attempts: readonly Attempt[]): Verdict {
   const ended = attempts.filter(({ problem, workedMs }) => (problem ?? workedMs) !== undefined);
   const [last] = ended.toSorted((a, b) => b.atMs - a.atMs);
-  if (last === undefined)
-    return { state: 'untried', summary: `No backup is known to have arrived at ${destination}.`, remedy: TRY };
+  if (last === undefined) return verdict('untried', `No backup is known to have arrived at ${destination}.`, TRY);
   const lastWorkedMs = Math.max(...ended.map(({ workedMs = 0 }) => workedMs)) || undefined;
   if (last.problem !== undefined)
-    return {
-      state: 'failing',
-      lastWorkedMs,
-      summary: last.problem.summary,
-      remedy: `${last.problem.remedy}\n${TRY}`.trim(),
-    };
+    return { ...verdict('failing', last.problem.text, ...last.problem.remedies, TRY), lastWorkedMs };
   const every = at(config, 'backup', 'everyMs');
   const everyMs = typeof every === 'number' ? every : (parseDuration(textAt(config, 'backup', 'everyMs')) ?? UNIT_MS.h);
-  const ageMs = nowMs - (lastWorkedMs ?? 0);
-  if (ageMs <= everyMs + GRACE_MS)
-    return { state: 'done', lastWorkedMs, summary: `Backups are arriving at ${destination}.` };
-  const summary = `No backup has arrived at ${destination} for ${humanDuration(ageMs)}, although one is due every ${humanDuration(everyMs)}.`;
-  return { state: 'failing', lastWorkedMs, summary, remedy: TRY };
+  const what = textAt(values, 'backup', 'upload', 'to') === '' ? 'backup' : 'upload';
+  const late = lateBackup(what, { org: textAt(values, 'org'), everyMs, lastMs: lastWorkedMs ?? null }, nowMs);
+  const found = late
+    ? verdict('failing', say`${late.text}.`, TRY)
+    : verdict('done', `Backups are arriving at ${destination}.`);
+  return { ...found, lastWorkedMs };
 }

@@ -1,8 +1,9 @@
 /** The items of the checklist for people, and for scripts. */
+import { warning, type Problem } from '../../../../src/client/problems/problem.ts';
+import { plainText, say, type Text } from '../../../../src/text/sentence.ts';
+import { hanging } from '../../../../src/text/terminal.ts';
 import { timeOf } from '../../../../src/client/time-text.ts';
 import { humanDuration } from '../../../../src/text/durations.ts';
-import { hanging } from '../../../../src/text/prose.ts';
-import { printable } from '../../../../src/text/printable.ts';
 import { needsAction, type CheckedItem } from './checklist.ts';
 import type { Item } from './item.ts';
 
@@ -20,31 +21,32 @@ export const stateWords = ({ state, isOptional }: Item): string =>
   state === 'missing' && isOptional === true ? 'missing (optional)' : STATE_WORDS[state];
 
 /** The summary, and when the item last worked. */
-export function itemSentences({ name, summary, state, lastWorkedMs }: Item, nowMs: number): string {
-  if (lastWorkedMs === undefined) return summary;
-  const ageMs = Math.max(0, nowMs - lastWorkedMs);
+export function itemSentences({ name, text, state, lastWorkedMs }: Item, nowMs: number): Text {
   // The evidence for replicas is their state at this moment.
-  if (name === 'replicas') return summary;
-  return `${summary} ${state === 'done' ? 'Confirmed' : 'Last worked'} ${humanDuration(ageMs)} ago.`;
+  if (lastWorkedMs === undefined || name === 'replicas') return text;
+  return say`${text} ${state === 'done' ? 'Confirmed' : 'Last worked'} ${humanDuration(Math.max(0, nowMs - lastWorkedMs))} ago.`;
 }
 
-/** A problem, and below it the commands that end it, unbroken so that they can be pasted. */
-export const actionText = (problem: string, remedy = ''): string =>
-  hanging('! ', problem) +
-  (remedy === '' ? [] : remedy.split('\n'))
-    .map((line) => (line.startsWith('kubectl ') ? `    ${printable(line)}\n` : hanging('    ', line)))
-    .join('');
+/** A problem, and below it the steps that end it. */
+export const actionLines = ({ text, remedies }: Problem): readonly string[] => [
+  ...hanging('! ', text),
+  ...remedies.flatMap((remedy) => hanging('    ', remedy)),
+];
 
-export const itemActions = (items: readonly Item[], nowMs: number): readonly string[] =>
+export const itemProblems = (items: readonly Item[], nowMs: number): readonly Problem[] =>
   items.filter(needsAction).map((item) => {
     const state = item.state === 'missing' ? '' : ` (${stateWords(item)})`;
-    return actionText(`${item.name}${state}: ${itemSentences(item, nowMs)}`, item.remedy);
+    return warning(
+      `${item.name}-${item.state}`,
+      say`${item.name}${state}: ${itemSentences(item, nowMs)}`,
+      ...item.remedies,
+    );
   });
 
 /** For the end of `init`, and for `check` in a pipe. */
-export function missingText(items: readonly Item[], nowMs: number): string {
-  const actions = itemActions(items, nowMs);
-  return actions.length === 0 ? '' : `Still missing for production (see ${PRODUCTION_PAGE}):\n${actions.join('')}`;
+export function missingLines(items: readonly Item[], nowMs: number): readonly string[] {
+  const lines = itemProblems(items, nowMs).flatMap(actionLines);
+  return lines.length === 0 ? [] : [`Still missing for production (see ${PRODUCTION_PAGE}):`, ...lines];
 }
 
 export interface ItemJson {
@@ -63,8 +65,8 @@ export const itemJson = (item: CheckedItem): ItemJson => ({
   state: item.state,
   optional: item.isOptional ?? false,
   needsAction: needsAction(item),
-  summary: item.summary,
+  summary: plainText(item.text),
   lastWorked: item.lastWorkedMs === undefined ? null : timeOf(item.lastWorkedMs),
   lastTried: item.lastTriedMs === undefined ? null : timeOf(item.lastTriedMs),
-  remedy: item.remedy ?? null,
+  remedy: item.remedies.map(plainText).join('\n') || null,
 });

@@ -1,11 +1,14 @@
 /** An item of the checklist for production, and what it is read from. Reading changes nothing: the trials are in `../node/trials`. */
+import type { Problem } from '../../../../src/client/problems/problem.ts';
+import type { Text } from '../../../../src/text/sentence.ts';
 import type { Json } from '../../../../src/types/json.ts';
 import type { Session } from '../../core/chain/session.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
 
 export type ItemName = 'replicas' | 'backups' | 'notifications' | 'heartbeat' | 'port';
 
-export interface Item {
+/** `text` is one sentence, without the item's name or the time. */
+export interface Item extends Pick<Problem, 'text' | 'remedies'> {
   readonly name: ItemName;
   /** `done`: seen to work. `untried`: set up, but never seen to work. `missing`: not set up. `unknown`: this user cannot see it. */
   readonly state: 'done' | 'untried' | 'failing' | 'missing' | 'unknown';
@@ -13,11 +16,7 @@ export interface Item {
   readonly isOptional?: boolean;
   /** Makes `check` exit with 1, which other items that need action do not. */
   readonly failsCheck?: boolean;
-  /** One sentence, without the item's name or the time. It may contain other people's text. */
-  readonly summary: string;
   readonly lastWorkedMs?: number | undefined;
-  /** The command that the reader should run next, or a few lines. */
-  readonly remedy?: string;
 }
 
 export interface TrialResult {
@@ -48,4 +47,10 @@ export interface ItemContext {
   readonly trials: Partial<Record<ItemName, TrialResult>>;
 }
 
-export const NODE_SET = 'kubectl chain node set';
+export type Verdict = Omit<Item, 'name'>;
+
+export const verdict = (state: Item['state'], text: Text, ...remedies: readonly Text[]): Verdict => ({
+  state,
+  text,
+  remedies,
+});

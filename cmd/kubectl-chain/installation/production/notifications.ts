@@ -1,4 +1,5 @@
 /** The evidence is the node's own: it knows when each receiver last accepted a message at its present URL. */
+import { onNode } from '../../../../src/client/problems/problem.ts';
 import { at, listAt, textAt } from '../../../../src/change/json.ts';
 import { receiverName } from '../../../../src/config/receiver.ts';
 import {
@@ -8,17 +9,18 @@ import {
   receiverReports,
   type ReceiverReport,
 } from '../../core/chain/receiver-statuses.ts';
-import { NODE_SET, type Item, type ItemContext } from './item.ts';
+import { verdict, type Item, type ItemContext, type Verdict } from './item.ts';
 
 /** A heartbeat may be this much later than two of its periods, as after a restart. */
 const LATE_MS = 60_000;
 
 const MISSING = {
-  notifications: {
-    summary: 'Nobody is notified of votes, findings and emergencies.',
-    remedy: `${NODE_SET} --receiver chat=URL_FILE`,
-  },
-  heartbeat: { summary: 'Nobody is alerted when the node is down.', remedy: `${NODE_SET} --heartbeat-file URL_FILE` },
+  notifications: verdict(
+    'missing',
+    'Nobody is notified of votes, findings and emergencies.',
+    onNode('set --receiver chat=URL_FILE'),
+  ),
+  heartbeat: verdict('missing', 'Nobody is alerted when the node is down.', onNode('set --heartbeat-file URL_FILE')),
 };
 
 /** The notifications and the heartbeat. */
@@ -31,8 +33,7 @@ export async function notificationItems({ config, session, nowMs }: ItemContext)
   const reports = isAsked ? await receiverReports(session.reader, textAt(config, 'org')) : undefined;
   return (['notifications', 'heartbeat'] as const).map((name) => {
     const own = receivers.filter(({ isHeartbeat }) => isHeartbeat === (name === 'heartbeat'));
-    const state =
-      own.length === 0 ? { state: 'missing' as const, ...MISSING[name] } : stateOf(name, own, reports, nowMs);
+    const state = own.length === 0 ? MISSING[name] : stateOf(name, own, reports, nowMs);
     return { name, isOptional: name === 'notifications' && own.length === 0, ...state };
   });
 }
@@ -43,12 +44,12 @@ export function stateOf(
   wanted: readonly { readonly name: string }[],
   reports: readonly (ReceiverReport | undefined)[] | undefined,
   nowMs: number,
-): Omit<Item, 'name'> {
-  const remedy = `kubectl chain node try ${item}`;
-  if (reports?.length === 0) return { state: 'unknown', summary: 'The node does not answer.' };
+): Verdict {
+  const remedy = onNode(`try ${item}`);
+  if (reports?.length === 0) return verdict('unknown', 'The node does not answer.');
   const known = reports?.filter((report) => report !== undefined) ?? [];
   const configProblem = known.find((report) => report.configProblem !== null)?.configProblem;
-  if (configProblem) return { state: 'failing', summary: configProblemText(configProblem), remedy };
+  if (configProblem) return verdict('failing', configProblemText(configProblem), remedy);
 
   // Replicas share what they have seen, but each reads the files itself, and any of them may be the next to post.
   const reported = known
@@ -63,10 +64,10 @@ export function stateOf(
   });
   const lastWorkedMs = Math.min(...receivers.map(({ acceptedMs }) => acceptedMs)) || undefined;
   const problems = receivers.flatMap(({ problem }) => problem ?? []);
-  if (problems.length > 0) return { state: 'failing', summary: problems.join(' '), lastWorkedMs, remedy };
+  if (problems.length > 0) return { ...verdict('failing', problems.join(' '), remedy), lastWorkedMs };
   const untried = receivers.filter(({ acceptedMs }) => acceptedMs === 0);
   const what = item === 'heartbeat' ? 'heartbeat' : 'message';
   if (untried.length > 0)
-    return { state: 'untried', summary: `No ${what} is known to have reached ${quotedNames(untried)}.`, remedy };
-  return { state: 'done', summary: `A ${what} was accepted by ${quotedNames(receivers)}.`, lastWorkedMs };
+    return verdict('untried', `No ${what} is known to have reached ${quotedNames(untried)}.`, remedy);
+  return { ...verdict('done', `A ${what} was accepted by ${quotedNames(receivers)}.`), lastWorkedMs };
 }

@@ -1,12 +1,13 @@
 /** Compares the sources of a NetworkPolicy with the addresses from which the API servers are known to call. */
 import { BlockList, isIP, isIPv6 } from 'node:net';
 import { stringify } from 'yaml';
+import { onNode } from '../../../../src/client/problems/problem.ts';
+import type { Sentence } from '../../../../src/text/sentence.ts';
 import { at, listAt, textAt } from '../../../../src/change/json.ts';
 import type { Json, JsonObject } from '../../../../src/types/json.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
 import { listOf } from '../../../../src/review/cluster/list-of.ts';
 import { ifReadable } from '../../../../src/review/cluster/api-status.ts';
-import { NODE_SET } from './item.ts';
 
 /** Where platforms run the agents through which their API servers call, such as those of Konnectivity. */
 const AGENTS_NAMESPACE = 'kube-system';
@@ -21,7 +22,7 @@ export interface Caller {
 }
 
 /** Also the way out when the API server is locked out. */
-export const OPEN_PORT = `${NODE_SET} networkPolicy.webhookFrom=null --bypass-gate`;
+export const OPEN_PORT = onNode('set networkPolicy.webhookFrom=null --bypass-gate');
 
 /** `statuses`: of each replica. Empty if they name no caller. */
 export async function readCallers(
@@ -108,12 +109,14 @@ export function leftOut(from: readonly Json[], callers: readonly Caller[]): read
 }
 
 /** The command that admits exactly these callers. Without any, it has a placeholder. */
-export function restrictCommand(callers: readonly Caller[]): string {
+export function restrictCommand(callers: readonly Caller[], moreSettings = ''): Sentence {
   const peers = callers.map(
     ({ address, agent }) => agent ?? { ipBlock: { cidr: `${address}/${isIPv6(address) ? 128 : 32}` } },
   );
   const texts = peers.map((peer) =>
     stringify(peer, { collectionStyle: 'flow', flowCollectionPadding: false, lineWidth: 0 }).trim(),
   );
-  return `${NODE_SET} 'networkPolicy.webhookFrom=[${[...new Set(texts)].join(', ') || '{ipBlock: {cidr: CIDR}}'}]'`;
+  return onNode(
+    `set 'networkPolicy.webhookFrom=[${[...new Set(texts)].join(', ') || '{ipBlock: {cidr: CIDR}}'}]'${moreSettings}`,
+  );
 }

@@ -1,3 +1,7 @@
+import { textAt } from '../../../../src/change/json.ts';
+import { distinctProblems, problemLine, warning, type Problem } from '../../../../src/client/problems/problem.ts';
+import { plainText } from '../../../../src/text/sentence.ts';
+import { controllerProblems, memoryProblems, secretProblems } from '../gate/reported-problems.ts';
 import { replicaNumber } from '../../../../src/governance/replicas.ts';
 import { quorumOf } from '../../../../src/math/quorum.ts';
 import { appVersionInForce } from '../../../../src/review/chain/app-version.ts';
@@ -9,21 +13,25 @@ import type { Session } from '../../core/chain/session.ts';
 import { engineJson, engineWarnings, readEngine } from '../../../../src/review/configuration/others/engine-state.ts';
 import { clusterReports, notAppliedLines } from '../gate/observer-reports.ts';
 import { committeeHealth } from './committee-health.ts';
-import { memoryHealth } from './memory-health.ts';
-import { nodeWarnings, upgradeWarnings } from './node-json.ts';
-import { NOT_FRESH, provenPart } from './proven-status.ts';
+import { reportedProblems, upgradeProblems } from './node-json.ts';
+import { provenPart } from './proven-status.ts';
 import { readReplicaFacts } from './replica-facts.ts';
-import { replicaHealth, replicasJson } from './replica-health.ts';
-import { secretWarnings } from './secret-warnings.ts';
+import { replicaProblems, replicasJson } from './replica-health.ts';
 import type { StatusJson } from './status-json.ts';
 import { storeHealth } from './store-health.ts';
-import { refusedControllerWarnings } from './refused-controllers.ts';
 
-/** What the nodes prove, and what they say. `isSettling`: the webhooks of a cluster are new, and not all observers have seen them refuse. */
-export async function checkHealth(
-  session: Session,
-  nowMs: number,
-): Promise<{ readonly found: StatusJson; readonly isSettling: boolean }> {
+export interface Health {
+  readonly found: StatusJson;
+  /** The worst first. */
+  readonly problems: readonly Problem[];
+  /** The webhooks of a cluster are new, and not all observers have seen them refuse. */
+  readonly isSettling: boolean;
+}
+
+const RANKS: Readonly<Record<Problem['severity'], number>> = { alarm: 0, fault: 1, warning: 2, note: 2 };
+
+/** What the nodes prove, and what they say. */
+export async function checkHealth(session: Session, nowMs: number): Promise<Health> {
   const { reader, chain } = session;
   const answers = await nodeStatuses(session, { passesBarrier: true });
   // If no node answers, this throws the reader's error, which has its own exit code.
@@ -33,44 +41,53 @@ export async function checkHealth(
   const base = { chain: chain.name, genesisHash: chain.genesisHash, validators: validators.length, quorum };
   const facts = await readReplicaFacts(session, validators, answers);
   const replicas = facts && replicasJson(facts);
-  const { nodes, unasked, missing, ...committee } = committeeHealth(
+  const {
+    nodes,
+    unasked,
+    missing,
+    problems: ofCommittee,
+  } = committeeHealth(
     validators.filter((one) => replicaNumber(one) === 0),
     answers,
     session.options.endpoint ?? chain.endpoints,
   );
-  // If replicas have answered, each one speaks for itself.
-  const own =
-    facts && replicas && facts.statuses.size > 0
-      ? replicaHealth(replicas, facts)
-      : { reasons: committee.reasons, warnings: nodeWarnings(nodes) };
   const statuses = everyStatus(answers);
   const reports = answers.flatMap(({ status: reported }) => clusterReports(reported));
-  const { isSettling, provenStore, ...proven } = await provenPart(session, validators, { reports, missing }, nowMs);
+  const {
+    isSettling,
+    provenStore,
+    problems: ofState,
+    ...proven
+  } = await provenPart(session, validators, { reports, missing }, nowMs);
   const { store, ...ofStore } = storeHealth(provenStore, answers);
-  const memory = memoryHealth(reports);
-  const reasons = [...own.reasons, ...memory.reasons, ...ofStore.reasons, ...proven.reasons];
   const appVersion = proven.height === null ? genesis.appVersion : await appVersionInForce(reader);
   const engine = proven.height === null ? engineJson({ get: () => undefined }) : await readEngine(reader);
-  const lacksQuorum = facts?.statuses.size && replicas && replicas.signing < replicas.needed;
-  const warnings = [
-    ...reasons,
-    ...refusedControllerWarnings(statuses.map((status) => ({ status }))),
-    ...committee.warnings,
-    ...memory.warnings,
-    // The line about the quorum of the replicas has said so.
-    ...proven.warnings.filter((line) => !(lacksQuorum && line.startsWith(NOT_FRESH))),
-    ...ofStore.warnings,
-    ...engineWarnings(engine),
-    ...upgradeWarnings(appVersion, nodes),
-    ...secretWarnings(statuses),
-    ...conditionWarnings(proven.height === null ? [] : await policiesInForce(session)),
-    ...own.warnings,
-    ...new Set(notAppliedLines(statuses.flatMap(clusterReports))),
-  ];
+  // If replicas have answered, each one speaks for itself.
+  const ofReplicas = facts && replicas && facts.statuses.size > 0 ? replicaProblems(replicas, facts) : undefined;
+  const lacksQuorum = ofReplicas?.some(({ kind }) => kind === 'no-quorum') === true;
+  const ofNodes = answers.flatMap(({ status }) => reportedProblems(status, textAt(status, 'org')));
+  const policies = proven.height === null ? [] : await policiesInForce(session);
+  const problems = distinctProblems([
+    ...(ofReplicas ?? ofCommittee).filter(({ severity }) => severity === 'fault'),
+    ...controllerProblems(statuses, proven.clusters.length > 1),
+    ...ofCommittee.filter(({ severity }) => severity !== 'fault'),
+    ...memoryProblems(reports),
+    ...ofStore.problems,
+    ...ofState.filter(({ kind }) => !(lacksQuorum && kind === 'not-fresh')),
+    ...engineWarnings(engine).map((line) => warning('engine', line)),
+    ...upgradeProblems(appVersion, nodes),
+    ...secretProblems(statuses),
+    ...conditionWarnings(policies).map((line) => warning('policy-condition', line)),
+    ...(ofReplicas ?? ofNodes),
+    ...notAppliedLines(statuses.flatMap(clusterReports)).map((line) => warning('not-applied', line)),
+  ]).toSorted((a, b) => RANKS[a.severity] - RANKS[b.severity]);
+  const listed = problems.map((one) => ({ kind: one.kind, severity: one.severity, text: plainText(problemLine(one)) }));
+  const lines = (...severities: readonly Problem['severity'][]): readonly string[] =>
+    listed.filter(({ severity }) => severities.includes(severity)).map(({ text }) => text);
+  const [alarms, reasons] = [lines('alarm'), lines('fault')];
   const isDeciding =
     !ofStore.isDown && nodes.some((node) => node.quorumReachable) && (proven.height === null || proven.fresh);
   const isSound = reasons.length === 0 && reader.liars.length === 0;
-  const { alarms } = proven;
   const health = !isDeciding ? 'unavailable' : alarms.length > 0 ? 'unprotected' : isSound ? 'healthy' : 'degraded';
   const liars = reader.liars.map(({ endpoint, code }) => ({ endpoint, code }));
   const found: StatusJson = {
@@ -82,12 +99,15 @@ export async function checkHealth(
     ...(replicas && { replicas }),
     health,
     healthy: health === 'healthy',
+    alarms,
     reasons,
-    warnings,
+    warnings: lines('fault', 'warning', 'note'),
+    notes: lines('note'),
+    problems: listed,
     liars,
     nodes,
     unasked,
     missing,
   };
-  return { found, isSettling };
+  return { found, problems, isSettling };
 }

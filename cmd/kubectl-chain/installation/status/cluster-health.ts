@@ -1,22 +1,21 @@
+import { fault, warning, type Problem } from '../../../../src/client/problems/problem.ts';
+import { GATE_FINDINGS } from '../../../../src/client/sentences/findings.ts';
+import { hooksNeeded } from '../gate/hook-layers.ts';
+import { lagProblems } from '../gate/reported-problems.ts';
 import { counted } from '../../../../src/codec/english.ts';
-import { gateLagText } from '../../../../src/change/index.ts';
 import { clusterKey } from '../../../../src/execution/state-keys.ts';
 import { faultyMax } from '../../../../src/math/quorum.ts';
-import { HOOKS_MAX } from '../../../../src/schema/limits.ts';
 import { expectedHooksKey } from '../../../../src/modules/findings/state-keys.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
-import { gateScopesOf, missingScopeLine } from '../../../../src/review/chain/gate-scopes.ts';
+import { gateScopesOf } from '../../../../src/review/chain/gate-scopes.ts';
 import { oldRulesOf } from '../../core/chain/old-rules.ts';
 import type { Session } from '../../core/chain/session.ts';
 import { documentOf } from '../../../../src/review/chain/state-documents.ts';
 import type { FindingJson } from '../../../../src/review/ratification/findings.ts';
 import { when } from '../../../../src/review/configuration/change-review.ts';
-import { assessObservers, type ObserverAssessment } from '../gate/observer-assessment.ts';
+import { assessObservers, notGoverned, type ObserverAssessment } from '../gate/observer-assessment.ts';
 import type { ClusterReport } from '../gate/observer-reports.ts';
 import type { StatusJson } from './status-json.ts';
-
-/** Findings that show that changes can bypass the chain now, not only that some did. */
-const UNPROTECTED: readonly FindingJson['type'][] = ['webhook', 'canary', 'guard'];
 
 /** A cluster with what its observers and the open findings say about it. */
 interface AssessedCluster extends ObserverAssessment {
@@ -37,26 +36,17 @@ export async function assessClusters(
     const guard = documentOf(values, expectedHooksKey(record.name));
     const missing = guard === undefined ? [] : (await gateScopesOf(reader, record)).missing;
     const judged = assessObservers(record, guard, context.reports, context);
-    const observed =
-      areWaiting && judged.reasons.length > 0 && judged.looking.length === 0
-        ? { ...judged, alarms: [], reasons: [`no node observes cluster ${record.name} until the chain is upgraded`] }
-        : judged;
-    const reasons = [...observed.reasons, ...(missing.length === 0 ? [] : [missingScopeLine(record.name, missing)])];
+    const isPaused =
+      areWaiting && judged.looking.length === 0 && judged.problems.some(({ severity }) => severity === 'fault');
+    const paused = fault('observers-paused', `no node observes cluster ${record.name} until the chain is upgraded`);
     const open = alarmOf(record.name, findings);
-    const lag = context.reports.flatMap(
-      ({ cluster, observing }) => (cluster === record.name && observing?.gateLag) || [],
-    );
-    // One line is enough, because the remedy is the same.
-    const outdated = when(
-      lag.length > 0 && missing.length === 0,
-      `${gateLagText(record.name, lag)}. A cluster-admin must run: kubectl chain install`,
-    );
+    const observed = isPaused
+      ? [paused]
+      : judged.problems.filter(({ severity }) => severity !== 'alarm' || open.length === 0);
     return {
-      ...observed,
+      ...judged,
       record,
-      reasons,
-      notes: [...observed.notes, ...outdated],
-      alarms: open.length > 0 ? open : observed.alarms,
+      problems: [...open, ...observed, ...lagProblems(record.name, missing, context.reports)],
     };
   };
   return Promise.all(names.flatMap((name) => documentOf(values, clusterKey(name)) ?? []).map(assess));
@@ -74,38 +64,31 @@ export function clusterJson({ record, ...assessment }: AssessedCluster): StatusJ
     operators: operators.length,
     namespaces,
     failClosed,
-    protected: assessment.alarms.length === 0,
+    protected: assessment.problems.every(({ severity }) => severity !== 'alarm'),
     expectedHooks: assessment.hooks,
     looking: assessment.looking,
   };
 }
 
-function alarmOf(cluster: string, findings: readonly FindingJson[]): readonly string[] {
-  const open = findings.filter((finding) => finding.cluster === cluster && UNPROTECTED.includes(finding.type));
+function alarmOf(cluster: string, findings: readonly FindingJson[]): readonly Problem[] {
+  const open = findings.filter((finding) => finding.cluster === cluster && GATE_FINDINGS.includes(finding.type));
   if (open.length === 0) return [];
   const what = open.map(({ id, type, subject }) => `finding/${id} ${type} ${subject}`).join(', ');
-  return [`cluster ${cluster} is NOT GOVERNED now (${what}): run kubectl chain install, then kubectl chain check`];
+  return [notGoverned(cluster, `now (${what})`)];
 }
 
 /** With no more than f webhooks or observers, f lying nodes can admit a change or hide a bypass. */
-export function clusterWarnings(
+export function clusterProblems(
   { name, hooks, observers, namespaces }: ClusterRecord,
   validators: number,
-): readonly string[] {
+): readonly Problem[] {
   const needed = faultyMax(validators) + 1;
-  const hooksNeeded = Math.min(needed, HOOKS_MAX);
+  const partial = `the gate of cluster ${name} covers only the namespaces ${namespaces?.join(', ')}, so nothing else in that cluster is governed`;
+  const fewHooks = `cluster ${name} has only ${counted(hooks.length, 'webhook')}: ${counted(hooks.length, 'dishonest node')} could admit a change without votes. This committee needs ${hooksNeeded(validators)} webhooks to prevent that`;
+  const fewObservers = `cluster ${name} has ${counted(observers.length, 'observer')}: a change that bypasses the log could stay hidden. This committee needs ${counted(needed, 'observer')} to prevent that`;
   return [
-    ...when(
-      namespaces !== undefined,
-      `the gate of cluster ${name} covers only the namespaces ${namespaces?.join(', ')}, so nothing else in that cluster is governed`,
-    ),
-    ...when(
-      hooks.length < hooksNeeded,
-      `cluster ${name} has only ${counted(hooks.length, 'webhook')}: ${counted(hooks.length, 'dishonest node')} could admit a change without votes. This committee needs ${hooksNeeded} webhooks to prevent that`,
-    ),
-    ...when(
-      observers.length < needed,
-      `cluster ${name} has ${counted(observers.length, 'observer')}: a change that bypasses the log could stay hidden. This committee needs ${counted(needed, 'observer')} to prevent that`,
-    ),
+    ...when(namespaces !== undefined, warning('partial-gate', partial)),
+    ...when(hooks.length < hooksNeeded(validators), warning('too-few-webhooks', fewHooks)),
+    ...when(observers.length < needed, warning('too-few-registered-observers', fewObservers)),
   ];
 }

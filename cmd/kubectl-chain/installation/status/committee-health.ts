@@ -1,8 +1,10 @@
+import { fault, warning, type Problem } from '../../../../src/client/problems/problem.ts';
+import { when } from '../../../../src/review/configuration/change-review.ts';
 import { at, listAt } from '../../../../src/change/json.ts';
 import type { NodeAnswer } from '../../../../src/client/reader.ts';
 import type { Validator } from '../../../../src/types/chain.ts';
 import { isSameAddress } from '../../core/chain/published-nodes.ts';
-import { nodeJson, notReadyReasons, type NodeJson } from './node-json.ts';
+import { nodeJson, type NodeJson } from './node-json.ts';
 
 /** A validator that was not asked: it has published no address, or the user has chosen other endpoints. */
 export interface UnaskedJson {
@@ -17,9 +19,7 @@ interface CommitteeHealth {
   readonly unasked: readonly UnaskedJson[];
   /** Organisations whose node neither answers nor is connected to one that does. */
   readonly missing: readonly string[];
-  /** Why the chain is not healthy. */
-  readonly reasons: readonly string[];
-  readonly warnings: readonly string[];
+  readonly problems: readonly Problem[];
 }
 
 /** Accounts for every validator, by its own answer or by those of its peers. `chosen`: the endpoints that the user has named. */
@@ -44,20 +44,18 @@ export function committeeHealth(
     if (own.some(({ reachable }) => reachable)) return false;
     return !(isConnected(answers, org) ?? own.length === 0);
   };
-  return {
-    nodes,
-    unasked,
-    missing: validators.map(({ org }) => org).filter(isMissing),
-    reasons: [
-      ...nodes.filter((node) => !hidden.includes(node)).flatMap(notReadyReasons),
-      ...unasked.flatMap(({ org, connected }) =>
-        connected === false ? [`no node that answered is connected to the node of ${org}`] : [],
-      ),
-    ],
-    warnings: hidden.map(
-      ({ endpoint, org, error }) => `${org} is connected to its peers, but ${endpoint} cannot be reached: ${error}`,
-    ),
+  const problemsOf = (node: NodeJson, i: number): readonly Problem[] => {
+    const { endpoint, org, reachable, ready, notReady, error } = node;
+    const unreachable = `${endpoint} cannot be reached: ${answers[i]?.reason ?? error}`;
+    if (hidden.includes(node)) return [warning('node-hidden', `${org} is connected to its peers, but ${unreachable}`)];
+    if (!reachable) return [fault('node-unreachable', unreachable)];
+    return when(!ready, fault('node-not-ready', `${org} is not ready: ${notReady.join('; ') || 'no reason given'}`));
   };
+  const cutOff = unasked
+    .filter(({ connected }) => connected === false)
+    .map(({ org }) => fault('node-disconnected', `no node that answered is connected to the node of ${org}`));
+  const missing = validators.map(({ org }) => org).filter(isMissing);
+  return { nodes, unasked, missing, problems: [...nodes.flatMap(problemsOf), ...cutOff] };
 }
 
 function isConnected(answers: readonly NodeAnswer[], org: string): boolean | null {

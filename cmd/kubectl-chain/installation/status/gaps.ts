@@ -1,3 +1,5 @@
+import { fault, note, type Problem } from '../../../../src/client/problems/problem.ts';
+import { command, moment, say } from '../../../../src/text/sentence.ts';
 import { timeOf } from '../../../../src/client/time-text.ts';
 import { observersNeeded } from '../../../../src/execution/active-config.ts';
 import { gapsOf, isGap } from '../../../../src/modules/gaps/gaps.ts';
@@ -58,17 +60,20 @@ export async function clusterGaps(
   return gaps.slice(-GAPS_MAX).toReversed();
 }
 
-export function currentGapLines(gaps: readonly GapJson[]): readonly string[] {
+export function currentGaps(gaps: readonly GapJson[]): readonly Problem[] {
   return gaps
     .filter(({ until }) => until === null)
-    .map(
-      ({ cluster, since }) =>
-        `cluster ${cluster} has a gap in its records ${since === null ? 'now' : `since ${since}`}: too few nodes can confirm that every webhook is answering, so ${RISK}`,
-    );
+    .map(({ cluster, since }) => {
+      const from = since === null ? 'now' : say`since ${moment(since)}`;
+      return fault(
+        'gap',
+        say`cluster ${cluster} has a gap in its records ${from}: too few nodes can confirm that every webhook is answering, so ${RISK}`,
+      );
+    });
 }
 
 /** One line for each cluster: every restart of the only node leaves a gap. */
-export function pastGapLines(gaps: readonly GapJson[], nowMs: number): readonly string[] {
+export function pastGaps(gaps: readonly GapJson[], nowMs: number): readonly Problem[] {
   return [...Map.groupBy(gaps, ({ cluster }) => cluster)].flatMap(([cluster, ofCluster]) => {
     const [last, ...earlier] = ofCluster.flatMap(({ since, until }) =>
       since === null || until === null || nowMs - Date.parse(until) > MENTIONED_FOR_MS ? [] : { since, until },
@@ -76,7 +81,10 @@ export function pastGapLines(gaps: readonly GapJson[], nowMs: number): readonly 
     if (last === undefined) return [];
     const length = humanDuration(Date.parse(last.until) - Date.parse(last.since));
     const before = earlier.length === 0 ? '' : ', and earlier this week';
-    return `cluster ${cluster} had a gap in its records for ${length} from ${last.since}${before}, so writes from that time may be missing from the log: kubectl chain report -A --since 7d`;
+    return note(
+      'past-gap',
+      say`cluster ${cluster} had a gap in its records for ${length} from ${moment(last.since)}${before}, so writes from that time may be missing from the log: ${command('kubectl chain report -A --since 7d')}`,
+    );
   });
 }
 

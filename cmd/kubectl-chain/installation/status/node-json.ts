@@ -1,4 +1,9 @@
 import * as z from 'zod';
+import { prefixed, problemLine, toPropose, warning, type Problem } from '../../../../src/client/problems/problem.ts';
+import { problemSchema } from '../../../../src/client/problems/schema.ts';
+import { when } from '../../../../src/review/configuration/change-review.ts';
+import { moment, plainText, say } from '../../../../src/text/sentence.ts';
+import type { JsonObject } from '../../../../src/types/json.ts';
 import { allOf } from '../../../../src/codec/english.ts';
 import { at, listAt, textAt } from '../../../../src/change/json.ts';
 import type { NodeAnswer } from '../../../../src/client/reader.ts';
@@ -70,33 +75,36 @@ export function nodeJson({ endpoint, status, error }: NodeAnswer): NodeJson {
   };
 }
 
-/** Why a node keeps the chain from being healthy. */
-export function notReadyReasons({ endpoint, org, reachable, ready, notReady, error }: NodeJson): readonly string[] {
-  if (!reachable) return [`${endpoint} cannot be reached: ${error}`];
-  return ready ? [] : [`${org} is not ready: ${notReady.join('; ') || 'no reason given'}`];
-}
-
-export function nodeWarnings(nodes: readonly NodeJson[]): readonly string[] {
-  return nodes.flatMap(({ org, ready, notReady, spool, volume }) => [
+/** What a node or a replica warns of. `org` is the name of a node, which its own sentences may lack. */
+export function reportedProblems(status: JsonObject | null, org?: string): readonly Problem[] {
+  const { ready, notReady, spool, volume } = nodeJson({ endpoint: '', status, error: '' });
+  const typed = [...listAt(status, 'problems'), ...listAt(status, 'volume', 'problems')]
+    .flatMap((one) => problemSchema.safeParse(one).data ?? [])
+    .map(({ kind, text, remedies }) => warning(kind, text, ...remedies));
+  // A node sends each warning as a line, and those with a time or a command also in parts. One of 0.6 sends only the lines.
+  const problemOf = (line: string): Problem =>
+    typed.find((one) => plainText(problemLine(one)) === line) ?? warning('node-warning', line);
+  const [prefix, owner] = org === undefined ? ['', ''] : [`${org}: `, ` of ${org}`];
+  const { gapSince = null, lost = 0 } = spool ?? {};
+  const full = say`the spool${owner} (its queue of control plane writes for the log) has accepted nothing since ${moment(gapSince ?? '')}, so ${lost} writes are not recorded`;
+  return [
     // A ready node may still wait before it signs, or fetch history.
-    ...(ready ? notReady.map((lack) => `${org}: ${lack}`) : []),
-    ...(spool === null || spool.gapSince === null
-      ? []
-      : [
-          `the spool of ${org} (its queue of control plane writes for the log) has accepted nothing since ${spool.gapSince}, so ${spool.lost} writes are not recorded`,
-        ]),
-    ...(volume?.warnings ?? []),
-  ]);
+    ...(ready ? notReady : []).map((line) => prefixed(prefix, problemOf(line))),
+    ...when(gapSince !== null, warning('spool-full', full)),
+    ...(volume?.warnings ?? []).map(problemOf),
+  ];
 }
 
 /** Says that a chain on old rules must be upgraded, and which nodes need a newer version first. */
-export function upgradeWarnings(appVersion: number, nodes: readonly NodeJson[]): readonly string[] {
+export function upgradeProblems(appVersion: number, nodes: readonly NodeJson[]): readonly Problem[] {
   if (appVersion >= APP_VERSION_OLDEST_SERVED) return [];
   const behind = nodes.filter(({ rules }) => rules !== null && rules.newest < APP_VERSION_NEWEST).map(({ org }) => org);
-  const first = behind.length === 0 ? '' : `install the newer release at ${allOf(behind)}, then `;
-  return [
-    `the chain uses version ${appVersion} of the rules, which is too old for most commands: ${first}run kubectl chain propose upgrade`,
-  ];
+  const remedy =
+    behind.length === 0
+      ? toPropose('upgrade', 'Run')
+      : say`Install the newer release at ${allOf(behind)}, then ${toPropose('upgrade', 'run')}`;
+  const text = `the chain uses version ${appVersion} of the rules, which is too old for most commands`;
+  return [warning('old-rules', text, remedy)];
 }
 
 export const nodeView: View<NodeJson & { readonly state?: string }> = {

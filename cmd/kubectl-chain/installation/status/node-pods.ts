@@ -1,10 +1,12 @@
 /** Asks the API server about the pods of a chain whose nodes do not answer, as far as this user may read. */
+import { distinctProblems, type Problem } from '../../../../src/client/problems/problem.ts';
+import { say } from '../../../../src/text/sentence.ts';
 import type { PersistentVolumeClaim, Pod, StatefulSet } from '../../../../src/kube/objects.ts';
 import { quorumOf } from '../../../../src/math/quorum.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
 import { REPLICAS_ANNOTATION } from '../../core/cluster/replica-pods.ts';
 import { ifReadable } from '../../../../src/review/cluster/api-status.ts';
-import { outageCause, RESTORE_FROM_SURVIVOR, withoutQuorum, type NodeFacts, type OutageCause } from './outage-cause.ts';
+import { outageCause, RESTORE_FROM_SURVIVOR, withoutQuorum, type NodeFacts } from './outage-cause.ts';
 
 interface Named {
   readonly metadata?: { readonly name?: string };
@@ -32,7 +34,7 @@ export function namespaceOfNodes({ validators, clusters }: KnownNodes): string {
 }
 
 /**
- * One entry for each node or replica of the namespace, undefined for one that is ready. `orgs`: those whose Service shows that they should have a pod, even if
+ * Why the nodes or replicas of the namespace are down; undefined if it has none. `orgs`: those whose Service shows that they should have a pod, even if
  * nothing else is left of it. Throws CLI_KUBECTL if the pods cannot be listed.
  */
 export async function nodeCauses(
@@ -40,7 +42,7 @@ export async function nodeCauses(
   namespace: string,
   orgs: readonly string[],
   nowMs: number,
-): Promise<readonly (OutageCause | undefined)[]> {
+): Promise<readonly Problem[] | undefined> {
   const pods = await kube.items<Pod>(pathIn(namespace, `pods?${NODES}`));
   const [{ sets, factsOf }, services] = await Promise.all([
     readSurroundings(kube, namespace, pods),
@@ -51,20 +53,17 @@ export async function nodeCauses(
     ...(sets ?? []).map(({ metadata }) => metadata.name),
     ...orgs.filter((_, i) => services[i] !== undefined),
   ]);
+  if (names.size === 0) return undefined;
   return [...names].sort().flatMap((name) => {
     const replicas = Number(named(sets, name)?.metadata.annotations?.[REPLICAS_ANNOTATION] ?? 1);
     const causes = Array.from({ length: replicas }, (_, replica) =>
       outageCause(factsOf(name, replica, replicas), nowMs),
     );
     const hasQuorum = causes.filter((one) => one === undefined).length >= quorumOf(replicas);
+    const otherwise = say`If too many volumes are lost for that, ${RESTORE_FROM_SURVIVOR}. If no replica has survived, restore your newest backup`;
     // A StatefulSet that is scaled to zero is the cause for all of its pods.
-    return causes
-      .filter((one, i) => one === undefined || causes.findIndex((other) => other?.cause === one.cause) === i)
-      .map((one) => {
-        if (one === undefined || hasQuorum || withoutQuorum(one.repair) === one.repair) return one;
-        const otherwise = `If too many volumes are lost for that, ${RESTORE_FROM_SURVIVOR}. If no replica has survived, restore your newest backup`;
-        return { ...one, repair: `${withoutQuorum(one.repair)}. ${otherwise}` };
-      });
+    const found = distinctProblems(causes.filter((one) => one !== undefined));
+    return found.map((one) => (hasQuorum ? one : withoutQuorum(one, otherwise)));
   });
 }
 
@@ -72,7 +71,7 @@ export interface ReplicaPod {
   readonly pod: string | undefined;
   readonly machine: string | undefined;
   /** Undefined if the pod is ready. */
-  readonly outage: OutageCause | undefined;
+  readonly outage: Problem | undefined;
 }
 
 /** `pods` is by the number of the replica, and `leftPods` names those beyond. Undefined if the namespace has none, as in another cluster. Throws CLI_KUBECTL. */

@@ -1,3 +1,6 @@
+import { note, toPropose, warning, type Problem } from '../../../../src/client/problems/problem.ts';
+import { when } from '../../../../src/review/configuration/change-review.ts';
+import { command, moment, say } from '../../../../src/text/sentence.ts';
 import { timeOf } from '../../../../src/client/time-text.ts';
 import { shellWord } from '../../../../src/errors/shell-word.ts';
 import { UNIT_MS } from '../../../../src/files/duration.ts';
@@ -64,18 +67,16 @@ function entryFor({ cluster, namespace, user }: ListedRollback, policies: readon
   return entries.find((one) => one.anyCompany && matchesGlob(one.user, user))?.user ?? null;
 }
 
-/** A right that a vote has taken away since needs nobody. */
-export const isSettled = ({ right, deployer }: RollbackJson): boolean => right === 'deployer' && deployer === null;
-
-export function rollbackLine(rollback: RollbackJson, namesCluster: boolean): string {
-  const { text, time, cluster, namespace, deployer, records } = rollback;
-  const event = `${text} (${namesCluster ? `cluster ${cluster}, ` : ''}${time})`;
-  if (deployer === null) {
-    const next = records.length === 0 ? '' : `. For details, run kubectl chain show ${records.at(-1)}`;
-    return isSettled(rollback) ? `${event}. That right has been taken away` : `${event}${next}`;
-  }
+export function rollbackProblem(rollback: RollbackJson, namesCluster: boolean): Problem {
+  const { text, time, cluster, namespace, right, deployer, records } = rollback;
+  const event = say`${text} (${namesCluster ? `cluster ${cluster}, ` : ''}${moment(time)})`;
+  if (deployer === null && right === 'deployer') return note('rollback', say`${event}. That right has been taken away`);
+  const details = say`For details, run ${command(`kubectl chain show ${records.at(-1)}`)}`;
+  if (deployer === null) return warning('rollback', event, ...when(records.length > 0, details));
   const flags = `--remove-deployer ${shellWord(deployer)}${namesCluster ? ` --cluster-name ${cluster}` : ''}`;
-  return namespace === ''
-    ? `${event}. To take the right away, remove ${deployer} from the deployers of the policy, and run kubectl chain propose policy -f FILE`
-    : `${event}. To take the right away, run kubectl chain propose govern ${namespace} ${flags}`;
+  const step =
+    namespace === ''
+      ? say`remove ${deployer} from the deployers of the policy, and ${toPropose('policy -f FILE', 'run')}`
+      : toPropose(`govern ${namespace} ${flags}`, 'run');
+  return warning('rollback', event, say`To take the right away, ${step}`);
 }

@@ -1,18 +1,20 @@
-import { plainText } from '../../../../src/text/sentence.ts';
+import { findingAdvice } from '../../../../src/client/sentences/findings.ts';
+import { namingOf } from '../../../../src/client/sentences/naming.ts';
+import { note, warning, type Problem } from '../../../../src/client/problems/problem.ts';
+import { when } from '../../../../src/review/configuration/change-review.ts';
+import { command, moment, say } from '../../../../src/text/sentence.ts';
 import { counted } from '../../../../src/codec/english.ts';
 import { timeOf } from '../../../../src/client/time-text.ts';
 import { KEY } from '../../../../src/execution/state-keys.ts';
 import { organisationsOf } from '../../../../src/governance/replicas.ts';
 import { OTHER_ROLLBACKS_KEY } from '../../../../src/modules/admission/other-company.ts';
 import { spoolsKey } from '../../../../src/modules/admission/state-keys.ts';
-import type { SpoolTotals } from '../../../../src/modules/admission/types.ts';
 import {
   EQUIVOCATIONS_KEY,
   JOINERS_KEY,
   REPLICAS_KEY,
   type EquivocationSummary,
 } from '../../../../src/modules/committee/state-keys.ts';
-import { plainWording } from '../../../../src/client/sentences/wording.ts';
 import { BRAKES_KEY } from '../../../../src/modules/emergency/state-keys.ts';
 import { LIVE_PROPOSALS_KEY, proposalKey, RELEASES_KEY } from '../../../../src/modules/proposals/state-keys.ts';
 import { STORE_ANCHOR_KEY, STORE_KEY } from '../../../../src/modules/store/state-keys.ts';
@@ -26,22 +28,25 @@ import {
   ratificationLines,
   type EmergenciesJson,
 } from '../../emergency/emergencies.ts';
-import { describeFinding, findingLine, openFindings } from '../../../../src/review/ratification/findings.ts';
+import { describeFinding, openFindings } from '../../../../src/review/ratification/findings.ts';
 import type { ClusterReport } from '../gate/observer-reports.ts';
 import { loadProposals } from '../../../../src/review/proposal/proposal.ts';
 import { releasesNow } from '../../optional/releases/releases.ts';
-import { RECENT_PROPOSALS, votingTimes, votingWarnings, type VotingJson } from './voting-times.ts';
+import { RECENT_PROPOSALS, votingProblems, votingTimes, type VotingJson } from './voting-times.ts';
 import { tasksIn, taskWarnings } from '../../optional/tasks/tasks.ts';
-import { assessClusters, clusterJson, clusterWarnings } from './cluster-health.ts';
-import { clusterGaps, currentGapLines, pastGapLines } from './gaps.ts';
-import { isSettled, otherRollbacks, rollbackLine } from './other-rollbacks.ts';
+import { assessClusters, clusterJson, clusterProblems } from './cluster-health.ts';
+import { clusterGaps, currentGaps, pastGaps } from './gaps.ts';
+import { otherRollbacks, rollbackProblem } from './other-rollbacks.ts';
 import type { StatusJson } from './status-json.ts';
 import type { ProvenStore } from './store-health.ts';
 
 const weekMs = 7 * 86_400_000;
-export const NOT_FRESH = 'this status may be out of date';
 
-type Proven = { readonly isSettling: boolean; readonly provenStore: ProvenStore } & Pick<
+type Proven = {
+  readonly isSettling: boolean;
+  readonly provenStore: ProvenStore;
+  readonly problems: readonly Problem[];
+} & Pick<
   StatusJson,
   | 'height'
   | 'time'
@@ -61,10 +66,6 @@ type Proven = { readonly isSettling: boolean; readonly provenStore: ProvenStore 
   | 'doubleSigners'
   | 'clusters'
   | keyof EmergenciesJson
-  | 'alarms'
-  | 'reasons'
-  | 'warnings'
-  | 'notes'
 >;
 
 const emptyChain: Proven = {
@@ -92,10 +93,7 @@ const emptyChain: Proven = {
   breakGlass: [],
   access: [],
   ratifications: [],
-  alarms: [],
-  reasons: [],
-  warnings: [],
-  notes: [],
+  problems: [],
 };
 
 /** What the state at a verified head shows. Only `reports` and `missing` are the word of the nodes. */
@@ -124,7 +122,8 @@ export async function provenPart(
     OTHER_ROLLBACKS_KEY,
   ]);
   const names = documentOf(values, KEY.clusters) ?? [];
-  const findings = (await openFindings(reader, names)).map(describeFinding);
+  const open = await openFindings(reader, names);
+  const findings = open.map(describeFinding);
   const provenMs = Math.max(head.header.timeMs, freshness.isFresh ? (freshness.timeMs ?? 0) : 0);
   const companies = organisationsOf(validators).length;
   // Replicas join too, but `replica-health.ts` speaks of them.
@@ -141,6 +140,7 @@ export async function provenPart(
   const doubleSigners = describeEquivocations(documentOf(values, EQUIVOCATIONS_KEY) ?? {});
   const exceptions = await emergencies(reader, values, nowMs);
   const rollbacks = await otherRollbacks(session, documentOf(values, OTHER_ROLLBACKS_KEY)?.listed ?? [], nowMs);
+  const naming = namingOf(documentOf(values, KEY.orgs)?.length ?? 0, names.length);
   return {
     isSettling: clusters.some(({ isSettling }) => isSettling),
     provenStore: { record: documentOf(values, STORE_KEY), anchor: documentOf(values, STORE_ANCHOR_KEY) },
@@ -162,35 +162,29 @@ export async function provenPart(
     doubleSigners,
     clusters: clusters.map(clusterJson),
     ...exceptions,
-    alarms: clusters.flatMap(({ alarms }) => alarms),
-    reasons: [...clusters.flatMap(({ reasons }) => reasons), ...currentGapLines(gaps)],
-    notes: [
-      ...rollbacks.filter(isSettled).map((one) => rollbackLine(one, names.length > 1)),
-      ...pastGapLines(gaps, nowMs),
-      ...records.filter((one) => one.openSinceMs === null).flatMap(spoolWarning),
-    ],
-    warnings: [
-      ...(freshness.isFresh ? [] : [`${NOT_FRESH}: ${freshness.reason}`]),
-      ...joiners.map(joinerLine),
-      ...rollbacks.map((one) => rollbackLine(one, names.length > 1)),
-      ...ratificationLines(exceptions, plainWording(documentOf(values, KEY.orgs)?.length ?? 0, names.length)).map(
-        plainText,
-      ),
-      ...brokenTicketLines(exceptions).map(plainText),
-      ...findings.map((finding) => findingLine(finding, names.length > 1)),
-      ...pastGapLines(gaps, nowMs),
-      ...records.flatMap(spoolWarning),
-      ...doubleSigners.map(doubleSignerLine),
-      ...clusters.flatMap(({ record }) => clusterWarnings(record, companies)),
-      ...clusters.flatMap(({ notes }) => notes),
-      ...taskWarnings(tasks).map(plainText),
-      ...votingWarnings(voting),
+    problems: [
+      ...when(!freshness.isFresh, warning('not-fresh', `this status may be out of date: ${freshness.reason}`)),
+      ...joiners.map(joiningProblem),
+      ...rollbacks.map((one) => rollbackProblem(one, names.length > 1)),
+      ...ratificationLines(exceptions, naming).map((line) => warning('ratification', line)),
+      ...brokenTicketLines(exceptions).map((line) => warning('ticket-reused', line)),
+      ...open.map((finding) => warning('finding', findingAdvice(finding, naming))),
+      ...pastGaps(gaps, nowMs),
+      ...records.flatMap(lostRecords),
+      ...doubleSigners.map(doubleSigning),
+      ...clusters.flatMap(({ record, problems }) => [...clusterProblems(record, companies), ...problems]),
+      ...currentGaps(gaps),
+      ...taskWarnings(tasks).map((line) => warning('task', line)),
+      ...votingProblems(voting),
     ],
   };
 }
 
-const joinerLine = (org: string): string =>
-  `${org} is joining: when its node has caught up, all open proposals end and must be proposed again`;
+const joiningProblem = (org: string): Problem =>
+  warning(
+    'joining',
+    `${org} is joining: when its node has caught up, all open proposals end and must be proposed again`,
+  );
 
 async function recordsIn(reader: Session['reader'], validators: readonly Validator[]): Promise<StatusJson['records']> {
   const { values } = await reader.state(validators.map(({ id }) => spoolsKey(id)));
@@ -213,22 +207,17 @@ async function votingIn(
 }
 
 /** The log keeps gaps for ever. Only the API server's audit log shows what the control plane wrote during one. */
-function spoolWarning({ node, gaps, lost, openSinceMs }: SpoolTotals & { readonly node: string }): readonly string[] {
-  if (gaps === 0) return [];
-  const open = openSinceMs === null ? '' : `, and the last gap has been open since ${timeOf(openSinceMs)}`;
-  return [
-    `the records of control plane writes have ${counted(gaps, 'gap')} at ${node}: ${lost} writes are not in the log${open}. For details: kubectl chain audit --actor=${node}`,
-  ];
+function lostRecords({ node, gaps, lost, openSinceMs }: StatusJson['records'][number]): readonly Problem[] {
+  const open = openSinceMs === null ? '' : say`, and the last gap has been open since ${moment(timeOf(openSinceMs))}`;
+  const text = say`the records of control plane writes have ${counted(gaps, 'gap')} at ${node}: ${lost} writes are not in the log${open}`;
+  const details = say`For details: ${command(`kubectl chain audit --actor=${node}`)}`;
+  return when(gaps > 0, (openSinceMs === null ? note : warning)('records-lost', text, details));
 }
 
-function doubleSignerLine({
-  validator,
-  count,
-  signedHeight,
-  recordedHeight,
-  inStore,
-}: StatusJson['doubleSigners'][number]): string {
-  return `${validator} signed two conflicting consensus votes at height ${signedHeight}${inStore ? ' of the store' : ''} (${counted(count, 'proof')} in the log, the last in block ${recordedHeight})`;
+function doubleSigning(signer: StatusJson['doubleSigners'][number]): Problem {
+  const { validator, count, signedHeight, recordedHeight, inStore } = signer;
+  const text = `${validator} signed two conflicting consensus votes at height ${signedHeight}${inStore ? ' of the store' : ''} (${counted(count, 'proof')} in the log, the last in block ${recordedHeight})`;
+  return warning('double-signing', text);
 }
 
 function describeEquivocations(all: EquivocationSummary): StatusJson['doubleSigners'] {

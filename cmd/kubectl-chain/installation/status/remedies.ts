@@ -1,7 +1,6 @@
-/**
- * Fits the remedies of `status` to the person who reads them: a command that this person may not run becomes "ask alice to run ...". It works on the
- * finished sentences, because some of them come from the nodes, and the JSON has the same ones for everybody.
- */
+/** Fits the remedies of `status` to the person who reads them: a command that this person may not run becomes "ask alice to run ...". */
+import { commandsIn, type OfferedPart, type Permission, type Right } from '../../../../src/client/problems/problem.ts';
+import { partsOf, type Part, type Text } from '../../../../src/text/sentence.ts';
 import { utf8Decode } from '../../../../src/codec/index.ts';
 import type { Person } from '../../../../src/governance/author.ts';
 import type { SelfSubjectAccessReview } from '../../../../src/kube/objects.ts';
@@ -12,31 +11,33 @@ import { awaitsVoteOf } from '../../../../src/review/proposal/proposal.ts';
 import { orUndefined } from '../../../../src/errors/or-undefined.ts';
 import type { Governance } from './governance.ts';
 
-type Right = NonNullable<SelfSubjectAccessReview['spec']['resourceAttributes']>;
+type Attributes = NonNullable<SelfSubjectAccessReview['spec']['resourceAttributes']>;
 
-/** The right without which a command fails. The first entry that matches counts. */
-const rightsOfCommands = (namespace: string): readonly (readonly [RegExp, Right])[] => [
-  [
-    /^chain (install|uninstall)\b/,
-    { verb: 'update', group: 'admissionregistration.k8s.io', resource: 'validatingwebhookconfigurations' },
-  ],
-  [
-    /^chain check\b/,
-    { verb: 'list', group: 'admissionregistration.k8s.io', resource: 'validatingwebhookconfigurations' },
-  ],
-  [/^chain node backup\b/, { verb: 'create', resource: 'pods', subresource: 'exec', namespace }],
-  [/^chain node\b/, { verb: 'patch', group: 'apps', resource: 'statefulsets', namespace }],
-  [/^(uncordon|taint)\b/, { verb: 'patch', resource: 'nodes' }],
-  [/^logs\b/, { verb: 'get', resource: 'pods', subresource: 'log', namespace }],
-  [/^describe statefulset\b/, { verb: 'get', group: 'apps', resource: 'statefulsets', namespace }],
-  [/^describe pod\b/, { verb: 'get', resource: 'pods', namespace }],
-  [/^delete pod\b/, { verb: 'delete', resource: 'pods', namespace }],
-  [/^(get|describe) pods -A\b/, { verb: 'list', resource: 'pods' }],
-];
+const GATE = { group: 'admissionregistration.k8s.io', resource: 'validatingwebhookconfigurations' };
 
-/** A command that a sentence offers: after a verb, or where a clause begins. "A cluster-admin runs" and "must run" already say who. */
-const OFFERED =
-  /(?:(?<!must |to |can )\b(?<verb>[Rr]un|read|see) |(?<=^|(?<!runs|must run)[:;,] +|\())(?<command>`?kubectl (?=(?<words>\S+(?: \S+){0,2})))/g;
+const permissionsIn = (namespace: string): Readonly<Record<Permission, Attributes>> => ({
+  'change-gate': { verb: 'update', ...GATE },
+  'read-gate': { verb: 'list', ...GATE },
+  'change-node': { verb: 'patch', group: 'apps', resource: 'statefulsets', namespace },
+  'read-node': { verb: 'get', group: 'apps', resource: 'statefulsets', namespace },
+  'enter-pod': { verb: 'create', resource: 'pods', subresource: 'exec', namespace },
+  'read-pod': { verb: 'get', resource: 'pods', namespace },
+  'delete-pod': { verb: 'delete', resource: 'pods', namespace },
+  'read-logs': { verb: 'get', resource: 'pods', subresource: 'log', namespace },
+  'list-pods': { verb: 'list', resource: 'pods' },
+  'change-machine': { verb: 'patch', resource: 'nodes' },
+});
+
+export const rightsIn = (texts: readonly Text[]): readonly Right[] =>
+  texts.flatMap(commandsIn).flatMap(({ needs }) => needs ?? []);
+
+export const needsSignature = (right: Right): boolean =>
+  right === 'propose' || right === 'scale' || typeof right === 'object';
+
+const permissionOf = (right: Right): Permission | undefined =>
+  right === 'scale' ? 'change-node' : right === 'propose' || typeof right === 'object' ? undefined : right;
+
+export type Fit = (text: Text) => Text;
 
 export interface Circumstances {
   /** Undefined without a kube context. */
@@ -49,41 +50,42 @@ export interface Circumstances {
   readonly isDown?: boolean;
 }
 
-/** Returns a function that rewrites any of `lines`. */
+/** Returns a function that fits any of `texts`. */
 export async function remedyFitter(
-  lines: readonly string[],
+  texts: readonly Text[],
   { kube, namespace, governance, isDown = false }: Circumstances,
-): Promise<(line: string) => string> {
-  const rights = rightsOfCommands(namespace);
-  const rightOf = (words: string): Right | undefined => rights.find(([pattern]) => pattern.test(words))?.[1];
-  const offered = lines.flatMap((line) => [...line.matchAll(OFFERED)].map(({ groups }) => groups?.['words'] ?? ''));
-  const denied = await deniedRights(kube, [...new Set(offered.flatMap((words) => rightOf(words) ?? []))]);
-  const introduction = (words: string): string | undefined => {
-    if (denied.some((right) => right === rightOf(words))) return 'ask a cluster-admin to run';
-    const signers = governance && signersOf(words, governance);
+): Promise<Fit> {
+  const asked = [...new Set(rightsIn(texts).flatMap((right) => permissionOf(right) ?? []))];
+  const answers = await mayDo(
+    kube,
+    asked.map((permission) => permissionsIn(namespace)[permission]),
+  );
+  const denied = asked.filter((_, i) => answers[i] === 'false');
+  const introduction = (right: Right): string | undefined => {
+    if (denied.some((one) => one === permissionOf(right))) return 'ask a cluster-admin to run ';
+    const signers = governance && needsSignature(right) ? signersOf(right, governance) : undefined;
     if (signers === undefined || governance === undefined) return undefined;
     const whom = whomToAsk(governance, signers);
-    const step = whom === undefined ? undefined : `ask ${whom} to run`;
-    return isDown ? `when the chain is back, ${step ?? 'run'}` : step;
+    const step = whom === undefined ? undefined : `ask ${whom} to run `;
+    return isDown ? `when the chain is back, ${step ?? 'run '}` : step;
   };
-  return (line) =>
-    line.replaceAll(OFFERED, (all, verb: string | undefined, command: string, words: string) => {
-      const start = introduction(words);
-      if (start === undefined) return all;
-      return `${verb === 'Run' ? start.charAt(0).toUpperCase() + start.slice(1) : start} ${command}`;
-    });
+  // The part before an offered command is its verb.
+  const fitted = (part: Part, next: OfferedPart | undefined): Part => {
+    const start = next?.needs && introduction(next.needs);
+    if (start === undefined) return part;
+    return { type: 'text', value: next?.beginsSentence ? start.charAt(0).toUpperCase() + start.slice(1) : start };
+  };
+  return (text) => ({ parts: partsOf(text).map((part, i, parts) => fitted(part, parts[i + 1])) });
 }
 
-/** Undefined for a command that signs nothing. */
-function signersOf(words: string, { orgs, live }: Governance): readonly Person[] | undefined {
-  if (/^chain (propose|node scale)\b/.test(words)) return proposersIn(orgs);
-  const id = /^chain approve (\d+)/.exec(words)?.[1];
-  const proposal = live.find((one) => String(one.id) === id);
+function signersOf(right: Right, { orgs, live }: Governance): readonly Person[] | undefined {
+  if (typeof right !== 'object') return proposersIn(orgs);
+  const proposal = live.find(({ id }) => id === right.voteOn);
   return proposal && signersWith(orgs, 'member').filter((person) => awaitsVoteOf(proposal, person));
 }
 
 /** Empty if the API server does not say: the user may well have these rights. */
-async function deniedRights(kube: KubeApi | undefined, rights: readonly Right[]): Promise<readonly Right[]> {
+async function mayDo(kube: KubeApi | undefined, rights: readonly Attributes[]): Promise<readonly string[]> {
   if (kube === undefined || rights.length === 0) return [];
   const reviews = rights.map((resourceAttributes): SelfSubjectAccessReview => ({
     apiVersion: 'authorization.k8s.io/v1',
@@ -92,6 +94,5 @@ async function deniedRights(kube: KubeApi | undefined, rights: readonly Right[])
   }));
   const create = ['create', '--validate=false', '--output=jsonpath={.status.allowed} ', '--filename=-'];
   const output = await kube.run(create, JSON.stringify(asList(reviews))).catch(orUndefined);
-  const answers = output === undefined ? [] : utf8Decode(output).split(' ');
-  return rights.filter((_, i) => answers[i] === 'false');
+  return output === undefined ? [] : utf8Decode(output).split(' ');
 }

@@ -1,4 +1,15 @@
 /** The replicas of a company as one node: how many are there, and what to do about the others. */
+import { BACKUP_KINDS } from '../../../../src/client/problems/backups.ts';
+import {
+  fault,
+  offered,
+  onNode,
+  prefixed,
+  problemLine,
+  warning,
+  type Problem,
+} from '../../../../src/client/problems/problem.ts';
+import { joined, plainText, say } from '../../../../src/text/sentence.ts';
 import { counted } from '../../../../src/codec/english.ts';
 import { textAt } from '../../../../src/change/json.ts';
 import { replicaId, replicaNumber } from '../../../../src/governance/replicas.ts';
@@ -8,9 +19,9 @@ import type { JsonObject } from '../../../../src/types/json.ts';
 import { when } from '../../../../src/review/configuration/change-review.ts';
 import type { View } from '../../core/output/print.ts';
 import { stateText } from '../gate/observer-reports.ts';
-import { nodeJson, type NodeJson } from './node-json.ts';
+import { nodeJson, reportedProblems, type NodeJson } from './node-json.ts';
 import type { ReplicaPod } from './node-pods.ts';
-import { RESTORE_FROM_SURVIVOR, withoutQuorum } from './outage-cause.ts';
+import { RESTORE_FROM_SURVIVOR, toRebuild, withoutQuorum } from './outage-cause.ts';
 
 /** `fenced`: it serves, but does not sign yet, so it does not count for the quorum. */
 type ReplicaState = 'ready' | 'not ready' | 'fenced' | 'joining' | 'leaving' | 'down';
@@ -97,79 +108,77 @@ export function replicasText({ ready, wanted, machines }: ReplicasJson): string 
   return `${ready} of ${counted(wanted, 'replica')} ready${machines === null ? '' : `, on ${counted(machines, 'machine')}`}`;
 }
 
-/** `reasons`: why the node is not healthy. */
-export function replicaHealth(
-  found: ReplicasJson,
-  { validators, pods, leftPods = [] }: ReplicaFacts,
-): Record<'reasons' | 'warnings', readonly string[]> {
+export function replicaProblems(found: ReplicasJson, facts: ReplicaFacts): readonly Problem[] {
   const { wanted, signing, needed, items } = found;
+  const { validators, statuses, pods, leftPods = [] } = facts;
   const isMember = ({ id }: ReplicaJson): boolean => validators.some((one) => one.id === id);
   const staying = items.filter((one) => isMember(one) && one.number < wanted);
-  const problems = staying.flatMap((one) => problemOf(one, pods?.[one.number]));
-  const margin = when(
-    signing === needed && problems.length > 0,
-    'changes can still be approved, but not if one more replica fails',
+  const faults = staying.flatMap((one) => problemOf(one, pods?.[one.number]) ?? []);
+  const versions = [...new Set(items.flatMap(({ version }) => version || []))];
+  const scale = offered('scale', `kubectl chain node scale ${wanted}`);
+  const noQuorum = fault(
+    'no-quorum',
+    `no quorum: only ${signing} of ${validators.length} replicas take part, and ${needed} are needed. Governed changes and votes are refused until ${needed - signing} more ${needed - signing === 1 ? 'is' : 'are'} back`,
+    say`If their volumes are lost for good, ${RESTORE_FROM_SURVIVOR}`,
   );
-  return {
-    reasons: [
-      ...when(
-        signing < needed,
-        `no quorum: only ${signing} of ${validators.length} replicas take part, and ${needed} are needed. Governed changes and votes are refused until ${needed - signing} more ${needed - signing === 1 ? 'is' : 'are'} back. If their volumes are lost for good, ${RESTORE_FROM_SURVIVOR}`,
-      ),
-      ...(signing < needed ? problems.map(withoutQuorum) : problems),
-      ...when(
-        validators.length !== wanted,
-        `the change to ${counted(wanted, 'replica')} is not finished: the node has ${validators.length} now. If the command is no longer running, run it again: kubectl chain node scale ${wanted}`,
-      ),
-      ...when(
-        validators.length === wanted && leftPods.length > 0,
-        `replicas have left the chain, but their pods remain (${leftPods.join(', ')}), and block drains and upgrades. To finish: kubectl chain node scale ${wanted}`,
-      ),
-    ],
-    warnings: [...margin, ...versionWarnings(items), ...reportedWarnings(items)],
-  };
-}
-
-function problemOf({ number, state, notReady }: ReplicaJson, pod: ReplicaPod | undefined): readonly string[] {
-  const said = notReady.join('; ') || 'no reason given';
-  if (state === 'ready') return [];
-  if (state === 'not ready') return [`replica ${number} is not ready: ${said}`];
-  if (state === 'fenced') return [`replica ${number} does not count for the quorum yet: ${said}`];
-  if (pod?.outage !== undefined)
-    return [`replica ${number} is down: ${pod.outage.cause}. Remedy: ${pod.outage.repair}`];
+  const unfinished = fault(
+    'scale-unfinished',
+    `the change to ${counted(wanted, 'replica')} is not finished: the node has ${validators.length} now`,
+    say`If the command is no longer running, run it again: ${scale}`,
+  );
+  const left = `replicas have left the chain, but their pods remain (${leftPods.join(', ')}), and block drains and upgrades`;
+  const mixed = warning(
+    'mixed-versions',
+    `the replicas run different versions (${versions.join(', ')})`,
+    say`If no upgrade is running now, finish the last one: ${onNode('upgrade')}`,
+  );
+  const margin = warning('no-margin', 'changes can still be approved, but not if one more replica fails');
   return [
-    pod?.pod === undefined
-      ? `replica ${number} is down: start it again. If its pod has lost its volume: kubectl chain node rebuild POD`
-      : `replica ${number} does not answer the others, although Kubernetes reports pod ${pod.pod} as ready. If this lasts, check its machine and the network between the pods`,
+    ...(signing < needed ? [noQuorum, ...faults.map((one) => withoutQuorum(one))] : faults),
+    ...when(validators.length !== wanted, unfinished),
+    ...when(validators.length === wanted && leftPods.length > 0, fault('pods-left', left, say`To finish: ${scale}`)),
+    ...when(signing === needed && faults.length > 0, margin),
+    ...when(versions.length > 1, mixed),
+    ...reportedByReplicas(items, statuses),
   ];
 }
 
-function versionWarnings(items: readonly ReplicaJson[]): readonly string[] {
-  const versions = [...new Set(items.flatMap(({ version }) => version || []))];
-  return when(
-    versions.length > 1,
-    `the replicas run different versions (${versions.join(', ')}). If no upgrade is running now, finish the last one: kubectl chain node upgrade`,
+function problemOf({ number, state, notReady }: ReplicaJson, pod: ReplicaPod | undefined): Problem | undefined {
+  const said = notReady.join('; ') || 'no reason given';
+  if (state === 'ready') return undefined;
+  if (state === 'not ready') return fault('replica-not-ready', `replica ${number} is not ready: ${said}`);
+  if (state === 'fenced')
+    return fault('replica-fenced', `replica ${number} does not count for the quorum yet: ${said}`);
+  const down = `replica ${number} is down:`;
+  if (pod?.outage !== undefined)
+    return fault('replica-down', say`${down} ${pod.outage.text}`, say`Remedy: ${joined(pod.outage.remedies, '. ')}`);
+  if (pod?.pod === undefined)
+    return fault('replica-down', `${down} start it again`, say`If its pod has lost its volume: ${toRebuild('POD')}`);
+  return fault(
+    'replica-cut-off',
+    `replica ${number} does not answer the others, although Kubernetes reports pod ${pod.pod} as ready`,
+    'If this lasts, check its machine and the network between the pods',
   );
 }
 
 /** What holds for all replicas is said once, as it is for a single node. */
-function reportedWarnings(items: readonly ReplicaJson[]): readonly string[] {
+function reportedByReplicas(items: readonly ReplicaJson[], statuses: ReplicaFacts['statuses']): readonly Problem[] {
   const answering = items.filter(({ state }) => state !== 'down');
-  const said = answering.flatMap(({ number, state, notReady, spool, volume }) =>
-    [
-      ...(state === 'ready' ? notReady : []),
-      ...when(
-        typeof spool?.gapSince === 'string',
-        `the spool (the queue of control plane writes for the log) has accepted nothing since ${spool?.gapSince}, so ${spool?.lost} writes are not recorded`,
-      ),
-      ...(volume?.warnings ?? []),
-    ].map((text) => ({ number, text })),
+  const said = answering.flatMap(({ number, state }) => {
+    // The fault of a replica that is not ready already has its reasons.
+    const status = { ...statuses.get(number), ready: state === 'ready' };
+    return reportedProblems(status).map((problem) => ({ number, problem }));
+  });
+  const isOfBackups = ({ kind }: Problem): boolean => BACKUP_KINDS.includes(kind);
+  const groups = Map.groupBy(said, ({ problem }) =>
+    isOfBackups(problem) ? problem.kind : plainText(problemLine(problem)),
   );
-  return [...Map.groupBy(said, ({ text }) => text)].map(([text, by]) =>
-    by.length === answering.length
-      ? text
-      : `${by.length === 1 ? 'replica' : 'replicas'} ${by.map(({ number }) => number).join(', ')}: ${text}`,
-  );
+  return [...groups.values()].flatMap((by) => {
+    const { problem } = by[0] as (typeof by)[number];
+    if (by.length === answering.length) return problem;
+    const who = `${by.length === 1 ? 'replica' : 'replicas'} ${by.map(({ number }) => number).join(', ')}: `;
+    return isOfBackups(problem) ? [] : prefixed(who, problem);
+  });
 }
 
 export const nodeReplicaView: View<ReplicaJson> = {

@@ -1,3 +1,4 @@
+import type { Problem } from '../../../../src/client/problems/problem.ts';
 import type { SpoolTotals } from '../../../../src/modules/admission/types.ts';
 import type { FailClosed } from '../../../../src/types/chain.ts';
 import type { EmergenciesJson } from '../../emergency/emergencies.ts';
@@ -91,6 +92,8 @@ export interface StatusJson extends EmergenciesJson {
   readonly warnings: readonly string[];
   /** Those of the warnings that are about the past, and need nobody. */
   readonly notes: readonly string[];
+  /** The alarms and the warnings again, each with its kind. */
+  readonly problems: readonly (Pick<Problem, 'kind' | 'severity'> & { readonly text: string })[];
   readonly liars: readonly { readonly endpoint: string; readonly code: string }[];
   readonly nodes: readonly NodeJson[];
   /** The validators that `nodes` does not have. */

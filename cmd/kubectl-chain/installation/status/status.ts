@@ -1,4 +1,6 @@
-import { plainText } from '../../../../src/text/sentence.ts';
+import { problemLine } from '../../../../src/client/problems/problem.ts';
+import { plainText, type Text } from '../../../../src/text/sentence.ts';
+import { answer, tell } from '../../core/terminal/tell.ts';
 import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts';
 import { storeLastVerified } from '../../core/chain/last-verified.ts';
 import { isUnavailable } from '../../core/chain/tolerant-reader.ts';
@@ -9,14 +11,14 @@ import { humanDuration } from '../../../../src/text/durations.ts';
 import type { ListOptions } from '../../core/output/options.ts';
 import { isTable, printList, printOne, type Column, type View } from '../../core/output/print.ts';
 import { releaseView } from '../../optional/releases/releases.ts';
-import { checkHealth } from './chain-health.ts';
+import { checkHealth, type Health } from './chain-health.ts';
 import type { StatusJson } from './status-json.ts';
 import { unaskedRow } from './committee-health.ts';
 import { unreachableGapLine } from './gaps.ts';
 import { readGovernance, type Governance } from './governance.ts';
 import { namespaceOfNodes, type KnownNodes } from './node-pods.ts';
-import { remedyFitter } from './remedies.ts';
-import { leadingWarnings, liarLine, STANDING_REMEDIES, summary } from './summary.ts';
+import { needsSignature, remedyFitter, rightsIn, type Fit } from './remedies.ts';
+import { leadingLines, liarLine, STANDING_REMEDIES, summary } from './summary.ts';
 import { nodeView } from './node-json.ts';
 import { nodeReplicaView } from './replica-health.ts';
 import { replicaView } from './store-health.ts';
@@ -27,7 +29,6 @@ import { exitCode } from '../../core/terminal/exit-code.ts';
 import { lastVerifiedFile } from '../../core/terminal/home.ts';
 import { orUndefined } from '../../../../src/errors/or-undefined.ts';
 import { poll } from '../../core/terminal/poll.ts';
-import { printable } from '../../../../src/text/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
 
@@ -82,15 +83,16 @@ export async function status(terminal: Terminal, options: StatusOptions): Promis
     // A new session each time: a node that lied or was unreachable before may have recovered.
     const session = await openSession(terminal, options);
     const checked = await checkHealth(session, terminal.nowMs())
-      .then(async ({ found, isSettling }) => {
+      .then(async (health) => {
+        const { found, isSettling } = health;
         if (mayWait() && (!found.healthy || isSettling)) return undefined;
         const file = lastVerifiedFile(session.home, session.chain.genesisHash);
         if (found.height !== null) await storeLastVerified(session.reader, file, terminal.nowMs());
-        if (isForPerson) return { found, isSettling, governance: await readGovernance(session) };
+        if (isForPerson) return { health, governance: await readGovernance(session) };
         // A table does not fail for want of its remedies, and reads nothing more if it has none.
         const governance =
-          isTable(options) && hasRemedies(found) ? await readGovernance(session).catch(orUndefined) : undefined;
-        return { found, isSettling, governance };
+          isTable(options) && hasRemedies(health) ? await readGovernance(session).catch(orUndefined) : undefined;
+        return { health, governance };
       })
       .catch(async (error: unknown) => {
         // With --wait-for, unreachable nodes are not an error until the timeout.
@@ -111,8 +113,9 @@ export async function status(terminal: Terminal, options: StatusOptions): Promis
     return checked && { session, ...checked };
   };
   return poll(terminal, WATCH_EVERY_MS, async () => {
-    const { session, found, governance, isSettling } = await poll(terminal, POLL_EVERY_MS, check);
-    const lines = isTable(options) ? [...remedyLines(found), ...(isForPerson ? STANDING_REMEDIES : [])] : [];
+    const { session, health, governance } = await poll(terminal, POLL_EVERY_MS, check);
+    const { found } = health;
+    const lines = isTable(options) ? [...remedyLines(health), ...(isForPerson ? STANDING_REMEDIES : [])] : [];
     const fit = await remedyFitter(lines, {
       kube: kubeOf(session),
       namespace: namespaceOfNodes((await knownNodes(session)) ?? { validators: [], clusters: [] }),
@@ -120,8 +123,8 @@ export async function status(terminal: Terminal, options: StatusOptions): Promis
       isDown: found.health === 'unavailable' && found.store === undefined,
     });
     await (isForPerson && governance
-      ? printSummary(terminal, summary(found, governance, fit, isSettling, terminal.nowMs()), found)
-      : printForPrograms(terminal, options, found, governance, fit));
+      ? printSummary(terminal, summary(health, governance, fit, terminal.nowMs()), found)
+      : printForPrograms(terminal, options, health, governance, fit));
     if (isTable(options) && found.health === 'unavailable') terminal.stderr(await outageAdvice(session, found));
     if (options.waitFor !== undefined && !found.healthy)
       throw new ChainError('CLI_WAIT_TIMEOUT', {
@@ -140,15 +143,14 @@ async function outageAdvice(session: Session, { store, replicas }: StatusJson): 
   return replicas === undefined ? wayOut(session, gate) : whileNoQuorum(gate);
 }
 
-const remedyLines = (found: StatusJson): readonly string[] => [
-  ...found.alarms,
-  ...found.warnings,
-  ...ticketLines(found).map(plainText),
+const remedyLines = ({ found, problems }: Health): readonly Text[] => [
+  ...problems.map(problemLine),
+  ...ticketLines(found),
 ];
 
-const hasRemedies = (found: StatusJson): boolean =>
-  [found.brakes, found.breakGlass, found.access].some(({ length }) => length > 0) ||
-  remedyLines(found).some((line) => /kubectl chain (propose|approve|node scale)/.test(line));
+const hasRemedies = (health: Health): boolean =>
+  [health.found.brakes, health.found.breakGlass, health.found.access].some(({ length }) => length > 0) ||
+  rightsIn(remedyLines(health)).some(needsSignature);
 
 /** If no node answers, only what this machine has stored says whose they are. */
 function unreachableLine({ reader }: Session, nodes: KnownNodes | undefined): string {
@@ -168,8 +170,8 @@ async function printSection<T extends object>(
   await printList(terminal, options, of, rows);
 }
 
-async function printSummary(terminal: Terminal, text: string, found: StatusJson): Promise<void> {
-  terminal.stdout(text);
+async function printSummary(terminal: Terminal, lines: readonly string[], found: StatusJson): Promise<void> {
+  answer(terminal, ...lines);
   if (found.store !== undefined) await printSection(terminal, {}, replicaView(found.store), found.store.replicas);
   await printSection(terminal, {}, releaseView, found.releases);
 }
@@ -177,16 +179,16 @@ async function printSummary(terminal: Terminal, text: string, found: StatusJson)
 async function printForPrograms(
   terminal: Terminal,
   options: StatusOptions,
-  found: StatusJson,
+  health: Health,
   governance: Governance | undefined,
-  fit: (line: string) => string,
+  fit: Fit,
 ): Promise<void> {
-  const emergencies = isTable(options)
-    ? emergencyLines(found, governance ?? { orgs: [], me: undefined }).map(plainText)
-    : [];
-  for (const line of emergencies) terminal.stderr(`${printable(line)}\n`);
-  for (const line of isTable(options) ? leadingWarnings(found).map(fit) : found.liars.map(liarLine))
-    terminal.stderr(`warning: ${printable(line)}\n`);
+  const { found, problems } = health;
+  // A program may read these lines, so their times stay in UTC.
+  const write = (prefix: string, lines: readonly Text[]): void =>
+    tell(terminal, ...lines.map((line) => prefix + plainText(line)));
+  if (isTable(options)) write('', emergencyLines(found, governance ?? { orgs: [], me: undefined }));
+  write('warning: ', isTable(options) ? leadingLines(health).map(fit) : found.liars.map(liarLine));
   if (!isTable(options)) return printOne(terminal, options, view, found);
   const columns = [...view.columns, ...(found.engine.name === 'embedded' ? [] : [engineColumn])];
   await printOne(terminal, options, { ...view, columns }, found);
@@ -198,7 +200,12 @@ async function printForPrograms(
   if (found.store !== undefined) await printSection(terminal, options, replicaView(found.store), found.store.replicas);
   if (found.voting.some(({ asked }) => asked > 0)) await printSection(terminal, options, votingView, found.voting);
   await printSection(terminal, options, releaseView, found.releases);
-  for (const line of plannedBrakeLines(found).map(plainText)) terminal.stderr(`note: ${printable(line)}\n`);
-  for (const line of ticketLines(found).map(plainText)) terminal.stderr(`note: ${printable(fit(line))}\n`);
-  for (const warning of found.warnings) terminal.stderr(`warning: ${printable(fit(warning))}\n`);
+  write('note: ', [...plannedBrakeLines(found), ...ticketLines(found).map(fit)]);
+  write(
+    'warning: ',
+    problems
+      .filter(({ severity }) => severity !== 'alarm')
+      .map(problemLine)
+      .map(fit),
+  );
 }

@@ -1,4 +1,6 @@
 import * as z from 'zod';
+import { fault, warning, type Problem } from '../../../../src/client/problems/problem.ts';
+import { when } from '../../../../src/review/configuration/change-review.ts';
 import type { NodeAnswer } from '../../../../src/client/reader.ts';
 import { timeOf } from '../../../../src/client/time-text.ts';
 import type { StoreAnchor, StoreRecord } from '../../../../src/modules/store/types.ts';
@@ -34,8 +36,7 @@ export interface ProvenStore {
 interface StoreHealth {
   readonly store?: StoreJson;
   readonly isDown: boolean;
-  readonly reasons: readonly string[];
-  readonly warnings: readonly string[];
+  readonly problems: readonly Problem[];
 }
 
 const PROBLEMS = new Map([
@@ -48,7 +49,7 @@ const PROBLEMS = new Map([
 ]);
 
 export function storeHealth({ record, anchor }: ProvenStore, answers: readonly NodeAnswer[]): StoreHealth {
-  if (record === undefined) return { isDown: false, reasons: [], warnings: [] };
+  if (record === undefined) return { isDown: false, problems: [] };
   const replicas = answers.flatMap(replicaOf);
   const store = {
     cluster: record.cluster,
@@ -57,18 +58,19 @@ export function storeHealth({ record, anchor }: ProvenStore, answers: readonly N
   };
   // The chain keeps its record of the store after the cluster has moved out.
   if (replicas.every(({ state }) => state === 'not-configured'))
-    return { store, isDown: false, reasons: [], warnings: [`no node runs the store of cluster ${record.cluster}`] };
+    return {
+      store,
+      isDown: false,
+      problems: [warning('store-unused', `no node runs the store of cluster ${record.cluster}`)],
+    };
   return {
     store,
     isDown: replicas.every(({ state }) => PROBLEMS.has(state) && state !== 'no-space'),
-    reasons: replicas.flatMap(({ org, state }) =>
-      PROBLEMS.has(state) ? [`the store of ${org} ${PROBLEMS.get(state)}`] : [],
-    ),
-    warnings: replicas.flatMap(({ org, state, sizeBytes = 0, quotaBytes = Infinity }) =>
-      state === 'ready' && sizeBytes > quotaBytes * QUOTA_WARNING_SHARE
-        ? [`the store of ${org} uses ${mebibytes(sizeBytes)} of its quota of ${mebibytes(quotaBytes)}`]
-        : [],
-    ),
+    problems: replicas.flatMap(({ org, state, sizeBytes = 0, quotaBytes = Infinity }) => {
+      if (PROBLEMS.has(state)) return fault(`store-${state}`, `the store of ${org} ${PROBLEMS.get(state)}`);
+      const text = `the store of ${org} uses ${mebibytes(sizeBytes)} of its quota of ${mebibytes(quotaBytes)}`;
+      return when(state === 'ready' && sizeBytes > quotaBytes * QUOTA_WARNING_SHARE, warning('store-filling', text));
+    }),
   };
 }
 

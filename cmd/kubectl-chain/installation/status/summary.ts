@@ -1,65 +1,64 @@
-import { plainText } from '../../../../src/text/sentence.ts';
 /** `status` for a person: what is protected, and what needs somebody. */
+import { offered, problemLine, toPropose, type Problem } from '../../../../src/client/problems/problem.ts';
+import { command, say, type Text } from '../../../../src/text/sentence.ts';
+import { hanging, labelled } from '../../../../src/text/terminal.ts';
+import type { Health } from './chain-health.ts';
+import type { Fit } from './remedies.ts';
 import { counted } from '../../../../src/codec/english.ts';
 import { quantityText } from '../../../../src/files/disk-space.ts';
 import { UNIT_MS } from '../../../../src/files/duration.ts';
 import { placesText, ruleSentences } from '../../../../src/review/configuration/policies/policy-words.ts';
 import { signersWith, whomToAsk } from '../../core/chain/who-may.ts';
-import { missingIn, when } from '../../../../src/review/configuration/change-review.ts';
+import { when } from '../../../../src/review/configuration/change-review.ts';
 import { ageOf, humanDuration } from '../../../../src/text/durations.ts';
-import { hanging, labelled } from '../../../../src/text/prose.ts';
-import { withLocalTimes } from '../../../../src/text/zoned-time.ts';
 import { awaitsVoteOf } from '../../../../src/review/proposal/proposal.ts';
 import { emergencyLines, plannedBrakeLines, ticketLines } from '../../emergency/emergencies.ts';
-import { tooFewObserversLine } from '../gate/observer-assessment.ts';
-import { currentGapLines } from './gaps.ts';
 import type { Governance } from './governance.ts';
 import { replicasText } from './replica-health.ts';
 import type { StatusJson } from './status-json.ts';
 import type { VolumeJson } from './volume-json.ts';
 
-const NO_RULES = 'none yet: kubectl chain propose govern NAMESPACE';
-const NOT_EXAMINED = 'not checked by this command: kubectl chain check';
+const NO_RULES = say`none yet: ${toPropose('govern NAMESPACE')}`;
+const NOT_EXAMINED = say`not checked by this command: ${offered('read-gate', 'kubectl chain check')}`;
 /** Those that the summary adds to the warnings. */
 export const STANDING_REMEDIES = [NO_RULES, NOT_EXAMINED];
 
-/** `fit` adapts a remedy to the reader. `isSettling`: the webhooks are so new that no observer has tested them. */
-export function summary(
-  found: StatusJson,
-  governance: Governance,
-  fit: (line: string) => string,
-  isSettling: boolean,
-  nowMs: number,
-): string {
+/** These only mean that the sole observer is starting, if it is. */
+const WHILE_STARTING = ['too-few-observers', 'gap'];
+
+export function summary(health: Health, governance: Governance, fit: Fit, nowMs: number): readonly string[] {
+  const { found, isSettling } = health;
   const { specs, orgs } = governance;
   const isStarting = isSoleObserverStarting(found, isSettling);
-  const explained = [...found.notes, ...(isStarting ? startWarnings(found) : [])];
+  const shown = health.problems.filter(({ kind }) => !(isStarting && WHILE_STARTING.includes(kind)));
+  const linesOf = (...severities: readonly Problem['severity'][]): readonly Text[] =>
+    shown.filter(({ severity }) => severities.includes(severity)).map(problemLine);
   const problems = [
-    ...leadingWarnings(found).map(fit),
-    ...emergencyLines(found, governance).map(plainText),
-    ...missingIn(explained, found.warnings).map(withoutRepetition).map(fit),
+    ...leadingLines(health).map(fit),
+    ...emergencyLines(found, governance),
+    ...linesOf('fault', 'warning').map(fit),
   ];
   const attention = `${counted(problems.length, 'thing')} ${problems.length === 1 ? 'needs' : 'need'} attention`;
   const rules = ruleSentences(specs, orgs);
   const heading = isStarting
     ? [
-        `${found.chain} is starting, and has not tested its gate yet: kubectl chain status --wait-for healthy`,
+        say`${found.chain} is starting, and has not tested its gate yet: ${command('kubectl chain status --wait-for healthy')}`,
         ...when(problems.length > 0, `${attention}:`),
       ]
     : [`${verdict(found, governance)}. ${problems.length === 0 ? 'Nothing needs attention now.' : `${attention}:`}`];
   return [
-    ...heading.map((line) => hanging('', line)),
-    ...problems.map((problem) => hanging('! ', withLocalTimes(problem))),
-    '\n',
-    labelled([
+    ...heading.flatMap((line) => hanging('', line)),
+    ...problems.flatMap((problem) => hanging('! ', problem)),
+    '',
+    ...labelled([
       ['Rules', ...rules, ...when(rules.length === 0, fit(NO_RULES))],
-      ['Brakes', ...plannedBrakeLines(found).map(plainText).map(withLocalTimes)],
+      ['Brakes', ...plannedBrakeLines(found)],
       ['Votes', votesText(found, governance)],
       [isOneNode(found) ? 'Node' : 'Nodes', nodesText(found, nowMs)],
       ['Setup', ...when(problems.length === 0, fit(NOT_EXAMINED))],
-      ['Notes', ...[...ticketLines(found).map(plainText), ...found.notes].map(fit).map(withLocalTimes)],
+      ['Notes', ...[...ticketLines(found), ...linesOf('note')].map(fit)],
     ]),
-  ].join('');
+  ];
 }
 
 const isOneNode = ({ validators, replicas }: StatusJson): boolean => validators === 1 || replicas !== undefined;
@@ -71,23 +70,13 @@ function isSoleObserverStarting(found: StatusJson, isSettling: boolean): boolean
   return isSettling || nodes.some(({ observerState }) => observerState === 'starting');
 }
 
-/** The warnings that only mean that the observer is starting. */
-const startWarnings = ({ clusters, gaps }: StatusJson): readonly string[] => [
-  ...clusters.map(({ name }) => tooFewObserversLine(name, 1, 0)),
-  ...currentGapLines(gaps),
-];
-
-/** The JSON keeps the client's whole error, which names the endpoint again. */
-const withoutRepetition = (warning: string): string =>
-  warning.replace(/(?<= cannot be reached: )cannot reach any node \(\S+\): /, '');
-
 /** What comes before all other warnings. */
-export function leadingWarnings(found: StatusJson): readonly string[] {
-  const { alarms, missing, validators, quorum, liars, replicas } = found;
+export function leadingLines({ found, problems }: Health): readonly Text[] {
+  const { missing, validators, quorum, liars, replicas } = found;
   const up = validators - missing.length;
   const effect = up < quorum ? `no quorum: start at least ${quorum - up} of them` : `a quorum is ${quorum}`;
   return [
-    ...alarms,
+    ...problems.filter(({ severity }) => severity === 'alarm').map(problemLine),
     ...when(
       missing.length > 0 && replicas === undefined,
       `missing: ${missing.join(', ')} (${up} of ${validators} nodes are up; ${effect})`,
@@ -108,21 +97,21 @@ function verdict({ chain, health, clusters }: StatusJson, { specs }: Governance)
   return hasWebhook ? `${chain} governs ${places}` : `${chain} has not yet seen a webhook that governs ${places}`;
 }
 
-function votesText({ openProposals: open, health }: StatusJson, governance: Governance): string {
+function votesText({ openProposals: open, health }: StatusJson, governance: Governance): Text {
   const { orgs, me, live } = governance;
   const all = open === 0 ? 'no open proposal' : counted(open, 'open proposal');
-  const list = open === 0 ? '' : ': kubectl chain proposals';
+  const list = open === 0 ? '' : say`: ${command('kubectl chain proposals')}`;
   const own = orgs.find(({ name }) => name === me?.org)?.members.find(({ name }) => name === me?.member);
   if (own?.frozen === true)
-    return `your key is frozen, so you cannot sign anything (docs/guides/people.md); ${all}${list}`;
-  if (me === undefined || whomToAsk(governance, signersWith(orgs, 'member')) !== undefined) return `${all}${list}`;
+    return say`your key is frozen, so you cannot sign anything (docs/guides/people.md); ${all}${list}`;
+  if (me === undefined || whomToAsk(governance, signersWith(orgs, 'member')) !== undefined) return say`${all}${list}`;
   const mine = live.filter((proposal) => awaitsVoteOf(proposal, me)).length;
-  if (mine === 0) return open === 0 ? all : `${all}, none waits for you${list}`;
+  if (mine === 0) return open === 0 ? all : say`${all}, none waits for you${list}`;
   const later = health === 'unavailable' ? ' when the chain is back' : '';
-  return `${counted(open, 'open proposal')}, ${mine} ${mine === 1 ? 'waits' : 'wait'} for you${later}: kubectl chain vote`;
+  return say`${counted(open, 'open proposal')}, ${mine} ${mine === 1 ? 'waits' : 'wait'} for you${later}: ${command('kubectl chain vote')}`;
 }
 
-function nodesText({ nodes, validators, missing, quorum, engine, replicas }: StatusJson, nowMs: number): string {
+function nodesText({ nodes, validators, missing, quorum, engine, replicas }: StatusJson, nowMs: number): Text {
   if (replicas !== undefined) {
     const versions = new Set(replicas.items.flatMap(({ version }) => version || []));
     const volume = scarcestOf(replicas.items.flatMap((one) => one.volume ?? []));
@@ -136,7 +125,7 @@ function nodesText({ nodes, validators, missing, quorum, engine, replicas }: Sta
   const versions = [...new Set(answering.map(({ version }) => version))].join(', ');
   const running = `running ${versions}${engine.name === 'embedded' ? '' : ` on ${engine.name}`}`;
   if (validators > 1)
-    return `${validators - missing.length} of ${validators} ${running}, ${quorum} needed: kubectl chain status -o wide`;
+    return say`${validators - missing.length} of ${validators} ${running}, ${quorum} needed: ${command('kubectl chain status -o wide')}`;
   const [node] = answering;
   return [node?.ready ? running : 'not ready', ...(node?.volume ? volumeTexts(node.volume, nowMs) : [])].join('; ');
 }

@@ -1,3 +1,5 @@
+import { warning, type Problem } from '../../../../src/client/problems/problem.ts';
+import { when } from '../../../../src/review/configuration/change-review.ts';
 import { isApprover, isOrgExcluded } from '../../../../src/governance/author.ts';
 import { quorumOf } from '../../../../src/math/quorum.ts';
 import type { Proposal } from '../../../../src/modules/proposals/types.ts';
@@ -89,23 +91,18 @@ function medianOf(requests: readonly Request[]): number | null {
   return null;
 }
 
-export function votingWarnings(voting: readonly VotingJson[]): readonly string[] {
+export function votingProblems(voting: readonly VotingJson[]): readonly Problem[] {
   const silent = voting.filter(({ silentMs }) => silentMs >= dayMs);
-  const isQuorumLost = voting.length - silent.length < quorumOf(voting.length);
+  const noQuorum = `a quorum could not be reached today: ${silent.map(({ org }) => org).join(', ')} did not answer for a day`;
   return [
-    ...(isQuorumLost
-      ? [`a quorum could not be reached today: ${silent.map(({ org }) => org).join(', ')} did not answer for a day`]
-      : []),
-    ...silent.map(
-      ({ org, silentMs }) => `${org} was asked to vote and has not answered for ${humanDuration(silentMs)}`,
+    ...when(voting.length - silent.length < quorumOf(voting.length), warning('too-few-voters', noQuorum)),
+    ...silent.map(({ org, silentMs }) =>
+      warning('silent-voter', `${org} was asked to vote and has not answered for ${humanDuration(silentMs)}`),
     ),
-    ...voting.flatMap(({ org, medianMs, slow }) =>
-      slow && medianMs !== null
-        ? [
-            `${org} is slow to vote: it typically takes ${humanDuration(medianMs)}, which is more than half of the voting period`,
-          ]
-        : [],
-    ),
+    ...voting.flatMap(({ org, medianMs, slow }) => {
+      const text = `${org} is slow to vote: it typically takes ${humanDuration(medianMs ?? 0)}, which is more than half of the voting period`;
+      return when(slow, warning('slow-voter', text));
+    }),
   ];
 }
 

@@ -1,4 +1,8 @@
 /** What to do while the chain is down. The installed gate and the pods decide that, so they are read from the API server: no node may answer. */
+import { fault, offered, onNode, type Problem } from '../../../../src/client/problems/problem.ts';
+import { when } from '../../../../src/review/configuration/change-review.ts';
+import { command, joined, moment, plainText, say, type Text } from '../../../../src/text/sentence.ts';
+import { labelled, screen } from '../../../../src/text/terminal.ts';
 import { hookEntryName, openEntryName, textAt } from '../../../../src/change/index.ts';
 import { isChainError } from '../../../../src/errors/chain-error.ts';
 import type { FailClosed } from '../../../../src/types/chain.ts';
@@ -8,13 +12,10 @@ import type { Session } from '../../core/chain/session.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
 import { entriesOf, isGate, webhookConfigurations } from '../../../../src/review/cluster/configurations.ts';
 import { installedZone } from '../../core/installed-gate/planned-zone.ts';
-import { labelled } from '../../../../src/text/prose.ts';
-import { withLocalTimes } from '../../../../src/text/zoned-time.ts';
 import { ifReadable } from '../../../../src/review/cluster/api-status.ts';
 import { lastVerifiedFile } from '../../core/terminal/home.ts';
-import { printable } from '../../../../src/text/printable.ts';
 import { namespaceOfNodes, nodeCauses, type KnownNodes } from './node-pods.ts';
-import type { OutageCause } from './outage-cause.ts';
+import { RESTORE } from './outage-cause.ts';
 import { remedyFitter } from './remedies.ts';
 
 export interface InstalledGate {
@@ -26,13 +27,15 @@ export interface InstalledGate {
 }
 
 const USUAL_REPAIRS = [
-  "  find stopped pods:          kubectl get pods -A -l 'app.kubernetes.io/name in (kubectl-chain,kubectl-chain-failover)'\n",
-  '  after a drain:              kubectl uncordon NODE\n',
-  '  after a wrong image:        kubectl chain node upgrade --image IMAGE, or helm rollback\n',
+  say`  find stopped pods:          ${offered('list-pods', "kubectl get pods -A -l 'app.kubernetes.io/name in (kubectl-chain,kubectl-chain-failover)'")}`,
+  say`  after a drain:              ${offered('change-machine', 'kubectl uncordon NODE')}`,
+  say`  after a wrong image:        ${onNode('upgrade --image IMAGE')}, or helm rollback`,
 ];
 
-const REMOVAL =
-  'a cluster-admin runs `kubectl chain uninstall`, fixes the problem, and runs `kubectl chain install` with the original flags. The node reports this afterwards.';
+const REMOVAL = say`a cluster-admin runs \`${command('kubectl chain uninstall')}\`, fixes the problem, and runs \`${command('kubectl chain install')}\` with the original flags. The node reports this afterwards.`;
+
+/** With these causes, the user sees no trace of the installation in the cluster. */
+const MAYBE_UNINSTALLED = ['no-node', 'pods-unread', 'host-down'];
 
 const NO_GATE = 'no gate is installed in the cluster of this kube context';
 
@@ -78,30 +81,35 @@ export async function knownNodes(session: Session): Promise<KnownNodes | undefin
 export async function wayOut(session: Session, gate: InstalledGate): Promise<string> {
   const nodes = await knownNodes(session);
   const { causes, usual } = await repairsOf(session, gate, nodes ?? { validators: [], clusters: [] });
-  return [
+  return screen([
     effectLine(gate),
-    ...causes.map(({ cause, repair }) => `  cause:  ${printable(cause)}\n  remedy: ${printable(repair)}\n`),
-    usual,
-    ...meanwhileLines(gate, nodes?.validators.length === 1).map((line) => `  ${printable(line)}\n`),
-  ].join('');
+    ...causes.flatMap(({ text, remedies }) => [say`  cause:  ${text}`, say`  remedy: ${joined(remedies, '. ')}`]),
+    ...usual,
+    // A program may read these lines, so their times stay in UTC.
+    ...meanwhileLines(gate, nodes?.validators.length === 1).map((line) => `  ${plainText(line)}`),
+  ]);
 }
 
 /** The same for a person whose company has one node, and cannot reach it. */
 export async function soleNodeDown(session: Session, gate: InstalledGate, nodes: KnownNodes): Promise<string> {
   const { causes, usual } = await repairsOf(session, gate, nodes);
-  const verdict = gate.mode === 'none' ? `Nothing is governed: ${NO_GATE}.\n` : '';
-  const rows = labelled([
-    ['Cause', ...causes.map(({ cause }) => cause)],
-    ['Remedy', ...causes.map(({ repair }) => repair)],
-    ['While down', ...whileDownLines(gate, causes)],
+  return screen([
+    ...when(gate.mode === 'none', `Nothing is governed: ${NO_GATE}.`),
+    `The server that approves changes for ${session.chain.name} (its node) does not answer.`,
+    ...usual,
+    ...labelled([
+      ['Cause', ...causes.map(({ text }) => text)],
+      ['Remedy', ...causes.map(({ remedies }) => joined(remedies, '. '))],
+      ['While down', ...whileDownLines(gate, causes)],
+    ]),
+    '',
   ]);
-  return `${verdict}The server that approves changes for ${printable(session.chain.name)} (its node) does not answer.\n${usual}${rows}\n`;
 }
 
 /** The same if too few replicas are up. The status has already said why each one is down. */
 export function whileNoQuorum(gate: InstalledGate): string {
   // Unlike a node that is down, the remaining replicas keep what they admit until it can reach the log.
-  return `\n${labelled([['While down', ...whileDownLines(gate, [], 'are recorded later')]])}`;
+  return screen(['', ...labelled([['While down', ...whileDownLines(gate, [], 'are recorded later')]])]);
 }
 
 /** The causes with repairs that fit this user's rights, or else the usual repairs. */
@@ -109,19 +117,19 @@ async function repairsOf(
   session: Session,
   gate: InstalledGate,
   nodes: KnownNodes,
-): Promise<{ readonly causes: readonly OutageCause[]; readonly usual: string }> {
+): Promise<{ readonly causes: readonly Problem[]; readonly usual: readonly Text[] }> {
   const causes = await causesOf(session, gate, nodes);
   const usual = causes.length === 0 ? USUAL_REPAIRS : [];
   const where = { kube: kubeOf(session), namespace: namespaceOfNodes(nodes) };
-  const fit = await remedyFitter([...usual, ...causes.map(({ repair }) => repair)], where);
-  return { causes: causes.map((one) => ({ ...one, repair: fit(one.repair) })), usual: usual.map(fit).join('') };
+  const fit = await remedyFitter([...usual, ...causes.flatMap(({ remedies }) => remedies)], where);
+  return { causes: causes.map((one) => ({ ...one, remedies: one.remedies.map(fit) })), usual: usual.map(fit) };
 }
 
 function whileDownLines(
   gate: InstalledGate,
-  causes: readonly OutageCause[],
+  causes: readonly Problem[],
   ofUngoverned = 'are not recorded',
-): readonly string[] {
+): readonly Text[] {
   const mode = gate.last?.mode ?? gate.mode;
   if (mode === 'none') return [];
   const known = {
@@ -130,21 +138,21 @@ function whileDownLines(
     unknown: 'Governed changes are refused.',
   }[mode];
   const effect =
-    gate.mode === 'unknown' && causes.every(({ mayBeUninstalled }) => mayBeUninstalled)
+    gate.mode === 'unknown' && causes.every(({ kind }) => MAYBE_UNINSTALLED.includes(kind))
       ? `You cannot see whether the gate is installed. If it was uninstalled, nothing is governed. Otherwise ${known.toLowerCase()}`
       : known;
-  return [`Pods keep running. ${effect}`, ...meanwhileLines(gate, true).map(withLocalTimes)];
+  return [`Pods keep running. ${effect}`, ...meanwhileLines(gate, true)];
 }
 
 function effectLine({ mode }: InstalledGate): string {
-  if (mode === 'none') return `note: nothing is governed: ${NO_GATE}.\n`;
-  if (mode === 'unknown') return 'note: start the missing nodes:\n';
+  if (mode === 'none') return `note: nothing is governed: ${NO_GATE}.`;
+  if (mode === 'unknown') return 'note: start the missing nodes:';
   return mode === 'governed'
-    ? 'note: the gate refuses only changes that a policy may govern (failClosed: governed). Start the missing nodes:\n'
-    : 'note: the gate refuses every change that it covers (failClosed: all). Start the missing nodes:\n';
+    ? 'note: the gate refuses only changes that a policy may govern (failClosed: governed). Start the missing nodes:'
+    : 'note: the gate refuses every change that it covers (failClosed: all). Start the missing nodes:';
 }
 
-function meanwhileLines(gate: InstalledGate, isOneCompany: boolean): readonly string[] {
+function meanwhileLines(gate: InstalledGate, isOneCompany: boolean): readonly Text[] {
   const { mode, recoveryUsers } = gate.last ?? gate;
   if (mode === 'none') return [];
   const more = isOneCompany
@@ -156,13 +164,15 @@ function meanwhileLines(gate: InstalledGate, isOneCompany: boolean): readonly st
       more,
     ];
   const source = gate.last
-    ? [`You cannot read the gate, so this information dates from your last contact with the node, ${gate.last.seen}.`]
+    ? [
+        say`You cannot read the gate, so this information dates from your last contact with the node, ${moment(gate.last.seen)}.`,
+      ]
     : [];
   if (mode === 'all')
     return [
-      `If the gate refuses that fix too (failClosed: all), ${REMOVAL}`,
+      say`If the gate refuses that fix too (failClosed: all), ${REMOVAL}`,
       more,
-      'To avoid this next time, a member must run this once the chain is back: kubectl chain propose cluster --fail-closed governed',
+      say`To avoid this next time, a member must run this once the chain is back: ${command('kubectl chain propose cluster --fail-closed governed')}`,
       ...source,
     ];
   if (recoveryUsers.length === 0)
@@ -174,16 +184,16 @@ function meanwhileLines(gate: InstalledGate, isOneCompany: boolean): readonly st
 }
 
 /** Empty if nothing is known beyond the usual repairs. */
-async function causesOf(session: Session, gate: InstalledGate, nodes: KnownNodes): Promise<readonly OutageCause[]> {
+async function causesOf(session: Session, gate: InstalledGate, nodes: KnownNodes): Promise<readonly Problem[]> {
   const [kube, namespace] = [kubeOf(session), namespaceOfNodes(nodes)];
   const [sole, ...others] = nodes.validators;
   if (sole === undefined) return [];
   const isInCluster = /\.svc[.:]/.test(sole.apiUrl);
   const orgs = others.length === 0 ? [sole.org] : [];
   try {
-    const found = kube === undefined ? [] : await nodeCauses(kube, namespace, orgs, session.terminal.nowMs());
-    if (others.length > 0 || found.some((one) => one !== undefined)) return found.flatMap((one) => one ?? []);
-    if (found.length > 0) return [runningCause(namespace, sole.org)];
+    const found = kube && (await nodeCauses(kube, namespace, orgs, session.terminal.nowMs()));
+    if (others.length > 0 || found?.length) return found ?? [];
+    if (found !== undefined) return [runningCause(namespace, sole.org)];
     if (isInCluster) return kube === undefined ? [] : [missingCause(namespace, gate)];
   } catch (error) {
     if (!isChainError(error, 'CLI_KUBECTL')) throw error;
@@ -192,29 +202,32 @@ async function causesOf(session: Session, gate: InstalledGate, nodes: KnownNodes
   return others.length === 0 ? [hostCause(sole.apiUrl)] : [];
 }
 
-const runningCause = (namespace: string, org: string): OutageCause => ({
-  cause: `Kubernetes reports the pod in ${namespace} as ready, so either its machine has only just failed, or the problem is your connection to it`,
-  repair: `run this again in a minute, and read kubectl logs ${org}-0 -n ${namespace}`,
-});
+const runningCause = (namespace: string, org: string): Problem =>
+  fault(
+    'pod-unreachable',
+    `Kubernetes reports the pod in ${namespace} as ready, so either its machine has only just failed, or the problem is your connection to it`,
+    say`run this again in a minute, and ${offered('read-logs', `kubectl logs ${org}-0 -n ${namespace}`, 'read')}`,
+  );
 
-const missingCause = (namespace: string, { mode }: InstalledGate): OutageCause => ({
-  cause: `the namespace ${namespace} of this kube context has no node`,
-  repair:
+const missingCause = (namespace: string, { mode }: InstalledGate): Problem =>
+  fault(
+    'no-node',
+    `the namespace ${namespace} of this kube context has no node`,
     mode === 'none'
       ? 'nothing to do if kubectl-chain was uninstalled on purpose. Otherwise check --context, or see docs/operate/emergencies.md'
-      : 'check --context. If the node was deleted by accident: kubectl chain node restore BACKUP --accept-data-loss REASON',
-  mayBeUninstalled: true,
-});
+      : say`check --context. If the node was deleted by accident: ${RESTORE}`,
+  );
 
-const unreadCause = (namespace: string, reason: string): OutageCause => ({
-  cause: `unknown, because you cannot list the pods in ${namespace}: ${reason.split('\n').at(-1)}`,
-  repair: 'the node may be running: restore your access to the API server, or ask a cluster-admin to run this command',
-  mayBeUninstalled: true,
-});
+const unreadCause = (namespace: string, reason: string): Problem =>
+  fault(
+    'pods-unread',
+    `unknown, because you cannot list the pods in ${namespace}: ${reason.split('\n').at(-1)}`,
+    'the node may be running: restore your access to the API server, or ask a cluster-admin to run this command',
+  );
 
-const hostCause = (apiUrl: string): OutageCause => ({
-  cause: `the node runs on a host, and does not answer at ${apiUrl}`,
-  repair:
+const hostCause = (apiUrl: string): Problem =>
+  fault(
+    'host-down',
+    `the node runs on a host, and does not answer at ${apiUrl}`,
     'check that host and its firewall, then its disk and the log of the node, and start it: chain-node start --config FILE, or its systemd unit',
-  mayBeUninstalled: true,
-});
+  );

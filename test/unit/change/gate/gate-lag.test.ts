@@ -1,8 +1,9 @@
 import { expect, test } from 'vitest';
+import { conditionOf } from '../../../../src/notify/conditions.ts';
+import { gateProblems } from '../../../../src/notify/gate-problems.ts';
 import { standardSpec } from '../../../../src/review/configuration/policies/standard-spec.ts';
 import { scopeLag } from '../../../../src/change/index.ts';
 import { requiredScope } from '../../../../src/governance/zone.ts';
-import { outdatedGate } from '../../../../src/notify/outdated-gate.ts';
 import type { ClusterId } from '../../../../src/types/brand.ts';
 import { genesisOf } from '../../state-machine/test-chain.ts';
 
@@ -33,8 +34,8 @@ test('an open proposal permits a wider zone, and does not demand it', () => {
 });
 
 test('the notification names the remedy, and a user name stays text', () => {
-  expect(outdatedGate('main', [])).toEqual([]);
-  const [condition] = outdatedGate('main', scopeLag(scope([], ['<!channel>']), scope([]), undefined));
-  expect(condition?.text).toContain('still lets ??channel? repair');
+  expect(gateProblems('main', [])).toEqual([]);
+  const [condition] = gateProblems('main', scopeLag(scope([], ['<!channel>']), scope([]), undefined)).map(conditionOf);
+  expect(condition?.text).toContain('still lets ‹!channel› repair');
   expect(condition?.remedy).toContain('kubectl chain install');
 });

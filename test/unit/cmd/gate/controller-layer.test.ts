@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { Rbac } from '../../../../src/review/cluster/rbac.ts';
 import { exemptionOf } from '../../../../cmd/kubectl-chain/configuration/exemptions/exemption.ts';
 import { controllerLayers } from '../../../../cmd/kubectl-chain/installation/gate/controller-layer.ts';
-import type { Layer } from '../../../../cmd/kubectl-chain/installation/gate/layer.ts';
+import { layerJson, type LayerJson } from '../../../../cmd/kubectl-chain/installation/gate/layer.ts';
 import type { Facts } from '../../../../src/review/who-can/facts.ts';
 import { zoneEntries } from '../../../../src/change/gate/zone-entries.ts';
 import type { PolicySpec } from '../../../../src/governance/policy.ts';
@@ -22,7 +22,7 @@ const VOTED = [
 const exempting = (rules: readonly string[]): PolicySpec =>
   shopExcluding(exemptionOf(siteOf([{ user, rules }]), { user, allowed: [] }).entries);
 
-function layerOf(spec: PolicySpec, rules = VOTED, facts: Partial<Facts> = {}): Layer | undefined {
+function layerOf(spec: PolicySpec, rules = VOTED, facts: Partial<Facts> = {}): LayerJson | undefined {
   return controllerLayers({
     ...siteOf([{ user, rules }]),
     rules: { cluster: zonedCluster, policies: [{ name: 'shop', spec }] },
@@ -35,7 +35,7 @@ function layerOf(spec: PolicySpec, rules = VOTED, facts: Partial<Facts> = {}): L
     tokenSecrets: undefined,
     unread: [],
     ...facts,
-  })[0];
+  }).map(layerJson)[0];
 }
 
 test.each([

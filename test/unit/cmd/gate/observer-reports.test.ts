@@ -1,8 +1,10 @@
 import { describe, expect, test } from 'vitest';
+import { isBroken } from '../../../../cmd/kubectl-chain/installation/gate/layer.ts';
+import { observerLayers } from '../../../../cmd/kubectl-chain/installation/gate/observer-layers.ts';
 import {
-  ownClusterReport,
   clusterReports,
   notAppliedLines,
+  ownClusterReport,
 } from '../../../../cmd/kubectl-chain/installation/gate/observer-reports.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import type { ExpectedHooks } from '../../../../src/modules/findings/types.ts';
@@ -23,36 +25,48 @@ const blind = observing(false, look(true, 'HTTP 403'));
 const starts = observing(false, look(false, '', null));
 const off = { observing: null };
 
-/** Health of a cluster with these reports of its nodes, in the order of the observers. */
-function healthOf(reported: readonly object[], expected: ExpectedHooks | undefined): readonly [string, string] {
-  const reports = reported.map((cluster, i) => {
-    const status = { org: 'abcd'[i], cluster: { name: 'prod', ...cluster } } as unknown as JsonObject;
-    return ownClusterReport(status)!;
-  });
-  const { alarms, reasons, notes } = assessObservers(record, expected, reports, { validators: 4, nowMs });
-  const is = alarms.length > 0 ? 'unprotected' : reasons.length > 0 ? 'degraded' : 'healthy';
-  return [is, [...alarms, ...reasons, ...notes].join('\n')];
-}
+const reportsOf = (reported: readonly object[]) =>
+  reported.map((cluster, i) => ownClusterReport({ org: 'abcd'[i], cluster: { name: 'prod', ...cluster } } as never)!);
+
+/** The problems of a cluster with these reports of its nodes, in the order of the observers. */
+const problemsIn = (reported: readonly object[], expected: ExpectedHooks | undefined) =>
+  assessObservers(record, expected, reportsOf(reported), { validators: 4, nowMs }).problems;
 
 describe('P4 with expected hooks, a cluster is healthy only with proof', () => {
-  test.each<[string, readonly object[], string, string]>([
-    ['two watch, and two have no kubeconfig', [looks, looks, off, off], 'healthy', ''],
-    ['one has just started', [looks, looks, starts], 'healthy', ''],
-    ['one lost its rights', [looks, looks, looks, blind], 'degraded', 'not fully observed by d: canaries: HTTP 403'],
-    ['two lost them', [looks, looks, blind, blind], 'degraded', 'not fully observed by c, d: canaries: HTTP 403'],
-    ['only one watches', [looks, off, off, off], 'degraded', 'too few nodes that fully observe it: it needs 2, and has 1; these nodes have no kubeconfig: b, c, d'],
-    ['a hook does not refuse yet', [unproven, unproven, unproven], 'degraded', 'fewer than 2 observers have seen webhook east refuse'],
-    ['one alone says that it refuses', [looks, unproven, unproven], 'degraded', 'fewer than 2 observers have seen webhook east refuse'],
-    ['all have just started', [starts, starts, starts], 'degraded', 'too few nodes that fully observe it: it needs 2, and has 0'],
-    ['all lost their rights', [blind, blind, blind, blind], 'unprotected', '(no node has seen webhook east refuse a test request): run kubectl chain install'],
-    ['nobody has a kubeconfig', [off, off, off, off], 'unprotected', 'NOT GOVERNED'],
-    ['what they say has another form', [{ observing: 7 }, { observing: { looks: 'all', hooks: 'all' } }], 'unprotected', 'NOT GOVERNED'],
-    ['only one node was asked', [looks], 'healthy', ''],
-    ['only one was asked, which is blind', [blind], 'unprotected', 'HTTP 403'],
-    ['no node serves the cluster', [], 'healthy', 'none of the nodes that were asked observes it'],
-  ])('%s', (_what, reported, health, reason) => {
-    expect(healthOf(reported, guard)).toEqual([health, expect.stringContaining(reason)]);
+  const [LATE, FEW, UNPROVEN, ALARM] = [
+    'fault observer-late',
+    'fault too-few-observers',
+    'fault webhook-unproven',
+    'alarm not-governed',
+  ];
+  test.each<[string, readonly object[], readonly string[]]>([
+    ['two watch, and two have no kubeconfig', [looks, looks, off, off], []],
+    ['one has just started', [looks, looks, starts], []],
+    ['one lost its rights', [looks, looks, looks, blind], [LATE]],
+    ['two lost them', [looks, looks, blind, blind], [LATE]],
+    ['only one watches', [looks, off, off, off], [FEW]],
+    ['a hook does not refuse yet', [unproven, unproven, unproven], [UNPROVEN]],
+    ['one alone says that it refuses', [looks, unproven, unproven], [UNPROVEN]],
+    ['all have just started', [starts, starts, starts], [FEW]],
+    ['all lost their rights', [blind, blind, blind, blind], [ALARM, LATE, FEW]],
+    ['nobody has a kubeconfig', [off, off, off, off], [ALARM, FEW]],
+    ['what they say has another form', [{ observing: 7 }, { observing: { looks: 'all', hooks: 'all' } }], [ALARM, FEW]],
+    ['only one node was asked', [looks], []],
+    ['only one was asked, which is blind', [blind], [ALARM, LATE, FEW]],
+    ['no node serves the cluster', [], ['warning observers-unasked']],
+  ])('%s', (_what, reported, expected) => {
+    expect(problemsIn(reported, guard).map(({ severity, kind }) => `${severity} ${kind}`)).toEqual(expected);
   }); // prettier-ignore
+
+  test('check and status agree if each webhook has enough witnesses, but they are not the same ones', () => {
+    const both = { ...guard, hooks: [{ name: 'east' }, { name: 'west' }] } as unknown as ExpectedHooks;
+    const proving = (...names: string[]) => ({
+      observing: { looks: [look(false)], hooks: names.map((name) => ({ name, proven: true })) },
+    });
+    const reported = [proving('east'), proving('east', 'west'), proving('west')];
+    expect(problemsIn(reported, both)).toEqual([]);
+    expect(observerLayers(record, both, 4, reportsOf(reported)).filter(isBroken)).toEqual([]);
+  });
 
   test('a node may observe several clusters, and say what it could not apply there', () => {
     const further = { name: 'depot', observing: { ...looks.observing, notApplied: ['proposal/7: no quota'] } };
@@ -71,8 +85,8 @@ describe('P4 with expected hooks, a cluster is healthy only with proof', () => {
       const report = ownClusterReport({ org: 'a', cluster: { name: 'prod', ...cluster } } as unknown as JsonObject)!;
       return assessObservers(record, guard, [report], { validators: 4, nowMs: 5_000 });
     };
-    expect(judge(unproven)).toMatchObject({ alarms: [], reasons: [], isSettling: true });
-    expect(judge(looks)).toMatchObject({ alarms: [], reasons: [], isSettling: false });
+    expect(judge(unproven)).toMatchObject({ problems: [], isSettling: true });
+    expect(judge(looks)).toMatchObject({ problems: [], isSettling: false });
   });
 
   test('without the API server nothing can be checked: this is the only reported reason', () => {
@@ -82,8 +96,8 @@ describe('P4 with expected hooks, a cluster is healthy only with proof', () => {
       late: true,
       reason: name,
     }));
-    const [, why] = healthOf([looks, looks, observing(false, ...all)], guard);
-    expect(why).toBe('cluster prod is not fully observed by c: api-server: api-server');
+    const problems = problemsIn([looks, looks, observing(false, ...all)], guard);
+    expect(problems).toMatchObject([{ text: 'cluster prod is not fully observed by c: api-server: api-server' }]);
   });
 });
 
@@ -96,6 +110,7 @@ describe('P4 without expected hooks', () => {
     ['they ask the nodes since a moment ago', undefined, [blind, { ...off, askedSinceMs: nowMs - 5_000 }], 'healthy'],
     ['too few observers have seen them', { ...nothing, seen: [{}] } as unknown as ExpectedHooks, [looks, blind, blind], 'degraded'],
   ])('%s', (_what, expected, reported, health) => {
-    expect(healthOf(reported, expected)[0]).toBe(health);
+    const isHealthy = problemsIn(reported, expected).every(({ severity }) => severity === 'warning');
+    expect(isHealthy ? 'healthy' : 'degraded').toBe(health);
   }); // prettier-ignore
 });

@@ -1,15 +1,15 @@
 import { expect, test } from 'vitest';
+import { lateBackup } from '../../../../src/client/problems/backups.ts';
+import { say } from '../../../../src/text/sentence.ts';
 import { backupsItem } from '../../../../cmd/kubectl-chain/installation/production/backups.ts';
 import type { ItemContext } from '../../../../cmd/kubectl-chain/installation/production/item.ts';
 import { UNIT_MS } from '../../../../src/files/duration.ts';
 
 const NOW_MS = 10 * UNIT_MS.d;
 
-test.each([
-  ['acme', 'done'],
-  ['beta', 'failing'],
-])("if only %s has a recent backup, those on acme's claim are %s", async (org, state) => {
-  const answers = [{ status: null }, { status: { org, volume: { lastBackupMs: NOW_MS } } }];
+/** The item of a single node that writes to a claim each hour, if the node of `org` reports this backup. */
+function itemWith(org: string, lastBackupMs: number) {
+  const answers = [{ status: null }, { status: { org, volume: { lastBackupMs } } }];
   const context = {
     nowMs: NOW_MS,
     replicas: 1,
@@ -18,5 +18,19 @@ test.each([
     trials: { backups: { atMs: UNIT_MS.d, lastWorkedMs: UNIT_MS.d } },
     session: { reader: { statuses: () => Promise.resolve(answers) } },
   };
-  expect(await backupsItem(context as unknown as ItemContext)).toMatchObject({ state });
+  return backupsItem(context as unknown as ItemContext);
+}
+
+test.each([
+  ['acme', 'done'],
+  ['beta', 'failing'],
+])("if only %s has a recent backup, those on acme's claim are %s", async (org, state) => {
+  expect(await itemWith(org, NOW_MS)).toMatchObject({ state });
+});
+
+test('check calls a backup overdue from the same moment as the node does, and in the same words', async () => {
+  const lastMs = NOW_MS - 2 * UNIT_MS.h;
+  expect(await itemWith('acme', lastMs)).toMatchObject({ state: 'done' });
+  const late = lateBackup('backup', { org: 'acme', everyMs: UNIT_MS.h, lastMs: lastMs - 1 }, NOW_MS);
+  expect(await itemWith('acme', lastMs - 1)).toMatchObject({ state: 'failing', text: say`${late!.text}.` });
 });

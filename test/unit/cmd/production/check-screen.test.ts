@@ -1,20 +1,37 @@
 import { expect, test } from 'vitest';
+import { fault, onNode, toInstall, warning } from '../../../../src/client/problems/problem.ts';
+import { say } from '../../../../src/text/sentence.ts';
+import { screen } from '../../../../src/text/terminal.ts';
 import { checkScreen } from '../../../../cmd/kubectl-chain/installation/gate/check-screen.ts';
-import type { LayerJson } from '../../../../cmd/kubectl-chain/installation/gate/layer.ts';
+import { AWAITS_OBSERVERS, withProblems, type Layer } from '../../../../cmd/kubectl-chain/installation/gate/layer.ts';
 import type { CheckedItem } from '../../../../cmd/kubectl-chain/installation/production/checklist.ts';
 
 const NOW_MS = 3_600_000;
 
-function layer(name: string, state: LayerJson['state'], more: Partial<LayerJson> = {}): LayerJson {
+function layer(name: string, state: Layer['state'], more: Partial<Layer> = {}): Layer {
   return { layer: name, state, required: true, summary: '', found: 'it is not installed', notCovered: '', ...more };
 }
 
+const shown = (...args: Parameters<typeof checkScreen>): string => screen(checkScreen(...args));
+
 const CALM = [layer('webhook a', 'ok'), layer('canaries', 'ok'), layer('guard policy', 'missing', { required: false })];
-const PORT: CheckedItem = { name: 'port', state: 'missing', isOptional: true, summary: 'Pods can reach it.' };
-const BACKUPS: CheckedItem = { name: 'backups', state: 'done', summary: 'One has arrived.', lastWorkedMs: 3_000_000 };
+const PORT: CheckedItem = {
+  name: 'port',
+  state: 'missing',
+  isOptional: true,
+  text: 'Pods can reach it.',
+  remedies: [],
+};
+const BACKUPS: CheckedItem = {
+  name: 'backups',
+  state: 'done',
+  text: 'One has arrived.',
+  remedies: [],
+  lastWorkedMs: 3_000_000,
+};
 
 test('a clean check says when each item worked, and folds the rest', () => {
-  expect(checkScreen(CALM, [BACKUPS, PORT], NOW_MS)).toBe(`Nothing needs action.
+  expect(shown(CALM, [BACKUPS, PORT], NOW_MS)).toBe(`Nothing needs action.
 
 backups  works: One has arrived. Confirmed 10m ago.
 
@@ -27,16 +44,19 @@ Details   all layers: kubectl chain check -o wide
 
 test('holes in the protection come first, then items, then warnings, each with a command', () => {
   const layers = [
-    layer('controllers', 'missing', { required: false, warnings: ['too narrow: run kubectl chain install'] }),
-    layer('webhook a', 'missing'),
+    layer('controllers', 'missing', {
+      required: false,
+      problems: [warning('narrow', say`too narrow: ${toInstall('run')}`)],
+    }),
+    layer('webhook a', 'missing', { next: toInstall() }),
   ];
   const failing: CheckedItem = {
     ...BACKUPS,
     state: 'failing',
-    summary: 'No bucket.',
-    remedy: 'kubectl chain node try',
+    text: 'No bucket.',
+    remedies: [onNode('try')],
   };
-  expect(checkScreen(layers, [failing], NOW_MS).split('\n\n')[0])
+  expect(shown(layers, [failing], NOW_MS).split('\n\n')[0])
     .toBe(`At least one required check has failed. 3 things need action:
 ! webhook a: it is not installed
     kubectl chain install
@@ -46,30 +66,34 @@ test('holes in the protection come first, then items, then warnings, each with a
 });
 
 test('every finding and every line of a remedy is shown', () => {
-  const findings = layer('findings', 'missing', { found: 'finding/1 is open | finding/2 is open' });
-  const screen = checkScreen([findings], [{ ...BACKUPS, state: 'failing', remedy: 'Correct it.\nTry again.' }], NOW_MS);
-  expect(screen).toContain('! findings: finding/1 is open\n! findings: finding/2 is open\n');
-  expect(screen).toContain('    Correct it.\n    Try again.\n');
+  const findings = layer(
+    'findings',
+    'missing',
+    withProblems([1, 2].map((id) => warning('finding', `finding/${id} is open`))),
+  );
+  const text = shown([findings], [{ ...BACKUPS, state: 'failing', remedies: ['Correct it.', 'Try again.'] }], NOW_MS);
+  expect(text).toContain('! findings: finding/1 is open\n! findings: finding/2 is open\n');
+  expect(text).toContain('    Correct it.\n    Try again.\n');
 });
 
 test('a node that is starting is one thing to wait for, and hides no other problem', () => {
   const layers = [
-    layer('webhook a', 'missing', { found: 'installed, but too few observers have reported it to the chain yet' }),
+    layer('webhook a', 'missing', AWAITS_OBSERVERS),
     layer('record hook', 'missing'),
-    layer('observers', 'missing', { found: '0 of 1 watch the cluster, 1 are needed: acme: starting' }),
-    layer('canaries', 'missing'),
+    layer('observers', 'missing', { ...AWAITS_OBSERVERS, problems: [fault('observer-starting', 'acme: starting')] }),
+    layer('canaries', 'missing', AWAITS_OBSERVERS),
   ];
-  const screen = checkScreen(layers, [], NOW_MS);
-  expect(screen.match(/^! .{11}/gm)).toEqual(['! The node is', '! record hook']);
+  const text = shown(layers, [], NOW_MS);
+  expect(text.match(/^! .{11}/gm)).toEqual(['! The node is', '! record hook']);
 });
 
 test('an item that is only set up is not done', () => {
-  const untried: CheckedItem = { name: 'heartbeat', state: 'untried', summary: 'It has a receiver.' };
-  expect(checkScreen(CALM, [untried], NOW_MS)).toMatch(/^1 thing needs action:\n! heartbeat \(not tried yet\)/);
+  const untried: CheckedItem = { name: 'heartbeat', state: 'untried', text: 'It has a receiver.', remedies: [] };
+  expect(shown(CALM, [untried], NOW_MS)).toMatch(/^1 thing needs action:\n! heartbeat \(not tried yet\)/);
 });
 
 test('an optional item is not folded once somebody has set it up, and needs action only if it fails', () => {
-  const screenWith = (more: Partial<CheckedItem>) => checkScreen(CALM, [{ ...PORT, ...more }], NOW_MS);
+  const screenWith = (more: Partial<CheckedItem>) => shown(CALM, [{ ...PORT, ...more }], NOW_MS);
   expect(screenWith({ lastTriedMs: 1 })).toMatch(/^Nothing needs action\.\n\nport +missing \(optional\): Pods can/);
   expect(screenWith({ state: 'untried' })).toMatch(/^Nothing needs action\.\n\nport +not tried yet/);
   expect(screenWith({ state: 'failing' })).toMatch(/^1 thing needs action/);
@@ -77,12 +101,12 @@ test('an optional item is not folded once somebody has set it up, and needs acti
 
 test('a reader who may not see everything is not told that all is well', () => {
   const heading = 'Nothing needs action, as far as your permissions let you see.';
-  expect(checkScreen(CALM, undefined, NOW_MS)).toMatch(new RegExp(`^${heading}[^]*cannot read the node's settings`));
-  expect(checkScreen([layer('webhook a', 'unknown')], [], NOW_MS)).toMatch(/let you see\.[^]*cannot inspect webhook a/);
-  expect(checkScreen(CALM, [{ ...BACKUPS, state: 'unknown' }], NOW_MS)).toContain(heading);
+  expect(shown(CALM, undefined, NOW_MS)).toMatch(new RegExp(`^${heading}[^]*cannot read the node's settings`));
+  expect(shown([layer('webhook a', 'unknown')], [], NOW_MS)).toMatch(/let you see\.[^]*cannot inspect webhook a/);
+  expect(shown(CALM, [{ ...BACKUPS, state: 'unknown' }], NOW_MS)).toContain(heading);
 });
 
 test("other people's text cannot move the cursor", () => {
-  const item: CheckedItem = { ...BACKUPS, state: 'failing', summary: '\u001b[2J', remedy: 'kubectl logs \u001b[2J' };
-  expect(checkScreen([layer('findings', 'missing', { found: '\u001b[2J' })], [item], NOW_MS)).not.toContain('\u001b');
+  const item: CheckedItem = { ...BACKUPS, state: 'failing', text: '\u001b[2J', remedies: [onNode('\u001b[2J')] };
+  expect(shown([layer('findings', 'missing', { found: '\u001b[2J' })], [item], NOW_MS)).not.toContain('\u001b');
 });

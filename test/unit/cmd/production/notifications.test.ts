@@ -24,6 +24,6 @@ test.each([
 ])('the state of a heartbeat whose receiver %s', (_what, reports, state, summary) => {
   expect(stateOf('heartbeat', [{ name: 'switch' }], reports, NOW_MS)).toMatchObject({
     state,
-    summary: expect.stringMatching(summary),
+    text: expect.stringMatching(summary),
   });
 });

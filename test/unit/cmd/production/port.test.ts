@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { plainText } from '../../../../src/text/sentence.ts';
 import { portRulesOf } from '../../../../src/review/who-can/webhook-port.ts';
 import { patchOf } from '../../../../cmd/kubectl-chain/installation/node/set.ts';
 import {
@@ -26,7 +27,7 @@ const AGENTS = {
 
 /** The sources that `node set` reads from the suggested command. */
 function suggested(statuses: readonly Json[], pods: readonly JsonObject[] = []): unknown {
-  const [, word = ''] = restrictCommand(callersOf(statuses, SERVERS, pods)).split("'");
+  const [, word = ''] = plainText(restrictCommand(callersOf(statuses, SERVERS, pods))).split("'");
   return (patchOf(word) as { networkPolicy: { webhookFrom: unknown } }).networkPolicy.webhookFrom;
 }
 const exactly = (...cidrs: string[]) => cidrs.map((cidr) => ({ ipBlock: { cidr } }));
@@ -58,13 +59,15 @@ test.each<[string, readonly Json[], readonly string[]]>([
 });
 
 const POLICY = nodePolicy(exactly('192.0.2.0/28'));
-const stateOf = (policies: readonly JsonObject[], address = '192.0.2.1', failure?: string) =>
-  portState(
+const stateOf = (policies: readonly JsonObject[], address = '192.0.2.1', failure?: string) => {
+  const found = portState(
     'chain',
     portRulesOf(policies, 'acme'),
     [{ address }],
     failure === undefined ? undefined : { atMs: 1, problem: 'It failed.', evidence: { failure } },
   );
+  return { ...found, remedy: found.remedies.map(plainText).join() };
+};
 
 test('the item is done only after a trial, and only while it admits each caller', () => {
   expect(stateOf([POLICY])).toMatchObject({ state: 'untried', remedy: 'kubectl chain node try port' });

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { onNode, SEE_STATUS } from '../../../../src/client/problems/problem.ts';
 import { needsAction } from '../../../../cmd/kubectl-chain/installation/production/checklist.ts';
 import { judgeReplicas } from '../../../../cmd/kubectl-chain/installation/production/replicas.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
@@ -21,22 +22,22 @@ const THREE = [machine('a'), machine('b'), machine('c')];
 test.each(['abcd', 'aabbccd'])('replicas on the machines %s survive the loss of one', (placement) => {
   expect(judged(placement, [])).toMatchObject({
     state: 'done',
-    summary: `${placement.length} of ${placement.length} are ready, on 4 machines.`,
+    text: `${placement.length} of ${placement.length} are ready, on 4 machines.`,
   });
 });
 
 test('a replica that is not ready needs action', () => {
   expect(judged('abc-', THREE)).toMatchObject({
     state: 'failing',
-    summary: '3 of 4 are ready, on 3 machines.',
-    remedy: 'kubectl chain status',
+    text: '3 of 4 are ready, on 3 machines.',
+    remedies: [SEE_STATUS],
   });
 });
 
 test('replicas that share a machine need action if another one is free', () => {
   const item = judged('abbc', [...THREE, machine('d')]);
   expect(needsAction(item)).toBe(true);
-  expect(item.remedy).toBe('kubectl chain node rebuild acme-2');
+  expect(item.remedies).toEqual([onNode('rebuild acme-2')]);
 });
 
 test.each<[string, JsonObject[], JsonObject?]>([
@@ -46,7 +47,7 @@ test.each<[string, JsonObject[], JsonObject?]>([
   ['is down', [machine('d', { status: status(false) })]],
   ['is in another pool', [machine('d')], { nodeSelector: { pool: 'system' } }],
 ])('if the fourth machine %s, the item is done and names the limit', (_, fourth, spec) => {
-  const { state, summary } = judged('abbc', [...THREE, ...fourth], spec);
+  const { state, text } = judged('abbc', [...THREE, ...fourth], spec);
   expect(state).toBe('done');
-  expect(summary).toMatch(/on 3 machines\..*the loss of a machine, the replicas need 4 machines/);
+  expect(text).toMatch(/on 3 machines\..*the loss of a machine, the replicas need 4 machines/);
 });

@@ -46,7 +46,7 @@ test.each([
 test('status names the nodes that need the newer release before the vote', async () => {
   const { world, nodes } = served(5);
   nodes[3]!.appVersionNewest = 6;
-  expect((await world.run('status')).err).toContain(`install the newer release at ${ORGS[3]}, then`);
+  expect((await world.run('status')).err).toContain(`Install the newer release at ${ORGS[3]}, then`);
 });
 
 test('status does not ask for an upgrade under the rules of the last release', async () => {

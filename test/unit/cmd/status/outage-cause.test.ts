@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { plainText } from '../../../../src/text/sentence.ts';
 import { outageCause, type NodeFacts } from '../../../../cmd/kubectl-chain/installation/status/outage-cause.ts';
 
 const NOW_MS = Date.parse('2030-01-01T03:00:00Z');
@@ -20,7 +21,7 @@ const crashed = (terminated: object) =>
   });
 const diagnosis = (facts: object): string => {
   const found = outageCause({ name: 'acme', namespace: 'chain', ...facts } as NodeFacts, NOW_MS);
-  return found === undefined ? 'none' : `${found.cause} -> ${found.repair}`;
+  return found === undefined ? 'none' : `${plainText(found.text)} -> ${found.remedies.map(plainText).join()}`;
 };
 
 // prettier-ignore

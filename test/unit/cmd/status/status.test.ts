@@ -79,7 +79,7 @@ describe('P4 status of a cluster', () => {
   ] as const)('begins with "not protected" and the next step while something is open: %s', async (finding, subject) => {
     const found = findingBy('beta', { finding, subject });
     made.chain.run(found);
-    const alarm = `cluster prod is NOT GOVERNED now (finding/1 ${finding} ${subject}): run kubectl chain install`;
+    const alarm = `cluster prod is NOT GOVERNED now (finding/1 ${finding} ${subject}). Run kubectl chain install`;
     const { code, err, out } = await world.run('status');
     expect([code, err]).toEqual([0, expect.stringMatching(/^warning: cluster prod is NOT GOVERNED now/) as string]);
     expect(err.split('\n')[0]).toContain(alarm);

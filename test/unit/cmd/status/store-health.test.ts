@@ -19,5 +19,6 @@ test.each<[string, JsonObject[], boolean, number, number]>([
 ])('the health of a store that is %s', (_, reports, isDown, reasons, warnings) => {
   const answers = reports.map((report, i) => ({ endpoint: '', error: '', status: { org: `org-${i}`, ...report } }));
   const health = storeHealth(proven, answers);
-  expect([health.isDown, health.reasons.length, health.warnings.length]).toEqual([isDown, reasons, warnings]);
+  const count = (wanted: string): number => health.problems.filter(({ severity }) => severity === wanted).length;
+  expect([health.isDown, count('fault'), count('warning')]).toEqual([isDown, reasons, warnings]);
 });

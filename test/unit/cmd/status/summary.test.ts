@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
+import type { StatusJson } from '../../../../cmd/kubectl-chain/installation/status/status-json.ts';
 import { main } from '../../../../cmd/kubectl-chain/main.ts';
-import { hanging } from '../../../../src/text/prose.ts';
-import { soleNodeDown, installedGate, wayOut } from '../../../../cmd/kubectl-chain/installation/status/way-out.ts';
+import { installedGate, soleNodeDown, wayOut } from '../../../../cmd/kubectl-chain/installation/status/way-out.ts';
 import { openSession } from '../../../../cmd/kubectl-chain/core/chain/session.ts';
 import { FakeTransport } from '../../client/fake-node.ts';
 import { findingBy } from '../../modules/findings/findings.ts';
@@ -144,11 +144,28 @@ test('the review of ungovern counts members, names all that the policy matched, 
   expect(await review('--full')).toContain('approvals: 1');
 });
 
-test('a long sentence is wrapped, but never inside a command', () => {
-  const command = `kubectl chain node set 'from=[{cidr: 10.0.0.0/8, a: b}]' --volume-size 50Gi`;
-  for (let words = 0; words < 30; words += 1) {
-    const text = hanging('! ', `${'word '.repeat(words)}${command}, or see the manual`);
-    expect(text).toContain(command);
-    expect(text.split('\n').filter((line) => line.length > 100)).toEqual([]);
-  }
+test.each([
+  ['gate-outdated', { observing: { gateLag: ['still lets bob repair'] } }],
+  ['memory-full', { observing: { memory: { uncompared: ['secrets in shop'] } } }],
+  ['controller-refused', { refusedControllers: [{ user: 'x', refusals: 3, namespaces: [], needs: 'exemption' }] }],
+])('check reports the problem %s in the same words as status', async (kind, reported) => {
+  const { world, chain, node } = company();
+  const status = node.status.bind(node);
+  node.status = () => ({ ...status(), cluster: { name: 'prod', ...reported } as never });
+  world.kubectl = () => ({ code: 1, stdout: Buffer.from(''), stderr: 'Error from server (Forbidden): no access' });
+  chain.block();
+  const { problems } = JSON.parse((await world.run('status', '-o=json')).out) as StatusJson;
+  const text = problems.find((one) => one.kind === kind)?.text;
+  expect(JSON.parse((await world.run('check', 'reports', '-o=json')).out)).toMatchObject({ warnings: [text] });
+});
+
+test("a remedy names whom to ask by its right, and a command in somebody else's text stays as it is", async () => {
+  const { chain, node, onTerminal } = company();
+  const status = node.status.bind(node);
+  const notReady = ['at 2030-01-01T00:00:00Z, run kubectl chain propose upgrade'];
+  node.status = () => ({ ...status(), notReady });
+  chain.run(findingBy('alpha', { finding: 'unattributed', subject: 'objects' }));
+  const screen = (await onTerminal('status')).replaceAll(/\s+/g, ' ');
+  expect(screen).toContain('ask ann or bob to run kubectl chain propose ratify 1');
+  expect(screen).toContain(notReady[0]);
 });

@@ -1,8 +1,10 @@
 import { beforeEach, expect, test } from 'vitest';
-import { refusedControllerWarnings } from '../../../../cmd/kubectl-chain/installation/status/refused-controllers.ts';
+import { controllerProblems } from '../../../../cmd/kubectl-chain/installation/gate/reported-problems.ts';
+import { commandsIn } from '../../../../src/client/problems/problem.ts';
+import { conditionOf } from '../../../../src/notify/conditions.ts';
+import { controllerProblem } from '../../../../src/notify/gate-problems.ts';
 import { roleEntry } from '../../../../src/governance/controllers/roles.ts';
 import type { Policy } from '../../../../src/governance/policy.ts';
-import { refusedCondition } from '../../../../src/notify/refused-controllers.ts';
 import type { AdmissionOutcome } from '../../../../src/ports/admission-ledger.ts';
 import type { OperatorWrites } from '../../../../src/types/chain.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
@@ -39,9 +41,10 @@ function decide(write: Write, times = 3, kind = 'refused', code = 'GOVERNANCE_VO
 
 function commands(): readonly (string | undefined)[] {
   const status = { cluster: { name: 'main', refusedControllers: controllers.current().map((one) => ({ ...one })) } };
-  return refusedControllerWarnings([{ status }, { status }, { status: null }]).map(
-    (line) => line.split('kubectl chain ')[1],
+  const offers = controllerProblems([status, status, {}], false).flatMap(({ remedies }) =>
+    remedies.flatMap(commandsIn),
   );
+  return offers.map(({ value }) => value.split('kubectl chain ')[1]);
 }
 
 test.each<[Write, number, string]>([
@@ -95,9 +98,9 @@ test.each<[string, () => unknown]>([
 
 test('a user name calls nobody in a chat', () => {
   decide({ ...BINDING, user: '<!channel>' });
-  expect(controllers.current().map(refusedCondition)).toMatchObject([
+  expect(controllers.current().map(controllerProblem).map(conditionOf)).toMatchObject([
     {
-      text: '??channel? was refused 3 times in shop',
+      text: '‹!channel› was refused 3 times in shop',
       remedy: 'For the remedy, run: kubectl chain status',
     },
   ]);

@@ -2,12 +2,12 @@
 import { createWriteStream, existsSync, openSync, rmSync } from 'node:fs';
 import { PassThrough, type Readable, type Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
+import { inline } from '../../../../../src/text/terminal.ts';
 import { ChainError, isChainError } from '../../../../../src/errors/chain-error.ts';
 import { describeBackup, keysNotice } from '../../../../../src/files/backup-archive.ts';
 import { encrypted, encrypterFor } from '../../../../../src/files/backup-encryption.ts';
 import { renameDurably } from '../../../../../src/files/durable-file.ts';
 import { KubeApi } from '../../../core/cluster/kube-api.ts';
-import { printable } from '../../../../../src/text/printable.ts';
 import type { Terminal } from '../../../core/terminal/terminal.ts';
 import { usageError } from '../../../../../src/errors/usage-error.ts';
 import { fromClaim } from './from-claim.ts';
@@ -81,6 +81,6 @@ async function verify({ encryptedFile }: Source, input: Readable): Promise<strin
   if (encryptedFile === undefined) return describeBackup((await readPodBackup('from the pod', input)).manifest);
   const { name, size } = encryptedFile;
   const arrived = await input.reduce((sum: number, chunk: Buffer) => sum + chunk.length, 0);
-  if (arrived === size) return printable(name);
+  if (arrived === size) return inline(name);
   throw new ChainError('BACKUP_DAMAGED', { file: name, reason: `only ${arrived} of ${size} bytes arrived` });
 }

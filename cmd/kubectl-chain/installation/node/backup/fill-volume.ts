@@ -1,7 +1,7 @@
 /** Runs `chain-node restore` in a helper pod, on the volume of the stopped node. */
 import type { Readable } from 'node:stream';
+import { tell } from '../../../core/terminal/tell.ts';
 import type { KubeApi } from '../../../core/cluster/kube-api.ts';
-import { printable } from '../../../../../src/text/printable.ts';
 import type { Terminal } from '../../../core/terminal/terminal.ts';
 import { claimNameOf } from '../claim.ts';
 import type { InstalledNode } from '../installed.ts';
@@ -32,7 +32,7 @@ export async function fillVolume(
   await withHelperPod(terminal, kube, helper, async (exec) => {
     const command = ['chain-node', 'restore', '--config=/config/node.yaml', '--from=-', ...flags];
     if (signer !== undefined) command.push(`--signer=${signer}`);
-    const onLine = (line: string): void => terminal.stderr(`${printable(line)}\n`);
+    const onLine = (line: string): void => tell(terminal, line);
     const output = await kube.run([...exec, '--stdin', '--', ...command], undefined, { stdin: open(), onLine });
     // kubectl may exit with 0 when a proxy closes an idle stream.
     if (!/^restored at height/m.test(Buffer.from(output).toString()))

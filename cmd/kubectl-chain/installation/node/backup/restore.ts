@@ -1,4 +1,6 @@
 import { createReadStream } from 'node:fs';
+import { inline } from '../../../../../src/text/terminal.ts';
+import { tell } from '../../../core/terminal/tell.ts';
 import { descriptorIn } from '../../../../../src/client/config-title.ts';
 import { describeBackup } from '../../../../../src/files/backup-archive.ts';
 import { decrypted, decrypterFor } from '../../../../../src/files/backup-encryption.ts';
@@ -10,7 +12,6 @@ import { isBeingRestored } from '../../../core/cluster/replica-pods.ts';
 import { failedWith } from '../../../../../src/review/cluster/api-status.ts';
 import { confirm } from '../../../core/terminal/confirm.ts';
 import { readInput } from '../../../core/terminal/files.ts';
-import { printable } from '../../../../../src/text/printable.ts';
 import type { Terminal } from '../../../core/terminal/terminal.ts';
 import { usageError } from '../../../../../src/errors/usage-error.ts';
 import { applyNode, createIfAbsent } from '../apply.ts';
@@ -85,7 +86,7 @@ export async function restore(terminal: Terminal, file: string, options: Restore
   if (isInstalled(target) && target.values.replicas > 1)
     terminal.stderr('note: if only one replica is lost, `kubectl chain node rebuild POD` loses no record\n');
   const loss = acceptedLoss(terminal, manifest, accepted);
-  const title = printable(`${namespace}/${name}`);
+  const title = inline(`${namespace}/${name}`);
   const forHelm = helmNote(target, values.replicas);
   const plan = [
     `${file} contains ${describeBackup(manifest)}.`,
@@ -108,8 +109,9 @@ export async function restore(terminal: Terminal, file: string, options: Restore
     for (const object of [{ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } }, ...objects])
       await createIfAbsent(terminal, kube, object).catch((error: unknown) => {
         if (!failedWith(error, 'Forbidden') || isGateDown(error)) throw error;
-        terminal.stderr(
-          `warning: you are not allowed to create ${printable(titleOf(object))}; an administrator must check that it exists\n`,
+        tell(
+          terminal,
+          `warning: you are not allowed to create ${titleOf(object)}; an administrator must check that it exists`,
         );
       });
     if (isInstalled(target) && patches.length === 0 && values.replicas === target.values.replicas)
@@ -151,7 +153,7 @@ export async function restore(terminal: Terminal, file: string, options: Restore
   terminal.stdout(`node ${title} restored\n`);
   const { to, secret } = values.backup.upload;
   if (to !== '' && secret !== '' && (await isMissing(kube, namespace, 'secrets', secret)))
-    terminal.stderr(`warning: backups are not uploaded until you run: ${printable(uploadSecretCommand(node))}\n`);
+    tell(terminal, `warning: backups are not uploaded until you run: ${uploadSecretCommand(node)}`);
   for (const note of forHelm) terminal.stderr(`${note}\n`);
   terminal.stderr('Next, run `kubectl chain status` and `kubectl chain check`.\n');
 }

@@ -1,6 +1,5 @@
 /** The flags of `node set` that say which events a receiver gets, and whom it mentions. */
 import { receiverSchema, type Receiver } from '../../../../../src/config/receiver.ts';
-import { printable } from '../../../../../src/text/printable.ts';
 import { usageError } from '../../../../../src/errors/usage-error.ts';
 
 export interface AudienceFlags {
@@ -54,5 +53,5 @@ export function withAudience(name: string, receiver: object, edit: AudienceEdit 
     chatNames: ['--chat-name', entry?.toString()],
   };
   const where = flags[String(field)]?.filter((part) => part !== undefined).join(' ') ?? `receiver ${name}`;
-  throw usageError(`${printable(where)}: ${issue.message}`);
+  throw usageError(`${where}: ${issue.message}`);
 }

@@ -1,11 +1,11 @@
 /** Fills the empty volume of a replica, whose pod waits in its init container. The archive has the keys, so it only passes through this process. */
 import { PassThrough, type Readable } from 'node:stream';
+import { tell } from '../../../core/terminal/tell.ts';
 import { isChainError } from '../../../../../src/errors/chain-error.ts';
 import type { Pod } from '../../../../../src/kube/objects.ts';
 import { KubeApi } from '../../../core/cluster/kube-api.ts';
 import type { GlobalOptions } from '../../../core/output/options.ts';
 import { pollUntil } from '../../../core/terminal/poll.ts';
-import { printable } from '../../../../../src/text/printable.ts';
 import type { Terminal } from '../../../core/terminal/terminal.ts';
 import { podName, replicaNumbers } from '../objects/replicas.ts';
 import { refuse } from '../refuse.ts';
@@ -81,7 +81,7 @@ export async function restoreInto(
   flags: readonly string[] = [],
 ): Promise<void> {
   const command = ['chain-node', 'restore', CONFIG, '--from=-', '--as-replica', ...flags];
-  const onLine = (line: string): void => terminal.stderr(`${podName(node, replica)}: ${printable(line)}\n`);
+  const onLine = (line: string): void => tell(terminal, `${podName(node, replica)}: ${line}`);
   const exec = [...execIn(node, replica, 'keys'), '--stdin', '--', ...command];
   const output = await kube.run(exec, undefined, { stdin: archive, onLine });
   // kubectl may exit with 0 when a proxy closes an idle stream.

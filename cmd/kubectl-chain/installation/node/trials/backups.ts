@@ -1,5 +1,8 @@
 /** Takes a backup and uploads it, in a Job like those of the CronJob. The Job is deleted afterwards, however it has ended. */
 import { randomBytes } from 'node:crypto';
+import { fault, SEE_STATUS, type Problem } from '../../../../../src/client/problems/problem.ts';
+import { say } from '../../../../../src/text/sentence.ts';
+import type { Json } from '../../../../../src/types/json.ts';
 import { utf8Decode } from '../../../../../src/codec/index.ts';
 import { isChainError } from '../../../../../src/errors/chain-error.ts';
 import type { Container, CronJob, Job } from '../../../../../src/kube/objects.ts';
@@ -13,7 +16,6 @@ import {
   rcloneProblem,
   readRun,
   readUploader,
-  type Problem,
   type Uploader,
 } from '../../production/backup-runs.ts';
 import { destinationText } from '../../production/backups.ts';
@@ -29,7 +31,7 @@ const DAY_SECONDS = 86_400;
 
 export const BACKUPS_TRIAL: Trial = { isSetUp: hasSchedule, run: tryBackup };
 
-const failed = ({ summary, remedy }: Problem): Outcome => ({ summary, failure: { remedy }, evidence: { remedy } });
+const failed = (result: Problem): Outcome => ({ result, evidence: { remedies: result.remedies as Json } });
 
 async function tryBackup(context: TrialContext): Promise<Outcome> {
   const { kube, node } = context;
@@ -56,20 +58,17 @@ async function tryBackup(context: TrialContext): Promise<Outcome> {
     // The refusal of a real request would open a proposal.
     const warnings = await kube.warnings([...create, '--dry-run=server'], manifest);
     if (warnings.some((line) => /needs \d+ approval/.test(line)))
-      return failed({
-        summary: `Nothing was tried, because creating a Job in ${namespace} needs votes.`,
-        remedy: byHand,
-      });
+      return failed(fault('untried', `Nothing was tried, because creating a Job in ${namespace} needs votes.`, byHand));
     await kube.run(create, manifest);
   } catch (error) {
     if (!isChainError(error, 'CLI_KUBECTL')) throw error;
-    return failed({ summary: `The Job that tests the backup was refused: ${error.payload.reason}`, remedy: byHand });
+    return failed(fault('untried', `The Job that tests the backup was refused: ${error.payload.reason}`, byHand));
   }
   try {
     const result = await untilEnded(context, uploader, name);
     if (typeof result !== 'number') return failed(result);
     const time = new Date(result).toISOString().replace(/\.\d+/, '');
-    return { summary: `The backup of ${time} has arrived at ${destinationText(upload.to, claim)}.` };
+    return { result: `The backup of ${time} has arrived at ${destinationText(upload.to, claim)}.` };
   } finally {
     await kube.attempt(['delete', `job/${name}`, `--namespace=${namespace}`, '--wait=false']);
   }
@@ -128,17 +127,19 @@ async function whyLate(uploader: Uploader, job: Job, timeoutMs: number): Promise
   const late = `after ${timeoutMs / 1_000} s`;
   const remedy = 'If the backup is large or the cluster is slow, give a longer --timeout.';
   if (step === undefined)
-    return {
-      summary: `The upload has not started ${late}${(await lastWarning(kube, { name, namespace })) || '.'}`,
+    return fault(
+      'upload-stuck',
+      `The upload has not started ${late}${(await lastWarning(kube, { name, namespace })) || '.'}`,
       remedy,
-    };
+    );
   if (step !== 'upload')
-    return {
-      summary: `The node has not delivered a backup ${late}.`,
-      remedy: `See \`kubectl chain status\`. ${remedy}`,
-    };
+    return fault('backup-late', `The node has not delivered a backup ${late}.`, say`See \`${SEE_STATUS}\`. ${remedy}`);
   const { stdout } = await kube.attempt(['logs', name, `--namespace=${namespace}`, '--container=upload', '--tail=50']);
   const log = utf8Decode(stdout);
   if (log.includes(' ERROR ')) return rcloneProblem(`rclone has not finished ${late}`, log, rclone?.config);
-  return { summary: `rclone has not finished ${late}.`, remedy: `Check that the pod can reach the storage. ${remedy}` };
+  return fault(
+    'upload-slow',
+    `rclone has not finished ${late}.`,
+    `Check that the pod can reach the storage. ${remedy}`,
+  );
 }

@@ -1,6 +1,7 @@
 /** Asks the node for a test message through its ConfigMap, and waits until its status has the outcome. */
 import { randomUUID } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
+import { fault } from '../../../../../src/client/problems/problem.ts';
 import {
   addressHash,
   FINGERPRINT_LENGTH,
@@ -64,7 +65,7 @@ function receiverTrial(isHeartbeat: boolean): Trial {
 export const notificationsTrial = receiverTrial(false);
 export const heartbeatTrial = receiverTrial(true);
 
-const failed = (summary: string, remedy = REMEDY): Outcome => ({ summary, failure: { remedy } });
+const failed = (text: string, remedy = REMEDY): Outcome => ({ result: fault('receiver-failed', text, remedy) });
 
 async function tryReceivers(context: TrialContext, targets: readonly Target[], isHeartbeat: boolean): Promise<Outcome> {
   const { terminal, kube, node, options, before, timeoutMs } = context;
@@ -80,7 +81,7 @@ async function tryReceivers(context: TrialContext, targets: readonly Target[], i
   }
   /** `node set` has done its job even if it cannot try, as it did before there were trials. */
   const untried = (reason: string, remedy: string): Outcome =>
-    before === undefined ? failed(`${reason}.`, remedy) : { summary: `Not tried: ${reason}. ${remedy}` };
+    before === undefined ? failed(`${reason}.`, remedy) : { result: `Not tried: ${reason}. ${remedy}` };
 
   const id = randomUUID();
   const data = { [TEST_REQUEST_FILE]: [id, ...targets.map(({ name }) => name), ''].join('\n') };
@@ -105,7 +106,7 @@ async function tryReceivers(context: TrialContext, targets: readonly Target[], i
       if (!isLate && results.some(({ isFinal }) => !isFinal)) return undefined;
       const problems = new Set(results.flatMap(({ problem }) => problem ?? []));
       if (problems.size > 0) return failed([...problems].join(' '));
-      return { summary: `A ${isHeartbeat ? 'heartbeat' : 'test message'} was accepted by ${quotedNames(targets)}.` };
+      return { result: `A ${isHeartbeat ? 'heartbeat' : 'test message'} was accepted by ${quotedNames(targets)}.` };
     });
   } catch (error) {
     if (!isChainError(error, 'CLIENT_NO_TRUST')) throw error;

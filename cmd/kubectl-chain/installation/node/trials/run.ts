@@ -1,9 +1,11 @@
 /** Runs trials: after `node set` has changed an item's settings, and for `node try`. */
 import { isDeepStrictEqual } from 'node:util';
+import { plainText } from '../../../../../src/text/sentence.ts';
+import { inline } from '../../../../../src/text/terminal.ts';
+import { tell } from '../../../core/terminal/tell.ts';
 import { durationOption } from '../../../core/chain/session.ts';
 import { KubeApi } from '../../../core/cluster/kube-api.ts';
 import type { GlobalOptions } from '../../../core/output/options.ts';
-import { printable } from '../../../../../src/text/printable.ts';
 import type { Terminal } from '../../../core/terminal/terminal.ts';
 import { usageError } from '../../../../../src/errors/usage-error.ts';
 import type { ItemName } from '../../production/item.ts';
@@ -75,10 +77,13 @@ async function runTrials(context: TrialContext, trials: typeof TRIALS): Promise<
   const failures = [];
   for (const [item, { run }] of trials) {
     terminal.stderr(`trying: ${item}\n`);
-    const { summary, failure, evidence } = await run(context);
-    const line = `${item}: ${printable(summary)}`;
+    const { result, evidence } = await run(context);
+    const failure = typeof result === 'string' ? undefined : result;
+    const text = typeof result === 'string' ? result : plainText(result.text);
+    const [line, remedy] = [inline(`${item}: ${text}`), failure?.remedies.map(inline).join('\n')];
+    // Other failures harm nobody, and the earlier sources may be the ones that had locked the API server out.
     if (
-      failure?.undo === true &&
+      failure?.kind === 'locked-out' &&
       before !== undefined &&
       !isDeepStrictEqual(before.networkPolicy, node.values.networkPolicy)
     ) {
@@ -86,18 +91,13 @@ async function runTrials(context: TrialContext, trials: typeof TRIALS): Promise<
       // Only the policy: other settings may need a restart, or a Secret that has changed too.
       const earlier = { ...node.values, networkPolicy: before.networkPolicy };
       await changeNode(terminal, kube, node, earlier, { yes: true, bypassGate: true });
-      refuse(
-        line,
-        `The change was rolled back for networkPolicy only; any other new settings were kept. ${failure.remedy}`,
-      );
+      refuse(line, `The change was rolled back for networkPolicy only; any other new settings were kept. ${remedy}`);
     }
     if (failure === undefined) terminal.stdout(`${line}\n`);
-    else failures.push({ item, line, remedy: failure.remedy });
-    const result = { atMs: terminal.nowMs(), problem: failure && summary, evidence };
-    await saveTrialResult(kube, node, item, result).catch((error: unknown) =>
-      terminal.stderr(
-        `warning: \`check\` will not show the result of this test: ${printable((error as Error).message)}\n`,
-      ),
+    else failures.push({ item, line, remedy });
+    await saveTrialResult(kube, node, item, { atMs: terminal.nowMs(), problem: failure && text, evidence }).catch(
+      (error: unknown) =>
+        tell(terminal, `warning: \`check\` will not show the result of this test: ${(error as Error).message}`),
     );
   }
   if (failures.length === 0) return;

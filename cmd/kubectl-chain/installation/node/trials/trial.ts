@@ -1,4 +1,5 @@
 /** A trial shows that an item of the checklist for production works, by using it. */
+import type { Problem } from '../../../../../src/client/problems/problem.ts';
 import type { Json } from '../../../../../src/types/json.ts';
 import type { KubeApi } from '../../../core/cluster/kube-api.ts';
 import type { GlobalOptions } from '../../../core/output/options.ts';
@@ -18,10 +19,8 @@ export interface TrialContext {
 }
 
 export interface Outcome {
-  /** One sentence: what was seen to work, or what failed. It may contain other people's text. */
-  readonly summary: string;
-  /** Present if the trial has failed. With `undo`, `node set` puts the earlier NetworkPolicy back. */
-  readonly failure?: { readonly remedy: string; readonly undo?: boolean };
+  /** What was seen to work, or what failed. After the problem `locked-out`, `node set` puts the earlier NetworkPolicy back. */
+  readonly result: string | Problem;
   /** Stored with the result, for the item in `check`. No secrets. */
   readonly evidence?: Json;
 }

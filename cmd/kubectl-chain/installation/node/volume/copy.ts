@@ -1,7 +1,7 @@
 /** The part of a move during which the node is down. */
+import { tell } from '../../../core/terminal/tell.ts';
 import { isChainError } from '../../../../../src/errors/chain-error.ts';
 import type { KubeApi } from '../../../core/cluster/kube-api.ts';
-import { printable } from '../../../../../src/text/printable.ts';
 import type { Terminal } from '../../../core/terminal/terminal.ts';
 import { claimNameOf } from '../claim.ts';
 import { isGateDown } from '../gate-bypass.ts';
@@ -70,7 +70,7 @@ async function runScript(
   let isDone = false;
   const onLine = (line: string): void => {
     isDone = line === COPY_DONE;
-    if (!isDone) terminal.stderr(`${printable(line)}\n`);
+    if (!isDone) tell(terminal, line);
   };
   // On standard input, because the log records the arguments of an exec.
   await kube

@@ -1,9 +1,12 @@
 /** Tries new sources for the webhook's port before the node depends on them, so that not even a killed command can leave the API server locked out. */
 import { isDeepStrictEqual } from 'node:util';
+import type { Problem } from '../../../../../../src/client/problems/problem.ts';
+import { say, type Text } from '../../../../../../src/text/sentence.ts';
+import { inline } from '../../../../../../src/text/terminal.ts';
+import { tell } from '../../../../core/terminal/tell.ts';
 import { at, listAt, textAt } from '../../../../../../src/change/json.ts';
 import type { Json, JsonObject } from '../../../../../../src/types/json.ts';
 import { nameOf } from '../../../../../../src/review/cluster/objects.ts';
-import { printable } from '../../../../../../src/text/printable.ts';
 import { portRulesOf } from '../../../../../../src/review/who-can/webhook-port.ts';
 import { rangeOf } from '../../../production/port-callers.ts';
 import type { ChangeOptions } from '../../change.ts';
@@ -11,15 +14,7 @@ import { isGateDown, throughGateIfAsked } from '../../gate-bypass.ts';
 import { nodeObjects } from '../../objects/all.ts';
 import { refuse } from '../../refuse.ts';
 import type { NodeValues } from '../../values.ts';
-import {
-  findLeftOutCallers,
-  findLockOut,
-  findOpenPort,
-  findOpenRule,
-  NEEDS_VOTES,
-  untried,
-  type Problem,
-} from './observations.ts';
+import { findLeftOutCallers, findLockOut, findOpenPort, findOpenRule, NEEDS_VOTES, untried } from './observations.ts';
 import { needsVotes, startListener, withTestPods, type PodContext } from './test-pods.ts';
 
 const LISTENER = 'a test Pod with these sources';
@@ -56,7 +51,8 @@ export async function checkNewSources(
   return () => tryOnListener({ ...context, node: { ...node, values } }, options);
 }
 
-const refuseFor = ({ summary, remedy }: Problem): never => refuse(`port: ${summary}`, `Nothing was changed. ${remedy}`);
+const refuseFor = ({ text, remedies }: Problem, ...more: readonly Text[]): never =>
+  refuse(`port: ${inline(text)}`, `Nothing was changed. ${[...remedies, ...more].map(inline).join('\n')}`);
 
 async function tryOnListener(context: PodContext, { bypassGate, wait }: ChangeOptions): Promise<void> {
   const { terminal, kube, node } = context;
@@ -69,8 +65,8 @@ async function tryOnListener(context: PodContext, { bypassGate, wait }: ChangeOp
   });
   if (problem === undefined) return;
   if (problem.kind === 'locked-out') refuseFor(problem);
-  if (wait !== false) refuseFor({ ...problem, remedy: `${problem.remedy}\nTo set the sources anyway, add --no-wait.` });
-  terminal.stderr(`warning: port: ${printable(problem.summary)}\n`);
+  if (wait !== false) refuseFor(problem, 'To set the sources anyway, add --no-wait.');
+  tell(terminal, say`warning: port: ${problem.text}`);
 }
 
 async function findProblem(context: PodContext): Promise<Problem | undefined> {

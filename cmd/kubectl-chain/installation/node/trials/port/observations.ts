@@ -1,4 +1,6 @@
 /** What is asked both before and after a change of the port's sources. Each function returns the problem that it has found, if any. */
+import { fault, type Problem } from '../../../../../../src/client/problems/problem.ts';
+import { joined, say } from '../../../../../../src/text/sentence.ts';
 import { allOf } from '../../../../../../src/codec/english.ts';
 import { utf8Decode } from '../../../../../../src/codec/index.ts';
 import { isChainError } from '../../../../../../src/errors/chain-error.ts';
@@ -6,19 +8,12 @@ import type { Pod } from '../../../../../../src/kube/objects.ts';
 import type { Json } from '../../../../../../src/types/json.ts';
 import { failedWith, ifReadable } from '../../../../../../src/review/cluster/api-status.ts';
 import type { PortRules } from '../../../../../../src/review/who-can/webhook-port.ts';
-import { isInBlock, leftOut, readCallers, restrictCommand } from '../../../production/port-callers.ts';
-import type { PortFailure } from '../../../production/port.ts';
+import { isInBlock, readCallers } from '../../../production/port-callers.ts';
+import { leftOutProblem, openedBy } from '../../../production/port.ts';
 import { isGateDown } from '../../gate-bypass.ts';
 import { portsFrom, webhookPortOf } from '../../objects/parts.ts';
 import { podName, replicaNumbers } from '../../objects/replicas.ts';
 import { connectFromPod, needsVotes, type PodContext } from './test-pods.ts';
-
-export interface Problem {
-  /** Absent if the trial could not tell anything. */
-  readonly kind?: PortFailure | 'open';
-  readonly summary: string;
-  readonly remedy: string;
-}
 
 /** A load balancer may give each request to another API server. */
 const REQUESTS = 3;
@@ -53,28 +48,16 @@ export async function findLeftOutCallers(context: PodContext, from: readonly Jso
     ),
   );
   const callers = await readCallers(kube, node.namespace, statuses);
-  const missed = leftOut(from, callers);
-  if (missed.length === 0) return undefined;
-  return {
-    kind: 'locked-out',
-    summary: `The allowed sources do not include ${allOf(missed)}, from which the webhook has been called.`,
-    remedy: `The node remembers callers for an hour. This command allows all the callers that it knows:\n  ${restrictCommand(callers)}`,
-  };
+  const problem = leftOutProblem(from, callers);
+  const known = 'The node remembers callers for an hour. This command allows all the callers that it knows:';
+  return problem && { ...problem, remedies: [known, ...problem.remedies.map((remedy) => say`  ${remedy}`)] };
 }
 
-export function findOpenRule(rules: PortRules & { isLimited: false }, namespace: string): Problem {
-  const { by } = rules;
-  return by === undefined
-    ? {
-        kind: 'open',
-        summary: "The node's NetworkPolicy admits every address, or Pods of every namespace.",
-        remedy: `Allow only the API servers. ${SEE_MANUAL}`,
-      }
-    : {
-        kind: 'open',
-        summary: `The NetworkPolicy ${by} may open the webhook's port to every Pod.`,
-        remedy: `Limit it to other ports or sources: kubectl edit networkpolicy ${by} -n ${namespace}`,
-      };
+export function findOpenRule({ by }: PortRules & { isLimited: false }, namespace: string): Problem {
+  const text = "The node's NetworkPolicy admits every address, or Pods of every namespace.";
+  if (by === undefined) return fault('open', text, `Allow only the API servers. ${SEE_MANUAL}`);
+  const problem = openedBy(by, namespace);
+  return { ...problem, remedies: [say`Limit it to other ports or sources: ${joined(problem.remedies)}`] };
 }
 
 /** `where`: what to call these Pods; by default their names. Throws CLI_NODE, CLI_KUBECTL. */
@@ -89,24 +72,25 @@ export async function findOpenPort(
   const [open, unreachable] = [results.filter((one) => one.isOpen), results.filter((one) => !one.isReachable)];
   const admitted = ownAddresses.find((address) => isInBlock(from, address));
   if (open.length > 0 && admitted !== undefined)
-    return {
-      kind: 'open',
-      summary: `A Pod could connect to ${named(open)}, because the range includes addresses of Pods, such as ${admitted}.`,
-      remedy: 'Choose a smaller range.',
-    };
+    return fault(
+      'open',
+      `A Pod could connect to ${named(open)}, because the range includes addresses of Pods, such as ${admitted}.`,
+      'Choose a smaller range.',
+    );
   if (open.length > 0) {
     const hasSelectors = from.some((peer) => !('ipBlock' in (peer as object)));
-    return {
-      kind: 'ignored',
-      summary: `A Pod could connect to ${named(open)}: ${hasSelectors ? 'a selector admits it, or ' : ''}your network driver ignores NetworkPolicies.`,
-      remedy: `Turn on NetworkPolicies in the driver, or do without this optional restriction. ${SEE_MANUAL}`,
-    };
+    return fault(
+      'ignored',
+      `A Pod could connect to ${named(open)}: ${hasSelectors ? 'a selector admits it, or ' : ''}your network driver ignores NetworkPolicies.`,
+      `Turn on NetworkPolicies in the driver, or do without this optional restriction. ${SEE_MANUAL}`,
+    );
   }
   if (unreachable.length === 0) return undefined;
-  return {
-    summary: `The test Pod could not reach even an open port of ${named(unreachable)}, so the test proves nothing.`,
-    remedy: 'Check the network between Pods, and policies that apply to the whole cluster.',
-  };
+  return fault(
+    'untried',
+    `The test Pod could not reach even an open port of ${named(unreachable)}, so the test proves nothing.`,
+    'Check the network between Pods, and policies that apply to the whole cluster.',
+  );
 }
 
 /**
@@ -133,22 +117,25 @@ export async function findLockOut(
   const reached = await Promise.all(names.map(isReached));
   const missed = names.filter((_, i) => reached[i] !== true);
   if (missed.length === 0) return undefined;
-  return {
-    kind: 'locked-out',
-    summary: `The API server could not connect to ${where ?? allOf(missed)}.`,
-    remedy: `Check the sources: on Cilium, for example, an ipBlock matches no Node. ${SEE_MANUAL}`,
-  };
+  return fault(
+    'locked-out',
+    `The API server could not connect to ${where ?? allOf(missed)}.`,
+    `Check the sources: on Cilium, for example, an ipBlock matches no Node. ${SEE_MANUAL}`,
+  );
 }
 
 /** For an error that has kept a trial from running. Any other error is thrown. */
 export function untried(error: unknown): Problem {
   const remedy = 'Correct this, and try again.';
-  if (isChainError(error, 'CLI_KUBECTL')) return { summary: `The test could not run: ${error.payload.reason}`, remedy };
-  if (isChainError(error, 'CLI_NODE')) return { summary: `The test could not run: ${error.payload.problem}`, remedy };
+  if (isChainError(error, 'CLI_KUBECTL'))
+    return fault('untried', `The test could not run: ${error.payload.reason}`, remedy);
+  if (isChainError(error, 'CLI_NODE'))
+    return fault('untried', `The test could not run: ${error.payload.problem}`, remedy);
   throw error;
 }
 
-export const NEEDS_VOTES: Problem = {
-  summary: "The test could not run, because creating a Pod in the node's namespace needs votes.",
-  remedy: `The allowed sources have not been checked, so compare them with the output of \`kubectl chain check port\`. ${SEE_MANUAL}`,
-};
+export const NEEDS_VOTES: Problem = fault(
+  'untried',
+  "The test could not run, because creating a Pod in the node's namespace needs votes.",
+  `The allowed sources have not been checked, so compare them with the output of \`kubectl chain check port\`. ${SEE_MANUAL}`,
+);

@@ -1,4 +1,7 @@
 /** The port is restricted if the API server can connect to each replica, and a Pod cannot. */
+import { fault, type Problem } from '../../../../../../src/client/problems/problem.ts';
+import { when } from '../../../../../../src/review/configuration/change-review.ts';
+import { say } from '../../../../../../src/text/sentence.ts';
 import type { Pod } from '../../../../../../src/kube/objects.ts';
 import {
   portRulesOf,
@@ -12,16 +15,10 @@ import { podName, replicaNumbers } from '../../objects/replicas.ts';
 import { isServing, podsOf } from '../../replicas/pods.ts';
 import type { Outcome, Trial, TrialContext } from '../trial.ts';
 import { sourcesOf } from './before-change.ts';
-import {
-  findLeftOutCallers,
-  findLockOut,
-  findOpenPort,
-  findOpenRule,
-  NEEDS_VOTES,
-  untried,
-  type Problem,
-} from './observations.ts';
+import { findLeftOutCallers, findLockOut, findOpenPort, findOpenRule, NEEDS_VOTES, untried } from './observations.ts';
 import { needsVotes, withTestPods } from './test-pods.ts';
+
+const STATUS_REMEDY = 'See `kubectl chain status`.';
 
 export const portTrial: Trial = { isSetUp: (values) => sourcesOf(values).length > 0, run };
 
@@ -36,33 +33,23 @@ async function run(context: TrialContext): Promise<Outcome> {
     await annotate(`${TRIED_ANNOTATION}=${triedAnnotation(rules.hash, terminal.nowMs())}`);
     const pods = node.values.replicas === 1 ? 'the node' : `all ${node.values.replicas} replicas`;
     return {
-      summary: `The API server could connect to ${pods}, and a Pod could not.`,
+      result: `The API server could connect to ${pods}, and a Pod could not.`,
       evidence: { replicas: node.values.replicas },
     };
   }
-  const { kind, summary, remedy } = problem as Problem;
+  const found = problem as Problem;
+  const kind = found.kind === 'untried' ? null : found.kind;
   // While the gate is down, this write may be refused too.
-  if (kind !== undefined && rules.isLimited && rules.triedMs !== undefined)
+  if (kind !== null && rules.isLimited && rules.triedMs !== undefined)
     await annotate(`${TRIED_ANNOTATION}-`).catch(() => undefined);
-  // Other failures harm nobody, and the earlier sources may be the ones that had locked the API server out.
-  const undo = kind === 'locked-out';
   const wayOut = node.isHelmManaged ? 'remove networkPolicy.webhookFrom from the values of the release' : OPEN_PORT;
-  return {
-    summary,
-    failure: { undo, remedy: undo && before === undefined ? `${remedy}\nTo open the port again: ${wayOut}` : remedy },
-    evidence: { failure: kind ?? null },
-  };
+  const more = when(kind === 'locked-out' && before === undefined, say`To open the port again: ${wayOut}`);
+  return { result: { ...found, remedies: [...found.remedies, ...more] }, evidence: { failure: kind } };
 }
 
 /** The API server's own message would show the webhook's secret path. */
 const problemOf = (error: unknown): Problem =>
-  isGateDown(error)
-    ? {
-        kind: 'locked-out',
-        summary: 'The API server could not call the webhook.',
-        remedy: 'See `kubectl chain status`.',
-      }
-    : untried(error);
+  isGateDown(error) ? fault('locked-out', 'The API server could not call the webhook.', STATUS_REMEDY) : untried(error);
 
 async function findProblem(context: TrialContext, rules: PortRules): Promise<Problem | undefined> {
   const { kube, node, before } = context;
@@ -70,13 +57,10 @@ async function findProblem(context: TrialContext, rules: PortRules): Promise<Pro
   const live = await podsOf(kube, node);
   const replicas = replicaNumbers(node.values.replicas);
   const down = replicas.find((replica) => !isServing(live.get(replica)));
+  // `node set` has just seen it ready, and the kubelet's probe uses the same port.
+  const kind = before === undefined ? 'untried' : 'locked-out';
   if (down !== undefined)
-    return {
-      // `node set` has just seen it ready, and the kubelet's probe uses the same port.
-      ...(before !== undefined && { kind: 'locked-out' }),
-      summary: `The test could not run, because the pod ${podName(node, down)} is not ready.`,
-      remedy: 'See `kubectl chain status`.',
-    };
+    return fault(kind, `The test could not run, because the pod ${podName(node, down)} is not ready.`, STATUS_REMEDY);
   const pods = replicas.map((replica) => live.get(replica) as Pod);
   // This also waits until the driver enforces the policy. Before that, the API server's success would mean nothing.
   const open = rules.isLimited
