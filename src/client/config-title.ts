@@ -192,5 +192,4 @@ export const configTitle = (change: ConfigChange): string =>
     .parts.map(({ type, value }) => (type === 'time' ? `${value.slice(0, 16).replace('T', ' ')} UTC` : value))
     .join('');
 
-export const accessText = (grant: AccessGrant, namesClusters = true): string =>
-  plainText(accessScope(grant, { ...ALL_NAMES, namesClusters }));
+export const accessText = (grant: AccessGrant): string => plainText(accessScope(grant, ALL_NAMES));

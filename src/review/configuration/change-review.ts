@@ -54,20 +54,24 @@ export interface RecordReview {
   readonly rows: readonly Row[];
 }
 
+/** These are no reason for alarm: the first two are usual for a voter without a cluster, and the others also show in the diff. */
+const MINOR_KINDS = ['rbac-unread', 'other-clusters', 'content', 'unreadable-content', 'diff-gave-up'];
+const isMinor = ({ kind }: Remark): boolean => MINOR_KINDS.includes(kind);
+
 export const warningsOf = ({ warnings, unchecked }: ChangeReview): readonly Text[] => [
   ...warnings,
-  ...unchecked.map(({ text }) => text),
+  ...unchecked.filter((one) => !isMinor(one)).map(({ text }) => text),
 ];
 
 /** An exemption that comes with a release is easily taken for a part of it. Without --policy, one command removes it from all policies. */
 export function notesOf(review: ChangeReview, isJoined = false): readonly Text[] {
-  const { exemptionsOf, exemptAccounts = [], notes, standIns = [] } = review;
+  const { exemptionsOf, exemptAccounts = [], notes, standIns = [], unchecked } = review;
   const policy = isJoined ? '' : ` --policy ${exemptionsOf}`;
   const lasting = exemptAccounts.map((account) => {
     const removal = `kubectl chain propose exemption --serviceaccount ${account}${policy} --remove`;
     return say`this exemption does not expire; to remove it: ${command(removal)}`;
   });
-  return [...lasting, ...notes, ...standIns];
+  return [...lasting, ...notes, ...standIns, ...unchecked.filter(isMinor).map(({ text }) => text)];
 }
 
 export const ratifiedCounts = ({ counts }: RatifiedObjects): string =>

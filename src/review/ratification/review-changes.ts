@@ -81,23 +81,23 @@ export async function reviewSteps(
     const deletion = net.before && isRecreated(net) ? [{ place: net.place, body: bodyBetween(net.before, null) }] : [];
     return [...deletion, { ...change, ...(remark !== '' && { remark }) }];
   });
-  const review = reviewObjects(
-    changes.flat(),
-    false,
-    [
-      ...moreRisks,
-      ...deletions.flatMap((use) => (use ? deletionRisks(use) : [])),
-      ...shown.flatMap(({ net }) => interimRisks(net)),
-    ],
-    {
-      groupsEdits: false,
-    },
+  const risks = [
+    ...moreRisks,
+    ...deletions.flatMap((use) => (use ? deletionRisks(use) : [])),
+    ...shown.flatMap(({ net }) => interimRisks(net)),
+  ];
+  const review = reviewObjects(changes.flat(), false, risks, { groupsEdits: false });
+  const { unchecked = [], note: remarks = [] } = Object.groupBy(review.remarks, ({ level }) =>
+    level === 'unchecked' ? level : 'note',
   );
-  const unchecked = objects.flatMap((object) => {
+  const histories = objects.flatMap((object) => {
     const { place } = object.changes[0] as NetChange;
     return uncheckedIf(partlyRead.has(object), 'object-history', `${objectName(place)}: ${NOT_ALL_READ}`);
   });
-  return { objects: { counts: countsOf(objects), review }, unchecked };
+  return {
+    objects: { counts: countsOf(objects), review: { ...review, remarks } },
+    unchecked: [...unchecked, ...histories],
+  };
 }
 
 const takenAlong = (net: Unreviewed): Shown => ({

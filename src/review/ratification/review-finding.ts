@@ -50,9 +50,7 @@ export async function reviewFinding(
   };
   if (finding.kind !== 'unattributed' || facts.objects.length === 0) return review;
   if (finding.snapshots === undefined)
-    return context.isPending
-      ? { ...review, unchecked: [{ kind: 'content', level: 'unchecked', text: NO_CONTENTS }] }
-      : { ...review, notes: [NO_CONTENTS] };
+    return { ...review, unchecked: [{ kind: 'content', level: 'unchecked', text: NO_CONTENTS }] };
   const whole = await withAllWrites(context.sources, finding);
   const shown = whole ?? finding;
   const steps = await foundSteps(context.sources, await context.sources.requester(), shown);

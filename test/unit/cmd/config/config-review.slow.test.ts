@@ -52,12 +52,9 @@ function policy(approvals: number, more: object = {}): Extract<ConfigChange, { t
   return { type: 'policy-put', name: 'production', spec: next, replaces: digest };
 }
 
-/** The sample policies cover only Deployments, and the sample finding has no contents. */
+/** The sample policies cover only Deployments. */
 const withoutHoles = (text: string): string =>
-  text.replaceAll(
-    /^.*( can still |to require votes for these|no contents were recorded|the review above has).*\n/gm,
-    '',
-  );
+  text.replaceAll(/^.*( can still |to require votes for these|the review above has).*\n/gm, '');
 
 const SAID: Readonly<Record<ConfigChange['type'], readonly string[]>> = {
   'policy-put': ['2 approvals -> 1', '-   approvals: 2\n', '+   approvals: 1\n', '+ when: object.spec.replicas > 1'],
@@ -87,11 +84,7 @@ const SAID: Readonly<Record<ConfigChange['type'], readonly string[]>> = {
   'validator-remove': ['remove organisation delta', 'tolerated faults 1 -> 0', '-   - name: eve'],
   'replicas-put': ['run 4 replicas instead of a single node', 'replica-3.example:7000', 'add no vote'],
   tombstone: ['erase the content of record 3', 'UPDATE deployments.apps dev/web on prod by ann@alpha', '+ personal'],
-  'finding-ratify': [
-    'configmaps prod-web/smuggled: no-record',
-    'since resourceVersion 44 is accepted',
-    '! warning: no contents were recorded',
-  ],
+  'finding-ratify': ['configmaps prod-web/smuggled: no-record', 'since resourceVersion 44 is accepted'],
   'brake-plan': ['plan a brake', '+ length: 1h', '+ reason: the sale'],
   'brake-end': ['no longer stops changes of everything in prod-web', '- length: 2h', '+ length: 1h'],
   'brake-set': ['the brake ends early', 'reason: bad release', '+ until: 2025-10-09T09:43:20'],

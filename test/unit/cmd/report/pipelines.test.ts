@@ -117,6 +117,7 @@ describe('the report', () => {
     const { audited, decide } = company(['proposer']);
     const { world, chain } = audited;
     decide(team(chain, 'shop', 'alpha/bob'), 'eve');
+    chain.block();
     const file = join(world.home, 'report');
     const flags = [`--as-of=${new Date(chain.nowMs).toISOString()}`, `-o=${format}`];
     const { out } = await world.run('report', ...flags);
