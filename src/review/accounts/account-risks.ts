@@ -5,19 +5,25 @@ import { DEFAULT_GATE_NAME } from '../cluster/objects.ts';
 import type { RbacLists } from '../cluster/rbac.ts';
 import { quotedIfAmbiguous } from '../objects/names.ts';
 import type { ObjectChange } from '../objects/object-change.ts';
+import type { Remark } from '../remark.ts';
+import type { Instances } from '../risks/instances.ts';
 import { risk, type Risk, type RiskKind } from '../risks/risk.ts';
-import { gainsOf, includes, type Gain, type Holder } from './gains.ts';
+import { gainsOf, includes, type Doubt, type Gain, type Holder } from './gains.ts';
 import { holderNames, idOf, rankOf, roleNames } from './holder-names.ts';
+import { writesText } from './other-writes.ts';
 import { ANYTHING, powersFor, type Power, type Reach } from './powers.ts';
 import { isRbac } from './role-states.ts';
 import { usedAccounts } from './used-accounts.ts';
 
-/** What the reader's own cluster and the chain say about the accounts of a proposal. The proposer states none of it. */
+/** What the reader's own cluster and the chain say about the accounts and CRDs of a proposal. The proposer states none of it. */
 export interface AccountFacts {
   readonly rbac: RbacLists;
   /** The names of the gate's webhook configurations. Absent if they cannot be listed. */
   readonly gates?: readonly string[];
   readonly exemptions: readonly Risk[];
+  readonly instances?: Instances;
+  /** What the reader could not see. */
+  readonly remarks?: readonly Remark[];
 }
 
 const NO_FACTS: AccountFacts = { rbac: {}, exemptions: [] };
@@ -40,7 +46,7 @@ export function accountRisks(changes: readonly ObjectChange[], facts: AccountFac
     ...clusterWideRisks(powers, held),
     ...namespaceRisks(powers, held),
     ...exemptions,
-    ...unknownRisks(gains),
+    ...doubtRisks(byHolder),
     ...byText('can-write', byHolder.flatMap(writesOf)),
     ...byHolder.flatMap(newPeople),
   ];
@@ -57,7 +63,6 @@ function repeatedGains(changes: readonly ObjectChange[], live: RbacLists, powers
     role,
     reach: reach.filter(({ power }) => severe.includes(power.kind)),
     writes: [],
-    isUnknown: false,
   }));
 }
 
@@ -114,33 +119,54 @@ function clusterWideRisks(powers: readonly Power[], held: readonly (readonly Hel
 }
 
 function namespaceRisks(powers: readonly Power[], held: readonly (readonly Held[])[]): readonly Risk[] {
+  const actsOf = (own: readonly Held[]): string => {
+    const ordered = powers.filter((power) => own.some((one) => one.power === power));
+    return allOf(ordered.map((power) => `${power.local}${namedText(own.filter((one) => one.power === power))}`));
+  };
+  const rankOfHeld = ({ power, name, namespace }: Held): number =>
+    powers.indexOf(power) + (Number(name !== undefined) - Number(namespace === SYSTEM_NAMESPACE)) * powers.length;
   const sentences = held.flatMap((all) =>
-    [
-      ...Map.groupBy(
-        all.filter((one) => !isEverywhere(one)),
-        ({ namespace }) => namespace,
-      ),
-    ].map(([namespace, own]) => {
-      const ordered = powers.filter((power) => own.some((one) => one.power === power));
-      const acts = ordered.map((power) => `${power.local}${namedText(own.filter((one) => one.power === power))}`);
-      const worst = Math.min(
-        ...own.map(({ power, name }) => powers.indexOf(power) + (name === undefined ? 0 : powers.length)),
-      );
-      return {
-        holder: (own[0] as Held).holder,
-        text: ` can ${allOf(acts)} in ${namespace || 'every namespace'}`,
-        rank: worst - (namespace === SYSTEM_NAMESPACE ? powers.length : 0),
-      };
-    }),
+    byNamespaces(
+      all.filter((one) => !isEverywhere(one)),
+      actsOf,
+      'every namespace',
+    ).map(({ text, some }) => ({
+      holder: (some[0] as Held).holder,
+      text: ` can ${text}`,
+      rank: Math.min(...some.map(rankOfHeld)),
+    })),
   );
   return byText('namespace-rights', sentences);
 }
 
+/** Says what holds in several namespaces once, because a chart repeats its bindings for each one that it watches. The whole cluster comes first. */
+function byNamespaces<T extends Pick<Gain, 'namespace'>>(
+  all: readonly T[],
+  describe: (own: readonly T[], namespace: string) => string,
+  everywhere = 'the whole cluster',
+): readonly { readonly text: string; readonly some: readonly T[] }[] {
+  const weight = ({ namespace }: T): number => ['', SYSTEM_NAMESPACE, namespace].indexOf(namespace);
+  const each = Map.groupBy(
+    all.toSorted((a, b) => weight(a) - weight(b)),
+    ({ namespace }) => namespace,
+  );
+  const alike = Map.groupBy(each, ([namespace, own]) => describe(own, namespace));
+  alike.delete('');
+  return [...alike].map(([text, parts]) => ({
+    text: `${text} in ${allOf(parts.map(([namespace]) => namespace || everywhere))}`,
+    some: parts.flatMap(([, own]) => own),
+  }));
+}
+
+/** `text` follows the name of the holder. A lower `rank` comes first. */
+interface Said {
+  readonly holder: Holder;
+  readonly text: string;
+  readonly rank?: number;
+}
+
 /** One risk for all the holders of whom the same is said, beginning with their names. */
-export function byText(
-  kind: RiskKind,
-  said: readonly { readonly holder: Holder; readonly text: string; readonly rank?: number }[],
-): readonly Risk[] {
+export function byText(kind: RiskKind, said: readonly Said[]): readonly Risk[] {
   const isEverybody = (holder: Holder): number => Number(rankOf(holder) === 0);
   const sorted = said.toSorted(
     (a, b) =>
@@ -156,38 +182,46 @@ export function byText(
   });
 }
 
-const whereOf = (namespace: string): string => (namespace === '' ? 'in the whole cluster' : `in ${namespace}`);
+const DOUBTS: readonly (readonly [Doubt, RiskKind, string])[] = [
+  ['unseen', 'unknown-rights', 'whose rules are not in this proposal, and which you cannot see in the cluster'],
+  ['stated', 'unchecked-roles', 'for whose rules only the proposer vouches'],
+  ['aggregated', 'unchecked-roles', 'which may also aggregate roles that you cannot see in the cluster'],
+];
 
-function unknownRisks(gains: readonly Gain[]): readonly Risk[] {
-  const said = gains
-    .filter(({ isUnknown }) => isUnknown)
-    .map(({ holder, role, namespace }) => ({
-      holder,
-      text: `: ${roleNames([role])} ${whereOf(namespace)}, whose rules are not in this proposal, and which you cannot see in the cluster`,
-    }));
-  return byText('unknown-rights', said);
+function doubtRisks(byHolder: readonly (readonly Gain[])[]): readonly Risk[] {
+  return DOUBTS.flatMap(([doubt, kind, why]) => {
+    const said = byHolder.flatMap((gains) => {
+      const doubted = gains.filter((one) => one.doubt === doubt);
+      const holder = doubted[0]?.holder;
+      if (holder === undefined) return [];
+      const parts = byNamespaces(doubted, (own) => roleNames(own.map(({ role }) => role))).map(({ text }) => text);
+      // Such a holder is already named after the role.
+      return { holder, text: 'role' in holder ? `, ${why}` : `: ${parts.join('; ')}, ${why}` };
+    });
+    return byText(kind, said);
+  });
 }
 
-function writesOf(gains: readonly Gain[]): readonly { readonly holder: Holder; readonly text: string }[] {
+function writesOf(gains: readonly Gain[]): readonly Said[] {
   const hasAll = (namespace: string): boolean =>
     gains.some((one) => ['', namespace].includes(one.namespace) && one.reach.some(({ power }) => power === ANYTHING));
-  const isWhole = (kind: string, namespace: string): boolean =>
-    gains.some(
-      (one) => one.namespace === namespace && one.writes.some((write) => write.kind === kind && !write.isNamed),
-    );
-  const parts = [...Map.groupBy(gains, ({ namespace }) => namespace)].flatMap(([namespace, own]) => {
-    const kinds = [...new Set(own.flatMap(({ writes }) => writes.map(({ kind }) => kind)))]
-      .filter((kind) => namespace === '' || !isWhole(kind, ''))
-      .map((kind) => (isWhole(kind, namespace) ? kind : `named ${kind}`));
-    return kinds.length === 0 || hasAll(namespace) ? [] : `${kinds.join(', ')} ${whereOf(namespace)}`;
-  });
-  return parts.length === 0 ? [] : [{ holder: (gains[0] as Gain).holder, text: `: ${parts.join('; ')}` }];
+  const everywhere = gains.flatMap(({ namespace, writes }) => (namespace === '' ? writes : []));
+  const parts = byNamespaces(gains, (own, namespace) =>
+    hasAll(namespace)
+      ? ''
+      : writesText(
+          own.flatMap(({ writes }) => writes),
+          namespace === '' ? [] : everywhere,
+        ),
+  );
+  const text = `: ${parts.map((part) => part.text).join('; ')}`;
+  return parts.length === 0 ? [] : [{ holder: (gains[0] as Gain).holder, text, rank: everywhere.length > 0 ? 0 : 1 }];
 }
 
 /** A role for a person or a group is worth a line even if it only reads. */
 function newPeople(gains: readonly Gain[]): readonly Risk[] {
-  return gains.flatMap(({ holder, role, addedTo, reach, writes, isUnknown }): readonly Risk[] => {
-    const isSaid = reach.length + writes.length > 0 || isUnknown;
+  return gains.flatMap(({ holder, role, addedTo, reach, writes, doubt }): readonly Risk[] => {
+    const isSaid = reach.length + writes.length > 0 || doubt !== undefined;
     if (addedTo === undefined || isSaid || idOf(holder).startsWith('ServiceAccount ')) return [];
     const place = { ...addedTo, group: RBAC_GROUP, subresource: '' };
     return [risk('role', `gives ${roleNames([role])} to ${holderNames([holder])}`, place)];

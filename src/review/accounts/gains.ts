@@ -3,11 +3,14 @@ import { groupsOf, type RbacLists, type Subject } from '../cluster/rbac.ts';
 import type { ObjectChange } from '../objects/object-change.ts';
 import { USER_ROLES } from './built-in-roles.ts';
 import { otherWrites, type Write } from './other-writes.ts';
-import { ANYTHING, reachOf, type Power, type Reach } from './powers.ts';
+import { ANYTHING, reachOf, WRITE_DEFINITIONS, type Power, type Reach } from './powers.ts';
 import { keyOf, roleStates, rulesOf, selectorsOf, type Binding, type Entry, type RoleState } from './role-states.ts';
 
 /** A subject, or a role whose holders are not known. */
 export type Holder = { readonly subject: Subject } | { readonly role: Entry['place']; readonly isUnbound: boolean };
+
+/** `unseen`: neither the proposal nor the reader's cluster shows the role. `stated`: only the proposer does. `aggregated`: it may have unseen parts. */
+export type Doubt = 'unseen' | 'stated' | 'aggregated';
 
 export interface Gain {
   readonly holder: Holder;
@@ -16,8 +19,8 @@ export interface Gain {
   readonly role: Entry['place'];
   readonly reach: readonly Reach[];
   readonly writes: readonly Write[];
-  /** The proposal binds a role whose rules are not all known. */
-  readonly isUnknown: boolean;
+  /** Why the role may give more than `reach` and `writes`. */
+  readonly doubt?: Doubt | undefined;
   /** The binding, if the proposal adds the subject to it. */
   readonly addedTo?: Entry['place'];
 }
@@ -46,19 +49,24 @@ export function gainsOf({ changes, live, powers, newlyUsed }: GainsInput): reado
   const compare = (old: RoleState, { role, namespace }: Held, had: readonly Held[]) => {
     const rules = after.partsOf(role).flatMap(rulesOf);
     const oldRules = had.flatMap((one) => old.partsOf(one.role).flatMap(rulesOf));
-    const [all, known] = [reachOf(powers, rules, namespace), reachOf(powers, oldRules, namespace)];
     // A CRD that only the proposer states must not hide what a governed role can write.
     const ownKinds = after.partsOf(role).some(({ source }) => source === 'governed') ? governedKinds : allKinds;
+    // An operator that maintains only the CRDs of its own chart redefines nobody else's kinds.
+    const all = reachOf(powers, rules, namespace).filter(
+      ({ power, name }) => power !== WRITE_DEFINITIONS || name === undefined || !ownKinds.has(name),
+    );
+    const known = reachOf(powers, oldRules, namespace);
     const named = all.map(({ power }) => power);
     return {
       reach: all.filter((one) => !known.some((other) => includes(other, one))),
       writes: named.includes(ANYTHING) ? [] : otherWrites(rules, oldRules, named, ownKinds),
     };
   };
-  const isUnknown = (role: Entry['place']): boolean => {
+  const doubtOf = (role: Entry['place']): Doubt | undefined => {
     const parts = after.partsOf(role);
     const aggregates = parts.some((part) => part.source !== 'cluster' && selectorsOf(part).length > 0);
-    return parts.length === 0 || (aggregates && live.clusterroles === undefined);
+    if (parts.length === 0) return 'unseen';
+    return aggregates && live.clusterroles === undefined ? 'aggregated' : undefined;
   };
   // The cluster may have another role of that name, which is what the vote would give away.
   const isOnlyStated = ({ source, role }: Binding): boolean =>
@@ -75,8 +83,8 @@ export function gainsOf({ changes, live, powers, newlyUsed }: GainsInput): reado
       compared.set(key, found);
       return found;
     };
-    const selectsMore = (role: Entry['place']): boolean =>
-      isUnknown(role) && selectorsText(old, role) !== selectorsText(after, role);
+    const newDoubt = (role: Entry['place']): Doubt | undefined =>
+      selectorsText(old, role) === selectorsText(after, role) ? undefined : doubtOf(role);
     const oldBindings = Map.groupBy(
       old.bindings
         .filter((one) => isTouched(old, one))
@@ -100,7 +108,7 @@ export function gainsOf({ changes, live, powers, newlyUsed }: GainsInput): reado
             ...heldBy(binding),
             holder: { subject },
             ...gained(heldBy(binding), had.map(heldBy)),
-            isUnknown: isAdded ? isUnknown(role) || isOnlyStated(binding) : selectsMore(role),
+            doubt: isAdded ? (doubtOf(role) ?? (isOnlyStated(binding) ? 'stated' : undefined)) : newDoubt(role),
             ...(isAdded && { addedTo: place }),
           };
         }),
@@ -119,7 +127,7 @@ export function gainsOf({ changes, live, powers, newlyUsed }: GainsInput): reado
             holder: { subject },
             reach,
             writes: isOwn ? writes : [],
-            isUnknown: isOwn && isUnknown(binding.role),
+            doubt: isOwn ? doubtOf(binding.role) : undefined,
           },
         ];
       });
@@ -131,7 +139,7 @@ export function gainsOf({ changes, live, powers, newlyUsed }: GainsInput): reado
       const holder = unknownHolder(old, after, role, live);
       if (holder === undefined) return [];
       const held = { role, namespace: role.namespace };
-      return [{ ...held, holder, ...gained(held, [held]), isUnknown: selectsMore(role) }];
+      return [{ ...held, holder, ...gained(held, [held]), doubt: newDoubt(role) }];
     });
     return [...ofSubjects, ...ofNewPods, ...ofRoles];
   });

@@ -1,19 +1,21 @@
 /** The writes that a role allows besides its powers. */
+import { allOf } from '../../codec/english.ts';
 import { allows, type PolicyRule } from '../cluster/rbac.ts';
+import { distinct } from '../coverage/selectors.ts';
 import { isBuiltIn } from '../objects/names.ts';
 import { WRITE_VERBS, type Power } from './powers.ts';
 
 /** Every controller writes these: its events, the lease of its leader, and questions about a user's rights. */
 const ROUTINE =
-  /^(events|leases|(token|(self|local)?subjectaccess|selfsubject(rules)?)reviews)$|\/(status|finalizers)$/;
+  /^(events|leases|(token|(self|local)?subjectaccess|selfsubject(rules)?)reviews)$|\/(status|finalizers|log)$/;
 /** A longer rule is not taken apart, because its author chooses how long that takes. */
 const PAIRS_MAX = 500;
 
 export interface Write {
-  /** For example "configmaps" or "kinds of db.example". */
-  readonly kind: string;
-  /** The rule is limited to objects of certain names. */
-  readonly isNamed?: boolean;
+  /** A resource, or for `kinds` and `group` an API group. */
+  readonly name: string;
+  /** `named`: only objects of certain names. `kinds`: some kinds of the group. `group`: all of them. */
+  readonly extent: 'resource' | 'named' | 'kinds' | 'group';
 }
 
 /**
@@ -33,7 +35,7 @@ export function otherWrites(
     const writes = WRITE_VERBS.filter((verb) => verbs.includes(verb) || verbs.includes('*'));
     if (writes.length === 0 || known.has(JSON.stringify(rule))) return [];
     if (apiGroups.length * resources.length * (resourceNames.length || 1) > PAIRS_MAX)
-      return [{ kind: 'hundreds of kinds' }];
+      return [{ name: 'hundreds of kinds', extent: 'resource' }];
     const names = resourceNames.length === 0 ? [''] : resourceNames;
     return apiGroups.flatMap((group) =>
       resources.flatMap((resource) => {
@@ -51,7 +53,28 @@ export function otherWrites(
 }
 
 function writeOf(group: string, resource: string, names: readonly string[]): Write {
-  if (resource === '*') return { kind: group === '*' ? 'every kind' : `every kind of ${group || 'the core group'}` };
-  if (group !== '*' && !isBuiltIn({ group })) return { kind: `kinds of ${group}` };
-  return { kind: resource, isNamed: names.length > 0 };
+  if (resource === '*' && group === '*') return { name: 'every kind', extent: 'resource' };
+  if (resource === '*') return { name: group || 'the core group', extent: 'group' };
+  if (group !== '*' && !isBuiltIn({ group })) return { name: group, extent: 'kinds' };
+  return { name: resource, extent: names.length === 0 ? 'resource' : 'named' };
+}
+
+const WIDER: Partial<Record<Write['extent'], Write['extent']>> = { named: 'resource', kinds: 'group' };
+
+/** Empty if `writes` adds nothing to `known`. */
+export function writesText(writes: readonly Write[], known: readonly Write[]): string {
+  const rest = writes.filter(
+    (write) =>
+      ![...writes, ...known].some(({ name, extent }) => name === write.name && extent === WIDER[write.extent]) &&
+      !known.some(({ name, extent }) => name === write.name && extent === write.extent && extent !== 'named'),
+  );
+  const namesOf = (extent: Write['extent']): readonly string[] =>
+    distinct(rest.filter((one) => one.extent === extent).map(({ name }) => name));
+  const groups = (words: string, names: readonly string[]) => (names.length === 0 ? [] : [`${words} ${allOf(names)}`]);
+  return [
+    ...namesOf('resource'),
+    ...namesOf('named').map((name) => `named ${name}`),
+    ...groups('every kind of', namesOf('group')),
+    ...groups('kinds of', namesOf('kinds')),
+  ].join(', ');
 }

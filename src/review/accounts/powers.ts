@@ -55,6 +55,13 @@ export const ANYTHING: Power = {
   permissions: [{ ...on(['*'], '*', '*'), name: '' }],
 };
 
+export const WRITE_DEFINITIONS: Power = {
+  kind: 'can-redefine-kinds',
+  how: 'writes CRDs',
+  permissions: [on(WRITE_VERBS, 'apiextensions.k8s.io', 'customresourcedefinitions')],
+  isByName: true,
+};
+
 /** The most dangerous first. `gates`: the names of the gate's webhook configurations. */
 export const powersFor = (gates: readonly string[]): readonly Power[] => [
   ANYTHING,
@@ -125,12 +132,7 @@ export const powersFor = (gates: readonly string[]): readonly Power[] => [
   },
   { kind: 'can-enter-pods', how: 'through the kubelet, with nodes/proxy', permissions: [KUBELET_API] },
   { kind: 'can-read-secrets', local: 'read Secrets', permissions: [SEE_SECRETS], isByName: true },
-  {
-    kind: 'can-redefine-kinds',
-    how: 'writes CRDs',
-    permissions: [on(WRITE_VERBS, 'apiextensions.k8s.io', 'customresourcedefinitions')],
-    isByName: true,
-  },
+  WRITE_DEFINITIONS,
   {
     kind: 'can-redefine-kinds',
     how: 'writes APIServices',

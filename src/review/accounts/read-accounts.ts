@@ -5,7 +5,7 @@ import type { Selector } from '../../governance/policy.ts';
 import { APP_VERSION_NEWEST } from '../../ledger/index.ts';
 import { policiesInForce } from '../chain/policies-in-force.ts';
 import { listerOf } from '../cluster/list-of.ts';
-import { readRbacLists, userOf } from '../cluster/rbac.ts';
+import { RBAC_TYPES, readRbacLists, userOf } from '../cluster/rbac.ts';
 import { liveProposals } from '../configuration/live-proposals.ts';
 import { isForHelm } from '../coverage/deployers.ts';
 import { knownPowers, powersText } from '../coverage/powers.ts';
@@ -15,11 +15,19 @@ import { byText, type AccountFacts } from './account-risks.ts';
 import { isRbac } from './role-states.ts';
 import { usedAccounts } from './used-accounts.ts';
 import type { ObjectChange } from '../objects/object-change.ts';
+import type { Remark } from '../remark.ts';
+import { readInstances } from '../risks/instances.ts';
 import type { Risk } from '../risks/risk.ts';
 import { orUndefined } from '../../errors/or-undefined.ts';
 import type { Sources } from '../sources.ts';
 
-/** Asks the reader's cluster and the chain about the accounts of a proposal. A voter needs no access to the cluster: the review then says what is unknown. */
+const UNSEEN_BINDINGS: Remark = {
+  kind: 'existing-rights',
+  level: 'unchecked',
+  text: "you cannot see all roles in the cluster, so the new Pods' accounts may have more rights",
+};
+
+/** Asks the reader's cluster and the chain about the accounts and CRDs of a proposal. A voter needs no access to the cluster: the review then says what is unknown. */
 export async function readAccounts(
   sources: Sources,
   cluster: string,
@@ -27,11 +35,14 @@ export async function readAccounts(
 ): Promise<AccountFacts> {
   const accounts = usedAccounts(changes);
   const writesRoles = changes.some(({ place, body }) => isRbac(place) && body?.whole.new);
-  const [live, exemptions] = await Promise.all([
-    writesRoles || accounts.newly.length > 0 ? readCluster(sources, cluster, changes).catch(orUndefined) : undefined,
+  const needsRoles = writesRoles || accounts.newly.length > 0;
+  const [live, exemptions, { instances, remarks }] = await Promise.all([
+    needsRoles ? readCluster(sources, cluster, changes).catch(orUndefined) : undefined,
     accounts.all.length > 0 ? exemptionRisks(sources, cluster, accounts) : [],
+    readInstances(() => sources.clusters?.open(cluster), changes),
   ]);
-  return { rbac: {}, ...live, exemptions };
+  const isBlind = accounts.newly.length > 0 && RBAC_TYPES.some((type) => live?.rbac[type] === undefined);
+  return { rbac: {}, ...live, exemptions, instances, remarks: isBlind ? [UNSEEN_BINDINGS, ...remarks] : remarks };
 }
 
 async function readCluster(

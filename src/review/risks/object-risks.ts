@@ -1,13 +1,16 @@
-import { referencesOf, type VerifiedBody } from '../../change/index.ts';
+import { MUTATOR_GROUP, referencesOf, type VerifiedBody } from '../../change/index.ts';
 import { at, jsonEqual, listAt, textAt } from '../../change/json.ts';
 import { allOf } from '../../codec/english.ts';
 import type { JsonObject } from '../../types/json.ts';
 import { isRbac } from '../accounts/role-states.ts';
+import { BUILT_IN_WORKLOADS } from '../cluster/workloads.ts';
 import type { Place } from '../diff/defaults.ts';
 import { factChanges } from './summary.ts';
 import { contentRisks } from './content-risks.ts';
 import { isBuiltIn } from '../objects/names.ts';
 import { actionOf, type ObjectChange, type Precedent } from '../objects/object-change.ts';
+import { isDefinition, type Instances } from './instances.ts';
+import { declaredClaims, operandRisks } from './operand-risks.ts';
 import { programRisks } from './program-risks.ts';
 import { labelOf, risk, withKind, type Risk, type RiskKind } from './risk.ts';
 import { wiringRisks } from './wiring-risks.ts';
@@ -25,7 +28,7 @@ const CLOUD_IDENTITIES = [
 const WHEN = { hook: '', test: 'as a test', 'rollback-hook': 'in a rollback', revert: 'in a rollback' };
 
 /** The risks of one change. `isRecreated`: the same proposal deletes the object and creates it again. */
-export function objectRisks(change: ObjectChange, isRecreated: boolean): readonly Risk[] {
+export function objectRisks(change: ObjectChange, isRecreated: boolean, instances?: Instances): readonly Risk[] {
   const { place, role = 'hook', statedBy } = change;
   const isDeletion = actionOf(change) === 'delete';
   const remarks = [
@@ -36,26 +39,24 @@ export function objectRisks(change: ObjectChange, isRecreated: boolean): readonl
     isDeletion ? (change.remark ?? '') : '',
   ].filter((text) => text !== '');
   const suffix = remarks.join('; ');
-  return (isDeletion ? [deletionRisk(change)] : writeRisks(change))
+  return (isDeletion ? [deletionRisk(change, role === 'hook' ? instances : undefined)] : writeRisks(change))
     .map(withKind)
     .map(({ kind, text }) => risk(kind, text === '' || suffix === '' ? text + suffix : `${text} (${suffix})`, place));
 }
 
-function deletionRisk({ place, body }: ObjectChange): Risk {
+function deletionRisk({ place, body }: ObjectChange, instances?: Instances): Risk {
   const { old = null, new: eviction, options = '' } = body?.whole ?? {};
   const evictedIn = at(eviction, 'deleteOptions', 'gracePeriodSeconds');
-  const data = isBuiltIn(place) ? lostData(place, old) : undefined;
-  // Only its operator knows whether a custom resource holds data.
-  const plain = isBuiltIn(place) ? 'deletes' : 'deletes-custom';
+  const loss = lossOf(place, old, instances);
   const owners = referencesOf(old).map(({ kind }) => `a ${kind}`);
   const texts = [
-    data ?? '',
+    loss.text,
     owners.length === 0 ? '' : `owned by ${allOf(owners)}`,
     place.gracePeriod ? gracePeriodText(place.gracePeriod.asked, place.gracePeriod.usual) : '',
     typeof evictedIn === 'number' ? gracePeriodText(evictedIn) : '',
     isUsual(options, old, place.gracePeriod?.asked) ? '' : `options ${options}`,
   ];
-  return risk(data === undefined ? plain : 'deletes-data', texts.filter(Boolean).join('; '));
+  return { ...loss, text: texts.filter(Boolean).join('; ') };
 }
 
 /** `usual`: the Pod's own period, which an eviction does not show. */
@@ -81,24 +82,31 @@ function isUsual(options: string, old: JsonObject | null, shown: number | undefi
     .every((field) => field === '' || fields.includes(field));
 }
 
-/** Undefined if the manifest of the object brings everything back. */
-function lostData(place: Place, old: JsonObject | null): string | undefined {
-  switch (place.resource) {
-    case 'namespaces':
-      return 'and everything in it';
-    case 'customresourcedefinitions':
-      return 'and all its objects';
-    case 'persistentvolumeclaims':
-      return textAt(old, 'spec', 'resources', 'requests', 'storage');
-    case 'persistentvolumes':
-      return textAt(old, 'spec', 'capacity', 'storage');
-    case 'secrets':
-      return '';
-    case 'statefulsets':
-      return at(old, ...RETENTION, 'whenDeleted') === 'Delete' ? 'and its volume claims' : undefined;
-    default:
-      return undefined;
-  }
+/** What is lost with an object. Unless that is data, its manifest brings everything back. */
+function lossOf(place: Place, old: JsonObject | null, instances: Instances | undefined): Risk {
+  const { group, resource, name } = place;
+  const claims = declaredClaims(place, old);
+  // Only its operator knows whether a custom resource holds data.
+  if (!isBuiltIn(place)) return risk('deletes-custom', claims && `its operator may delete ${claims}`);
+  if (isDefinition(place)) return definitionLoss(instances?.get(name));
+  if (resource === 'namespaces') return risk('deletes-data', 'and everything in it');
+  if (resource === 'persistentvolumeclaims')
+    return risk('deletes-data', textAt(old, 'spec', 'resources', 'requests', 'storage'));
+  if (resource === 'persistentvolumes') return risk('deletes-data', textAt(old, 'spec', 'capacity', 'storage'));
+  if (resource === 'secrets') return risk('deletes-secret', '');
+  if (resource === 'statefulsets' && at(old, ...RETENTION, 'whenDeleted') === 'Delete')
+    return risk('deletes-data', `and its ${claims || 'volume claims'}`);
+  if (group === MUTATOR_GROUP || resource === 'networkpolicies') return risk('deletes-guard', '');
+  const isWorkload = BUILT_IN_WORKLOADS.some((one) => one.group === group && one.resource === resource);
+  return risk(isWorkload ? 'deletes-workload' : 'deletes', '');
+}
+
+function definitionLoss(found: ReturnType<Instances['get']>): Risk {
+  if (found === undefined) return risk('deletes-data', 'along with every object of that kind');
+  const { names, more } = found;
+  if (names.length === 0 && more === 0) return risk('deletes-unused-kind', 'the cluster has no such objects now');
+  const rest = more === 0 ? [] : [more === 'unknown' ? 'more' : `${more} more`];
+  return risk('deletes-data', `and all its objects: ${allOf([...names, ...rest])}`);
 }
 
 function writeRisks(change: ObjectChange): readonly Risk[] {
@@ -141,6 +149,7 @@ function risksBetween(place: Place, whole: VerifiedBody['whole']): readonly Risk
     ),
     ...conversionRisks(place, old, changed),
     ...programRisks(old, changed),
+    ...operandRisks(place, old, changed),
     ...CLOUD_IDENTITIES.flatMap((key): Risk[] => {
       const [was, is] = [old, changed].map((object) => textAt(object, 'metadata', 'annotations', key));
       return is === '' || is === was ? [] : [risk('cloud-identity', `cloud identity: ${is}`)];

@@ -5,10 +5,8 @@ import { factIfSet, factOf, leavesOf, type Fact } from './fact.ts';
 import type { RiskKind } from './risk.ts';
 
 export const CONTAINER_LISTS = ['initContainers', 'containers', 'ephemeralContainers'];
+export const HOST_NAMESPACES = ['hostPID', 'hostIPC', 'hostNetwork'];
 const POD_PRIVILEGES = [
-  ['hostPID', 'host-namespace'],
-  ['hostIPC', 'host-namespace'],
-  ['hostNetwork', 'host-namespace'],
   ['shareProcessNamespace', 'pod-privilege'],
   ['serviceAccountName', 'service-account'],
   ['runtimeClassName', 'pod-privilege'],
@@ -81,11 +79,12 @@ function podLevelFacts(pod: Json): Fact[] {
     ...unmounted.flatMap((volume) =>
       factIfSet('host-path', 'has an unmounted hostPath', at(volume, 'hostPath', 'path')),
     ),
+    ...HOST_NAMESPACES.flatMap((field) => factIfSet('host-namespace', field, at(pod, field))),
     ...POD_PRIVILEGES.flatMap(([field, kind]) => factIfSet(kind, field, at(pod, field))),
     ...POD_OPT_OUTS.filter((field) => at(pod, field) === false).map((field) =>
       factOf('lost-safeguard', field, 'false'),
     ),
-    ...securityFacts(pod, 'pod'),
+    ...securityFacts(at(pod, 'securityContext'), 'pod'),
     ...listAt(pod, 'imagePullSecrets').flatMap((secret) => factIfSet('uses-secret', 'pulls with', at(secret, 'name'))),
   ];
 }
@@ -101,7 +100,7 @@ function containerFacts(container: Json, pod: Json): Fact[] {
   const volumes = new Map(listAt(pod, 'volumes').map((volume) => [textAt(volume, 'name'), volume]));
   return [
     ...factIfSet('new-image', name, at(container, 'image')).map((fact): Fact => ({ ...fact, isOfContainer: true })),
-    ...securityFacts(container, name),
+    ...securityFacts(at(container, 'securityContext'), name),
     ...listAt(container, 'ports').flatMap((port) =>
       factIfSet('exposed-port', `${name} hostPort`, at(port, 'hostPort')),
     ),
@@ -124,8 +123,8 @@ function mountFacts(container: string, mount: Json, volume: Json | undefined): F
   ].map((fact) => ({ ...fact, details }));
 }
 
-function securityFacts(owner: Json, name: string): Fact[] {
-  return leavesOf(at(owner, 'securityContext'))
+export function securityFacts(context: Json | undefined, name: string): Fact[] {
+  return leavesOf(context)
     .filter(([path, value]) => !HARMLESS.test(`${path}=${value}`))
     .map(([path, value]) => {
       const [, kind = 'pod-privilege'] = SETTINGS.find(([setting]) => setting.test(`${path}=${value}`)) ?? [];

@@ -24,7 +24,8 @@ const LABELS = {
   'can redefine kinds': { 'can-redefine-kinds': 'high' },
   'exempt from votes': { 'exempt-from-votes': 'high' },
   'unknown rights': { 'unknown-rights': 'high' },
-  'deletes data': { 'deletes-data': 'critical', 'deletes-data-later': 'high' },
+  'deletes data': { 'deletes-data': 'critical', 'deletes-data-later': 'high', 'deletes-secret': 'high' },
+  'deletes custom': { 'deletes-custom': 'high' },
   takeover: {
     'privileged-container': 'critical',
     'host-process': 'critical',
@@ -37,8 +38,10 @@ const LABELS = {
   },
   access: { connection: 'high', token: 'high' },
   'in a namespace': { 'namespace-rights': 'high' },
+  unchecked: { 'unchecked-roles': 'high' },
   admission: { 'admission-rules': 'high', 'conversion-webhook': 'high' },
   runs: { 'new-image': 'high', 'changed-command': 'high', 'removed-container': 'high', 'changed-schedule': 'high' },
+  storage: { 'claims-storage': 'medium' },
   privilege: {
     'pod-privilege': 'medium',
     'lost-safeguard': 'medium',
@@ -62,12 +65,11 @@ const LABELS = {
     'login-secret': 'medium',
     'hidden-values': 'medium',
   },
-  ungoverned: { ungoverned: 'low' },
   'can write': { 'can-write': 'medium' },
   outage: { stopped: 'medium', 'closed-port': 'medium', 'unmounted-claim': 'medium' },
   owner: { 'changed-owners': 'medium', 'lost-deletion-guard': 'medium' },
-  'deletes custom': { 'deletes-custom': 'medium' },
-  deletes: { deletes: 'low' },
+  ungoverned: { ungoverned: 'low' },
+  deletes: { 'deletes-workload': 'medium', 'deletes-guard': 'medium', 'deletes-unused-kind': 'low', deletes: 'low' },
   'also deletes': { 'deletes-dependents': 'low' },
 } as const satisfies Record<string, Record<string, Severity>>;
 

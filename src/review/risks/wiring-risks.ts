@@ -33,7 +33,7 @@ export function wiringRisks(resource: string, old: JsonObject | null, changed: J
 function rewiringRisks(resource: string, old: JsonObject, changed: JsonObject): readonly Risk[] {
   const [was, is] = [podOf(old), podOf(changed)];
   const lost = [...onlyIn(claimsOf(was), claimsOf(is)), ...onlyIn(mountedClaims(old), mountedClaims(changed))];
-  const isMoved = !jsonEqual(at(was, 'nodeSelector'), at(is, 'nodeSelector'));
+  const isMoved = !jsonEqual(chosen(was, 'nodeSelector'), chosen(is, 'nodeSelector'));
   return [
     ...named('unmounted-claim', 'no longer uses the volume claim', [...new Set(lost)]),
     ...(isMoved ? [risk('placement', 'changes its nodeSelector')] : []),
@@ -62,9 +62,13 @@ function podOf(object: JsonObject | null): Json | undefined {
   return at(at(spec, 'jobTemplate', 'spec') ?? spec, 'template', 'spec') ?? spec;
 }
 
-function chosen(pod: Json | undefined, field: string): Json | undefined {
-  if (field !== 'tolerations') return at(pod, field);
-  return listAt(pod, field).filter((one) => !USUAL_TAINT.test(textAt(one, 'key')));
+/** The part of a field that has an effect. Charts often write an empty map or list, which means the same as none. */
+function chosen(pod: Json | undefined, field: string): Json {
+  const value = at(pod, field);
+  // Options such as `ndots` cannot lead a name to another address.
+  if (field === 'dnsConfig') return [listAt(value, 'nameservers'), listAt(value, 'searches')];
+  if (field === 'tolerations') return listAt(value).filter((one) => !USUAL_TAINT.test(textAt(one, 'key')));
+  return value && Object.keys(value).length > 0 ? value : null;
 }
 
 const claimsOf = (pod: Json | undefined): readonly string[] =>
