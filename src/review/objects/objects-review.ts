@@ -52,7 +52,9 @@ export function reviewObjects(
       accounts,
     ),
     ...ungovernedRisks(shown),
-    ...steps.flatMap((one) => objectRisks(withReplaced(changes, one), otherStep(steps, one) !== undefined)),
+    ...steps.flatMap((one) =>
+      objectRisks(withReplaced(changes, one), otherStep(steps, one) !== undefined, accounts?.instances),
+    ),
     ...moreRisks,
   ];
   const sections = isFull ? fullSections(changes) : briefSections(shown, groupsEdits, replacements);
@@ -61,7 +63,7 @@ export function reviewObjects(
     risks: worstFirst(found),
     foldedObjects: foldedText(folded) ?? '',
     sections,
-    remarks: remarksOn(changes, sections),
+    remarks: [...remarksOn(changes, sections), ...(accounts?.remarks ?? [])],
   };
 }
 

@@ -6,8 +6,6 @@ import type { ProposedChange } from '../../modules/proposals/types.ts';
 import type { ChangeAttributes } from '../../types/change.ts';
 import { dependentsOf, readOwnership, type OwnedObject } from '../cluster/ownership.ts';
 import { orUndefined } from '../../errors/or-undefined.ts';
-import { printable } from '../../text/printable.ts';
-import { plainText } from '../../text/sentence.ts';
 import type { Remark } from '../remark.ts';
 import { risk, type Risk } from './risk.ts';
 import type { Sources } from '../sources.ts';
@@ -35,7 +33,7 @@ export async function findDependents(
   sources: Sources,
   proposed: readonly ProposedChange[],
   isFull: boolean,
-): Promise<{ readonly risks: readonly Risk[]; readonly remarks: readonly Remark[]; readonly note: string }> {
+): Promise<{ readonly risks: readonly Risk[]; readonly remarks: readonly Remark[] }> {
   const changes = proposed.map(({ attributes }) => attributes);
   // Pods and hooks come and go all the time. Then only a dependent that nobody expects is worth a line.
   const isRoutine =
@@ -60,14 +58,15 @@ export async function findDependents(
   } catch (error) {
     // A voter needs neither kubectl nor an account in the cluster.
     if (!isChainError(error)) throw error;
-    notes.push(unknown(`cluster ${cluster} cannot be read (${error.message.split('\n')[0]})`));
+    // kubectl follows its reason with lines of advice.
+    const why = isChainError(error, 'CLI_KUBECTL') ? error.payload.reason.split('\n')[0] : error.message;
+    notes.push(unknown(`cluster ${cluster} cannot be read (${why})`));
   }
   const risks = found.flatMap(({ namespace, lost }) =>
     risksOf(isRoutine ? lost.filter(({ kind }) => kind !== 'Pod') : lost, namespace, isFull),
   );
   const lines = new Set(isRoutine ? [] : [...found.flatMap((one) => one.notes), ...notes]);
-  const remarks = [...lines].map((text): Remark => ({ kind: 'dependents', level: 'unchecked', text }));
-  return { risks, remarks, note: remarks.map(({ text }) => `note: ${printable(plainText(text))}\n`).join('') };
+  return { risks, remarks: [...lines].map((text) => ({ kind: 'dependents', level: 'unchecked', text })) };
 }
 
 async function inScope(

@@ -12,7 +12,7 @@ import { actionOf, type ObjectChange, type Precedent } from '../objects/object-c
 import { isDefinition, type Instances } from './instances.ts';
 import { declaredClaims, operandRisks } from './operand-risks.ts';
 import { programRisks } from './program-risks.ts';
-import { labelOf, risk, withKind, type Risk, type RiskKind } from './risk.ts';
+import { labelOf, risk, type Risk, type RiskKind } from './risk.ts';
 import { wiringRisks } from './wiring-risks.ts';
 
 const RETENTION = ['spec', 'persistentVolumeClaimRetentionPolicy'];
@@ -39,9 +39,9 @@ export function objectRisks(change: ObjectChange, isRecreated: boolean, instance
     isDeletion ? (change.remark ?? '') : '',
   ].filter((text) => text !== '');
   const suffix = remarks.join('; ');
-  return (isDeletion ? [deletionRisk(change, role === 'hook' ? instances : undefined)] : writeRisks(change))
-    .map(withKind)
-    .map(({ kind, text }) => risk(kind, text === '' || suffix === '' ? text + suffix : `${text} (${suffix})`, place));
+  return (isDeletion ? [deletionRisk(change, role === 'hook' ? instances : undefined)] : writeRisks(change)).map(
+    ({ kind, text }) => risk(kind, text === '' || suffix === '' ? text + suffix : `${text} (${suffix})`, place),
+  );
 }
 
 function deletionRisk({ place, body }: ObjectChange, instances?: Instances): Risk {
@@ -131,9 +131,9 @@ function writeRisks(change: ObjectChange): readonly Risk[] {
 
 /** A precedent only excuses an image that voters know. What is accepted already is no risk of this vote, but a way to take over is named each time. */
 function knownRisks(place: Place, whole: VerifiedBody['whole'], { isAccepted }: Precedent): readonly Risk[] {
-  return risksBetween(place, whole)
-    .map(withKind)
-    .filter(({ kind }) => (isAccepted ? labelOf(kind) === 'takeover' : labelOf(kind) !== 'runs'));
+  return risksBetween(place, whole).filter(({ kind }) =>
+    isAccepted ? labelOf(kind) === 'takeover' : labelOf(kind) !== 'runs',
+  );
 }
 
 function risksBetween(place: Place, whole: VerifiedBody['whole']): readonly Risk[] {

@@ -1,8 +1,6 @@
 /** What a voter must not miss. The code that finds a risk in an object's fields gives it its kind, so no wording can make it weigh less. */
 import type { Place } from '../diff/defaults.ts';
 
-export { riskLines, worstLabels } from '../terminal/risks.ts';
-
 const SEVERITIES = ['critical', 'high', 'medium', 'low'] as const;
 type Severity = (typeof SEVERITIES)[number];
 
@@ -77,9 +75,8 @@ export type Label = keyof typeof LABELS;
 export type RiskKind = { [L in Label]: keyof (typeof LABELS)[L] }[Label];
 
 export interface Risk {
-  readonly kind?: RiskKind;
-  readonly severity?: Severity;
-  readonly label?: 'unknown' | 'ungoverned' | 'access';
+  readonly kind: RiskKind;
+  readonly severity: Severity;
   readonly place?: Place;
   /** Not escaped. It follows the name of the object, if there is one. */
   readonly text: string;
@@ -103,17 +100,10 @@ export function risk(kind: RiskKind, text: string, place?: Place): Risk {
   return { ...found, place: { group, resource, subresource, namespace, name } };
 }
 
-const OF_LABEL = { unknown: 'unreadable-content', ungoverned: 'ungoverned', access: 'connection' } as const;
-export const withKind = (one: Risk) =>
-  ({ ...risk(one.kind ?? OF_LABEL[one.label ?? 'unknown'], ''), ...one }) as Risk &
-    Required<Pick<Risk, 'kind' | 'severity'>>;
-
 /** By label, and then by severity, so that many added capabilities cannot bury one privileged container. */
-export const worstFirst = (risks: readonly Risk[]) =>
-  risks
-    .map(withKind)
-    .toSorted(
-      (a, b) =>
-        KINDS[a.kind].position - KINDS[b.kind].position ||
-        SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity),
-    );
+export const worstFirst = (risks: readonly Risk[]): readonly Risk[] =>
+  risks.toSorted(
+    (a, b) =>
+      KINDS[a.kind].position - KINDS[b.kind].position ||
+      SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity),
+  );

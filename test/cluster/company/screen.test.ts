@@ -2,6 +2,7 @@
 import { expect, test, vi } from 'vitest';
 import { succeeded } from '../../../tools/playground/run-command.ts';
 import { proposalIn } from '../harness/committee.ts';
+import { reviewOf } from '../harness/review.ts';
 import { withCompany } from '../harness/with-playground.ts';
 
 const COLUMNS = 100;
@@ -142,8 +143,13 @@ test('the deciding vote on a restart names the command that the refusal named', 
 });
 
 test('deleting a namespace names what it holds', async () => {
-  const { text } = await refused('delete namespace shop');
-  expect(text).toMatch(
-    /^! deletes data +namespace shop[^]*^! also deletes +deployment shop\/both, chart, linked, pinned$/m,
+  const { id } = await refused('delete namespace shop');
+  const { risks } = await reviewOf(world.playground, 'bob', id);
+  expect(risks[0]).toMatchObject({ kind: 'deletes-data', place: { resource: 'namespaces', name: 'shop' } });
+  expect(risks).toContainEqual(
+    expect.objectContaining({
+      kind: 'deletes-dependents',
+      text: expect.stringContaining('shop/both, chart, linked, pinned'),
+    }),
   );
 });

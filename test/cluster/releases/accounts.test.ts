@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { manifest, Pipeline, TIMEOUT_MS } from '../harness/pipeline.ts';
+import { kindsOf, reviewOf } from '../harness/review.ts';
 import { withCompany } from '../harness/with-playground.ts';
 
 const STEP = { timeout: TIMEOUT_MS };
@@ -50,20 +51,14 @@ test("the author's warnings come before the review", STEP, async () => {
 test('each voter learns what the account can do, as far as their own access shows it', STEP, async () => {
   await alice.passes(`${PROPOSE} --exempt shop:operator --yes`);
   const [release, exemption] = (await world.committee.liveProposals()).toSorted((a, b) => a - b);
-  const topFor = async (person: string): Promise<string> => {
-    const review = await new Pipeline(world, person).passes(`kubectl chain approve ${release} --dry-run 2>&1`);
-    return review
-      .split('\n')
-      .slice(0, 25)
-      .join('\n')
-      .replaceAll(/\n! {2,}/g, ' ');
+  const risksFor = async (person: string) => {
+    const { risks, unchecked } = await reviewOf(world.playground, person, release as number, `--context=${person}`);
+    const own = risks.filter(({ holders }) => holders?.includes('ServiceAccount shop:operator'));
+    expect(own.find(({ kind }) => kind === 'exempt-from-votes')?.text).toContain(`proposal/${exemption}`);
+    return [kindsOf(own), kindsOf(unchecked).includes('existing-rights')];
   };
-  const [ofAdmin, ofBob] = [await topFor('alice'), await topFor('bob')];
-  for (const top of [ofAdmin, ofBob]) {
-    expect(top).toMatch(/^! reads all Secrets +serviceaccount shop\/operator$/m);
-    expect(top).toContain(`shop/operator can run any image in shop (proposal/${exemption})`);
-  }
-  expect(ofAdmin).toMatch(/^! can remove the gate +serviceaccount shop\/operator/m);
+  const known = ['can-run-pods', 'can-read-secrets', 'exempt-from-votes'];
+  expect(await risksFor('alice')).toEqual([['can-remove-gate', ...known], false]);
   // Bob may not list ClusterRoles.
-  expect(ofBob).toMatch(/^! unknown rights serviceaccount shop\/operator: clusterrole installed/m);
+  expect(await risksFor('bob')).toEqual([[...known, 'unknown-rights'], true]);
 });

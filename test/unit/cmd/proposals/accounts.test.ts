@@ -41,33 +41,34 @@ const running = (serviceAccountName: string, more: Plain = {}): Plain => ({
   spec: { serviceAccountName, containers: [{ name: 'a', image: 'a:1', ...more }] },
 });
 
-/** Each risk as one line, with single spaces. */
-function risksOf(changes: ObjectChange[], facts: Partial<AccountFacts> = {}): string[] {
-  const risks = summaryLines(reviewObjects(changes, false, [], { accounts: { rbac: {}, exemptions: [], ...facts } }));
-  const joined = risks.join('\n').replaceAll(/\n! {2,}/g, ' ');
-  return joined === '' ? [] : joined.replaceAll(/ +/g, ' ').split('\n');
-}
+const reviewed = (changes: ObjectChange[], facts: Partial<AccountFacts> = {}) =>
+  reviewObjects(changes, false, [], { accounts: { rbac: {}, exemptions: [], ...facts } }).risks;
+
+/** The kind of each risk, and who gains it. */
+const risksOf = (changes: ObjectChange[], facts?: Partial<AccountFacts>): string[] =>
+  reviewed(changes, facts).map(({ kind, holders = [] }) => [kind, ...holders].join(' '));
+const WEB = 'ServiceAccount shop:web';
 const bound = (...rules: Plain[]): string[] => risksOf(created(role('web', ...rules), binding('web')));
 
 test.each([
-  ['can do anything', rule('*', '*', '*')],
-  ['can remove the gate', GATE],
-  ['can remove the gate', rule('delete', ADMISSION, 'validatingwebhookconfigurations', 'kubectl-chain')],
-  ['can gain any right', rule('escalate', RBAC, 'clusterroles')],
-  ['can gain any right', rule('bind', RBAC, 'clusterroles', 'cluster-admin')],
-  ['can gain any right', rule('impersonate', '', 'groups', 'system:masters')],
-  ['can gain any right', rule('impersonate:serviceaccount', 'authentication.k8s.io', 'serviceaccounts')],
-  ['can gain any right', rule('create', '', 'serviceaccounts/token')],
-  ['can gain any right', rule('approve', 'certificates.k8s.io', 'signers', 'kubernetes.io/*')],
-  ['can change every request', rule('update', ADMISSION, 'mutatingwebhookconfigurations', 'its-own')],
-  ['can change every request', rule('create', ADMISSION, 'mutatingadmissionpolicies')],
-  ['can run Pods anywhere', rule('patch', 'apps', 'daemonsets')],
-  ['can enter any Pod', rule('create', '', 'pods/exec')],
-  ['can enter any Pod', rule('get', '', 'nodes/proxy')],
-  ['reads all Secrets', rule('watch', '*', 'secrets')],
-  ['can redefine kinds', rule('update', 'apiextensions.k8s.io', 'customresourcedefinitions')],
-])('an account %s with the rule %j', (label, given) => {
-  expect(bound(HARMLESS, given)).toEqual([expect.stringMatching(`^! ${label} serviceaccount shop/web`)]);
+  ['can-do-anything', rule('*', '*', '*')],
+  ['can-remove-gate', GATE],
+  ['can-remove-gate', rule('delete', ADMISSION, 'validatingwebhookconfigurations', 'kubectl-chain')],
+  ['can-gain-any-right', rule('escalate', RBAC, 'clusterroles')],
+  ['can-gain-any-right', rule('bind', RBAC, 'clusterroles', 'cluster-admin')],
+  ['can-gain-any-right', rule('impersonate', '', 'groups', 'system:masters')],
+  ['can-gain-any-right', rule('impersonate:serviceaccount', 'authentication.k8s.io', 'serviceaccounts')],
+  ['can-gain-any-right', rule('create', '', 'serviceaccounts/token')],
+  ['can-gain-any-right', rule('approve', 'certificates.k8s.io', 'signers', 'kubernetes.io/*')],
+  ['can-change-requests', rule('update', ADMISSION, 'mutatingwebhookconfigurations', 'its-own')],
+  ['can-change-requests', rule('create', ADMISSION, 'mutatingadmissionpolicies')],
+  ['can-run-pods', rule('patch', 'apps', 'daemonsets')],
+  ['can-enter-pods', rule('create', '', 'pods/exec')],
+  ['can-enter-pods', rule('get', '', 'nodes/proxy')],
+  ['can-read-secrets', rule('watch', '*', 'secrets')],
+  ['can-redefine-kinds', rule('update', 'apiextensions.k8s.io', 'customresourcedefinitions')],
+])('an account %s with the rule %j', (kind, given) => {
+  expect(bound(HARMLESS, given)).toEqual([`${kind} ${WEB}`]);
 });
 
 test.each([
@@ -84,48 +85,46 @@ test.each([
 });
 
 test('a rule for named objects reaches only these, even if the name is a star', () => {
-  expect(bound(rule('get', '', 'secrets', '*'))).toEqual([
-    '! in a namespace serviceaccount shop/web can read Secrets named * in every namespace',
-  ]);
+  expect(bound(rule('get', '', 'secrets', '*'))).toEqual([`namespace-rights ${WEB}`]);
   const own = created(role('web', { ...GATE, resourceNames: ['ours', '*'] }), binding('web'));
-  expect(risksOf(own)).toEqual([expect.stringMatching(/^! can write .*named validatingwebhookconfigurations/)]);
-  expect(risksOf(own, { gates: ['ours'] })).toEqual([expect.stringMatching(/^! can remove the gate/)]);
+  expect(risksOf(own)).toEqual([`can-write ${WEB}`]);
+  expect(risksOf(own, { gates: ['ours'] })).toEqual([`can-remove-gate ${WEB}`]);
 });
 
 test('a RoleBinding gives a ClusterRole only in its namespace', () => {
-  const risks = risksOf(created(role('web', SECRETS, GATE), binding('web', [account('web')], 'bank')));
-  expect(risks[0]).toBe('! in a namespace serviceaccount shop/web can read Secrets in bank');
-  expect(risks.join()).not.toMatch(/gate|all Secrets/);
+  const changes = created(role('web', SECRETS, GATE), binding('web', [account('web')], 'bank'));
+  expect(risksOf(changes)).toEqual([`namespace-rights ${WEB}`, `can-write ${WEB}`]);
+  expect(reviewed(changes)[0]?.text).toContain('bank');
 });
 
 test('each power is said once, worst first, and not of an account that can do anything', () => {
   const [both, root] = [[account('web'), account('api')], [account('api')]];
   const objects = [role('a', SECRETS), role('b', SECRETS, GATE), binding('a', both), binding('b', both)];
   expect(risksOf(created(...objects, binding('cluster-admin', root)))).toEqual([
-    '! can do anything serviceaccount shop/api (clusterrole cluster-admin)',
-    '! can remove the gate serviceaccount shop/web (edits validating webhooks)',
-    '! reads all Secrets serviceaccount shop/web',
+    'can-do-anything ServiceAccount shop:api',
+    `can-remove-gate ${WEB}`,
+    `can-read-secrets ${WEB}`,
   ]);
 });
 
 describe('a binding to a role outside the proposal', () => {
   test('has the rules that the cluster shows, or says that they are unknown', () => {
     const rbac = { clusterroles: [role('old', SECRETS)] };
-    expect(risksOf(created(binding('old')), { rbac })).toEqual(['! reads all Secrets serviceaccount shop/web']);
-    expect(risksOf(created(binding('old')))).toEqual([expect.stringMatching(/^! unknown rights .*clusterrole old/)]);
+    expect(risksOf(created(binding('old')), { rbac })).toEqual([`can-read-secrets ${WEB}`]);
+    expect(risksOf(created(binding('old')))).toEqual([`unknown-rights ${WEB}`]);
   });
 
   test('needs no cluster for the roles of Kubernetes', () => {
-    expect(risksOf(created(binding('admin', [account('web')], 'shop')))[0]).toMatch(/run Pods.*read Secrets in shop/);
+    expect(risksOf(created(binding('admin', [account('web')], 'shop')))[0]).toBe(`namespace-rights ${WEB}`);
     expect(risksOf(created(binding('view')))).toEqual([]);
-    expect(risksOf(created(binding('view', [{ kind: 'Group', name: 'system:authenticated' }])))).toEqual([
-      expect.stringContaining('to group system:authenticated (everybody who can log in)'),
+    expect(reviewed(created(binding('view', [{ kind: 'Group', name: 'system:authenticated' }])))).toMatchObject([
+      { kind: 'role', text: expect.stringContaining('system:authenticated') },
     ]);
   });
 
   test('P1 is not hidden by a harmless role of that name which only the proposer states', () => {
     const changes = [...created(binding('cluster-admin')), ...stated(created(role('cluster-admin', HARMLESS)))];
-    expect(risksOf(changes)[0]).toMatch(/^! can do anything serviceaccount shop\/web/);
+    expect(risksOf(changes)[0]).toBe(`can-do-anything ${WEB}`);
   });
 });
 
@@ -133,42 +132,40 @@ describe('an upgrade', () => {
   const wider = changed(role('web', SECRETS), role('web', SECRETS, GATE));
 
   test('names only what is gained, for those who have the role already', () => {
-    expect(risksOf([wider], { rbac: { clusterrolebindings: [binding('web')] } })).toEqual([
-      '! can remove the gate serviceaccount shop/web (edits validating webhooks)',
-    ]);
-    expect(risksOf([wider])).toEqual(['! can remove the gate whoever has clusterrole web (edits validating webhooks)']);
+    expect(risksOf([wider], { rbac: { clusterrolebindings: [binding('web')] } })).toEqual([`can-remove-gate ${WEB}`]);
+    expect(risksOf([wider])).toEqual(['can-remove-gate clusterroles//web']);
   });
 
   test('names only the new subject of a binding', () => {
     const more = changed(binding('edit'), binding('edit', [account('web'), { kind: 'User', name: 'eve' }]));
-    expect(risksOf([more]).join()).toMatch(/reads all Secrets user eve/);
+    expect(risksOf([more])).toContain('can-read-secrets User eve');
     expect(risksOf([more]).join()).not.toContain('web');
   });
 
   test('gains nothing by renaming a role', () => {
     const removed = [role('a', GATE), binding('a')].map((old) => changed(old, null));
     const risks = risksOf([...removed, ...created(role('b', GATE), binding('b'))]);
-    expect(risks.filter((line) => !line.startsWith('! deletes'))).toEqual([]);
+    expect(risks).toEqual(['deletes', 'deletes']);
   });
 
   test('P1 cannot hide a gain behind a false old object', () => {
     const claimed = stated([changed(binding('cluster-admin'), null)]);
-    expect(risksOf([...claimed, ...created(role('web', GATE), binding('web'))])[0]).toMatch(/^! can remove the gate/);
+    expect(risksOf([...claimed, ...created(role('web', GATE), binding('web'))])[0]).toMatch(/^can-remove-gate /);
     const unconfirmed = { ...changed(role('web', GATE), role('web', GATE, HARMLESS)), checkedOld: role('web') };
-    expect(risksOf([unconfirmed])[0]).toMatch(/^! can remove the gate/);
+    expect(risksOf([unconfirmed])[0]).toMatch(/^can-remove-gate /);
   });
 });
 
 describe('P1 what only the proposer states hides nothing that the vote gives:', () => {
   test('an old version of the same role', () => {
     const claimed = stated([changed(role('web', GATE), role('web', GATE, HARMLESS))]);
-    expect(risksOf([changed(role('web'), role('web', GATE)), ...claimed])[0]).toMatch(/^! can remove the gate/);
+    expect(risksOf([changed(role('web'), role('web', GATE)), ...claimed])[0]).toMatch(/^can-remove-gate /);
   });
 
   test('a harmless role with the name of one that the voter cannot read', () => {
     const changes = [...created(binding('old')), ...stated(created(role('old', HARMLESS)))];
-    expect(risksOf(changes)[0]).toMatch(/^! unknown rights .*clusterrole old/);
-    expect(risksOf(changes, { rbac: { clusterroles: [] } }).join()).not.toContain('unknown');
+    expect(risksOf(changes)[0]).toBe(`unchecked-roles ${WEB}`);
+    expect(risksOf(changes, { rbac: { clusterroles: [] } })).toEqual(['ungoverned']);
   });
 
   test('a CRD of the kinds that a role writes', () => {
@@ -182,8 +179,8 @@ describe('P1 what only the proposer states hides nothing that the vote gives:', 
     };
     const definition = { place, body: bodyBetween(null, { metadata: { name } }) };
     const rights = created(role('web', rule('create', 'argoproj.io', 'applications')), binding('web'));
-    expect(risksOf([...rights, ...stated([definition])]).join()).toContain('kinds of argoproj.io');
-    expect(risksOf([...rights, definition]).join()).not.toContain('kinds of');
+    expect(risksOf([...rights, ...stated([definition])])).toContain(`can-write ${WEB}`);
+    expect(risksOf([...rights, definition])).toEqual([]);
   });
 });
 
@@ -196,27 +193,50 @@ test('a label stands once beside all who have the right', () => {
   ]);
 });
 
-test('a dangerous role that nothing binds is named', () => {
-  expect(risksOf(created(role('spare', SECRETS)))).toEqual([
-    '! reads all Secrets whoever gets the unbound clusterrole spare',
+test('what a chart repeats for each role and each watched namespace is said once', () => {
+  const roles = ['a', 'b'].map((name) => role(name, SECRETS, rule('update', '', 'configmaps')));
+  const bindings = ['shop', 'bank'].flatMap((namespace) =>
+    ['a', 'b'].map((name) => binding(name, undefined, namespace)),
+  );
+  const changes = [...stated(created(...roles)), ...created(...bindings)];
+  expect(risksOf(changes)).toEqual([
+    `namespace-rights ${WEB}`,
+    `unchecked-roles ${WEB}`,
+    `can-write ${WEB}`,
+    'ungoverned',
+    'ungoverned',
   ]);
+  for (const { text } of reviewed(changes).slice(0, 3)) expect(text).toMatch(/shop and bank/);
+});
+
+test('an operator that may write only the CRDs of its own chart redefines no kinds', () => {
+  const own = changeOf('customresourcedefinitions', 'toys.example', null, {});
+  const writing = (...names: string[]) =>
+    created(role('web', rule('patch', own.place.group, own.place.resource, ...names)), binding('web'));
+  expect(risksOf([own, ...writing('toys.example')])).toEqual([`can-write ${WEB}`]);
+  for (const names of [[], ['toys.example', 'other.example']])
+    expect(risksOf([own, ...writing(...names)])).toEqual([`can-redefine-kinds ${WEB}`]);
+});
+
+test('a dangerous role that nothing binds is named', () => {
+  expect(risksOf(created(role('spare', SECRETS)))).toEqual(['can-read-secrets clusterroles//spare']);
 });
 
 test('a role gives its rules to the roles that aggregate it', () => {
   const intoView = labelled(role('extra', SECRETS), { [`${RBAC}/aggregate-to-view`]: 'true' });
-  expect(risksOf(created(intoView))).toEqual(['! reads all Secrets whoever has clusterrole view']);
+  expect(risksOf(created(intoView))).toEqual(['can-read-secrets clusterroles//view']);
   const selector = { matchExpressions: [{ key: 'part', operator: 'Exists' }] };
   const whole = { ...role('web'), aggregationRule: { clusterRoleSelectors: [selector] } };
   const rbac = { clusterroles: [whole], clusterrolebindings: [binding('web')] };
   expect(risksOf(created(labelled(role('extra', SECRETS), { part: '1' })), { rbac })).toEqual([
-    '! reads all Secrets serviceaccount shop/web',
+    `can-read-secrets ${WEB}`,
   ]);
-  expect(risksOf(created(whole, binding('web')))).toEqual([expect.stringMatching(/^! unknown rights/)]);
+  expect(risksOf(created(whole, binding('web')))).toEqual([`unchecked-roles ${WEB}`]);
 });
 
 test('a Pod gains what its account has already, but a new image of it does not', () => {
   const rbac = { clusterrolebindings: [binding('cluster-admin')] };
-  expect(risksOf([changeOf('pods', 'p', null, running('web'))], { rbac })[0]).toMatch(/^! can do anything .*shop\/web/);
+  expect(risksOf([changeOf('pods', 'p', null, running('web'))], { rbac })[0]).toBe(`can-do-anything ${WEB}`);
   expect(risksOf([changeOf('pods', 'p', running('web'), running('web', { image: 'a:2' }))], { rbac })).toEqual([]);
 });
 

@@ -18,6 +18,9 @@ export const changeOf = (resource: string, name: string, old: Plain | null, chan
 
 export const linesOf = (...changes: ObjectChange[]): readonly string[] => objectLines(reviewObjects(changes, false));
 
+export const kindsIn = (...changes: ObjectChange[]): readonly string[] =>
+  reviewObjects(changes, false).risks.map(({ kind }) => kind);
+
 export const podOf = (workload: Plain): Plain => workload['spec'].template.spec;
 export const containerOf = (workload: Plain): Plain => podOf(workload)['containers'][0];
 
