@@ -138,13 +138,13 @@ async function changeDraftReview(sources: Sources, draft: ChangeDraft, isFull: b
 
 async function configDraftReview(sources: Sources, { config }: ConfigDraft, isFull: boolean): Promise<Review> {
   const configuration = await reviewConfig(sources, config);
-  const unchecked = configuration.flatMap((one) => one.unchecked);
+  const remarks = [...configuration.flatMap(({ unchecked }) => unchecked), ...(await upgradeRemarks(sources, config))];
   return {
     ...DRAFT,
     isFull,
     heading: draftHeading(),
     configuration,
-    ...placed(await contextOf(sources, { config }), unchecked),
+    ...placed(await contextOf(sources, { config }), remarks),
   };
 }
 

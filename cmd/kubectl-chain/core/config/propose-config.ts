@@ -7,7 +7,6 @@ import type { Hash } from '../../../../src/types/brand.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { freshNonce, identityOf, signAndSubmit, type Identity } from '../chain/identity.ts';
 import { withSession, type Session } from '../chain/session.ts';
-import { reviewConfig } from '../../../../src/review/configuration/change-views.ts';
 import { followProposal } from '../installed-gate/follow-votes.ts';
 import { widen, wideningsOf } from '../installed-gate/widen.ts';
 import type { SigningOptions } from '../output/options.ts';
@@ -21,9 +20,8 @@ import { paintDiff, type Terminal } from '../terminal/terminal.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
 import { versionOf } from '../../../../src/review/configuration/comparison.ts';
 import { sourcesOf } from '../proposals/sources.ts';
-import { say } from '../../../../src/text/sentence.ts';
-import { configurationLines } from '../../../../src/review/terminal/configuration.ts';
-import { upgradeRemarks } from '../../../../src/review/configuration/others/review-upgrade.ts';
+import { buildReview } from '../../../../src/review/build-review.ts';
+import { noteLines, reviewLines } from '../../../../src/review/terminal/review.ts';
 
 export interface FileOptions extends SigningOptions {
   readonly filename?: readonly string[];
@@ -60,12 +58,9 @@ export async function submitConfig(
 ): Promise<number | undefined> {
   const { terminal } = session;
   if (config.length === 0) throw new ChainError('CLI_NOTHING', { what: 'the chain already has this configuration' });
-  const sources = sourcesOf(session, identity);
-  const { lines, notes, reminder } = configurationLines(await reviewConfig(sources, config), options.full === true);
-  await printPaged(terminal, options, 'stderr', paintDiff(terminal, lines));
-  const reminders = reminder !== undefined && lines.length >= terminal.rows ? [reminder] : [];
-  tell(terminal, ...[...notes, ...reminders].map((note) => say`note: ${note}`));
-  for (const { level, text } of await upgradeRemarks(sources, config)) tell(terminal, say`${level}: ${text}`);
+  const review = await buildReview(sourcesOf(session, identity), { config }, { isFull: options.full });
+  await printPaged(terminal, options, 'stderr', paintDiff(terminal, reviewLines(review)));
+  tell(terminal, ...noteLines(review, terminal.rows));
   const { org, member } = identity;
   const what = counted(config.length, 'configuration change');
   if (options.dryRun === true) {
