@@ -1,5 +1,4 @@
 /** The layout of a whole review for a terminal. The plugin only colours these lines. */
-import { counted } from '../../codec/english.ts';
 import { inline, rows } from '../../text/terminal.ts';
 import type { Review } from '../review.ts';
 import { configurationLines } from './configuration.ts';
@@ -44,7 +43,9 @@ export function noteLines(review: Review, screenRows = Infinity): Lines {
   const { isFull, context, configuration, notes, unchecked } = review;
   const { notes: folds, reminder } = configurationOf(review);
   const reminders = [
-    ...(context.length > 0 ? [`see the ${counted(context.length, 'warning')} at the top of the review`] : []),
+    ...(context.length > 0
+      ? [`see the ${context.length === 1 ? 'warning' : `${context.length} warnings`} at the top of the review`]
+      : []),
     ...(reminder === undefined ? [] : [reminder]),
   ];
   const isOffScreen = reminders.length > 0 && reviewLines(review).length >= screenRows;

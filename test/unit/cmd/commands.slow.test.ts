@@ -488,7 +488,8 @@ describe('vote', () => {
     expect(out).toBe('proposal/1 voted\nproposal/2 voted\n');
     expect(world.paged.join('')).toMatch(/\+ v2[^]*\+ v3/);
     const progress = '1 of 2: beta/bob; waiting for delta (ann or bob) or gamma (ann or bob)';
-    expect(err).toBe(
+    // The notes of both reviews, such as the reminder that they are rivals, come before the question.
+    expect(err.replace(/^(note: .*\n)+/, '')).toBe(
       `approve proposal/1, proposal/2 as beta/bob? [y/N] proposal/1: ${progress}\nproposal/2: ${progress}\n`,
     );
     for (const id of [1, 2]) expect(made.chain.proposal(id).votes).toMatchObject([{ org: 'beta', choice: 'approve' }]);

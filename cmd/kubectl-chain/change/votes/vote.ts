@@ -28,10 +28,11 @@ import { mayVote } from '../../../../src/governance/author.ts';
 import { sourcesOf } from '../../core/proposals/sources.ts';
 import { tell } from '../../core/terminal/tell.ts';
 import { buildReview } from '../../../../src/review/build-review.ts';
-import { overtakenError } from '../../../../src/review/context/race.ts';
+import { hasLostRace, overtakenError, whoCameFirst } from '../../../../src/review/context/race.ts';
 import { termsToSign, type Review } from '../../../../src/review/review.ts';
 import { noteLines, reviewLines } from '../../../../src/review/terminal/review.ts';
 import type { Text } from '../../../../src/text/sentence.ts';
+import { inline } from '../../../../src/text/terminal.ts';
 
 export interface VoteOptions extends SigningOptions, PagerOptions {
   readonly approve?: boolean;
@@ -70,7 +71,8 @@ export async function vote(terminal: Terminal, words: readonly string[], options
         const one = await review(session, identity, id, choice, options.full === true);
         const { state } = one.proposal;
         const hasEnded = state !== 'OPEN' && state !== 'APPROVED';
-        if (hasEnded && options.dryRun !== true && !isInReleaseOf(reviewed, id)) throw closedError(id, state);
+        if (hasEnded && options.dryRun !== true && !isInReleaseOf(reviewed, id))
+          throw await endedError(session, one.proposal);
         if (choice === 'approve') checkApprovable(one.proposal, options.reason, personOf(identity));
         reviewed.push(one);
         // A release is decided for all its clusters together, so its other proposals need this vote too. After the
@@ -92,12 +94,21 @@ export async function vote(terminal: Terminal, words: readonly string[], options
 const isInReleaseOf = (reviewed: readonly Reviewed[], id: number): boolean =>
   reviewed.some(({ proposal }) => proposal.release?.proposals.includes(id) === true);
 
-const closedError = (proposal: number, state: string): ChainError =>
+const closedError = (proposal: number, state: string, why = 'It no longer accepts votes'): ChainError =>
   new ChainError('GOVERNANCE_PROPOSAL_CLOSED', {
     proposal,
     state,
-    remedy: 'It no longer accepts votes. To review the proposals that are waiting for yours: kubectl chain vote',
+    remedy: `${why}. To review the proposals that are waiting for yours: kubectl chain vote`,
   });
+
+async function endedError({ reader }: Session, proposal: Proposal): Promise<ChainError> {
+  const winner = hasLostRace(proposal) ? await whoCameFirst(reader, [proposal]) : undefined;
+  return closedError(
+    proposal.id,
+    proposal.state,
+    winner && `It no longer accepts votes, because ${inline(winner.text)}`,
+  );
+}
 
 export async function review(
   session: Session,
@@ -116,7 +127,7 @@ export async function review(
     proposal.endCode === 'GOVERNANCE_OBJECT_CHANGED'
   )
     throw await overtakenError(reader, loaded);
-  if (loaded.lastInState !== null) throw closedError(id, proposal.state);
+  if (loaded.lastInState !== null) throw await endedError(session, proposal);
   if (proposal.stop !== undefined) throw closedError(id, 'stopped');
   const built = await buildReview(sourcesOf(session, identity), loaded, { isFull });
   const termsHash = termsToSign(built, choice);

@@ -112,3 +112,14 @@ test('the JSON of a change to the configuration keeps the list in `review`', asy
   expect(review).toMatchObject([{ title, weakenings }]);
   expect(voterReview).toMatchObject({ termsHash: made.chain.proposal(1).termsHash, obstacle: null });
 });
+
+test('a vote on a change of the configuration that has lost a race names the winner', async () => {
+  const { spec, digest } = made.chain.policies()[0]!;
+  for (const approvals of [1, 3]) {
+    const changed = { ...spec, require: { ...spec.require, approvals } };
+    made.chain.configure('alpha', [{ type: 'policy-put', name: 'production', spec: changed, replaces: digest }]);
+  }
+  for (const org of ['beta', 'gamma', 'delta']) made.chain.vote(org, 1);
+  const { err } = await world.run('approve', '2', '--yes', '--key', key());
+  expect(err).toMatch(/GOVERNANCE_PROPOSAL_CLOSED[^]*proposal\/1/);
+});
