@@ -36,9 +36,8 @@ export function userNameWarning(user: string): string | undefined {
 function problemOf(user: string): string | undefined {
   if (isPattern(user))
     return 'is not treated as a pattern: it matches only this exact name. Map the name that `kubectl auth whoami` shows';
-  const [, role, session = ''] = ASSUMED_ROLE.exec(user) ?? [];
-  if (role !== undefined && SINGLE_SIGN_ON_ROLE.test(role)) return undefined;
-  if (GENERATED_SESSION.test(user) || SERIAL.test(session)) return `${CHANGES}. ${AWS_REMEDY}`;
+  if (isSingleSignOn(user)) return undefined;
+  if (changesAtEachLogin(user)) return `${CHANGES}. ${AWS_REMEDY}`;
   if (SHARED_SESSION.test(user)) return `has a session name that ${SHARED}. ${AWS_REMEDY}`;
   if (AKS_LOCAL_USERS.includes(user))
     return `${SHARED}. Turn on Microsoft Entra ID for the cluster, and map each person's own name`;
@@ -47,7 +46,13 @@ function problemOf(user: string): string | undefined {
 }
 
 /** Its member will not get this name again. */
-export const changesAtEachLogin = (user: string): boolean => problemOf(user)?.startsWith(CHANGES) === true;
+export function changesAtEachLogin(user: string): boolean {
+  if (isPattern(user) || isSingleSignOn(user)) return false;
+  const [, , session = ''] = ASSUMED_ROLE.exec(user) ?? [];
+  return GENERATED_SESSION.test(user) || SERIAL.test(session);
+}
+
+const isSingleSignOn = (user: string): boolean => SINGLE_SIGN_ON_ROLE.test(ASSUMED_ROLE.exec(user)?.[1] ?? '');
 
 /** The login of a cluster's installer, which an administrator has beside a personal one. */
 export const isInstallerUser = (user: string): boolean =>
@@ -56,7 +61,7 @@ export const isInstallerUser = (user: string): boolean =>
 /** For a name that is right only if the platform enforces it, which no Kubernetes API shows. */
 export function userNameNote(user: string): string | undefined {
   const [, role] = ASSUMED_ROLE.exec(user) ?? [];
-  if (role === undefined || SINGLE_SIGN_ON_ROLE.test(role) || problemOf(user) !== undefined) return undefined;
+  if (role === undefined || isSingleSignOn(user) || problemOf(user) !== undefined) return undefined;
   return `whoever may assume the role ${role} can choose this session name, unless its trust policy has a condition on sts:RoleSessionName`;
 }
 
