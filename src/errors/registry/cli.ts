@@ -275,10 +275,16 @@ export const cliErrors = {
       `proposal/${p.proposal} contains only one of the two steps that recreate ${p.object}; with two proposals, the object would be deleted and could not be created`,
     'End that proposal (kubectl chain withdraw ID, or kubectl chain reject ID), then propose again.',
   ),
-  CLI_OBJECT: entry<{ object: string; reason: string }>(
+  CLI_OBJECT: entry<{ object: string; reason: string; isChanged?: true }>(
     400,
     (p) => `${p.object}: ${p.reason}`,
     'Correct the object and propose it again.',
+  ),
+  CLI_OBJECT_TOO_LARGE: entry<{ object: string }>(
+    400,
+    (p) =>
+      `${p.object} is too large for a client-side apply, which keeps a copy of it in an annotation of at most 256 KiB`,
+    'Add --server-side, both here and when you apply. For Argo CD, also set the sync option ServerSideApply=true.',
   ),
   CLI_CANONICAL: entry<{ object: string; part: string }>(
     502,

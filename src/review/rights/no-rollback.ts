@@ -8,7 +8,7 @@ import { say } from '../../text/sentence.ts';
 import { otherRecreationStep } from '../proposal/recreation-steps.ts';
 import type { Granting, Held, HeldRights } from './held.ts';
 import { momentOf, namedOrCounted, titlesOf, type Statement } from './lines.ts';
-import { rollbackStops } from './rollback-stops.ts';
+import { policiesOfReverse, rollbackStops } from './rollback-stops.ts';
 
 const REASONS: Partial<Record<NonNullable<Held['way']>, string>> = {
   owners: 'it changes who owns the object',
@@ -33,6 +33,7 @@ export function rollbackLimits(proposal: Granting, rights: HeldRights): readonly
   );
   // Nobody expects a hook to be undone.
   const lasting = without.filter(({ change }) => !change.commitment.passing || without.length === changes.length);
+  const free = lasting.filter((one) => isFreelyUndone(one, rights));
   const doubted = changes.filter(({ way }) => way === 'unexplained');
   const rescaled = changes.filter(({ losesReplicas }) => losesReplicas);
   const opens =
@@ -40,7 +41,15 @@ export function rollbackLimits(proposal: Granting, rights: HeldRights): readonly
       ? `${exactDuration(doubtEndMs(0))} after proposing`
       : say`at ${momentOf(doubtEndMs(proposal.openedMs))}`;
   return [
-    ...[...Map.groupBy(lasting, (one) => reasonOf(one, rights))].map(
+    ...(free.length === 0
+      ? []
+      : [{ kind: 'free-rollback', text: `a rollback${of(free)} needs no vote, because no policy governs it` }]),
+    ...[
+      ...Map.groupBy(
+        lasting.filter((one) => !free.includes(one)),
+        (one) => reasonOf(one, rights),
+      ),
+    ].map(
       // No diff says which objects have these reasons.
       ([why, some]) => ({
         kind: 'no-rollback',
@@ -65,6 +74,24 @@ export function rollbackLimits(proposal: Granting, rights: HeldRights): readonly
         ]),
     ...rollbackStops(rights, ungovernedRequests(proposal.details, nativeBackend.sha256)),
   ];
+}
+
+/** A policy may govern the creation of an object and not its deletion, or the reverse. */
+function isFreelyUndone({ change, names }: Held, { changes, policies }: HeldRights): boolean {
+  const { attributes, commitment } = change;
+  const isWhole = attributes.subresource === '' && ['CREATE', 'DELETE'].includes(attributes.operation);
+  const steps = changes.map((one) => one.change.attributes);
+  // What has run cannot be undone, and a recreation has lost its old object.
+  if (
+    !isWhole ||
+    commitment.passing ||
+    names.includes('discard') ||
+    isRunnable(attributes) ||
+    otherRecreationStep(steps, attributes) >= 0
+  )
+    return false;
+  // Nobody knows yet whether the reverse meets a condition.
+  return policiesOfReverse({ ...change, attributes: { ...attributes, unmet: [] } }, policies) === undefined;
 }
 
 /** The reasons of `grantsOf`, unless the state of the object has one. */

@@ -19,16 +19,17 @@ export function rollbackLines(
   // A Secret comes back with the data that it had.
   if (attributes.operation === 'DELETE')
     return differs && !isSecret(attributes)
-      ? ['@@ a rollback recreates it as it was last accepted, which differs from the old object above']
+      ? ['a rollback recreates it as it was last accepted, which differs from the old object above']
       : [];
   const isPartlyBack = differs && results.granted?.isRolledBack && results.approved[0]?.step?.rolloutUndo !== undefined;
   return [
     ...(isPartlyBack
       ? [
-          `@@ a rollback returns the object to its state after the rollback of proposal ${results.granted?.proposal}. Use kubectl rollout undo, because an older file or Helm revision may need a vote`,
+          `a rollback returns the object to its state after the rollback of proposal ${results.granted?.proposal}. Use kubectl rollout undo, because an older file or Helm revision may need a vote`,
         ]
       : []),
-    ...[...stopsOfContent(attributes, body, isHelm), ...stopsOfRolloutUndo(attributes, body)].map((why) => `@@ ${why}`),
+    ...stopsOfContent(attributes, body, isHelm),
+    ...stopsOfRolloutUndo(attributes, body),
   ];
 }
 

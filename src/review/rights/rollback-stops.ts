@@ -22,20 +22,20 @@ export function rollbackStops(rights: HeldRights, ungoverned: readonly Change[])
   const others = policies.filter((policy) => !voted.has(policy));
   const promised = changes.filter(({ names }) => names.some(goesBack)).map(({ change }) => change);
   // No grant covers an ungoverned change, so its reverse needs the votes of any policy that matches it.
-  const unlisted = list.release ? ungoverned.filter(({ commitment }) => !commitment.passing) : [];
+  const unlisted =
+    list.release || promised.length > 0 ? ungoverned.filter(({ commitment }) => !commitment.passing) : [];
   const instead = list.helm === undefined ? 'Apply the old file' : 'Use helm rollback';
   const policiesOf = (change: Change) => policiesOfReverse(change, unlisted.includes(change) ? policies : others);
-  const needsVote = (operation: Operation, verb: string): readonly Statement[] =>
+  const needsVote = (operation: Operation, deed: string): readonly Statement[] =>
     sentences(
       'rollback-needs-vote',
       [...promised, ...unlisted].filter(({ attributes }) => attributes.operation === operation),
       policiesOf,
-      (objects, names) =>
-        `a rollback that ${verb} ${objects} stops there, and needs another vote under policy ${names}`,
+      (objects, names) => `no rollback of ${objects}: ${deed} needs another vote under policy ${names}`,
     );
   return [
-    ...needsVote('CREATE', 'deletes'),
-    ...needsVote('DELETE', 'recreates'),
+    ...needsVote('CREATE', 'the deletion'),
+    ...needsVote('DELETE', 'the recreation'),
     ...sentences('irreversible', promised, irreversible, (objects, why) => `a rollback stops at ${objects}: ${why}`),
     ...sentences(
       'no-rollout-undo',
@@ -60,9 +60,12 @@ function sentences(
 }
 
 /** The deletion of a CRD or a namespace falls under the policies of all that is in it, and a policy may govern only one operation. */
-function policiesOfReverse({ attributes }: Change, policies: readonly Policy[]): string | undefined {
+export function policiesOfReverse({ attributes }: Change, policies: readonly Policy[]): string | undefined {
   const operation = attributes.operation === 'CREATE' ? 'DELETE' : 'CREATE';
-  const names = matchedPolicies(policies, { ...attributes, operation }).map(({ name }) => name);
+  // Only a creation has this trait, so an exclusion for it does not free the deletion.
+  const { trait, ...plain } = attributes;
+  const reverse = trait === 'empty-namespace' ? plain : attributes;
+  const names = matchedPolicies(policies, { ...reverse, operation }).map(({ name }) => name);
   return names.length === 0 ? undefined : allOf(names);
 }
 

@@ -41,7 +41,9 @@ export interface Rights {
 export function describeRights(proposal: Granting, held: HeldRights): Rights {
   const lines = rightLines(proposal, held);
   const apply = applyRow(lines, proposal, held);
-  const rollback = [...rollbackRow(lines, proposal, held), ...rollbackLimits(proposal, held)];
+  const limits = rollbackLimits(proposal, held);
+  const isPartial = limits.some(({ kind }) => kind === 'rollback-needs-vote');
+  const rollback = [...rollbackRow(lines, proposal, held, isPartial), ...limits];
   const drift = driftRow(lines, held);
   return {
     rows: [
@@ -112,7 +114,12 @@ function applyRow(lines: readonly RightLine[], proposal: Granting, held: HeldRig
   ];
 }
 
-function rollbackRow(lines: readonly RightLine[], proposal: Granting, held: HeldRights): readonly Statement[] {
+function rollbackRow(
+  lines: readonly RightLine[],
+  proposal: Granting,
+  held: HeldRights,
+  isPartial: boolean,
+): readonly Statement[] {
   const first = lines.find(({ right }) => right === 'roll-back');
   if (first === undefined)
     return held.changes.some(({ names }) => names.some(goesBack))
@@ -125,8 +132,8 @@ function rollbackRow(lines: readonly RightLine[], proposal: Granting, held: Held
   );
   return [
     {
-      kind: 'undo',
-      text: say`${first.brief} may undo it for ${rollbackTime(proposal)} afterwards${removes ? ', deleting new objects' : ''}`,
+      kind: isPartial ? 'undo-part' : 'undo',
+      text: say`${first.brief} may undo ${isPartial ? 'only a part of it' : 'it'} for ${rollbackTime(proposal)} afterwards${removes ? ', deleting new objects' : ''}`,
     },
     ...outsiderSentences(held),
     ...(deleted.length > 0

@@ -126,7 +126,11 @@ export class Play {
     vote: Vote,
   ): Promise<{ result: CommandResult; wasVoted: boolean }> {
     const votes: Promise<void>[] = [];
-    const result = await this.governed.propose(command, [...APPLY, ...flags], (text) => {
+    // The twin's kubectl applies on the client side, while --apply would go on with the method of last time.
+    const isClientSide =
+      command.program === 'kubectl' && !command.args.includes('--server-side') && !('KUBERC' in command.env);
+    const method = isClientSide ? ['--server-side=false'] : [];
+    const result = await this.governed.propose(command, [...APPLY, ...method, ...flags], (text) => {
       const asked = /^voters: kubectl chain approve ([\d ]+)$/m.exec(text)?.[1];
       if (asked === undefined) return;
       const voting = vote(asked.split(' ').map(Number), [colleagueOf(command.user)]);

@@ -5,7 +5,8 @@ import type { Session } from '../../core/chain/session.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
 import { lastApplierOf } from '../../core/prediction/applied-by.ts';
 import { ARGO_MANAGER, KUBECTL_MANAGER } from '../../core/prediction/field-ownership.ts';
-import { locateObjects, withLive } from '../../core/prediction/predict-request.ts';
+import { locateObjects, withLive, type ObjectWithLive } from '../../core/prediction/predict-request.ts';
+import { isTooLargeForClientSide } from './large-objects.ts';
 
 /** The flags of `kubectl apply` that decide what it writes into one object. */
 export interface ApplyFlags {
@@ -62,6 +63,22 @@ export async function methodOf(
   if (fieldManager === undefined) return last;
   if (FORCING.includes(fieldManager)) return { ...last, ...forcedBy(fieldManager) };
   return { ...last, serverSide: true, fieldManager, isGuessed: true };
+}
+
+/**
+ * With --apply we run kubectl ourselves, so each object can have its own method. Unless the author has chosen one, these objects are applied on the
+ * server side: those that kubectl applied that way last time, and those that are too large for the other way.
+ */
+export function chosenForServerSide(
+  method: Method & Pick<MethodOptions, 'apply'> & { readonly prune?: boolean },
+  objects: readonly ObjectWithLive[],
+): readonly ObjectWithLive[] {
+  // kubectl prunes only what it has applied on the client side.
+  if (method.apply !== true || method.serverSide !== undefined || method.prune === true) return [];
+  const wasServerSide = (some: readonly ObjectWithLive[]): boolean =>
+    lastApplierOf(some).fieldManager === (method.fieldManager ?? KUBECTL_MANAGER);
+  if (wasServerSide(objects)) return objects;
+  return objects.filter((one) => wasServerSide([one]) || isTooLargeForClientSide(one));
 }
 
 export function flagsOf({

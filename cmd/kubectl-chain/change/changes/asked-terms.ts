@@ -8,7 +8,6 @@ import type { Session } from '../../core/chain/session.ts';
 import { zonedTime } from '../../../../src/text/zoned-time.ts';
 import { askedSource, type SourceFlags } from '../../../../src/review/proposal/source.ts';
 import { isRestricted, restrictionText } from '../../core/proposals/window.ts';
-import { printable } from '../../../../src/text/printable.ts';
 import { timeOption } from '../../core/terminal/time-option.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
 import type { ProposalPlan } from './submit-proposal.ts';
@@ -16,6 +15,7 @@ import { passesAll } from '../../../../src/modules/emergency/passing.ts';
 import { PLANNED_BRAKES_KEY } from '../../../../src/modules/emergency/state-keys.ts';
 import { readDocument } from '../../../../src/review/chain/state-documents.ts';
 import { brakeNumber } from '../../../../src/review/context/planned-brakes.ts';
+import { inline } from '../../../../src/text/terminal.ts';
 
 export interface TermFlags extends SourceFlags {
   readonly notBefore?: string;
@@ -28,12 +28,10 @@ export interface TermFlags extends SourceFlags {
   readonly apply?: boolean;
 }
 
-const usage = (problem: string): ChainError => usageError(printable(problem));
-
 /** Throws CLI_USAGE, GOVERNANCE_WINDOW. */
 export function askedTerms({ notBefore, notAfter, applier, passBrake, apply }: TermFlags, nowMs: number): Terms {
   if (applier !== undefined && !isUserName(applier))
-    throw usage('--applier must be the name of a Kubernetes user, as `kubectl auth whoami` prints it');
+    throw usageError('--applier must be the name of a Kubernetes user, as `kubectl auth whoami` prints it');
   const notBeforeMs = notBefore === undefined ? undefined : timeOption('--not-before', notBefore).firstMs;
   const terms = {
     ...(notBeforeMs !== undefined && { notBeforeMs }),
@@ -48,12 +46,14 @@ export function askedTerms({ notBefore, notAfter, applier, passBrake, apply }: T
   return terms;
 }
 
-const isUserName = (name: string): boolean => name !== '' && name.length <= USER_MAX && name === printable(name).trim();
+const isUserName = (name: string): boolean => name !== '' && name.length <= USER_MAX && name === inline(name).trim();
 
 function brakeOf(text: string): number {
   const id = brakeNumber(text);
   if (id === undefined)
-    throw usage(`--pass-brake ${text}: must be the number of a planned brake, as \`kubectl chain status\` shows it`);
+    throw usageError(
+      `--pass-brake ${inline(text)}: must be the number of a planned brake, as \`kubectl chain status\` shows it`,
+    );
   return id;
 }
 
@@ -73,7 +73,7 @@ export function hasAskedTerms({ grants }: Proposal, { terms, notAfter = '' }: Te
 
 function checkFuture(flag: string, ms: number | undefined, nowMs: number): void {
   if (ms !== undefined && ms <= nowMs)
-    throw usage(`${flag}: ${zonedTime(ms)} is in the past; it is now ${zonedTime(nowMs)}`);
+    throw usageError(`${flag}: ${zonedTime(ms)} is in the past; it is now ${zonedTime(nowMs)}`);
 }
 
 /** Finds a wrong --source or --pass-brake before the slow prediction starts. Throws CLI_USAGE, GOVERNANCE_BRAKE_UNKNOWN. */

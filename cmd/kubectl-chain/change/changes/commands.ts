@@ -100,7 +100,7 @@ export const changeCommands: readonly CommandDefinition[] = [
         )
         .option(
           '--server-side',
-          'propose the result of a server-side apply, or with =false of a client-side apply (default: the setting in your kuberc, otherwise the method that was used last time)',
+          'propose the result of a server-side apply, or with =false of a client-side apply (default: the setting in your kuberc, otherwise the method that was used last time; with --apply also server-side for an object over 256 KiB)',
         )
         .option('--force-conflicts', 'with --server-side: take over fields that other managers own')
         .option('--field-manager <name>', 'field manager of the tool that will apply the objects')

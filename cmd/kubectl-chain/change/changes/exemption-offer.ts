@@ -25,7 +25,7 @@ import { distinct } from '../../../../src/review/coverage/selectors.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
 import type { ClusterRequests } from '../../core/prediction/cluster-requests.ts';
 import { isConfirmed } from '../../core/terminal/confirm.ts';
-import { printable } from '../../../../src/text/printable.ts';
+import { tell } from '../../core/terminal/tell.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
 import type { Holder } from './author-apply/holders.ts';
@@ -36,9 +36,6 @@ export interface ExemptOptions extends SigningOptions {
   readonly apply?: boolean;
   readonly helm?: boolean;
 }
-
-export const say = (terminal: Terminal, lines: readonly string[]): void =>
-  terminal.stderr(lines.map((line) => `${printable(line)}\n`).join(''));
 
 /** The accounts of `--exempt`. Throws CLI_USAGE. */
 export const namedUsers = ({ exempt = [] }: ExemptOptions): readonly string[] =>
@@ -77,7 +74,7 @@ async function chooseInCluster(
     const name = shortUser(user);
     const obstacle = obstacleTo(survey, writer, namespaces);
     const parts = refusedParts(writer);
-    if (obstacle === undefined && isNew && !isHook && workload !== '') say(terminal, elsewhereNote(writer));
+    if (obstacle === undefined && isNew && !isHook && workload !== '') tell(terminal, ...elsewhereNote(writer));
     if (parts.length === 0) continue;
     if (named.includes(user)) {
       if (obstacle !== undefined)
@@ -85,25 +82,26 @@ async function chooseInCluster(
           `--exempt ${name}: ${obstacle}. Exempt its writes one by one instead: ${singleWrites(writer)}`,
         );
       chosen.push({ ...writer, allowed: allowances(user) });
-      say(terminal, [...omissionLines(writer, parts, allowances(user)), ...neverCoveredNote(writer)]);
+      tell(terminal, ...omissionLines(writer, parts, allowances(user)), ...neverCoveredNote(writer));
       continue;
     }
     if (!isAlone || obstacle !== undefined) {
-      say(terminal, refusalLines(writer, parts));
-      if (isAlone) say(terminal, [`  No exemption is offered for ${name}: ${obstacle}.`]);
+      tell(terminal, ...refusalLines(writer, parts));
+      if (isAlone) tell(terminal, `  No exemption is offered for ${name}: ${obstacle}.`);
       byHand.push(writer);
     } else if (isNew && named.length === 0 && mayAsk(terminal, options)) {
       const allowed = await askFor(terminal, writer, parts);
       if (allowed.length > 0) chosen.push({ ...writer, allowed });
-      say(terminal, allowed.length > 0 ? neverCoveredNote(writer) : separateCommand(writer, parts));
-    } else say(terminal, [...refusalLines(writer, parts), ...flagLines(writer, parts, options)]);
+      tell(terminal, ...(allowed.length > 0 ? neverCoveredNote(writer) : separateCommand(writer, parts)));
+    } else tell(terminal, ...refusalLines(writer, parts), ...flagLines(writer, parts, options));
   }
   if (byHand[0] !== undefined)
-    say(terminal, [`note: you can exempt individual writes, for example: ${singleWrites(byHand[0])}`]);
+    tell(terminal, `note: you can exempt individual writes, for example: ${singleWrites(byHand[0])}`);
   if (unknown.length > 0)
-    say(terminal, [
+    tell(
+      terminal,
       `note: you are not allowed to read all RBAC objects, so this command cannot check whether the controller of ${someOf(distinct(unknown.map(qualifiedResource)), 2)} is exempt`,
-    ]);
+    );
   return exemptionChanges(chosen);
 }
 
@@ -116,7 +114,7 @@ async function askFor(terminal: Terminal, writer: Writer, parts: readonly Refuse
   const accepted: Right[] = [];
   for (const part of parts) {
     const isFirst = accepted.length === 0;
-    say(terminal, isFirst ? refusalLines(writer, [part]) : [`  It will still be refused if it ${part.text}`]);
+    tell(terminal, ...(isFirst ? refusalLines(writer, [part]) : [`  It will still be refused if it ${part.text}`]));
     const question = isFirst
       ? `also propose a permanent exemption of ${name} for these writes`
       : 'include that in the exemption';

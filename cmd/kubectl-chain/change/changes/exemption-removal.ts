@@ -35,7 +35,8 @@ import type { ClusterRequests } from '../../core/prediction/cluster-requests.ts'
 import { hookManifests, objectsIn, storedHelmRelease, yamlStream } from '../../core/prediction/helm-release.ts';
 import { isConfirmed } from '../../core/terminal/confirm.ts';
 import type { Holder } from './author-apply/holders.ts';
-import { namedUsers, say, type ExemptOptions } from './exemption-offer.ts';
+import { namedUsers, type ExemptOptions } from './exemption-offer.ts';
+import { tell } from '../../core/terminal/tell.ts';
 
 interface RemovalOptions extends ExemptOptions {
   readonly terms?: Terms;
@@ -90,12 +91,14 @@ async function chooseInCluster(release: ClusterRequests, options: RemovalOptions
       kept.set(user, 'it is listed in the cluster record, and changing that record reinstalls the gate');
 
   if (kept.size > 0)
-    say(terminal, [
+    tell(
+      terminal,
       ...[...kept].map(([user, why]) => `note: ${shortUser(user)} stays exempt, because ${why}`),
       `  To remove the exemption afterwards: ${removalCommand([...kept.keys()])}`,
-    ]);
+    );
   if (config.length === 0) return undefined;
-  say(terminal, [
+  tell(
+    terminal,
     `note: the exemption of ${namesOf(users)} would remain, and apply to any new account with that name`,
     ...(busy === undefined
       ? []
@@ -104,16 +107,17 @@ async function chooseInCluster(release: ClusterRequests, options: RemovalOptions
           `  The removal will therefore take effect only ${exactDuration(delayMs ?? 0)} after its approval.`,
         ]),
     ...(release.helm?.aftermath ? ['  A rollback brings the account back, but not a removed exemption.'] : []),
-  ]);
+  );
   if (options.yes === true || options.dryRun === true) {
-    say(terminal, [
+    tell(
+      terminal,
       `  A second proposal will remove the exemption. To keep it, add: --exempt ${users.map(shortUser).join()}`,
-    ]);
+    );
     return { users, config };
   }
   const question = `also propose to remove the exemption of ${namesOf(users)}`;
   if (terminal.isInteractive && (await isConfirmed(terminal, question))) return { users, config };
-  say(terminal, [`  To remove it later: ${removalCommand(users)}`]);
+  tell(terminal, `  To remove it later: ${removalCommand(users)}`);
   return undefined;
 }
 
@@ -190,9 +194,10 @@ async function warnOfPendingRemovals({ session, requests }: ClusterRequests, exe
     );
     const users = started.map(({ user }) => user).filter((user) => lost.includes(user));
     if (users.length > 0)
-      say(session.terminal, [
+      tell(
+        session.terminal,
         `warning: proposal/${id} removes the exemption of ${namesOf(users)}; to keep it, its voters must run: kubectl chain reject ${id}`,
-      ]);
+      );
   }
 }
 
@@ -219,17 +224,19 @@ export async function proposeRemoval(
     const same = (await liveProposals(reader)).find((one) => textOf(one.config) === textOf(config));
     const submit = () => signAndSubmit(session, identity, configProposal(config, freshNonce(), reason));
     const id = same?.id ?? (await submit()).result.proposal ?? 0;
-    say(terminal, [
+    tell(
+      terminal,
       `proposal/${id} removes the exemption of ${namesOf(users)}`,
       ...(options.apply === true && ids.length > 0 ? [] : [`voters: kubectl chain approve ${[...ids, id].join(' ')}`]),
-    ]);
+    );
     return [{ id, changes: 0, isNew: same === undefined, isOptional: true }];
   } catch (error) {
     if (!isChainError(error)) throw error;
-    say(terminal, [
+    tell(
+      terminal,
       `warning: the removal of the exemption could not be proposed: ${error.message}`,
       `  To try again: ${removalCommand(users)}`,
-    ]);
+    );
     return [];
   }
 }

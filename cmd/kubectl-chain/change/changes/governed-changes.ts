@@ -23,7 +23,7 @@ import {
 import { checkEmptyAllocations } from '../../core/prediction/empty-allocations.ts';
 import { LAST_APPLIED } from '../../core/prediction/exported.ts';
 import { otherRecreationStep } from '../../../../src/review/proposal/recreation-steps.ts';
-import { printable } from '../../../../src/text/printable.ts';
+import { tell } from '../../core/terminal/tell.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 
 /** The own node gets this many objects at the same time. */
@@ -150,11 +150,11 @@ export async function classifyChanges(
     for (const { change, request } of ungoverned)
       if (request.randomPaths !== undefined) random.push(`${shortTitle(change)} (${request.randomPaths.join(', ')})`);
   if (random.length > 0) throw new ChainError('CLI_RANDOM_VALUE', { values: random.join(', ') });
-  for (const [why, titles] of passing) session.terminal.stderr(`note: ${titles.join(', ')}: ${why}\n`);
+  for (const [why, titles] of passing) tell(session.terminal, `note: ${titles.join(', ')}: ${why}`);
   if (found.length > 0 && unchanged.length > ABOVE_REVIEW_MAX)
     session.terminal.stderr(`${unchanged.length} objects are unchanged\n`);
   else printTitles(session.terminal, unchanged, 'unchanged');
-  for (const [text, titles] of idle) session.terminal.stderr(`warning: ${someOf(titles, 1)}: ${printable(text)}\n`);
+  for (const [text, titles] of idle) tell(session.terminal, `warning: ${someOf(titles, 1)}: ${text}`);
   if (isIdle && !formed.every(isUnchanged))
     session.terminal.stderr(
       'note: Argo CD will not start a sync; to propose its hooks for a manual sync, leave out --previous\n',
@@ -174,8 +174,9 @@ function warnOfAnnotations(terminal: Terminal, unchanged: readonly FormedRequest
   );
   if (annotated.length === 0) return;
   const titles = annotated.map(({ change }) => shortTitle(change));
-  terminal.stderr(
-    `warning: ${someOf(titles, 1)}: kubectl apply would change only the last-applied-configuration, which only a deployer may do. If you are not one, it will make the approved changes, and then end with an error; to avoid that, run this command with --apply\n`,
+  tell(
+    terminal,
+    `warning: ${someOf(titles, 1)}: kubectl apply would change only the last-applied-configuration, which only a deployer may do. If you are not one, it will make the approved changes, and then end with an error; to avoid that, run this command with --apply`,
   );
 }
 
@@ -191,7 +192,7 @@ function printUngoverned(
   );
   const isCounted = hasReview && others.length > ABOVE_REVIEW_MAX;
   const titles = (isCounted ? deletions : changes).map(({ change }) =>
-    isApplied ? printable(changeTitle(change.attributes)) : shortTitle(change),
+    isApplied ? changeTitle(change.attributes) : shortTitle(change),
   );
   printTitles(terminal, titles, 'needs no vote', isApplied ? Infinity : LINES_MAX);
   if (isCounted) terminal.stderr(`${others.length} new or changed objects need no vote\n`);
@@ -239,10 +240,9 @@ function growthNotes({ name, namespace, growsTo, manifest }: PredictedRequest, i
 }
 
 export function printTitles(terminal: Terminal, titles: readonly string[], what: string, max = LINES_MAX): void {
-  const named = titles.slice(0, max).map((title) => `${title} ${what}\n`);
+  const named = titles.slice(0, max).map((title) => `${title} ${what}`);
   const more = titles.length - named.length;
-  terminal.stderr(`${named.join('')}${more > 0 ? `${more} more: ${what}\n` : ''}`);
+  tell(terminal, ...named, ...(more > 0 ? [`${more} more: ${what}`] : []));
 }
 
-export const shortTitle = ({ attributes: { resource, name } }: ProposedChange): string =>
-  printable(`${resource}/${name}`);
+export const shortTitle = ({ attributes: { resource, name } }: ProposedChange): string => `${resource}/${name}`;

@@ -3,7 +3,7 @@ import { utf8Decode } from '../../../../src/codec/index.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { readIfExists } from '../../core/terminal/home.ts';
 import { defaultsFor, kubercFile } from '../../core/terminal/kuberc.ts';
-import { printable } from '../../../../src/text/printable.ts';
+import { tell } from '../../core/terminal/tell.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 
 type Command = 'apply' | 'delete';
@@ -79,11 +79,11 @@ export async function kubercDefaults<T extends object>(
     options[optionOf(name)] = read(value, options[optionOf(name)]);
     followed.push(options[optionOf(name)] === true ? `--${name}` : `--${name}=${value}`);
   }
-  if (followed.length > 0)
-    terminal.stderr(`note: your kuberc adds ${printable(followed.join(' '))} to kubectl ${command}\n`);
+  if (followed.length > 0) tell(terminal, `note: your kuberc adds ${followed.join(' ')} to kubectl ${command}`);
   if (others.length > 0)
-    terminal.stderr(
-      `warning: your kuberc sets ${printable(others.join(', '))} for kubectl ${command}, which this command ignores; after the vote, run kubectl with KUBERC=off and the same flags as here\n`,
+    tell(
+      terminal,
+      `warning: your kuberc sets ${others.join(', ')} for kubectl ${command}, which this command ignores; after the vote, run kubectl with KUBERC=off and the same flags as here`,
     );
   return options as Partial<T>;
 }

@@ -3,16 +3,17 @@ import { isChainError } from '../../../../src/errors/chain-error.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
 import type { ClusterRequests } from '../../core/prediction/cluster-requests.ts';
 import { migrateOwnership } from '../../core/prediction/server-side-migration.ts';
-import { printable } from '../../../../src/text/printable.ts';
+import { tell } from '../../core/terminal/tell.ts';
 
 /** Before the author confirms, because `migrateInAdvance` writes to the cluster. */
 export function announceMigrations({ session, requests }: ClusterRequests): void {
   const titles = requests.flatMap(({ migration, resource, name }) =>
-    migration ? [printable(`${resource.resource}/${name}`)] : [],
+    migration ? [`${resource.resource}/${name}`] : [],
   );
   if (titles.length > 0)
-    session.terminal.stderr(
-      `note: ${someOf([...new Set(titles)])}: this is the first server-side apply. Proposing it transfers the fields to the new field manager right away, without changing any value. Otherwise kubectl would first write an intermediate state that nobody has approved\n`,
+    tell(
+      session.terminal,
+      `note: ${someOf([...new Set(titles)])}: this is the first server-side apply. Proposing it transfers the fields to the new field manager right away, without changing any value. Otherwise kubectl would first write an intermediate state that nobody has approved`,
     );
 }
 
@@ -24,9 +25,10 @@ export async function migrateInAdvance({ session: { terminal, options }, request
       await migrateOwnership(kube, request);
     } catch (error) {
       if (!isChainError(error, 'CLI_KUBECTL')) throw error;
-      const [title, reason] = [`${request.resource.resource}/${request.name}`, error.payload.reason].map(printable);
-      terminal.stderr(
-        `warning: ${title} could not be migrated from client-side apply, so the gate will refuse kubectl apply --server-side. Run this command again, or run it with --apply. The cause: ${reason}\n`,
+      const [title, reason] = [`${request.resource.resource}/${request.name}`, error.payload.reason];
+      tell(
+        terminal,
+        `warning: ${title} could not be migrated from client-side apply, so the gate will refuse kubectl apply --server-side. Run this command again, or run it with --apply. The cause: ${reason}`,
       );
     }
   }

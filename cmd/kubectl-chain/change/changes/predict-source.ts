@@ -3,10 +3,18 @@ import { isToolHook } from '../../../../src/change/index.ts';
 import { jsonEqual, textAt } from '../../../../src/change/json.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import type { Session } from '../../core/chain/session.ts';
-import { methodOf, migrationTargetOf, predictedFlagsOf, type MethodOptions } from './apply-method.ts';
+import {
+  chosenForServerSide,
+  methodOf,
+  migrationTargetOf,
+  predictedFlagsOf,
+  type Method,
+  type MethodOptions,
+} from './apply-method.ts';
 import { changeCounter } from './change-counter.ts';
 import type { ApplyOptions, Prediction } from './author-apply/propose-and-apply.ts';
 import { withWarningsOfGuess } from './guess-warnings.ts';
+import { checkClientSide } from './large-objects.ts';
 import { checkObjects } from './source-limits.ts';
 import { withRandomPaths } from './source.ts';
 import type { ManifestSource } from '../../core/cluster/manifests/source.ts';
@@ -86,8 +94,7 @@ export async function predictionOf(
     user: await kube.whoAmI(),
     namespace,
     source,
-    flags: predictedFlagsOf(applied),
-    migratesTo: migrationTargetOf(applied),
+    ...applyingBy(applied),
     creates: helm === undefined || applied.serverSide === true ? 'apply' : 'create',
     recreation: options,
   };
@@ -96,7 +103,8 @@ export async function predictionOf(
   const labelled = isLabelled ? asAppliedBy(appliedBy, source, namespace, options.trackingLabel) : source;
   const predictOnce = async (): Promise<readonly PredictedRequest[]> => {
     const counted = { ...how, counter: changeCounter(session, options) };
-    if (helm === undefined) return predictApply(counted, labelled, previous, jsonEqual(source, previous), options);
+    if (helm === undefined)
+      return predictApply(counted, labelled, previous, jsonEqual(source, previous), options, applied);
     const all = await predictHelmUpgrade(counted, helm.release, labelled, helm);
     // The files may contain only some objects of a release that the user did not name, so the others are not deleted.
     const isKept = ({ operation, old, recreates }: PredictedRequest): boolean =>
@@ -136,6 +144,7 @@ async function predictApply(
   former: readonly JsonObject[],
   isSame: boolean,
   options: ProposeChangeOptions,
+  method: Method,
 ): Promise<readonly PredictedRequest[]> {
   const { kube, namespace } = how;
   const context = { ...how, missing: await missingNamespaces(kube, source) };
@@ -145,7 +154,7 @@ async function predictApply(
   const { ofHooks = [], others = [] } = Object.groupBy(all, (one) => (isOfHooks(one) ? 'ofHooks' : 'others'));
   const live = (await withLive(kube, others)).map(withoutServerFields);
   const objects = await underNewSchemas(kube, live);
-  const requests = await withRecreations(context, objects, (those) => predictRequests(context, those));
+  const requests = await predictWrites(context, objects, method);
   const before = (await locateObjects(kube, namespace, former)).filter((one) => !isOfHooks(one));
   // A version that the tool never prunes must not make an unchanged source need votes.
   const released = live.filter(({ old }) => !isSame || old === null);
@@ -157,6 +166,34 @@ async function predictApply(
     ...(await predictRemovals(context, all, [...before, ...generations], isNeverPruned)),
     ...(await pruned(context, live, requests, options)),
   ];
+}
+
+const applyingBy = (method: Method): Pick<ApplyContext, 'flags' | 'migratesTo'> => ({
+  flags: predictedFlagsOf(method),
+  migratesTo: migrationTargetOf(method),
+});
+
+/** Throws CLI_OBJECT_TOO_LARGE. */
+async function predictWrites(
+  context: ApplyContext,
+  objects: readonly ObjectWithLive[],
+  method: Method,
+): Promise<readonly PredictedRequest[]> {
+  const chosen = new Set(chosenForServerSide(method, objects));
+  if (method.serverSide !== true) checkClientSide(objects.filter((one) => !chosen.has(one)));
+  const onServer = { ...context, ...applyingBy({ ...method, serverSide: true }) };
+  // kubectl refuses --force-conflicts on the client side.
+  const ofOthers = chosen.size === 0 ? context : { ...context, ...applyingBy({ ...method, forceConflicts: false }) };
+  const contextOf = (one: ObjectWithLive): ApplyContext => (chosen.has(one) ? onServer : ofOthers);
+  const predict = async (those: readonly ObjectWithLive[]): Promise<readonly PredictedRequest[]> => {
+    const found = new Map<ObjectWithLive, PredictedRequest | undefined>();
+    for (const [own, some] of Map.groupBy(those, contextOf)) {
+      const requests = await predictRequests(own, some);
+      some.forEach((one, i) => found.set(one, requests[i]));
+    }
+    return those.map((one) => found.get(one) as PredictedRequest);
+  };
+  return withRecreations(context, objects, predict, contextOf);
 }
 
 /** By the annotations of Argo CD and Flux. */

@@ -13,10 +13,10 @@ import { withSession, type Session } from '../../core/chain/session.ts';
 import { evaluateOnState } from '../../../../src/review/chain/state-documents.ts';
 import { checkedTerms, loadProposal, proposalNumber } from '../../../../src/review/proposal/proposal.ts';
 import { otherRecreationStep } from '../../../../src/review/proposal/recreation-steps.ts';
-import { describeRejection, rejectionLines, wasRejected } from '../../../../src/review/context/rejections.ts';
 import { isRestricted, restrictionText } from '../../core/proposals/window.ts';
 import { allBodies } from '../../../../src/review/records/bodies.ts';
-import { printable } from '../../../../src/text/printable.ts';
+import { inline } from '../../../../src/text/terminal.ts';
+import { tell } from '../../core/terminal/tell.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
 import { checkTermFlags } from './asked-terms.ts';
@@ -66,7 +66,7 @@ export async function proposeAgain(
       throw refused(proposal, `it is still ${proposal.state}`);
     if (details === undefined) throw refused(proposal, 'no node has its content any more');
     if (proposal.caller !== undefined && (options.terms?.applier ?? proposal.caller) !== proposal.caller)
-      throw refused(proposal, `it can only be used by user ${printable(proposal.caller)}, so leave out --applier`);
+      throw refused(proposal, `it can only be used by user ${inline(proposal.caller)}, so leave out --applier`);
     checkedTerms(session.chain.genesisHash, proposal, details);
     const unused = changesOf(details, sha256).filter((_, index) => uses[index] === undefined);
     if (unused.length === 0) throw refused(proposal, 'all of its changes have already been applied');
@@ -74,12 +74,8 @@ export async function proposeAgain(
     const found = await governed(session, identity, id, details, changes).catch((error: unknown) => {
       throw isChainError(error, 'CLI_BODY') && losesContents(proposal) ? contentDeleted(proposal) : error;
     });
-    for (const line of rejectionLines(describeRejection(proposal)))
-      terminal.stderr(
-        `note: ${wasRejected(proposal) ? 'rejected before' : 'an objection that did not stop it'}: ${printable(line)}\n`,
-      );
     if (proposal.caller !== undefined)
-      terminal.stderr(`note: the approval will be valid only for user ${printable(proposal.caller)}\n`);
+      tell(terminal, `note: the approval will be valid only for user ${proposal.caller}`);
     if (isRestricted(proposal.grants))
       terminal.stderr(
         `note: the terms of proposal/${id} (${restrictionText(proposal.grants)}) are not copied; set new ones with --not-before, --not-after and --applier\n`,
@@ -138,7 +134,7 @@ function selected(
   const known = [...new Set(changes.map(shortTitle))];
   const unknown = objects.find((object) => !known.includes(object));
   if (unknown !== undefined)
-    throw usageError(`proposal/${id} has no unapplied change to ${unknown}; choose from ${known.join(', ')}`);
+    throw usageError(`proposal/${id} has no unapplied change to ${unknown}; choose from ${inline(known.join(', '))}`);
   return changes.filter((change) => objects.length === 0 || objects.includes(shortTitle(change)));
 }
 

@@ -16,7 +16,7 @@ import { exportWarnings } from '../../core/prediction/exported.ts';
 import { definitionsIn, previousManifest, type Chart } from '../../core/prediction/helm-release.ts';
 import { recordIndex } from '../../core/records/record-reference.ts';
 import { localTexts } from '../../core/terminal/files.ts';
-import { printable } from '../../../../src/text/printable.ts';
+import { tell } from '../../core/terminal/tell.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
 import { withReasonBeforePassphrase } from '../../core/proposals/required-reason.ts';
@@ -116,8 +116,7 @@ async function readSource(
   const predict = async () => {
     const requests = await prediction.predict();
     if (!hasWarned)
-      for (const warning of exportWarnings(source, requests, options))
-        terminal.stderr(`warning: ${printable(warning)}\n`);
+      for (const warning of exportWarnings(source, requests, options)) tell(terminal, `warning: ${warning}`);
     hasWarned = true;
     return requests;
   };

@@ -13,7 +13,7 @@ import { helmTermsOf } from '../../core/prediction/helm-aftermath.ts';
 import { predictHelmUninstall } from '../../core/prediction/helm-release.ts';
 import { checkStoredRevisions } from '../../core/prediction/stored-revisions.ts';
 import { locateObjects, withLive, type ObjectWithLive } from '../../core/prediction/predict-request.ts';
-import { printable } from '../../../../src/text/printable.ts';
+import { tell } from '../../core/terminal/tell.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
 
@@ -68,7 +68,7 @@ export async function proposeDelete(
     // With --apply, an earlier run may have deleted it.
     const missing = (what: string): void => {
       if (options.apply !== true) throw new ChainError('CLI_NOT_FOUND', { what });
-      if (!noted.has(what)) terminal.stderr(`note: not found, so there is nothing to delete: ${printable(what)}\n`);
+      if (!noted.has(what)) tell(terminal, `note: not found, so there is nothing to delete: ${what}`);
       noted.add(what);
     };
     const predict = async () => {

@@ -33,9 +33,10 @@ import type { ClusterRequests } from '../../core/prediction/cluster-requests.ts'
 import { addAuthorVote, confirmWithVote } from '../../core/proposals/author-vote.ts';
 import { otherRecreationStep } from '../../../../src/review/proposal/recreation-steps.ts';
 import { askedSource } from '../../../../src/review/proposal/source.ts';
+import { tellAwaited } from '../../core/proposals/wait.ts';
 import { isRestricted, restrictionText } from '../../core/proposals/window.ts';
 import { confirm } from '../../core/terminal/confirm.ts';
-import { printable } from '../../../../src/text/printable.ts';
+import { tell } from '../../core/terminal/tell.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
 import { reasonUnder } from '../../core/proposals/required-reason.ts';
@@ -81,8 +82,10 @@ export async function proposeTogether(
       ...one,
     });
     const part = await partOf(one.session, identity, record.name, found, options);
-    const complete = async (plan: ProposalPlan) =>
-      withUngoverned(one, ungoverned, await withHelmGrants(one, identity, found, plan));
+    const complete = async (plan: ProposalPlan) => {
+      await one.rehearse?.();
+      return withUngoverned(one, ungoverned, await withHelmGrants(one, identity, found, plan));
+    };
     if (part.found.every(({ existing, admitted }) => existing ?? admitted))
       await warnOfUnstated(one, ungoverned, [
         ...new Set(part.found.flatMap(({ existing }) => existing?.proposal.id ?? [])),
@@ -94,8 +97,7 @@ export async function proposeTogether(
   const holders = await proposeParts(session, identity, parts, await earlierReleases(wanted), options, wanted);
   if (isAllAdmitted(matched) && options.apply !== true && options.terms?.applier === undefined)
     for (const obstacle of await Promise.all(wanted.map(storageObstacle)))
-      if (obstacle !== undefined)
-        session.terminal.stderr(`warning: ${printable(obstacle.message)}. ${obstacle.remedy}\n`);
+      if (obstacle !== undefined) tell(session.terminal, `warning: ${obstacle.message}. ${obstacle.remedy}`);
   return holders;
 }
 
@@ -181,6 +183,7 @@ async function proposeParts(
     const names = others.map((id) => `proposal/${id}`);
     const outcome = { proposal: others[0], proposals: idsOf(holders), changes: all.length, org, member };
     await printOutcome(terminal, options, names, 'unchanged', { ...outcome, ...removalField(removed) });
+    if (options.output !== undefined) await tellAwaited(session, outcome.proposals);
     return [...holders, ...removed];
   }
   if (changes > CHANGES_MAX) throw tooManyChanges(String(changes));
@@ -195,8 +198,9 @@ async function proposeParts(
   const reminder = await showPlans(session, identity, fresh, options, replaces);
   for (const { proposal, others } of earlier)
     if (replaces.includes(proposal.id) && others.length > 0)
-      terminal.stderr(
-        `note: this also cancels the changes of proposal/${proposal.id} that are not yet applied in cluster ${proposal.cluster}: ${printable(someOf(others))}; to keep them, add these objects to the release\n`,
+      tell(
+        terminal,
+        `note: this also cancels the changes of proposal/${proposal.id} that are not yet applied in cluster ${proposal.cluster}: ${someOf(others)}; to keep them, add these objects to the release`,
       );
   const removal = await chooseRemoval(wanted, options);
   const what = `${counted(changes, 'change')} of ${fresh.map(({ cluster }) => cluster).join(', ')}`;
@@ -223,6 +227,7 @@ async function proposeParts(
   const outcome = { proposal: ids[0], proposals: [...others, ...ids, ...idsOf(added)], changes, org, member, record };
   await printOutcome(terminal, options, names, 'proposed', { ...outcome, ...removalField(removed) });
   if (votesNow) await addAuthorVote(session, identity, [...ids, ...idsOf(removed)]);
+  else if (options.output !== undefined) await tellAwaited(session, outcome.proposals);
   return [
     ...holders,
     ...ids.map((id, i) => ({ id, changes: fresh[i]?.fresh.length ?? 0, isNew: true })),
@@ -291,8 +296,9 @@ async function partOf(
   const answers = await predictAdmissions(session, identity, found, options);
   for (const { change, existing } of answers)
     if (existing?.hasOtherBase === true)
-      session.terminal.stderr(
-        `warning: proposal/${existing.proposal.id} is based on a different version of ${shortTitle(change)}, so its approval may not count; withdraw or reject it, and propose the change again\n`,
+      tell(
+        session.terminal,
+        `warning: proposal/${existing.proposal.id} is based on a different version of ${shortTitle(change)}, so its approval may not count; withdraw or reject it, and propose the change again`,
       );
   if (options.apply === true) checkEarlierProposals(session.terminal, answers);
   return { cluster, found: answers };
@@ -355,7 +361,7 @@ function printExisting(
       ? `its reason: kubectl chain claim ${id} --reason TEXT`
       : `votes: kubectl chain approve ${id}`;
     const what = state === 'OPEN' ? `is waiting for ${awaited}` : `is approved${left}`;
-    terminal.stderr(`proposal/${id} already contains ${someOf([...new Set(titles)])}, and ${what}\n`);
+    tell(terminal, `proposal/${id} already contains ${someOf([...new Set(titles)])}, and ${what}`);
     if (isRestricted(grants)) terminal.stderr(`note: proposal/${id} may be applied ${restrictionText(grants)}\n`);
   }
   return proposals.map(({ id }) => id);

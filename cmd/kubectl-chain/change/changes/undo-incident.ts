@@ -13,10 +13,10 @@ import { identityOf, type Identity } from '../../core/chain/identity.ts';
 import { clusterNameOf, type Session } from '../../core/chain/session.ts';
 import { evaluateOnState } from '../../../../src/review/chain/state-documents.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
-import { hanging } from '../../../../src/text/prose.ts';
+import { hanging } from '../../../../src/text/terminal.ts';
+import { tell } from '../../core/terminal/tell.ts';
 import type { PredictedRequest } from '../../core/prediction/canonical.ts';
 import { retryOnConflict } from '../../core/prediction/predict-request.ts';
-import { printable } from '../../../../src/text/printable.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
 import type { ApplyOptions, Prediction } from './author-apply/propose-and-apply.ts';
 import { proposerOf } from './change-counter.ts';
@@ -52,7 +52,7 @@ export async function incidentPrediction(
       const { request, warnings } = await retryOnConflict(kube, () => wayBack(by, object));
       if (request !== undefined) requests.push(request);
       for (const warning of warnings) {
-        if (!warned.has(warning)) terminal.stderr(hanging('warning: ', printable(warning)));
+        if (!warned.has(warning)) tell(terminal, ...hanging('warning: ', warning));
         warned.add(warning);
       }
     }

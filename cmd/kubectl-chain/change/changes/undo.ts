@@ -12,7 +12,7 @@ import { withoutDefaultStatus } from '../../core/prediction/admitted-form.ts';
 import type { PredictedRequest } from '../../core/prediction/canonical.ts';
 import { deletionRequest } from '../../core/prediction/deletion.ts';
 import { writeRequest } from '../../core/prediction/predict-request.ts';
-import { fetchBody, whyMissing } from '../../../../src/review/records/bodies.ts';
+import { fetchBody, missingBody } from '../../../../src/review/records/bodies.ts';
 import { recordByIndex } from '../../core/records/record-reference.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
 
@@ -62,7 +62,7 @@ export async function undoRequest(
   const live = await kube.get(pathOf(resource, namespace, name));
   const body = await fetchBody(session, identity, attestation).catch(async (error: unknown) => {
     if (!isChainError(error)) throw error;
-    const [, reason] = await whyMissing(session, attestation, error);
+    const { why: reason } = await missingBody(session, attestation, error);
     throw refusal(attestation, reason);
   });
   const { old } = body.whole;

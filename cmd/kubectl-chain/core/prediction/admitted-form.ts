@@ -3,7 +3,7 @@
  */
 import { hasStatusSubresource, losesEmptyLists } from '../../../../src/change/index.ts';
 import { at, isObject, jsonEqual, listAt, mapAt, textAt, without } from '../../../../src/change/json.ts';
-import type { JsonObject } from '../../../../src/types/json.ts';
+import type { Json, JsonObject } from '../../../../src/types/json.ts';
 import { apiVersionOf, type KubeApi, type ServedResource } from '../cluster/kube-api.ts';
 import type { PredictedRequest } from './canonical.ts';
 
@@ -33,4 +33,15 @@ export function withNullsInMetadata(request: PredictedRequest): PredictedRequest
     return mapAt(result, ['metadata', field], (map) => ({ ...(map as JsonObject), ...Object.fromEntries(nulls) }));
   };
   return { ...request, object: ['labels', 'annotations'].reduce(withNulls, object) };
+}
+
+/** The same holds for a key without a value in the `binaryData` of a ConfigMap, whichever tool sends it. */
+export function withNullBytes(resource: ServedResource, given: JsonObject, answer: JsonObject): JsonObject {
+  if (resource.group !== '' || resource.resource !== 'configmaps') return answer;
+  const isNull = (key: string, bytes: Json): boolean => bytes === '' && at(given, 'binaryData', key) === null;
+  return mapAt(answer, ['binaryData'], (map) =>
+    Object.fromEntries(
+      Object.entries(map as JsonObject).map(([key, bytes]) => [key, isNull(key, bytes) ? null : bytes]),
+    ),
+  );
 }

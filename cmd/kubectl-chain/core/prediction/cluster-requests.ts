@@ -9,4 +9,6 @@ export interface ClusterRequests {
   readonly helm?: HelmPrediction;
   /** The chart made up values that exist only in this process. */
   readonly hasGeneratedValues?: boolean;
+  /** Throws if the tool would fail after the vote. It takes time, so it runs only for a new proposal. */
+  readonly rehearse?: () => Promise<void>;
 }

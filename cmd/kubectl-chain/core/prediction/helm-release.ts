@@ -37,7 +37,7 @@ import {
 } from './predict-request.ts';
 import { withRecreations } from './recreation.ts';
 import { ifPermitted } from '../../../../src/review/cluster/api-status.ts';
-import { printable } from '../../../../src/text/printable.ts';
+import { tell } from '../terminal/tell.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 
 /** The objects of a release before an upgrade; null if the release does not exist, undefined if they are unknown. */
@@ -289,8 +289,9 @@ export async function previousManifest(
     stored = await storedHelmRelease(kube, release, storage);
   } catch (error) {
     if (!isChainError(error, 'CLI_KUBECTL')) throw error;
-    terminal.stderr(
-      `cannot read the current manifest of the release, so deletions are not proposed; pass the manifest with --previous. The cause: ${printable(error.payload.reason)}\n`,
+    tell(
+      terminal,
+      `cannot read the current manifest of the release, so deletions are not proposed; pass the manifest with --previous. The cause: ${error.payload.reason}`,
     );
     return undefined;
   }

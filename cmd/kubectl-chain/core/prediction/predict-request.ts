@@ -8,7 +8,7 @@ import type { KubeApi, ServedResource, UserInfo } from '../cluster/kube-api.ts';
 import { nameOf } from '../../../../src/review/cluster/objects.ts';
 import { failedWith } from '../../../../src/review/cluster/api-status.ts';
 import { dryRunSubstitute, isMutatedByPlugins, type EarlierObject } from './admission-plugins.ts';
-import { withNullsInMetadata, withoutDefaultStatus } from './admitted-form.ts';
+import { withNullBytes, withNullsInMetadata, withoutDefaultStatus } from './admitted-form.ts';
 import type { PredictedRequest } from './canonical.ts';
 import { withConflictsNamed } from './conflicts.ts';
 import { appliedLocally, customKinds, type ApplyMethod, type CustomKind } from './custom-kinds.ts';
@@ -132,7 +132,7 @@ export async function predictRequests(
   const earlier = first.flatMap((one) => (one.old === null ? [{ ...one, object: made.get(one) as JsonObject }] : []));
   for (const [one, object] of await results(context, late, [...created, ...earlier])) made.set(one, object);
   const requests = objects.map((one) => ({
-    ...writeRequest(context.user, one, made.get(one) as JsonObject),
+    ...writeRequest(context.user, one, withNullBytes(one.resource, one.object, made.get(one) as JsonObject)),
     manifest: manifestOf(context, one),
   }));
   const { kube, migratesTo } = context;
@@ -225,7 +225,6 @@ async function dryRun(
   );
 }
 
-const CHANGED = 'the object changed in the meantime; run the command again';
 const ATTEMPTS_MAX = 5;
 
 /** Controllers write to the objects of a release for some time after each change. If one does while they are read, they are read again. */
@@ -234,7 +233,7 @@ export async function retryOnConflict<T>(kube: KubeApi, read: () => Promise<T>, 
     return await read();
   } catch (error) {
     const isChanged =
-      (isChainError(error, 'CLI_OBJECT') && error.payload.reason === CHANGED) || failedWith(error, 'replace-conflict');
+      (isChainError(error, 'CLI_OBJECT') && error.payload.isChanged === true) || failedWith(error, 'replace-conflict');
     if (!isChanged || attempt === ATTEMPTS_MAX) throw error;
     kube.readOnce();
     return retryOnConflict(kube, read, attempt + 1);
@@ -255,7 +254,11 @@ export function writeRequest(
   const name = nameOf(object);
   const base = textAt(old, 'metadata', 'resourceVersion');
   if (old !== null && textAt(object, 'metadata', 'resourceVersion') !== base)
-    throw new ChainError('CLI_OBJECT', { object: `${resource.resource}/${name}`, reason: CHANGED });
+    throw new ChainError('CLI_OBJECT', {
+      object: `${resource.resource}/${name}`,
+      reason: 'the object changed in the meantime; run the command again',
+      isChanged: true,
+    });
   const operation = old === null ? 'CREATE' : 'UPDATE';
   const options = old === null ? createOptions : updateOptions;
   return { operation, resource, namespace, name, user, old, object, options, ...(kind && { isComputed: true }) };

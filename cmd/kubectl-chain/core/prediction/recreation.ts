@@ -14,18 +14,27 @@ import { dryRunAsNew, manifestOf, writeRequest, type ApplyContext, type ObjectWi
 
 const titleOf = (one: ObjectWithLive): string => `${qualifiedResource(one.resource)}/${nameOf(one.object)}`;
 
-/** The requests that `predict` finds, and a DELETE and a CREATE for each object that no UPDATE can change as wanted. Throws CLI_RECREATION, CLI_CLAIM_TEMPLATE. */
+/**
+ * The requests that `predict` finds, and a DELETE and a CREATE for each object that no UPDATE can change as wanted. `contextOf` says how a single
+ * object is applied. Throws CLI_RECREATION, CLI_CLAIM_TEMPLATE.
+ */
 export async function withRecreations(
   context: ApplyContext,
   objects: readonly ObjectWithLive[],
   predict: Predict,
+  contextOf: (one: ObjectWithLive) => ApplyContext = () => context,
 ): Promise<readonly PredictedRequest[]> {
   const { recreate = [] } = context.recreation;
   const reasons = new Map(named(objects, recreate).map((one) => [one, '--recreate']));
-  const requests = [...(await updates(context, objects, predict, reasons))];
-  const created = await dryRunAsNew(context, [...reasons.keys()]);
-  for (const [i, [one, why]] of [...reasons].entries())
-    requests.push(...(await recreation(context, objects, one, created[i] as JsonObject, why)));
+  const requests = [...(await updates(context, objects, predict, reasons, contextOf))];
+  for (const [own, some] of Map.groupBy(reasons, ([one]) => contextOf(one))) {
+    const created = await dryRunAsNew(
+      own,
+      some.map(([one]) => one),
+    );
+    for (const [i, [one, why]] of some.entries())
+      requests.push(...(await recreation(own, objects, one, created[i] as JsonObject, why)));
+  }
   return requests;
 }
 
@@ -87,6 +96,7 @@ async function updates(
   objects: readonly ObjectWithLive[],
   predict: Predict,
   reasons: Map<ObjectWithLive, string>,
+  contextOf: (one: ObjectWithLive) => ApplyContext,
 ): Promise<readonly PredictedRequest[]> {
   const others = objects.filter((one) => !reasons.has(one));
   try {
@@ -99,13 +109,13 @@ async function updates(
       const reason = await whyImmutable(context, one, predict);
       if (reason === undefined) continue;
       // A mistake in the object is the better answer.
-      await dryRunAsNew(context, [one]);
+      await dryRunAsNew(contextOf(one), [one]);
       const harm = isForced(context, one) ? undefined : harmOfDeletion(one);
       if (harm !== undefined) throw await refusal(context, one, reason, harm);
       reasons.set(one, reason);
     }
     if (reasons.size === known) throw error;
-    return updates(context, objects, predict, reasons);
+    return updates(context, objects, predict, reasons, contextOf);
   }
 }
 

@@ -7,7 +7,7 @@ import type { Session } from '../chain/session.ts';
 import type { KubeApi } from '../cluster/kube-api.ts';
 import { zonedTime } from '../../../../src/text/zoned-time.ts';
 import { pollUntil } from '../terminal/poll.ts';
-import { printable } from '../../../../src/text/printable.ts';
+import { inline } from '../../../../src/text/terminal.ts';
 
 /** A job that starts on time by its own clock waits this long for the chain. */
 const CLOCK_AHEAD_MAX_MS = 60_000;
@@ -17,7 +17,7 @@ export const isRestricted = ({ notBeforeMs, notAfterMs, applier }: Terms = {}): 
   (notBeforeMs ?? notAfterMs ?? applier) !== undefined;
 
 /** Empty for terms that are not restricted. */
-export const restrictionText = (terms: Terms | undefined): string => describeRestriction(terms, zonedTime, printable);
+export const restrictionText = (terms: Terms | undefined): string => describeRestriction(terms, zonedTime, inline);
 
 /**
  * When the window of an approval opens; undefined if nothing is left to wait for. The gate goes by the time of blocks, not by this machine's clock,
@@ -43,5 +43,5 @@ export async function checkApplier(kube: KubeApi, { applier }: Terms = {}): Prom
   if (applier === undefined) return;
   const { username } = await kube.whoAmI();
   if (username !== applier)
-    throw new ChainError('CLI_OTHER_APPLIER', { applier: printable(applier), user: printable(username) });
+    throw new ChainError('CLI_OTHER_APPLIER', { applier: inline(applier), user: inline(username) });
 }

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { noticeOf } from '../../../../src/notify/notices.ts';
+import { plainText } from '../../../../src/text/sentence.ts';
 import type { OrgId } from '../../../../src/types/brand.ts';
 import { FakeTransport } from '../../client/fake-node.ts';
 import { SPEC } from '../../modules/admission/results/results.ts';
@@ -100,7 +101,9 @@ test('commands, lists and notices say that an approval is for later', async () =
   const notice = (minutes: number) => noticeOf(chain.app, 'proposal/1', 'alpha' as OrgId, Date.parse(at(minutes)));
   expect([119, 125, 126].map((minutes) => notice(minutes)?.eventType)).toEqual(['approved', 'approved', 'unused']);
   const clock = (minutes: number): string => `${at(minutes).slice(11, 16)} UTC`;
-  expect(notice(119)?.message().text).toContain(`Terms: not before ${clock(120)}, not after ${clock(128)}.`);
+  expect(plainText(notice(119)?.message().text ?? '')).toContain(
+    `Terms: not before ${clock(120)}, not after ${clock(128)}.`,
+  );
 });
 
 test.each([-30_000, 30_000])(
@@ -119,6 +122,27 @@ test.each([-30_000, 30_000])(
     }
   },
 );
+
+test("a pipeline's log names its proposal and the missing voters, once for each change", async () => {
+  const { world, chain, propose } = committee();
+  const progress = async (): Promise<string> =>
+    `proposal/1: ${(await world.run('proposals', '1', '-o=jsonpath={.progress}')).out}`;
+  const ofProposal = (log: string) => log.split('\n').filter((line) => line.startsWith('proposal/1: '));
+  const proposed = await propose('-o=jsonpath={.proposals[*]}');
+  expect([proposed.out, ofProposal(proposed.err)]).toEqual(['1', [await progress()]]);
+  chain.held(1);
+  const before = await progress();
+  expect(ofProposal((await propose('-o=jsonpath={.proposals[*]}')).err)).toEqual([before]);
+
+  const voters = [undefined, 'beta', undefined, 'gamma'];
+  world.onSleep = () => {
+    const voter = voters.shift();
+    if (voter !== undefined) chain.vote(voter, 1);
+  };
+  const { out, err } = await world.run('wait', '1', '--for=approved');
+  expect(out).toBe('proposal/1 condition met\n');
+  expect(ofProposal(err)).toEqual([before, expect.stringMatching(/waiting for .*gamma/)]);
+});
 
 test('--apply keeps the window for what needs no vote', async () => {
   const { world, propose } = committee();

@@ -2,6 +2,10 @@ import { expect, test } from 'vitest';
 import type { ProposalJson } from '../../../../src/review/proposal/proposal-json.ts';
 import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { encodeDetails, hashOfDetails } from '../../../../src/modules/proposals/details.ts';
+import { committedDocuments } from '../../../../src/replica/state-document.ts';
+import type { ProposalDetails } from '../../../../src/modules/proposals/types.ts';
+import { heldRights } from '../../../../src/review/rights/held.ts';
+import { describeRights } from '../../../../src/review/rights/rows.ts';
 import { FakeNode, FakeTransport } from '../../client/fake-node.ts';
 import { DAY_MS, HELM, HOOK, MINUTE_MS, NEEDS_VOTES, Shop, V1, V2 } from '../../modules/admission/grants/shop.ts';
 import { Pod, type PodRequest } from '../../modules/admission/grants/pod.ts';
@@ -38,7 +42,14 @@ function reviewed(spec: object = {}, appVersion = APP_VERSION_NEWEST, orgs?: str
   const rows = async (id: number): Promise<string> => /^Apply [^]*/m.exec(await show(id))?.[0] ?? '';
   const json = async (id: number) => JSON.parse(await show(id, '-o=json')) as Required<ProposalJson>;
   const names = async (id: number) => (await json(id)).grants.map(({ name }) => name);
-  return { shop, chain, run, show, rows, json, names };
+  /** Those of the row for the rollback. */
+  const kinds = (id: number, more: Partial<ProposalDetails> = {}) => {
+    const proposal = { ...chain.proposal(id), details: { ...shop.bodies.get(id)!, ...more }, uses: [] };
+    const now = { docs: committedDocuments(chain.app), timeMs: chain.nowMs, appVersion };
+    const { rows: all } = describeRights(proposal, heldRights(now, chain.policies(), proposal));
+    return all.find(({ kind }) => kind === 'roll-back')?.statements.map(({ kind }) => kind);
+  };
+  return { shop, chain, run, show, rows, json, names, kinds };
 }
 
 const ofOneCompany = (spec: object = {}) =>
@@ -285,6 +296,23 @@ test('a creation, a deletion and another approval scope have no rollback', async
     'roll-back': ['no rollback: the approval scope (binding) is strict, but a rollback needs result'],
     repair: ['this approval cannot be used again later'],
   });
+});
+
+test('a creation can be undone without a vote if the policy does not govern deletions', () => {
+  const { shop, kinds } = reviewed({ match: [{ ...SPEC.match[0], operations: ['CREATE', 'UPDATE'] }] });
+  expect(kinds(shop.approve([[shop.settings, V1]]))).toEqual(['free-rollback']);
+});
+
+test.each([[{}], [HELM]])('with the terms %j, only a part can be undone if an ungoverned creation cannot', (terms) => {
+  const { shop, chain, kinds } = reviewed({
+    match: [
+      { ...SPEC.match[0], operations: ['DELETE'] },
+      { ...SPEC.match[0], names: ['web'] },
+    ],
+  });
+  const id = shop.approve([[shop.web, V2]], terms);
+  const ungoverned = { changes: chain.details([shop.settings.change(null, V1)]).changes, omitted: 0 };
+  expect([kinds(id), kinds(id, { ungoverned })]).toEqual([['undo'], ['undo-part', 'rollback-needs-vote']]);
 });
 
 test('an approval that a later one has replaced keeps no right', async () => {

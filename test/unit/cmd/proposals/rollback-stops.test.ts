@@ -74,9 +74,19 @@ test('a rollback stops at a new object whose deletion falls under a policy that 
   const [all, deletions] = [governing('all', ['CREATE', 'DELETE']), governing('deletions', ['DELETE'])];
   expect(limits('/configmaps', null, {}, { policies: [all] })).toBe('');
   for (const options of [{ policies: [all, deletions] }, { policies: [deletions], isGoverned: false }])
-    expect(limits('/configmaps', null, {}, options)).toMatch(
-      /^a rollback that deletes .*web stops there, and needs another vote under policy deletions$/,
-    );
+    expect(limits('/configmaps', null, {}, options)).toMatch(/^no rollback of .*web: .* under policy deletions$/);
+});
+
+test('an exclusion for new, empty namespaces does not free their deletion', () => {
+  const policy = policyOf({ clusters: ['*'], match: [{ operations: ['CREATE', 'DELETE'] }] });
+  const policies = [{ ...policy, spec: { ...policy.spec, exclude: [{ traits: ['empty-namespace' as const] }] } }];
+  const { attestation } = vectorOf({ name: '', of: '/namespaces', old: null, new: {} });
+  const change = {
+    ...attestation,
+    attributes: { ...attestation.attributes, trait: 'empty-namespace' },
+  } as ProposedChange;
+  const rights = { changes: [], followUps: [], list: { release: true }, policies } as unknown as HeldRights;
+  expect(rollbackStops(rights, [change])).toMatchObject([{ kind: 'rollback-needs-vote' }]);
 });
 
 const claim = (storage: string): Plain => ({ spec: { resources: { requests: { storage } } } });

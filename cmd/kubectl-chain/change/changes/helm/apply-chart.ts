@@ -64,7 +64,7 @@ export function chartApplier(chart: ChartSource, voted: RenderedChart): typeof a
     const helm = { ...chart.helm, terminal };
     await (pinned === undefined
       ? runHelmRelease(helm, needed)
-      : withPostRenderer(helm, needed, pinned, runHelmRelease));
+      : withPostRenderer(helm, needed, kube, pinned, runHelmRelease));
     await checkDeleted(steps, new KubeApi(terminal, options));
     return steps.length;
   };

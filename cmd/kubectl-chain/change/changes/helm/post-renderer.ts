@@ -3,9 +3,11 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, w
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { delimiter, join, resolve } from 'node:path';
-import { parseAllDocuments, stringify, visit } from 'yaml';
+import { stringify } from 'yaml';
+import type { KubeApi } from '../../../core/cluster/kube-api.ts';
 import { withoutFlags, type HelmCommand } from './command-line.ts';
 import { helmOutput, type Helm } from './helm.ts';
+import { stableRendering } from './stable-rendering.ts';
 
 const NAME = 'kubectl-chain-approved';
 /** The path of a socket has at most 103 bytes on macOS, and ours adds 40. */
@@ -23,13 +25,14 @@ socket.on('end', () => (process.exitCode = socket.bytesRead === ${bytes} ? 0 : 1
  * has already made `rendering`, so ours takes its place. The text contains Secrets, and reaches Helm through a socket
  * in a private directory.
  */
-export async function withPostRenderer(
+export async function withPostRenderer<Result>(
   helm: Helm,
   command: HelmCommand,
+  kube: KubeApi,
   rendering: string,
-  run: (helm: Helm, command: HelmCommand) => Promise<void>,
-): Promise<void> {
-  const text = helm.isVersion3 ? rendering : withStableScalars(rendering);
+  run: (helm: Helm, command: HelmCommand) => Promise<Result>,
+): Promise<Result> {
+  const text = helm.isVersion3 ? rendering : await stableRendering(kube, rendering);
   const parent = resolve(tmpdir());
   const directory = mkdtempSync(join(Buffer.byteLength(parent) > TMPDIR_BYTES_MAX ? '/tmp' : parent, `${NAME}-`));
   const remove = (): void => rmSync(directory, { recursive: true, force: true });
@@ -46,7 +49,10 @@ export async function withPostRenderer(
       { name: 'post-renderer', value: helm.isVersion3 ? process.execPath : NAME },
       ...[script, socket].map((value) => ({ name: 'post-renderer-args', value })),
     ];
-    await run(helm.isVersion3 ? helm : await withPlugin(helm, join(directory, 'plugins')), { ...command, flags });
+    return await run(helm.isVersion3 ? helm : await withPlugin(helm, join(directory, 'plugins')), {
+      ...command,
+      flags,
+    });
   } finally {
     server.close();
     process.off('exit', remove);
@@ -72,27 +78,4 @@ async function withPlugin(helm: Helm, directory: string): Promise<Helm> {
     symlinkSync(resolve(first, name), join(directory, name));
   const env = { HELM_PLUGINS: [directory, ...others].join(delimiter), POST_RENDERER_NODE: process.execPath };
   return { ...helm, env: { ...helm.env, ...env } };
-}
-
-/**
- * Helm 4 parses and prints what a post-renderer returns, which can change the line breaks of block scalars that fold
- * them (`>`), keep them (`|+`) or begin with white space. Quoted, they keep their values.
- */
-function withStableScalars(stream: string): string {
-  const documents = stream.split(/^(?=---\s)/m);
-  return documents.map((text) => (/\s[>|]/.test(text) ? withQuotedScalars(text) : text)).join('');
-}
-
-function withQuotedScalars(text: string): string {
-  let [result, copied] = ['', 0];
-  for (const document of parseAllDocuments(text, { uniqueKeys: false }))
-    visit(document, {
-      Scalar(_key, { type, range, value }) {
-        if (!range || !type?.startsWith('BLOCK') || document.errors.length > 0) return;
-        if (/^\|-?\s/.test(text.slice(range[0], range[1])) && /^\S/.test(String(value))) return;
-        result += `${text.slice(copied, range[0])}${JSON.stringify(value)}\n`;
-        copied = range[1];
-      },
-    });
-  return result + text.slice(copied);
 }

@@ -22,6 +22,8 @@ import {
 } from './command-line.ts';
 import { findHelm } from './helm.ts';
 import { isFlux, predictChart, renderChart, type ProposeChartOptions } from './predict-chart.ts';
+import { rehearse } from './rehearsal.ts';
+import { checkReleaseSize } from './release-size.ts';
 import { withReasonBeforePassphrase } from '../../../core/proposals/required-reason.ts';
 import { matchesAnyGlob } from '../../../../../src/governance/pattern.ts';
 import { governsAll } from '../../../../../src/review/configuration/policies/namespace-policy.ts';
@@ -119,11 +121,13 @@ async function chartSource(session: Session, command: HelmCommand, asked: Propos
   if (options.passphraseFile ?? terminal.env['KUBECTL_CHAIN_PASSPHRASE_FILE'])
     setImmediate(() => void proposerOf(session, options).catch(() => undefined));
   const rendered = await renderChart(chart, 'twice');
+  checkReleaseSize(terminal, rendered.revision);
   if (options.apply !== true) return predictChart(chart, rendered);
   const { postRendered } = rendered.rendering;
   const prediction = await predictChart(chart, rendered, postRendered);
   return {
     ...prediction,
+    rehearse: () => rehearse(chart, rendered),
     hasGeneratedValues: postRendered !== rendered.again.postRendered,
     predict: async () => withNamedRecreations(await prediction.predict()),
     apply: chartApplier(chart, rendered),

@@ -24,6 +24,8 @@ export interface Rendering {
   readonly isServerSide: boolean;
   /** The chart and values that Helm will store, for comparison. Only its dry run tells them. */
   readonly inputs?: string;
+  /** The JSON that Helm will store. Only its dry run tells it. */
+  readonly revision?: string;
 }
 
 interface Renderer {
@@ -39,6 +41,8 @@ export interface Renderings {
   readonly rendering: Rendering;
   /** A second rendering, which shows random values. It is the first one itself if the chart has none. */
   readonly again: Rendering;
+  /** The JSON that Helm will store, or as much of it as is known. */
+  readonly revision: string;
 }
 
 const OUTPUT_FLAGS = ['output', 'debug'];
@@ -90,12 +94,15 @@ export async function renderingsOf(
   const withCrds = (one: Rendering): Rendering => ({ ...one, rest: one.rest + crds });
   const first = await ((isExact && early) || render());
   const rendering = withCrds(first);
-  if (times === 'once') return { rendering, again: rendering };
+  const ofDryRun = tried.status === 'fulfilled' ? tried.value?.revision : undefined;
+  // Helm stores the files of the chart in base64.
+  const revision = ofDryRun ?? JSON.stringify([first.postRendered, first.rest, Buffer.from(crds).toString('base64')]);
+  if (times === 'once') return { rendering, again: rendering, revision };
 
   // `helm template` takes a fraction of the time of a dry run. If it prints the same documents, no value in them is random.
   const other =
     whole ?? (isExact ? await template(command, helm.isVersion3 ? lookupFlags(helm) : []).catch(() => '') : '');
-  return { rendering, again: isSameRendering(first, other) ? rendering : withCrds(await render()) };
+  return { rendering, again: isSameRendering(first, other) ? rendering : withCrds(await render()), revision };
 }
 
 /** Runs `helm template` for this cluster, with more flags. */
@@ -129,16 +136,18 @@ async function dryRun(helm: Helm, { verb, release, chart, flags, stdin }: HelmCo
     [verb, release, chart, ...flagWords(flags), '--dry-run=server', '--output=json'],
     stdin,
   );
+  // Helm reports downloads before it.
+  const printed = output.trimEnd().split('\n').at(-1) ?? '';
   let revision: Json;
   try {
-    // Helm reports downloads before it.
-    revision = JSON.parse(output.trimEnd().split('\n').at(-1) ?? '') as Json;
+    revision = JSON.parse(printed) as Json;
   } catch {
     throw new ChainError('CLI_HELM', { command: verb, reason: 'its dry run printed no release' });
   }
   return {
     ...partsOf(helm, asStream(textAt(revision, 'manifest')), hookManifests(revision).map(asStream).join('')),
     isServerSide: textAt(revision, 'apply_method') === 'ssa',
+    revision: printed,
     inputs: JSON.stringify([
       at(revision, 'config'),
       at(revision, 'chart', 'metadata'),

@@ -6,13 +6,14 @@ import { evaluateOnState } from '../../../../../src/review/chain/state-documents
 import type { SigningOptions } from '../../../core/output/options.ts';
 import { printOutcome } from '../../../core/output/outcome.ts';
 import { isOwn, isWithdrawable, proposalsOfSource } from '../../../core/proposals/of-source.ts';
-import { printable } from '../../../../../src/text/printable.ts';
+import { tell } from '../../../core/terminal/tell.ts';
 import { withdrawAll } from '../../votes/withdraw-source.ts';
 import { hasAskedTerms, type TermFlags } from '../asked-terms.ts';
 import type { PredictedAdmission } from '../existing-proposal.ts';
 import { compare, holdersOf, type Comparison, type RenderedPart } from './comparison.ts';
 import { staleness, verdictOn } from './verdict.ts';
 import { reasonUnder } from '../../../core/proposals/required-reason.ts';
+import { inline } from '../../../../../src/text/terminal.ts';
 
 type Options = SigningOptions & TermFlags;
 
@@ -32,11 +33,11 @@ export async function checkApproval(
   });
   const proposals = holdersOf(comparison).map(({ id }) => id);
   const { rivals } = comparison;
-  const fields = { reason, message: printable(message), proposal: proposal?.id, proposals, rivals };
+  const fields = { reason, message: inline(message), proposal: proposal?.id, proposals, rivals };
   const names = proposal === undefined ? [] : [`proposal/${proposal.id}`];
   await printOutcome(terminal, options, names, reason, fields);
   if (reason !== 'approved') throw new ChainError('CLI_NOT_APPROVED', { reason, message: fields.message });
-  if (proposal === undefined) terminal.stderr(`${message}\n`);
+  if (proposal === undefined) tell(terminal, message);
   for (const id of rivals)
     terminal.stderr(
       `note: proposal/${id} shares changes with this release; before you apply, run: kubectl chain withdraw ${id}\n`,
@@ -63,7 +64,7 @@ export async function withoutEarlierCommits<Part extends RenderedPart>(
       unapproved.flatMap(({ policies }) => policies),
       { ...options, yes: true },
     );
-  session.terminal.stderr(`note: ${printable(why.message)}; the proposal is outdated, and will be withdrawn\n`);
+  tell(session.terminal, `note: ${why.message}; the proposal is outdated, and will be withdrawn`);
   await withdrawAll(session, identity, stale, options);
   const withoutStale = (one: PredictedAdmission): PredictedAdmission =>
     stale.some(({ id }) => id === one.existing?.proposal.id) ? { ...one, existing: undefined } : one;
