@@ -1,5 +1,4 @@
-import { problemLine } from '../client/problems/problem.ts';
-import { plainText } from '../text/sentence.ts';
+import { plainLine } from '../client/problems/problem.ts';
 import { OPERATORS_NOT_INSTALLED } from '../change/index.ts';
 import { replicaNumber } from '../governance/replicas.ts';
 import { APP_VERSION_NEWEST, type LoadedGenesis } from '../ledger/index.ts';
@@ -47,7 +46,7 @@ export function nodeStatus(sources: StatusSources): NodeStatus {
     host.clockReason,
     missingHistory(host.store.gap),
     sources.reserve.warning(),
-    ...problems.map(problemLine).map(plainText),
+    ...problems.map(plainLine),
   ];
   return {
     ...hostStatus(sources),

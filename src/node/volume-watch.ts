@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { lateBackup } from '../client/problems/backups.ts';
-import { offered, onNode, problemLine, warning } from '../client/problems/problem.ts';
-import { named, plainText, say, words } from '../text/sentence.ts';
+import { offered, onNode, plainLine, warning } from '../client/problems/problem.ts';
+import { named, say, words } from '../text/sentence.ts';
 import { quantityThousandths } from '../codec/quantity.ts';
 import { storeDirOf, type NodeConfig } from '../config/config.ts';
 import { databaseFolder, type NodeDatabase } from '../db/index.ts';
@@ -78,7 +78,7 @@ export class VolumeWatch implements BackgroundTask {
         ...this.#withoutBackup(),
         ...this.#withoutUpload(),
       ];
-      return { ...volume, warnings: problems.map(problemLine).map(plainText), problems };
+      return { ...volume, warnings: problems.map(plainLine), problems };
     } catch {
       return null;
     }

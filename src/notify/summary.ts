@@ -1,9 +1,10 @@
+import { fieldWords } from '../client/sentences/fields.ts';
 import { chatLink } from '../text/markdown.ts';
 import { joined, named, plainText, say, words, type Sentence, type Text } from '../text/sentence.ts';
 import { configSentence, configTitle, type PresentConfig } from '../client/config-title.ts';
 import { objectName } from '../client/sentences/objects.ts';
 import { clustersText, type Naming } from '../client/sentences/naming.ts';
-import { changeTitle } from '../codec/change-title.ts';
+import { changeTitle, titledChange, type TitledChange } from '../codec/change-title.ts';
 import type { DetailedChange, Proposal } from '../modules/proposals/types.ts';
 
 /** A message names this many changes, and fields of each. It counts the others. */
@@ -38,10 +39,11 @@ export function changesText(
     const sentences = config.slice(0, NAMED_MAX).map((change) => configSentence(change, n, present));
     return listed(proposal, changes, sentences, 'delete');
   }
-  const shown = changes
-    .slice(0, NAMED_MAX)
-    .map((one) => say`${words(VERBS[one.operation] ?? 'connect to')} ${named(objectName(one))}${fieldsOf(one)}`);
-  return say`${listed(proposal, changes, shown.length === 0 ? [title] : shown, 'delete')}${clustersText([cluster], n)}`;
+  const described = (one: TitledChange): Sentence =>
+    say`${words(VERBS[one.operation] ?? 'connect to')} ${named(objectName(one))}`;
+  const shown = changes.slice(0, NAMED_MAX).map((one) => say`${described(one)}${fieldsOf(one)}`);
+  const first = titledChange(title);
+  return say`${listed(proposal, changes, shown.length > 0 ? shown : [first ? described(first) : title], 'delete')}${clustersText([cluster], n)}`;
 }
 
 function listed(
@@ -57,8 +59,7 @@ function listed(
 }
 
 function fieldsOf({ operation, paths }: DetailedChange): Text {
-  const lastNames = paths.flatMap((path) => path.split('/').findLast((step) => !/^\d*$/.test(step)) ?? []);
-  const fields = [...new Set(lastNames)].map((step) => named(step.replaceAll('~1', '/').replaceAll('~0', '~')));
+  const fields = fieldWords(paths.map((pointer) => ({ pointer })));
   if (operation !== 'UPDATE' || fields.length === 0) return '';
   const more = fields.length > NAMED_MAX ? ` and ${fields.length - NAMED_MAX} more` : '';
   return say` (${joined(fields.slice(0, NAMED_MAX), ', ')}${words(more)})`;

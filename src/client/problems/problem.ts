@@ -22,9 +22,12 @@ export const note = withSeverity('note');
 
 export const problemLine = ({ text, remedies }: Problem): Sentence => joined([text, ...remedies], '. ');
 
+/** For JSON, and for comparisons. */
+export const plainLine = (problem: Problem): string => plainText(problemLine(problem));
+
 /** Several nodes or clusters may report the same problem. */
 export const distinctProblems = (problems: readonly Problem[]): readonly Problem[] => [
-  ...new Map(problems.map((one) => [plainText(problemLine(one)), one])).values(),
+  ...new Map(problems.map((one) => [plainLine(one), one])).values(),
 ];
 
 export const prefixed = <P extends Problem>(prefix: Text, problem: P): P => ({

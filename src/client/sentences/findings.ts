@@ -1,6 +1,5 @@
 import type { Finding, FindingKind } from '../../modules/findings/types.ts';
 import { objectName } from './objects.ts';
-import type { Wording } from './wording.ts';
 import { command, joined, named, say, words, type Sentence } from '../../text/sentence.ts';
 import { ofCluster, type Naming } from './naming.ts';
 import { toPropose } from '../problems/problem.ts';
@@ -38,15 +37,6 @@ export function foundSentence({ id, cluster, kind, subject, state, objects }: Fo
   const more = names.length > NAMED_MAX ? say` and more` : '';
   const which = shown.length === 0 ? '' : say` (${joined(shown.map(named), ', ')}${more})`;
   return say`finding/${id}${ofCluster(cluster, n)}${words(STATES[state])}: ${words(WHAT_HAPPENED[kind])}${which}`;
-}
-
-export function findingSentence({ id, cluster, kind, subject, state, objects }: Found, w: Wording): string {
-  const names = [...new Set(objects.map((object) => objectName({ ...object, subresource: '' })))];
-  // The subject of the other kinds is a webhook, a user or an organisation.
-  const named = [...(subject === 'objects' || subject === '' ? [] : [subject]), ...names.slice(0, NAMED_MAX)];
-  const more = names.length > NAMED_MAX ? ' and more' : '';
-  const which = named.length === 0 ? '' : ` (${named.map((one) => w.name(one)).join(', ')}${more})`;
-  return `finding/${id}${w.namesClusters ? ` of cluster ${cluster}` : ''}${STATES[state]}: ${WHAT_HAPPENED[kind]}${which}`;
 }
 
 export const isRatifiable = ({ kind, state }: Pick<Found, 'kind' | 'state'>): boolean =>

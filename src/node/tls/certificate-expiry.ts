@@ -1,5 +1,5 @@
-import { problemLine, warning } from '../../client/problems/problem.ts';
-import { moment, plainText, say, words } from '../../text/sentence.ts';
+import { plainLine, warning } from '../../client/problems/problem.ts';
+import { moment, say, words } from '../../text/sentence.ts';
 import { counted } from '../../codec/english.ts';
 import { DAY_MS, type LastingProblem } from '../../notify/conditions.ts';
 import { expiry } from '../../notify/expiry.ts';
@@ -51,7 +51,7 @@ export class CertificateExpiry {
 
   /** Each warning has the days that are left, so the log gets one a day. */
   check(): void {
-    const warnings = this.problems().map(problemLine).map(plainText);
+    const warnings = this.problems().map(plainLine);
     if (warnings.join() !== this.#lastWarnings) for (const warning of warnings) this.#deps.warn(warning, {});
     this.#lastWarnings = warnings.join();
   }

@@ -1,3 +1,5 @@
+import { toPropose } from '../../client/problems/problem.ts';
+import { joined, say, type Text } from '../../text/sentence.ts';
 import { anyOf } from '../../codec/english.ts';
 import { HELM_RELEASE } from '../../governance/rights.ts';
 import { accountOf, isDeployer } from '../../governance/accounts.ts';
@@ -9,7 +11,7 @@ import { ANY, enforcer, requestOf, type Probe, type Rules } from './requests.ts'
 
 export interface HoleLines {
   /** What needs no votes, and the remedy. */
-  readonly warnings: readonly string[];
+  readonly warnings: readonly Text[];
   /** What exempt controllers may do, and what no policy prevents. */
   readonly notes: readonly string[];
 }
@@ -74,13 +76,13 @@ function linesOf(namespaces: readonly string[], holes: readonly Hole[]): HoleLin
       ofPeople.some(({ hasHelmName }) => hasHelmName),
       `give Helm's exclusion secretTypes: [${HELM_RELEASE}]`,
     ),
-    ...when(open.length > 0, `widen the policy, or run: kubectl chain propose govern ${named}`),
+    ...when(open.length > 0, say`widen the policy, or run: ${toPropose(`govern ${named}`)}`),
   ];
   return {
     warnings: [
       ...open.map(([effect, titles]) => `${place}, one person can still ${effect}: ${titles.join(', ')}`),
       ...limitedLines(ofPeople).map((line) => `${place}, ${line}`),
-      ...when(remedies.length > 0, `to require votes for these, ${remedies.join('; ')}`),
+      ...when(remedies.length > 0, say`to require votes for these, ${joined(remedies, '; ')}`),
     ],
     notes: limitedLines(limited.filter(({ actor }) => isProgram(actor))).map((line) => `${place}, ${line}`),
   };

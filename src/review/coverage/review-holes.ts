@@ -1,3 +1,4 @@
+import { plainText } from '../../text/sentence.ts';
 import type { PolicySpec } from '../../governance/policy.ts';
 import { holeLines, type HoleLines } from './hole-lines.ts';
 import { coveredNamespaces } from './holes.ts';
@@ -12,14 +13,15 @@ export function reviewHoles(
   policies: readonly NamedSpec[],
   name: string,
   before: PolicySpec | undefined,
-): HoleLines {
+): Record<keyof HoleLines, readonly string[]> {
   const after = policies.find((policy) => policy.name === name)?.spec;
   const own = after === undefined ? [] : [{ name, spec: enforced(after) }];
   const all = [...own, ...policies.filter((policy) => policy.name !== name)];
   const specs = [...own.map(({ spec }) => spec), ...(before === undefined ? [] : [before])];
   const found = clusters.map((cluster) => {
     const rules = { cluster, policies: all };
-    return { cluster: cluster.name, ...holeLines(rules, coveredNamespaces(rules, specs)) };
+    const { warnings, notes } = holeLines(rules, coveredNamespaces(rules, specs));
+    return { cluster: cluster.name, warnings: warnings.map(plainText), notes };
   });
   const merged = (kind: keyof HoleLines): readonly string[] =>
     [...new Set(found.flatMap((lines) => lines[kind]))].map((line) => {

@@ -1,6 +1,5 @@
 import { GATE_SUBJECT } from '../../change/index.ts';
 import type { ChainReader } from '../../client/reader.ts';
-import { findingAdvice } from '../../client/sentences/findings.ts';
 import { timeOf } from '../../client/time-text.ts';
 import { nativeBackend } from '../../crypto/index.ts';
 import { ChainError } from '../../errors/chain-error.ts';
@@ -12,7 +11,6 @@ import { qualifiedResource } from '../cluster/objects.ts';
 import { objectName } from '../objects/names.ts';
 import type { RecordJson } from '../records/record.ts';
 import { usageError } from '../../errors/usage-error.ts';
-import { plainText } from '../../text/sentence.ts';
 
 /** A finding in JSON for scripts; fields may be added, never removed. */
 export interface FindingJson {
@@ -106,9 +104,6 @@ export function findingNumber(text: string): number {
   if (number === undefined) throw usageError(`"${text}" is not a finding: write finding/7 or 7`);
   return Number(number);
 }
-
-export const findingLine = (finding: FindingJson, namesClusters: boolean): string =>
-  plainText(findingAdvice({ ...finding, kind: finding.type }, { namesOrgs: true, namesClusters }));
 
 /** The complete finding in readable form. */
 export function findingLines(finding: FindingJson): readonly string[] {

@@ -1,5 +1,6 @@
 /** The answer in a few lines, for `init`, `propose govern` and `check`. */
-import { someOf, firstOf } from '../../codec/english.ts';
+import { command, say, type Text } from '../../text/sentence.ts';
+import { firstOf, someOf } from '../../codec/english.ts';
 import { matchesGlob } from '../../governance/pattern.ts';
 import { when } from '../configuration/change-review.ts';
 import { distinct } from '../coverage/selectors.ts';
@@ -52,10 +53,10 @@ const NO_BYPASSES: readonly WayName[] = [
 ];
 
 /** Only who gets around the votes, the most dangerous first, and not how. */
-export function bypassLines(facts: Facts, namespaces: readonly string[]): readonly string[] {
+export function bypassLines(facts: Facts, namespaces: readonly string[]): readonly Text[] {
   const subjects = namespaces
     .flatMap((namespace) => whoCanChange(facts, namespace))
     .flatMap(({ way, subject }) => (NO_BYPASSES.includes(way) ? [] : subject));
-  const line = `RBAC still lets ${someOf(distinct(subjects))} get around the votes. To see how, run this later: kubectl chain who-can ${namespaces[0]}`;
+  const line = say`RBAC still lets ${someOf(distinct(subjects))} get around the votes. To see how, run this later: ${command(`kubectl chain who-can ${namespaces[0]}`)}`;
   return [...when(subjects.length > 0, line), ...unreadLines(facts)];
 }

@@ -124,7 +124,7 @@ test('an organisation hears that a proposal waits for its vote, and what became 
       datacontenttype: 'application/json',
       data: {
         text: expect.stringMatching(
-          /^proposal\/1 \(requested by user ann\[at\]beta\) is waiting for the vote of alpha until [-\d :]+ UTC: UPDATE deployments.apps prod-web\/web. Votes: 0 of 2; waiting for 2 of alpha \(ann or bob\), .*. Run: kubectl chain approve proposal\/1$/,
+          /^proposal\/1 \(requested by user ann\[at\]beta\) is waiting for the vote of alpha until [-\d :]+ UTC: change deployment prod-web\/web. Votes: 0 of 2; waiting for 2 of alpha \(ann or bob\), .*. Run: kubectl chain approve proposal\/1$/,
         ) as string,
         id,
         title: 'UPDATE deployments.apps prod-web/web',
@@ -351,7 +351,7 @@ test('a name of an object calls nobody in a chat, and is no link', async () => {
   chain.advance(SETTLE_MS);
   start({ format: 'text' });
   await until(() => server.received.length === 1);
-  expect(server.received[0]?.body.text).toContain(': UPDATE deployments.apps prod-web/‹!channel›[at]all[x] (y). Votes');
+  expect(server.received[0]?.body.text).toContain(": change deployment prod-web/'‹!channel›[at]all[x] (y)'. Votes");
 });
 
 test('a proposal about the configuration names its author and what it changes', async () => {
@@ -509,7 +509,7 @@ test('a comment is sent once, as text, also on a proposal that has ended', async
     data: {
       proposal: id,
       excerpt: text,
-      text: `beta/ann commented on proposal/1 (requested by user ann[at]beta), which would UPDATE deployments.apps prod-web/web: "Wär's 'so'? ‹!channel› [at]all [see] (https[:]//evil[.]example) пример[.]рф". Run: kubectl chain show proposal/1`,
+      text: `beta/ann commented on proposal/1 (requested by user ann[at]beta), which would change deployment prod-web/web: "Wär's 'so'? ‹!channel› [at]all [see] (https[:]//evil[.]example) пример[.]рф". Run: kubectl chain show proposal/1`,
     },
   });
 });

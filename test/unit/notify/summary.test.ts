@@ -8,7 +8,9 @@ import { alone, changeOf } from '../state-machine/test-chain.ts';
 
 const chain = alone().ready();
 const proposal = chain.proposal(chain.review(changeOf('v2')).result.proposal ?? 0);
-const image = detailsOf([{ ...changeOf('v2'), binding: 'diff' }])!.changes[0]!;
+const image = detailsOf([
+  { ...changeOf('v2'), paths: ['/spec/template/spec/containers/[name=web]/image'], binding: 'diff' },
+])!.changes[0]!;
 const stated = (fields: Partial<Proposal>): string => chat(statementsOf({ ...proposal, ...fields }));
 
 test('a summary names objects and fields, and counts the deletions that it leaves out', () => {
@@ -16,10 +18,10 @@ test('a summary names objects and fields, and counts the deletions that it leave
   const deletion = { ...image, operation: 'DELETE', name: 'old' } as const;
   const [five, changes] = [{ ...proposal, changeCount: 5 }, [image, secret, deletion, image, deletion]];
   expect(chat(changesText(five, changes, namingOf(1, 1), chain.app))).toBe(
-    'change deployment prod-web/web (image), change secret prod-web/db ([at]here, a/b), delete deployment prod-web/old and 2 more (1 to delete)',
+    'change deployment prod-web/web (image), change secret prod-web/db (data.[at]here, data.a/b), delete deployment prod-web/old and 2 more (1 to delete)',
   );
   expect(summaryOf(five, changes)).toBe(
-    'UPDATE deployments.apps prod-web/web (image), UPDATE secrets prod-web/db (@here, a/b), DELETE deployments.apps prod-web/old and 2 more (1 to DELETE) in cluster prod',
+    'UPDATE deployments.apps prod-web/web (image), UPDATE secrets prod-web/db (data.@here, data.a/b), DELETE deployments.apps prod-web/old and 2 more (1 to DELETE) in cluster prod',
   );
 });
 

@@ -1,3 +1,4 @@
+import { say } from '../../../../src/text/sentence.ts';
 import { firstOf } from '../../../../src/codec/english.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import type { PolicySpec } from '../../../../src/governance/policy.ts';
@@ -7,7 +8,7 @@ import type { ApproverGroup, Organisation } from '../../../../src/types/chain.ts
 import { conditionWarnings } from '../../../../src/review/chain/condition-warnings.ts';
 import { withReadSession } from '../../core/chain/session.ts';
 import { readTeams } from '../../../../src/review/chain/staff.ts';
-import { listedDocuments } from '../../../../src/review/chain/state-documents.ts';
+import { listedDocuments, organisations } from '../../../../src/review/chain/state-documents.ts';
 import type { ListOptions } from '../../core/output/options.ts';
 import { isTable, printList, printOne, withoutKind, type View } from '../../core/output/print.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
@@ -15,7 +16,6 @@ import { baselineStatus } from '../../../../src/review/configuration/policies/ba
 import { fewestApprovals } from '../../../../src/governance/approvers.ts';
 import { namesIn } from '../../../../src/governance/teams/roster.ts';
 import { qualifiedResource } from '../../../../src/review/cluster/objects.ts';
-import { organisations } from '../../../../src/review/chain/state-documents.ts';
 import { pipelineWarnings } from '../../../../src/review/who-can/with-pipeline.ts';
 import { exemptIn, neededVotes, placesText } from '../../../../src/review/configuration/policies/policy-words.ts';
 import { tell } from '../../core/terminal/tell.ts';
@@ -87,7 +87,7 @@ export async function policies(terminal: Terminal, name: string | undefined, opt
     const found = name === undefined ? all : all.filter((policy) => policy.name === withoutKind(name, 'policy'));
     const staff = { orgs: await organisations({ reader }), teams: await readTeams({ reader }), policies: found };
     for (const warning of [...conditionWarnings(found), ...pipelineWarnings(staff)])
-      tell(terminal, `warning: ${warning}`);
+      tell(terminal, say`warning: ${warning}`);
     const isForPerson = terminal.isStdoutTerminal && options.output === undefined && options.headers !== false;
     const usual = isForPerson ? viewForPeople(staff.orgs) : policyView;
     const hasReasons = found.some(({ spec }) => spec.require.reason !== undefined);

@@ -1,5 +1,6 @@
-/** What a node says about its receivers of notifications and heartbeats, in words that `check` and the trials share. */
+/** What a node says about its receivers of notifications and heartbeats, in words that `status`, `check` and the trials share. */
 import * as z from 'zod';
+import type { JsonObject } from '../../../../src/types/json.ts';
 import type { ChainReader } from '../../../../src/client/reader.ts';
 import { allOf } from '../../../../src/codec/english.ts';
 import { companyStatuses, everyStatus } from './replica-statuses.ts';
@@ -27,8 +28,10 @@ export async function receiverReports(
   org: string,
 ): Promise<readonly (ReceiverReport | undefined)[]> {
   const own = everyStatus(await companyStatuses(reader)).filter((status) => status['org'] === org);
-  return own.map((status) => report.safeParse(status['receivers']).data);
+  return own.map(receiverReportIn);
 }
+
+export const receiverReportIn = (status: JsonObject) => report.safeParse(status['receivers']).data;
 
 const EXPLANATIONS: readonly (readonly [RegExp, string])[] = [
   [/^HTTPS_PROXY: /, 'the proxy setting in the environment of the node is not a URL'],

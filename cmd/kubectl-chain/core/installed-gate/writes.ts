@@ -51,13 +51,16 @@ export function refusalOf(attempt: Promise<unknown>): Promise<string | undefined
   );
 }
 
-/** What the chain would do with a write, by a dry run. `held`: it needs votes, or a brake stops it. Other obstacles appear when it is made. */
-export async function gateVerdict(kube: KubeApi, { args, stdin }: Write): Promise<'free' | 'held' | 'hook-down'> {
+/** Whether a write needs votes, or a brake stops it. This is a dry run, because the refusal of a real request would open a proposal. Throws CLI_KUBECTL. */
+export async function isHeld(kube: KubeApi, { args, stdin }: Write): Promise<boolean> {
+  const warnings = await kube.warnings([...args, '--dry-run=server'], stdin);
+  return warnings.some((line) => /kubectl-chain: .* (needs \d+ approvals? \(|is stopped: )/.test(line));
+}
+
+/** What the chain would do with a write. Other obstacles appear when it is made. */
+export async function gateVerdict(kube: KubeApi, what: Write): Promise<'free' | 'held' | 'hook-down'> {
   try {
-    const warnings = await kube.warnings([...args, '--dry-run=server'], stdin);
-    return warnings.some((line) => /kubectl-chain: .* (needs \d+ approvals? \(|is stopped: )/.test(line))
-      ? 'held'
-      : 'free';
+    return (await isHeld(kube, what)) ? 'held' : 'free';
   } catch (error) {
     if (!isChainError(error, 'CLI_KUBECTL')) throw error;
     return failedWith(error, 'gate-hook-down', 'WEBHOOK_NOT_CONFIRMED') ? 'hook-down' : 'free';

@@ -2,6 +2,8 @@
  * The chain creator states each member's Kubernetes user, and who may act alone. Both go into the genesis, so every member sees them in `join`, which
  * compares the member's own user with the answer of the API server.
  */
+import { toPropose } from '../../../../src/client/problems/problem.ts';
+import { say, type Text } from '../../../../src/text/sentence.ts';
 import { inline } from '../../../../src/text/terminal.ts';
 import { USER_MAX } from '../../../../src/schema/limits.ts';
 import type { ClusterId } from '../../../../src/types/brand.ts';
@@ -159,7 +161,7 @@ export function planRecoveryUsers(
 }
 
 /** What these people will not be able to do when they need it. */
-export function peopleWarnings({ orgs, bindings, clusters }: Terms): readonly string[] {
+export function peopleWarnings({ orgs, bindings, clusters }: Terms): readonly Text[] {
   const unbound = (role: MemberRole): string =>
     orgs
       .flatMap((org) => holders(org, role).map((name) => `${org.name}/${name}`))
@@ -193,10 +195,10 @@ export function peopleWarnings({ orgs, bindings, clusters }: Terms): readonly st
   ];
 }
 
-function lostKeyWarnings(company: Founder): readonly string[] {
+function lostKeyWarnings(company: Founder): readonly Text[] {
   if (holders(company, 'member').length === company.votesRequired)
     return [
-      'if one key is lost, nobody can freeze it, and too few voters remain to pass any vote. Add a member with `kubectl chain propose member`',
+      say`if one key is lost, nobody can freeze it, and too few voters remain to pass any vote. Add a member with \`${toPropose('member')}\``,
     ];
   const [first = 'a member', second] = holders(company, 'operator');
   return when(second === undefined, `if ${first} loses a key, no colleague can freeze it (--may-freeze)`);

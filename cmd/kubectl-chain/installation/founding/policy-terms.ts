@@ -1,5 +1,6 @@
 /** The policies of a genesis, measured against those that `init` writes. */
 import { isDeepStrictEqual } from 'node:util';
+import { plainText } from '../../../../src/text/sentence.ts';
 import { matchesAnyGlob } from '../../../../src/governance/pattern.ts';
 import { parsePolicySpec } from '../../../../src/governance/policy-parse.ts';
 import { when } from '../../../../src/review/configuration/change-review.ts';
@@ -55,6 +56,6 @@ export function holesOf({ clusters, policies: named, appVersion }: Terms): reado
   const policies = named.map(({ name, spec }) => ({ name, spec: parsePolicySpec(spec, appVersion) }));
   return clusters.flatMap((cluster) => {
     const { warnings, notes } = holeLines({ cluster, policies });
-    return [...warnings, ...notes].map((line) => `cluster ${cluster.name}: ${line}`);
+    return [...warnings, ...notes].map((line) => `cluster ${cluster.name}: ${plainText(line)}`);
   });
 }

@@ -1,4 +1,5 @@
 /** What somebody agrees to by founding or joining a chain. The founder writes all of it, so no free text of the file is shown. */
+import { say } from '../../../../src/text/sentence.ts';
 import { screen } from '../../../../src/text/terminal.ts';
 import { keyIdOf } from '../../../../src/crypto/index.ts';
 import { recoveryNamespaces } from '../../../../src/governance/zone.ts';
@@ -69,7 +70,7 @@ export function describeTerms(terms: Terms): string {
       [2, 3].includes(terms.orgs.length),
       'warning: with fewer than four organisations, the chain halts while one node is down',
     ),
-    ...peopleWarnings(terms).map((warning) => `warning: ${warning}`),
+    ...peopleWarnings(terms).map((line) => say`warning: ${line}`),
   ]);
 }
 

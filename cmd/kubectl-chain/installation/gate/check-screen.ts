@@ -1,17 +1,18 @@
 /** `check` for a person: what needs action, then the checklist for production, and the rest in a few lines. */
+import type { Item } from '../production/item.ts';
 import { commandsIn, fault, problemLine, type Problem } from '../../../../src/client/problems/problem.ts';
 import { command, say } from '../../../../src/text/sentence.ts';
 import { hanging, labelled, type LabelledRow } from '../../../../src/text/terminal.ts';
 import { allOf, counted } from '../../../../src/codec/english.ts';
 import { when } from '../../../../src/review/configuration/change-review.ts';
-import { needsAction, type CheckedItem } from '../production/checklist.ts';
+import { needsAction } from '../production/checklist.ts';
 import { actionLines, itemProblems, itemSentences, PRODUCTION_PAGE, stateWords } from '../production/item-text.ts';
 import { isBroken, problemsOf, type Layer } from './layer.ts';
 
 /** `items` is undefined if the user cannot read the node's settings. */
 export function checkScreen(
   layers: readonly Layer[],
-  items: readonly CheckedItem[] | undefined,
+  items: readonly Item[] | undefined,
   nowMs: number,
 ): readonly string[] {
   // A hole in the protection comes before the checklist, and a mere warning after it.
@@ -23,7 +24,7 @@ export function checkScreen(
   const calm = layers.filter((layer) => problemsOf(layer).length === 0);
   const others = (items ?? []).filter((item) => !needsAction(item));
   // Whoever has set up an optional item must see what came of it.
-  const isFolded = ({ state, lastTriedMs }: CheckedItem): boolean => state === 'missing' && lastTriedMs === undefined;
+  const isFolded = ({ state, lastTriedMs }: Item): boolean => state === 'missing' && lastTriedMs === undefined;
   const itemRows = others
     .filter((item) => !isFolded(item))
     .map((item): LabelledRow => [item.name, say`${stateWords(item)}: ${itemSentences(item, nowMs)}`]);
@@ -37,7 +38,7 @@ export function checkScreen(
     .flatMap((part, i) => (i === 0 ? part : ['', ...part]));
 }
 
-const isUnknown = ({ state }: Layer | CheckedItem): boolean => state === 'unknown';
+const isUnknown = ({ state }: Layer | Item): boolean => state === 'unknown';
 const namesOf = (layers: readonly Layer[]): readonly string[] => layers.map(({ layer }) => layer);
 
 function heading(layers: readonly Layer[], actions: number, isPartial: boolean): string {
@@ -69,7 +70,7 @@ function layerActions(one: Layer): readonly Problem[] {
 
 function foldedRows(
   layers: readonly Layer[],
-  optionalItems: readonly CheckedItem[],
+  optionalItems: readonly Item[],
   isChecklistUnread: boolean,
 ): readonly LabelledRow[] {
   // These say that less is protected than the reader may think.

@@ -1,3 +1,4 @@
+import type { Item } from '../production/item.ts';
 import { textAt } from '../../../../src/change/json.ts';
 import { problemLine, warning } from '../../../../src/client/problems/problem.ts';
 import { findingAdvice } from '../../../../src/client/sentences/findings.ts';
@@ -42,7 +43,7 @@ import { exitCode } from '../../core/terminal/exit-code.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
 import { votedReplicas } from '../../../../src/review/chain/replicas.ts';
-import { readChecklist, type CheckedItem } from '../production/checklist.ts';
+import { readChecklist } from '../production/checklist.ts';
 import { itemJson, itemSentences, missingLines, stateWords, type ItemJson } from '../production/item-text.ts';
 import { SETTINGS_OF } from '../production/trial-results.ts';
 
@@ -132,7 +133,7 @@ async function printLayers(
   terminal: Terminal,
   options: ListOptions,
   layers: readonly Layer[],
-  items: readonly CheckedItem[] | undefined,
+  items: readonly Item[] | undefined,
 ): Promise<void> {
   const broken = layers.filter(isBroken).map(({ layer }) => layer);
   const failed = `These required checks have failed: ${allOf(broken)}. See the warnings below.`;
@@ -150,7 +151,7 @@ async function printLayers(
 }
 
 /** Empty for several companies, each of which runs its node in its own way. */
-async function checklistOf(session: Session): Promise<readonly CheckedItem[] | undefined> {
+async function checklistOf(session: Session): Promise<readonly Item[] | undefined> {
   const { terminal, options, reader } = session;
   const [sole, ...others] = await organisations(session);
   if (sole === undefined || others.length > 0) return [];

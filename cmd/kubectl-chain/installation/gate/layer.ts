@@ -1,4 +1,4 @@
-import { fault, problemLine, SEE_STATUS, type Problem } from '../../../../src/client/problems/problem.ts';
+import { fault, plainLine, problemLine, SEE_STATUS, type Problem } from '../../../../src/client/problems/problem.ts';
 import { when } from '../../../../src/review/configuration/change-review.ts';
 import { joined, plainText, type Text } from '../../../../src/text/sentence.ts';
 
@@ -23,14 +23,9 @@ export interface Layer {
 
 export const AWAITS_OBSERVERS = { awaitsObservers: true, next: SEE_STATUS };
 
-export interface LayerJson extends Pick<Layer, 'layer' | 'state' | 'required' | 'notCovered'> {
-  readonly summary: string;
-  readonly found: string;
-  readonly warnings?: readonly string[];
-  readonly notes?: readonly string[];
-}
+export type LayerJson = ReturnType<typeof layerJson>;
 
-export function layerJson({ layer, state, required, summary, found, notCovered, problems, notes }: Layer): LayerJson {
+export function layerJson({ layer, state, required, summary, found, notCovered, problems, notes }: Layer) {
   return {
     layer,
     state,
@@ -38,7 +33,7 @@ export function layerJson({ layer, state, required, summary, found, notCovered, 
     summary: summary ?? plainText(found),
     found: plainText(found),
     notCovered,
-    ...(problems && { warnings: problems.map(problemLine).map(plainText) }),
+    ...(problems && { warnings: problems.map(plainLine) }),
     ...(notes && { notes: notes.map(plainText) }),
   };
 }

@@ -1,5 +1,6 @@
 /** The problems of a cluster that follow from the reports of its nodes. `status` and `check` both show them. */
 import * as z from 'zod';
+import { problemText, receiverReportIn } from '../../core/chain/receiver-statuses.ts';
 import { ADMIN_MUST_INSTALL, outdatedGate, refusedController } from '../../../../src/client/problems/gate.ts';
 import { fault, onNode, warning, type Problem } from '../../../../src/client/problems/problem.ts';
 import { when } from '../../../../src/review/configuration/change-review.ts';
@@ -89,4 +90,12 @@ function memoryRemedy({ limitBytes, neededLimitBytes }: ObserverMemory): Text {
   if (leastGib > USEFUL_LIMIT_GIB_MAX)
     return `It needs a memory limit of ${gib}Gi, and also NODE_OPTIONS=--max-old-space-size=${gib * HEAP_MIB_PER_GIB}: see docs/install/sizing.md`;
   return say`Raise its memory limit. If it runs as a pod: ${onNode(`set resources.limits.memory=${Math.min(gib, USEFUL_LIMIT_GIB_MAX)}Gi`)}`;
+}
+
+/** The receivers that refuse the node's messages. If the node withholds a heartbeat, the cause is a problem of its own. */
+export function receiverProblems(statuses: readonly JsonObject[]): readonly Problem[] {
+  const failing = statuses
+    .flatMap((status) => receiverReportIn(status)?.items ?? [])
+    .filter(({ problem }) => problem !== null);
+  return failing.map((one) => warning('receiver-failed', say`${problemText(one) ?? ''} To test it: ${onNode('try')}`));
 }

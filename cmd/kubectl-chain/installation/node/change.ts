@@ -1,7 +1,7 @@
 /** Changes a running node: review, preflight, apply, wait, and roll back if it does not become ready. */
 import { isDeepStrictEqual } from 'node:util';
+import { linesOf } from '../../../../src/text/sentence.ts';
 import { tell } from '../../core/terminal/tell.ts';
-import { visibleLines } from '../../../../src/codec/visible-text.ts';
 import type { Secret } from '../../../../src/kube/objects.ts';
 import { version } from '../../../../src/version.ts';
 import { durationOption } from '../../core/chain/session.ts';
@@ -203,7 +203,7 @@ async function recover(
       'The new settings stay, because the node was not ready before the change either. See `kubectl chain status`.',
     );
   const problem = isLockedOut ? 'the API server could not call the webhook under the new NetworkPolicy' : error.message;
-  terminal.stderr(`rolling back, because ${visibleLines(problem.split('\n')[0] ?? '')}\n`);
+  tell(terminal, `rolling back, because ${linesOf(problem)[0]}`);
   // In the same order, so that the pod starts after its ConfigMap is back.
   const inverse = done
     .filter(({ isShared }) => isShared !== true)

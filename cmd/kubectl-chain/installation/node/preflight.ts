@@ -1,6 +1,7 @@
 /** Finds mistakes while the old pod still runs: a rollback costs an outage of the node. */
 import { randomBytes } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
+import { isHeld } from '../../core/installed-gate/writes.ts';
 import { tell } from '../../core/terminal/tell.ts';
 import { textAt } from '../../../../src/change/json.ts';
 import { nodeConfigSchema } from '../../../../src/config/config.ts';
@@ -141,9 +142,7 @@ export async function testImage(terminal: Terminal, kube: KubeApi, node: NodeSpe
   const create = ['create', '--filename=-'];
   const skip = (reason: string): void => tell(terminal, `note: the image is not tested first: ${reason}`);
   try {
-    // The refusal of a real request would open a proposal.
-    const warnings = await kube.warnings([...create, '--dry-run=server'], manifest);
-    if (warnings.some((line) => /needs \d+ approval/.test(line)))
+    if (await isHeld(kube, { args: create, stdin: manifest }))
       return skip('creating a pod in this namespace needs votes');
     await kube.run(create, manifest);
   } catch (error) {

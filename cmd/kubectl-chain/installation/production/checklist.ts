@@ -12,11 +12,6 @@ import { portItem } from './port.ts';
 import { replicasItem } from './replicas.ts';
 import { readTrialResults, valuesIn } from './trial-results.ts';
 
-export interface CheckedItem extends Item {
-  /** Of the last trial with today's settings, whatever its result. */
-  readonly lastTriedMs?: number | undefined;
-}
-
 export const needsAction = ({ state, isOptional = false }: Item): boolean =>
   state === 'failing' || (!isOptional && (state === 'missing' || state === 'untried'));
 
@@ -24,7 +19,7 @@ export const needsAction = ({ state, isOptional = false }: Item): boolean =>
 export async function readChecklist(
   org: string,
   given: Omit<ItemContext, 'name' | 'config' | 'values' | 'trials'>,
-): Promise<readonly CheckedItem[] | undefined> {
+): Promise<readonly Item[] | undefined> {
   const found = await ifReadable(settingsOf(given.kube, given.namespace, org));
   const files = found?.[0];
   if (files === undefined) return found && [];

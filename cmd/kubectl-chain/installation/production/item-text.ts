@@ -4,7 +4,7 @@ import { plainText, say, type Text } from '../../../../src/text/sentence.ts';
 import { hanging } from '../../../../src/text/terminal.ts';
 import { timeOf } from '../../../../src/client/time-text.ts';
 import { humanDuration } from '../../../../src/text/durations.ts';
-import { needsAction, type CheckedItem } from './checklist.ts';
+import { needsAction } from './checklist.ts';
 import type { Item } from './item.ts';
 
 export const PRODUCTION_PAGE = 'docs/install/production.md';
@@ -49,18 +49,9 @@ export function missingLines(items: readonly Item[], nowMs: number): readonly st
   return lines.length === 0 ? [] : [`Still missing for production (see ${PRODUCTION_PAGE}):`, ...lines];
 }
 
-export interface ItemJson {
-  readonly item: Item['name'];
-  readonly state: Item['state'];
-  readonly optional: boolean;
-  readonly needsAction: boolean;
-  readonly summary: string;
-  readonly lastWorked: string | null;
-  readonly lastTried: string | null;
-  readonly remedy: string | null;
-}
+export type ItemJson = ReturnType<typeof itemJson>;
 
-export const itemJson = (item: CheckedItem): ItemJson => ({
+export const itemJson = (item: Item) => ({
   item: item.name,
   state: item.state,
   optional: item.isOptional ?? false,

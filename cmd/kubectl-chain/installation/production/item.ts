@@ -17,6 +17,8 @@ export interface Item extends Pick<Problem, 'text' | 'remedies'> {
   /** Makes `check` exit with 1, which other items that need action do not. */
   readonly failsCheck?: boolean;
   readonly lastWorkedMs?: number | undefined;
+  /** Of the last trial with today's settings, whatever its result. */
+  readonly lastTriedMs?: number | undefined;
 }
 
 export interface TrialResult {

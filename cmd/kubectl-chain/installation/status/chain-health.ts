@@ -1,8 +1,7 @@
 import { textAt } from '../../../../src/change/json.ts';
-import { distinctProblems, problemLine, warning, type Problem } from '../../../../src/client/problems/problem.ts';
-import { plainText } from '../../../../src/text/sentence.ts';
-import { controllerProblems, memoryProblems, secretProblems } from '../gate/reported-problems.ts';
-import { replicaNumber } from '../../../../src/governance/replicas.ts';
+import { distinctProblems, plainLine, warning, type Problem } from '../../../../src/client/problems/problem.ts';
+import { controllerProblems, memoryProblems, receiverProblems, secretProblems } from '../gate/reported-problems.ts';
+import { organisationsOf, replicaNumber } from '../../../../src/governance/replicas.ts';
 import { quorumOf } from '../../../../src/math/quorum.ts';
 import { appVersionInForce } from '../../../../src/review/chain/app-version.ts';
 import { nodeStatuses } from '../../core/chain/committee-nodes.ts';
@@ -41,24 +40,16 @@ export async function checkHealth(session: Session, nowMs: number): Promise<Heal
   const base = { chain: chain.name, genesisHash: chain.genesisHash, validators: validators.length, quorum };
   const facts = await readReplicaFacts(session, validators, answers);
   const replicas = facts && replicasJson(facts);
-  const {
-    nodes,
-    unasked,
-    missing,
-    problems: ofCommittee,
-  } = committeeHealth(
+  const committee = committeeHealth(
     validators.filter((one) => replicaNumber(one) === 0),
     answers,
     session.options.endpoint ?? chain.endpoints,
   );
+  const { nodes, unasked, missing, problems: ofCommittee } = committee;
   const statuses = everyStatus(answers);
   const reports = answers.flatMap(({ status: reported }) => clusterReports(reported));
-  const {
-    isSettling,
-    provenStore,
-    problems: ofState,
-    ...proven
-  } = await provenPart(session, validators, { reports, missing }, nowMs);
+  const state = await provenPart(session, validators, { reports, missing }, nowMs);
+  const { isSettling, provenStore, problems: ofState, ...proven } = state;
   const { store, ...ofStore } = storeHealth(provenStore, answers);
   const appVersion = proven.height === null ? genesis.appVersion : await appVersionInForce(reader);
   const engine = proven.height === null ? engineJson({ get: () => undefined }) : await readEngine(reader);
@@ -79,9 +70,11 @@ export async function checkHealth(session: Session, nowMs: number): Promise<Heal
     ...secretProblems(statuses),
     ...conditionWarnings(policies).map((line) => warning('policy-condition', line)),
     ...(ofReplicas ?? ofNodes),
+    // As in `check`, because the receivers of another company are not the reader's business.
+    ...receiverProblems(organisationsOf(validators).length === 1 ? statuses : []),
     ...notAppliedLines(statuses.flatMap(clusterReports)).map((line) => warning('not-applied', line)),
   ]).toSorted((a, b) => RANKS[a.severity] - RANKS[b.severity]);
-  const listed = problems.map((one) => ({ kind: one.kind, severity: one.severity, text: plainText(problemLine(one)) }));
+  const listed = problems.map((one) => ({ kind: one.kind, severity: one.severity, text: plainLine(one) }));
   const lines = (...severities: readonly Problem['severity'][]): readonly string[] =>
     listed.filter(({ severity }) => severities.includes(severity)).map(({ text }) => text);
   const [alarms, reasons] = [lines('alarm'), lines('fault')];

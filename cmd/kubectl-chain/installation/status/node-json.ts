@@ -1,8 +1,8 @@
 import * as z from 'zod';
-import { prefixed, problemLine, toPropose, warning, type Problem } from '../../../../src/client/problems/problem.ts';
+import { plainLine, prefixed, toPropose, warning, type Problem } from '../../../../src/client/problems/problem.ts';
 import { problemSchema } from '../../../../src/client/problems/schema.ts';
 import { when } from '../../../../src/review/configuration/change-review.ts';
-import { moment, plainText, say } from '../../../../src/text/sentence.ts';
+import { moment, say } from '../../../../src/text/sentence.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import { allOf } from '../../../../src/codec/english.ts';
 import { at, listAt, textAt } from '../../../../src/change/json.ts';
@@ -83,7 +83,7 @@ export function reportedProblems(status: JsonObject | null, org?: string): reado
     .map(({ kind, text, remedies }) => warning(kind, text, ...remedies));
   // A node sends each warning as a line, and those with a time or a command also in parts. One of 0.6 sends only the lines.
   const problemOf = (line: string): Problem =>
-    typed.find((one) => plainText(problemLine(one)) === line) ?? warning('node-warning', line);
+    typed.find((one) => plainLine(one) === line) ?? warning('node-warning', line);
   const [prefix, owner] = org === undefined ? ['', ''] : [`${org}: `, ` of ${org}`];
   const { gapSince = null, lost = 0 } = spool ?? {};
   const full = say`the spool${owner} (its queue of control plane writes for the log) has accepted nothing since ${moment(gapSince ?? '')}, so ${lost} writes are not recorded`;

@@ -22,12 +22,7 @@ import { TASKS_KEY } from '../../../../src/modules/tasks/state-keys.ts';
 import type { Validator } from '../../../../src/types/chain.ts';
 import type { Session } from '../../core/chain/session.ts';
 import { documentOf } from '../../../../src/review/chain/state-documents.ts';
-import {
-  brokenTicketLines,
-  emergencies,
-  ratificationLines,
-  type EmergenciesJson,
-} from '../../emergency/emergencies.ts';
+import { brokenTicketLines, emergencies, ratificationLines } from '../../emergency/emergencies.ts';
 import { describeFinding, openFindings } from '../../../../src/review/ratification/findings.ts';
 import type { ClusterReport } from '../gate/observer-reports.ts';
 import { loadProposals } from '../../../../src/review/proposal/proposal.ts';
@@ -38,37 +33,10 @@ import { assessClusters, clusterJson, clusterProblems } from './cluster-health.t
 import { clusterGaps, currentGaps, pastGaps } from './gaps.ts';
 import { otherRollbacks, rollbackProblem } from './other-rollbacks.ts';
 import type { StatusJson } from './status-json.ts';
-import type { ProvenStore } from './store-health.ts';
 
 const weekMs = 7 * 86_400_000;
 
-type Proven = {
-  readonly isSettling: boolean;
-  readonly provenStore: ProvenStore;
-  readonly problems: readonly Problem[];
-} & Pick<
-  StatusJson,
-  | 'height'
-  | 'time'
-  | 'logSize'
-  | 'logRoot'
-  | 'fresh'
-  | 'freshTime'
-  | 'freshReason'
-  | 'openProposals'
-  | 'findings'
-  | 'gaps'
-  | 'tasks'
-  | 'voting'
-  | 'releases'
-  | 'rollbacks'
-  | 'records'
-  | 'doubleSigners'
-  | 'clusters'
-  | keyof EmergenciesJson
->;
-
-const emptyChain: Proven = {
+const emptyChain = {
   isSettling: false,
   provenStore: { record: undefined, anchor: undefined },
   height: null,
@@ -102,7 +70,7 @@ export async function provenPart(
   validators: readonly Validator[],
   { reports, missing }: { readonly reports: readonly ClusterReport[]; readonly missing: readonly string[] },
   nowMs: number,
-): Promise<Proven> {
+) {
   const { reader } = session;
   if ((await reader.head()) === undefined) return emptyChain;
   const freshness = await session.freshness();

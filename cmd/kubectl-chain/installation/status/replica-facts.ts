@@ -1,3 +1,4 @@
+import { kubeOf } from './way-out.ts';
 import { isChainError } from '../../../../src/errors/chain-error.ts';
 import { hasReplicas, replicaCount } from '../../../../src/governance/replicas.ts';
 import { REPLICAS_KEY } from '../../../../src/modules/committee/state-keys.ts';
@@ -5,7 +6,6 @@ import type { Validator } from '../../../../src/types/chain.ts';
 import type { CompanyAnswer } from '../../core/chain/replica-statuses.ts';
 import type { Session } from '../../core/chain/session.ts';
 import { readDocument } from '../../../../src/review/chain/state-documents.ts';
-import { KubeApi } from '../../core/cluster/kube-api.ts';
 import { replicaPods } from './node-pods.ts';
 import type { ReplicaFacts } from './replica-health.ts';
 
@@ -48,16 +48,15 @@ const namespaceOf = (validator: Validator | undefined): string | undefined =>
   /\.([a-z0-9-]+)\.svc[.:]/.exec(validator?.apiUrl ?? '')?.[1];
 
 async function podsOf(
-  { terminal, options, context }: Session,
+  session: Session,
   validators: readonly Validator[],
   wanted: number,
 ): ReturnType<typeof replicaPods> {
   const [first] = validators;
-  const namespace = namespaceOf(first);
-  if (first === undefined || namespace === undefined || context.server === '') return undefined;
-  const kube = new KubeApi(terminal, { requestTimeout: '5s', ...options });
+  const [namespace, kube] = [namespaceOf(first), kubeOf(session)];
+  if (first === undefined || namespace === undefined || kube === undefined) return undefined;
   try {
-    return await replicaPods(kube, namespace, first.org, Math.max(wanted, validators.length), terminal.nowMs());
+    return await replicaPods(kube, namespace, first.org, Math.max(wanted, validators.length), session.terminal.nowMs());
   } catch (error) {
     if (!isChainError(error, 'CLI_KUBECTL')) throw error;
     return undefined;

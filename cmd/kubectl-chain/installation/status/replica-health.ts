@@ -4,12 +4,12 @@ import {
   fault,
   offered,
   onNode,
+  plainLine,
   prefixed,
-  problemLine,
   warning,
   type Problem,
 } from '../../../../src/client/problems/problem.ts';
-import { joined, plainText, say } from '../../../../src/text/sentence.ts';
+import { joined, say } from '../../../../src/text/sentence.ts';
 import { counted } from '../../../../src/codec/english.ts';
 import { textAt } from '../../../../src/change/json.ts';
 import { replicaId, replicaNumber } from '../../../../src/governance/replicas.ts';
@@ -170,9 +170,7 @@ function reportedByReplicas(items: readonly ReplicaJson[], statuses: ReplicaFact
     return reportedProblems(status).map((problem) => ({ number, problem }));
   });
   const isOfBackups = ({ kind }: Problem): boolean => BACKUP_KINDS.includes(kind);
-  const groups = Map.groupBy(said, ({ problem }) =>
-    isOfBackups(problem) ? problem.kind : plainText(problemLine(problem)),
-  );
+  const groups = Map.groupBy(said, ({ problem }) => (isOfBackups(problem) ? problem.kind : plainLine(problem)));
   return [...groups.values()].flatMap((by) => {
     const { problem } = by[0] as (typeof by)[number];
     if (by.length === answering.length) return problem;

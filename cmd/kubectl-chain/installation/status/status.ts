@@ -201,11 +201,6 @@ async function printForPrograms(
   if (found.voting.some(({ asked }) => asked > 0)) await printSection(terminal, options, votingView, found.voting);
   await printSection(terminal, options, releaseView, found.releases);
   write('note: ', [...plannedBrakeLines(found), ...ticketLines(found).map(fit)]);
-  write(
-    'warning: ',
-    problems
-      .filter(({ severity }) => severity !== 'alarm')
-      .map(problemLine)
-      .map(fit),
-  );
+  const warnings = problems.filter(({ severity }) => severity !== 'alarm');
+  write('warning: ', warnings.map(problemLine).map(fit));
 }

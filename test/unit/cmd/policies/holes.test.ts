@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
+import { plainText } from '../../../../src/text/sentence.ts';
 import { accountCover, backendCover, RBAC_COVER, volumeCover } from '../../../../src/review/coverage/covers.ts';
 import { holeLines } from '../../../../src/review/coverage/hole-lines.ts';
 import { coveredNamespaces, isCircumvented } from '../../../../src/review/coverage/holes.ts';
@@ -21,7 +22,10 @@ const rulesOf = (...specs: readonly object[]): Rules => ({
     spec: parsePolicySpec({ clusters: ['*'], require: { approvals: 2 }, ...spec }, APP_VERSION_NEWEST),
   })),
 });
-const warned = (...specs: readonly object[]): string => holeLines(rulesOf(...specs)).warnings.join('\n');
+const warned = (...specs: readonly object[]): string =>
+  holeLines(rulesOf(...specs))
+    .warnings.map(plainText)
+    .join('\n');
 const of = (resource: string, group = '') => ({ resources: [{ group, resource }] });
 const governed = parsePolicySpec(namespacePolicy('shop', { approvals: 2 }).spec, APP_VERSION_NEWEST);
 const excluding = (...exclude: readonly object[]): object => ({ ...governed, exclude });

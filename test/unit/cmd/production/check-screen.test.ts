@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
+import type { Item } from '../../../../cmd/kubectl-chain/installation/production/item.ts';
 import { fault, onNode, toInstall, warning } from '../../../../src/client/problems/problem.ts';
 import { say } from '../../../../src/text/sentence.ts';
 import { screen } from '../../../../src/text/terminal.ts';
 import { checkScreen } from '../../../../cmd/kubectl-chain/installation/gate/check-screen.ts';
 import { AWAITS_OBSERVERS, withProblems, type Layer } from '../../../../cmd/kubectl-chain/installation/gate/layer.ts';
-import type { CheckedItem } from '../../../../cmd/kubectl-chain/installation/production/checklist.ts';
 
 const NOW_MS = 3_600_000;
 
@@ -15,14 +15,14 @@ function layer(name: string, state: Layer['state'], more: Partial<Layer> = {}): 
 const shown = (...args: Parameters<typeof checkScreen>): string => screen(checkScreen(...args));
 
 const CALM = [layer('webhook a', 'ok'), layer('canaries', 'ok'), layer('guard policy', 'missing', { required: false })];
-const PORT: CheckedItem = {
+const PORT: Item = {
   name: 'port',
   state: 'missing',
   isOptional: true,
   text: 'Pods can reach it.',
   remedies: [],
 };
-const BACKUPS: CheckedItem = {
+const BACKUPS: Item = {
   name: 'backups',
   state: 'done',
   text: 'One has arrived.',
@@ -50,7 +50,7 @@ test('holes in the protection come first, then items, then warnings, each with a
     }),
     layer('webhook a', 'missing', { next: toInstall() }),
   ];
-  const failing: CheckedItem = {
+  const failing: Item = {
     ...BACKUPS,
     state: 'failing',
     text: 'No bucket.',
@@ -88,12 +88,12 @@ test('a node that is starting is one thing to wait for, and hides no other probl
 });
 
 test('an item that is only set up is not done', () => {
-  const untried: CheckedItem = { name: 'heartbeat', state: 'untried', text: 'It has a receiver.', remedies: [] };
+  const untried: Item = { name: 'heartbeat', state: 'untried', text: 'It has a receiver.', remedies: [] };
   expect(shown(CALM, [untried], NOW_MS)).toMatch(/^1 thing needs action:\n! heartbeat \(not tried yet\)/);
 });
 
 test('an optional item is not folded once somebody has set it up, and needs action only if it fails', () => {
-  const screenWith = (more: Partial<CheckedItem>) => shown(CALM, [{ ...PORT, ...more }], NOW_MS);
+  const screenWith = (more: Partial<Item>) => shown(CALM, [{ ...PORT, ...more }], NOW_MS);
   expect(screenWith({ lastTriedMs: 1 })).toMatch(/^Nothing needs action\.\n\nport +missing \(optional\): Pods can/);
   expect(screenWith({ state: 'untried' })).toMatch(/^Nothing needs action\.\n\nport +not tried yet/);
   expect(screenWith({ state: 'failing' })).toMatch(/^1 thing needs action/);
@@ -107,6 +107,6 @@ test('a reader who may not see everything is not told that all is well', () => {
 });
 
 test("other people's text cannot move the cursor", () => {
-  const item: CheckedItem = { ...BACKUPS, state: 'failing', text: '\u001b[2J', remedies: [onNode('\u001b[2J')] };
+  const item: Item = { ...BACKUPS, state: 'failing', text: '\u001b[2J', remedies: [onNode('\u001b[2J')] };
   expect(shown([layer('findings', 'missing', { found: '\u001b[2J' })], [item], NOW_MS)).not.toContain('\u001b');
 });

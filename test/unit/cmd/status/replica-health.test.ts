@@ -1,8 +1,7 @@
 import { expect, test } from 'vitest';
 import { toRebuild } from '../../../../cmd/kubectl-chain/installation/status/outage-cause.ts';
 import { lateBackup } from '../../../../src/client/problems/backups.ts';
-import { commandsIn, fault, problemLine } from '../../../../src/client/problems/problem.ts';
-import { plainText } from '../../../../src/text/sentence.ts';
+import { commandsIn, fault, plainLine } from '../../../../src/client/problems/problem.ts';
 import { orgOfNode } from '../../../../src/review/chain/replicas.ts';
 import {
   replicaProblems,
@@ -30,7 +29,7 @@ function judged(said: readonly (object | null)[], more: Partial<ReplicaFacts> = 
     problems,
     commands,
     kinds: problems.map(({ kind }) => kind),
-    lines: problems.map(problemLine).map(plainText),
+    lines: problems.map(plainLine),
   };
 }
 
@@ -98,7 +97,7 @@ test('as in the notifications, a backup is overdue only if no replica knows of a
   const backedUpAt = (lastMs: number) => {
     const problems = [lateBackup('backup', { org: 'acme', everyMs: 1, lastMs }, 1e9) ?? []].flat();
     const sizes = { totalBytes: 9, freeBytes: 9, bytesPerDay: 0, fullInMs: null, writers: [], lastBackupMs: lastMs };
-    return { volume: { ...sizes, problems, warnings: problems.map(problemLine).map(plainText) } };
+    return { volume: { ...sizes, problems, warnings: problems.map(plainLine) } };
   };
   expect(judged([1, 2, 3, 1e9].map(backedUpAt)).kinds).toEqual([]);
   expect(judged([1, 2, 3, 4].map(backedUpAt)).kinds).toEqual(['backup-overdue']);

@@ -1,4 +1,6 @@
 import { expect, test } from 'vitest';
+import { stateOf } from '../../../../cmd/kubectl-chain/installation/production/notifications.ts';
+import { plainText } from '../../../../src/text/sentence.ts';
 import type { StatusJson } from '../../../../cmd/kubectl-chain/installation/status/status-json.ts';
 import { main } from '../../../../cmd/kubectl-chain/main.ts';
 import { installedGate, soleNodeDown, wayOut } from '../../../../cmd/kubectl-chain/installation/status/way-out.ts';
@@ -168,4 +170,16 @@ test("a remedy names whom to ask by its right, and a command in somebody else's 
   const screen = (await onTerminal('status')).replaceAll(/\s+/g, ' ');
   expect(screen).toContain('ask ann or bob to run kubectl chain propose ratify 1');
   expect(screen).toContain(notReady[0]);
+});
+
+test('status does not say that all is well while check says that the heartbeat fails', async () => {
+  const { world, chain, node } = company();
+  const status = node.status.bind(node);
+  const item = { name: 'switch', format: 'heartbeat', fingerprint: 'a', acceptedMs: 1, isTesting: false, testId: null };
+  const receivers = { items: [{ ...item, problem: 'HTTP 404' }], configProblem: null };
+  node.status = () => ({ ...status(), receivers: receivers as never });
+  chain.block();
+  const { problems } = JSON.parse((await world.run('status', '-o=json')).out) as StatusJson;
+  const { text } = stateOf('heartbeat', [item], [receivers], chain.nowMs);
+  expect(problems.find(({ kind }) => kind === 'receiver-failed')?.text).toContain(plainText(text));
 });

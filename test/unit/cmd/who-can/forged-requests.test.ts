@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { plainText } from '../../../../src/text/sentence.ts';
 import { observerRole, observersGroup } from '../../../../src/review/cluster/observer-rbac.ts';
 import type { Facts } from '../../../../src/review/who-can/facts.ts';
 import { whoCanChange } from '../../../../src/review/who-can/search.ts';
@@ -110,7 +111,7 @@ describe('if no error shows the secret', () => {
     );
     expect(rowOf(facts, 'User minter')?.how).toBe('request a token of chain:acme, and forge records');
     expect(rowOf(facts, 'User auditor')?.how).toBe('impersonate getter, and forge records');
-    expect(bypassLines(facts, ['shop']).join()).toMatch(/lets Group system:masters get around/);
+    expect(bypassLines(facts, ['shop']).map(plainText).join()).toMatch(/lets Group system:masters get around/);
   });
 
   test('being a reader does not hide a longer way around the votes', () => {

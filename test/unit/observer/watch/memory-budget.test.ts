@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest';
 import { memoryProblems } from '../../../../cmd/kubectl-chain/installation/gate/reported-problems.ts';
-import { problemLine } from '../../../../src/client/problems/problem.ts';
-import { plainText } from '../../../../src/text/sentence.ts';
+import { plainLine } from '../../../../src/client/problems/problem.ts';
 import { HeldObjects } from '../../../../src/observer/watch/held-objects.ts';
 import { MemoryBudget } from '../../../../src/observer/watch/memory-budget.ts';
 import type { ObserverStatus } from '../../../../src/types/observing.ts';
@@ -50,7 +49,7 @@ function statusLines(limitGib: number, governedMib: number): string {
   const uncompared = listing(budget, governedMib).takeList() === undefined ? ['secrets in shop'] : [];
   const observing = { memory: { ...budget.status(), uncompared } } as unknown as ObserverStatus;
   const problems = memoryProblems([{ org: 'acme', cluster: 'main', askedSinceMs: null, observing }]);
-  return problems.map(problemLine).map(plainText).join('\n');
+  return problems.map(plainLine).join('\n');
 }
 
 test.each([160, 200, 450, 700])('the limit that status advises for %i MiB ends its warning', (governedMib) => {

@@ -1,5 +1,6 @@
 /** Makes the kubelet update the files of a node's pods now, instead of up to a minute later. */
 import { randomUUID } from 'node:crypto';
+import { isHeld } from '../../../core/installed-gate/writes.ts';
 import { isChainError } from '../../../../../src/errors/chain-error.ts';
 import type { KubeApi } from '../../../core/cluster/kube-api.ts';
 import { podName, replicaNumbers } from '../objects/replicas.ts';
@@ -16,11 +17,10 @@ export async function refreshFiles(kube: KubeApi, node: NodeSpec): Promise<void>
   );
 }
 
-/** Returns why it was not written. It begins with a dry run, because the refusal of a real request would open a proposal. */
+/** Returns why it was not written. */
 export async function writeUnlessGoverned(kube: KubeApi, args: readonly string[]): Promise<string | undefined> {
   try {
-    const warnings = await kube.warnings([...args, '--dry-run=server']);
-    if (warnings.some((line) => /needs \d+ approval/.test(line))) return 'it needs votes';
+    if (await isHeld(kube, { args })) return 'it needs votes';
     await kube.run(args);
     return undefined;
   } catch (error) {

@@ -1,5 +1,6 @@
 /** Takes a backup and uploads it, in a Job like those of the CronJob. The Job is deleted afterwards, however it has ended. */
 import { randomBytes } from 'node:crypto';
+import { isHeld } from '../../../core/installed-gate/writes.ts';
 import { fault, SEE_STATUS, type Problem } from '../../../../../src/client/problems/problem.ts';
 import { say } from '../../../../../src/text/sentence.ts';
 import type { Json } from '../../../../../src/types/json.ts';
@@ -55,9 +56,7 @@ async function tryBackup(context: TrialContext): Promise<Outcome> {
     ? 'The next scheduled run will show in `kubectl chain check` whether backups work.'
     : '`kubectl chain check` cannot confirm that these backups work without a test. `kubectl chain status` warns if one is late.';
   try {
-    // The refusal of a real request would open a proposal.
-    const warnings = await kube.warnings([...create, '--dry-run=server'], manifest);
-    if (warnings.some((line) => /needs \d+ approval/.test(line)))
+    if (await isHeld(kube, { args: create, stdin: manifest }))
       return failed(fault('untried', `Nothing was tried, because creating a Job in ${namespace} needs votes.`, byHand));
     await kube.run(create, manifest);
   } catch (error) {

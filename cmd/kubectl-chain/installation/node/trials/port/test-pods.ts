@@ -1,6 +1,7 @@
 /** The short-lived Pods with which the webhook's port is tried. They run the node's own image, which the cluster is known to have. */
 import { randomBytes } from 'node:crypto';
 import * as z from 'zod';
+import { isHeld } from '../../../../core/installed-gate/writes.ts';
 import type { Pod } from '../../../../../../src/kube/objects.ts';
 import { pollUntil } from '../../../../core/terminal/poll.ts';
 import { uninterrupted } from '../../../../core/terminal/signals.ts';
@@ -106,11 +107,10 @@ const portsOf = ({ node: { values } }: PodContext) => ({
 
 const addressesOf = ({ status }: Pod): readonly string[] => status?.podIPs?.map(({ ip }) => ip) ?? [];
 
-/** True if a policy governs Pods in the node's namespace. The refusal of a real request would open a proposal. */
-export async function needsVotes(context: PodContext): Promise<boolean> {
+/** True if a policy governs Pods in the node's namespace. */
+export function needsVotes(context: PodContext): Promise<boolean> {
   const pod = JSON.stringify(podOf(context, metadataOf(context, 'client'), {}));
-  const warnings = await context.kube.warnings(['create', '--dry-run=server', '--filename=-'], pod);
-  return warnings.some((line) => /needs \d+ approval/.test(line));
+  return isHeld(context.kube, { args: ['create', '--filename=-'], stdin: pod });
 }
 
 /** Afterwards deletes the Pods and policies of `body`, and those that a killed command has left. */
