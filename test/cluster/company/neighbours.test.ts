@@ -132,12 +132,9 @@ test(
     await untilWatching();
     await playground.stopNode(0);
     await playground.startNode(0, { program: [...SMALL_HEAP, playground.layout.chainNode] });
-    const reasons = async (): Promise<string> => (await status()).reasons.join('\n');
-    await expect
-      .poll(reasons, WAIT)
-      .toMatch(
-        /does not have enough memory to check configmaps in large .* take 3\dMi.* node set resources.limits.memory=1Gi/,
-      );
+    const ofMemory = async () => (await status()).problems.filter(({ kind }) => kind.startsWith('memory-'));
+    const text = expect.stringMatching(/configmaps in large .* 3\dMi.* resources.limits.memory=1Gi/) as string;
+    await expect.poll(ofMemory, WAIT).toEqual([{ kind: 'memory-full', severity: 'fault', text }]);
 
     const create = () => playground.kubectl('alice', ['create', 'configmap', 'approved', '-n', 'large']);
     await playground.waitUntilHooked();
@@ -155,7 +152,7 @@ test(
       bypassed.push(`configmaps large/dashboard-${i}`);
     }
     await expect.poll(found, WAIT).toEqual(new Set(bypassed));
-    expect(await reasons()).not.toContain('memory');
-    expect((await status()).warnings.join('\n')).toMatch(/is running out of memory.* resources.limits.memory=1Gi/);
+    const remedy = expect.stringContaining('resources.limits.memory=1Gi') as string;
+    expect(await ofMemory()).toEqual([{ kind: 'memory-filling', severity: 'warning', text: remedy }]);
   },
 );

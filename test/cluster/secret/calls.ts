@@ -3,6 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { request } from 'node:https';
 import { expect } from 'vitest';
+import type { StatusJson } from '../../../cmd/kubectl-chain/installation/status/status-json.ts';
 import { CONFIGURATIONS, entryOf } from '../../../src/review/cluster/configurations.ts';
 import { pathOf } from '../../../src/change/index.ts';
 import type { JsonObject } from '../../../src/types/json.ts';
@@ -31,12 +32,18 @@ export async function asAlice({ chain }: Playground, ...args: string[]): Promise
   return shown;
 }
 
+/** The kinds of the problems that `status` finds now. */
+export async function problemKinds({ chain }: Playground): Promise<readonly string[]> {
+  const { stdout } = await chain(null, ['status', '--context=alice', '--output=json']);
+  return (JSON.parse(stdout) as StatusJson).problems.map(({ kind }) => kind);
+}
+
 /** The warnings of `status` about the secret. The chain must be healthy, whatever they say. */
 export async function secretWarnings({ chain }: Playground): Promise<readonly string[]> {
   const args = ['status', '--context=alice', '--output=json', '--wait-for=healthy', '--timeout=110s'];
   const { code, stdout, shown } = await chain(null, args, { timeoutMs: 120_000 });
   expect(code, shown).toBe(0);
-  return (JSON.parse(stdout) as { warnings: string[] }).warnings.filter((line) => line.includes('secret'));
+  return (JSON.parse(stdout) as StatusJson).warnings.filter((line) => line.includes('secret'));
 }
 
 /** The HTTP status with which a node answers a request to create a ConfigMap in `default`. */

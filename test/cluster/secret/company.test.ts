@@ -18,6 +18,7 @@ import {
   installedGate,
   installedSecret,
   LONG,
+  problemKinds,
   secretWarnings,
   WAIT,
 } from './calls.ts';
@@ -123,8 +124,7 @@ test(
       GATE,
       JSON.parse(saved.replaceAll(await installedSecret(playground), fileSecret())),
     );
-    const warnings = async () => (await playground.chain(null, ['status', '--context=alice'])).stderr;
-    await expect.poll(warnings, WAIT).toMatch(/shows the gate's secret .* must run: kubectl chain install\n/);
+    await expect.poll(() => problemKinds(playground), WAIT).toContain('secret-shown');
     await expectAccepted(playground, 0, fileSecret());
     await expectGoverned('saved');
     await expect
@@ -136,12 +136,12 @@ test(
 
     await asAlice(playground, 'install', '--no-new-secret');
     expect(entriesOf(await installedGate(playground)).some(isDecidingEntry)).toBe(true);
-    expect(await warnings()).toContain('uses a secret that may be known');
+    expect(await problemKinds(playground)).toContain('secret-known');
     expect(await open()).toHaveLength(2);
     await asAlice(playground, 'install');
     await expect.poll(open, WAIT).toEqual([]);
     await expectRefused(playground, 0, fileSecret());
-    expect(await warnings()).not.toContain('secret');
+    expect((await problemKinds(playground)).join()).not.toContain('secret');
   },
 );
 

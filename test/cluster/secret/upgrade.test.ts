@@ -17,6 +17,7 @@ import {
   installedGate,
   installedSecret,
   LONG,
+  problemKinds,
   secretWarnings,
   WAIT,
 } from './calls.ts';
@@ -28,8 +29,7 @@ test('before the vote the gate keeps its single entries, and `status` warns of i
   const { playground } = world;
   expect(entriesOf(await installedGate(playground)).some(isDecidingEntry)).toBe(false);
   expect(await createConfigMap(playground, 'alice', 'default', 'before')).toMatchObject({ status: 201 });
-  const status = async () => (await playground.chain(null, ['status', '--context=alice'])).stderr;
-  await expect.poll(status, WAIT).toMatch(/shows the gate's secret.*kubectl chain install\n/);
+  await expect.poll(() => problemKinds(playground), WAIT).toContain('secret-shown');
   const { stderr } = await playground.chain(null, ['install', '--new-secret', '--context=alice']);
   expect(stderr).toContain('CLI_OLD_RULES');
 });
