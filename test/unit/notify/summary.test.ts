@@ -8,9 +8,10 @@ import { alone, changeOf } from '../state-machine/test-chain.ts';
 
 const chain = alone().ready();
 const proposal = chain.proposal(chain.review(changeOf('v2')).result.proposal ?? 0);
-const image = detailsOf([
-  { ...changeOf('v2'), paths: ['/spec/template/spec/containers/[name=web]/image'], binding: 'diff' },
-])!.changes[0]!;
+const image = {
+  ...detailsOf([{ ...changeOf('v2'), binding: 'diff' }])!.changes[0]!,
+  paths: ['/spec/template/spec/containers/[name=web]/image'],
+};
 const stated = (fields: Partial<Proposal>): string => chat(statementsOf({ ...proposal, ...fields }));
 
 test('a summary names objects and fields, and counts the deletions that it leaves out', () => {
