@@ -86,10 +86,12 @@ async function inScope(
   }
   const lost = isEmptied ? objects.filter(({ uid }) => !uids.includes(uid)) : dependentsOf(objects, uids);
   const absent = owners.filter(({ uid }) => !present.has(uid)).map(({ resource, name }) => `${resource}/${name}`);
+  // A reader who may not list a kind misses its objects anyway. Otherwise they may be looking at another cluster.
+  const isExplained = !isFull && gaps.length > 0 && (objects.length === 0 || absent.length < owners.length);
   const hint = isFull || absent.length <= NAMED_MAX ? '' : ' (--full lists them)';
   const doubts = [
     ...gaps,
-    ...(absent.length === 0
+    ...(absent.length === 0 || isExplained
       ? []
       : [
           `kube context ${kube.name} does not show the reviewed ${someOf(absent, isFull ? Infinity : NAMED_MAX)}${hint}`,

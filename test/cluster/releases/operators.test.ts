@@ -37,6 +37,7 @@ test('a deleted CRD loses data unless the voter sees that it has no objects', ST
   // Bob may not read CRDs.
   expect(kindsOf(ofBob?.risks ?? [])).toEqual(['deletes-data', 'deletes-data']);
   expect(kindsOf(ofBob?.unchecked ?? [])).toContain('instances');
+  expect(JSON.stringify(ofBob?.unchecked)).not.toContain('toys.example');
 });
 
 test('a Pod that was created with its Node is deleted without a warning', STEP, async () => {

@@ -19,11 +19,7 @@ function bodyOf(review: Plain, appVersion = APP_VERSION_NEWEST): VerifiedBody {
   return verifyBody(body, attestation, sha256);
 }
 
-const risksIn = (bodies: readonly VerifiedBody[]): string =>
-  bodies
-    .flatMap(contentRisks)
-    .map(({ text }) => `${text}\n`)
-    .join('');
+const naming = (kind: string, value: string) => expect.objectContaining({ kind, text: expect.stringContaining(value) });
 
 const token = (account: string, more: Plain = {}): Plain => ({
   ...secret({ namespace: btoa('deployer') }, { ...more, [TOKEN_ACCOUNT]: account }),
@@ -37,14 +33,16 @@ test.each([
   ['it is long', 'a'.repeat(100), {}],
   ['there are many annotations', 'robot', Object.fromEntries(Array.from({ length: 60 }, (_, i) => [`a${i}`, 'x']))],
 ])('P1 the account of a token is shown although %s; earlier rules say that it is hidden', (_why, account, more) => {
-  expect(risksIn([written(token(account, more))])).toContain(`act as the ServiceAccount ${account}\n`);
-  expect(risksIn([written(token(account, more), 7)])).toContain('a ServiceAccount whose name is hidden');
+  expect(contentRisks(written(token(account, more)))).toContainEqual(naming('login-secret', account));
+  const [earlier] = contentRisks(written(token(account, more), 7));
+  expect(earlier).toEqual(naming('login-secret', 'hidden'));
+  expect(earlier?.text).not.toContain(account);
 });
 
 test('P5 in another type of Secret that annotation stays hidden, and the review says so', () => {
   const body = written({ ...token('deployer'), type: 'Opaque' });
   expect(renderDiff(body).join()).not.toContain('deployer');
-  expect(risksIn([body])).toContain(`may act on them: ${TOKEN_ACCOUNT}`);
+  expect(contentRisks(body)).toEqual([naming('hidden-values', TOKEN_ACCOUNT)]);
 });
 
 test.each([
@@ -57,10 +55,10 @@ test.each([
 });
 
 test("a workload that uses a Secret with Helm's name is flagged", () => {
-  const using = (name: string): string =>
-    risksIn([bodyOf(podCreate('bcdfg', (pod) => (pod['spec'].containers[0].envFrom = [{ secretRef: { name } }])))]);
-  expect(using('sh.helm.release.v1.web.v9')).toContain('uses the Secret sh.helm.release.v1.web.v9');
-  expect(using('web')).toBe('');
+  const using = (name: string) =>
+    contentRisks(bodyOf(podCreate('bcdfg', (pod) => (pod['spec'].containers[0].envFrom = [{ secretRef: { name } }]))));
+  expect(using('sh.helm.release.v1.web.v9')).toEqual([naming('uses-helm-secret', 'sh.helm.release.v1.web.v9')]);
+  expect(using('web')).toEqual([]);
 });
 
 test('P1 a change of owners is shown as a deletion that somebody else can trigger', () => {
@@ -68,8 +66,8 @@ test('P1 a change of owners is shown as a deletion that somebody else can trigge
     const ownerReferences = names.map((name) => ({ apiVersion: 'v1', kind: 'Pod', name, uid: name }));
     return { ...secret({}), metadata: { ...(secret({})['metadata'] as Plain), ownerReferences } };
   };
-  const warning = (old: Plain, object: Plain): string => risksIn([bodyOf(secretUpdate(old, object))]);
-  expect(warning(ownedBy(), ownedBy('a'))).toContain('whoever may delete Pod a can have it deleted');
-  expect(warning(ownedBy('a', 'b'), ownedBy('b'))).toContain('whoever may delete Pod b can');
-  expect(warning(ownedBy('a', 'b'), ownedBy('b', 'a')) + warning(ownedBy('a'), ownedBy())).toBe('');
+  const risks = (old: Plain, object: Plain) => contentRisks(bodyOf(secretUpdate(old, object)));
+  expect(risks(ownedBy(), ownedBy('a'))).toEqual([naming('changed-owners', 'Pod a')]);
+  expect(risks(ownedBy('a', 'b'), ownedBy('b'))).toEqual([naming('changed-owners', 'Pod b')]);
+  expect([...risks(ownedBy('a', 'b'), ownedBy('b', 'a')), ...risks(ownedBy('a'), ownedBy())]).toEqual([]);
 });
