@@ -28,7 +28,7 @@ import { rightsOf } from './rights/rows.ts';
 import type { Sources } from './sources.ts';
 
 /** Changes of one cluster that their author is about to propose. */
-export interface ChangeDraft {
+interface ChangeDraft {
   readonly cluster: ClusterId;
   readonly changes: readonly (Content & ReviewedChange)[];
   readonly followUps: readonly (Content & ReviewedChange)[];

@@ -46,7 +46,7 @@ export interface ReviewedProposal extends Pick<ProposalJson, 'id' | 'type' | 'st
 }
 
 /** The fields of a ChainError. */
-export interface Obstacle {
+interface Obstacle {
   readonly code: ErrorCode;
   readonly payload: ErrorPayload<ErrorCode>;
   readonly text: Text;

@@ -24,7 +24,7 @@ export interface Heading {
   readonly unlisted: Text;
 }
 
-export interface Field {
+interface Field {
   /** Programs and tests rely on it; the label may change. */
   readonly kind: keyof typeof LABELS;
   readonly label: string;
