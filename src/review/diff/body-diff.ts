@@ -10,6 +10,7 @@ import { isMultiline, yamlLines } from './yaml.ts';
 
 /** A changed element of a list is shown whole up to this length, and so is a whole list. */
 const WHOLE_LINES_MAX = 30;
+const FIELD_LINES_MAX = 12;
 /** A longer order of keys is compared key by key. */
 const ORDER_KEYS_MAX = 20;
 const UNKNOWN = words(': the API server sent this, and this version of kubectl-chain does not know what it means');
@@ -94,12 +95,15 @@ function explaining(lines: readonly Line[], depth: number): ReadonlySet<Line> {
       for (const line of kept) shown.add(line);
       return;
     }
-    // A long map keeps its own line and its plain fields, among which is its name.
-    const own = part.filter(
-      ({ path }) => path.length === at || (path.length === at + 1 && typeof path[at] === 'string'),
-    );
+    const entries = entriesOf(part, at);
+    // A long map keeps its own line and its short fields, such as its name or the verbs of a rule.
+    const fields = entries.filter(([first]) => typeof first?.path[at] === 'string');
+    const own = [
+      ...part.filter(({ path }) => path.length === at),
+      ...fields.flatMap((field) => (field.length <= FIELD_LINES_MAX ? field : field.slice(0, 1))),
+    ];
     for (const line of own.slice(0, WHOLE_LINES_MAX)) shown.add(line);
-    for (const entry of entriesOf(part, at)) if (entry.length > 1) visit(entry, at + 1);
+    for (const entry of entries) if (entry.length > 1) visit(entry, at + 1);
   };
   visit(lines, depth);
   return shown;

@@ -14,19 +14,20 @@ type LineEnd = keyof typeof NAMES;
 const notice = (about: Notice['about'], text: string): Notice => ({ kind: 'notice', about, text: words(text) });
 
 export function textDiff(old: string, changed: string, path: Path): readonly Row[] {
+  const end = usualEnd(changed.includes('\n') ? changed : old);
+  const terminated = (text: string): string => (lacksNewline(text) ? text + end : text);
   const [stated, after] = [terminated(old), terminated(changed)];
   // After the conversion, each line that still ends differently is an edit like any other.
-  const end = usualEnd(after);
-  const converted = stated.replace(/\r?\n/g, end);
+  const converted = terminated(old.replace(/\r?\n/g, end));
   const isConverted = converted !== stated && unmatched(converted, after) < unmatched(stated, after);
   const before = isConverted ? converted : stated;
   const isCrlf = [before, after].every((text) => text === '' || hasOnlyCrlf(text));
 
   const notices: Notice[] = [];
-  if (isConverted) notices.push(notice('line-ends', conversionOf(stated, end)));
+  if (isConverted) notices.push(notice('line-ends', conversionOf(old, end)));
   else if (isCrlf) notices.push(notice('line-ends', 'the lines end with CRLF'));
-  if (old !== '' && changed !== '' && old.endsWith('\n') !== changed.endsWith('\n'))
-    notices.push(notice('final-newline', `the text ${old.endsWith('\n') ? 'no longer' : 'now'} ends with a newline`));
+  if (changed !== '' && lacksNewline(old) !== lacksNewline(changed))
+    notices.push(notice('final-newline', `the text ${lacksNewline(old) ? 'now ends' : 'no longer ends'} with a newline`));
 
   const split = (text: string): readonly string[] => text.split(isCrlf ? '\r\n' : '\n').slice(0, -1);
   const rows = editedLines(linesOf(split(before), '-', path), linesOf(split(after), '+', path), {
@@ -39,7 +40,7 @@ export function textDiff(old: string, changed: string, path: Path): readonly Row
   return [...notices, ...rows.filter((row, at) => !isUnmarked(row, at))];
 }
 
-const terminated = (text: string): string => (text === '' || text.endsWith('\n') ? text : text + usualEnd(text));
+const lacksNewline = (text: string): boolean => text !== '' && !text.endsWith('\n');
 
 const countOf = (text: string, part: string): number => text.split(part).length - 1;
 

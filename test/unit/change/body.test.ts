@@ -1,11 +1,6 @@
 import { describe, expect, it, test } from 'vitest';
-import {
-  clusterKeyId,
-  deriveClusterKeys,
-  renderDiff,
-  verifyBody,
-  type AttestedChange,
-} from '../../../src/change/index.ts';
+import { clusterKeyId, deriveClusterKeys, verifyBody, type AttestedChange } from '../../../src/change/index.ts';
+import { renderDiff } from '../../../src/review/terminal/diff.ts';
 import { isChainError } from '../../../src/errors/chain-error.ts';
 import { changeDigests } from '../../../src/codec/change-digest.ts';
 import { canonicalJson, fromHex, toHex } from '../../../src/codec/index.ts';

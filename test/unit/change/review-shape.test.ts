@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { at, decodeReview, renderDiff, replayRequest, verifyBody } from '../../../src/change/index.ts';
+import { at, decodeReview, replayRequest, verifyBody } from '../../../src/change/index.ts';
+import { renderDiff } from '../../../src/review/terminal/diff.ts';
 import { codeOf } from '../ledger/refusal.ts';
 import {
   attestReview,

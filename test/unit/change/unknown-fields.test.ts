@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { renderDiff, verifyBody } from '../../../src/change/index.ts';
+import { verifyBody } from '../../../src/change/index.ts';
+import { renderDiff } from '../../../src/review/terminal/diff.ts';
 import { canonicalJson, toHex } from '../../../src/codec/index.ts';
 import {
   attestReview,

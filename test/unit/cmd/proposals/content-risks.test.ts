@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import { withAccountAsRecorded } from '../../../../cmd/kubectl-chain/audit/evidence/as-recorded.ts';
 import { contentRisks } from '../../../../src/review/risks/content-risks.ts';
-import { renderDiff, TOKEN_ACCOUNT, verifyBody, type VerifiedBody } from '../../../../src/change/index.ts';
+import { TOKEN_ACCOUNT, verifyBody, type VerifiedBody } from '../../../../src/change/index.ts';
+import { renderDiff } from '../../../../src/review/terminal/diff.ts';
 import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import {
   attestReview,

@@ -1,15 +1,17 @@
 import { describe, expect, test } from 'vitest';
-import { lineDiff } from '../../../../src/review/diff/line-diff.ts';
-import { foldDiffs } from '../../../../src/review/diff/fold.ts';
-import { renderDiff, verifyBody } from '../../../../src/change/index.ts';
+import { verifyBody } from '../../../../src/change/index.ts';
+import { diffOf as rowsOf } from '../../../../src/review/diff/body-diff.ts';
+import { foldRows, isFolded } from '../../../../src/review/diff/folds.ts';
+import { allRows, type Row } from '../../../../src/review/diff/row.ts';
+import { diffLines } from '../../../../src/review/terminal/diff.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import { sha256 } from '../../state-machine/test-chain.ts';
-import { attested, deployment, updateRequest } from '../chain-fixtures.ts';
+import { attested, deployment, updateRequest } from '../../cmd/chain-fixtures.ts';
 
-function diffOf(oldObject: JsonObject | null, object: JsonObject): readonly string[] {
+function diffOf(oldObject: JsonObject | null, object: JsonObject): readonly Row[] {
   const operation = oldObject === null ? 'CREATE' : 'UPDATE';
   const { change, body } = attested({ ...(updateRequest('', '') as JsonObject), operation, object, oldObject });
-  return renderDiff(verifyBody(body, change, sha256));
+  return rowsOf(verifyBody(body, change, sha256));
 }
 
 const web = deployment('v1');
@@ -22,7 +24,8 @@ const withPod = (spec: JsonObject, annotations: JsonObject = {}): JsonObject => 
   spec: { replicas: 2, template: { spec: { containers: [container], ...spec } } },
 });
 const annotated = (note: string): JsonObject => withPod({}, { note });
-const shown = (diff: readonly string[]): string => foldDiffs([diff], false).diffs.flat().join('\n');
+const textOf = (diff: readonly Row[] = []): string => diffLines(diff).join('\n');
+const shown = (diff: readonly Row[]): string => textOf(foldRows([diff])[0]);
 
 describe.each([
   ['an update', web],
@@ -35,13 +38,10 @@ describe.each([
     ['many annotations', withPod({}, Object.fromEntries(many(900, (i) => [`a${i}`, 'x'])))],
   ])('%s', (_what, object) => {
     const diff = diffOf(old, object);
-    const { diffs, note } = foldDiffs([diff], false);
-    const text = diffs.flat().join('\n');
+    const text = shown(diff);
     for (const word of ['evil', 'privileged: true', '/beside']) expect(text).toContain(word);
-    expect(text).toMatch(/~ +\d+ (lines|characters) folded/);
     expect(text.length).toBeLessThan(4_000);
-    expect(note).toContain('--full');
-    expect(foldDiffs([diff], true)).toEqual({ diffs: [diff], note: '' });
+    expect([diff, ...foldRows([diff])].map(isFolded)).toEqual([false, true]);
   });
 
   const padding = many(300, (i) => ({ name: `E${i}`, value: 'x' }));
@@ -72,8 +72,8 @@ describe.each([
       { ...web, spec: { versions: [{ schema: { openAPIV3Schema: { ...notes, z: { default: 'needle' } } } }] } },
     ],
   ])('%s is shown, also in a large release', (_what, object) => {
-    const others = many(300, () => ['@@ /spec/replicas', '- 1', '+ 2']);
-    expect(foldDiffs([diffOf(old, object), ...others], false).diffs[0]?.join('\n')).toContain('needle');
+    const others = Array<readonly Row[]>(300).fill(diffOf(web, deployment('v2')));
+    expect(textOf(foldRows([diffOf(old, object), ...others])[0])).toContain('needle');
   });
 });
 
@@ -87,12 +87,12 @@ test('P1: a changed rule in a long list keeps its other fields', () => {
 
 test('a short review is not folded, and neither is a small change among long ones', () => {
   const small = diffOf(web, annotated('x'.repeat(1_000)));
-  expect(foldDiffs([small], false)).toEqual({ diffs: [small], note: '' });
-  const { diffs, note } = foldDiffs([diffOf(web, annotated(lines(500).join('\n').repeat(9))), small], false);
+  expect(foldRows([small])).toEqual([small]);
+  const diffs = foldRows([diffOf(web, annotated(lines(500).join('\n').repeat(9))), small]);
   expect(diffs[1]).toEqual(small);
-  expect(note).toBe('note: parts of 1 of 2 diffs are folded; --full shows everything\n');
+  expect(diffs.map(isFolded)).toEqual([true, false]);
   const release = many(300, (i) => diffOf(web, deployment(`v${i + 2}`)));
-  expect(foldDiffs(release, false)).toEqual({ diffs: release, note: '' });
+  expect(foldRows(release)).toEqual(release);
 });
 
 test('P1: a long annotation gets nothing else folded', () => {
@@ -121,38 +121,16 @@ test('a text that looks like very deep YAML is folded like any other', () => {
   expect(shown(diffOf(annotated('a\nb'), annotated(`a\n${'- '.repeat(100_000)}`))).length).toBeLessThan(1_000);
 });
 
-test('a diff of lines contains both texts', () => {
-  const texts = many(64, (bits) => many(6, (i) => 'abcab'.charAt((i + bits) % 5)).filter((_, i) => (bits >> i) & 1));
-  for (const old of texts)
-    for (const changed of texts) {
-      const diff = lineDiff(old, changed);
-      const without = (sign: string): string[] => diff.filter((line) => line[0] !== sign).map((line) => line.slice(2));
-      expect([without('+'), without('-')]).toEqual([old, changed]);
-    }
-});
-
-test('a diff of long texts finds edits that are far apart, and says so if there are too many', () => {
-  const old = many(30_000, (i) => `line ${i}`);
-  const changed = lineDiff(old, old.with(0, 'first').with(-1, 'last')).filter((line) => !line.startsWith(' '));
-  expect(changed).toEqual(['- line 0', '+ first', '- line 29999', '+ last']);
-  const replaced = lineDiff(
-    old,
-    old.map((line) => `other ${line}`),
-  );
-  expect([replaced[0], replaced.length]).toEqual([expect.stringContaining('more than 8000 lines differ'), 60_001]);
-});
-
 describe('the defaults of a workload', () => {
   const place = { group: 'apps', resource: 'deployments', subresource: '', namespace: 'prod-web', name: 'web' };
   const defaults = { dnsPolicy: 'ClusterFirst', schedulerName: 'default-scheduler', securityContext: {} };
-  const brief = (diff: readonly string[], where = place): string =>
-    foldDiffs([diff], false, [where]).diffs.flat().join('\n');
+  const brief = (diff: readonly Row[], where = place): string => textOf(foldRows([diff], [where])[0]);
 
-  test('are folded, unless --full', () => {
+  test('are folded', () => {
     const diff = diffOf(null, withPod(defaults));
     expect(brief(diff)).not.toMatch(/dnsPolicy|schedulerName|securityContext: \{|kind:/);
-    expect(brief(diff)).toMatch(/privileged: true[^]*\n~ 8 lines folded/);
-    expect(foldDiffs([diff], true, [place]).diffs).toEqual([diff]);
+    expect(brief(diff)).toContain('privileged: true');
+    expect(allRows(foldRows([diff], [place]).flat()).at(-1)).toEqual({ kind: 'fold', reason: 'defaults', count: 8 });
   });
 
   test.each<[string, JsonObject, JsonObject?]>([
@@ -170,9 +148,9 @@ describe('the defaults of a workload', () => {
 
   test('P1: are shown as a change, in a custom resource, and so is a name that the title does not have', () => {
     const changed = diffOf(withPod({ dnsPolicy: 'None', schedulerName: 'mine' }), withPod(defaults));
-    expect(brief(changed)).toBe(changed.join('\n'));
+    expect(brief(changed)).toBe(textOf(changed));
     const created = diffOf(null, withPod(defaults));
-    expect(brief(created, { ...place, group: 'shop.example' })).toBe(created.join('\n'));
+    expect(brief(created, { ...place, group: 'shop.example' })).toBe(textOf(created));
     expect(brief(created, { ...place, namespace: 'other' })).toContain('namespace: prod-web');
   });
 });

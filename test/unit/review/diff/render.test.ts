@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { verifyBody } from '../../../../src/change/index.ts';
 import { renderDiff } from '../../../../src/review/terminal/diff.ts';
-import { attestReview, bytesOf, review, sha256 } from '../reviews.ts';
+import { attestReview, bytesOf, review, sha256 } from '../../change/reviews.ts';
 
 const target = { group: 'example.com', resource: 'things', kind: 'Thing', name: 'one' };
 const thing = (spec: unknown) => ({
