@@ -65,7 +65,6 @@ export { mayBeDebugCopy, repeatsDifferently } from './canonical/commands.ts';
 export { ARGO_HOOK_FINALIZER, deletePolicyOf, isToolHook, recreationHint } from './canonical/recreated-objects.ts';
 export { commandMark, hidesPasswords, isRedacted, marksIn, TOKEN_ACCOUNT, withBlankMarks } from './canonical/redact.ts';
 export { pathsOfChanges, pointerOf } from './diff/paths.ts';
-export { renderDiff, yamlScalar } from './diff/render.ts';
 export { approvedCaBundles, approvedContent, isObserved, observedUid, type ObjectPair } from './observed-content.ts';
 export { isKubeletMetrics, KUBELET_METRICS } from './exclusions/kubelet-metrics.ts';
 export { commandWordsOf, containersOfPod } from './workloads/passwords.ts';

@@ -123,10 +123,18 @@ export async function checkAgainstState(
   // A custom resource may keep its replicas in any field, so a voted scaling can change its content. Its record has no object.
   const { by: scaledBy, leaf: scaledLeaf = -1 } = results.scaled ?? {};
   const isScaled = !isBuiltIn(attributes) && !isApproved && scaledBy !== undefined && scaledLeaf > (newest?.leaf ?? -1);
+  const isCreation = ({ leaf }: { readonly leaf: number }): boolean =>
+    leaf === witnessed.absent || witnessed.creations.some((one) => one.leaf === leaf);
+  // A request that chooses what the cluster usually assigns, such as a Pod's Node, has no result to compare with. Without votes, only the creation
+  // of an object that has no approval is expected.
+  const isUncompared =
+    newest !== undefined &&
+    newest.result === undefined &&
+    (newest.by !== undefined || (lasting === undefined && isCreation(newest)));
   const warning =
     isUnconfirmed && !isSeen
       ? `has changed without votes in another API version${since}, so the gate cannot confirm the old object; approving also allows that change to be undone`
-      : newest === undefined || newest.result === commitment.base || isScaled
+      : newest === undefined || newest.result === commitment.base || isScaled || isUncompared
         ? ''
         : isSeen
           ? `has changed without votes since the old object was read${since}; approving also allows that change to be undone`

@@ -4,7 +4,7 @@ import { words } from '../../text/sentence.ts';
 import type { Json, JsonObject } from '../../types/json.ts';
 import { defaultsOf, type Place } from './defaults.ts';
 import { sentenceRow, type Row } from './row.ts';
-import { yamlScalar } from './yaml.ts';
+import { containsMultiline, yamlScalar } from './yaml.ts';
 
 // Fields are written as in `defaults.ts`.
 
@@ -53,7 +53,7 @@ export function restOfWorkload(place: Place, body: VerifiedBody): readonly Row[]
 /** The same for a new hook or test, with all its labels. Undefined if it has a script, which is easier to read as YAML. */
 export function compactWorkload(place: Place, body: VerifiedBody): readonly Row[] | undefined {
   const lines = workloadLines(place, body);
-  if (lines === undefined || lines.some((line) => line.includes('\\n'))) return undefined;
+  if (lines === undefined || containsMultiline(body.whole.new)) return undefined;
   return [...lines.map(sentenceRow), { kind: 'fold', reason: 'harmless' }];
 }
 

@@ -27,7 +27,9 @@ export function textDiff(old: string, changed: string, path: Path): readonly Row
   if (isConverted) notices.push(notice('line-ends', conversionOf(old, end)));
   else if (isCrlf) notices.push(notice('line-ends', 'the lines end with CRLF'));
   if (changed !== '' && lacksNewline(old) !== lacksNewline(changed))
-    notices.push(notice('final-newline', `the text ${lacksNewline(old) ? 'now ends' : 'no longer ends'} with a newline`));
+    notices.push(
+      notice('final-newline', `the text ${lacksNewline(old) ? 'now ends' : 'no longer ends'} with a newline`),
+    );
 
   const split = (text: string): readonly string[] => text.split(isCrlf ? '\r\n' : '\n').slice(0, -1);
   const rows = editedLines(linesOf(split(before), '-', path), linesOf(split(after), '+', path), {

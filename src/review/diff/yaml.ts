@@ -23,6 +23,9 @@ export function yamlScalar(value: Json): string {
 export const isMultiline = (value: Json | undefined): value is string =>
   typeof value === 'string' && value.includes('\n');
 
+export const containsMultiline = (value: Json): boolean =>
+  isObject(value) || isList(value) ? Object.values(value).some(containsMultiline) : isMultiline(value);
+
 export const hasOnlyCrlf = (text: string): boolean => text.includes('\n') && !/(?<!\r)\n/.test(text);
 
 const isNested = (value: Json): boolean => (isObject(value) || isList(value)) && Object.keys(value).length > 0;

@@ -3,7 +3,7 @@ import { difference, isRedacted, type Change, type Segment, type VerifiedBody } 
 import { isList, isObject } from '../../change/json.ts';
 import type { Json } from '../../types/json.ts';
 import { defaultsOf, type Place } from '../diff/defaults.ts';
-import { yamlScalar } from '../diff/yaml.ts';
+import { containsMultiline, yamlScalar } from '../diff/yaml.ts';
 
 /** In the order in which people want to read them. `version` is a label in which a chart repeats its version. */
 export const TOPICS = ['image', 'content', 'metadata', 'version'] as const;
@@ -117,5 +117,5 @@ export function flow(value: Json): string {
 /** Undefined if the value needs several lines. */
 export function shortFlow(value: Json): string | undefined {
   const text = flow(value);
-  return text.length <= FLOW_CHARS_MAX && !text.includes('\\n') ? text : undefined;
+  return text.length <= FLOW_CHARS_MAX && !containsMultiline(value) ? text : undefined;
 }

@@ -11,13 +11,13 @@ export interface ObjectChange {
   /** Undefined if it cannot be read. */
   readonly body: VerifiedBody | undefined;
   /** Replaces the diff of the body: why it cannot be read, or a connection with its command line. */
-  readonly diff?: readonly (Row | string)[];
+  readonly diff?: readonly Row[];
   /** Of an update, if another section of the review already says the rest. */
   readonly shownChanges?: readonly Change[];
   /** Follows the name of the object. */
   readonly remark?: string;
   /** What the review adds below its changes. */
-  readonly extra?: readonly (Row | string)[];
+  readonly extra?: readonly Row[];
   /** Set if no policy governs the object: the user who states this change, which nobody checks. */
   readonly statedBy?: string;
   /** Set for a hook, and for a request that Helm may send after the changes. */

@@ -15,15 +15,6 @@ import { objectCount, objectNames } from './names.ts';
 import { actionOf, isSamePlace, type Action, type ObjectChange } from './object-change.ts';
 import type { Section } from './section.ts';
 
-const asRows = (given: readonly (Row | string)[] = []): readonly Row[] =>
-  given.map((one) =>
-    typeof one !== 'string'
-      ? one
-      : one.startsWith('@@ ')
-        ? sentenceRow(one.slice(3))
-        : { kind: 'line', sign: '+', path: [], indent: '', text: one.replace(/^\+ /, '') },
-  );
-
 /** More objects are counted, if they share only the version of their chart or are hooks that voters know. */
 const NAMED_MAX = 2;
 const EXTRA_ROWS_MAX = 5;
@@ -32,14 +23,14 @@ const ROLES = { hook: 'hook', test: 'test', 'rollback-hook': 'rollback hook', re
 /** Each object by itself, with its whole diff. */
 export const fullSections = (changes: readonly ObjectChange[]): readonly Section[] =>
   changes.map((change) => {
-    const { place, body, diff, extra, role, remark, statedBy } = change;
+    const { place, body, diff, extra = [], role, remark, statedBy } = change;
     const title = [
       changeTitle({ ...place, operation: body?.whole.operation ?? place.operation ?? 'UPDATE' }),
       role !== undefined && role !== 'hook' && `[afterwards: ${role}]`,
       statedBy !== undefined && '[ungoverned]',
       remark,
     ];
-    const rows = [...(diff ? asRows(diff) : body ? diffOf(body) : []), ...asRows(extra)];
+    const rows = [...(diff ?? (body ? diffOf(body) : [])), ...extra];
     return { ...sectionOf(actionOf(change), [change], title.filter(Boolean).join(' '), rows), isFull: true };
   });
 
@@ -202,15 +193,15 @@ function wholeSections(changes: readonly ObjectChange[]): readonly Section[] {
 }
 
 function wholeDiff({ place, body, diff }: ObjectChange): readonly Row[] {
-  if (diff !== undefined || !body?.whole.new) return asRows(diff);
+  if (diff !== undefined || !body?.whole.new) return diff ?? [];
   if (place.subresource !== 'eviction') return withoutSchemas(place, body.whole.new);
   // Only its options are not in the line of its risk.
   const { deleteOptions } = body.whole.new;
   return deleteOptions ? yamlLines({ deleteOptions }, '+') : [];
 }
 
-function extraRows({ place, body, diff, extra }: ObjectChange): readonly Row[] {
-  return [...(body && !diff ? unknownRows(body) : []), ...foldRows([asRows(extra)], [place]).flat()];
+function extraRows({ place, body, diff, extra = [] }: ObjectChange): readonly Row[] {
+  return [...(body && !diff ? unknownRows(body) : []), ...foldRows([extra], [place]).flat()];
 }
 
 function namesOf(changes: readonly ObjectChange[]): string {

@@ -153,8 +153,7 @@ export async function missingBody(
 export const whyMissing = (...given: Parameters<typeof missingBody>) =>
   missingBody(...given).then(({ code, why }) => [code, why] as const);
 
-/** Whether the reason for a missing body is that no policy was about its write. */
-export const isUngoverned = (reason: string): boolean => reason.endsWith(NOT_KEPT) || reason.endsWith(FOR_AUDITORS);
+const isUngoverned = (reason: string): boolean => reason.endsWith(NOT_KEPT) || reason.endsWith(FOR_AUDITORS);
 
 /** It is normal that an ungoverned write or an unapproved change has no values, so people need no error code for that. */
 export const withoutCodeIfUngoverned = (reason: string): string =>

@@ -12,7 +12,7 @@ import { withSession, type Session } from '../../core/chain/session.ts';
 import { notarisedIn } from '../notary/notarised.ts';
 import type { KeyOptions } from '../../core/output/options.ts';
 import { printOutcome } from '../../core/output/outcome.ts';
-import { fetchBodyBytes, whyMissing } from '../../../../src/review/records/bodies.ts';
+import { fetchBodyBytes, missingBody } from '../../../../src/review/records/bodies.ts';
 import { parseReference, recordByIndex } from '../../core/records/record-reference.ts';
 import { checkEmptyFolder, digestOf, writeFolder } from '../../core/terminal/files.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
@@ -117,10 +117,8 @@ async function bodyOf(
     return body;
   } catch (error) {
     if (!isChainError(error)) throw error;
-    tell(
-      session.terminal,
-      `note: the bundle does not include the content of the change: ${(await whyMissing(session, payload.attestation, error)).join(': ')}`,
-    );
+    const { code, why } = await missingBody(session, payload.attestation, error);
+    tell(session.terminal, `note: the bundle does not include the content of the change: ${code}: ${why}`);
     return undefined;
   }
 }

@@ -10,7 +10,7 @@ import type { Session } from '../../core/chain/session.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
 import type { KeyOptions } from '../../core/output/options.ts';
 import { canonicalise, objectWithoutKey } from '../../core/prediction/canonical.ts';
-import { fetchBody, isUngoverned, whyMissing } from '../../../../src/review/records/bodies.ts';
+import { fetchBody, missingBody } from '../../../../src/review/records/bodies.ts';
 import { madeByControlPlane, type LatestChange } from '../../../../src/review/records/latest-change.ts';
 import { withReplicas } from '../../../../src/review/ratification/net-change.ts';
 import { approvalOf } from './approval.ts';
@@ -47,10 +47,10 @@ export async function verifyContent(
     change = (await fetchBody(session, identity, attestation)).whole;
   } catch (error) {
     if (!isChainError(error)) throw error;
-    const [code, why] = await whyMissing(session, attestation, error, record.leaf.height);
+    const { code, cause, why } = await missingBody(session, attestation, error, record.leaf.height);
     if (code === 'BODY_ERASED') return result(code, why);
     const byHash = await verifyByHash(session, identity, record, attestation, live, replicas);
-    if (byHash?.outcome !== 'UNPROVEN' || !isUngoverned(why)) return byHash ?? result(code, why);
+    if (byHash?.outcome !== 'UNPROVEN' || cause !== 'ungoverned') return byHash ?? result(code, why);
     // If a policy has adopted the object since, its baseline says what the object must be.
     const compares = replicas === undefined ? 'all' : 'content';
     return (await verifyBaseline(session, attributes, records, record.index, options, compares)) ?? byHash;

@@ -1,5 +1,6 @@
 /** How a review pairs and shows generated ConfigMaps and Secrets. `generated-sources.test.ts` has where the old content may come from. */
 import { expect, test } from 'vitest';
+import { sentenceRow } from '../../../../src/review/diff/row.ts';
 import { switchesBetween } from '../../../../src/review/generated/references.ts';
 import type { Replacement } from '../../../../src/review/generated/replacement.ts';
 import type { ObjectChange } from '../../../../src/review/objects/object-change.ts';
@@ -141,7 +142,11 @@ test.each<[string, Plain, Plain]>([
 });
 
 test('P1 what a review adds about the new object stays below its edits', () => {
-  const creation = { ...changeOf('configmaps', 'b', null, {}), remark: 'overtaken', extra: ['@@ this brings it back'] };
+  const creation = {
+    ...changeOf('configmaps', 'b', null, {}),
+    remark: 'overtaken',
+    extra: [sentenceRow('this brings it back')],
+  };
   expect(reviewOf([creation], replacement('configmaps', 'a', {}, 'b', {}))).toEqual([
     '~ configmap shop/b (overtaken, replaces a in deployment web)',
     '    only the name differs',

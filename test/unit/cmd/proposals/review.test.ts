@@ -1,5 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { sentenceRow, type Row } from '../../../../src/review/diff/row.ts';
 import { againstTemplate } from '../../../../src/review/objects/cron-job-run.ts';
 import { bodyBetween, isSameHook } from '../../../../src/review/objects/object-change.ts';
 import { reviewObjects } from '../../../../src/review/objects/objects-review.ts';
@@ -88,7 +89,10 @@ test('of two long images, the old one omits its repository only if it stays the 
 });
 
 test('the long rest of an object comes after the edits of all objects', () => {
-  const adopted = { ...changeOf('deployments', 'web', web('1'), web('2')), extra: Array<string>(50).fill('rest') };
+  const adopted = {
+    ...changeOf('deployments', 'web', web('1'), web('2')),
+    extra: Array<Row>(50).fill(sentenceRow('rest')),
+  };
   const lines = linesOf(adopted, changeOf('configmaps', 'login', { data: { a: 'b' } }, { data: { a: 'c' } }));
   expect(lines.slice(0, lines.indexOf('    rest'))).toContain('    data.a: b -> c');
 });
