@@ -153,12 +153,6 @@ export async function missingBody(
 export const whyMissing = (...given: Parameters<typeof missingBody>) =>
   missingBody(...given).then(({ code, why }) => [code, why] as const);
 
-const isUngoverned = (reason: string): boolean => reason.endsWith(NOT_KEPT) || reason.endsWith(FOR_AUDITORS);
-
-/** It is normal that an ungoverned write or an unapproved change has no values, so people need no error code for that. */
-export const withoutCodeIfUngoverned = (reason: string): string =>
-  isUngoverned(reason) || reason.endsWith(NOT_APPROVED) ? reason.replace('BODY_UNAVAILABLE: ', '') : reason;
-
 /** The opened bodies of all changes of a proposal, in order. Throws CLI_BODY if one is unavailable: nobody should approve the proposal then. */
 export async function allBodies(
   chain: ChainAccess,
