@@ -52,7 +52,7 @@ export function lineText({ indent, text, cuts = [] }: Line): string {
   return indent + pieces.join('') + inline(text.slice(cuts.at(-1)?.at ?? 0));
 }
 
-function foldText(fold: Fold): string {
+export function foldText(fold: Fold): string {
   switch (fold.reason) {
     case 'unchanged':
       return fold.count <= UNCOUNTED_MAX ? '...' : `... ${fold.count} unchanged lines`;

@@ -19,6 +19,9 @@ export const isReview = (options: ReviewOptions): boolean => isDocument(options)
 
 export async function printReview(terminal: Terminal, options: ReviewOptions, review: Review): Promise<void> {
   if (options.output === 'markdown') return terminal.stdout(reviewMarkdown(review, options.diff));
+  // Only this format needs the HTML libraries, which would slow down every vote.
+  if (options.output === 'html')
+    return terminal.stdout((await import('../../../../src/review/html/page.ts')).reviewPage(review));
   await printPaged(terminal, options, 'stdout', paintDiff(terminal, reviewLines(review)));
   tell(terminal, ...noteLines(review, terminal.rows));
 }

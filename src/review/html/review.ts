@@ -1,0 +1,107 @@
+/** The layout of a review as HTML. It needs no script, and whatever decides a vote is visible without a click. */
+import { counted } from '../../codec/english.ts';
+import { markup, withBreaks, type Content } from '../../text/html.ts';
+import type { Text } from '../../text/sentence.ts';
+import { notesOf, outcomeText, ratifiedCounts, type ChangeReview } from '../configuration/change-review.ts';
+import { objectNames } from '../objects/names.ts';
+import type { Section } from '../objects/section.ts';
+import { commentTitle, type CommentJson } from '../proposal/comments.ts';
+import type { Heading } from '../proposal/heading.ts';
+import type { Review } from '../review.ts';
+import { labelOf, worstFirst, type Risk } from '../risks/risk.ts';
+import { diffHtml, rowHtml, signedLine } from './diff.ts';
+
+/** A page that embeds it must include `REVIEW_STYLE`. */
+export function reviewHtml(review: Review): Content {
+  const { heading, proposal, context, comments, configuration, rights, unchecked, notes } = review;
+  const outcome = configuration.length === 0 ? undefined : outcomeText(proposal?.state);
+  const rightsRows = rights.filter(({ statements }) => statements.length > 0);
+  const texts = (remarks: readonly { readonly text: Text }[]): readonly Text[] => remarks.map(({ text }) => text);
+  return markup`<article class="review">
+    ${headingHtml(heading)}
+    ${list('warnings', texts(context))}
+    ${part('Risks', risksHtml(review.risks))}
+    ${part('Weakenings', weakeningsHtml(configuration))}
+    ${part('Reasons and comments', [...heading.longReasons.map(quotation), ...comments.map(commentHtml)])}
+    ${part('Changes', [...changesHtml(review), ...paragraph(heading.unlisted), ...paragraph(outcome), ...configuration.map(configurationHtml)])}
+    ${part('What the approval allows', definitions(rightsRows.map(({ label, statements }) => [label, texts(statements)])))}
+    ${part('Not checked', list('warnings', texts(unchecked)))}
+    ${part('Notes', list('notes', texts(notes)))}
+  </article>`;
+}
+
+/** Each of these helpers returns an empty list if it has nothing to show. */
+type Blocks = readonly Content[];
+
+const part = (title: string, blocks: Blocks): Content =>
+  blocks.length > 0 && markup`<section><h2>${title}</h2>${blocks}</section>`;
+
+const paragraph = (text: Text = ''): Blocks => (text === '' ? [] : [markup`<p>${text}</p>`]);
+
+const list = (style: string, texts: readonly Text[]): Blocks =>
+  texts.length === 0 ? [] : [markup`<ul class=${style}>${texts.map((text) => markup`<li>${text}</li>`)}</ul>`];
+
+function definitions(rows: readonly (readonly [term: string, texts: readonly Text[]])[]): Blocks {
+  const entries = rows.map(([term, texts]) => markup`<dt>${term}</dt>${texts.map((text) => markup`<dd>${text}</dd>`)}`);
+  return rows.length === 0 ? [] : [markup`<dl>${entries}</dl>`];
+}
+
+const quotation = (text: Content): Content => markup`<blockquote>${text}</blockquote>`;
+
+const disclosure = (title: Content, body: Content, isOpen: boolean): Content =>
+  markup`<details open=${isOpen}><summary>${title}</summary>${body}</details>`;
+
+const headingHtml = ({ title, reason, summary, fields }: Heading): Content => markup`<header>
+  ${title !== '' && markup`<h1>${title}</h1>`}
+  ${reason !== '' && quotation(reason)}
+  ${summary.map((text) => paragraph(text))}
+  ${definitions(fields.map(({ label, text }) => [label, [text]]))}
+</header>`;
+
+const commentHtml = (comment: CommentJson): Content => [
+  paragraph(commentTitle(comment)),
+  comment.text !== null && quotation(withBreaks(comment.text)),
+];
+
+/** What several objects share is said once. */
+function risksHtml(risks: readonly Risk[]): Blocks {
+  const entries = [...Map.groupBy(worstFirst(risks), ({ kind }) => labelOf(kind))].map(([label, own]) => {
+    const texts = [...Map.groupBy(own, ({ text }) => text)].map(([text, alike]) => {
+      const names = objectNames(alike.flatMap(({ place }) => place ?? []));
+      return markup`<dd>${names !== '' && markup`<b>${names}</b>`}${names !== '' && text !== '' && ': '}${text}</dd>`;
+    });
+    return markup`<dt class=${own[0]?.severity}>${label}</dt>${texts}`;
+  });
+  return entries.length === 0 ? [] : [markup`<dl class="risks">${entries}</dl>`];
+}
+
+const changesHtml = ({ sections, foldedObjects }: Pick<Review, 'sections' | 'foldedObjects'>): Blocks => [
+  ...sections.map(sectionHtml),
+  ...(foldedObjects === '' ? [] : [markup`<p>Also: ${foldedObjects}</p>`]),
+];
+
+function sectionHtml({ action, title, images, rows, isFull }: Section): Content {
+  // The title of a full section names its action already.
+  const summary = markup`${!isFull && markup`<span class=${action}>${action}</span> `}${title}`;
+  return disclosure(summary, diffHtml([...images, ...rows].map(rowHtml)), true);
+}
+
+/** Those of all changes stand together, so that the warnings about one change cannot bury those of the next. */
+const weakeningsHtml = (configuration: readonly ChangeReview[]): Blocks =>
+  configuration
+    .filter(({ weakenings }) => weakenings.length > 0)
+    .map(({ title, weakenings }) => markup`<h3>${title}</h3>${list('weakenings', weakenings)}`);
+
+/** The whole document is folded only where the remarks or a shorter diff say the same. */
+function configurationHtml(review: ChangeReview): Content {
+  const { title, warnings, diff, briefDiff, isDiffOptional, records, objects } = review;
+  const whole = diffHtml(diff.map(signedLine));
+  const isFolded = diff.length > 0 && (isDiffOptional === true || briefDiff !== undefined || objects !== undefined);
+  return markup`<h3>${title}</h3>
+    ${list('warnings', warnings)}
+    ${list('notes', notesOf(review))}
+    ${objects && [paragraph(ratifiedCounts(objects)), risksHtml(objects.review.risks), changesHtml(objects.review), list('notes', objects.unstored ?? [])]}
+    ${diffHtml(briefDiff?.map(signedLine) ?? [])}
+    ${isFolded ? disclosure(`The whole document (${counted(diff.length, 'line')})`, whole, false) : whole}
+    ${records.map((one) => disclosure(one.title, diffHtml(one.rows.map(rowHtml)), objects === undefined))}`;
+}
