@@ -10,19 +10,13 @@ const EXCERPT_LENGTH_MAX = 200;
 /** In a code span, a forge makes no link, mention or HTML. */
 export const codeSpan = (text: string): string => `\`${visibleText(text).replaceAll('`', "'")}\``;
 
-/** For a forge. Everything but our own words and times is in a code span. */
-export const markdown = (text: Text): string =>
-  mergedParts(text)
-    .map((part) => (part.type === 'words' ? part.value : (utcMinute(part) ?? codeSpan(part.value))))
-    .join('');
-
 /** For lines that are laid out for a terminal. A longer fence would not protect them, because some parsers count only 255 of its characters. */
 export function codeBlock(lines: readonly string[], language: string): string {
   const inert = lines.map(visibleText).map((line) => (ACTIVE_LINE.test(line) ? `    ${line}` : line));
   return ['```' + language, ...inert, '```'].join('\n');
 }
 
-/** Neighbours that are not ours become one part, because two harmless halves could form a link or a fence. */
+/** Neighbours that are not ours become one part, because two harmless halves could form a link. */
 function mergedParts(text: Text): readonly Part[] {
   const isOurs = (part: Part): boolean => part.type === 'words' || utcMinute(part) !== undefined;
   const merged: Part[] = [];

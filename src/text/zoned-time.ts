@@ -12,9 +12,3 @@ export function zonedTime(ms: number, timeZone = localZone() ?? 'UTC'): string {
 
 /** The same to the minute, and without the zone: `Sat 2027-01-02 22:00`. */
 export const zonedMinute = (ms: number): string => zonedTime(ms).replace(/(\d\d:\d\d):.*/, '$1');
-
-/** Rewrites the RFC 3339 times of a sentence for the reader's clock, to the minute. The value of a flag stays. */
-export const withLocalTimes = (text: string): string =>
-  text.replaceAll(/(?<!--[\w-]+[ =])\d{4}-\d\d-\d\dT[\d:.]+Z/g, (time) =>
-    Number.isNaN(Date.parse(time)) ? time : zonedMinute(Date.parse(time)),
-  );

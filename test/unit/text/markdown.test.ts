@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { chat, chatLink, codeBlock, markdown } from '../../../src/text/markdown.ts';
-import { command, moment, named, say } from '../../../src/text/sentence.ts';
+import { chat, chatLink, codeBlock, codeSpan } from '../../../src/text/markdown.ts';
+import { moment, named, say } from '../../../src/text/sentence.ts';
 
 test.each([
   ['https://evil.example/login', 'https[:]//evil[.]example/login'],
@@ -60,8 +60,6 @@ test('a link in a chat cannot get another label', () => {
 });
 
 test("on a forge, other people's text cannot leave its code span or block", () => {
-  expect(markdown(say`**By** ${named('`@ann\n')}${'`'}: ${command('kubectl chain show 1')}`)).toBe(
-    "**By** `'@ann\\u{a}'`: `kubectl chain show 1`",
-  );
+  expect(codeSpan('`@ann\n`')).toBe("`'@ann\\u{a}'`");
   expect(codeBlock(['```', '/merge', 'a\rb'], 'diff')).toBe('```diff\n    ```\n    /merge\na\\u{d}b\n```');
 });

@@ -4,7 +4,7 @@ import { parse } from 'yaml';
 import { ageOf, humanDuration } from '../../../../src/text/durations.ts';
 import { jsonPath } from '../../../../cmd/kubectl-chain/core/output/json-path.ts';
 import { printList, type View } from '../../../../cmd/kubectl-chain/core/output/print.ts';
-import { printable } from '../../../../src/text/printable.ts';
+import { inline } from '../../../../src/text/terminal.ts';
 import { table } from '../../../../cmd/kubectl-chain/core/output/table.ts';
 import type { Terminal } from '../../../../cmd/kubectl-chain/core/terminal/terminal.ts';
 
@@ -53,7 +53,7 @@ describe('a table', () => {
 
   test('contains no foreign text that moves the cursor or reverses a line', () => {
     expect(table(['A'], [['x\u001b[2Ky\u202e\n']], false)).toBe('x\\u{1b}[2Ky\\u{202e}\\u{a}\n');
-    expect(printable('plain – ünï')).toBe('plain – ünï');
+    expect(inline('plain – ünï')).toBe('plain – ünï');
   });
 });
 
