@@ -4,7 +4,7 @@ import type { ObjectMeta } from '../../../../src/types/kubernetes.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
 import { pollUntil } from '../../core/terminal/poll.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
-import { conditionOf } from '../status/outage-cause.ts';
+import { conditionOf, containersOf } from '../status/outage-cause.ts';
 import { getObjects } from './installed.ts';
 import { podName, replicaNumbers, replicasOf } from './objects/replicas.ts';
 import { refuse } from './refuse.ts';
@@ -87,12 +87,11 @@ export async function deleteStuckPods(kube: KubeApi, { namespace }: Named, pods:
 
 /** Why a container will not start, however long one waits. */
 export function failureOf(pod: Pod | undefined): string | undefined {
-  const { initContainerStatuses = [], containerStatuses = [], phase } = pod?.status ?? {};
-  for (const { state, lastState, restartCount } of [...initContainerStatuses, ...containerStatuses]) {
+  for (const { state, lastState, restartCount } of containersOf(pod)) {
     const { reason = '', message = '' } = state?.waiting ?? {};
     if (reason === 'CreateContainerConfigError' && MISSING_SOURCE.test(message)) return `${reason}: ${message}`;
     const exit = state?.terminated ?? lastState?.terminated;
-    const hasFailed = (state?.terminated?.exitCode ?? 0) !== 0 && (phase === 'Failed' || restartCount > 0);
+    const hasFailed = (state?.terminated?.exitCode ?? 0) !== 0 && (pod?.status?.phase === 'Failed' || restartCount > 0);
     if (hasFailed || FATAL_REASON.test(reason))
       return exit === undefined
         ? `${reason}: ${message}`

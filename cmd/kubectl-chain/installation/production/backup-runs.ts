@@ -7,6 +7,7 @@ import type { Json } from '../../../../src/types/json.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
 import { humanDuration } from '../../../../src/text/durations.ts';
 import { ifReadable } from '../../../../src/review/cluster/api-status.ts';
+import { conditionOf, containersOf } from '../status/outage-cause.ts';
 import { rcloneErrorIn } from './rclone-error.ts';
 
 /** A new pod may wait this long for its volume to be bound, or for a kubelet's cache to fill. */
@@ -96,11 +97,6 @@ export async function podsOf({ kube, namespace }: Uploader, job: Job): Promise<r
 
 export const newestFirst = (a: Job | Pod, b: Job | Pod): number =>
   msOf(b.metadata?.creationTimestamp) - msOf(a.metadata?.creationTimestamp);
-
-export const containersOf = ({ status }: Pod) => [
-  ...(status?.initContainerStatuses ?? []),
-  ...(status?.containerStatuses ?? []),
-];
 
 /** `ageMs`: how long ago the Job was created. */
 export async function readRun(uploader: Uploader, job: Job, ageMs: number): Promise<Run> {
@@ -194,7 +190,7 @@ async function whyNotStarted(
   const path = `/api/v1/namespaces/${namespace}/events?fieldSelector=involvedObject.uid%3D${(pod ?? job).metadata?.uid}`;
   const events = (await ifReadable(kube.items<{ readonly reason: string; readonly message: string }>(path))) ?? [];
   if (!isStuck && events.some(({ reason }) => PROGRESS.includes(reason))) return undefined;
-  const scheduled = pod?.status?.conditions?.find(({ type }) => type === 'PodScheduled');
+  const scheduled = pod && conditionOf(pod, 'PodScheduled');
   if (scheduled?.reason === 'Unschedulable')
     return fault(
       'upload-unschedulable',

@@ -1,7 +1,7 @@
 import { offered, onNode, SEE_STATUS } from '../../../../src/client/problems/problem.ts';
 import { companyStatuses } from '../../core/chain/replica-statuses.ts';
 import type { Session } from '../../core/chain/session.ts';
-import { replicasJson } from '../status/replica-health.ts';
+import { replicasJson, type ReplicasJson } from '../status/replica-health.ts';
 import { counted } from '../../../../src/codec/english.ts';
 import { at, listAt, textAt } from '../../../../src/change/json.ts';
 import { faultyMax } from '../../../../src/math/quorum.ts';
@@ -32,21 +32,16 @@ export async function replicasItem({
     listOf(kube, '/api/v1/nodes?limit=100'),
   ]);
   if (pods === undefined) return { name, ...verdict('unknown', `You may not list the pods in ${namespace}.`) };
-  // Kubernetes calls a pod ready even if its replica is cut off from the others, or does not sign.
-  const unready = session === undefined ? [] : await unreadyReplicas(session, replicas);
-  const names = Array.from({ length: replicas }, (_, replica) => `${node}-${replica}`).filter(
-    (_, i) => !unready.includes(i),
-  );
+  const names = Array.from({ length: replicas }, (_, replica) => `${node}-${replica}`);
   const own = pods.filter((pod) => names.includes(nameOf(pod)));
-  return judgeReplicas(replicas, own, machines, nowMs);
+  return judgeReplicas(replicas, own, machines, nowMs, session && (await reportedReplicas(session, replicas)));
 }
 
-/** Their numbers, as `status` judges them. */
-async function unreadyReplicas(session: Session, wanted: number): Promise<readonly number[]> {
+/** As `status` judges them. Undefined if none answers. */
+async function reportedReplicas(session: Session, wanted: number): Promise<ReplicasJson | undefined> {
   const statuses = new Map((await companyStatuses(session.reader)).flatMap(({ replicas = [] }) => [...replicas]));
-  if (statuses.size === 0) return [];
-  const { items } = replicasJson({ wanted, validators: await session.validators(), statuses, pods: undefined });
-  return items.filter(({ state }) => state !== 'ready').map(({ number }) => number);
+  if (statuses.size === 0) return undefined;
+  return replicasJson({ wanted, validators: await session.validators(), statuses, pods: undefined });
 }
 
 /** Replicas that share a machine need action only if the cluster has room to spread them. Otherwise the summary names the limit. */
@@ -55,9 +50,12 @@ export function judgeReplicas(
   pods: readonly JsonObject[],
   machines: readonly JsonObject[],
   nowMs: number,
+  reported?: ReplicasJson,
 ): Item {
   const name = 'replicas';
-  const ready = pods.filter(isReady);
+  // Kubernetes calls a pod ready even if its replica is cut off from the others, or does not sign.
+  const unready = reported?.items.filter(({ state }) => state !== 'ready') ?? [];
+  const ready = pods.filter((pod) => isReady(pod) && !unready.some(({ number }) => nameOf(pod).endsWith(`-${number}`)));
   const byMachine = Map.groupBy(ready, (pod) => textAt(pod, 'spec', 'nodeName'));
   const count = `${ready.length} of ${replicas} are ready, on ${counted(byMachine.size, 'machine')}.`;
   if (ready.length < replicas) return { name, ...verdict('failing', count, SEE_STATUS) };

@@ -27,10 +27,13 @@ export interface KnownNodes {
   readonly clusters: readonly { readonly chainNamespace?: string | undefined }[];
 }
 
+/** Undefined for a node that is not behind a Service. */
+export const namespaceOfNode = (node: { readonly apiUrl: string } | undefined): string | undefined =>
+  /\.([a-z0-9-]+)\.svc[.:]/.exec(node?.apiUrl ?? '')?.[1];
+
 /** Where the chain's pods run, if it has any. */
 export function namespaceOfNodes({ validators, clusters }: KnownNodes): string {
-  const ofServices = validators.flatMap(({ apiUrl }) => /\.([a-z0-9-]+)\.svc[.:]/.exec(apiUrl)?.[1] ?? []);
-  return ofServices[0] ?? clusters[0]?.chainNamespace ?? 'chain';
+  return validators.map(namespaceOfNode).find(Boolean) ?? clusters[0]?.chainNamespace ?? 'chain';
 }
 
 /**

@@ -51,6 +51,10 @@ export function outageCause(facts: NodeFacts, nowMs: number): Problem | undefine
 }
 
 export const conditionOf = (pod: Pod, type: string) => pod.status?.conditions?.find((one) => one.type === type);
+export const containersOf = (pod: Pod | undefined) => [
+  ...(pod?.status?.initContainerStatuses ?? []),
+  ...(pod?.status?.containerStatuses ?? []),
+];
 const podNameOf = ({ name, replica = 0 }: NodeFacts): string => `${name}-${replica}`;
 const podOf = (facts: NodeFacts): string => `${podNameOf(facts)} -n ${facts.namespace}`;
 
@@ -182,8 +186,7 @@ function schedulingCause(facts: NodeFacts, pod: Pod): Problem | undefined {
 }
 
 function containerCause(facts: NodeFacts, pod: Pod): Problem | undefined {
-  const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
-  for (const { name, image, ready, state, lastState } of [...initContainerStatuses, ...containerStatuses]) {
+  for (const { name, image, ready, state, lastState } of containersOf(pod)) {
     const { reason = '', message } = state?.waiting ?? {};
     if (reason.includes('Image'))
       return fault(

@@ -6,7 +6,7 @@ import type { Validator } from '../../../../src/types/chain.ts';
 import type { CompanyAnswer } from '../../core/chain/replica-statuses.ts';
 import type { Session } from '../../core/chain/session.ts';
 import { readDocument } from '../../../../src/review/chain/state-documents.ts';
-import { replicaPods } from './node-pods.ts';
+import { namespaceOfNode, replicaPods } from './node-pods.ts';
 import type { ReplicaFacts } from './replica-health.ts';
 
 /** What the chain, the replicas and the API server say about the replicas. Undefined for a chain without any. */
@@ -36,7 +36,7 @@ async function readLeftPods(
 ): Promise<ReplicaFacts | undefined> {
   const { reader } = session;
   const status = answers.find((answer) => answer.status !== null)?.status;
-  const isSolePod = validators.length === 1 && namespaceOf(validators[0]) !== undefined;
+  const isSolePod = validators.length === 1 && namespaceOfNode(validators[0]) !== undefined;
   if (!isSolePod || !status || reader.provenSets.length === 0) return undefined;
   if ((await readDocument(reader, REPLICAS_KEY)) === undefined) return undefined;
   const found = await podsOf(session, validators, 1);
@@ -44,16 +44,13 @@ async function readLeftPods(
   return { wanted: 1, validators, statuses: new Map([[0, status]]), ...found };
 }
 
-const namespaceOf = (validator: Validator | undefined): string | undefined =>
-  /\.([a-z0-9-]+)\.svc[.:]/.exec(validator?.apiUrl ?? '')?.[1];
-
 async function podsOf(
   session: Session,
   validators: readonly Validator[],
   wanted: number,
 ): ReturnType<typeof replicaPods> {
   const [first] = validators;
-  const [namespace, kube] = [namespaceOf(first), kubeOf(session)];
+  const [namespace, kube] = [namespaceOfNode(first), kubeOf(session)];
   if (first === undefined || namespace === undefined || kube === undefined) return undefined;
   try {
     return await replicaPods(kube, namespace, first.org, Math.max(wanted, validators.length), session.terminal.nowMs());

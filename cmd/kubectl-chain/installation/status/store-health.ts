@@ -28,7 +28,7 @@ export interface StoreJson {
   readonly replicas: readonly ReplicaJson[];
 }
 
-export interface ProvenStore {
+interface ProvenStore {
   readonly record: StoreRecord | undefined;
   readonly anchor: StoreAnchor | undefined;
 }

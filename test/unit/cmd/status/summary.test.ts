@@ -148,6 +148,7 @@ test('the review of ungovern counts members, names all that the policy matched, 
 
 test.each([
   ['gate-outdated', { observing: { gateLag: ['still lets bob repair'] } }],
+  ['secret-known', { pathSecret: { mayBeKnown: true } }],
   ['memory-full', { observing: { memory: { uncompared: ['secrets in shop'] } } }],
   ['controller-refused', { refusedControllers: [{ user: 'x', refusals: 3, namespaces: [], needs: 'exemption' }] }],
 ])('check reports the problem %s in the same words as status', async (kind, reported) => {

@@ -10,7 +10,6 @@ import type { Container, CronJob, Job } from '../../../../../src/kube/objects.ts
 import { ifReadable } from '../../../../../src/review/cluster/api-status.ts';
 import { poll } from '../../../core/terminal/poll.ts';
 import {
-  containersOf,
   cronJobPath,
   cronJobProblem,
   podsOf,
@@ -20,6 +19,7 @@ import {
   type Uploader,
 } from '../../production/backup-runs.ts';
 import { destinationText } from '../../production/backups.ts';
+import { containersOf } from '../../status/outage-cause.ts';
 import { backupPod, hasBackupJob, hasSchedule } from '../objects/upload.ts';
 import { lastWarning } from '../rollout.ts';
 import type { Outcome, Trial, TrialContext } from './trial.ts';
@@ -122,7 +122,7 @@ async function whyLate(uploader: Uploader, job: Job, timeoutMs: number): Promise
   const { kube, namespace, rclone } = uploader;
   const [pod] = (await podsOf(uploader, job)) ?? [];
   const name = (pod ?? job).metadata?.name ?? '';
-  const step = pod && containersOf(pod).find(({ state }) => state?.running !== undefined)?.name;
+  const step = containersOf(pod).find(({ state }) => state?.running !== undefined)?.name;
   const late = `after ${timeoutMs / 1_000} s`;
   const remedy = 'If the backup is large or the cluster is slow, give a longer --timeout.';
   if (step === undefined)
