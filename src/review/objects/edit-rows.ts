@@ -69,7 +69,7 @@ function specialEdit(place: Place, body: VerifiedBody, edit: Edit): ShownEdit | 
     return shown([fits(shared) && !fits(own) ? shared : own], [shared]);
   }
   const { map, inTemplate } = fieldOf(place, path);
-  const key = String(path.at(-1));
+  const key = pathOf(change).at(-1)?.toString() ?? '';
   if (topic === 'version') {
     // A new label restarts the Pods, which is no news beside a new image.
     const name = body.changes.some((one) => one.path.at(-1) === 'image') ? `label ${key}` : field;

@@ -114,7 +114,7 @@ test('a diff says so if it gives up, and then shows all lines that may differ', 
 });
 
 test('P1 a comparison contains both sequences, whatever its limit', async () => {
-  const items = fc.array(fc.constantFrom(...'abcdefgh'), { maxLength: 12 });
+  const items = fc.array(fc.nat(7).map(String), { maxLength: 12 });
   await fc.assert(
     fc.property(items, items, fc.nat(8), (old, changed, limit) => {
       const { runs } = compare(old, changed, limit);
