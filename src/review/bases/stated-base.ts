@@ -111,12 +111,7 @@ async function basesOf(
     const isRestart = onlyRestarts(one.change);
     checked.set(
       one.index,
-      isRestart
-        ? { ...CONFIRMED, warning: found.warning }
-        : withRows(
-            found,
-            wayBack.map((one) => sentenceRow(typeof one === 'string' ? one.replace(/^@@ /, '') : one)),
-          ),
+      isRestart ? { ...CONFIRMED, warning: found.warning } : withRows(found, wayBack.map(sentenceRow)),
     );
   });
   const unlinked = waiting.filter(({ isLinked }) => !isLinked);

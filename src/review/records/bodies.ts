@@ -150,9 +150,6 @@ export async function missingBody(
   return unavailable('ungoverned', code === 'BODY_UNKNOWN' ? NOT_KEPT : FOR_AUDITORS);
 }
 
-export const whyMissing = (...given: Parameters<typeof missingBody>) =>
-  missingBody(...given).then(({ code, why }) => [code, why] as const);
-
 /** The opened bodies of all changes of a proposal, in order. Throws CLI_BODY if one is unavailable: nobody should approve the proposal then. */
 export async function allBodies(
   chain: ChainAccess,

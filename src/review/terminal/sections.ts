@@ -7,7 +7,7 @@ import { diffLines, lineText, valueLines } from './diff.ts';
 const INDENT = '    ';
 const SIGNS = { create: '+', change: '~', delete: '-', access: '>' };
 
-export interface SectionLines {
+interface SectionLines {
   /** The names of the objects, and their new images. */
   readonly title: readonly string[];
   readonly lines: readonly string[];
