@@ -1,6 +1,6 @@
 /** The one table that names each change of the configuration, for reviews, lists, the chat and the report. */
 import { allOf, counted } from '../codec/english.ts';
-import { utf8Encode } from '../codec/index.ts';
+import { canonicalText, utf8Encode } from '../codec/index.ts';
 import { nativeBackend } from '../crypto/index.ts';
 import { isChainError } from '../errors/chain-error.ts';
 import { openDescriptor, type NodeDescriptor } from '../ledger/descriptor.ts';
@@ -39,14 +39,7 @@ const CLUSTER_SETTINGS: Readonly<Record<keyof ClusterRecord, string>> = {
 
 export const changedSettings = (before: ClusterRecord, after: ClusterRecord): readonly (keyof ClusterRecord)[] =>
   (Object.keys(CLUSTER_SETTINGS) as (keyof ClusterRecord)[]).filter(
-    (field) => sortedJson(before[field]) !== sortedJson(after[field]),
-  );
-
-const sortedJson = (value: unknown): string | undefined =>
-  JSON.stringify(value, (_key, inner: unknown) =>
-    typeof inner === 'object' && inner !== null && !Array.isArray(inner)
-      ? Object.fromEntries(Object.entries(inner).toSorted(([a], [b]) => (a < b ? -1 : 1)))
-      : inner,
+    (field) => canonicalText(before[field] ?? null) !== canonicalText(after[field] ?? null),
   );
 
 export type PresentConfig = Pick<LedgerReader, 'cluster' | 'organisation'>;

@@ -4,6 +4,8 @@ import type { Hash } from '../../types/brand.ts';
 import { when, yamlContext, yamlDiff, type PartialReview } from './change-review.ts';
 import type { ReviewContext } from './review-context.ts';
 
+type Versioned = Parameters<typeof versionHash>[1];
+
 /** A change that replaces one version of a document. Undefined stands for a document that does not exist. */
 interface Comparison<T> {
   /** Such as `policy production`. */
@@ -11,24 +13,24 @@ interface Comparison<T> {
   readonly inForce: T | undefined;
   readonly replaces: Hash | null;
   readonly after: T | undefined;
-  readonly versionOf: (document: T) => Hash;
+  /** Only for a document whose version is not its usual hash. */
+  readonly hash?: (document: T) => Hash;
   /** True if the chain accepts `replaces` although the document in force has another hash. */
   readonly isFollowed?: boolean;
   /** Versions that the document may have had. Only the one with the hash `replaces` is believed. */
-  readonly candidates?: () => AsyncIterable<T>;
+  readonly candidates: () => AsyncIterable<T>;
   /** The document in the form for people. */
   readonly shown?: (document: T) => unknown;
   readonly effects: (before: T | undefined) => Pick<PartialReview, 'weakenings' | 'warnings' | 'notes'>;
 }
 
-export const versionOf = (document: Parameters<typeof versionHash>[1]): Hash =>
-  versionHash(nativeBackend.sha256, document);
+export const versionOf = (document: Versioned): Hash => versionHash(nativeBackend.sha256, document);
 
 /** The difference to the version that a change replaces. That is the one in force, unless the review says otherwise. */
 export async function compare<T>(context: ReviewContext, comparison: Comparison<T>): Promise<PartialReview> {
   const { subject, replaces, after, shown = (document) => document } = comparison;
-  const hashOf = (document: T | undefined): Hash | null =>
-    document === undefined ? null : comparison.versionOf(document);
+  const { hash = (document) => versionOf(document as Versioned) } = comparison;
+  const hashOf = (document: T | undefined): Hash | null => (document === undefined ? null : hash(document));
   const yaml = (document: T | undefined): unknown => (document === undefined ? undefined : shown(document));
   const against = (before: T | undefined, stale: readonly string[]): PartialReview => {
     const { weakenings = [], warnings = [], notes = [] } = comparison.effects(before);
@@ -44,7 +46,8 @@ export async function compare<T>(context: ReviewContext, comparison: Comparison<
   context.changed.set(subject, after);
   if (hashOf(current) === replaces || comparison.isFollowed === true) return against(current, []);
 
-  const replaced = replaces === null ? undefined : await versionWith(replaces, comparison);
+  const replaced =
+    replaces === null ? undefined : await findIn(comparison.candidates(), (one) => hash(one) === replaces);
   const isKnown = replaces === null || replaced !== undefined;
   if (context.isPending) {
     const base = isKnown ? 'the version that it was proposed for' : 'what is in force now';
@@ -58,8 +61,7 @@ export async function compare<T>(context: ReviewContext, comparison: Comparison<
 export const staleWarning = (subject: string): string =>
   `${subject} has changed since this was proposed, so the whole proposal will fail; propose it again`;
 
-async function versionWith<T>(hash: Hash, comparison: Comparison<T>): Promise<T | undefined> {
-  for await (const candidate of comparison.candidates?.() ?? [])
-    if (comparison.versionOf(candidate) === hash) return candidate;
+async function findIn<T>(all: AsyncIterable<T>, isMeant: (one: T) => boolean): Promise<T | undefined> {
+  for await (const one of all) if (isMeant(one)) return one;
   return undefined;
 }

@@ -5,10 +5,11 @@ import { uncheckedIf, when, type ChangeReview, type RecordReview } from './chang
 import type { ReviewContext } from './review-context.ts';
 import { bodyOrReason } from '../records/bodies.ts';
 import { describeRecords } from '../records/record.ts';
+import type { ChainAccess } from '../sources.ts';
 
 /** Undefined if the leaf at this index is that of a block. */
-export async function recordAt({ sources }: ReviewContext, index: number): Promise<VerifiedRecord | undefined> {
-  const [leaf] = await sources.reader.leaves([index]);
+export async function recordAt({ reader }: ChainAccess, index: number): Promise<VerifiedRecord | undefined> {
+  const [leaf] = await reader.leaves([index]);
   return leaf?.decoded.kind === 'transaction' ? recordOf(leaf) : undefined;
 }
 
@@ -17,7 +18,7 @@ export async function reviewRecord(
   context: ReviewContext,
   index: number,
 ): Promise<RecordReview & Pick<ChangeReview, 'unchecked'>> {
-  const record = await recordAt(context, index);
+  const record = await recordAt(context.sources, index);
   if (record === undefined) return { index, title: `record ${index} is the end of a block`, rows: [], unchecked: [] };
   const { payload } = record.transaction;
   const title = await recordTitle(context, record);

@@ -1,4 +1,4 @@
-import { recordOf, type VerifiedRecord } from '../../client/answer.ts';
+import type { VerifiedRecord } from '../../client/answer.ts';
 import { nativeBackend } from '../../crypto/index.ts';
 import { clusterKey, KEY } from '../../execution/state-keys.ts';
 import { acceptedStatesOf, historyOf } from '../../modules/admission/results/history.ts';
@@ -12,6 +12,7 @@ import { isSameEdit, type Step } from './net-change.ts';
 import { READ_AT_ONCE_MAX, recentHistory } from './recent-records.ts';
 import type { ChainAccess, Requester } from '../sources.ts';
 import type { Row } from '../diff/row.ts';
+import { recordAt } from '../configuration/record-review.ts';
 
 /** One record of a break-glass or a ticket. */
 export interface Use extends Step {
@@ -28,8 +29,7 @@ export async function readUses(
   indexes: readonly number[],
 ): Promise<readonly Use[]> {
   const uses = await mapConcurrently(indexes, READ_AT_ONCE_MAX, async (index): Promise<readonly Use[]> => {
-    const [leaf] = await sources.reader.leaves([index]);
-    const record = leaf?.decoded.kind === 'transaction' ? recordOf(leaf) : undefined;
+    const record = await recordAt(sources, index);
     if (record?.transaction.payload.kind !== 'mutation') return [];
     const { attestation } = record.transaction.payload;
     const place = attestation.attributes;

@@ -21,7 +21,7 @@ export async function overriddenVotes(context: ReviewContext, uses: readonly num
   let opposed: Opposed | undefined;
   try {
     for (const index of uses) {
-      const use = await recordAt(context, index);
+      const use = await recordAt(context.sources, index);
       if (use === undefined) continue;
       const timeMs = (await reader.times([use])).get(use.leaf.height) as number;
       // A proposal may have been open for some days before its rejection.

@@ -64,7 +64,7 @@ const unstoredLine = ({ place }: Use): string =>
 
 /** The record that opened the break-glass, or that used a ticket. Later records may have widened or extended it. */
 async function permissionAt(context: ReviewContext, index: number): Promise<Record<string, string> | undefined> {
-  const payload = (await recordAt(context, index))?.transaction.payload;
+  const payload = (await recordAt(context.sources, index))?.transaction.payload;
   if (payload?.kind === 'mutation' && payload.ticket !== undefined)
     return { ticket: `${payload.ticket.id}.${payload.ticket.number}`, issuedBy: `proposal/${payload.ticket.id}` };
   if (payload?.kind !== 'breakglass' || payload.open === null) return undefined;

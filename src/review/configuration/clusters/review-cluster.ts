@@ -10,7 +10,7 @@ import type { ClusterRecord, OperatorWrites, UserBinding } from '../../../types/
 import { clusterRecords } from '../../chain/state-documents.ts';
 import { qualifiedResource } from '../../cluster/objects.ts';
 import { missingIn, when, type ChangeOf, type PartialReview } from '../change-review.ts';
-import { compare, versionOf } from '../comparison.ts';
+import { compare } from '../comparison.ts';
 import type { ReviewContext } from '../review-context.ts';
 import { operatorEntries } from '../../coverage/requests.ts';
 import { withStandIns } from '../../who-can/stand-in-review.ts';
@@ -32,7 +32,6 @@ export async function reviewCluster(
     inForce,
     replaces,
     after,
-    versionOf,
     async *candidates() {
       const first = (await context.sources.reader.genesis()).genesis.clusters;
       yield* first;
@@ -182,7 +181,6 @@ export async function reviewUserBinding(
     inForce: await context.document(userBindingKey(nativeBackend.sha256, cluster, user)),
     replaces: change.replaces,
     after,
-    versionOf,
     async *candidates() {
       yield* (await context.sources.reader.genesis()).genesis.bindings;
       for await (const [earlier] of context.earlierChanges()) if (earlier.type === 'binding-put') yield earlier.binding;

@@ -17,6 +17,7 @@ import { pipelineWarnings } from '../../who-can/with-pipeline.ts';
 import { approverEffects } from './review-team.ts';
 import { readStaff, type Staff } from '../../chain/staff.ts';
 import { staffingWarnings } from './staff.ts';
+import { orgsAfter } from '../deployers/review-companies.ts';
 
 export const POWERS: Readonly<Record<MemberRole, string>> = {
   member: 'proposes, votes, engages the brake, reads the values of governed changes',
@@ -45,11 +46,7 @@ export async function reviewMember(
   const isAboutRoles = inForce !== undefined && proposed !== undefined && voted?.key === proposed.key;
   const after = isAboutRoles ? { ...inForce, roles: proposed.roles } : proposed;
   const staff = context.isPending ? await readStaff(context.sources) : { orgs: [], teams: [], policies: [] };
-  const orgs = staff.orgs.map((one) =>
-    one.name === org
-      ? { ...one, members: [...one.members.filter((other) => other.name !== name), ...(after ? [after] : [])] }
-      : one,
-  );
+  const orgs = orgsAfter(staff.orgs, change.type === 'member-put' && after ? { ...change, member: after } : change);
   const isAbout = after?.key !== inForce?.key || missingIn(after?.roles ?? [], inForce?.roles ?? []).length > 0;
   const warnings = [
     ...missingIn(staffingWarnings(staff), staffingWarnings({ ...staff, orgs })),
@@ -61,7 +58,6 @@ export async function reviewMember(
     inForce,
     replaces,
     after,
-    versionOf,
     isFollowed: voted !== undefined,
     candidates: () => earlierVersions(context, org, name),
     shown: memberDocument,
@@ -98,20 +94,20 @@ async function followedVersion(
 
 export async function reviewVotesRequired(
   context: ReviewContext,
-  { org, from, votesRequired }: ChangeOf<'votes-required-put'>,
+  change: ChangeOf<'votes-required-put'>,
 ): Promise<PartialReview> {
+  const { org, from, votesRequired } = change;
   const subject = `the rule of ${org}`;
   const inForce = (await context.document(orgKey(org)))?.votesRequired;
   const current = context.changed.get(subject) ?? inForce;
   context.changed.set(subject, votesRequired);
   const staff = context.isPending && votesRequired < from ? await readStaff(context.sources) : undefined;
-  const orgs = staff?.orgs.map((one) => (one.name === org ? { ...one, votesRequired } : one)) ?? [];
   const effect = `the vote of ${org} needs ${counted(votesRequired, 'member')} instead of ${from}, even for open proposals and unused approvals`;
   return {
     weakenings: when(votesRequired < from, effect),
     warnings: [
       ...when(context.isPending && current !== from, staleWarning(subject)),
-      ...(staff ? pipelineWarnings({ ...staff, orgs }, staff) : []),
+      ...(staff ? pipelineWarnings({ ...staff, orgs: orgsAfter(staff.orgs, change) }, staff) : []),
     ],
     notes: when(votesRequired >= from, effect),
     diff: yamlDiff({ votesRequired: from }, { votesRequired }),

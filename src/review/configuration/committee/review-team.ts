@@ -1,6 +1,6 @@
 import type { Member, Team } from '../../../types/chain.ts';
 import { missingIn, when, withRemarks, type ChangeOf, type PartialReview } from '../change-review.ts';
-import { compare, versionOf } from '../comparison.ts';
+import { compare } from '../comparison.ts';
 import type { ReviewContext } from '../review-context.ts';
 import { futurePipelineNotes, pipelineWarnings } from '../../who-can/with-pipeline.ts';
 import { readStaff, type Staff } from '../../chain/staff.ts';
@@ -23,7 +23,6 @@ export async function reviewTeam(context: ReviewContext, change: TeamChange): Pr
     inForce: staff.teams.find((team) => team.name === name),
     replaces,
     after,
-    versionOf,
     async *candidates() {
       for await (const [earlier] of context.earlierChanges())
         if (earlier.type === 'team-put' && earlier.name === name) yield { name, members: earlier.members };

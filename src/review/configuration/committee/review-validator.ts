@@ -12,7 +12,7 @@ import { removalRemarks } from '../deployers/leavers.ts';
 import { memberDocument } from './review-member.ts';
 import { authoritiesIn } from '../ca-certificates.ts';
 import { when, withRemarks, yamlContext, yamlDiff, type ChangeOf, type PartialReview } from '../change-review.ts';
-import { compare, staleWarning, versionOf } from '../comparison.ts';
+import { compare, staleWarning } from '../comparison.ts';
 import type { ReviewContext } from '../review-context.ts';
 import { sharedVoterWarnings } from '../../who-can/shared-voters.ts';
 
@@ -104,7 +104,6 @@ export async function reviewReplacement(
     inForce: (await validatorsOf(context)).find((one) => one.org === org),
     replaces: change.replaces,
     after,
-    versionOf,
     candidates: () => earlierValidators(context),
     effects: (before) => ({
       weakenings: replacementWeakenings(before, after),
@@ -132,7 +131,6 @@ export async function reviewRemoval(
     inForce,
     replaces,
     after: undefined,
-    versionOf,
     candidates: () => earlierValidators(context),
     shown: (validator) => ({ name: org, validator, ...(context.isPending && people && peopleDocument(people)) }),
     effects: () => ({

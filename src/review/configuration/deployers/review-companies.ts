@@ -65,12 +65,13 @@ export async function separatingChange(
     ['validator-join', 'member-put', 'votes-required-put'].includes(type);
   if (!changes.some((change) => isUpgrade(change) || isAboutVoters(change))) return undefined;
   const [rules, orgs] = await Promise.all([rulesOf(sources.reader), admittedOrganisations(sources)]);
-  if (!areSeveral(changes.reduce(after, orgs))) return undefined;
+  if (!areSeveral(changes.reduce(orgsAfter, orgs))) return undefined;
   if (rules.version < APP_VERSION_OLDEST_SERVED) return changes.find(isUpgrade);
   return areSeveral(orgs) ? undefined : changes.find(isAboutVoters);
 }
 
-function after(orgs: readonly Organisation[], change: ConfigChange): readonly Organisation[] {
+/** The organisations after this change. */
+export function orgsAfter(orgs: readonly Organisation[], change: ConfigChange): readonly Organisation[] {
   const edited = (name: string, edit: (org: Organisation) => Partial<Organisation>): readonly Organisation[] =>
     orgs.map((org) => (org.name === name ? { ...org, ...edit(org) } : org));
   const others = ({ members }: Organisation, name: string) => members.filter((one) => one.name !== name);

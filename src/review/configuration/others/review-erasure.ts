@@ -10,7 +10,7 @@ import { auditKey } from '../../../schema/audit-keys.ts';
 import type { ClusterId, Hash } from '../../../types/brand.ts';
 import { resourceOfKind } from '../../../client/builtin-resources.ts';
 import { uncheckedIf, when, withRemarks, type ChangeOf, type PartialReview } from '../change-review.ts';
-import { compare, versionOf } from '../comparison.ts';
+import { compare } from '../comparison.ts';
 import { recordTitle, reviewRecord } from '../record-review.ts';
 import type { ReviewContext } from '../review-context.ts';
 import { requestBody } from '../../records/bodies.ts';
@@ -88,7 +88,6 @@ export async function reviewAmendment(
     inForce: await context.document(amendmentKey(record)),
     replaces,
     after: { action, text, proposal: context.proposal?.id ?? 0 },
-    versionOf,
     async *candidates() {
       for await (const [earlier, proposal] of context.earlierChanges())
         if (earlier.type === 'amendment-put') yield { action: earlier.action, text: earlier.text, proposal };

@@ -3,7 +3,7 @@ import { ungovernedRetentionMs } from '../../../ledger/index.ts';
 import { KEY } from '../../../execution/state-keys.ts';
 import type { ChainParams, ConfigPolicy } from '../../../types/chain.ts';
 import { when, type ChangeOf, type PartialReview } from '../change-review.ts';
-import { compare, versionOf } from '../comparison.ts';
+import { compare } from '../comparison.ts';
 import type { ReviewContext } from '../review-context.ts';
 import { exactDuration } from '../../../text/durations.ts';
 
@@ -22,7 +22,6 @@ export async function reviewParams(
     inForce: await context.document(KEY.params),
     replaces,
     after: params,
-    versionOf,
     async *candidates() {
       yield (await context.sources.reader.genesis()).genesis.params;
       for await (const [earlier] of context.earlierChanges()) if (earlier.type === 'params-put') yield earlier.params;
@@ -75,7 +74,6 @@ export async function reviewConfigPolicy(
     inForce: await context.document(KEY.configPolicy),
     replaces,
     after,
-    versionOf,
     async *candidates() {
       yield (await context.sources.reader.genesis()).genesis.configPolicy;
       for await (const [earlier] of context.earlierChanges())

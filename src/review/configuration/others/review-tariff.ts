@@ -9,7 +9,7 @@ import { remarksKey, tariffsKey } from '../../../modules/metering/state-keys.ts'
 import { payersOf } from '../../../modules/metering/tariff.ts';
 import type { Tariff } from '../../../modules/metering/types.ts';
 import { when, yamlDiff, type ChangeOf, type PartialReview } from '../change-review.ts';
-import { compare, versionOf } from '../comparison.ts';
+import { compare } from '../comparison.ts';
 import type { ReviewContext } from '../review-context.ts';
 import { shortest } from './amounts.ts';
 
@@ -23,7 +23,6 @@ export async function reviewTariff(
     inForce: schedule?.at(-1)?.tariff ?? undefined,
     replaces,
     after: tariff ?? undefined,
-    versionOf,
     shown: specOf,
     async *candidates() {
       for await (const [earlier] of context.earlierChanges())

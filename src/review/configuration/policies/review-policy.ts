@@ -50,7 +50,7 @@ export async function reviewPolicy(
     inForce,
     replaces,
     after,
-    versionOf: (spec) => policyDigest(nativeBackend.sha256, name, spec),
+    hash: (spec) => policyDigest(nativeBackend.sha256, name, spec),
     shown: (spec) => ({ ...spec, exclude: spec.exclude.map(inOneLine) }),
     async *candidates() {
       yield* canonical((await context.document(policyVersionKey(replaces ?? '')))?.spec);
