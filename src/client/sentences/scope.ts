@@ -1,7 +1,7 @@
 import { USUAL_RESOURCES } from '../../governance/emergency.ts';
 import type { Scope } from '../../modules/emergency/types.ts';
 import type { AccessGrant } from '../../modules/access/types.ts';
-import { joined, named, say, words, type Sentence } from '../../text/sentence.ts';
+import { joined, named, plainText, say, words, type Sentence } from '../../text/sentence.ts';
 import { clustersText, type Naming } from './naming.ts';
 
 const typesOf = (resources: NonNullable<Scope['resources']>): string =>
@@ -40,20 +40,4 @@ export function accessScope({ verbs, replicas, names, namespaces, cluster }: Acc
   return say`${words(allowed.join(', '))}${inNamespaces({ namespaces })}${clustersText([cluster], n)}${only}`;
 }
 
-/** Empty, or with a leading space. */
-export function namespacesText({ namespaces }: Scope, escape: (name: string) => string): string {
-  if (namespaces === undefined) return '';
-  return namespaces.includes('*') ? ' in all namespaces' : ` in ${namespaces.map((one) => escape(one)).join(', ')}`;
-}
-
-/** `deployments.apps/web in shop, cart; persistentvolumes`. `escape` is for the names that a member chose. */
-export function scopeText(scopes: readonly Scope[], escape: (name: string) => string = String): string {
-  return scopes
-    .map((scope) => {
-      const { resources, names } = scope;
-      const types = resources === undefined ? 'everything' : typesOf(resources);
-      const what = hasUsualResources(scope) ? 'workloads, Pods, ConfigMaps and Secrets' : types;
-      return escape(`${what}${names === undefined ? '' : `/${names.join(',')}`}`) + namespacesText(scope, escape);
-    })
-    .join('; ');
-}
+export const scopeText = (scopes: readonly Scope[]): string => plainText(scopeSentence(scopes));

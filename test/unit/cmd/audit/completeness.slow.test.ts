@@ -146,7 +146,7 @@ describe('a typing mistake', () => {
     expect(await world.run(...line.split(' '), '--key', keyFile(world, 'ann of alpha'))).toMatchObject({
       code: 0,
       out: expect.stringMatching(/^proposal\/\d+ proposed/) as string,
-      err: expect.stringMatching(/^warning: -f is ignored.*Kubernetes user zoe/s) as string,
+      err: expect.stringMatching(/^warning: -f is ignored.*map user zoe/s) as string,
     });
   });
 

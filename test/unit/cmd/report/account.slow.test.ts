@@ -121,7 +121,7 @@ describe('a quarter with every kind of event has one account', { timeout: 300_00
       earlier: { ratification: { state: 'rejected' } },
       'finding/1': { notes: expect.arrayContaining([having('configmaps/settings')]) as unknown },
       '/own': { retracted: true },
-      scale: { retries: { length: 3 } },
+      '(scale)': { retries: { length: 3 } },
       injector: { appliedBy: 'unknown', approvers: { length: 2 } },
       'UPDATE apps': { notes: [having('overtaken')] },
       'change member': { notes: [having('gains the role emergency')] },
