@@ -1,8 +1,5 @@
 import type { Terminal } from './terminal.ts';
 
-/** A warning, with the indented lines below it that say what to do. */
-export const WARNING = /^warning: .*\n(?: {2}\S.*\n)*/gm;
-
 /** Remembers the warnings of a run, so that a command can repeat them where a pager or a long review has covered them. */
 export function withWarningLog(terminal: Terminal): Terminal {
   const warnings: string[] = [];
