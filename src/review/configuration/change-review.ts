@@ -8,6 +8,7 @@ import type { ObjectsReview } from '../objects/objects-review.ts';
 import type { Remark } from '../remark.ts';
 import type { Row } from '../diff/row.ts';
 import type { Proposal } from '../../modules/proposals/types.ts';
+import { shellWord } from '../../errors/shell-word.ts';
 
 export type ChangeOf<T extends ConfigChange['type']> = Extract<ConfigChange, { readonly type: T }>;
 
@@ -68,7 +69,7 @@ export function notesOf(review: ChangeReview, isJoined = false): readonly Text[]
   const { exemptionsOf, exemptAccounts = [], notes, standIns = [], unchecked } = review;
   const policy = isJoined ? '' : ` --policy ${exemptionsOf}`;
   const lasting = exemptAccounts.map((account) => {
-    const removal = `kubectl chain propose exemption --serviceaccount ${account}${policy} --remove`;
+    const removal = `kubectl chain propose exemption --serviceaccount ${shellWord(account)}${policy} --remove`;
     return say`this exemption does not expire; to remove it: ${command(removal)}`;
   });
   return [...lasting, ...notes, ...standIns, ...unchecked.filter(isMinor).map(({ text }) => text)];

@@ -8,6 +8,7 @@ import { when } from '../configuration/change-review.ts';
 import { EFFECTS } from './acts.ts';
 import { coveredNamespaces, holesIn, type Hole } from './holes.ts';
 import { ANY, enforcer, requestOf, type Probe, type Rules } from './requests.ts';
+import { shellWord } from '../../errors/shell-word.ts';
 
 export interface HoleLines {
   /** What needs no votes, and the remedy. */
@@ -67,7 +68,7 @@ function linesOf(namespaces: readonly string[], holes: readonly Hole[]): HoleLin
   const open = byEffect(holes.filter(isOpen));
   const limited = holes.filter((hole) => !isOpen(hole));
   const ofPeople = limited.filter(({ actor }) => !isProgram(actor));
-  const named = namespaces.some((name) => name.includes(ANY)) ? 'NAMESPACE...' : namespaces.join(' ');
+  const named = namespaces.some((name) => name.includes(ANY)) ? 'NAMESPACE...' : namespaces.map(shellWord).join(' ');
   const isConditional = (hole: Hole): boolean => hole.isConditional;
   const remedies = [
     ...when(ofPeople.some(isConditional), 'remove `when`'),

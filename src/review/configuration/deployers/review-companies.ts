@@ -129,7 +129,7 @@ function deployerWarning({ name, policy, bindings }: NamedDeployer): string {
 /** Before the vote, the same command gives no right between companies. */
 function remedy({ name, spec }: Policy, user: string): string {
   const how = governsAll(spec, name)
-    ? `run this after the vote: kubectl chain propose govern ${name}${spec.mode === 'warn' ? ' --mode warn' : ''} --deployer ${shellWord(user)}`
+    ? `run this after the vote: kubectl chain propose govern ${shellWord(name)}${spec.mode === 'warn' ? ' --mode warn' : ''} --deployer ${shellWord(user)}`
     : `add {user: "${user}", anyCompany: true} to the deployers of policy ${name} after this vote`;
   return `so that ${shortUser(user)} can still roll back and correct drift for every company, ${how}`;
 }

@@ -35,6 +35,10 @@ const deployments = (more: object = {}): object => ({
 const protect = workloadPolicy(['a', 'b', 'c'], ['shop']).spec;
 
 describe('what one person can still do', () => {
+  test("ends with a command in which the proposer's namespace is one word", () => {
+    expect(warned(deployments({ namespaces: ['a;$(id)'] }))).toMatch(/ propose govern 'a;\$\(id\)'$/);
+  });
+
   test('is nothing in a governed namespace, whatever other policies leave out', () => {
     expect(warned(governed)).toBe('');
     expect(warned(deployments(), excluding(of('configmaps')), governed)).toBe('');
