@@ -42,6 +42,14 @@ export interface NearApproval {
   readonly paths?: readonly string[];
 }
 
+/** The proposal `lost` no longer counts for an object, because the change in record `leaf` came first. */
+export interface LostRace {
+  readonly lost: number;
+  readonly leaf: number;
+  /** The proposal of that change; null if it had none, or if the node did not find it. */
+  readonly first: Proposal | null;
+}
+
 /** The result for the API server, before the webhook makes a message of it. */
 export type AdmissionOutcome =
   | {
@@ -65,6 +73,7 @@ export type AdmissionOutcome =
       readonly differences?: NearApproval['paths'];
       /** The proposal for the same change before this one: its author must learn that it was rejected, or expired unused. */
       readonly previous?: Proposal | null;
+      readonly lostRace?: LostRace | undefined;
       /** An organisation or a planned brake has stopped the change, although votes would admit it. */
       readonly brake?: Brake | PlannedStop | null;
       /** The change lacks votes, and this brake would stop it even with them. */

@@ -17,7 +17,7 @@ import type { ChangeUse, Proposal, ProposalDetails } from '../modules/proposals/
 import type { SpoolHead, SpoolTotals } from '../modules/admission/types.ts';
 import type { PayloadKind, TxResult } from '../types/transaction.ts';
 import type { ErrorCode } from '../errors/registry.ts';
-import type { Count, Evaluation, Sender, Warned } from './admission-ledger.ts';
+import type { Count, Evaluation, LostRace, Sender, Warned } from './admission-ledger.ts';
 import type { Terms } from '../types/grant.ts';
 
 /** An attestation of a change that no policy matches. */
@@ -62,6 +62,8 @@ export interface Predictions {
   plannedStop(attributes: ChangeAttributes, terms: Terms | undefined): PlannedStop | undefined;
   /** The newest approval that can still be used for such an operation on this object, with any change; null if there is none. */
   approvedFor(attributes: ChangeAttributes): number | null;
+  /** For a refused request: the sender's proposal, or `previous`, that another change of this object has overtaken. */
+  lostRace(attributes: ChangeAttributes, previous?: number): LostRace | undefined;
   /** The latest time until which an earlier request reserves the approval of this change (milliseconds); null if none does. */
   leaseOf(change: AttestedChange): number | null;
 }

@@ -16,6 +16,7 @@ import type { Evaluation } from '../ports/admission-ledger.ts';
 import type { Sha256 } from '../ports/crypto.ts';
 import type { Predictions } from '../ports/ledger-reader.ts';
 import type { AttestedChange, ChangeAttributes } from '../types/change.ts';
+import { lostRace } from './lost-race.ts';
 import { deploysObject } from './object-deployers.ts';
 import { senderOf } from './sender.ts';
 import { waitingProposal } from './waiting-proposal.ts';
@@ -83,6 +84,7 @@ export function createPredictions(sha256: Sha256, upcoming: () => Upcoming): Pre
       return plannedStopOf(docs, attributes, Math.max(timeMs, terms?.notBeforeMs ?? 0), terms);
     },
     approvedFor: (attributes) => approvedFor(upcoming().docs, attributes),
+    lostRace: (attributes, previous) => lostRace(upcoming().docs, sha256, attributes, previous),
     leaseOf: (change) => {
       const found = permission(change);
       return found.kind === 'pending' ? (found.use?.leaseMs ?? null) : null;

@@ -14,7 +14,14 @@ const POLL_MS = 50;
 interface Deps {
   readonly reader: Pick<
     LedgerReader,
-    'evaluate' | 'refusedOpenProposal' | 'brakeOn' | 'plannedStop' | 'countsOf' | 'approvedFor' | 'previousProposal'
+    | 'evaluate'
+    | 'refusedOpenProposal'
+    | 'brakeOn'
+    | 'plannedStop'
+    | 'countsOf'
+    | 'approvedFor'
+    | 'previousProposal'
+    | 'lostRace'
   >;
   readonly readBarrier: AdmissionLedger['readBarrier'];
   readonly awaitEarlierWrites: AdmissionLedger['awaitEarlierWrites'];
@@ -76,6 +83,7 @@ export class KnownRefusals {
       counts,
       otherApproved,
       previous,
+      lostRace: state === 'OPEN' ? reader.lostRace(attestation.attributes, previous?.id) : undefined,
       plannedStop,
       leaseMs: null,
       height: null,

@@ -7,7 +7,7 @@ import type { ChangeAttestation } from '../../src/types/change.ts';
 
 export type OutcomeReader = Pick<
   LedgerReader,
-  'brakeOn' | 'plannedStop' | 'proposal' | 'countsOf' | 'approvedFor' | 'previousProposal' | 'leaseOf'
+  'brakeOn' | 'plannedStop' | 'proposal' | 'countsOf' | 'approvedFor' | 'previousProposal' | 'lostRace' | 'leaseOf'
 >;
 
 export function brakedOutcome(
@@ -46,13 +46,15 @@ export function admissionOutcome(
       const brake = result.code === 'GOVERNANCE_BRAKE' ? reader.brakeOn(attestation) : null;
       if (brake !== null) return brakedOutcome(brake, height, leaf);
       const proposal = result.proposal === null ? null : (reader.proposal(result.proposal) ?? null);
+      const previous = proposal?.state === 'OPEN' ? reader.previousProposal(proposal) : null;
       return {
         kind: 'refused',
         code: result.code as Extract<AdmissionOutcome, { kind: 'refused' }>['code'],
         proposal,
         counts: proposal === null ? [] : reader.countsOf(proposal),
         otherApproved: proposal?.state === 'OPEN' ? reader.approvedFor(attributes) : null,
-        previous: proposal?.state === 'OPEN' ? reader.previousProposal(proposal) : null,
+        previous,
+        lostRace: proposal?.state === 'OPEN' ? reader.lostRace(attributes, previous?.id) : undefined,
         plannedStop: proposal?.state === 'OPEN' ? reader.plannedStop(attributes, proposal.grants) : undefined,
         binding: result.binding,
         leaseMs: reader.leaseOf(attestation),

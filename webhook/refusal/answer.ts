@@ -114,7 +114,7 @@ function messageLines(
 
 function proposalCauses(
   attributes: ChangeAttributes,
-  { counts, previous, leaseMs }: Refused,
+  { counts, previous, leaseMs, lostRace }: Refused,
   proposal: Proposal,
   digest: string,
 ): readonly Cause[] {
@@ -128,6 +128,7 @@ function proposalCauses(
     cause('Progress', progressText(proposal, progress), 'progress'),
     ...commandsOf(proposal, attributes).map(({ command }) => cause('Command', command, 'command')),
     ...(lapsed === undefined ? [] : [cause('Lapsed', String(lapsed.proposal), 'lapsed')]),
+    ...(lostRace === undefined ? [] : [cause('Overtaken', String(lostRace.lost), 'overtaken')]),
     ...(leaseMs === null ? [] : [cause('FreeUntil', new Date(leaseMs).toISOString(), 'lease')]),
   ];
 }

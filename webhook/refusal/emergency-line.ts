@@ -1,7 +1,7 @@
 import { counted } from '../../src/codec/english.ts';
 import { DEFAULT_REPLICAS, attestedReplicas, verbOf } from '../../src/change/index.ts';
 import { shellWord } from '../../src/errors/shell-word.ts';
-import { visibleText } from '../../src/codec/visible-text.ts';
+import { inline } from '../../src/text/terminal.ts';
 import { accountOf } from '../../src/governance/accounts.ts';
 import { isGuardedSecret, isPermitted, USUAL_RESOURCES } from '../../src/governance/emergency.ts';
 import type { Obstacle } from '../../src/modules/emergency/types.ts';
@@ -36,7 +36,7 @@ export function breakGlassWarning(attributes: ChangeAttributes, sender: Sender |
   const admitted = 'kubectl-chain: admitted by break-glass';
   if (sender?.breakGlass?.state !== 'open') {
     const step = sender ? `. ${nextStep(attributes, sender)}` : '';
-    return visibleText(`${admitted}, which has now ended (0 changes left)${step}`);
+    return inline(`${admitted}, which has now ended (0 changes left)${step}`);
   }
   const { usesLeft, leftMs } = sender.breakGlass;
   return `${admitted}; ${counted(usesLeft, 'change')} and ${counted(Math.floor(leftMs / 60_000), 'minute')} left`;

@@ -1,7 +1,8 @@
 import { someOf } from '../../src/codec/english.ts';
 import { hasRandomSuffix } from '../../src/change/index.ts';
 import type { Proposal } from '../../src/modules/proposals/types.ts';
-import type { Refused, Sender } from '../../src/ports/admission-ledger.ts';
+import type { LostRace, Refused, Sender } from '../../src/ports/admission-ledger.ts';
+import { inline } from '../../src/text/terminal.ts';
 import type { ChangeAttributes } from '../../src/types/change.ts';
 import { memberCommand } from './member-command.ts';
 import { reviewLines } from './review-lines.ts';
@@ -12,7 +13,7 @@ const NAMED_PATHS_MAX = 8;
 /** What the author would not expect. An ordinary refusal has none of it. */
 export function noteLines(
   attributes: ChangeAttributes,
-  { code, previous, otherApproved, differences }: Refused,
+  { code, previous, otherApproved, differences, lostRace }: Refused,
   proposal: Proposal,
   passing: string | undefined,
   sender: Sender | undefined,
@@ -26,9 +27,12 @@ export function noteLines(
       : [
           `proposal/${lapsed.proposal} was approved for this change, but expired unused at ${new Date(lapsed.atMs).toISOString()}.`,
         ]),
+    ...(lostRace === undefined ? [] : [lostRaceLine(lostRace)]),
     ...(previous ? reviewLines(previous, false) : []),
     ...reviewLines(proposal, true),
-    ...(otherApproved === null ? [] : [nearApprovalLine(otherApproved, differences)]),
+    ...(otherApproved === null || otherApproved === lostRace?.lost
+      ? []
+      : [nearApprovalLine(otherApproved, differences)]),
     ...(proposal.state === 'OPEN' ? recreation : []),
   ];
 }
@@ -56,6 +60,16 @@ function replacementLines(
       `kubectl chain propose change -f FILE --recreate ${object}`,
     ),
   ];
+}
+
+/** The refusal has opened a new proposal, which undoes the other change if the sender's file is outdated. */
+function lostRaceLine({ lost, leaf, first }: LostRace): string {
+  const who =
+    first === null
+      ? `record ${leaf}`
+      : `proposal/${first.id} by ${inline(first.requester.member ?? first.requester.user)}`;
+  const shown = first === null ? leaf : `proposal/${first.id}`;
+  return `proposal/${lost} no longer counts, because ${who} changed this object first. Check that you keep that change: kubectl chain show ${shown}`;
 }
 
 function nearApprovalLine(proposal: number, paths: readonly string[] | undefined): string {

@@ -1,5 +1,5 @@
 import { allOf, counted } from '../../src/codec/english.ts';
-import { visibleText } from '../../src/codec/visible-text.ts';
+import { inline } from '../../src/text/terminal.ts';
 import { currentVotes } from '../../src/governance/progress/later-votes.ts';
 import type { Proposal } from '../../src/modules/proposals/types.ts';
 
@@ -17,9 +17,9 @@ export function reviewLines(proposal: Proposal, isCurrent: boolean): readonly st
   if (!isCurrent && executed > 0) return [];
   const rejections = currentVotes(proposal).filter(({ choice, frozen }) => choice === 'reject' && frozen !== true);
   const lines = rejections.slice(-REJECTIONS_MAX).map(({ org, member, reason }) => {
-    const why = reason.trim() === '' ? 'no reason given' : `"${cut(visibleText(reason), REASON_CHARS_MAX)}"`;
+    const why = reason.trim() === '' ? 'no reason given' : `"${cut(inline(reason), REASON_CHARS_MAX)}"`;
     const verb = state === 'OPEN' ? 'votes against' : state === 'REJECTED' ? 'rejected' : 'voted against';
-    return `${org}/${cut(visibleText(member), NAME_CHARS_MAX)} ${verb} proposal/${id}: ${why}`;
+    return `${org}/${cut(inline(member), NAME_CHARS_MAX)} ${verb} proposal/${id}: ${why}`;
   });
   const more = [
     ...(rejections.length > lines.length ? [`${rejections.length} rejections`] : []),

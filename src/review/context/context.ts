@@ -9,17 +9,18 @@ import { earlierObjections } from './earlier-objections.ts';
 import { OtherProposals } from './other-proposals.ts';
 import { outdatedRemarks } from './outdated.ts';
 import { brakeRemarks } from './planned-brakes.ts';
+import { lostRaceRemarks } from './race.ts';
 import { rivalsOf } from './rivals.ts';
 import { sideEffects } from './side-effects.ts';
 import { focusOf, type Subject } from './subject.ts';
 import { undoneChanges } from './undone.ts';
 
-/** A proposal that has ended has only the objections that its voters could have known. */
+/** A proposal that has ended has only the objections before it, and the change that has overtaken it. */
 export async function contextOf(sources: Sources, subject: Subject): Promise<readonly Remark[]> {
   const focus = focusOf(subject);
   const others = new OtherProposals(sources.reader);
   const objections = tried('objections', 'earlier objections', earlierObjections(others, focus, sources.nowMs()));
-  if (!focus.isLive) return objections;
+  if (!focus.isLive) return (await Promise.all([lostRaceRemarks(sources.reader, focus.proposal), objections])).flat();
   const parts = await Promise.all([
     objections,
     tried('outdated', 'objects that have changed since', outdatedRemarks(sources.reader, subject)),

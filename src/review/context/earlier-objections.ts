@@ -11,7 +11,7 @@ import { mapConcurrently } from '../chain/concurrency.ts';
 import { documentsBy } from '../chain/state-documents.ts';
 import type { Remark } from '../remark.ts';
 import { comparableChange, comparableConfig, LIKENESS, likenessOf, type Comparable } from './likeness.ts';
-import { memberName, RECENT_MS, SEARCHED_MAX, type OtherProposals } from './other-proposals.ts';
+import { memberName, RECENT_MS, type OtherProposals } from './other-proposals.ts';
 import { isObjection, quotedReason, wasRejected } from './rejections.ts';
 import type { Focus } from './subject.ts';
 
@@ -70,7 +70,7 @@ async function search(others: OtherProposals, { proposal, isLive }: Focus, nowMs
   const { found, isComplete } = await others.since((ended?.openedMs ?? nowMs) - RECENT_MS, ended?.id);
   const linked = await others.load(proposal?.rejections ?? []);
   const oldest = moment(timeOf(found.at(-1)?.openedMs ?? nowMs));
-  const text = say`only the last ${SEARCHED_MAX} proposals, back to ${oldest}, were searched for earlier objections`;
+  const text = say`the search for earlier objections is incomplete: it read ${counted(found.length, 'proposal')}, back to ${oldest}`;
   return { searched: [...new Set([...live, ...found, ...linked])], gaveUp: isComplete ? [] : [unchecked(text)] };
 }
 
@@ -152,5 +152,9 @@ function remarkOn(matches: readonly Objection[], isBundle: boolean): Remark {
   };
 }
 
-const fateOf = ({ state, stop }: Proposal): string =>
-  stop ? 'stopped' : state === 'OPEN' ? 'still open' : state.toLowerCase();
+function fateOf({ state, stop, endCode }: Proposal): string {
+  if (stop !== undefined) return 'stopped';
+  // The chain calls a proposal REJECTED if its time for voting has run out.
+  if (endCode === 'GOVERNANCE_VOTING_OVER') return 'expired';
+  return state === 'OPEN' ? 'still open' : state.toLowerCase();
+}

@@ -10,7 +10,9 @@ import { ProposalCache } from '../records/proposal-cache.ts';
 
 /** By default, an ended proposal stays this long in the state. */
 export const RECENT_MS = 30 * 86_400_000;
-export const SEARCHED_MAX = 1_000;
+const SEARCHED_MAX = 1_000;
+/** A small company has few recent proposals, and its older ones come from the archive, which is slower. */
+const FIRST_PAGE = 20;
 const PAGE = 100;
 
 export class OtherProposals {
@@ -33,17 +35,18 @@ export class OtherProposals {
     return (this.#live ??= this.#readIds().then(({ live }) => this.load(live)));
   }
 
-  /** Those that were opened since this time, up to the id `newest`, newest first. The search gives up after `SEARCHED_MAX`. */
+  /** Those that were opened since this time, up to the id `newest`, newest first. It is incomplete if they are too many, or no node has one of them. */
   async since(sinceMs: number, newest?: number): Promise<{ found: readonly Proposal[]; isComplete: boolean }> {
     const first = newest ?? (await this.#readIds()).last;
     const found: Proposal[] = [];
-    for (let from = first; from > 0; from -= PAGE) {
+    for (let from = first, size = FIRST_PAGE; from > 0; from -= size, size = PAGE) {
       if (first - from >= SEARCHED_MAX) return { found, isComplete: false };
-      const page = await this.load(Array.from({ length: Math.min(PAGE, from) }, (_, i) => from - i));
+      const page = await this.load(Array.from({ length: Math.min(size, from) }, (_, i) => from - i));
       found.push(...page.filter(({ openedMs }) => openedMs >= sinceMs));
-      if (page.some(({ openedMs }) => openedMs < sinceMs)) break;
+      const older = page.find(({ openedMs }) => openedMs < sinceMs);
+      if (older !== undefined) return { found, isComplete: found.length === first - older.id };
     }
-    return { found, isComplete: true };
+    return { found, isComplete: found.length === first };
   }
 
   /** Undefined if no node has the list. Nodes keep it when they delete the contents of a withdrawn proposal. */

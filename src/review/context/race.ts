@@ -4,10 +4,11 @@ import { objectName } from '../../client/sentences/objects.ts';
 import { ChainError } from '../../errors/chain-error.ts';
 import { orUndefined } from '../../errors/or-undefined.ts';
 import type { Proposal } from '../../modules/proposals/types.ts';
-import { named, say, type Text } from '../../text/sentence.ts';
+import { named, say, words, type Text } from '../../text/sentence.ts';
 import { inline } from '../../text/terminal.ts';
 import type { ChangeAttributes } from '../../types/change.ts';
 import { isWriteTo } from '../records/latest-change.ts';
+import type { Remark } from '../remark.ts';
 import { writesAfter, type LaterWrite } from './later-writes.ts';
 import { comparableConfig } from './likeness.ts';
 import { OtherProposals, proposalBy, RECENT_MS } from './other-proposals.ts';
@@ -15,7 +16,7 @@ import { endedError, whyEnded } from './rejections.ts';
 import { containersOf, empties } from './rivals.ts';
 
 /** Running the same command again would propose to undo the change that won. */
-const RACE_REMEDY = 'Check that your change keeps what the other one did, and then propose it again.';
+export const RACE_REMEDY = 'Check that your change keeps what the other one did, and then propose it again.';
 
 export interface Winner {
   /** For example "proposal/7 by bob changed configmap shop/flags first". */
@@ -48,6 +49,11 @@ async function firstWrite(
   const since = Math.min(...losers.map(({ openedLeaf }) => openedLeaf));
   const { writes } = await writesAfter(others.reader, [...places, ...places.flatMap(containersOf)], since);
   const voteOf = ({ basis }: LaterWrite): number | undefined => ('proposal' in basis ? basis.proposal : undefined);
+  // A rollback names the approval that it restores, and Helm also makes free writes on its way.
+  const isOwn = (write: LaterWrite): boolean =>
+    write.basis.kind === 'free'
+      ? places.some(({ user }) => user === write.attributes.user)
+      : losers.some(({ id }) => id === voteOf(write) || ('grant' in write.basis && write.basis.grant?.proposal === id));
   const isRelevant = ({ attributes, commitment }: LaterWrite): boolean =>
     commitment !== undefined &&
     attributes.subresource !== 'status' &&
@@ -56,7 +62,7 @@ async function firstWrite(
   const rankOf = ({ basis, attributes }: LaterWrite): number =>
     2 * Number(basis.kind === 'free') + Number(attributes.subresource !== '');
   const [write] = writes
-    .filter((one) => isRelevant(one) && !losers.some(({ id }) => id === voteOf(one)))
+    .filter((one) => isRelevant(one) && !isOwn(one))
     .toSorted((a, b) => rankOf(a) - rankOf(b) || a.record - b.record);
   if (write === undefined) return undefined;
   const { attributes, record } = write;
@@ -90,6 +96,13 @@ async function firstVote(others: OtherProposals, loser: Proposal): Promise<Winne
 
 export const hasLostRace = ({ endCode }: Proposal): boolean =>
   endCode === 'GOVERNANCE_OBJECT_CHANGED' || endCode === 'GOVERNANCE_CONFIG_CONFLICT';
+
+export async function lostRaceRemarks(reader: ChainReader, proposal: Proposal | undefined): Promise<Remark[]> {
+  const winner = proposal && hasLostRace(proposal) ? await whoCameFirst(reader, [proposal]) : undefined;
+  if (winner === undefined) return [];
+  const text = say`this proposal no longer counts: ${winner.text}. ${words(RACE_REMEDY)}`;
+  return [{ ...winner, kind: 'lost-race', level: 'warning', text }];
+}
 
 /** For a voter, and for `apply`: an approval of this proposal no longer counts. */
 export async function overtakenError(reader: ChainReader, { proposal }: { proposal: Proposal }): Promise<ChainError> {

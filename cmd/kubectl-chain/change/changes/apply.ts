@@ -4,13 +4,13 @@ import { changeTitle } from '../../../../src/codec/change-title.ts';
 import { counted } from '../../../../src/codec/english.ts';
 import { canonicalText } from '../../../../src/codec/index.ts';
 import { pathOf } from '../../../../src/codec/object-path.ts';
-import { visibleLines } from '../../../../src/codec/visible-text.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts';
 import { changesOf } from '../../../../src/modules/proposals/details.ts';
 import type { Proposal, ProposedChange } from '../../../../src/modules/proposals/types.ts';
+import type { ChangeAttributes } from '../../../../src/types/change.ts';
 import { identityOf } from '../../core/chain/identity.ts';
-import { sessionForWrite, withSession } from '../../core/chain/session.ts';
+import { sessionForWrite, withSession, type Session } from '../../core/chain/session.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
 import { printOutcome } from '../../core/output/outcome.ts';
@@ -20,10 +20,12 @@ import { otherRecreationStep } from '../../../../src/review/proposal/recreation-
 import { checkApplier, checkWindowOpen, isRestricted, restrictionText } from '../../core/proposals/window.ts';
 import { fetchBody } from '../../../../src/review/records/bodies.ts';
 import { failedWith } from '../../../../src/review/cluster/api-status.ts';
+import { hasLostRace, overtakenError, RACE_REMEDY, whoCameFirst } from '../../../../src/review/context/race.ts';
 import { endedError } from '../../../../src/review/context/rejections.ts';
 import { confirm } from '../../core/terminal/confirm.ts';
 import { pollUntil } from '../../core/terminal/poll.ts';
-import { printable } from '../../../../src/text/printable.ts';
+import { say } from '../../../../src/text/sentence.ts';
+import { answer, tell } from '../../core/terminal/tell.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 
 /** For pods to end, and for finalizers. */
@@ -55,6 +57,7 @@ export async function apply(terminal: Terminal, word: string, options: SigningOp
     const { proposal, details, uses, secondSteps } = await loadProposal(session.reader, id);
     if (proposal.kind === 'change' && proposal.state === 'OPEN')
       throw new ChainError('GOVERNANCE_VOTES_MISSING', { proposal: id });
+    if (proposal.state === 'SUPERSEDED' && hasLostRace(proposal)) await tellWhoCameFirst(session, proposal);
     if (proposal.kind !== 'change' || proposal.state !== 'APPROVED')
       throw new ChainError('CLI_APPLY', { what: `proposal/${id}`, reason: `it is ${proposal.state}` });
     if (details === undefined) throw missingBody(proposal);
@@ -65,7 +68,7 @@ export async function apply(terminal: Terminal, word: string, options: SigningOp
       return state === 'READY' || state === 'RESERVED' ? [{ change, isUsed: state === 'RESERVED' }] : [];
     });
     if (ready.length === 0 && proposal.endCode === 'GOVERNANCE_OBJECT_CHANGED')
-      throw new ChainError('GOVERNANCE_OBJECT_CHANGED', { proposal: id });
+      throw await overtakenError(session.reader, { proposal });
     if (ready.length === 0 && proposal.stop !== undefined) throw endedError(proposal);
     if (ready.length === 0)
       throw new ChainError('CLI_NOTHING', { what: 'every approved change of this proposal has already been applied' });
@@ -88,9 +91,7 @@ export async function apply(terminal: Terminal, word: string, options: SigningOp
     const outcome = isDryRun ? 'applied (server dry run)' : 'applied';
     const bodyOf = (change: ProposedChange): Promise<VerifiedBody> => fetchBody(session, identity, change);
     const report = ({ attributes }: ProposedChange): void =>
-      (options.output === undefined ? terminal.stdout : terminal.stderr)(
-        `${printable(changeTitle(attributes))} ${outcome}\n`,
-      );
+      (options.output === undefined ? answer : tell)(terminal, `${changeTitle(attributes)} ${outcome}`);
     const send = async ({ change, isUsed }: UsableApproval): Promise<void> => {
       if (!isUsed || !(await isStored(kube, change))) await sendRequest(kube, change, await bodyOf(change), isDryRun);
       report(change);
@@ -119,13 +120,27 @@ export async function apply(terminal: Terminal, word: string, options: SigningOp
     const [firstError] = failed.values();
     for (const [{ change }, error] of failed) {
       // The first error ends the command, which prints it.
-      const why = error === firstError ? '' : `: ${visibleLines(error.message).replaceAll('\n', '\n  ')}`;
-      terminal.stderr(`${printable(changeTitle(change.attributes))} not applied${why}\n`);
+      const [why, ...more] = error === firstError ? [] : error.message.split('\n');
+      const title = `${changeTitle(change.attributes)} not applied`;
+      tell(terminal, why === undefined ? title : `${title}: ${why}`, ...more.map((line) => `  ${line}`));
     }
+    const unapplied = [...failed.keys()].map(({ change }) => change.attributes);
+    // A refusal by the gate says this itself.
+    if (unapplied.length > 0 && !failedWith(firstError, 'GOVERNANCE_VOTES_REQUIRED'))
+      await tellWhoCameFirst(session, proposal, unapplied);
     if (firstError !== undefined) throw firstError;
     if (options.output !== undefined)
       await printOutcome(terminal, options, `proposal/${id}`, outcome, { proposal: id, changes: ready.length });
   });
+}
+
+async function tellWhoCameFirst(
+  { reader, terminal }: Session,
+  proposal: Proposal,
+  objects?: readonly ChangeAttributes[],
+): Promise<void> {
+  const winner = await whoCameFirst(reader, [proposal], objects);
+  if (winner !== undefined) tell(terminal, say`note: ${winner.text}. ${RACE_REMEDY}`);
 }
 
 /**

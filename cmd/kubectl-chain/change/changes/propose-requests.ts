@@ -300,7 +300,7 @@ async function partOf(
         session.terminal,
         `warning: proposal/${existing.proposal.id} is based on a different version of ${shortTitle(change)}, so its approval may not count; withdraw or reject it, and propose the change again`,
       );
-  if (options.apply === true) checkEarlierProposals(session.terminal, answers);
+  if (options.apply === true) checkEarlierProposals(answers);
   return { cluster, found: answers };
 }
 

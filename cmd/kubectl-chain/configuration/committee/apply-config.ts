@@ -11,7 +11,7 @@ import { submitConfig, type ConfigOptions } from '../../core/config/propose-conf
 import { followVotes } from '../../core/installed-gate/follow-votes.ts';
 import { describeProposal } from '../../../../src/review/proposal/proposal-json.ts';
 import { loadProposal } from '../../../../src/review/proposal/proposal.ts';
-import { endedError } from '../../../../src/review/context/rejections.ts';
+import { notAppliedError } from '../../../../src/review/context/race.ts';
 import { confirm } from '../../core/terminal/confirm.ts';
 import { poll } from '../../core/terminal/poll.ts';
 import { tell } from '../../core/terminal/tell.ts';
@@ -65,7 +65,7 @@ async function awaitExecution(session: Session, id: number, timeoutMs: number): 
     if (loaded === undefined) return undefined;
     const { state, deadlineExecutionMs } = loaded.proposal;
     if (state === 'EXECUTED') return true;
-    if (state !== 'OPEN' && state !== 'APPROVED') throw endedError(loaded.proposal);
+    if (state !== 'OPEN' && state !== 'APPROVED') throw await notAppliedError(reader, loaded.proposal);
     const progress =
       state === 'OPEN'
         ? describeProposal(loaded).progress

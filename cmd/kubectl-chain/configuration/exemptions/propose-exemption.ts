@@ -22,7 +22,7 @@ import { proposeConfig } from '../../core/config/propose-config.ts';
 import { policyPut, withoutListed } from '../policies/deployer-changes.ts';
 import { uncovered } from '../../../../src/review/configuration/policies/policy-weakenings.ts';
 import { didYouMean } from '../../../../src/text/nearest.ts';
-import { printable } from '../../../../src/text/printable.ts';
+import { tell } from '../../core/terminal/tell.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { readFlags, writesAt, type ExemptionOptions } from './arguments.ts';
 import { placedDeployers } from '../../../../src/review/coverage/deployers.ts';
@@ -144,9 +144,7 @@ async function recordChange(
       `--without-quorum cannot cover ${rest.map(writesText).join('; ')}. The flag needs a ServiceAccount other than default, and exact resources and names, without paths or Secret types: give them with --resource and --name. It never covers permissions, tokens, connections or the workloads of kube-system`,
     );
   for (const entry of rest)
-    session.terminal.stderr(
-      `warning: these writes are not exempt while the node is down: ${printable(writesText(entry))}\n`,
-    );
+    tell(session.terminal, `warning: these writes are not exempt while the node is down: ${writesText(entry)}`);
   const operators = withOperators(cluster.operators ?? [], added);
   checkOperators(operators);
   return clusterPut(cluster, { ...cluster, operators });
@@ -174,9 +172,7 @@ function removal(
     );
     const removed = fitting.filter((entry) => entry.users?.some((user) => users.includes(user)));
     for (const pattern of usersIn(fitting.filter((entry) => !removed.includes(entry))))
-      session.terminal.stderr(
-        `warning: policy ${policy.name} still exempts ${printable(pattern)}: remove that with --actor\n`,
-      );
+      tell(session.terminal, `warning: policy ${policy.name} still exempts ${pattern}: remove that with --actor`);
     const added = taken.reduce<readonly Selector[]>(
       (left, one) => left.flatMap((entry) => without(entry, one)),
       removed,

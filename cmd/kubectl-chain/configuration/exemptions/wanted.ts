@@ -17,7 +17,7 @@ import { nameOf } from '../../../../src/review/cluster/objects.ts';
 import { checkNames } from '../policies/served-resources.ts';
 import { didYouMean } from '../../../../src/text/nearest.ts';
 import { boundTo } from '../../../../src/review/controllers/writer.ts';
-import { printable } from '../../../../src/text/printable.ts';
+import { tell } from '../../core/terminal/tell.ts';
 import { Rbac } from '../../../../src/review/cluster/rbac.ts';
 import { isCopied } from '../../../../src/review/coverage/powers.ts';
 import { distinct, isOutsideNamespaces, merged, overlaps } from '../../../../src/review/coverage/selectors.ts';
@@ -28,7 +28,7 @@ import { surveyOf, type Site } from '../../../../src/review/cluster/survey.ts';
 import { orUndefined } from '../../../../src/errors/or-undefined.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
 import { controllerRemedy } from '../../../../src/client/problems/gate.ts';
-import { inline } from '../../../../src/text/terminal.ts';
+import { say } from '../../../../src/text/sentence.ts';
 
 export interface Request extends Flags {
   readonly session: Session;
@@ -95,8 +95,9 @@ export async function wantedEntries(request: Request): Promise<readonly Selector
   for (const user of usersIn(
     wanted.filter(({ resources }) => resources?.some((one) => one.resource === 'pods/binding')),
   ))
-    request.session.terminal.stderr(
-      `note: a scheduler also binds volumes and preempts Pods, and it must work while the node is down. ${inline(controllerRemedy({ user, needs: 'scheduler' }))}\n`,
+    tell(
+      request.session.terminal,
+      say`note: a scheduler also binds volumes and preempts Pods, and it must work while the node is down. ${controllerRemedy({ user, needs: 'scheduler' })}`,
     );
   return [...distinct(wanted.filter(isCopied)), ...merged(wanted.filter((entry) => !isCopied(entry)))];
 }
@@ -125,7 +126,7 @@ async function derived(request: Request, wish: Wish, namespace: string): Promise
   const site = await siteOf(request, namespace);
   const { entries, note } = exemptionOf(site, wish);
   if (entries.length === 0) throw unknownControllerError(site, user, [namespace]);
-  request.session.terminal.stderr(`note: ${printable(note)}\n`);
+  tell(request.session.terminal, `note: ${note}`);
   return entries;
 }
 
@@ -136,7 +137,7 @@ async function siteOf({ session, kube }: Request, namespace: string): Promise<Si
     return { ...(await surveyOf(kube, [namespace])), inventory };
   } catch (error) {
     if (!isChainError(error)) throw error;
-    session.terminal.stderr(`note: cannot list the objects of ${namespace}: ${printable(error.message)}\n`);
+    tell(session.terminal, `note: cannot list the objects of ${namespace}: ${error.message}`);
     return { rbac: new Rbac({}, ['roles']), clusterScoped: new Set(), inventory: empty };
   }
 }
@@ -145,7 +146,7 @@ async function checkServed({ session, entries }: Request): Promise<void> {
   if (entries.length === 0) return;
   const spec = parsePolicySpec({ clusters: ['*'], match: entries, require: { approvals: 1 } }, APP_VERSION_NEWEST);
   const { problemsOf, unchecked } = await checkNames(session, [spec]);
-  for (const note of unchecked) session.terminal.stderr(`note: ${printable(note)}\n`);
+  for (const note of unchecked) tell(session.terminal, `note: ${note}`);
   const [problem] = problemsOf(spec);
   if (problem !== undefined) throw usageError(`--resource: ${problem.reason}`);
 }

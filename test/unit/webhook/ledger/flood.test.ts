@@ -39,6 +39,7 @@ function node(more: Partial<Deps> = {}) {
       proposal: () => undefined,
       countsOf: () => [],
       approvedFor: () => null,
+      lostRace: () => undefined,
       plannedStop: () => undefined,
       previousProposal: () => null,
       leaseOf: () => null,

@@ -7,10 +7,10 @@ import { clusterNameOf, type Session } from '../../../core/chain/session.ts';
 import { KubeApi } from '../../../core/cluster/kube-api.ts';
 import { describeProposal, type ProposalJson } from '../../../../../src/review/proposal/proposal-json.ts';
 import { loadProposal, loadProposals } from '../../../../../src/review/proposal/proposal.ts';
-import { endedError } from '../../../../../src/review/context/rejections.ts';
+import { notAppliedError } from '../../../../../src/review/context/race.ts';
 import { checkApplier, openingText, pendingOpeningMs } from '../../../core/proposals/window.ts';
 import { poll } from '../../../core/terminal/poll.ts';
-import { printable } from '../../../../../src/text/printable.ts';
+import { tell } from '../../../core/terminal/tell.ts';
 
 const POLL_MS = 1_000;
 const RESUMABLE_NOTE = 'note: you can stop waiting at any time; run the same command again to continue\n';
@@ -62,9 +62,9 @@ export async function awaitApproval(
       ...(open.length > 0 ? [`voters: kubectl chain approve ${[...open, ...optional].join(' ')}`] : []),
       ...early.map(({ id, progress }) => `proposal/${id}: ${progress}`),
     ];
-    for (const line of lines) if (!shown.includes(line)) terminal.stderr(`${printable(line)}\n`);
+    for (const line of lines) if (!shown.includes(line)) tell(terminal, line);
     const proposals = loaded.map(({ proposal }) => proposal);
-    for (const [i, proposal] of proposals.entries()) checkAlive(proposal, before[i] ?? proposal);
+    for (const [i, proposal] of proposals.entries()) await checkAlive(session, proposal, before[i] ?? proposal);
     const awaited = described.find(isAwaited) ?? early[0];
     if (awaited === undefined) return proposals.filter(({ kind }) => kind === 'change');
     if (shown.length === 0) terminal.stderr(isResumable ? RESUMABLE_NOTE : KEEP_RUNNING_NOTE);
@@ -100,17 +100,17 @@ async function awaitWindow(
 const isAwaited = ({ type, state }: ProposalJson): boolean =>
   state === 'OPEN' || (type === 'configuration' && state === 'APPROVED');
 
-function checkAlive(proposal: Proposal, before: Proposal): void {
+async function checkAlive({ reader }: Session, proposal: Proposal, before: Proposal): Promise<void> {
   if (proposal.kind === 'configuration') {
     if (['OPEN', 'APPROVED', 'EXECUTED'].includes(proposal.state)) return;
     throw new ChainError('CLI_NOT_APPLIED', {
       reason: `the exemption in proposal/${proposal.id} is ${proposal.state}; to release without it, leave out --exempt`,
     });
   }
-  if (proposal.state !== 'OPEN' && proposal.state !== 'APPROVED') throw endedError(proposal);
+  if (proposal.state !== 'OPEN' && proposal.state !== 'APPROVED') throw await notAppliedError(reader, proposal);
   // The vote goes on for its other changes, but the files could be applied only in part.
   if (proposal.state === 'OPEN' && proposal.overtaken?.length !== before.overtaken?.length)
-    throw endedError({ ...proposal, endCode: 'GOVERNANCE_OBJECT_CHANGED' });
+    throw await notAppliedError(reader, { ...proposal, endCode: 'GOVERNANCE_OBJECT_CHANGED' });
 }
 
 function linesOf({ id, state, progress, missing, comments }: ProposalJson): readonly string[] {

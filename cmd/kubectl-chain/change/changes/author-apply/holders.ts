@@ -1,8 +1,6 @@
 import { changeTitle } from '../../../../../src/codec/change-title.ts';
 import { ChainError } from '../../../../../src/errors/chain-error.ts';
-import { describeRejection, endedError, rejectionLines } from '../../../../../src/review/context/rejections.ts';
-import { printable } from '../../../../../src/text/printable.ts';
-import type { Terminal } from '../../../core/terminal/terminal.ts';
+import { endedError } from '../../../../../src/review/context/rejections.ts';
 import type { PredictedAdmission } from '../existing-proposal.ts';
 
 /** A proposal that contains this many of the requested changes. */
@@ -21,13 +19,11 @@ export function existingHolder(found: readonly PredictedAdmission[], id: number)
 }
 
 /** The author neither waits for an approval that would not count, nor repeats a rejected proposal by accident. Throws CLI_NOT_APPLIED. */
-export function checkEarlierProposals(terminal: Terminal, answers: readonly PredictedAdmission[]): void {
+export function checkEarlierProposals(answers: readonly PredictedAdmission[]): void {
   const stale = answers.find(({ existing }) => existing?.hasOtherBase === true)?.existing;
   if (stale !== undefined)
     throw new ChainError('CLI_NOT_APPLIED', { reason: `first withdraw or reject proposal/${stale.proposal.id}` });
   const rejected = answers.filter(({ admitted }) => admitted === undefined).map(({ rejectedIn }) => rejectedIn);
   const [first] = rejected;
   if (first?.changeCount === rejected.length && rejected.every((one) => one?.id === first.id)) throw endedError(first);
-  for (const line of new Set(rejected.flatMap((one) => (one ? rejectionLines(describeRejection(one)) : []))))
-    terminal.stderr(`note: rejected before: ${printable(line)}\n`);
 }

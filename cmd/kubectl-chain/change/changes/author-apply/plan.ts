@@ -1,3 +1,5 @@
+import type { ChainReader } from '../../../../../src/client/reader.ts';
+import { objectName } from '../../../../../src/client/sentences/objects.ts';
 import { timeOf } from '../../../../../src/client/time-text.ts';
 import { changeTitle } from '../../../../../src/codec/change-title.ts';
 import { nativeBackend } from '../../../../../src/crypto/index.ts';
@@ -14,7 +16,8 @@ import { clusterOf } from '../../../core/chain/session.ts';
 import { evaluateOnState } from '../../../../../src/review/chain/state-documents.ts';
 import type { PredictedRequest } from '../../../core/prediction/canonical.ts';
 import type { ClusterRequests } from '../../../core/prediction/cluster-requests.ts';
-import { endedError } from '../../../../../src/review/context/rejections.ts';
+import { lostRaceError, notAppliedError, whoCameFirst } from '../../../../../src/review/context/race.ts';
+import { tell } from '../../../core/terminal/tell.ts';
 import { isAboutToLapse } from '../apply.ts';
 import { canonicalForms, governingPolicies, isUnchanged } from '../governed-changes.ts';
 import { plannedStopFor } from '../../../../../src/modules/admission/planned-stop.ts';
@@ -54,11 +57,13 @@ export async function planSteps(
       const isRollback = status.kind === 'valid-result' && status.grant !== undefined && isWayBack(status.grant);
       const brake = matched.length === 0 ? undefined : brakeOn(docs, attributes, nowMs);
       const planned = plannedStopFor(docs, nativeBackend.sha256, status, attributes, nowMs);
-      return { request, attributes, status, isRollback, brake, planned };
+      return { request, attributes, replicas: change.commitment.replicas, status, isRollback, brake, planned };
     }),
   );
   const seen = await canonicalForms(session, undefined, cluster.name, proposed.requests, rules);
-  return judged.map(({ request, attributes, status, isRollback, brake, planned }) => {
+  const steps: Step[] = [];
+  const warnings: string[] = [];
+  for (const { request, attributes, replicas, status, isRollback, brake, planned } of judged) {
     const isHeld = status.kind === 'pending' && status.use?.state === 'RESERVED';
     const isAdmitted = isHeld || ['unmatched', 'usable', 'valid-result'].includes(status.kind);
     const isDeletion = request.operation === 'DELETE';
@@ -66,7 +71,7 @@ export async function planSteps(
     const isVoted = status.kind === 'usable' || isHeld;
     const isSeen = isVoted || seen.some(({ change }) => covers(change.attributes, attributes));
     const isUnseen = !isSeen || (isRollback && approved.length > 0);
-    if (!isAdmitted || isUnseen) throw notCovered(attributes, approved, nowMs);
+    if (!isAdmitted || isUnseen) throw await notCovered(session.reader, attributes, approved, nowMs);
     if (brake !== undefined) throw new ChainError('GOVERNANCE_BRAKE', { org: brake.org, until: timeOf(brake.untilMs) });
     if (planned !== undefined)
       throw new ChainError('GOVERNANCE_BRAKE', {
@@ -82,8 +87,17 @@ export async function planSteps(
       throw new ChainError('CLI_NOT_APPLIED', {
         reason: `after ${changeTitle(attributes)}, the approval may expire before the object is created again`,
       });
-    return { request, attributes, isHeld, isRollback };
-  });
+    // An approval outlasts a scaling, because autoscalers do that all the time.
+    const was = seen.find(({ change }) => changeTitle(change.attributes) === changeTitle(attributes))?.change.commitment
+      .replicas?.was;
+    if (replicas !== undefined && typeof was === 'number' && ![was, replicas.asked, null].includes(replicas.was))
+      warnings.push(
+        `warning: this also scales ${objectName(attributes)} from ${replicas.was} to ${replicas.asked} replicas, because it was scaled during the vote. If an autoscaler manages it, remove the replicas from your files`,
+      );
+    steps.push({ request, attributes, isHeld, isRollback });
+  }
+  tell(session.terminal, ...warnings);
+  return steps;
 }
 
 const isWayBack = ({ name }: UsedGrant): boolean => name === 'revert' || goesBack(name);
@@ -93,10 +107,16 @@ function covers(seen: ChangeAttributes, now: ChangeAttributes): boolean {
   return now.operation === 'CREATE' || (seen.uid === now.uid && now.paths.every((path) => seen.paths.includes(path)));
 }
 
-function notCovered(attributes: ChangeAttributes, approved: readonly Proposal[], nowMs: number): ChainError {
+async function notCovered(
+  reader: ChainReader,
+  attributes: ChangeAttributes,
+  approved: readonly Proposal[],
+  nowMs: number,
+): Promise<ChainError> {
   const ended = approved.find((one) => one.unused !== 'READY' || (one.deadlineExecutionMs ?? 0) < nowMs);
-  if (ended !== undefined) return endedError(ended);
-  return new ChainError('CLI_NOT_APPLIED', {
-    reason: `${changeTitle(attributes)} is not what was approved: the object or its policy has changed in the meantime`,
-  });
+  if (ended !== undefined) return notAppliedError(reader, ended);
+  const what = `${changeTitle(attributes)} is not what was approved`;
+  const winner = await whoCameFirst(reader, approved, [attributes]);
+  if (winner !== undefined) return lostRaceError(what, winner);
+  return new ChainError('CLI_NOT_APPLIED', { reason: `${what}: the object or its policy has changed in the meantime` });
 }

@@ -12,8 +12,10 @@ import { clusterNameOf, type Session } from '../../../core/chain/session.ts';
 import type { ClusterRequests } from '../../../core/prediction/cluster-requests.ts';
 import { isWithdrawableRefusal } from '../../../core/proposals/of-source.ts';
 import { loadProposals } from '../../../../../src/review/proposal/proposal.ts';
+import { failedWith } from '../../../../../src/review/cluster/api-status.ts';
+import { lostRaceError, whoCameFirst } from '../../../../../src/review/context/race.ts';
 import { recordPages } from '../../../../../src/review/records/history.ts';
-import { printable } from '../../../../../src/text/printable.ts';
+import { tell } from '../../../core/terminal/tell.ts';
 
 /** The node of a webhook may be a block behind, or somebody else applies the same change. These open no proposal. */
 export const PASSING_REFUSALS = [
@@ -40,15 +42,17 @@ export async function reportingRefusals<T>(
 ): Promise<T> {
   const { session } = target;
   const since = (await session.reader.head())?.state.logSize ?? 0;
+  let hasWithdrawn = false;
   const settle = async (): Promise<readonly Refusal[]> => {
     try {
       const found = await refusalsSince(target, approved, since);
-      await withdrawOpened(session, identity, found, since);
+      hasWithdrawn = await withdrawOpened(session, identity, found, since);
       return found;
     } catch (error) {
       if (!isChainError(error)) throw error;
-      session.terminal.stderr(
-        `warning: cannot check whether the gate refused a request (${printable(error.message)}); to check later: kubectl chain audit --decision REFUSED --since 1h\n`,
+      tell(
+        session.terminal,
+        `warning: cannot check whether the gate refused a request (${error.message}); to check later: kubectl chain audit --decision REFUSED --since 1h`,
       );
       return [];
     }
@@ -59,7 +63,16 @@ export async function reportingRefusals<T>(
   } catch (error) {
     const refused = await settle();
     // The tool's own error may be about something else, such as the timeout that began a rollback.
-    if (refused.length > 0) session.terminal.stderr(`note: the gate refused ${printable(titlesOf(refused))}\n`);
+    if (refused.length > 0) tell(session.terminal, `note: the gate refused ${titlesOf(refused)}`);
+    const unapproved = refused.flatMap(({ code, attributes }) =>
+      code === 'GOVERNANCE_VOTES_REQUIRED' ? attributes : [],
+    );
+    const winner = unapproved.length === 0 ? undefined : await whoCameFirst(session.reader, approved, unapproved);
+    const what = 'the gate refused a request that the approval does not cover';
+    if (winner !== undefined) throw lostRaceError(what, winner);
+    // The gate's own message asks for votes on the proposal that has just been withdrawn.
+    if (hasWithdrawn && failedWith(error, 'GOVERNANCE_VOTES_REQUIRED'))
+      throw new ChainError('CLI_NOT_APPLIED', { reason: what }, { cause: error });
     throw error;
   }
   const lasting = (await settle()).filter(({ code }) => !PASSING_REFUSALS.some((one) => one === code));
@@ -107,13 +120,14 @@ async function refusalsSince(
   return found.filter(({ attributes }) => own.has(objectOf(attributes)) || isStorage(attributes));
 }
 
-/** Only the proposals that these refusals opened, and that contain nothing else. */
+/** Only the proposals that these refusals opened, and that contain nothing else. Returns whether it has withdrawn any. */
 async function withdrawOpened(
   session: Session,
   identity: Identity,
   refusals: readonly Refusal[],
   since: number,
-): Promise<void> {
+): Promise<boolean> {
+  let hasWithdrawn = false;
   const { reader, terminal } = session;
   const added = refusals.flatMap(({ code, proposal }) =>
     code === 'GOVERNANCE_VOTES_REQUIRED' && proposal !== null ? [proposal] : [],
@@ -131,8 +145,10 @@ async function withdrawOpened(
       ));
     terminal.stderr(
       isWithdrawn
-        ? `note: the refused request opened proposal/${id}, which has now been withdrawn\n`
+        ? `note: the refused request opened proposal/${id}, which has now been withdrawn, so nobody needs to approve it\n`
         : `warning: the refused request opened proposal/${id}, which is waiting for votes; to close it, ask its voters to run: kubectl chain reject ${id}\n`,
     );
+    hasWithdrawn ||= isWithdrawn;
   }
+  return hasWithdrawn;
 }

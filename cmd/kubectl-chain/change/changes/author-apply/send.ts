@@ -14,7 +14,8 @@ import { failedWith, statusIn } from '../../../../../src/review/cluster/api-stat
 import { migrateOwnership } from '../../../core/prediction/server-side-migration.ts';
 import { confirm } from '../../../core/terminal/confirm.ts';
 import { poll, pollUntil } from '../../../core/terminal/poll.ts';
-import { printable } from '../../../../../src/text/printable.ts';
+import { inline } from '../../../../../src/text/terminal.ts';
+import { answer, tell } from '../../../core/terminal/tell.ts';
 import type { Terminal } from '../../../core/terminal/terminal.ts';
 import { DELETION_WAIT_MS } from '../apply.ts';
 import { ownershipChanges } from './ownership.ts';
@@ -72,7 +73,9 @@ export async function applyApproved(
       return sent.size;
     } catch (error) {
       if (attempt === ATTEMPTS_MAX || !failedWith(error, ...TRANSIENT)) {
-        terminal.stderr('note: run the same command again to apply the remaining changes\n');
+        // If the gate asks for new votes, the object has changed, and the same files might undo that.
+        if (!failedWith(error, 'GOVERNANCE_VOTES_REQUIRED'))
+          terminal.stderr('note: run the same command again to apply the remaining changes\n');
         throw error;
       }
       return undefined;
@@ -90,7 +93,7 @@ export async function sendSteps(
   for (const step of steps.toSorted((a, b) => rankOf(a.request) - rankOf(b.request))) {
     await send(terminal, kube, step);
     onSent?.(step.request);
-    terminal.stdout(`${titleOf(step)} applied\n`);
+    answer(terminal, `${titleOf(step)} applied`);
   }
 }
 
@@ -100,13 +103,13 @@ export async function confirmSteps(
   steps: readonly Step[],
   options: { readonly yes?: boolean },
 ): Promise<void> {
-  if (options.yes !== true) terminal.stderr(steps.map((step) => `${titleOf(step)}\n`).join(''));
+  if (options.yes !== true) tell(terminal, ...steps.map(titleOf));
   for (const step of steps.filter(({ isRollback }) => isRollback))
-    terminal.stderr(`warning: ${titleOf(step)} rolls back a later approved change\n`);
+    tell(terminal, `warning: ${titleOf(step)} rolls back a later approved change`);
   await confirm(terminal, options, `apply this in kube context ${context.name || '(none)'}`);
 }
 
-const titleOf = ({ attributes }: Step): string => printable(changeTitle(attributes));
+const titleOf = ({ attributes }: Step): string => changeTitle(attributes);
 
 /** Plans again until no earlier request holds an approval. Throws CLI_NOT_APPLIED. */
 export async function whenFree(terminal: Terminal, plan: () => Promise<readonly Step[]>): Promise<readonly Step[]> {
@@ -114,7 +117,7 @@ export async function whenFree(terminal: Terminal, plan: () => Promise<readonly 
     const steps = await plan();
     const held = steps.find(({ isHeld }) => isHeld);
     if (held === undefined) return steps;
-    const reason = `an earlier request has reserved the approval of ${titleOf(held)}`;
+    const reason = `an earlier request has reserved the approval of ${inline(titleOf(held))}`;
     if ((attempt - 1) * HELD_POLL_MS >= HELD_WAIT_MS) throw new ChainError('CLI_NOT_APPLIED', { reason });
     if (attempt === 1) terminal.stderr(`note: ${reason}; waiting about 65 s until it is free\n`);
     return undefined;
@@ -158,7 +161,7 @@ async function sendManifest(terminal: Terminal, kube: KubeApi, request: Predicte
   const refusal = warnings.find((line) => statusIn(line).deniedBy !== undefined);
   if (refusal !== undefined)
     throw new ChainError('CLI_KUBECTL', { command: 'apply', reason: refusal.replace(/^Warning: (.*?Error: )?/, '') });
-  terminal.stderr(warnings.map((line) => `${printable(line)}\n`).join(''));
+  tell(terminal, ...warnings);
 }
 
 /** The object is already as the files say, so a refused annotation must not fail the command. Throws CLI_KUBECTL. */
@@ -167,8 +170,9 @@ async function sendOwnership(terminal: Terminal, kube: KubeApi, request: Predict
     await sendManifest(terminal, kube, request);
   } catch (error) {
     if (!failedWith(error, 'WEBHOOK_LAST_APPLIED_ALONE')) throw error;
-    terminal.stderr(
-      `note: ${printable(`${request.resource.resource}/${request.name}`)} already matches your files, but only a deployer may update its last-applied-configuration. Until one applies the files, or the object changes, a later kubectl apply may keep a field that you remove\n`,
+    tell(
+      terminal,
+      `note: ${request.resource.resource}/${request.name} already matches your files, but only a deployer may update its last-applied-configuration. Until one applies the files, or the object changes, a later kubectl apply may keep a field that you remove`,
     );
   }
 }
