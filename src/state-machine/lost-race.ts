@@ -34,7 +34,7 @@ export function lostRace(
   const object = objectHash(sha256, request);
   const last = docs.get(KEY.meta)?.proposals ?? 0;
   const recent = Array.from({ length: Math.min(last, SEARCHED_PROPOSALS_MAX) }, (_, i) => last - i);
-  const changes = [...new Set([...recent, ...liveProposalIds(docs), previous ?? last])].flatMap((id) =>
+  const changes = [...new Set([previous ?? last, ...recent, ...liveProposalIds(docs)])].flatMap((id) =>
     targetsOfProposal(docs, id)
       .filter((target) => target.object === object)
       .map((target) => ({

@@ -33,7 +33,7 @@ export async function refusedControllers(sources: Sources, others: OtherProposal
     .filter((one) => !isBuiltIn(one) && one.subresource === '' && one.operation !== 'DELETE');
   if (focus.proposal?.state !== 'OPEN' || custom.length === 0) return [];
   const kube = await clusterOf(sources, focus);
-  if (kube === undefined) return [];
+  if (kube === undefined) return [UNCHECKED];
   const [cluster, policies, survey] = await Promise.all([
     readDocument(sources.reader, clusterKey(focus.cluster)),
     policiesInForce(sources),

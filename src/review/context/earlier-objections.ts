@@ -10,7 +10,7 @@ import { moment, named, say, words, type Text } from '../../text/sentence.ts';
 import { mapConcurrently } from '../chain/concurrency.ts';
 import { documentsBy } from '../chain/state-documents.ts';
 import type { Remark } from '../remark.ts';
-import { comparableChange, comparableConfig, LIKENESS, likenessOf, type Comparable } from './likeness.ts';
+import { agreeAgainst, comparableChange, comparableConfig, LIKENESS, likenessOf, type Comparable } from './likeness.ts';
 import { memberName, RECENT_MS, type OtherProposals } from './other-proposals.ts';
 import { isObjection, quotedReason, wasRejected } from './rejections.ts';
 import type { Focus } from './subject.ts';
@@ -113,10 +113,11 @@ async function withoutSettled(
     later.filter((one) => targets.get(one)?.some(({ object, generated }) => generated ?? objects.has(object)) ?? true),
   );
   return found.filter(
-    ({ vote, theirs, likeness }) =>
+    ({ vote, ours, theirs, likeness }) =>
       !approvals.some(
         ({ proposal, changes = [] }) =>
-          approvedAt(proposal) > vote.leaf && changes.some((one) => likenessOf(one, theirs) >= likeness),
+          approvedAt(proposal) > vote.leaf &&
+          changes.some((one) => likenessOf(one, theirs) >= likeness && !agreeAgainst(ours, theirs, one)),
       ),
   );
 }

@@ -119,7 +119,7 @@ function freeFieldsRemark({ attributes, commitment }: BoundChange, writes: reado
 async function readAutoscaled(sources: Sources, focus: Focus, workloads: readonly ReadChange[]) {
   const kube = workloads.length === 0 ? undefined : await clusterOf(sources, focus);
   const autoscaled = new Map<ReadChange, Autoscaled>();
-  if (kube === undefined) return { autoscaled, unread: [] };
+  if (kube === undefined) return { autoscaled, unread: workloads };
   const unread: ReadChange[] = [];
   const deleted = focus.changes.flatMap(({ change: { attributes } }) =>
     attributes.operation === 'DELETE' ? auditKey.object(attributes) : [],

@@ -67,6 +67,6 @@ export function focusOf({ loaded, contents = [], draft, replaces = [], config = 
   };
 }
 
-/** Undefined if the reader has no access to it. The review says that once, so the parts of the context do not repeat it. */
+/** Undefined if the reader has no access to it. */
 export const clusterOf = ({ clusters }: Sources, { cluster }: Focus): Promise<ClusterReader | undefined> =>
   Promise.try(() => clusters?.open(cluster)).catch(orUndefined);

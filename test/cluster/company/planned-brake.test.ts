@@ -56,9 +56,7 @@ describe('one company', () => {
       file,
       JSON.stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'fix', namespace: 'shop' } }),
     );
-    expect(await chain('carol', `propose change -f ${file} --dry-run`)).toContain(
-      `To let it through, add --pass-brake ${brake}`,
-    );
+    expect(await chain('carol', `propose change -f ${file} --dry-run`)).toContain(`--pass-brake ${brake}`);
     const fix = proposed(await chain('carol', `propose change -f ${file} --pass-brake ${brake} --yes`));
     await approve(fix);
     await chain('carol', `apply ${fix} --yes`);

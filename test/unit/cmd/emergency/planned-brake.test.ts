@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { afterEach, expect, test, vi } from 'vitest';
+import type { ShownJson } from '../../../../src/review/proposal/shown-json.ts';
 import { HOUR_MS, engageBrake, planBrake } from '../../modules/emergency/acts.ts';
 import { decide } from '../../modules/committee/set-changes.ts';
 import { refused } from '../chain-fixtures.ts';
@@ -57,17 +58,23 @@ test.each([
 });
 
 test.each([
-  ['is running', 0, 'prod-web', 'even if it is approved'],
-  ['begins during the vote', HOUR_MS, 'prod-web', 'unless it is applied before the brake begins'],
-  ['begins after the last deadline', 30 * DAY_MS, 'prod-web', undefined],
-  ['is about another namespace', 0, 'prod-db', undefined],
-])('the review of a change, if a brake %s', async (_when, fromMs, namespace, words) => {
+  ['is running', 0, 'prod-web', ['brake-in-the-way']],
+  ['begins during the vote', HOUR_MS, 'prod-web', ['brake-ahead']],
+  ['begins after the last deadline', 30 * DAY_MS, 'prod-web', []],
+  ['is about another namespace', 0, 'prod-db', []],
+])('the review of a change, if a brake %s', async (_when, fromMs, namespace, kinds) => {
   const audited = Audited.found();
   planBrake(audited.chain, fromMs, fromMs + DAY_MS, [namespace]);
   refused(audited, 'web:1', 'web:2');
-  const { out } = await audited.world.run('show', 'proposal/2', '--key', keyFile(audited.world, 'ann of alpha'));
+  const { out } = await audited.world.run(
+    'show',
+    'proposal/2',
+    '-o=json',
+    '--key',
+    keyFile(audited.world, 'ann of alpha'),
+  );
   expect(out).toContain('web:2');
-  expect(/brake\/1 stops this change, ([^.]*)/.exec(out)?.[1]).toBe(words);
+  expect((JSON.parse(out) as ShownJson).voterReview.context.map(({ kind }) => kind)).toEqual(kinds);
 });
 
 test('the report lists each brake with its approvers, its real end, and what got in during it', async () => {

@@ -104,3 +104,15 @@ test('the objection to a change of the configuration is shown, until a vote appr
   expect(scene.chain.proposal(scene.approve(again)).state).toBe('EXECUTED');
   expect(await scene.kinds({ config: [put('diff')] })).toEqual([]);
 });
+
+test('the approval of another edit of a policy does not settle the objection to a weakening', async () => {
+  const scene = new Scene();
+  const put = (binding: string, approvals: number): ConfigChange => {
+    const replaces = scene.chain.policies()[0]?.digest ?? null;
+    return { type: 'policy-put', name: 'production', spec: policyOf(binding, approvals), replaces };
+  };
+  scene.chain.withdraw('alpha', scene.object(scene.configure(put('result', 1))));
+  scene.approve(scene.configure(put('diff', 2)));
+  expect(await scene.kinds({ config: [put('diff', 1)] })).toEqual(['similar-objection 1']);
+  expect(await scene.kinds({ config: [put('strict', 2)] })).toEqual([]);
+});

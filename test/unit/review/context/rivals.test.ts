@@ -22,11 +22,12 @@ test.each<[string, string, Written, Written, string, Written]>([
   const [, binding, theirs, ours, kind, afterwards] = row;
   const scene = new Scene(binding);
   const [first, second] = [scene.propose([theirs]), scene.propose([ours])];
-  expect(await scene.kinds(second)).toEqual([`${kind} ${first}`]);
+  const rivals = async () => (await scene.kinds(second)).filter((one) => one.startsWith('rival'));
+  expect(await rivals()).toEqual([`${kind} ${first}`]);
   for (const id of [first, second]) scene.approve(id);
-  expect(await scene.kinds(second)).toEqual([`${kind} ${first}`]);
+  expect(await rivals()).toEqual([`${kind} ${first}`]);
   expect(scene.apply(theirs)).toBe(true);
-  expect((await scene.kinds(second)).filter((one) => one.startsWith('rival'))).toEqual([]);
+  expect(await rivals()).toEqual([]);
   expect(scene.apply(afterwards)).toBe(kind === 'rival-proposal');
 });
 
@@ -84,7 +85,8 @@ test('the review and the gate tell the loser of a race which proposal came first
   expect(await whoCameFirst(scene.sources.reader, [chain.proposal(lost)])).toMatchObject({ proposal: first });
   expect(await scene.kinds(lost)).toEqual([`lost-race ${first}`]);
   expect(await scene.kinds(bundle)).toEqual([`outdated-change ${first}`]);
-  expect(chain.app.lostRace(bAfterA.change.attributes)).toMatchObject({ lost, first: { id: first } });
+  expect(chain.app.lostRace(bAfterA.change.attributes)).toMatchObject({ lost: bundle });
+  expect(chain.app.lostRace(bAfterA.change.attributes, lost)).toMatchObject({ lost, first: { id: first } });
   expect(chain.app.lostRace({ ...bAfterA.change.attributes, user: 'somebody else' })).toBeUndefined();
 });
 
