@@ -12,7 +12,7 @@ import { targetsKey } from './state-keys.ts';
 import type { DetailedChange, ProposalDetails, Target } from './types.ts';
 
 /** The hash that kustomize appends to a name. */
-const CONTENT_SUFFIX = /-[2456789bcdfghkmt]{10}$/;
+export const CONTENT_SUFFIX = /-[2456789bcdfghkmt]{10}$/;
 
 const isGenerated = ({ operation, group, resource, name }: DetailedChange): boolean =>
   operation === 'CREATE' && group === '' && ['configmaps', 'secrets'].includes(resource) && CONTENT_SUFFIX.test(name);

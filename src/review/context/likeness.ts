@@ -4,6 +4,7 @@ import { objectName } from '../../client/sentences/objects.ts';
 import { digestName } from '../../codec/change-digest.ts';
 import { canonicalText } from '../../codec/index.ts';
 import { isList, isObject, listAt } from '../../change/json.ts';
+import { CONTENT_SUFFIX } from '../../modules/proposals/targets.ts';
 import { auditKey } from '../../schema/audit-keys.ts';
 import type { AttestedChange, ChangeAttributes } from '../../types/change.ts';
 import type { ConfigChange } from '../../types/config-change.ts';
@@ -40,10 +41,8 @@ export function likenessOf(one: Comparable, other: Comparable): number {
 export const isWrite = ({ operation, subresource }: ChangeAttributes): boolean =>
   operation !== 'CONNECT' && subresource !== 'token';
 
-/** Kustomize names an object after its content, so the smallest difference would make it another object. */
-const CONTENT_SUFFIX = /-[2456789bcdfghkmt]{10}$/;
-
 export function comparableChange({ attributes, commitment, digest }: AttestedChange): Comparable {
+  // Kustomize names an object after its content, so the smallest difference would make it another object.
   const name = digestName(attributes).replace(CONTENT_SUFFIX, '');
   // The commitments do not contain the replicas, but the digest of the result does.
   const scales = commitment.replicas?.asked !== commitment.replicas?.was;

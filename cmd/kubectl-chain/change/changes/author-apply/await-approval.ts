@@ -8,6 +8,7 @@ import { KubeApi } from '../../../core/cluster/kube-api.ts';
 import { describeProposal, type ProposalJson } from '../../../../../src/review/proposal/proposal-json.ts';
 import { loadProposal, loadProposals } from '../../../../../src/review/proposal/proposal.ts';
 import { notAppliedError } from '../../../../../src/review/context/race.ts';
+import { voteLines } from '../../../core/proposals/wait.ts';
 import { checkApplier, openingText, pendingOpeningMs } from '../../../core/proposals/window.ts';
 import { poll } from '../../../core/terminal/poll.ts';
 import { tell } from '../../../core/terminal/tell.ts';
@@ -58,7 +59,7 @@ export async function awaitApproval(
     );
     const open = described.flatMap(({ id, state }) => (state === 'OPEN' ? [id] : []));
     const lines = [
-      ...described.flatMap(linesOf),
+      ...described.flatMap(voteLines),
       ...(open.length > 0 ? [`voters: kubectl chain approve ${[...open, ...optional].join(' ')}`] : []),
       ...early.map(({ id, progress }) => `proposal/${id}: ${progress}`),
     ];
@@ -111,14 +112,4 @@ async function checkAlive({ reader }: Session, proposal: Proposal, before: Propo
   // The vote goes on for its other changes, but the files could be applied only in part.
   if (proposal.state === 'OPEN' && proposal.overtaken?.length !== before.overtaken?.length)
     throw await notAppliedError(reader, { ...proposal, endCode: 'GOVERNANCE_OBJECT_CHANGED' });
-}
-
-function linesOf({ id, state, progress, missing, comments }: ProposalJson): readonly string[] {
-  const count = `proposal/${id}: ${progress}`;
-  if (state !== 'OPEN') return [count];
-  return [
-    count,
-    ...(missing.claim ? [`the author: kubectl chain claim ${id}${missing.reason ? ' --reason TEXT' : ''}`] : []),
-    ...comments.map(({ org, member }, i) => `comment ${i + 1}, by ${org}/${member}: kubectl chain show proposal/${id}`),
-  ];
 }
