@@ -12,7 +12,6 @@ import { checkedBases } from '../bases/stated-base.ts';
 import { mapConcurrently } from '../chain/concurrency.ts';
 import { policiesInForce } from '../chain/policies-in-force.ts';
 import { bodyOrReason } from '../records/bodies.ts';
-import { withCommandLine } from '../records/exec-command.ts';
 import type { Requester, Sources } from '../sources.ts';
 import { checkedTerms, missingBody, type LoadedProposal } from './proposal.ts';
 import { orUndefined } from '../../errors/or-undefined.ts';
@@ -81,17 +80,9 @@ async function readChange(
   change: BoundChange,
 ): Promise<ReadChange> {
   const read = { change, ...(await bodyOrReason(sources, requester, change, proposal)) };
-  const incomplete = (reason: string): ReadChange => ({
-    ...read,
-    error: new ChainError('CLI_BODY', { proposal, object: changeTitle(change.attributes), reason }),
-  });
-  if (requester === undefined || read.body === undefined) return incomplete(read.reason);
-  try {
-    return { ...read, body: await withCommandLine(sources, requester, proposal, change, read.body) };
-  } catch (error) {
-    if (!isChainError(error)) throw error;
-    return incomplete(error.message);
-  }
+  const reason = read.body === undefined ? read.reason : read.withoutCommand;
+  if (reason === undefined) return read;
+  return { ...read, error: new ChainError('CLI_BODY', { proposal, object: changeTitle(change.attributes), reason }) };
 }
 
 interface Verdict {

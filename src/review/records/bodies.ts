@@ -58,7 +58,10 @@ interface RecordedBody {
   readonly rows: readonly Row[];
   /** For JSON and for reports: why the body is missing, with its code. Empty if it is there. */
   readonly reason: string;
+  /** With its command line, if `rows` show one. */
   readonly body?: VerifiedBody;
+  /** Why `rows` lack the command line of a proposal. */
+  readonly withoutCommand?: string;
   /** `text` is the reason for people. */
   readonly missing?: Missing & { readonly text: string };
 }
@@ -74,8 +77,7 @@ export async function bodyOrReason(
   if (requester === undefined) return withoutDiff(unavailable('no-member', 'only members may read it; use --key'));
   try {
     const body = await fetchBody(chain, requester, attested);
-    const rows = await readableDiff(chain, requester, attested, proposal, body);
-    return { rows, reason: '', body };
+    return { reason: '', body, ...(await readableDiff(chain, requester, attested, proposal, body)) };
   } catch (error) {
     if (!isChainError(error)) throw error;
     const missing = await missingBody(chain, attested, error, height);
@@ -113,23 +115,22 @@ async function readableDiff(
   attested: Attested,
   proposal: number | null,
   body: VerifiedBody,
-): Promise<readonly Row[]> {
-  if (proposal === null || !hidesCommandLine(attested, body)) return diffOf(body);
+): Promise<Pick<RecordedBody, 'rows' | 'body' | 'withoutCommand'>> {
+  if (proposal === null || !hidesCommandLine(attested, body)) return { rows: diffOf(body) };
+  const without = (why: string) => ({
+    rows: [...diffOf(body), { kind: 'detail', text: `(${why})` } as const],
+    withoutCommand: why,
+  });
   const key = proposalKey(proposal);
   const { kind } = (await readDocument(chain.reader, key)) ?? {};
   if (kind !== 'change')
-    return [
-      ...diffOf(body),
-      {
-        kind: 'detail',
-        text: '(the command line is not stored: nodes keep it only when members vote on that exact command)',
-      },
-    ];
+    return without('the command line is not stored: nodes keep it only when members vote on that exact command');
   try {
-    return diffOf(await withCommandLine(chain, requester, proposal, attested, body));
+    const whole = await withCommandLine(chain, requester, proposal, attested, body);
+    return { rows: diffOf(whole), body: whole };
   } catch (error) {
     if (!isChainError(error, 'CLI_COMMAND_LINE')) throw error;
-    return [...diffOf(body), { kind: 'detail', text: `(${error.message})` }];
+    return without(error.message);
   }
 }
 

@@ -49,6 +49,16 @@ describe('a kubectl exec that is voted on', () => {
     expect((JSON.parse(shown.out) as { changes: JsonObject[] }).changes[0]?.['diff']).toContain('+ - sh');
   });
 
+  test('P1 cannot be approved unseen if the nodes return the command line only when they are asked again', async () => {
+    for (const node of nodes) {
+      const answer = node.command.bind(node);
+      node.commands.clear();
+      node.command = (request) => answer(request).finally(() => node.commands.set(hash, command));
+    }
+    const refused = await vote('--approve');
+    expect([refused.code, refused.err]).toEqual([1, expect.stringContaining('CLI_BODY')]);
+  });
+
   test('needs more than one node: a dishonest one is outvoted, and with a single answer nobody can approve', async () => {
     // The voter's own node.
     nodes[1]?.commands.set(hash, ['ls']);
