@@ -2,12 +2,7 @@
 import { words } from '../../text/sentence.ts';
 import { compare, GAVE_UP } from './line-diff.ts';
 import { excerptsOf, isLong } from './long-lines.ts';
-import type { Fold, Line, Row } from './row.ts';
-
-/** A shorter block that has moved is shown in both places. */
-const MOVED_LINES_MIN = 20;
-/** The lines at each end of a moved block that stay, so that one can recognise it. */
-const MOVED_LINES_KEPT = 3;
+import type { Line, Row } from './row.ts';
 
 interface Context {
   /** Unchanged lines on each side of an edit. */
@@ -18,7 +13,7 @@ interface Context {
 
 const keyOf = ({ indent, text }: Line): string => indent + text;
 
-/** `old` has the sign `-`, and `changed` the sign `+`. */
+/** `old` has the sign `-`, and `changed` the sign `+`. Lines that have moved are shown whole, because their place may decide what they do. */
 export function editedLines(old: readonly Line[], changed: readonly Line[], context: Context): readonly Row[] {
   const comparison = compare(old.map(keyOf), changed.map(keyOf));
   let { gaveUp } = comparison;
@@ -30,8 +25,7 @@ export function editedLines(old: readonly Line[], changed: readonly Line[], cont
     const run = changed.slice(j - length, j);
     return sign === '+' ? run : run.map((line) => ({ ...line, sign }));
   });
-  const moved = movedBlocks(lines);
-  const replaced = longPairs(lines, moved);
+  const replaced = longPairs(lines);
   const paired = new Set(replaced.values());
   const explaining = context.explaining?.(lines);
   const isNear = (at: number): boolean =>
@@ -39,10 +33,8 @@ export function editedLines(old: readonly Line[], changed: readonly Line[], cont
 
   const rows: Row[] = [];
   for (const [at, line] of lines.entries()) {
-    const [fold, before, last] = [moved.get(line), replaced.get(line), rows.at(-1)];
-    if (fold !== undefined) {
-      if (fold !== last) rows.push(fold);
-    } else if (before !== undefined) {
+    const [before, last] = [replaced.get(line), rows.at(-1)];
+    if (before !== undefined) {
       const excerpts = excerptsOf(before, line);
       gaveUp ||= excerpts.gaveUp;
       for (const one of excerpts.lines) rows.push(one);
@@ -65,58 +57,16 @@ const beginningOf = (line: Line): Line => ({
 });
 
 /** For each long line that is added, the long line that the same edit removes. */
-function longPairs(lines: readonly Line[], moved: ReadonlyMap<Line, Fold>): ReadonlyMap<Line, Line> {
+function longPairs(lines: readonly Line[]): ReadonlyMap<Line, Line> {
   const pairs = new Map<Line, Line>();
   let removed: Line[] = [];
   for (const line of lines) {
     if (line.sign === ' ') removed = [];
-    else if (!isLong(line) || moved.has(line)) continue;
+    else if (!isLong(line)) continue;
     else if (line.sign === '-') removed.push(line);
     else if (removed.length > 0) pairs.set(line, removed.shift() as Line);
   }
   return pairs;
-}
-
-/** The inner lines of each block that is removed in one place and added in another, with the fold that stands for them. */
-function movedBlocks(lines: readonly Line[]): ReadonlyMap<Line, Fold> {
-  const folds = new Map<Line, Fold>();
-  const windowAt = (at: number, sign: string): string | undefined => {
-    const block = lines[at]?.sign === sign ? lines.slice(at, at + MOVED_LINES_MIN) : [];
-    const isWhole = block.length === MOVED_LINES_MIN && block.every((line) => line.sign === sign);
-    return isWhole ? block.map(keyOf).join('\n') : undefined;
-  };
-  const starts = new Map<string | undefined, number>();
-  const numbers: number[] = [];
-  const counts = { '-': 0, '+': 0 };
-  for (const [at, { sign }] of lines.entries()) {
-    if (sign !== '+') counts['-']++;
-    if (sign !== '-') counts['+']++;
-    numbers.push(counts[sign === '-' ? '-' : '+']);
-    const window = windowAt(at, '-');
-    if (window !== undefined && !starts.has(window)) starts.set(window, at);
-  }
-  // A removed line explains only one added line, or a copy would pass for a move.
-  const used = new Set<number>();
-  for (let to = 0; to < lines.length && starts.size > 0; to++) {
-    const from = starts.get(windowAt(to, '+'));
-    if (from === undefined) continue;
-    const continues = (length: number): boolean => {
-      const [gone, come] = [lines[from + length], lines[to + length]];
-      return gone?.sign === '-' && come?.sign === '+' && !used.has(from + length) && keyOf(gone) === keyOf(come);
-    };
-    let length = 0;
-    while (continues(length)) used.add(from + length++);
-    if (length < MOVED_LINES_MIN) continue;
-    const count = length - 2 * MOVED_LINES_KEPT;
-    const hide = (start: number, reason: 'moved-here' | 'moved-away', other: number): void => {
-      const fold: Fold = { kind: 'fold', reason, count, line: numbers[other + MOVED_LINES_KEPT] as number };
-      for (const line of lines.slice(start + MOVED_LINES_KEPT, start + MOVED_LINES_KEPT + count)) folds.set(line, fold);
-    };
-    hide(from, 'moved-away', to);
-    hide(to, 'moved-here', from);
-    to += length - 1;
-  }
-  return folds;
 }
 
 /** A line for each text, without indentation. */

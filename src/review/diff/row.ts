@@ -25,11 +25,9 @@ export interface Cut {
   readonly count: number;
 }
 
-/** Lines that are left out. A full review has only those that are `unchanged` or have moved. */
+/** Lines that are left out. A full review has only those that are `unchanged`. */
 export type Fold = { readonly kind: 'fold' } & (
   | { readonly reason: 'unchanged' | 'defaults'; readonly count: number }
-  /** `line` is where they begin in the other version of the text, counted from 1. */
-  | { readonly reason: 'moved-here' | 'moved-away'; readonly count: number; readonly line: number }
   | { readonly reason: 'long'; readonly count: number; readonly depth: number; readonly names: readonly string[] }
   | { readonly reason: 'schema'; readonly depth: number }
   | { readonly reason: 'harmless' }

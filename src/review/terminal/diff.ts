@@ -56,10 +56,6 @@ export function foldText(fold: Fold): string {
   switch (fold.reason) {
     case 'unchanged':
       return fold.count <= UNCOUNTED_MAX ? '...' : `... ${fold.count} unchanged lines`;
-    case 'moved-here':
-      return `${fold.count} lines moved here, unchanged, from line ${fold.line}`;
-    case 'moved-away':
-      return `${fold.count} lines moved, unchanged, to line ${fold.line}`;
     case 'defaults':
       return `${fold.count} lines folded: kind, name and Kubernetes defaults; see --full`;
     case 'harmless':

@@ -41,7 +41,6 @@ describe.each([
     ['in a file whose line ends change', lines.join('\n'), edited.join('\r\n')],
     ['in a file with mixed line ends', lines.map((one, i) => one + (i % 2 ? '\r' : '')).join('\n'), edited.join('\n')],
     ['among repeated lines', same.join('\n'), marked(same).join('\n')],
-    ['beside a moved block', lines.join('\n'), [...edited.slice(2_500), ...edited.slice(0, 2_500)].join('\n')],
     ['in minified JSON', minified(lines), minified(edited)],
     ['in base64', base64.join(''), marked(base64).join('')],
     ['in one long word', hex.join(''), hex.map((one, i) => (i % 900 === 1 ? `${one}EDIT` : one)).join('')],
@@ -86,12 +85,10 @@ test('P1 two different edits of a short text never have the same diff', () => {
   }
 });
 
-test('P1 a block that is copied is shown, even if it has also moved', () => {
-  const [block, rest] = [lines.slice(0, 50), lines.slice(50, 400)];
-  const rows = rowsOf([...block, ...rest].join('\n'), [...rest, ...block, 'between', ...block].join('\n'));
-  const folds = rows.flatMap((row) => (row.kind === 'fold' && row.reason !== 'unchanged' ? row.reason : []));
-  expect(folds).toEqual(['moved-away', 'moved-here']);
-  expect(changedIn(rows)).toContain('+panel_25 = plain');
+test('P1 a block that moves is shown whole, because it may run only in its new place', () => {
+  const [block, rest] = [lines.slice(0, 50), [...lines.slice(50, 400), 'exit 0']];
+  const rows = rowsOf([...rest, ...block].join('\n'), [...block, ...rest].join('\n'));
+  expect(changedIn(rows)).toEqual([...block.map((line) => `+${line}`), ...block.map((line) => `-${line}`)]);
 });
 
 test('P1 a resource that is added to a long rule is shown with the verbs of that rule', () => {
