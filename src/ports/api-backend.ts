@@ -1,4 +1,3 @@
-import type { Problem } from '../client/problems/problem.ts';
 import type { PathSecretStatus } from '../types/path-secret.ts';
 import type { Hash } from '../types/brand.ts';
 import type { AppState, BlockHeader, Certificate, EngineName } from '../types/chain.ts';
@@ -87,8 +86,8 @@ export interface NodeStatus {
   readonly halted: string | null;
   readonly ready: boolean;
   readonly notReady: readonly string[];
-  /** Those of `notReady` that have a time or a command, with their parts. */
-  readonly problems?: readonly Problem[];
+  /** Those of `notReady` that have a time or a command, each as a `Problem` of `src/client/problems`. */
+  readonly problems?: readonly object[];
   readonly peers: readonly PeerStatus[];
   readonly cluster: {
     readonly name: string;
@@ -140,7 +139,7 @@ export interface VolumeStatus {
   /** Each with its remedy. */
   readonly warnings: readonly string[];
   /** The same, with their parts. */
-  readonly problems?: readonly Problem[];
+  readonly problems?: readonly object[];
 }
 
 export interface StoreStatus {

@@ -1,5 +1,5 @@
 /** A company with replicas has one address. Whichever replica answers there also reports the others. */
-import { at, listAt } from '../../../../src/change/json.ts';
+import { at, listAt, textAt } from '../../../../src/change/json.ts';
 import type { ChainReader, NodeAnswer } from '../../../../src/client/reader.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 
@@ -50,6 +50,16 @@ function fitnessOf(status: JsonObject): number {
     looks?.every((look) => at(look, 'secondsAgo') !== null),
     hooks?.length && hooks.every((hook) => at(hook, 'proven') === true),
   ].reduce<number>((sum, holds) => 2 * sum + (holds ? 1 : 0), 0);
+}
+
+/** It serves, but does not sign yet, so it does not count for the quorum. */
+export const isFenced = (status: JsonObject | undefined): boolean => textAt(status, 'replica', 'fence') !== '';
+
+/** What `status` and `check` make of the report of a replica, which is undefined if it does not answer. */
+export function replicaState(status: JsonObject | undefined): 'down' | 'not ready' | 'fenced' | 'ready' {
+  if (status === undefined) return 'down';
+  if (status['ready'] !== true) return 'not ready';
+  return isFenced(status) ? 'fenced' : 'ready';
 }
 
 /** One status for each process that has answered. */

@@ -9,6 +9,12 @@ export const RESTORING_ANNOTATION = 'kubectl-chain.dev/restoring';
 export const isBeingRestored = (set: StatefulSet | null | undefined): boolean =>
   set?.metadata?.annotations?.[RESTORING_ANNOTATION] !== undefined;
 
+export const conditionOf = (pod: Pod, type: string) => pod.status?.conditions?.find((one) => one.type === type);
+export const containersOf = (pod: Pod | undefined) => [
+  ...(pod?.status?.initContainerStatuses ?? []),
+  ...(pod?.status?.containerStatuses ?? []),
+];
+
 /** The arguments of `kubectl port-forward` for one pod. */
 export interface PodPort {
   readonly pod: string;

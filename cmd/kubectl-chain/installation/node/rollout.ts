@@ -4,7 +4,7 @@ import type { ObjectMeta } from '../../../../src/types/kubernetes.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
 import { pollUntil } from '../../core/terminal/poll.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
-import { conditionOf, containersOf } from '../status/outage-cause.ts';
+import { conditionOf, containersOf } from '../../core/cluster/replica-pods.ts';
 import { getObjects } from './installed.ts';
 import { podName, replicaNumbers, replicasOf } from './objects/replicas.ts';
 import { refuse } from './refuse.ts';

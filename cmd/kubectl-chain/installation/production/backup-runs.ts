@@ -7,7 +7,7 @@ import type { Json } from '../../../../src/types/json.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
 import { humanDuration } from '../../../../src/text/durations.ts';
 import { ifReadable } from '../../../../src/review/cluster/api-status.ts';
-import { conditionOf, containersOf } from '../status/outage-cause.ts';
+import { conditionOf, containersOf } from '../../core/cluster/replica-pods.ts';
 import { rcloneErrorIn } from './rclone-error.ts';
 
 /** A new pod may wait this long for its volume to be bound, or for a kubelet's cache to fill. */

@@ -1,7 +1,5 @@
 import { offered, onNode, SEE_STATUS } from '../../../../src/client/problems/problem.ts';
-import { companyStatuses } from '../../core/chain/replica-statuses.ts';
-import type { Session } from '../../core/chain/session.ts';
-import { replicasJson, type ReplicasJson } from '../status/replica-health.ts';
+import { companyStatuses, replicaState, type CompanyAnswer } from '../../core/chain/replica-statuses.ts';
 import { counted } from '../../../../src/codec/english.ts';
 import { at, listAt, textAt } from '../../../../src/change/json.ts';
 import { faultyMax } from '../../../../src/math/quorum.ts';
@@ -34,14 +32,8 @@ export async function replicasItem({
   if (pods === undefined) return { name, ...verdict('unknown', `You may not list the pods in ${namespace}.`) };
   const names = Array.from({ length: replicas }, (_, replica) => `${node}-${replica}`);
   const own = pods.filter((pod) => names.includes(nameOf(pod)));
-  return judgeReplicas(replicas, own, machines, nowMs, session && (await reportedReplicas(session, replicas)));
-}
-
-/** As `status` judges them. Undefined if none answers. */
-async function reportedReplicas(session: Session, wanted: number): Promise<ReplicasJson | undefined> {
-  const statuses = new Map((await companyStatuses(session.reader)).flatMap(({ replicas = [] }) => [...replicas]));
-  if (statuses.size === 0) return undefined;
-  return replicasJson({ wanted, validators: await session.validators(), statuses, pods: undefined });
+  const answers = session === undefined ? [] : await companyStatuses(session.reader);
+  return judgeReplicas(replicas, own, machines, nowMs, answers.find((answer) => answer.replicas?.size)?.replicas);
 }
 
 /** Replicas that share a machine need action only if the cluster has room to spread them. Otherwise the summary names the limit. */
@@ -50,12 +42,13 @@ export function judgeReplicas(
   pods: readonly JsonObject[],
   machines: readonly JsonObject[],
   nowMs: number,
-  reported?: ReplicasJson,
+  statuses?: CompanyAnswer['replicas'],
 ): Item {
   const name = 'replicas';
   // Kubernetes calls a pod ready even if its replica is cut off from the others, or does not sign.
-  const unready = reported?.items.filter(({ state }) => state !== 'ready') ?? [];
-  const ready = pods.filter((pod) => isReady(pod) && !unready.some(({ number }) => nameOf(pod).endsWith(`-${number}`)));
+  const signs = (pod: JsonObject): boolean =>
+    statuses === undefined || replicaState(statuses.get(Number(nameOf(pod).split('-').at(-1)))) === 'ready';
+  const ready = pods.filter((pod) => isReady(pod) && signs(pod));
   const byMachine = Map.groupBy(ready, (pod) => textAt(pod, 'spec', 'nodeName'));
   const count = `${ready.length} of ${replicas} are ready, on ${counted(byMachine.size, 'machine')}.`;
   if (ready.length < replicas) return { name, ...verdict('failing', count, SEE_STATUS) };

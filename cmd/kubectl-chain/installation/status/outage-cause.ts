@@ -2,7 +2,7 @@
 import { fault, offered, onNode, prefixed, type Problem } from '../../../../src/client/problems/problem.ts';
 import { command, joined, partsOf, say, type Part, type Sentence, type Text } from '../../../../src/text/sentence.ts';
 import type { PersistentVolumeClaim, Pod, StatefulSet } from '../../../../src/kube/objects.ts';
-import { isBeingRestored } from '../../core/cluster/replica-pods.ts';
+import { conditionOf, containersOf, isBeingRestored } from '../../core/cluster/replica-pods.ts';
 
 export interface NodeFacts {
   /** Of the StatefulSet. */
@@ -50,11 +50,6 @@ export function outageCause(facts: NodeFacts, nowMs: number): Problem | undefine
   return found && prefixed(`pod ${facts.namespace}/${podNameOf(facts)} `, found);
 }
 
-export const conditionOf = (pod: Pod, type: string) => pod.status?.conditions?.find((one) => one.type === type);
-export const containersOf = (pod: Pod | undefined) => [
-  ...(pod?.status?.initContainerStatuses ?? []),
-  ...(pod?.status?.containerStatuses ?? []),
-];
 const podNameOf = ({ name, replica = 0 }: NodeFacts): string => `${name}-${replica}`;
 const podOf = (facts: NodeFacts): string => `${podNameOf(facts)} -n ${facts.namespace}`;
 

@@ -11,20 +11,19 @@ import {
 } from '../../../../src/client/problems/problem.ts';
 import { joined, say } from '../../../../src/text/sentence.ts';
 import { counted } from '../../../../src/codec/english.ts';
-import { textAt } from '../../../../src/change/json.ts';
 import { replicaId, replicaNumber } from '../../../../src/governance/replicas.ts';
 import { quorumOf } from '../../../../src/math/quorum.ts';
 import type { Validator } from '../../../../src/types/chain.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import { when } from '../../../../src/review/configuration/change-review.ts';
+import { isFenced, replicaState } from '../../core/chain/replica-statuses.ts';
 import type { View } from '../../core/output/print.ts';
 import { stateText } from '../gate/observer-reports.ts';
 import { nodeJson, reportedProblems, type NodeJson } from './node-json.ts';
 import type { ReplicaPod } from './node-pods.ts';
 import { RESTORE_FROM_SURVIVOR, toRebuild, withoutQuorum } from './outage-cause.ts';
 
-/** `fenced`: it serves, but does not sign yet, so it does not count for the quorum. */
-type ReplicaState = 'ready' | 'not ready' | 'fenced' | 'joining' | 'leaving' | 'down';
+type ReplicaState = ReturnType<typeof replicaState> | 'joining' | 'leaving';
 
 export interface ReplicaJson extends Pick<
   NodeJson,
@@ -64,15 +63,12 @@ export interface ReplicaFacts {
 export function replicasJson({ wanted, validators, statuses, pods }: ReplicaFacts): ReplicasJson {
   const members = validators.map(replicaNumber);
   const numbers = [...new Set([...Array.from({ length: wanted }, (_, i) => i), ...members])].toSorted((a, b) => a - b);
-  const isFenced = (number: number): boolean => textAt(statuses.get(number), 'replica', 'fence') !== '';
   const items = numbers.map((number): ReplicaJson => {
     const node = nodeJson({ endpoint: '', status: statuses.get(number) ?? null, error: '' });
     const stateOf = (): ReplicaState => {
       if (!node.reachable) return 'down';
       if (!members.includes(number)) return 'joining';
-      if (number >= wanted) return 'leaving';
-      if (!node.ready) return 'not ready';
-      return isFenced(number) ? 'fenced' : 'ready';
+      return number >= wanted ? 'leaving' : replicaState(statuses.get(number));
     };
     const { version, rules, height, notReady, observerState, spool, volume } = node;
     const { pod = null, machine = null } = pods?.[number] ?? {};
@@ -97,7 +93,7 @@ export function replicasJson({ wanted, validators, statuses, pods }: ReplicaFact
   return {
     wanted,
     ready: ready.length,
-    signing: members.filter((number) => statuses.has(number) && !isFenced(number)).length,
+    signing: members.filter((number) => statuses.has(number) && !isFenced(statuses.get(number))).length,
     needed: quorumOf(members.length),
     machines: machines.size === 0 ? null : machines.size,
     items,

@@ -5,7 +5,7 @@ import type { KubeApi } from '../../core/cluster/kube-api.ts';
 import { poll } from '../../core/terminal/poll.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { isPodReady } from '../node/rollout.ts';
-import { conditionOf } from '../status/outage-cause.ts';
+import { conditionOf } from '../../core/cluster/replica-pods.ts';
 import { organisations, refuse, type Trial } from './layout.ts';
 
 const POLL_EVERY_MS = 1_000;

@@ -2,22 +2,24 @@ import { expect, test } from 'vitest';
 import { onNode, SEE_STATUS } from '../../../../src/client/problems/problem.ts';
 import { needsAction } from '../../../../cmd/kubectl-chain/installation/production/checklist.ts';
 import { judgeReplicas } from '../../../../cmd/kubectl-chain/installation/production/replicas.ts';
-import { replicasJson, type ReplicasJson } from '../../../../cmd/kubectl-chain/installation/status/replica-health.ts';
-import { replicaId } from '../../../../src/governance/replicas.ts';
-import type { Validator } from '../../../../src/types/chain.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 
 const status = (isReady: boolean) => ({ conditions: [{ type: 'Ready', status: isReady ? 'True' : 'False' }] });
 const machine = (name: string, more: JsonObject = {}) => ({ metadata: { name }, status: status(true), ...more });
 
 /** Each letter is the machine of one replica, and `-` is a replica that is not ready. */
-function judged(placement: string, machines: readonly JsonObject[], spec: JsonObject = {}, reported?: ReplicasJson) {
+function judged(
+  placement: string,
+  machines: readonly JsonObject[],
+  spec: JsonObject = {},
+  statuses?: ReadonlyMap<number, JsonObject>,
+) {
   const pods = placement.split('').map((nodeName, i) => ({
     metadata: { name: `acme-${i}` },
     spec: { nodeName, ...spec },
     status: status(nodeName !== '-'),
   }));
-  return judgeReplicas(placement.length, pods, machines, 0, reported);
+  return judgeReplicas(placement.length, pods, machines, 0, statuses);
 }
 
 const THREE = [machine('a'), machine('b'), machine('c')];
@@ -38,10 +40,8 @@ test('a replica that is not ready needs action', () => {
 });
 
 test('as in status, a replica that does not answer the others is not ready, even if its pod is', () => {
-  const validators = [0, 1, 2, 3].map((number) => ({ id: replicaId('acme', number), org: 'acme' }) as Validator);
   const statuses = new Map([0, 1, 3].map((number) => [number, { ready: true }]));
-  const reported = replicasJson({ wanted: 4, validators, statuses, pods: undefined });
-  expect(judged('abcd', [], {}, reported)).toMatchObject({ state: 'failing', text: expect.stringMatching(/^3 of 4/) });
+  expect(judged('abcd', [], {}, statuses)).toMatchObject({ state: 'failing', text: expect.stringMatching(/^3 of 4/) });
 });
 
 test('replicas that share a machine need action if another one is free', () => {

@@ -19,7 +19,7 @@ import {
   type Uploader,
 } from '../../production/backup-runs.ts';
 import { destinationText } from '../../production/backups.ts';
-import { containersOf } from '../../status/outage-cause.ts';
+import { containersOf } from '../../../core/cluster/replica-pods.ts';
 import { backupPod, hasBackupJob, hasSchedule } from '../objects/upload.ts';
 import { lastWarning } from '../rollout.ts';
 import type { Outcome, Trial, TrialContext } from './trial.ts';
