@@ -8,6 +8,7 @@ import type { ProposedChange } from '../modules/proposals/types.ts';
 import type { ErrorCode } from '../errors/registry.ts';
 import type { ReceiversStatus } from '../types/receiver-status.ts';
 import type { RefusedController } from '../types/refused-controller.ts';
+import type { Problem } from '../types/problem.ts';
 
 /** A decided header with its certificate and the parts of its app hash. Everything that a node returns is proven against one. */
 export interface CertifiedHeader {
@@ -86,8 +87,8 @@ export interface NodeStatus {
   readonly halted: string | null;
   readonly ready: boolean;
   readonly notReady: readonly string[];
-  /** Those of `notReady` that have a time or a command, each as a `Problem` of `src/client/problems`. */
-  readonly problems?: readonly object[];
+  /** Those of `notReady` that have a time or a command. */
+  readonly problems?: readonly Problem[];
   readonly peers: readonly PeerStatus[];
   readonly cluster: {
     readonly name: string;
@@ -139,7 +140,7 @@ export interface VolumeStatus {
   /** Each with its remedy. */
   readonly warnings: readonly string[];
   /** The same, with their parts. */
-  readonly problems?: readonly object[];
+  readonly problems?: readonly Problem[];
 }
 
 export interface StoreStatus {

@@ -1,17 +1,7 @@
 /** Text for people, as data. Only the renderers in this folder escape it, wrap it and convert its times. */
+import type { Part, Sentence, Text } from '../types/text.ts';
 
-export interface Part {
-  /** `words` are our own. `text` is what somebody else wrote, and `name` what somebody else named. A `time` is in RFC 3339. */
-  readonly type: 'words' | 'text' | 'name' | 'time' | 'command';
-  readonly value: string;
-}
-
-export interface Sentence {
-  readonly parts: readonly Part[];
-}
-
-/** A bare string counts as somebody else's text, so forgetting a type is safe. */
-export type Text = Sentence | string;
+export type { Part, Sentence, Text };
 
 const only = (type: Part['type'], value: string): Sentence => ({ parts: value === '' ? [] : [{ type, value }] });
 

@@ -13,3 +13,12 @@ export const qualifiedResource = ({ group, resource }: Readonly<Record<'group' |
   group === '' ? resource : `${resource}.${group}`;
 
 export const asList = <T>(items: readonly T[]) => ({ apiVersion: 'v1', kind: 'List', items });
+
+/** A resource as the API server serves it. */
+export interface ServedResource {
+  readonly group: string;
+  readonly version: string;
+  readonly resource: string;
+  readonly kind: string;
+  readonly isNamespaced: boolean;
+}

@@ -1,14 +1,25 @@
 import { utf8Decode } from '../../codec/index.ts';
-import type { Inventory } from './inventory.ts';
 import { listerOf } from './list-of.ts';
 import { Rbac } from './rbac.ts';
 import type { ClusterReader } from './reader.ts';
+import type { JsonObject } from '../../types/json.ts';
+import type { ServedResource } from './objects.ts';
 
 /** What says who may write in a namespace. */
 export interface Survey {
   readonly rbac: Rbac;
   /** Resources without a namespace, as `nodes` or `ippools.crd.projectcalico.org`. RBAC does not tell them from the others. */
   readonly clusterScoped: ReadonlySet<string>;
+}
+
+/** What a namespace holds, as far as the user may list it. */
+export interface Inventory {
+  readonly namespace: string;
+  readonly objects: readonly { readonly resource: ServedResource; readonly object: JsonObject }[];
+  /** Resources that the user may not list: `secrets`, `roles.rbac.authorization.k8s.io`. */
+  readonly forbidden: readonly string[];
+  /** Other reasons why objects may be missing, in the words of kubectl. */
+  readonly errors: readonly string[];
 }
 
 /** One namespace, and who may write in it. */

@@ -12,8 +12,6 @@ import type { Payload, TxResult } from '../../types/transaction.ts';
 import { orgOfNode } from '../chain/replicas.ts';
 import { documentOf } from '../chain/state-documents.ts';
 import { qualifiedResource } from '../cluster/objects.ts';
-import { ageOf } from '../../text/durations.ts';
-import type { View } from '../../../cmd/kubectl-chain/core/output/print.ts';
 import type { ShownDecision } from './decisions.ts';
 import { ProposalCache } from './proposal-cache.ts';
 import { proposalFields, type ProposalFields } from './proposal-fields.ts';
@@ -249,12 +247,6 @@ export function shownDecision(record: RecordJson): ShownDecision {
   }
 }
 
-function persistedCell({ type, decision, persisted, persistedBy, notPersistedBy }: RecordJson): string {
-  if (type !== 'mutation' || decision !== 'ADMITTED') return '';
-  if (persisted === null) return '<unknown>';
-  return persisted ? `yes (${persistedBy.length})` : `no (${notPersistedBy.length})`;
-}
-
 /** `17`, or `17.3` for an entry of a record with several. */
 export function referenceText({ index, entry }: Pick<RecordJson, 'index' | 'entry'>): string {
   return entry === null ? String(index) : `${index}.${entry}`;
@@ -266,35 +258,6 @@ const AMENDED = { annotate: 'annotated', correct: 'corrected', retract: 'retract
 export function amendmentText({ amendment }: Pick<RecordJson, 'amendment'>): string {
   return amendment === null ? '' : `${AMENDED[amendment.action]} by proposal/${amendment.proposal}: ${amendment.text}`;
 }
-
-export const recordView: View<RecordJson> = {
-  kind: 'Record',
-  name: (record) => `record/${referenceText(record)}`,
-  columns: [
-    { header: 'INDEX', cell: referenceText },
-    { header: 'AGE', cell: ({ time }, nowMs) => ageOf(time, nowMs) },
-    { header: 'ACTOR', cell: ({ actor }) => actor },
-    { header: 'ORG', cell: ({ org }) => org },
-    { header: 'OPERATION', cell: ({ operation }) => operation },
-    { header: 'RESOURCE', cell: resourceCell },
-    { header: 'NAMESPACE', cell: ({ namespace }) => namespace },
-    { header: 'NAME', cell: ({ name }) => name },
-    { header: 'DECISION', cell: shownDecision },
-    { header: 'PROPOSAL', cell: ({ proposal }) => (proposal === null ? '' : String(proposal)) },
-    { header: 'WITNESSES', cell: ({ witnesses }) => witnesses.map(({ org }) => org).join(',') },
-    { header: 'PERSISTED', cell: persistedCell },
-    { header: 'CODE', cell: ({ code }) => code, isWide: true },
-    { header: 'CLUSTER', cell: ({ cluster }) => cluster, isWide: true },
-    { header: 'HEIGHT', cell: ({ height }) => String(height), isWide: true },
-    { header: 'DIGEST', cell: ({ digest }) => digest.slice(0, 16), isWide: true },
-    {
-      header: 'GRANT',
-      cell: ({ grant }) => (grant === undefined ? '' : `${grant.proposal}/${grant.name}`),
-      isWide: true,
-    },
-    { header: 'STATED-SOURCE', cell: ({ source }) => source?.url ?? '', isWide: true },
-  ],
-};
 
 export function resourceCell({
   resource,

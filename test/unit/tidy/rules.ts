@@ -33,10 +33,10 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   api: [...pure, ...chain, 'time-slicer.ts'],
   'vote-formats.ts': ['types', 'consensus', 'crypto', 'ledger'],
   client: [...plain, 'change', 'governance', 'vote-formats.ts', 'files', 'text'],
-  // The plugin and the page share it, so it knows neither a terminal nor a node.
-  review: [...plain, 'change', 'governance', 'client', 'files', 'kube', 'text'],
   pki: [...pure, 'crypto'],
   kube: [...pure, 'change', 'files', 'time-slicer.ts', 'version.ts'],
+  // The plugin and the page share it, so it knows neither a terminal nor a node.
+  review: [...plain, 'change', 'governance', 'client', 'files', 'kube', 'text'],
   config: [...pure, 'governance', 'crypto', 'files', 'pki'],
   'replica/pool': [...pure, 'schema'],
   'replica/blocks': [...plain, 'vote-formats.ts', 'db', 'replica/pool'],
@@ -59,7 +59,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   ],
   views: [...plain, 'change', 'governance', 'db', 'replica'],
   notify: [...plain, 'change', 'governance', 'client', 'text', 'kube', 'db', 'config', 'replica', 'version.ts'],
-  webhook: [...pure, 'change', 'crypto', 'files', 'governance', 'net'],
+  webhook: [...pure, 'change', 'crypto', 'files', 'governance', 'net', 'text'],
   'webhook/failover': [...pure, 'client', 'config'],
   'webhook/ledger': [...plain, 'webhook', 'change', 'governance', 'files', 'db', 'replica', 'replica/pool'],
   observer: [
@@ -266,6 +266,15 @@ export function bypassesApiStatus(path: string, text: string): string[] {
   if (!/^(?:cmd\/kubectl-chain|src\/review)\//.test(path) || path === API_STATUS) return [];
   const words = KUBECTL_WORDS.exec(text)?.[0];
   return words === undefined ? [] : [`${path} matches "${words}": use ${API_STATUS}`];
+}
+
+/** What shows text to people. Output for programs has its own escapes, which parsers read back. */
+const SHOWS_TEXT = /^(?:cmd\/kubectl-chain|src\/(?:review|notify|client))\//;
+const OWN_ESCAPES = /\bvisible(?:Text|Lines)\b|eastAsianWidth|'preact-render-to-string'/;
+
+export function bypassesRenderers(path: string, text: string): string[] {
+  const used = SHOWS_TEXT.test(path) ? OWN_ESCAPES.exec(text)?.[0] : undefined;
+  return used === undefined ? [] : [`${path} uses ${used}: leave that to a renderer of src/text`];
 }
 
 const FILES_PER_FOLDER_MAX = 30;

@@ -8,6 +8,7 @@ import {
   bypassesBasis,
   bypassesInterface,
   bypassesOrdering,
+  bypassesRenderers,
   crowdedFolders,
   modulesUsedBy,
   importsOf,
@@ -42,6 +43,11 @@ describe('the house rules', () => {
   it("the plugin reads kubectl's error text in one place", () => {
     expect(sources.flatMap((path) => bypassesApiStatus(path, read(path)))).toEqual([]);
     expect(bypassesApiStatus('cmd/kubectl-chain/get.ts', "reason.includes('(Forbidden)')")).toHaveLength(1);
+  });
+
+  it('only the renderers escape and wrap what people read', () => {
+    expect(sources.flatMap((path) => bypassesRenderers(path, read(path)))).toEqual([]);
+    expect(bypassesRenderers('src/review/title.ts', 'visibleText(reason)')).toHaveLength(1);
   });
 
   it('folders do not import each other in a circle', () => {

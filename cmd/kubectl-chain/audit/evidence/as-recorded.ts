@@ -9,7 +9,7 @@ import {
 } from '../../../../src/change/index.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
 import type { Json, JsonObject } from '../../../../src/types/json.ts';
-import type { ServedResource } from '../../core/cluster/kube-api.ts';
+import type { ServedResource } from '../../../../src/review/cluster/objects.ts';
 import { reviewRequest } from '../../core/prediction/canonical.ts';
 
 /** Annotations that controllers of the control plane write without a record. */

@@ -8,7 +8,8 @@ import {
 import { at, listAt, mapAt, member, textAt } from '../../../../src/change/json.ts';
 import { pathOf } from '../../../../src/codec/object-path.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
-import type { KubeApi, ServedResource } from '../../core/cluster/kube-api.ts';
+import type { KubeApi } from '../../core/cluster/kube-api.ts';
+import type { ServedResource } from '../../../../src/review/cluster/objects.ts';
 import type { ObjectName } from '../../../../src/review/records/latest-change.ts';
 
 const served = (group: string, kind: string): ServedResource => ({

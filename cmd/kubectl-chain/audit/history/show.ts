@@ -27,12 +27,12 @@ import { linesAt, parseReference, recordByIndex, type RecordReference } from '..
 import {
   amendmentText,
   describeRecords,
-  recordView,
   referenceText,
   shownDecision,
   resourceCell,
   type RecordJson,
 } from '../../../../src/review/records/record.ts';
+import { recordView } from '../../core/records/record-view.ts';
 import { orUndefined } from '../../../../src/errors/or-undefined.ts';
 import { paintDiff, type Terminal } from '../../core/terminal/terminal.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';

@@ -11,7 +11,7 @@ import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import type { Session } from '../../core/chain/session.ts';
-import { inventoryOf } from '../../../../src/review/cluster/inventory.ts';
+import { inventoryOf } from '../../core/cluster/inventory.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
 import { nameOf } from '../../../../src/review/cluster/objects.ts';
 import { checkNames } from '../policies/served-resources.ts';

@@ -5,7 +5,8 @@ import { POLICIES_MAX, type Policy, type Selector } from '../../../../src/govern
 import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import { mapConcurrently } from '../../../../src/review/chain/concurrency.ts';
-import { inventoryOf, type Inventory } from '../../../../src/review/cluster/inventory.ts';
+import { inventoryOf } from '../../core/cluster/inventory.ts';
+import type { Inventory } from '../../../../src/review/cluster/survey.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
 import { missingIn, when } from '../../../../src/review/configuration/change-review.ts';
 import { distinct } from '../../../../src/review/coverage/selectors.ts';

@@ -2,7 +2,7 @@
 import { at, followsTemplate, keepsPrograms, mapAt, ownersOf, textAt } from '../../../../src/change/index.ts';
 import type { PolicySpec } from '../../../../src/governance/policy.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
-import type { Inventory } from '../../../../src/review/cluster/inventory.ts';
+import type { Inventory } from '../../../../src/review/cluster/survey.ts';
 import { when } from '../../../../src/review/configuration/change-review.ts';
 
 export type TemplateMode = 'enforce' | 'observe';

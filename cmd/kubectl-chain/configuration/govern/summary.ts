@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { counted, someOf, firstOf } from '../../../../src/codec/english.ts';
 import { deployersOf } from '../../../../src/governance/deployers/entries.ts';
 import type { Policy, Selector } from '../../../../src/governance/policy.ts';
-import type { Inventory } from '../../../../src/review/cluster/inventory.ts';
+import type { Inventory } from '../../../../src/review/cluster/survey.ts';
 import { when } from '../../../../src/review/configuration/change-review.ts';
 import { isCopied } from '../../../../src/review/coverage/powers.ts';
 import { freeWrites, NEVER_ASKED } from '../../../../src/review/configuration/policies/namespace-policy.ts';

@@ -11,15 +11,7 @@ import { asList, nameOf, namespaceOf, qualifiedResource } from '../../../../src/
 import { ManifestReader } from './manifests/reader.ts';
 import type { ManifestSource } from './manifests/source.ts';
 import type { ClusterReader } from '../../../../src/review/cluster/reader.ts';
-
-/** A resource as the API server serves it. */
-export interface ServedResource {
-  readonly group: string;
-  readonly version: string;
-  readonly resource: string;
-  readonly kind: string;
-  readonly isNamespaced: boolean;
-}
+import type { ServedResource } from '../../../../src/review/cluster/objects.ts';
 
 interface ObjectAddress {
   readonly resource: ServedResource;

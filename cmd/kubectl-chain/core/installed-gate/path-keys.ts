@@ -22,7 +22,7 @@ import { flag, orNull, text, texts } from '../chain/lenient-schemas.ts';
 import { everyStatus } from '../chain/replica-statuses.ts';
 import type { Session } from '../chain/session.ts';
 import { poll } from '../terminal/poll.ts';
-import { printable } from '../../../../src/text/printable.ts';
+import { inline } from '../../../../src/text/terminal.ts';
 import { entriesOf, entryOf } from '../../../../src/review/cluster/configurations.ts';
 import { isOwnEntry } from './gate-update.ts';
 
@@ -75,9 +75,9 @@ export function secretReportsIn(statuses: readonly JsonObject[]): readonly Secre
     const report = statusSchema.parse(at(status, 'cluster', 'pathSecret'));
     if (report === null) return [];
     const [org, replica] = [textAt(status, 'org'), at(status, 'replica', 'number')];
-    const node = printable(typeof replica === 'number' ? `replica ${replica} of ${org}` : `the node of ${org}`);
+    const node = typeof replica === 'number' ? `replica ${replica} of ${org}` : `the node of ${org}`;
     const [cluster, hook] = [textAt(status, 'cluster', 'name'), textAt(status, 'cluster', 'hook')];
-    return [{ ...report, problem: printable(report.problem), org, node, cluster, hook }];
+    return [{ ...report, org, node, cluster, hook }];
   });
 }
 
@@ -103,7 +103,9 @@ export async function untilAccepted(session: Session, record: ClusterRecord, gat
   const [late] = await lateNodes(session, record, NOTICE_MAX_MS, (reports) => refusing(reports, gate));
   if (late !== undefined)
     throw new ChainError('CLI_INSTALL', {
-      problem: `${late.node} would refuse the new address of webhook ${printable(late.hook)}: ${late.problem || 'it has not seen the new address yet'}`,
+      problem: inline(
+        `${late.node} would refuse the new address of webhook ${late.hook}: ${late.problem || 'it has not seen the new address yet'}`,
+      ),
       remedy:
         'The gate was not changed. Each node of a webhook must be able to watch the webhook configurations of this cluster, and its webhook.pathSecretFile must contain the secret in that address. See `kubectl chain status`, then run this command again.',
     });
@@ -118,7 +120,9 @@ export async function untilRefused(session: Session, record: ClusterRecord, gate
   );
   if (late !== undefined)
     throw new ChainError('CLI_INSTALL', {
-      problem: `the gate has a new secret, but ${late.node} still accepts another one: ${late.problem || 'another webhook configuration still contains that secret'}`,
+      problem: inline(
+        `the gate has a new secret, but ${late.node} still accepts another one: ${late.problem || 'another webhook configuration still contains that secret'}`,
+      ),
       remedy:
         'See `kubectl chain status`. Delete any copy of the gate, and any kubectl-chain-probe-*, that `kubectl get validatingwebhookconfigurations` shows.',
     });

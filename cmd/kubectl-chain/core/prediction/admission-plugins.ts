@@ -1,6 +1,6 @@
 import { at, isList, jsonEqual, listAt, member, textAt, withMember } from '../../../../src/change/json.ts';
 import type { Json, JsonObject } from '../../../../src/types/json.ts';
-import type { ServedResource } from '../cluster/kube-api.ts';
+import type { ServedResource } from '../../../../src/review/cluster/objects.ts';
 import { nameOf } from '../../../../src/review/cluster/objects.ts';
 
 /** A new object in the form that the API server stores, after the earlier objects of the source are applied. */

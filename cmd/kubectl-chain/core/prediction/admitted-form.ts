@@ -4,7 +4,8 @@
 import { hasStatusSubresource, losesEmptyLists } from '../../../../src/change/index.ts';
 import { at, isObject, jsonEqual, listAt, mapAt, textAt, without } from '../../../../src/change/json.ts';
 import type { Json, JsonObject } from '../../../../src/types/json.ts';
-import { apiVersionOf, type KubeApi, type ServedResource } from '../cluster/kube-api.ts';
+import { apiVersionOf, type KubeApi } from '../cluster/kube-api.ts';
+import type { ServedResource } from '../../../../src/review/cluster/objects.ts';
 import type { PredictedRequest } from './canonical.ts';
 
 /** A new object without the default of its status, which Flux's kinds and a Gateway have. The API server adds it only when it reads the object. */

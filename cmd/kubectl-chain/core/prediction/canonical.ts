@@ -23,7 +23,8 @@ import type { Json, JsonObject } from '../../../../src/types/json.ts';
 import { signedRequest, type Identity } from '../chain/identity.ts';
 import type { AttestRules } from '../../../../src/review/chain/policies-in-force.ts';
 import type { Session } from '../chain/session.ts';
-import type { ServedResource, UserInfo } from '../cluster/kube-api.ts';
+import type { UserInfo } from '../cluster/kube-api.ts';
+import type { ServedResource } from '../../../../src/review/cluster/objects.ts';
 
 const { sha256, hmacSha256 } = nativeBackend;
 const BODY_LIMITS = { bytesMax: BODY_BYTES_MAX, depthMax: BODY_DEPTH_MAX };

@@ -3,7 +3,7 @@ import { at, jsonEqual, listAt, textAt } from '../../../../src/change/json.ts';
 import { quantityThousandths } from '../../../../src/codec/quantity.ts';
 import { isChainError } from '../../../../src/errors/chain-error.ts';
 import type { Json, JsonObject } from '../../../../src/types/json.ts';
-import type { ServedResource } from '../cluster/kube-api.ts';
+import type { ServedResource } from '../../../../src/review/cluster/objects.ts';
 import { nameOf } from '../../../../src/review/cluster/objects.ts';
 import { failedWith, ifPermitted } from '../../../../src/review/cluster/api-status.ts';
 import type { PredictedRequest } from './canonical.ts';

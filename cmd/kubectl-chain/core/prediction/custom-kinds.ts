@@ -2,7 +2,7 @@ import { defaulted, pruned } from '../../../../src/change/index.ts';
 import { at, isList, isObject, listAt, mapAt, textAt, withMember } from '../../../../src/change/json.ts';
 import { parseJson, utf8Encode } from '../../../../src/codec/index.ts';
 import type { Json, JsonObject } from '../../../../src/types/json.ts';
-import type { ServedResource } from '../cluster/kube-api.ts';
+import type { ServedResource } from '../../../../src/review/cluster/objects.ts';
 import {
   clientSideEntries,
   isEntryOf,

@@ -2,7 +2,8 @@ import { textAt } from '../../../../src/change/json.ts';
 import type { DeleteOptions } from '../../../../src/kube/objects.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
-import type { ServedResource, UserInfo } from '../cluster/kube-api.ts';
+import type { UserInfo } from '../cluster/kube-api.ts';
+import type { ServedResource } from '../../../../src/review/cluster/objects.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
 import type { PredictedRequest } from './canonical.ts';
 

@@ -19,6 +19,7 @@ import {
 import { gateEntries, type GateSettings } from '../../core/installed-gate/settings.ts';
 import { hasStaticGuard } from '../../core/installed-gate/static-guard.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
+import { inline } from '../../../../src/text/terminal.ts';
 
 interface Situation {
   readonly record: ClusterRecord;
@@ -79,7 +80,7 @@ export async function planSecret(
   if (isWanted && found === undefined) return { settings: withKeys(newKeys(kept)), changesKey: true };
   if (found !== undefined && newSecret === true)
     throw new ChainError('CLI_INSTALL', {
-      problem: `cannot replace the secret: ${found.obstacle}`,
+      problem: inline(`cannot replace the secret: ${found.obstacle}`),
       remedy: `Nothing was changed. ${found.remedy}`,
     });
   const settings = withKeys(kept);

@@ -1,20 +1,11 @@
-import { textAt } from '../../change/json.ts';
-import { utf8Decode } from '../../codec/index.ts';
-import { ChainError } from '../../errors/chain-error.ts';
-import type { JsonObject } from '../../types/json.ts';
-import { statusIn } from './api-status.ts';
-import { objectsIn, type KubeApi, type ServedResource } from '../../../cmd/kubectl-chain/core/cluster/kube-api.ts';
-import { qualifiedResource } from './objects.ts';
-
-/** What a namespace holds, as far as the user may list it. */
-export interface Inventory {
-  readonly namespace: string;
-  readonly objects: readonly { readonly resource: ServedResource; readonly object: JsonObject }[];
-  /** Resources that the user may not list: `secrets`, `roles.rbac.authorization.k8s.io`. */
-  readonly forbidden: readonly string[];
-  /** Other reasons why objects may be missing, in the words of kubectl. */
-  readonly errors: readonly string[];
-}
+import { textAt } from '../../../../src/change/json.ts';
+import { utf8Decode } from '../../../../src/codec/index.ts';
+import { ChainError } from '../../../../src/errors/chain-error.ts';
+import { statusIn } from '../../../../src/review/cluster/api-status.ts';
+import { objectsIn, type KubeApi } from './kube-api.ts';
+import type { ServedResource } from '../../../../src/review/cluster/objects.ts';
+import { qualifiedResource } from '../../../../src/review/cluster/objects.ts';
+import type { Inventory } from '../../../../src/review/cluster/survey.ts';
 
 /** The gate never sees these. */
 const UNGOVERNED = ['events', 'events.events.k8s.io', 'leases.coordination.k8s.io'];

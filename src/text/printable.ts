@@ -1,1 +1,0 @@
-export { visibleText as printable } from '../codec/visible-text.ts';
