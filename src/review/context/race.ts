@@ -18,7 +18,7 @@ import { containersOf, empties } from './rivals.ts';
 /** Running the same command again would propose to undo the change that won. */
 export const RACE_REMEDY = 'Check that your change keeps what the other one did, and then propose it again.';
 
-export interface Winner {
+interface Winner {
   /** For example "proposal/7 by bob changed configmap shop/flags first". */
   readonly text: Text;
   /** Absent if the change needed no vote. */
