@@ -1,5 +1,5 @@
 /** What else is going on around a proposal, as its author, its voter and the loser of a race are told. */
-import { writeFileSync } from 'node:fs';
+import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test, vi } from 'vitest';
 import { proposalIn } from '../harness/committee.ts';
@@ -38,7 +38,7 @@ describe('one company', () => {
     return `--filename=${file}`;
   }
   const chain = (person: string, ...args: readonly string[]) =>
-    world.playground.chain(person, [...args, `--context=${person}`, '--yes'], { timeoutMs: LONG.timeout });
+    world.playground.chain(person, [...args, `--context=${person}`, '--yes']);
   const kubectl = (person: string, ...args: readonly string[]) =>
     world.playground.kubectl(person, ['--namespace=shop', ...args]);
 
@@ -54,9 +54,10 @@ describe('one company', () => {
     return id;
   }
   /** Starts `--apply`, and returns when its proposal has the author's vote. */
-  async function waiting(person: string, object: object) {
+  async function waiting(person: string, object: object, env: Record<string, string> = {}) {
     const known = await world.committee.liveProposals();
-    const ended = chain(person, 'propose', 'change', fileOf(object), '--apply');
+    const args = ['propose', 'change', fileOf(object), '--apply', `--context=${person}`, '--yes'];
+    const ended = world.playground.chain(person, args, { env, timeoutMs: LONG.timeout });
     const opened = async () => (await world.committee.liveProposals()).find((id) => !known.includes(id));
     const id = await vi.waitUntil(opened, { timeout: 60_000, interval: 200 });
     await world.committee.until(id, ({ votes }) => votes.length === 1);
@@ -92,6 +93,26 @@ describe('one company', () => {
     const refusal = await kubectl('carol', 'apply', fileOf(stale));
     expect(refusal).toMatchObject(lost);
     expect(await contextOf(proposalIn(refusal.shown))).toMatchObject([{ kind: 'undoes-change', proposal: first }]);
+  });
+
+  test('--apply does not ask for votes on the proposal that it withdraws after losing at the gate', LONG, async () => {
+    await release('bob', settings('late', { a: '1', b: '1' }));
+    // This kubectl holds back the real write, so that the other change comes after the plugin's own check.
+    const { layout, cluster } = world.playground;
+    const [slow, held] = [join(layout.dir, 'slow-kubectl'), join(layout.dir, 'held')];
+    const hold = `touch '${held}'; while [ -e '${held}' ]; do sleep 0.1; done`;
+    const script = `case "$*" in *dry-run*) ;; *apply*--filename=-*) ${hold} ;; esac; exec '${cluster.kubectl}' "$@"`;
+    writeFileSync(slow, `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+    // Bob is the only one without an open refusal, which the new one would join.
+    const { id, ended } = await waiting('bob', settings('late', { a: '1', b: '2' }), { KUBECTL_CHAIN_KUBECTL: slow });
+    await world.committee.approve(id, ['alice']);
+    await vi.waitUntil(() => existsSync(held), { timeout: 60_000, interval: 100 });
+    const first = await release('carol', settings('late', { a: '2', b: '1' })).finally(() => rmSync(held));
+
+    const { code, stderr } = await ended;
+    expect(await world.committee.proposal(first + 1)).toMatchObject({ origin: 'refusal', state: 'WITHDRAWN' });
+    expect([code, stderr]).toEqual([1, expect.stringMatching(`proposal/${first} by carol.*CLI_NOT_APPLIED`)]);
+    expect(stderr).not.toContain(`approve ${first + 1}`);
   });
 
   test('the voter and the author learn that a file takes back what the autoscaler did', LONG, async () => {
