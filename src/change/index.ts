@@ -15,7 +15,7 @@ export { CLUSTER_KEY_BYTES, clusterKeyId, deriveClusterKeys, type ClusterKeys } 
 export type { WholeChange } from './canonical/canonical-change.ts';
 export { generatedPlaces } from './canonical/generated-namespace.ts';
 export { hasStatusSubresource, losesEmptyLists } from './canonical/built-in-resources.ts';
-export { LAST_APPLIED_PATH, normalise, withoutLastApplied } from './canonical/normalise.ts';
+export { LAST_APPLIED, LAST_APPLIED_PATH, normalise, withoutLastApplied } from './canonical/normalise.ts';
 export { comparable, comparableSides, withoutNullTimestamps } from './compare/comparable.ts';
 export {
   requestedReplicas,

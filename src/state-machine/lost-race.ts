@@ -22,7 +22,7 @@ export function ownTest(docs: ReadDocuments, sha256: Sha256, { cluster, user }: 
 }
 
 /**
- * The proposal for this object that the last stored change has overtaken, if the sender may have counted on it: it is their own, or it is `previous`, the
+ * The proposal for this object that another change has overtaken, if the sender may have counted on it: it is their own, or it is `previous`, the
  * last one for the very same change.
  */
 export function lostRace(
@@ -44,21 +44,26 @@ export function lostRace(
       })),
   );
   const results = acceptedStatesOf(historyOf(docs, sha256, request));
-  const [newest] = changes
+  const used = changes
     .flatMap(({ use, ...change }) => (use === undefined ? [] : { ...change, leaf: use.decision as number }))
-    .toSorted((a, b) => b.leaf - a.leaf);
-  // An emergency changes the object without a proposal.
-  const winner = newest !== undefined && newest.leaf >= results.voted ? newest : undefined;
-  const leaf = winner?.leaf ?? results.voted;
+    .toSorted((a, b) => a.leaf - b.leaf);
   const isOwn = ownTest(docs, sha256, request);
-  // A sender whose own change came last knows the object as it is.
-  const hasWon = winner !== undefined && isOwn(winner.proposal);
-  const loser = changes.find(({ proposal, change, needs, use }) => {
-    if (use !== undefined || proposal.openedLeaf >= leaf || proposal.id === winner?.proposal.id) return false;
-    if (proposal.id !== previous && (!isOwn(proposal) || hasWon)) return false;
-    if (!isLive(proposal)) return proposal.endCode === 'GOVERNANCE_OBJECT_CHANGED';
-    if (needs === 'base') return isOutdated(results, proposal, { leaf: proposal.openedLeaf, isUsed: false });
-    return proposal.overtaken?.includes(change) === true || (needs !== 'existence' && needs === winner?.needs);
-  });
-  return loser && { lost: loser.proposal.id, leaf, first: winner?.proposal ?? null };
+  for (const { proposal, change, needs, use } of changes) {
+    const { id, openedLeaf, endCode, overtaken = [] } = proposal;
+    // A sender who has since got a newer proposal applied knows of the loss already.
+    const isRedone = used.some((one) => one.proposal.openedLeaf > openedLeaf && isOwn(one.proposal));
+    if (use !== undefined || (id !== previous && (!isOwn(proposal) || isRedone))) continue;
+    const later = used.filter((one) => one.leaf > openedLeaf && one.proposal.id !== id);
+    // A scaling may have come before the change that mattered. An emergency has no proposal at all.
+    const alike = later.find((one) => one.needs === needs);
+    const winner = alike ?? later.find(({ leaf }) => leaf >= results.voted);
+    const leaf = winner?.leaf ?? results.voted;
+    const isLost = !isLive(proposal)
+      ? endCode === 'GOVERNANCE_OBJECT_CHANGED'
+      : needs === 'base'
+        ? isOutdated(results, proposal, { leaf: openedLeaf, isUsed: false })
+        : overtaken.includes(change) || (needs !== 'existence' && alike !== undefined);
+    if (isLost && leaf > openedLeaf) return { lost: id, leaf, first: winner?.proposal ?? null };
+  }
+  return undefined;
 }

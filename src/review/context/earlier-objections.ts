@@ -10,7 +10,15 @@ import { moment, named, say, words, type Text } from '../../text/sentence.ts';
 import { mapConcurrently } from '../chain/concurrency.ts';
 import { documentsBy } from '../chain/state-documents.ts';
 import type { Remark } from '../remark.ts';
-import { agreeAgainst, comparableChange, comparableConfig, LIKENESS, likenessOf, type Comparable } from './likeness.ts';
+import {
+  agreeAgainst,
+  pathsOverlap,
+  comparableChange,
+  comparableConfig,
+  LIKENESS,
+  likenessOf,
+  type Comparable,
+} from './likeness.ts';
 import { memberName, RECENT_MS, type OtherProposals } from './other-proposals.ts';
 import { isObjection, quotedReason, wasRejected } from './rejections.ts';
 import type { Focus } from './subject.ts';
@@ -29,6 +37,8 @@ interface Objection extends Match {
   /** The proposal that has the ballot. */
   readonly proposal: Proposal;
   readonly vote: Vote;
+  /** Voters have since approved a similar change, which may or may not have met the objection. */
+  readonly isAnswered?: boolean;
 }
 
 interface Listed {
@@ -57,7 +67,7 @@ export async function earlierObjections(others: OtherProposals, focus: Focus, no
   );
   const standing = await withoutSettled(others, focus, found, candidates);
   const unread = opposed.flatMap(({ proposal, changes }) => (changes ? [] : `proposal/${proposal.id}`));
-  const lost = say`no node has the changes of ${someOf(unread)}, so the objections there were not compared`;
+  const lost = say`the changes of ${someOf(unread)} cannot be read, so the objections there were not compared`;
   return [...remarksOn(standing, ours.length > 1), ...gaveUp, ...(unread.length > 0 ? [unchecked(lost)] : [])];
 }
 
@@ -94,8 +104,8 @@ const approvedAt = ({ state, stop, votes }: Proposal): number =>
     : -1;
 
 /**
- * A later approval settles an objection, but only if it came at least as close to the opposed change as ours does. Otherwise an author could bury an
- * objection under a harmless change of the same object.
+ * Only a later approval of the opposed change settles an objection to the fields that ours changes. Otherwise an author could bury it under a harmless
+ * change. An objection to other fields is dropped once voters have decided on the object again.
  */
 async function withoutSettled(
   others: OtherProposals,
@@ -112,19 +122,27 @@ async function withoutSettled(
     others,
     later.filter((one) => targets.get(one)?.some(({ object, generated }) => generated ?? objects.has(object)) ?? true),
   );
-  return found.filter(
-    ({ vote, ours, theirs, likeness }) =>
-      !approvals.some(
-        ({ proposal, changes = [] }) =>
-          approvedAt(proposal) > vote.leaf &&
-          changes.some((one) => likenessOf(one, theirs) >= likeness && !agreeAgainst(ours, theirs, one)),
-      ),
-  );
+  return found.flatMap((objection) => {
+    const { vote, ours, theirs, likeness } = objection;
+    const approved = approvals
+      .flatMap(({ proposal, changes = [] }) => (approvedAt(proposal) > vote.leaf ? changes : []))
+      .filter(({ key }) => key === theirs.key);
+    const settles = (one: Comparable): boolean =>
+      likeness === LIKENESS.sameThing || likenessOf(one, theirs) === LIKENESS.same;
+    if (approved.some(settles)) return [];
+    const touches = ({ paths }: Comparable, path: string): boolean => paths.some((one) => pathsOverlap(one, path));
+    const disputed = ours.paths.filter((path) => touches(theirs, path));
+    const answers = (one: Comparable): boolean =>
+      disputed.every((path) => touches(one, path)) && !agreeAgainst(ours, theirs, one);
+    return { ...objection, isAnswered: likeness !== LIKENESS.same && approved.some(answers) };
+  });
 }
 
 /** One remark for each ballot, the closest and newest first. */
 function remarksOn(objections: readonly Objection[], isBundle: boolean): readonly Remark[] {
-  const sorted = objections.toSorted((a, b) => b.likeness - a.likeness || b.vote.leaf - a.vote.leaf);
+  const sorted = objections.toSorted(
+    (a, b) => b.likeness - a.likeness || Number(a.isAnswered) - Number(b.isAnswered) || b.vote.leaf - a.vote.leaf,
+  );
   const ballots = [...Map.groupBy(sorted, ({ vote }) => vote.leaf).values()];
   const shown = ballots.slice(0, SHOWN_MAX).map((same) => remarkOn(same, isBundle));
   const rest = ballots.slice(SHOWN_MAX).map(([one]) => `proposal/${one?.proposal.id}`);
@@ -134,7 +152,7 @@ function remarksOn(objections: readonly Objection[], isBundle: boolean): readonl
 }
 
 function remarkOn(matches: readonly Objection[], isBundle: boolean): Remark {
-  const { proposal, vote, likeness } = matches[0] as Objection;
+  const { proposal, vote, likeness, isAnswered } = matches[0] as Objection;
   const names = named(someOf([...new Set(matches.flatMap((one) => (one.likeness === likeness ? one.ours.name : [])))]));
   const [kind, what] =
     likeness === LIKENESS.same
@@ -146,7 +164,7 @@ function remarkOn(matches: readonly Objection[], isBundle: boolean): Remark {
   const act = wasRejected(proposal) ? say`rejected ${place}` : say`voted against ${place} (${words(fateOf(proposal))})`;
   return {
     kind,
-    level: likeness === LIKENESS.sameThing ? 'note' : 'warning',
+    level: likeness === LIKENESS.sameThing || isAnswered === true ? 'note' : 'warning',
     proposal: proposal.id,
     // The member's words come last, so that they cannot pass for ours.
     text: say`${memberName(proposal, vote.org, vote.member)} ${act}: ${quotedReason(vote.reason)}`,

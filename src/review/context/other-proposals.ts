@@ -1,6 +1,7 @@
 /** The proposals with which a review compares its own. All of it is proven, and anybody may read it. */
 import type { ChainReader } from '../../client/reader.ts';
 import { nativeBackend } from '../../crypto/index.ts';
+import { orUndefined } from '../../errors/or-undefined.ts';
 import { changesOf } from '../../modules/proposals/details.ts';
 import type { Proposal } from '../../modules/proposals/types.ts';
 import { named, say, type Sentence } from '../../text/sentence.ts';
@@ -49,11 +50,11 @@ export class OtherProposals {
     return { found, isComplete: found.length === first };
   }
 
-  /** Undefined if no node has the list. Nodes keep it when they delete the contents of a withdrawn proposal. */
+  /** Undefined if no node has the list, or its proposer has malformed it. Nodes keep it when they delete the contents of a withdrawn proposal. */
   changesOf({ id, details: hash }: Proposal): Promise<readonly BoundChange[] | undefined> {
     return this.#changes.getOrInsertComputed(id, async () => {
       if (hash === '') return [];
-      const details = await this.reader.details(hash);
+      const details = await this.reader.details(hash).catch(orUndefined);
       return details && changesOf(details, nativeBackend.sha256);
     });
   }

@@ -1,5 +1,5 @@
 /** What a write would change although its diff does not show it: replicas, and fields that need no votes. */
-import { LAST_APPLIED } from '../../change/canonical/normalise.ts';
+import { LAST_APPLIED } from '../../change/index.ts';
 import { at, listAt, textAt } from '../../change/json.ts';
 import { objectName } from '../../client/sentences/objects.ts';
 import { someOf } from '../../codec/english.ts';

@@ -113,6 +113,23 @@ test('the approval of another edit of a policy does not settle the objection to 
   };
   scene.chain.withdraw('alpha', scene.object(scene.configure(put('result', 1))));
   scene.approve(scene.configure(put('diff', 2)));
-  expect(await scene.kinds({ config: [put('diff', 1)] })).toEqual(['similar-objection 1']);
-  expect(await scene.kinds({ config: [put('strict', 2)] })).toEqual([]);
+  expect(await scene.context({ config: [put('diff', 1)] })).toMatchObject([{ proposal: 1, level: 'warning' }]);
+  expect(await scene.context({ config: [put('strict', 2)] })).toMatchObject([{ proposal: 1, level: 'note' }]);
+});
+
+test('the approval of a harmless part of an opposed change does not bury the objection', async () => {
+  const scene = new Scene();
+  scene.chain.withdraw('alpha', scene.object(scene.propose([flags(OLD, { mode: 'anonymous', colour: 'pink' })])));
+  scene.apply(other(scene));
+  const blue = { ...OLD, colour: 'blue' };
+  const reviewOf = (edit: Record<string, string>) => scene.context(draftOf(flags(blue, { ...blue, ...edit })));
+  expect(await reviewOf({ mode: 'anonymous' })).toMatchObject([{ kind: 'similar-objection', level: 'warning' }]);
+  expect(await reviewOf({ colour: 'green' })).toMatchObject([{ kind: 'similar-objection', level: 'note' }]);
+});
+
+test('one proposal with a malformed list of changes does not hide the objections to others', async () => {
+  const scene = withdrawn();
+  const body = { unknown: true } as never;
+  scene.object(scene.propose([flags(null, OLD, 'malformed')], 'beta', { body }));
+  expect(await scene.kinds(draftOf(open))).toEqual(['earlier-objection 1', 'objections-unchecked']);
 });

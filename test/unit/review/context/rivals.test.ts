@@ -101,3 +101,21 @@ test('a voter without a cluster learns from the log that the replicas have chang
   scene.apply(scale(6, 2, 'keda'));
   expect(await scene.kinds(id)).toEqual([]);
 });
+
+test('the gate names the first winner, and forgets the race once its loser has redone the change', () => {
+  const scene = new Scene();
+  const release = (old: Record<string, string>, edit: Record<string, string>, user: string): number => {
+    const written = flags(old, { ...old, ...edit }, 'flags', user);
+    const id = scene.approve(scene.propose([written]));
+    expect(scene.apply(written)).toBe(true);
+    return id;
+  };
+  const lostRace = () => scene.chain.app.lostRace(setsB.change.attributes);
+  const lost = scene.propose([setsB]);
+  const first = release(OLD, { a: '2' }, 'bob');
+  release({ a: '2', b: '1' }, { a: '3' }, 'dave');
+  expect(lostRace()).toMatchObject({ lost, first: { id: first } });
+  release({ a: '3', b: '1' }, { b: '2' }, 'ci');
+  release({ a: '3', b: '2' }, { a: '4' }, 'bob');
+  expect(lostRace()).toBeUndefined();
+});
