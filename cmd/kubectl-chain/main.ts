@@ -3,7 +3,6 @@ import { buildProgram } from './program.ts';
 import { kubectlArguments } from './core/terminal/arguments.ts';
 import { exitCode } from './core/terminal/exit-code.ts';
 import type { Terminal } from './core/terminal/terminal.ts';
-import { withWarningLog } from './core/terminal/warning-log.ts';
 
 /**
  * One run of the plugin. Never rejects; returns the exit code. Code that only errors need, such as their texts, is loaded only after an error, so
@@ -12,7 +11,9 @@ import { withWarningLog } from './core/terminal/warning-log.ts';
 export async function main(terminal: Terminal, args: readonly string[]): Promise<number> {
   let code: number = exitCode.ok;
   const isCompletion = args[0] === '__complete';
-  const given: Terminal = isCompletion ? { ...terminal, completionWords: args.slice(1) } : withWarningLog(terminal);
+  const given: Terminal = isCompletion
+    ? { ...terminal, completionWords: args.slice(1) }
+    : { ...terminal, warnings: [] };
   const program = buildProgram(given, async (handler) => {
     code = (await handler()) ?? exitCode.ok;
   });

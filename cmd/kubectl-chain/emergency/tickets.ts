@@ -29,6 +29,7 @@ import type { Terminal } from '../core/terminal/terminal.ts';
 import { usageError } from '../../../src/errors/usage-error.ts';
 import { noTickets } from './emergencies.ts';
 import { inline } from '../../../src/text/terminal.ts';
+import { warn } from '../core/terminal/tell.ts';
 
 const dayMs = 86_400_000;
 const countMax = 20;
@@ -65,8 +66,9 @@ export function issueTickets(terminal: Terminal, words: readonly string[], optio
       terminal.stderr(`note: ${nodes} nodes share these tickets, so ${nodes - count} of them will have none\n`);
     const members = (await organisations(session)).find(({ name }) => name === owner.org)?.members;
     if (!fitsRequestName(hooks, members?.find(({ name }) => name === owner.member)?.key ?? '', terminal.nowMs()))
-      terminal.stderr(
-        'warning: these tickets may be unusable, because the names of the organisations that answer the webhooks are too long to fit into a ticket request\n',
+      warn(
+        terminal,
+        'these tickets may be unusable, because the names of the organisations that answer the webhooks are too long to fit into a ticket request',
       );
     return [{ type: 'tickets-put', ...owner, cluster, match, untilMs: terminal.nowMs() + forMs, count }];
   });

@@ -62,9 +62,6 @@ export function refusalClauses(writer: Writer, parts: readonly RefusedPart[]): r
   return [`${someOf(distinct(controls), 2)} may have no effect, because the controller has no exemption:`, ...refusals];
 }
 
-export const refusalLines = (writer: Writer, parts: readonly RefusedPart[]): readonly string[] =>
-  refusalClauses(writer, parts).map((clause, i) => `${i === 0 ? 'warning: ' : '  '}${clause}`);
-
 function isWorthNaming({ rights: [right] = [], resources: [pattern] = [], names }: Selector): boolean {
   // Few of those who write Secrets write tokens.
   if (right === 'tokens') return pattern?.resource !== 'secrets';

@@ -83,7 +83,6 @@ test('the help loads commander and the definitions, and the code of no command',
     'program.ts',
     'core/terminal/arguments.ts',
     'core/terminal/exit-code.ts',
-    'core/terminal/warning-log.ts',
     'core/terminal/flags.ts',
   ];
   const expected = [...base, ...globSync('**/commands.ts', { cwd: root })].map((file) => join(root, file));

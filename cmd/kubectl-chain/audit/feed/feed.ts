@@ -13,6 +13,7 @@ import { usageError } from '../../../../src/errors/usage-error.ts';
 import { FeedFolder, lockFolder } from './feed-folder.ts';
 import { isAfter, parseCursor, type Cursor, type Line } from './lines.ts';
 import { Narrator } from './narrator.ts';
+import { warn } from '../../core/terminal/tell.ts';
 
 export interface FeedOptions extends GlobalOptions {
   readonly out?: string;
@@ -130,8 +131,9 @@ async function positionAt(
   const before = startMs === null ? undefined : await reader.blockAt(head, startMs - RETRY_MS - 1);
   const decisions = await new Decisions(source).read(head.header.timeMs);
   if (decisions.missing.size > 0)
-    terminal.stderr(
-      `warning: no node has proposal/${[...decisions.missing][0]}, so approvers, policies and outcomes may be missing from some lines\n`,
+    warn(
+      terminal,
+      `no node has proposal/${[...decisions.missing][0]}, so approvers, policies and outcomes may be missing from some lines`,
     );
   const narrator = new Narrator(chain.genesisHash.slice(0, 16), source, decisions, before?.header.timeMs ?? -1);
   return { source, decisions, narrator, next: before?.state.logSize ?? 0 };

@@ -38,7 +38,7 @@ import { paintDiff, type Terminal } from '../../core/terminal/terminal.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
 import { sourcesOf } from '../../core/proposals/sources.ts';
 import { findingView } from '../findings/finding-view.ts';
-import { answer, tell } from '../../core/terminal/tell.ts';
+import { answer, tell, warn } from '../../core/terminal/tell.ts';
 import { buildReview } from '../../../../src/review/build-review.ts';
 import { withContents } from '../../../../src/review/proposal/contents.ts';
 import { shownJson } from '../../../../src/review/proposal/shown-json.ts';
@@ -109,7 +109,7 @@ async function showRecord(session: Session, reference: RecordReference, options:
   terminal.stderr(otherCompanyNote(lines));
   if (impersonation !== undefined) {
     const { id, state, detail } = impersonation;
-    tell(terminal, `warning: somebody else acted under the name of this user: finding/${id} (${state}): ${detail}`);
+    warn(terminal, `somebody else acted under the name of this user: finding/${id} (${state}): ${detail}`);
   }
   if (diff?.missing) tell(terminal, say`note: ${diff.missing.text}`);
 }

@@ -18,7 +18,7 @@ import { NodeSource } from './source/node-source.ts';
 import { csvLines, jsonLines, tableLines } from './text-formats.ts';
 import { verdictLines } from './verdict.ts';
 import { earlierFormatOf, verifyReport } from './verify-report.ts';
-import { tell } from '../../core/terminal/tell.ts';
+import { tell, warn } from '../../core/terminal/tell.ts';
 
 export interface ReportOptions extends ScopeOptions, KeyOptions {
   readonly maxDiffs?: string;
@@ -70,7 +70,7 @@ export async function report(terminal: Terminal, options: ReportOptions): Promis
           terminal.stderr('note: the page has no diffs: only members may read contents; use --key\n');
       } else await warnOfLaterExceptions(session, made, progress);
       for (const cluster of made.summary.openZones) tell(terminal, `note: ${openZoneLimit(cluster)}`);
-      for (const problem of made.summary.problems) tell(terminal, `warning: NOT PROVEN COMPLETE: ${problem}`);
+      for (const problem of made.summary.problems) warn(terminal, `NOT PROVEN COMPLETE: ${problem}`);
       return made.summary.provenComplete ? verdict : exitCode.couldNot;
     });
   });
@@ -89,8 +89,9 @@ async function warnOfLaterExceptions({ reader, terminal }: Session, made: Report
     async (one) => one.summary,
   );
   if (EXCEPTIONS.some((kind) => today.exceptions[kind] > summary.exceptions[kind]))
-    terminal.stderr(
-      `warning: more exceptions in this period were recorded after --as-of. A report made today would begin: ${headline(today).join('; ')}\n`,
+    warn(
+      terminal,
+      `more exceptions in this period were recorded after --as-of. A report made today would begin: ${headline(today).join('; ')}`,
     );
 }
 

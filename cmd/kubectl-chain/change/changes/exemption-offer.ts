@@ -8,7 +8,7 @@ import { exemptionCommand } from '../../../../src/review/controllers/controllers
 import { chainRulesOf, exemptionChanges } from '../../configuration/exemptions/of-release.ts';
 import { obstacleTo, type Writer } from '../../../../src/review/controllers/writer.ts';
 import {
-  refusalLines,
+  refusalClauses,
   refusedAnyway,
   refusedParts,
   type RefusedPart,
@@ -25,7 +25,7 @@ import { distinct } from '../../../../src/review/coverage/selectors.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
 import type { ClusterRequests } from '../../core/prediction/cluster-requests.ts';
 import { isConfirmed } from '../../core/terminal/confirm.ts';
-import { tell } from '../../core/terminal/tell.ts';
+import { tell, warn } from '../../core/terminal/tell.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
 import type { Holder } from './author-apply/holders.ts';
@@ -82,18 +82,18 @@ async function chooseInCluster(
           `--exempt ${name}: ${obstacle}. Exempt its writes one by one instead: ${singleWrites(writer)}`,
         );
       chosen.push({ ...writer, allowed: allowances(user) });
-      tell(terminal, ...omissionLines(writer, parts, allowances(user)), ...neverCoveredNote(writer));
+      warnOfOmissions(terminal, writer, parts, allowances(user));
+      tell(terminal, ...neverCoveredNote(writer));
       continue;
     }
     if (!isAlone || obstacle !== undefined) {
-      tell(terminal, ...refusalLines(writer, parts));
-      if (isAlone) tell(terminal, `  No exemption is offered for ${name}: ${obstacle}.`);
+      warnOfRefusal(terminal, writer, parts, isAlone ? [`  No exemption is offered for ${name}: ${obstacle}.`] : []);
       byHand.push(writer);
     } else if (isNew && named.length === 0 && mayAsk(terminal, options)) {
       const allowed = await askFor(terminal, writer, parts);
       if (allowed.length > 0) chosen.push({ ...writer, allowed });
       tell(terminal, ...(allowed.length > 0 ? neverCoveredNote(writer) : separateCommand(writer, parts)));
-    } else tell(terminal, ...refusalLines(writer, parts), ...flagLines(writer, parts, options));
+    } else warnOfRefusal(terminal, writer, parts, flagLines(writer, parts, options));
   }
   if (byHand[0] !== undefined)
     tell(terminal, `note: you can exempt individual writes, for example: ${singleWrites(byHand[0])}`);
@@ -114,7 +114,8 @@ async function askFor(terminal: Terminal, writer: Writer, parts: readonly Refuse
   const accepted: Right[] = [];
   for (const part of parts) {
     const isFirst = accepted.length === 0;
-    tell(terminal, ...(isFirst ? refusalLines(writer, [part]) : [`  It will still be refused if it ${part.text}`]));
+    if (isFirst) warnOfRefusal(terminal, writer, [part]);
+    else tell(terminal, `  It will still be refused if it ${part.text}`);
     const question = isFirst
       ? `also propose a permanent exemption of ${name} for these writes`
       : 'include that in the exemption';
@@ -145,20 +146,32 @@ const flagLines = (writer: Writer, parts: readonly RefusedPart[], { helm }: Exem
   ...separateCommand(writer, parts),
 ];
 
+function warnOfRefusal(
+  terminal: Terminal,
+  writer: Writer,
+  parts: readonly RefusedPart[],
+  remedies: readonly string[] = [],
+): void {
+  const [first = '', ...others] = refusalClauses(writer, parts);
+  warn(terminal, first, ...others.map((clause) => `  ${clause}`), ...remedies);
+}
+
 /** What the exemption of `--exempt` leaves out. */
-function omissionLines(
+function warnOfOmissions(
+  terminal: Terminal,
   writer: Writer,
   parts: readonly RefusedPart[],
   allowed: readonly Allowance[],
-): readonly string[] {
+): void {
   const omitted = parts.filter(({ right }) => right !== 'objects' && !allowed.includes(right));
-  if (omitted.length === 0) return [];
+  if (omitted.length === 0) return;
   const [name, rights] = [shortUser(writer.user), furtherRights(omitted)];
-  return [
-    `warning: the exemption of ${name} omits ${rights.join(', ')}, so it will still be refused`,
+  warn(
+    terminal,
+    `the exemption of ${name} omits ${rights.join(', ')}, so it will still be refused`,
     ...omitted.map(({ text }) => `  if it ${text}`),
     `  If it needs that, add: --allow ${name}=${rights.join()}`,
-  ];
+  );
 }
 
 function neverCoveredNote(writer: Writer): readonly string[] {

@@ -36,7 +36,7 @@ import { hookManifests, objectsIn, storedHelmRelease, yamlStream } from '../../c
 import { isConfirmed } from '../../core/terminal/confirm.ts';
 import type { Holder } from './author-apply/holders.ts';
 import { namedUsers, type ExemptOptions } from './exemption-offer.ts';
-import { tell } from '../../core/terminal/tell.ts';
+import { tell, warn } from '../../core/terminal/tell.ts';
 
 interface RemovalOptions extends ExemptOptions {
   readonly terms?: Terms;
@@ -194,9 +194,9 @@ async function warnOfPendingRemovals({ session, requests }: ClusterRequests, exe
     );
     const users = started.map(({ user }) => user).filter((user) => lost.includes(user));
     if (users.length > 0)
-      tell(
+      warn(
         session.terminal,
-        `warning: proposal/${id} removes the exemption of ${namesOf(users)}; to keep it, its voters must run: kubectl chain reject ${id}`,
+        `proposal/${id} removes the exemption of ${namesOf(users)}; to keep it, its voters must run: kubectl chain reject ${id}`,
       );
   }
 }
@@ -232,9 +232,9 @@ export async function proposeRemoval(
     return [{ id, changes: 0, isNew: same === undefined, isOptional: true }];
   } catch (error) {
     if (!isChainError(error)) throw error;
-    tell(
+    warn(
       terminal,
-      `warning: the removal of the exemption could not be proposed: ${error.message}`,
+      `the removal of the exemption could not be proposed: ${error.message}`,
       `  To try again: ${removalCommand(users)}`,
     );
     return [];

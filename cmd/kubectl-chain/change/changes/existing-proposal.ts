@@ -21,6 +21,7 @@ import { evaluateOnState } from '../../../../src/review/chain/state-documents.ts
 import { isRestricted } from '../../core/proposals/window.ts';
 import type { ShownChange } from './submit-proposal.ts';
 import { givesWayToPass } from '../../../../src/modules/emergency/passing.ts';
+import { warn } from '../../core/terminal/tell.ts';
 
 const { sha256 } = nativeBackend;
 
@@ -122,8 +123,9 @@ export async function warnOfOtherCompanies(
   const appVersion = await appVersionInForce(reader);
   if (!(await evaluateOnState(reader, (docs) => separatesCompanies({ docs, appVersion })))) return;
   for (const { id, requester } of foreign.values())
-    terminal.stderr(
-      `warning: proposal/${id} belongs to ${requester.org}, so that company can roll it back without a vote, but ${org} cannot. To change that, ask its proposer to run kubectl chain withdraw ${id}, and then propose again\n`,
+    warn(
+      terminal,
+      `proposal/${id} belongs to ${requester.org}, so that company can roll it back without a vote, but ${org} cannot. To change that, ask its proposer to run kubectl chain withdraw ${id}, and then propose again`,
     );
 }
 

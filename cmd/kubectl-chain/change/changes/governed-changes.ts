@@ -23,7 +23,7 @@ import {
 import { checkEmptyAllocations } from '../../core/prediction/empty-allocations.ts';
 import { LAST_APPLIED } from '../../core/prediction/exported.ts';
 import { otherRecreationStep } from '../../../../src/review/proposal/recreation-steps.ts';
-import { tell } from '../../core/terminal/tell.ts';
+import { tell, warn } from '../../core/terminal/tell.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 
 /** The own node gets this many objects at the same time. */
@@ -154,7 +154,7 @@ export async function classifyChanges(
   if (found.length > 0 && unchanged.length > ABOVE_REVIEW_MAX)
     session.terminal.stderr(`${unchanged.length} objects are unchanged\n`);
   else printTitles(session.terminal, unchanged, 'unchanged');
-  for (const [text, titles] of idle) tell(session.terminal, `warning: ${someOf(titles, 1)}: ${text}`);
+  for (const [text, titles] of idle) warn(session.terminal, `${someOf(titles, 1)}: ${text}`);
   if (isIdle && !formed.every(isUnchanged))
     session.terminal.stderr(
       'note: Argo CD will not start a sync; to propose its hooks for a manual sync, leave out --previous\n',
@@ -174,9 +174,9 @@ function warnOfAnnotations(terminal: Terminal, unchanged: readonly FormedRequest
   );
   if (annotated.length === 0) return;
   const titles = annotated.map(({ change }) => shortTitle(change));
-  tell(
+  warn(
     terminal,
-    `warning: ${someOf(titles, 1)}: kubectl apply would change only the last-applied-configuration, which only a deployer may do. If you are not one, it will make the approved changes, and then end with an error; to avoid that, run this command with --apply`,
+    `${someOf(titles, 1)}: kubectl apply would change only the last-applied-configuration, which only a deployer may do. If you are not one, it will make the approved changes, and then end with an error; to avoid that, run this command with --apply`,
   );
 }
 

@@ -3,7 +3,7 @@ import { utf8Decode } from '../../../../src/codec/index.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { readIfExists } from '../../core/terminal/home.ts';
 import { defaultsFor, kubercFile } from '../../core/terminal/kuberc.ts';
-import { tell } from '../../core/terminal/tell.ts';
+import { tell, warn } from '../../core/terminal/tell.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 
 type Command = 'apply' | 'delete';
@@ -81,9 +81,9 @@ export async function kubercDefaults<T extends object>(
   }
   if (followed.length > 0) tell(terminal, `note: your kuberc adds ${followed.join(' ')} to kubectl ${command}`);
   if (others.length > 0)
-    tell(
+    warn(
       terminal,
-      `warning: your kuberc sets ${others.join(', ')} for kubectl ${command}, which this command ignores; after the vote, run kubectl with KUBERC=off and the same flags as here`,
+      `your kuberc sets ${others.join(', ')} for kubectl ${command}, which this command ignores; after the vote, run kubectl with KUBERC=off and the same flags as here`,
     );
   return options as Partial<T>;
 }

@@ -3,7 +3,7 @@ import { isChainError } from '../../../../src/errors/chain-error.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
 import type { ClusterRequests } from '../../core/prediction/cluster-requests.ts';
 import { migrateOwnership } from '../../core/prediction/server-side-migration.ts';
-import { tell } from '../../core/terminal/tell.ts';
+import { tell, warn } from '../../core/terminal/tell.ts';
 
 /** Before the author confirms, because `migrateInAdvance` writes to the cluster. */
 export function announceMigrations({ session, requests }: ClusterRequests): void {
@@ -26,9 +26,9 @@ export async function migrateInAdvance({ session: { terminal, options }, request
     } catch (error) {
       if (!isChainError(error, 'CLI_KUBECTL')) throw error;
       const [title, reason] = [`${request.resource.resource}/${request.name}`, error.payload.reason];
-      tell(
+      warn(
         terminal,
-        `warning: ${title} could not be migrated from client-side apply, so the gate will refuse kubectl apply --server-side. Run this command again, or run it with --apply. The cause: ${reason}`,
+        `${title} could not be migrated from client-side apply, so the gate will refuse kubectl apply --server-side. Run this command again, or run it with --apply. The cause: ${reason}`,
       );
     }
   }

@@ -16,7 +16,7 @@ import { exportWarnings } from '../../core/prediction/exported.ts';
 import { definitionsIn, previousManifest, type Chart } from '../../core/prediction/helm-release.ts';
 import { recordIndex } from '../../core/records/record-reference.ts';
 import { localTexts } from '../../core/terminal/files.ts';
-import { tell } from '../../core/terminal/tell.ts';
+import { warn } from '../../core/terminal/tell.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
 import { withReasonBeforePassphrase } from '../../core/proposals/required-reason.ts';
@@ -80,8 +80,9 @@ function checkJob(terminal: Terminal, cluster: string, [job, ...others]: readonl
   const isJob = job?.resource.group === 'batch' && job.resource.resource === 'jobs';
   const { completions, ttlSecondsAfterFinished: ttl } = (job?.object?.['spec'] ?? {}) as JsonObject;
   if (typeof ttl === 'number' && ttl < TASK_TTL_MIN_SECONDS)
-    terminal.stderr(
-      `warning: cluster ${cluster} may delete the Job before its result is read: leave out ttlSecondsAfterFinished\n`,
+    warn(
+      terminal,
+      `cluster ${cluster} may delete the Job before its result is read: leave out ttlSecondsAfterFinished`,
     );
   if (isJob && job.operation === 'CREATE' && (completions ?? 1) === 1 && others.length === 0) return;
   throw usageError(
@@ -115,8 +116,7 @@ async function readSource(
   let hasWarned = false;
   const predict = async () => {
     const requests = await prediction.predict();
-    if (!hasWarned)
-      for (const warning of exportWarnings(source, requests, options)) tell(terminal, `warning: ${warning}`);
+    if (!hasWarned) for (const warning of exportWarnings(source, requests, options)) warn(terminal, `${warning}`);
     hasWarned = true;
     return requests;
   };

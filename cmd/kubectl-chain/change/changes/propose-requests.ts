@@ -36,7 +36,7 @@ import { askedSource } from '../../../../src/review/proposal/source.ts';
 import { tellAwaited } from '../../core/proposals/wait.ts';
 import { isRestricted, restrictionText } from '../../core/proposals/window.ts';
 import { confirm } from '../../core/terminal/confirm.ts';
-import { tell } from '../../core/terminal/tell.ts';
+import { tell, warn } from '../../core/terminal/tell.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
 import { reasonUnder } from '../../core/proposals/required-reason.ts';
@@ -97,7 +97,7 @@ export async function proposeTogether(
   const holders = await proposeParts(session, identity, parts, await earlierReleases(wanted), options, wanted);
   if (isAllAdmitted(matched) && options.apply !== true && options.terms?.applier === undefined)
     for (const obstacle of await Promise.all(wanted.map(storageObstacle)))
-      if (obstacle !== undefined) tell(session.terminal, `warning: ${obstacle.message}. ${obstacle.remedy}`);
+      if (obstacle !== undefined) warn(session.terminal, `${obstacle.message}. ${obstacle.remedy}`);
   return holders;
 }
 
@@ -142,7 +142,7 @@ async function proposeParts(
     for (const { proposal } of earlier)
       terminal.stderr(`an earlier release can still be applied; to stop it: kubectl chain reject ${proposal.id}\n`);
     if (isRestricted(options.terms))
-      terminal.stderr('warning: no proposal is needed, so the gate will not enforce the time window or --applier\n');
+      warn(terminal, 'no proposal is needed, so the gate will not enforce the time window or --applier');
     const exemptions = await exempt();
     const removed = await unexempt([]);
     // A pipeline proposes all of its objects each time, so "no vote needed" is a success.
@@ -296,9 +296,9 @@ async function partOf(
   const answers = await predictAdmissions(session, identity, found, options);
   for (const { change, existing } of answers)
     if (existing?.hasOtherBase === true)
-      tell(
+      warn(
         session.terminal,
-        `warning: proposal/${existing.proposal.id} is based on a different version of ${shortTitle(change)}, so its approval may not count; withdraw or reject it, and propose the change again`,
+        `proposal/${existing.proposal.id} is based on a different version of ${shortTitle(change)}, so its approval may not count; withdraw or reject it, and propose the change again`,
       );
   if (options.apply === true) checkEarlierProposals(answers);
   return { cluster, found: answers };

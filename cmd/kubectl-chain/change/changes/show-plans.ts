@@ -2,17 +2,16 @@ import { someOf } from '../../../../src/codec/english.ts';
 import type { Identity } from '../../core/chain/identity.ts';
 import type { Session } from '../../core/chain/session.ts';
 import { printPaged, type PagerOptions } from '../../core/output/pager.ts';
-import { rows } from '../../../../src/text/terminal.ts';
-import { paintDiff } from '../../core/terminal/terminal.ts';
+import { rows, screen } from '../../../../src/text/terminal.ts';
+import { paintDiff, type Warning } from '../../core/terminal/terminal.ts';
 import { shortTitle } from './governed-changes.ts';
 import { deadlineWarnings, plannedList, plannedTerms } from './planned-grants.ts';
 import type { ProposalPlan, ShownChange } from './submit-proposal.ts';
 import { sourcesOf } from '../../core/proposals/sources.ts';
-import { tell } from '../../core/terminal/tell.ts';
+import { tell, warn } from '../../core/terminal/tell.ts';
 import { buildReview } from '../../../../src/review/build-review.ts';
 import { headingLines } from '../../../../src/review/terminal/heading.ts';
 import { objectLines } from '../../../../src/review/terminal/objects.ts';
-import { remarkLines } from '../../../../src/review/terminal/remarks.ts';
 import { noteLines } from '../../../../src/review/terminal/review.ts';
 import { rightsLines } from '../../../../src/review/terminal/rights.ts';
 import type { Text } from '../../../../src/text/sentence.ts';
@@ -44,26 +43,26 @@ export async function showPlans(
       ...contentWarnings(contents),
       ...(granting ? deadlineWarnings(granting) : []),
     ];
-    tell(terminal, ...own.map((warning) => `warning: ${warning}`));
+    for (const text of own) warn(terminal, text);
     if (contents.length === 0) continue;
     const isByVoter = identity?.member.roles.includes('member') === true;
     const draft = { cluster, changes, followUps, ungoverned, grants: plannedList(plan), isByVoter, granting, replaces };
     const review = await buildReview(sourcesOf(session, identity), draft, { isFull: options.full });
     // The author's other warnings stand above the review too, and are recalled together with these.
     const { warning = [], note = [] } = Object.groupBy([...review.context, ...review.notes], ({ level }) => level);
-    tell(terminal, ...remarkLines(warning));
+    for (const { text } of warning) warn(terminal, text);
     texts.push(paintDiff(terminal, [...headingLines(review.heading), '', ...objectLines(review)]));
     notes.push(...noteLines({ ...review, context: [], notes: note }), ...contents.flatMap(({ remarks }) => remarks));
     if (granting !== undefined) rights.push('', ...rightsLines(review.rights));
   }
   const text = texts.join('\n');
-  const warnings = terminal.warnings?.() ?? [];
+  const warnings = terminal.warnings ?? [];
   await printPaged(
     terminal,
     options,
     'stderr',
     warnings.length > 0 && text !== '' ? `\n${text}` : text,
-    warnings.join(''),
+    screen(warnings.flatMap(({ lines }) => lines)),
   );
   tell(terminal, ...notes, ...rights);
   return text.split('\n').length + notes.length + rights.length > SCREEN_LINES ? recalled(warnings) : '';
@@ -74,10 +73,9 @@ const contentWarnings = (contents: readonly ShownChange[]): readonly string[] =>
     warning === undefined ? [] : `${someOf([...new Set(alike.map(({ change }) => shortTitle(change)))])}: ${warning}`,
   );
 
-function recalled(warnings: readonly string[]): string {
-  const [first, ...others] = warnings.map((warning) => warning.slice('warning: '.length, warning.indexOf('\n')));
+function recalled([first, ...others]: readonly Warning[]): string {
   if (first === undefined) return '';
   const start = `note: see the ${others.length === 0 ? 'warning' : `${others.length + 1} warnings`} above the review: `;
-  const [row, more] = rows(start, first);
+  const [row, more] = rows(start, first.text);
   return `${row}${more === undefined && others.length === 0 ? '' : ' ...'}\n`;
 }

@@ -13,8 +13,7 @@ import { identityOf, type Identity } from '../../core/chain/identity.ts';
 import { clusterNameOf, type Session } from '../../core/chain/session.ts';
 import { evaluateOnState } from '../../../../src/review/chain/state-documents.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
-import { hanging } from '../../../../src/text/terminal.ts';
-import { tell } from '../../core/terminal/tell.ts';
+import { warn } from '../../core/terminal/tell.ts';
 import type { PredictedRequest } from '../../core/prediction/canonical.ts';
 import { retryOnConflict } from '../../core/prediction/predict-request.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
@@ -52,7 +51,7 @@ export async function incidentPrediction(
       const { request, warnings } = await retryOnConflict(kube, () => wayBack(by, object));
       if (request !== undefined) requests.push(request);
       for (const warning of warnings) {
-        if (!warned.has(warning)) tell(terminal, ...hanging('warning: ', warning));
+        if (!warned.has(warning)) warn(terminal, warning);
         warned.add(warning);
       }
     }
@@ -99,8 +98,6 @@ async function ofFinding(session: Session, identity: Identity, word: string): Pr
     );
   const whole = await withAllWrites(session, finding);
   if (whole === undefined)
-    session.terminal.stderr(
-      `warning: ${word} lists only its first ${FINDING_OBJECTS_MAX} writes; later ones are not undone\n`,
-    );
+    warn(session.terminal, `${word} lists only its first ${FINDING_OBJECTS_MAX} writes; later ones are not undone`);
   return { leaf: finding.openedLeaf, steps: await foundSteps(session, identity, whole ?? finding) };
 }

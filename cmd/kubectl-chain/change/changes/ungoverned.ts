@@ -8,7 +8,7 @@ import type { ClusterRequests } from '../../core/prediction/cluster-requests.ts'
 import { loadProposals } from '../../../../src/review/proposal/proposal.ts';
 import { shortTitle, withChainDigests } from './governed-changes.ts';
 import type { ProposalPlan, ShownChange } from './submit-proposal.ts';
-import { tell } from '../../core/terminal/tell.ts';
+import { warn } from '../../core/terminal/tell.ts';
 
 /** Adds the changes of the same release that need no vote, so that voters see all of it. */
 export async function withUngoverned(
@@ -41,9 +41,9 @@ export async function warnOfUnstated(
     stated.includes(keyOf(change)) ? [] : shortTitle(change),
   );
   if (titles.length > 0)
-    tell(
+    warn(
       terminal,
-      `warning: proposal/${ids[0]} does not show these ungoverned changes: ${someOf([...new Set(titles)])}`,
+      `proposal/${ids[0]} does not show these ungoverned changes: ${someOf([...new Set(titles)])}`,
       '  For voters to see them, withdraw it, and run this command again.',
     );
 }

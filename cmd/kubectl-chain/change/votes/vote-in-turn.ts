@@ -12,7 +12,7 @@ import { checkedComment, sendComment } from './comment.ts';
 import { castBallots, review, showReviews, type Reviewed, type VoteOptions } from './vote.ts';
 import { approvesAsAuthor, awaitsReason, missingReason, personOf } from './give-reason.ts';
 import { matchingReason } from '../../core/proposals/required-reason.ts';
-import { tell } from '../../core/terminal/tell.ts';
+import { tell, warn } from '../../core/terminal/tell.ts';
 
 type Action = BallotChoice | 'comment' | 'skip' | 'quit';
 
@@ -87,7 +87,7 @@ async function decide(
   const lacking = reviewed.map(({ proposal }) => proposal).find(awaitsReason);
   const needsAuthor = lacking !== undefined && !approvesAsAuthor(lacking, personOf(identity));
   await showReviews(terminal, reviewed, options);
-  if (needsAuthor) tell(terminal, `warning: ${missingReason(lacking).message}, which its author must give`);
+  if (needsAuthor) warn(terminal, `${missingReason(lacking).message}, which its author must give`);
   if (options.dryRun === true) return 'skip';
   const isApprovable = !needsAuthor && reviewed.every((one) => one.review.obstacle === null);
   const offered = (Object.keys(ACTIONS) as Action[]).filter((one) => one !== 'approve' || isApprovable);

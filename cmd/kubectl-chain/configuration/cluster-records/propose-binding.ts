@@ -20,6 +20,7 @@ import {
 import { documentsOf } from '../../core/terminal/files.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
+import { warn } from '../../core/terminal/tell.ts';
 
 interface UserBindingOptions extends FileOptions {
   readonly kubeUser?: string;
@@ -30,7 +31,7 @@ interface UserBindingOptions extends FileOptions {
 export function proposeUserBinding(terminal: Terminal, options: UserBindingOptions): Promise<void> {
   // No error: released versions accept both, and scripts must keep working.
   if (options.kubeUser !== undefined && options.filename !== undefined)
-    terminal.stderr('warning: -f is ignored, because --kube-user is given\n');
+    warn(terminal, '-f is ignored, because --kube-user is given');
   const spec = z.strictObject({
     cluster: z.string(),
     user: z.string().min(1),

@@ -22,7 +22,7 @@ import { proposeConfig } from '../../core/config/propose-config.ts';
 import { policyPut, withoutListed } from '../policies/deployer-changes.ts';
 import { uncovered } from '../../../../src/review/configuration/policies/policy-weakenings.ts';
 import { didYouMean } from '../../../../src/text/nearest.ts';
-import { tell } from '../../core/terminal/tell.ts';
+import { warn } from '../../core/terminal/tell.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { readFlags, writesAt, type ExemptionOptions } from './arguments.ts';
 import { placedDeployers } from '../../../../src/review/coverage/deployers.ts';
@@ -144,7 +144,7 @@ async function recordChange(
       `--without-quorum cannot cover ${rest.map(writesText).join('; ')}. The flag needs a ServiceAccount other than default, and exact resources and names, without paths or Secret types: give them with --resource and --name. It never covers permissions, tokens, connections or the workloads of kube-system`,
     );
   for (const entry of rest)
-    tell(session.terminal, `warning: these writes are not exempt while the node is down: ${writesText(entry)}`);
+    warn(session.terminal, `these writes are not exempt while the node is down: ${writesText(entry)}`);
   const operators = withOperators(cluster.operators ?? [], added);
   checkOperators(operators);
   return clusterPut(cluster, { ...cluster, operators });
@@ -172,7 +172,7 @@ function removal(
     );
     const removed = fitting.filter((entry) => entry.users?.some((user) => users.includes(user)));
     for (const pattern of usersIn(fitting.filter((entry) => !removed.includes(entry))))
-      tell(session.terminal, `warning: policy ${policy.name} still exempts ${pattern}: remove that with --actor`);
+      warn(session.terminal, `policy ${policy.name} still exempts ${pattern}: remove that with --actor`);
     const added = taken.reduce<readonly Selector[]>(
       (left, one) => left.flatMap((entry) => without(entry, one)),
       removed,
@@ -193,9 +193,7 @@ function removal(
   const operators = taken.reduce(withoutOperators, cluster.operators ?? []);
   if (options.policy === undefined) changes.push(...clusterPut(cluster, { ...cluster, operators }));
   else if (canonicalText(operators) !== canonicalText(cluster.operators ?? []))
-    session.terminal.stderr(
-      'warning: the cluster record still exempts these writes; to remove that too, leave out --policy\n',
-    );
+    warn(session.terminal, 'the cluster record still exempts these writes; to remove that too, leave out --policy');
   if (changes.length > 0) return changes;
   const named = operators.find(({ user, role }) => role !== undefined && users.includes(user));
   if (named !== undefined)

@@ -17,7 +17,7 @@ import { nameOf } from '../../../../src/review/cluster/objects.ts';
 import { checkNames } from '../policies/served-resources.ts';
 import { didYouMean } from '../../../../src/text/nearest.ts';
 import { boundTo } from '../../../../src/review/controllers/writer.ts';
-import { tell } from '../../core/terminal/tell.ts';
+import { tell, warn } from '../../core/terminal/tell.ts';
 import { Rbac } from '../../../../src/review/cluster/rbac.ts';
 import { isCopied } from '../../../../src/review/coverage/powers.ts';
 import { distinct, isOutsideNamespaces, merged, overlaps } from '../../../../src/review/coverage/selectors.ts';
@@ -105,8 +105,9 @@ export async function wantedEntries(request: Request): Promise<readonly Selector
 function warnOfImpersonation({ session, refused }: Request, wanted: readonly Selector[]): void {
   const needingToken = usersIn(wanted.filter(({ credentials }) => credentials !== undefined));
   for (const user of needingToken.filter((one) => refused.some((write) => write.user === one && !write.credential)))
-    session.terminal.stderr(
-      `warning: the refused request was not made with a token of ${shortUser(user)}, so somebody may have impersonated that account. If its controller does that on purpose, add --allow impersonation\n`,
+    warn(
+      session.terminal,
+      `the refused request was not made with a token of ${shortUser(user)}, so somebody may have impersonated that account. If its controller does that on purpose, add --allow impersonation`,
     );
 }
 
@@ -158,5 +159,5 @@ async function warnOfNamespaces({ session, kube, namespaces }: Request): Promise
   const known = (list['items'] as readonly JsonObject[]).map(nameOf);
   for (const namespace of namespaces)
     if (!known.some((name) => matchesGlob(namespace, name)))
-      session.terminal.stderr(`warning: the namespace ${namespace} does not exist${didYouMean(namespace, known)}\n`);
+      warn(session.terminal, `the namespace ${namespace} does not exist${didYouMean(namespace, known)}`);
 }

@@ -14,7 +14,7 @@ import type { Terminal } from '../../core/terminal/terminal.ts';
 import type { Platform } from '../cluster-records/platforms.ts';
 import { ROLE_POWERS, withRoles } from '../../../../src/review/configuration/clusters/roles.ts';
 import { mayAsk, type GovernOptions } from './dialogue.ts';
-import { tell } from '../../core/terminal/tell.ts';
+import { tell, warn } from '../../core/terminal/tell.ts';
 import { isConfirmed } from '../../core/terminal/confirm.ts';
 
 export interface RoleEvidence {
@@ -86,9 +86,9 @@ export async function chooseRoles(
     ({ user, role }) => role && options[role]?.includes(user) && evidence.rbac?.users.includes(ACCOUNT_PREFIX + user),
   );
   if (short !== undefined)
-    tell(
+    warn(
       terminal,
-      `warning: ${short.user} is read as a plain user name; for the ServiceAccount, write ${ACCOUNT_PREFIX}${short.user}`,
+      `${short.user} is read as a plain user name; for the ServiceAccount, write ${ACCOUNT_PREFIX}${short.user}`,
     );
   const open = suggestedRoles(evidence).filter(({ role, user }) => !hasRole(operators, role, user));
   if (open.length === 0) return operators;

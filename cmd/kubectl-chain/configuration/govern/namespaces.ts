@@ -9,7 +9,7 @@ import { describeDriver } from '../../installation/gate/driver-layer.ts';
 import { detectDrivers } from '../../installation/gate/drivers.ts';
 import { didYouMean } from '../../../../src/text/nearest.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
-import { tell } from '../../core/terminal/tell.ts';
+import { warn } from '../../core/terminal/tell.ts';
 
 export function refuse(problem: string, remedy: string): never {
   throw new ChainError('CLI_GOVERN', { problem, remedy });
@@ -45,12 +45,11 @@ export async function warnOfMissing(terminal: Terminal, kube: KubeApi, patterns:
     const absent = pattern.includes('*')
       ? `no namespace matches ${pattern}`
       : `the namespace ${pattern} does not exist`;
-    if (exists === undefined)
-      terminal.stderr(`warning: cannot check that the namespace ${pattern} exists: check its spelling\n`);
+    if (exists === undefined) warn(terminal, `cannot check that the namespace ${pattern} exists: check its spelling`);
     else if (!exists)
-      tell(
+      warn(
         terminal,
-        `warning: ${absent}${didYouMean(pattern, names ?? [])}: the policy has no effect there until the namespace is created`,
+        `${absent}${didYouMean(pattern, names ?? [])}: the policy has no effect there until the namespace is created`,
       );
   }
 }
@@ -65,8 +64,8 @@ async function existsByName(kube: KubeApi, pattern: string): Promise<boolean | u
 export async function warnOfDrivers(terminal: Terminal, kube: KubeApi, namespaces: readonly string[]): Promise<void> {
   for (const driver of (await detectDrivers((path) => listOf(kube, path))) ?? [])
     if (namespaces.includes(driver.workload?.namespace ?? ''))
-      tell(
+      warn(
         terminal,
-        `warning: ${describeDriver(driver)} would be governed: nobody could fix it while the node is down, and the node's pods may need it in order to start`,
+        `${describeDriver(driver)} would be governed: nobody could fix it while the node is down, and the node's pods may need it in order to start`,
       );
 }

@@ -22,7 +22,7 @@ import { refuse, warnOfDrivers, warnOfMissing } from './namespaces.ts';
 import { votesText, type Electorate } from '../../../../src/review/configuration/policies/required-votes.ts';
 import { withTemplates } from './store-templates.ts';
 import { freeLines, inventoryLine, inventoryWarnings, warnModeLines } from './summary.ts';
-import { tell } from '../../core/terminal/tell.ts';
+import { tell, warn } from '../../core/terminal/tell.ts';
 
 /** A policy that has the name of its namespace. */
 export type Named = Pick<Policy, 'name' | 'spec'>;
@@ -132,9 +132,9 @@ async function inventoriesOf(
   const without = (reason: string): undefined => {
     if ((options.exempt ?? options.allow ?? options.cover) !== undefined)
       refuse(`--exempt and --cover need access to the cluster: ${reason}`, 'Choose its kube context with --context.');
-    tell(
+    warn(
       terminal,
-      `warning: cannot check that ${namespaces.join(', ')} exists, or which controllers would be refused there: ${reason}`,
+      `cannot check that ${namespaces.join(', ')} exists, or which controllers would be refused there: ${reason}`,
     );
   };
   if (!hasApiServer(terminal, options)) return without('no kube context names an API server');

@@ -33,6 +33,7 @@ import { standardSpec } from '../../../../src/review/configuration/policies/stan
 import { chooseRoles } from './choose-roles.ts';
 import { roleEvidence } from './role-evidence.ts';
 import { checkPattern } from '../../../../src/governance/reasons/matcher.ts';
+import { warn } from '../../core/terminal/tell.ts';
 
 interface Options extends SigningOptions, GovernOptions, RemovalOptions {
   readonly replace?: boolean;
@@ -133,8 +134,9 @@ async function electorate(session: Session): Promise<Electorate> {
       'Add a second person first: `kubectl chain propose member`.',
     );
   if (orgs.length === 1 && orgs[0]?.votesRequired === 1)
-    session.terminal.stderr(
-      'warning: one member alone can still change or delete a policy; to prevent it, run `kubectl chain propose member --votes-required 2`\n',
+    warn(
+      session.terminal,
+      'one member alone can still change or delete a policy; to prevent it, run `kubectl chain propose member --votes-required 2`',
     );
   return orgs;
 }
@@ -192,8 +194,9 @@ async function reachedClusters(
 /** The cluster of the kube context. If nothing says which one that is, the first stands for it. */
 async function inspectedCluster(session: Session, clusters: readonly ClusterRecord[]): Promise<ClusterRecord> {
   if (clusters.length > 1)
-    session.terminal.stderr(
-      `warning: this applies to the clusters ${clusters.map(({ name }) => name).join(', ')}, but only the cluster of your kube context is inspected; use --cluster-name to choose among them\n`,
+    warn(
+      session.terminal,
+      `this applies to the clusters ${clusters.map(({ name }) => name).join(', ')}, but only the cluster of your kube context is inspected; use --cluster-name to choose among them`,
     );
   return clusterOf(session).catch((error: unknown) => {
     if (!isChainError(error, 'CLI_CLUSTER') || clusters[0] === undefined) throw error;
@@ -218,8 +221,9 @@ function gateExtension(
   const cluster = { ...withNamespaces(before, policies), ...(operators.length > 0 && { operators }) };
   const changes = putIfChanged(before, cluster, (replaces) => ({ type: 'cluster-put', cluster, replaces }));
   if (cluster.namespaces?.length !== before.namespaces?.length)
-    terminal.stderr(
-      `warning: the gate of cluster ${cluster.name} covers only ${before.namespaces?.join(', ')}. In other namespaces, the policy takes effect once the vote has passed and somebody has run \`kubectl chain install\`, which extends the gate and lets observers read the whole cluster\n`,
+    warn(
+      terminal,
+      `the gate of cluster ${cluster.name} covers only ${before.namespaces?.join(', ')}. In other namespaces, the policy takes effect once the vote has passed and somebody has run \`kubectl chain install\`, which extends the gate and lets observers read the whole cluster`,
     );
   return changes;
 }

@@ -11,6 +11,7 @@ import { usageError } from '../../../../src/errors/usage-error.ts';
 import { applyConfig, type ApplyOptions } from '../committee/apply-config.ts';
 import { refuse } from './namespaces.ts';
 import { governsAll } from '../../../../src/review/configuration/policies/namespace-policy.ts';
+import { warn } from '../../core/terminal/tell.ts';
 
 /** Proposes to delete the policies that `propose govern` made for these namespaces. */
 export async function proposeUngovern(
@@ -32,7 +33,7 @@ export async function proposeUngovern(
     }));
     for (const policy of inForce.filter(({ name }) => !namespaces.includes(name)))
       for (const namespace of namespaces.filter((one) => reaches(policy, one)))
-        terminal.stderr(`warning: policy ${policy.name} stays in force, and also applies in ${namespace}\n`);
+        warn(terminal, `policy ${policy.name} stays in force, and also applies in ${namespace}`);
     await (options.apply === true ? applyConfig : submitConfig)(session, identity, config, options);
   });
 }

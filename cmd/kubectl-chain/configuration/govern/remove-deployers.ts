@@ -9,7 +9,7 @@ import { isOutsideNamespaces, overlaps } from '../../../../src/review/coverage/s
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { withoutDeployers } from '../policies/deployer-changes.ts';
 import { refuse } from './namespaces.ts';
-import { tell } from '../../core/terminal/tell.ts';
+import { warn } from '../../core/terminal/tell.ts';
 
 export interface RemovalOptions {
   readonly removeDeployer?: readonly string[];
@@ -43,7 +43,7 @@ export function removeDeployers(
     const pattern = usersIn(entries).find((one) => !names.includes(one) && matchesGlob(one, name));
     const remedy = `To remove every user who matches this pattern, give --remove-deployer '${pattern}'.`;
     if (spellings.some((one) => named.includes(one))) {
-      if (pattern !== undefined) tell(terminal, `warning: ${name} stays a deployer through ${pattern}. ${remedy}`);
+      if (pattern !== undefined) warn(terminal, `${name} stays a deployer through ${pattern}. ${remedy}`);
     } else if (pattern !== undefined) refuse(`${name} is a deployer in ${place} only through ${pattern}`, remedy);
     else
       refuse(

@@ -18,7 +18,7 @@ import { namesIn } from '../../../../src/governance/teams/roster.ts';
 import { qualifiedResource } from '../../../../src/review/cluster/objects.ts';
 import { pipelineWarnings } from '../../../../src/review/who-can/with-pipeline.ts';
 import { exemptIn, neededVotes, placesText } from '../../../../src/review/configuration/policies/policy-words.ts';
-import { tell } from '../../core/terminal/tell.ts';
+import { warn } from '../../core/terminal/tell.ts';
 
 interface PolicyJson {
   readonly name: string;
@@ -86,8 +86,7 @@ export async function policies(terminal: Terminal, name: string | undefined, opt
     const all = stored.map(({ formerDigests: _formerDigests, ...policy }) => policy);
     const found = name === undefined ? all : all.filter((policy) => policy.name === withoutKind(name, 'policy'));
     const staff = { orgs: await organisations({ reader }), teams: await readTeams({ reader }), policies: found };
-    for (const warning of [...conditionWarnings(found), ...pipelineWarnings(staff)])
-      tell(terminal, say`warning: ${warning}`);
+    for (const warning of [...conditionWarnings(found), ...pipelineWarnings(staff)]) warn(terminal, say`${warning}`);
     const isForPerson = terminal.isStdoutTerminal && options.output === undefined && options.headers !== false;
     const usual = isForPerson ? viewForPeople(staff.orgs) : policyView;
     const hasReasons = found.some(({ spec }) => spec.require.reason !== undefined);

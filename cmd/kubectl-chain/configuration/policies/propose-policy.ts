@@ -28,7 +28,7 @@ import { documentsOf } from '../../core/terminal/files.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { checkNamedMembers, checkStaffed } from '../../../../src/governance/teams/staffing.ts';
 import { readTeams } from '../../../../src/review/chain/staff.ts';
-import { tell } from '../../core/terminal/tell.ts';
+import { tell, warn } from '../../core/terminal/tell.ts';
 
 interface PolicyOptions extends FileOptions {
   readonly delete?: readonly string[];
@@ -73,8 +73,9 @@ export function proposePolicy(terminal: Terminal, options: PolicyOptions): Promi
     const changes = changed.map(({ name, spec, digest }): ConfigChange => {
       const replaces = inForce.get(name)?.digest ?? null;
       if (digest !== undefined && replaces !== null && digest !== replaces)
-        terminal.stderr(
-          `warning: policy ${name} has changed since this file was exported: compare it with kubectl chain policies ${name} -o yaml\n`,
+        warn(
+          terminal,
+          `policy ${name} has changed since this file was exported: compare it with kubectl chain policies ${name} -o yaml`,
         );
       return { type: 'policy-put', name, spec: groupedSpec(spec), replaces };
     });
@@ -162,10 +163,10 @@ async function checkPolicies(session: Session, puts: readonly Put[]): Promise<vo
     const absent = problemsOf(spec).filter(({ path }) => !dead.some((part) => part.path === path));
     for (const { path, reason } of [...dead, ...absent]) {
       const { file, line, column } = document.placeOf(path);
-      tell(session.terminal, `warning: ${file}:${line}:${column}: ${reason}`);
+      warn(session.terminal, `${file}:${line}:${column}: ${reason}`);
     }
     const weakness = singleOrgWeakness(spec, orgs);
-    if (weakness !== undefined) session.terminal.stderr(`warning: policy ${name}: ${weakness}\n`);
+    if (weakness !== undefined) warn(session.terminal, `policy ${name}: ${weakness}`);
   }
 }
 

@@ -33,7 +33,7 @@ import { readDocument, registeredClusters } from '../../../../src/review/chain/s
 import { storedPass } from './stored-pass.ts';
 import { isUnavailable } from './tolerant-reader.ts';
 import type { ChainAccess } from '../../../../src/review/sources.ts';
-import { tell } from '../terminal/tell.ts';
+import { warn } from '../terminal/tell.ts';
 import { inline } from '../../../../src/text/terminal.ts';
 
 const requestTimeoutDefaultMs = 15_000;
@@ -74,7 +74,6 @@ export async function openSession(
   const wrong = options.endpoint?.find((endpoint) => !isEndpoint(endpoint));
   if (wrong !== undefined) throw usageError(`--endpoint ${wrong}: must be an https URL`);
   const kept = readIfExists(genesisFile(home, chain.genesisHash));
-  const warn = (message: string): void => terminal.stderr(`warning: ${message}\n`);
   const published = new PublishedNodes(publishedNodesFile(home, chain.genesisHash));
   const forNodes = optionsForNodes(firstEntryOf(config, chain), context, options);
   const { hasCredentialPlugin } = forNodes === options ? context : kubeContext(terminal.env, forNodes);
@@ -100,7 +99,7 @@ export async function openSession(
       hasCredentialPlugin && terminal.completionWords === undefined,
     ),
     hasReplicas: published.hasReplicas,
-    lastSeen: lastSeen ?? fileLastSeen(lastSeenFile(home, chain.genesisHash), warn),
+    lastSeen: lastSeen ?? fileLastSeen(lastSeenFile(home, chain.genesisHash), (text) => warn(terminal, text)),
     nowMs: terminal.nowMs,
     maxAgeMs: durationOption('--max-age', options.maxAge, maxAgeDefaultMs),
   });
@@ -185,7 +184,7 @@ export async function withUnconfirmedSession<T>(
     return result;
   } finally {
     for (const { endpoint, code, message } of session.reader.liars) {
-      tell(terminal, `warning: ${endpoint} returned an invalid answer: ${message} [${code}]`);
+      warn(terminal, `${endpoint} returned an invalid answer: ${message} [${code}]`);
     }
     session.reader.close();
   }

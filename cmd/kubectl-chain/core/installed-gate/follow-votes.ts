@@ -32,7 +32,7 @@ import {
   type Obstacle,
   type VerifiedGate,
 } from './verified-gate.ts';
-import { tell } from '../terminal/tell.ts';
+import { warn } from '../terminal/tell.ts';
 
 /** The changes on which the gate depends. Members, their users and their organisations decide who may repair, and an upgrade (a tombstone) what. */
 const GATE_CHANGES = /^(policy|exemption|cluster|member|binding|validator)-|^tombstone$/;
@@ -72,9 +72,9 @@ async function followIn(session: Session, record: ClusterRecord): Promise<void> 
   }
   const lag = await reportedLag(session, record.name);
   if (lag.length === 0) return;
-  tell(
+  warn(
     terminal,
-    say`warning: ${outdatedGate(record.name, lag).text}.`,
+    say`${outdatedGate(record.name, lag).text}.`,
     `  This command cannot update it: ${last.obstacle}.`,
     '  A cluster-admin must run this, unless one is already waiting for this vote with --apply: kubectl chain install',
   );

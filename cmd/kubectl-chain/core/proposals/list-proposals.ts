@@ -20,6 +20,7 @@ import { loadWithRights, withRights } from '../../../../src/review/rights/load.t
 import { poll } from '../terminal/poll.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
+import { warn } from '../terminal/tell.ts';
 
 export interface ProposalsOptions extends ListOptions, KeyOptions {
   readonly state?: string;
@@ -65,8 +66,9 @@ export async function proposals(
     });
     if (truncated) terminal.stderr(`note: only the newest ${limit} proposals are shown; use --limit to show more\n`);
     if (unavailable.length > 0)
-      terminal.stderr(
-        `warning: these ended proposals are not listed, because no reachable node has them in its archive: ${unavailable.join(', ')}\n`,
+      warn(
+        terminal,
+        `these ended proposals are not listed, because no reachable node has them in its archive: ${unavailable.join(', ')}`,
       );
     if (options.watch === true) await watch(session, options, found, async () => (await load()).found);
   });

@@ -12,7 +12,7 @@ import { signingKey } from '../chain/signing-key.ts';
 import type { SigningOptions } from '../output/options.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
-import { tell } from '../terminal/tell.ts';
+import { warn } from '../terminal/tell.ts';
 import { inline } from '../../../../src/text/terminal.ts';
 
 /** The reason of `--reason`, or the one that the author types instead. A dry run only warns. Throws GOVERNANCE_REASON_REQUIRED. */
@@ -26,7 +26,7 @@ export async function matchingReason(
     const error = reasonError(requirements, reason);
     if (error === undefined) return reason;
     if (dryRun === true) {
-      tell(terminal, `warning: ${error.message}; give it with --reason`);
+      warn(terminal, `${error.message}; give it with --reason`);
       return reason;
     }
     if (!terminal.isInteractive || yes === true) throw error;

@@ -1,4 +1,4 @@
-import type { Text } from '../../../../src/text/sentence.ts';
+import { say, type Text } from '../../../../src/text/sentence.ts';
 import { screen } from '../../../../src/text/terminal.ts';
 import type { Terminal } from './terminal.ts';
 
@@ -9,3 +9,10 @@ export const tell = (terminal: Pick<Terminal, 'stderr'>, ...texts: readonly Text
 /** The same on standard output. */
 export const answer = (terminal: Pick<Terminal, 'stdout'>, ...texts: readonly Text[]): void =>
   terminal.stdout(screen(texts));
+
+/** `details` begin with two spaces, so that they read as a part of the warning. */
+export function warn(terminal: Pick<Terminal, 'stderr' | 'warnings'>, text: Text, ...details: readonly Text[]): void {
+  const lines = [say`warning: ${text}`, ...details];
+  terminal.warnings?.push({ text, lines });
+  tell(terminal, ...lines);
+}

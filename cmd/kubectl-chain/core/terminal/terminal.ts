@@ -1,5 +1,6 @@
 import type { Readable, Writable } from 'node:stream';
 import type { Transport, TransportOptions } from '../../../../src/client/transport.ts';
+import type { Text } from '../../../../src/text/sentence.ts';
 
 export interface KubectlResult {
   readonly code: number;
@@ -24,6 +25,12 @@ export interface HelmCall extends Pick<Terminal, 'stdout' | 'stderr'> {
   readonly stdin: string | undefined;
 }
 
+export interface Warning {
+  readonly text: Text;
+  /** As they were written, with the details. */
+  readonly lines: readonly Text[];
+}
+
 /** All access of a command to the outside; tests replace it. */
 export interface Terminal {
   readonly env: Readonly<Record<string, string | undefined>>;
@@ -37,8 +44,8 @@ export interface Terminal {
   readonly limitHeapGrowth?: () => Promise<void>;
   /** For progress, prompts, notes and errors. */
   readonly stderr: (text: string) => void;
-  /** Those that this run has written so far, each as whole lines. */
-  readonly warnings?: () => readonly string[];
+  /** What `warn` has written in this run, so that a command can repeat it where a pager or a long review has covered it. */
+  readonly warnings?: Warning[];
   /** True if a user can answer questions: standard input and standard error are terminals. */
   readonly isInteractive: boolean;
   readonly isStdoutTerminal: boolean;

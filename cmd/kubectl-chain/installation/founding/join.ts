@@ -1,5 +1,5 @@
 import { join as joinPath } from 'node:path';
-import { tell } from '../../core/terminal/tell.ts';
+import { tell, warn } from '../../core/terminal/tell.ts';
 import { acceptedFile } from '../../core/chain/node-descriptors.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
 import { kubeContext } from '../../core/cluster/kubeconfig.ts';
@@ -69,7 +69,7 @@ async function warnOfSharedVoters(terminal: Terminal, { nodes, hash, genesis }: 
   const all = [...earlier.flatMap(({ descriptor }) => descriptorIn(descriptor) ?? []), ...nodes];
   const orgs = new Map(all.map((node) => [node.org, { ...node, name: node.org }]));
   const warnings = await sharedVoterWarnings(() => ownKeyIds(terminal), [...orgs.values()], genesis.bindings);
-  for (const warning of warnings) tell(terminal, `warning: ${warning}`);
+  for (const warning of warnings) warn(terminal, `${warning}`);
   if (warnings.length > 0) terminal.stderr(`note: this check cannot tell ${SHARED_KEYS_UNSEEN}\n`);
 }
 

@@ -1,5 +1,5 @@
 /** Makes the writes of `install`: all of them, or none. */
-import { tell } from '../../core/terminal/tell.ts';
+import { warn } from '../../core/terminal/tell.ts';
 import { canaryNamespace, GUARD_NAME, guardManifests } from '../../../../src/change/index.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import type { Session } from '../../core/chain/session.ts';
@@ -100,7 +100,7 @@ async function undo(
     const { kind, metadata } = change.manifest;
     const isHeld = (await gateVerdict(kube, change.undo)) === 'held';
     const refusal = isHeld ? 'a policy governs it' : await refusalOf(write(kube, change.undo));
-    if (refusal !== undefined) tell(terminal, `warning: cannot restore ${kind} ${metadata.name}: ${refusal}`);
+    if (refusal !== undefined) warn(terminal, `cannot restore ${kind} ${metadata.name}: ${refusal}`);
   }
 }
 

@@ -30,6 +30,7 @@ import { installedMirrors, mirrorManifests } from './mirror-manifests.ts';
 import { planSecret, type SecretPlan } from './secret-plan.ts';
 import { PROBE_TIMEOUT_MS, type ProbePlan } from '../../core/installed-gate/probe.ts';
 import { observerAccess } from '../../../../src/review/cluster/observer-rbac.ts';
+import { warn } from '../../core/terminal/tell.ts';
 
 export interface InstallOptions extends GlobalOptions, GateOptions {
   readonly name?: string;
@@ -154,7 +155,7 @@ async function ownFlags(
       remedy:
         'Nothing was changed. Check the kube context, and see `kubectl chain check`. To fix the gate, pass --hook, --webhook-ca and the other flags that it was installed with.',
     });
-  session.terminal.stderr(`warning: ${problem}, so only its name and labels are kept\n`);
+  warn(session.terminal, `${problem}, so only its name and labels are kept`);
   return flags;
 }
 

@@ -17,6 +17,7 @@ import { admissionConfiguration, writeStaticGuard } from './api-server-files.ts'
 import { applyPlan } from './apply-plan.ts';
 import { foundedGate, rememberAuthorities, untilServed } from './founded-gate.ts';
 import { isOutdated, planInstall, type InstallOptions, type InstallPlan } from './install-plan.ts';
+import { warn } from '../../core/terminal/tell.ts';
 
 /** Observers get their permissions together with the gate, and try again at least every ten seconds. */
 const OBSERVED_WITHIN_MS = 15_000;
@@ -60,10 +61,11 @@ export async function install(terminal: Terminal, options: InstallOptions): Prom
     if (options.hook !== undefined || options.staticGuard !== undefined)
       terminal.stderr(admissionConfiguration([...settings.urls.values()], options.staticGuard));
     if (settings.failurePolicy === 'Ignore')
-      terminal.stderr(
-        'warning: the gate admits every change whenever a webhook does not answer. To refuse these changes instead, use --failure-policy Fail\n',
+      warn(
+        terminal,
+        'the gate admits every change whenever a webhook does not answer. To refuse these changes instead, use --failure-policy Fail',
       );
-    if (secretWarning !== undefined) terminal.stderr(`warning: ${secretWarning}\n`);
+    if (secretWarning !== undefined) warn(terminal, `${secretWarning}`);
     if (isDryRun) return;
     if (plan.installed !== undefined && replacesKey(plan.installed, gate)) {
       await untilRefused(session, record, gate);

@@ -1,4 +1,4 @@
-import { tell } from '../../core/terminal/tell.ts';
+import { warn } from '../../core/terminal/tell.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
 import { failedWith } from '../../../../src/review/cluster/api-status.ts';
 import { pollUntil } from '../../core/terminal/poll.ts';
@@ -16,7 +16,7 @@ const SERVER_FIELDS = ['resourceVersion', 'uid', 'creationTimestamp', 'generatio
 const WRITE_ATTEMPTS_MAX = 5;
 
 export function printWarnings(terminal: Terminal, { warnings }: Plan): void {
-  for (const warning of warnings) tell(terminal, `warning: ${warning}`);
+  for (const warning of warnings) warn(terminal, `${warning}`);
 }
 
 /** Creates or updates the objects of a node, and does not wait for its pod. */

@@ -1,7 +1,7 @@
 /** Changes a running node: review, preflight, apply, wait, and roll back if it does not become ready. */
 import { isDeepStrictEqual } from 'node:util';
 import { linesOf } from '../../../../src/text/sentence.ts';
-import { tell } from '../../core/terminal/tell.ts';
+import { tell, warn } from '../../core/terminal/tell.ts';
 import type { Secret } from '../../../../src/kube/objects.ts';
 import { version } from '../../../../src/version.ts';
 import { durationOption } from '../../core/chain/session.ts';
@@ -135,7 +135,7 @@ async function announceRestart(terminal: Terminal, kube: KubeApi, node: Installe
   }
   const down = (await installedNodes(kube, node.namespace)).filter((one) => one.values.genesis !== '' && !isReady(one));
   for (const { name } of down)
-    terminal.stderr(`warning: the node ${name} is not ready, so the chain may halt during this restart\n`);
+    warn(terminal, `the node ${name} is not ready, so the chain may halt during this restart`);
   if (waits) terminal.stderr(ROLLBACK_NOTE);
 }
 

@@ -1,5 +1,5 @@
 /** Who may reach the pods of a chain that has run. Its genesis cannot say: it still names leavers, and no newcomer. */
-import { tell } from '../../core/terminal/tell.ts';
+import { tell, warn } from '../../core/terminal/tell.ts';
 import { memoryLastSeen } from '../../../../src/client/last-seen.ts';
 import { ChainReader } from '../../../../src/client/reader.ts';
 import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts';
@@ -42,9 +42,9 @@ export async function restoreClientBinding(
     tell(terminal, `${title} created: ${users.join(', ') || 'nobody'}`);
   } catch (error) {
     if (!isChainError(error)) throw error;
-    tell(
+    warn(
       terminal,
-      `warning: cannot restore ${title}: ${error.message}`,
+      `cannot restore ${title}: ${error.message}`,
       `Members cannot reach the node without it. Ask an administrator to run this for the users that \`kubectl chain bindings\` lists:`,
       `  kubectl create rolebinding ${CLIENT_ROLE} -n ${namespace} --role ${CLIENT_ROLE} --user USER --user USER`,
     );

@@ -1,5 +1,5 @@
 /** With `failClosed: all`, the gate refuses the repair of a node that it needs. Kubernetes never sends changes of a webhook configuration to webhooks. */
-import { tell } from '../../core/terminal/tell.ts';
+import { warn } from '../../core/terminal/tell.ts';
 import { singleEntry } from '../../../../src/change/index.ts';
 import { listAt, textAt } from '../../../../src/change/json.ts';
 import { canonicalText } from '../../../../src/codec/index.ts';
@@ -88,9 +88,9 @@ export async function withGateBypassed<T>(
     `request.resource.resource == "persistentvolumes" && request.operation == "UPDATE" && [object, oldObject].all(v, has(v.spec.claimRef) && v.spec.claimRef["namespace"] == ${name})`,
   ];
   const expression = `!(request.userInfo.username == ${user} && (${targets.join(' || ')}))`;
-  tell(
+  warn(
     terminal,
-    `warning: the gate is down, so ${username} bypasses it in the namespace ${namespace} for these writes. The node will report this as a finding, which the members can accept by a vote. If this command is killed, run \`kubectl chain install\``,
+    `the gate is down, so ${username} bypasses it in the namespace ${namespace} for these writes. The node will report this as a finding, which the members can accept by a vote. If this command is killed, run \`kubectl chain install\``,
   );
   return uninterrupted(async () => {
     try {

@@ -32,7 +32,7 @@ import type { Use } from '../../../../src/review/proposal/archived-uses.ts';
 import { authorOf } from '../../../../src/review/proposal/proposal-json.ts';
 import { loadProposals, type LoadedProposal } from '../../../../src/review/proposal/proposal.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
-import { tell } from '../../core/terminal/tell.ts';
+import { warn } from '../../core/terminal/tell.ts';
 
 /** An observer repeats its heartbeat; one may be late. */
 const heartbeatValidMs = 2.5 * OBSERVER_HEARTBEAT_MS;
@@ -263,6 +263,6 @@ export async function releases(terminal: Terminal, options: ListOptions): Promis
     if (!isTable(options) || !isWaiting) return;
     // Only the node that applies a release knows why it waits.
     const reports = (await reader.statuses()).flatMap(({ status }) => clusterReports(status));
-    for (const line of notAppliedLines(reports)) tell(terminal, `warning: ${line}`);
+    for (const line of notAppliedLines(reports)) warn(terminal, `${line}`);
   });
 }

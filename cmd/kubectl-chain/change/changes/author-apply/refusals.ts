@@ -15,7 +15,7 @@ import { loadProposals } from '../../../../../src/review/proposal/proposal.ts';
 import { failedWith } from '../../../../../src/review/cluster/api-status.ts';
 import { lostRaceError, whoCameFirst } from '../../../../../src/review/context/race.ts';
 import { recordPages } from '../../../../../src/review/records/history.ts';
-import { tell } from '../../../core/terminal/tell.ts';
+import { tell, warn } from '../../../core/terminal/tell.ts';
 
 /** The node of a webhook may be a block behind, or somebody else applies the same change. These open no proposal. */
 export const PASSING_REFUSALS = [
@@ -50,9 +50,9 @@ export async function reportingRefusals<T>(
       return found;
     } catch (error) {
       if (!isChainError(error)) throw error;
-      tell(
+      warn(
         session.terminal,
-        `warning: cannot check whether the gate refused a request (${error.message}); to check later: kubectl chain audit --decision REFUSED --since 1h`,
+        `cannot check whether the gate refused a request (${error.message}); to check later: kubectl chain audit --decision REFUSED --since 1h`,
       );
       return [];
     }

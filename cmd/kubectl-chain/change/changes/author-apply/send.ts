@@ -15,7 +15,7 @@ import { migrateOwnership } from '../../../core/prediction/server-side-migration
 import { confirm } from '../../../core/terminal/confirm.ts';
 import { poll, pollUntil } from '../../../core/terminal/poll.ts';
 import { inline } from '../../../../../src/text/terminal.ts';
-import { answer, tell } from '../../../core/terminal/tell.ts';
+import { answer, tell, warn } from '../../../core/terminal/tell.ts';
 import type { Terminal } from '../../../core/terminal/terminal.ts';
 import { DELETION_WAIT_MS } from '../apply.ts';
 import { ownershipChanges } from './ownership.ts';
@@ -105,7 +105,7 @@ export async function confirmSteps(
 ): Promise<void> {
   if (options.yes !== true) tell(terminal, ...steps.map(titleOf));
   for (const step of steps.filter(({ isRollback }) => isRollback))
-    tell(terminal, `warning: ${titleOf(step)} rolls back a later approved change`);
+    warn(terminal, `${titleOf(step)} rolls back a later approved change`);
   await confirm(terminal, options, `apply this in kube context ${context.name || '(none)'}`);
 }
 

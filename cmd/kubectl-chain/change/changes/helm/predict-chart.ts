@@ -19,6 +19,7 @@ import { helmUsage, isOn, timeoutMsOf, type HelmCommand } from './command-line.t
 import type { Helm } from './helm.ts';
 import { withOciDigest } from './oci-digest.ts';
 import { renderingsOf, type Rendering, type Renderings } from './render.ts';
+import { warn } from '../../../core/terminal/tell.ts';
 
 export interface ProposeChartOptions extends ProposeChangeOptions {
   readonly ociDigest?: string;
@@ -186,7 +187,8 @@ async function warnOfNamespace({ session, options }: ChartSource): Promise<void>
   const rules = { cluster: await clusterOf(session), policies: await policiesInForce(session) };
   const probe = { operation: 'CREATE', group: '', resource: 'namespaces', trait: 'empty-namespace' } as const;
   if (matching(rules, requestOf(rules, options.namespace, probe)).length > 0)
-    session.terminal.stderr(
-      'warning: the namespace already exists. Run Helm without --create-namespace, because the proposal does not cover the request that this flag sends\n',
+    warn(
+      session.terminal,
+      'the namespace already exists. Run Helm without --create-namespace, because the proposal does not cover the request that this flag sends',
     );
 }

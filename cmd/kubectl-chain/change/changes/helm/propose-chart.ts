@@ -28,6 +28,7 @@ import { withReasonBeforePassphrase } from '../../../core/proposals/required-rea
 import { matchesAnyGlob } from '../../../../../src/governance/pattern.ts';
 import { governsAll } from '../../../../../src/review/configuration/policies/namespace-policy.ts';
 import type { Policy } from '../../../../../src/governance/policy.ts';
+import { warn } from '../../../core/terminal/tell.ts';
 
 const FOR_FILES = ['undo', 'renderedAgain', 'prune', 'pruneAllowlist', 'selector', 'all', 'trackingLabel'] as const;
 
@@ -82,13 +83,14 @@ async function policiesOfNamespace(
   );
 }
 
-function printFluxNotes({ stderr }: Terminal, { chart }: HelmCommand, { ociDigest, terms }: ProposeChartOptions): void {
+function printFluxNotes(terminal: Terminal, { chart }: HelmCommand, { ociDigest, terms }: ProposeChartOptions): void {
   if (chart.startsWith('oci://') && ociDigest === undefined)
-    stderr(
-      "warning: Flux adds the digest of an OCIRepository to the chart's version; pass the digest with --oci-digest, unless Flux runs with DisableChartDigestTracking\n",
+    warn(
+      terminal,
+      "Flux adds the digest of an OCIRepository to the chart's version; pass the digest with --oci-digest, unless Flux runs with DisableChartDigestTracking",
     );
   if (terms?.applier === undefined)
-    stderr(
+    terminal.stderr(
       'note: to test and roll back, Flux must be a deployer of the policy (with anyCompany, if another company runs it), or be named with --applier USER\n',
     );
 }

@@ -2,7 +2,7 @@
 import { gzipSync } from 'node:zlib';
 import { ChainError } from '../../../../../src/errors/chain-error.ts';
 import { sizeText } from '../../../../../src/files/limits.ts';
-import { tell } from '../../../core/terminal/tell.ts';
+import { warn } from '../../../core/terminal/tell.ts';
 import type { Terminal } from '../../../core/terminal/terminal.ts';
 
 const SECRET_BYTES_MAX = 1024 * 1024;
@@ -18,5 +18,5 @@ export function checkReleaseSize(terminal: Terminal, revision: string): void {
   const problems = `the release takes about ${sizeText(bytes)} when compressed, and Helm must store it in a Secret of at most 1 MiB`;
   if (bytes > SECRET_BYTES_MAX + TOLERANCE_BYTES)
     throw new ChainError('CLI_HELM_WOULD_FAIL', { problems, remedy: REMEDY });
-  if (bytes > SECRET_BYTES_MAX - TOLERANCE_BYTES) tell(terminal, `warning: Helm may fail: ${problems}. ${REMEDY}`);
+  if (bytes > SECRET_BYTES_MAX - TOLERANCE_BYTES) warn(terminal, `Helm may fail: ${problems}. ${REMEDY}`);
 }

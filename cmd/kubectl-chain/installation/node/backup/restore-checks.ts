@@ -20,6 +20,7 @@ import { titleOf } from '../plan.ts';
 import { refuse } from '../refuse.ts';
 import { withDefaults, type NodeSpec } from '../values.ts';
 import { clusterStateIn, clusterUid, type PodBackup } from './pod-backup.ts';
+import { warn } from '../../../core/terminal/tell.ts';
 
 export interface RestoreOptions extends GlobalOptions, NodeChoice {
   readonly acceptDataLoss?: string;
@@ -118,8 +119,9 @@ export async function checkRunningNodes(
     }
     const newest = Math.max(...answering.map(({ status }) => Number(status?.['height'] ?? 0)));
     if (isWhole && newest > manifest.height)
-      terminal.stderr(
-        `warning: a replica is still running and has reached block ${newest}, but this backup ends at block ${manifest.height}. To keep the later records, run \`kubectl chain node backup FILE\` now, and restore that file\n`,
+      warn(
+        terminal,
+        `a replica is still running and has reached block ${newest}, but this backup ends at block ${manifest.height}. To keep the later records, run \`kubectl chain node backup FILE\` now, and restore that file`,
       );
     if (options.through !== undefined && answering.length > 0 && (await reader.freshness()).isFresh)
       throw unsafe(

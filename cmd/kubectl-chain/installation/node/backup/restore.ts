@@ -1,6 +1,6 @@
 import { createReadStream } from 'node:fs';
 import { inline } from '../../../../../src/text/terminal.ts';
-import { tell } from '../../../core/terminal/tell.ts';
+import { warn } from '../../../core/terminal/tell.ts';
 import { descriptorIn } from '../../../../../src/client/config-title.ts';
 import { describeBackup } from '../../../../../src/files/backup-archive.ts';
 import { decrypted, decrypterFor } from '../../../../../src/files/backup-encryption.ts';
@@ -109,10 +109,7 @@ export async function restore(terminal: Terminal, file: string, options: Restore
     for (const object of [{ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } }, ...objects])
       await createIfAbsent(terminal, kube, object).catch((error: unknown) => {
         if (!failedWith(error, 'Forbidden') || isGateDown(error)) throw error;
-        tell(
-          terminal,
-          `warning: you are not allowed to create ${titleOf(object)}; an administrator must check that it exists`,
-        );
+        warn(terminal, `you are not allowed to create ${titleOf(object)}; an administrator must check that it exists`);
       });
     if (isInstalled(target) && patches.length === 0 && values.replicas === target.values.replicas)
       await scale(kube, node, 0);
@@ -153,7 +150,7 @@ export async function restore(terminal: Terminal, file: string, options: Restore
   terminal.stdout(`node ${title} restored\n`);
   const { to, secret } = values.backup.upload;
   if (to !== '' && secret !== '' && (await isMissing(kube, namespace, 'secrets', secret)))
-    tell(terminal, `warning: backups are not uploaded until you run: ${uploadSecretCommand(node)}`);
+    warn(terminal, `backups are not uploaded until you run: ${uploadSecretCommand(node)}`);
   for (const note of forHelm) terminal.stderr(`${note}\n`);
   terminal.stderr('Next, run `kubectl chain status` and `kubectl chain check`.\n');
 }

@@ -20,6 +20,7 @@ import { START_TIMEOUT_MS } from '../rollout.ts';
 import type { NodeSpec } from '../values.ts';
 import { clusterStateIn, type PodBackup } from './pod-backup.ts';
 import { isInstalled } from './restore-checks.ts';
+import { warn } from '../../../core/terminal/tell.ts';
 
 const GIB = 2 ** 30;
 /** A file system needs a part of its volume, and the node needs room to start. */
@@ -62,5 +63,5 @@ export async function prepareClaim(
     (await requestSize(kube, node, size)) &&
     (await pollUntil(terminal, START_TIMEOUT_MS, async () => expansionOf(await claimOf(kube, node)) !== 'pending'));
   if (!hasGrown)
-    terminal.stderr(`warning: the storage driver has not grown the volume, so the restore continues with ${present}\n`);
+    warn(terminal, `the storage driver has not grown the volume, so the restore continues with ${present}`);
 }

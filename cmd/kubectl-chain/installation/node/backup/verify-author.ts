@@ -13,6 +13,7 @@ import { installedNodes } from '../installed.ts';
 import { refuse } from '../refuse.ts';
 import type { PodBackup } from './pod-backup.ts';
 import { chainOf, trustedSession, type RestoreOptions } from './restore-checks.ts';
+import { warn } from '../../../core/terminal/tell.ts';
 
 const TRUST = 'kubectl chain trust add NAME --genesis INVITATION';
 
@@ -68,5 +69,5 @@ function warnOfMissingTrust(terminal: Terminal, file: string, options: RestoreOp
   const problem = `this machine trusts no chain, so it cannot tell whether your node wrote ${file}`;
   if (options.identity !== undefined)
     refuse(problem, `Nothing was changed. Get the invitation from a member, and run: ${TRUST}`);
-  terminal.stderr(`warning: ${problem}. If somebody else could have written it, first run: ${TRUST}\n`);
+  warn(terminal, `${problem}. If somebody else could have written it, first run: ${TRUST}`);
 }

@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { plainText } from '../../../../../src/text/sentence.ts';
 import { inline } from '../../../../../src/text/terminal.ts';
-import { tell } from '../../../core/terminal/tell.ts';
+import { warn } from '../../../core/terminal/tell.ts';
 import { durationOption } from '../../../core/chain/session.ts';
 import { KubeApi } from '../../../core/cluster/kube-api.ts';
 import type { GlobalOptions } from '../../../core/output/options.ts';
@@ -97,7 +97,7 @@ async function runTrials(context: TrialContext, trials: typeof TRIALS): Promise<
     else failures.push({ item, line, remedy });
     await saveTrialResult(kube, node, item, { atMs: terminal.nowMs(), problem: failure && text, evidence }).catch(
       (error: unknown) =>
-        tell(terminal, `warning: \`check\` will not show the result of this test: ${(error as Error).message}`),
+        warn(terminal, `\`check\` will not show the result of this test: ${(error as Error).message}`),
     );
   }
   if (failures.length === 0) return;

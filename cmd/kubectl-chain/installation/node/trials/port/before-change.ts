@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Problem } from '../../../../../../src/client/problems/problem.ts';
 import { say, type Text } from '../../../../../../src/text/sentence.ts';
 import { inline } from '../../../../../../src/text/terminal.ts';
-import { tell } from '../../../../core/terminal/tell.ts';
+import { warn } from '../../../../core/terminal/tell.ts';
 import { at, listAt, textAt } from '../../../../../../src/change/json.ts';
 import type { Json, JsonObject } from '../../../../../../src/types/json.ts';
 import { nameOf } from '../../../../../../src/review/cluster/objects.ts';
@@ -66,7 +66,7 @@ async function tryOnListener(context: PodContext, { bypassGate, wait }: ChangeOp
   if (problem === undefined) return;
   if (problem.kind === 'locked-out') refuseFor(problem);
   if (wait !== false) refuseFor(problem, 'To set the sources anyway, add --no-wait.');
-  tell(terminal, say`warning: port: ${problem.text}`);
+  warn(terminal, say`port: ${problem.text}`);
 }
 
 async function findProblem(context: PodContext): Promise<Problem | undefined> {

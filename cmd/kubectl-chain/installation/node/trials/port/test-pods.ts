@@ -20,6 +20,7 @@ import { refuse } from '../../refuse.ts';
 import { failureOf, lastWarning } from '../../rollout.ts';
 import type { Labels } from '../../values.ts';
 import type { TrialContext } from '../trial.ts';
+import { warn } from '../../../../core/terminal/tell.ts';
 
 export type PodContext = Pick<TrialContext, 'terminal' | 'kube' | 'node' | 'timeoutMs'>;
 
@@ -126,9 +127,7 @@ export function withTestPods<T>(context: PodContext, mayBypass: boolean, body: (
       return await body();
     } finally {
       await throughGate(terminal, kube, node, mayBypass, remove).catch(() =>
-        terminal.stderr(
-          `warning: some test Pods may have been left behind. Delete them with: kubectl ${args.join(' ')}\n`,
-        ),
+        warn(terminal, `some test Pods may have been left behind. Delete them with: kubectl ${args.join(' ')}`),
       );
     }
   });
