@@ -1,5 +1,5 @@
 import { hanging, screen } from '../../../../src/text/terminal.ts';
-import { tell } from '../../core/terminal/tell.ts';
+import { tell, warn } from '../../core/terminal/tell.ts';
 import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
 import { configPolicyDefault, PARAMS_OF_NEW_CHAIN } from '../../../../src/operate/genesis-command.ts';
 import type { ClusterId } from '../../../../src/types/brand.ts';
@@ -112,9 +112,9 @@ async function governing(
       isBrief: isBrief(orgs, options),
     });
     const exempt = policies.flatMap(({ spec }) => spec.exclude);
-    const { warnings, notes } = await standInReview(new KubeApi(terminal, options), exempt);
-    for (const line of [...warnings.map((one) => `warning: ${one}`), ...(isBrief(orgs, options) ? [] : notes)])
-      tell(terminal, line);
+    const { warnings, notes, unchecked } = await standInReview(new KubeApi(terminal, options), exempt);
+    for (const text of warnings) warn(terminal, text);
+    if (!isBrief(orgs, options)) tell(terminal, ...notes, ...unchecked.map(({ text }) => text));
     return policies;
   }
   // A repeated `init` must make the same genesis, whatever runs in these namespaces by now.

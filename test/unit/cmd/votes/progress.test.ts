@@ -6,6 +6,7 @@ import type { ChainOptions } from '../../state-machine/test-chain.ts';
 import { FakeNode, FakeTransport } from '../../client/fake-node.ts';
 import { attested, newChain, refused, updateRequest } from '../chain-fixtures.ts';
 import { cleanUp, keyFile, newWorld, pin } from '../fake-terminal.ts';
+import { inline } from '../../../../src/text/terminal.ts';
 
 const endpoint = 'https://a.example';
 cleanUp();
@@ -136,7 +137,7 @@ test('on a terminal a proposal fits 100 columns; a pipe and -o keep every column
     title: `UPDATE deployments.apps shop/${'b'.repeat(99)}`,
   };
   const { columns } = proposalViewFor({ isStdoutTerminal: true }, {});
-  const row = columns.map(({ cell }) => cell(proposal, Date.parse(proposal.opened) + 125_000)).join('   ');
+  const row = columns.map(({ cell }) => inline(cell(proposal, Date.parse(proposal.opened) + 125_000))).join('   ');
   expect(row).toMatch(/update deployment shop\/b+\.{3} \(\+56\) +0 of 2$/);
   expect(row.length).toBeLessThanOrEqual(100);
   expect(proposalViewFor({ isStdoutTerminal: false }, {})).toBe(proposalView);

@@ -9,6 +9,7 @@ import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { CLUSTER, type ChainOptions, type TestChain } from '../../state-machine/test-chain.ts';
 import { ALPHA, company, decideBy, signers } from './company.ts';
 import { freeze, removal, withRoles } from './member-keys.ts';
+import { partsOf } from '../../../../src/text/sentence.ts';
 
 const HOUR_MS = 3_600_000;
 const FROZEN = 'GOVERNANCE_KEY_FROZEN';
@@ -75,11 +76,9 @@ test('colleagues are asked to object, with the date', () => {
   const chain = withFrozen(['bob']);
   decideBy(chain, ['ann', 'bob'], cat(chain));
   const notice = noticeOf(chain.app, 'proposal/1', ALPHA, chain.nowMs);
-  const date = new Date(chain.proposal(1).deadlineExecutionMs ?? 0).toJSON().replace(/T(.{5}).*/, ' $1 UTC');
+  const date = new Date(chain.proposal(1).deadlineExecutionMs ?? 0).toJSON();
   expect(notice?.eventType).toBe('unopposed');
-  expect(notice?.message().text).toContain(
-    `If one of them was stolen, reject the proposal by ${date}, or that key may become valid again`,
-  );
+  expect(partsOf(notice?.message().text ?? '')).toContainEqual({ type: 'time', value: date });
   expect(notice?.message().awaited).toEqual([{ org: ALPHA, member: 'dan' }]);
   expect(['ann', 'cat', 'dan'].filter((member) => awaitsVoteOf(chain.proposal(1), { org: ALPHA, member }))).toEqual(['dan']); // prettier-ignore
 });
