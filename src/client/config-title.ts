@@ -62,6 +62,8 @@ export interface Known extends Partial<PresentConfig> {
   readonly record?: number;
   /** The Kubernetes users whose changes are ratified. */
   readonly users?: readonly string[];
+  /** The reader is told separately what an access allows. */
+  readonly hasDetails?: true;
 }
 
 /** A later release may add a kind of change, or a field. */
@@ -160,7 +162,9 @@ export function configSentence(change: ConfigChange, n: Naming = ALL_NAMES, know
     case 'brake-end':
       return say`${change.untilMs === 0 ? say`end` : say`shorten`} the planned brake/${change.brake}`;
     case 'access-grant':
-      return say`give ${personText(change, n)} access: ${accessScope(change, n)}`;
+      return known.hasDetails
+        ? say`give ${personText(change, n)} access in ${named(change.namespaces.join(', '))}`
+        : say`give ${personText(change, n)} access: ${accessScope(change, n)}`;
     case 'tickets-put':
       return say`issue ${words(counted(change.count, 'ticket'))} for ${personText(change, n)}: changes while the chain has no quorum`;
     case 'tariff-put': {

@@ -16,6 +16,7 @@ export async function reviewAccess(context: ReviewContext, grant: AccessGrant): 
   const { type: _type, org, member, forMs, ...scope } = grant;
   const { verbs, replicas } = scope;
   return {
+    known: { hasDetails: true },
     weakenings: [
       grantText(grant),
       ...when(

@@ -37,7 +37,7 @@ test.each([
   expect(contentRisks(written(token(account, more)))).toContainEqual(naming('login-secret', account));
   const [earlier] = contentRisks(written(token(account, more), 7));
   expect(earlier).toEqual(naming('login-secret', 'hidden'));
-  expect(earlier?.text).not.toContain(account);
+  expect(JSON.stringify(earlier)).not.toContain(account);
 });
 
 test('P5 in another type of Secret that annotation stays hidden, and the review says so', () => {
