@@ -101,7 +101,7 @@ async function proposalReview(sources: Sources, read: ReadProposal, isFull: bool
 async function overtaken({ reader }: Sources, read: ReadProposal): Promise<ChainError | undefined> {
   // The other clusters of a release cannot go ahead until this part is approved too.
   if (read.proposal.release !== undefined && read.proposal.overtaken !== undefined) return undefined;
-  return (await outdatedChanges(reader, read, read.bases)).isAll ? overtakenError(reader, read) : undefined;
+  return (await outdatedChanges(reader, read, read.bases)).isAll ? overtakenError(reader, read.proposal) : undefined;
 }
 
 const DRAFT = {

@@ -97,15 +97,19 @@ async function firstVote(others: OtherProposals, loser: Proposal): Promise<Winne
 export const hasLostRace = ({ endCode }: Proposal): boolean =>
   endCode === 'GOVERNANCE_OBJECT_CHANGED' || endCode === 'GOVERNANCE_CONFIG_CONFLICT';
 
+/** Undefined also if the proposal has ended for another reason than a lost race. */
+export const winnerOver = async (reader: ChainReader, proposal: Proposal): Promise<Winner | undefined> =>
+  hasLostRace(proposal) ? whoCameFirst(reader, [proposal]) : undefined;
+
 export async function lostRaceRemarks(reader: ChainReader, proposal: Proposal | undefined): Promise<Remark[]> {
-  const winner = proposal && hasLostRace(proposal) ? await whoCameFirst(reader, [proposal]) : undefined;
+  const winner = proposal && (await winnerOver(reader, proposal));
   if (winner === undefined) return [];
   const text = say`this proposal no longer counts: ${winner.text}. ${words(RACE_REMEDY)}`;
   return [{ ...winner, kind: 'lost-race', level: 'warning', text }];
 }
 
 /** For a voter, and for `apply`: an approval of this proposal no longer counts. */
-export async function overtakenError(reader: ChainReader, { proposal }: { proposal: Proposal }): Promise<ChainError> {
+export async function overtakenError(reader: ChainReader, proposal: Proposal): Promise<ChainError> {
   const winner = await whoCameFirst(reader, [proposal]);
   const known = winner && { first: inline(winner.text), remedy: RACE_REMEDY };
   return new ChainError('GOVERNANCE_OBJECT_CHANGED', { proposal: proposal.id, ...known });
@@ -116,6 +120,6 @@ export const lostRaceError = (what: string, { text }: Winner): ChainError =>
 
 /** For an author who waits to apply a proposal that has ended. */
 export async function notAppliedError(reader: ChainReader, proposal: Proposal): Promise<ChainError> {
-  const winner = hasLostRace(proposal) ? await whoCameFirst(reader, [proposal]) : undefined;
+  const winner = await winnerOver(reader, proposal);
   return winner === undefined ? endedError(proposal) : lostRaceError(whyEnded(proposal), winner);
 }

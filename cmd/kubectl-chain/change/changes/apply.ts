@@ -68,7 +68,7 @@ export async function apply(terminal: Terminal, word: string, options: SigningOp
       return state === 'READY' || state === 'RESERVED' ? [{ change, isUsed: state === 'RESERVED' }] : [];
     });
     if (ready.length === 0 && proposal.endCode === 'GOVERNANCE_OBJECT_CHANGED')
-      throw await overtakenError(session.reader, { proposal });
+      throw await overtakenError(session.reader, proposal);
     if (ready.length === 0 && proposal.stop !== undefined) throw endedError(proposal);
     if (ready.length === 0)
       throw new ChainError('CLI_NOTHING', { what: 'every approved change of this proposal has already been applied' });

@@ -28,7 +28,7 @@ import { mayVote } from '../../../../src/governance/author.ts';
 import { sourcesOf } from '../../core/proposals/sources.ts';
 import { tell } from '../../core/terminal/tell.ts';
 import { buildReview } from '../../../../src/review/build-review.ts';
-import { hasLostRace, overtakenError, whoCameFirst } from '../../../../src/review/context/race.ts';
+import { overtakenError, winnerOver } from '../../../../src/review/context/race.ts';
 import { termsToSign, type Review } from '../../../../src/review/review.ts';
 import { noteLines, reviewLines } from '../../../../src/review/terminal/review.ts';
 import type { Text } from '../../../../src/text/sentence.ts';
@@ -72,7 +72,7 @@ export async function vote(terminal: Terminal, words: readonly string[], options
         const { state } = one.proposal;
         const hasEnded = state !== 'OPEN' && state !== 'APPROVED';
         if (hasEnded && options.dryRun !== true && !isInReleaseOf(reviewed, id))
-          throw await endedError(session, one.proposal);
+          throw await tooLateError(session, one.proposal);
         if (choice === 'approve') checkApprovable(one.proposal, options.reason, personOf(identity));
         reviewed.push(one);
         // A release is decided for all its clusters together, so its other proposals need this vote too. After the
@@ -101,8 +101,8 @@ const closedError = (proposal: number, state: string, why = 'It no longer accept
     remedy: `${why}. To review the proposals that are waiting for yours: kubectl chain vote`,
   });
 
-async function endedError({ reader }: Session, proposal: Proposal): Promise<ChainError> {
-  const winner = hasLostRace(proposal) ? await whoCameFirst(reader, [proposal]) : undefined;
+async function tooLateError({ reader }: Session, proposal: Proposal): Promise<ChainError> {
+  const winner = await winnerOver(reader, proposal);
   return closedError(
     proposal.id,
     proposal.state,
@@ -126,8 +126,8 @@ export async function review(
     proposal.overtaken !== undefined &&
     proposal.endCode === 'GOVERNANCE_OBJECT_CHANGED'
   )
-    throw await overtakenError(reader, loaded);
-  if (loaded.lastInState !== null) throw await endedError(session, proposal);
+    throw await overtakenError(reader, proposal);
+  if (loaded.lastInState !== null) throw await tooLateError(session, proposal);
   if (proposal.stop !== undefined) throw closedError(id, 'stopped');
   const built = await buildReview(sourcesOf(session, identity), loaded, { isFull });
   const termsHash = termsToSign(built, choice);

@@ -3,7 +3,7 @@ import { mapConcurrently } from '../../../../src/review/chain/concurrency.ts';
 import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts';
 import { isLive } from '../../../../src/governance/transitions.ts';
 import type { Proposal } from '../../../../src/modules/proposals/types.ts';
-import { hasLostRace, whoCameFirst } from '../../../../src/review/context/race.ts';
+import { winnerOver } from '../../../../src/review/context/race.ts';
 import { say } from '../../../../src/text/sentence.ts';
 import { tolerantReader } from '../chain/tolerant-reader.ts';
 import { durationOption, withSession, type Session } from '../chain/session.ts';
@@ -76,7 +76,7 @@ export async function wait(terminal: Terminal, words: readonly string[], options
           throw new ChainError('CLI_WAIT_ENDED', { what, state: `stopped (${executionOf(proposal)})`, wanted });
         if (hasReached(wanted, proposal) && opensMs === undefined) return state;
         if (!isLive(proposal)) {
-          const winner = hasLostRace(proposal) ? await whoCameFirst(session.reader, [proposal]) : undefined;
+          const winner = await winnerOver(session.reader, proposal);
           if (winner !== undefined)
             tell(terminal, say`note: ${winner.text}; check that your change keeps that one, and propose it again`);
           throw new ChainError('CLI_WAIT_ENDED', { what, state, wanted });
@@ -109,9 +109,10 @@ export async function tellAwaited({ terminal, reader }: Session, ids: readonly n
   tell(terminal, ...found.flat());
 }
 
+/** `opensMs` is set while an approval waits for its time window. */
 type Progress = LoadedProposal & { readonly opensMs: number | undefined };
 
-async function progressOf(reader: ChainReader, id: number): Promise<Progress> {
+export async function progressOf(reader: ChainReader, id: number): Promise<Progress> {
   const loaded = await loadProposal(reader, id, false);
   return { ...loaded, opensMs: await pendingOpeningMs(reader, loaded.proposal) };
 }

@@ -6,10 +6,10 @@ import { tolerantReader } from '../../../core/chain/tolerant-reader.ts';
 import { clusterNameOf, type Session } from '../../../core/chain/session.ts';
 import { KubeApi } from '../../../core/cluster/kube-api.ts';
 import { describeProposal, type ProposalJson } from '../../../../../src/review/proposal/proposal-json.ts';
-import { loadProposal, loadProposals } from '../../../../../src/review/proposal/proposal.ts';
+import { loadProposals } from '../../../../../src/review/proposal/proposal.ts';
 import { notAppliedError } from '../../../../../src/review/context/race.ts';
-import { voteLines } from '../../../core/proposals/wait.ts';
-import { checkApplier, openingText, pendingOpeningMs } from '../../../core/proposals/window.ts';
+import { progressOf, voteLines } from '../../../core/proposals/wait.ts';
+import { checkApplier, openingText } from '../../../core/proposals/window.ts';
 import { poll } from '../../../core/terminal/poll.ts';
 import { tell } from '../../../core/terminal/tell.ts';
 
@@ -46,11 +46,7 @@ export async function awaitApproval(
   let shown: readonly string[] = [];
   return poll(terminal, POLL_MS, async ({ elapsedMs }) => {
     const isLast = elapsedMs() >= timeoutMs;
-    const read = () =>
-      mapConcurrently(ids, 1, async (id) => {
-        const one = await loadProposal(reader, id, false);
-        return { ...one, opensMs: await pendingOpeningMs(reader, one.proposal) };
-      });
+    const read = () => mapConcurrently(ids, 1, (id) => progressOf(reader, id));
     const loaded = await (isLast ? read() : tryRead(read));
     if (loaded === undefined) return undefined;
     const described = loaded.map(describeProposal);
