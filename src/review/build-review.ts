@@ -11,6 +11,7 @@ import { draftBases } from './bases/stated-base.ts';
 import { reviewConfig } from './configuration/change-views.ts';
 import { upgradeRemarks } from './configuration/others/review-upgrade.ts';
 import { contextOf } from './context/context.ts';
+import { OtherProposals } from './context/other-proposals.ts';
 import { outdatedChanges } from './context/outdated.ts';
 import { overtakenError } from './context/race.ts';
 import type { Content } from './objects/content-review.ts';
@@ -19,7 +20,7 @@ import { verifyContents, withContents, type ReadProposal } from './proposal/cont
 import { draftHeading, headingOf } from './proposal/heading.ts';
 import { loadObjects, proposedContents } from './proposal/load-objects.ts';
 import { describeProposal } from './proposal/proposal-json.ts';
-import type { LoadedProposal } from './proposal/proposal.ts';
+import { asksForVotes, type LoadedProposal } from './proposal/proposal.ts';
 import type { Remark } from './remark.ts';
 import type { Review } from './review.ts';
 import type { Granting } from './rights/held.ts';
@@ -68,12 +69,21 @@ async function proposalReview(sources: Sources, read: ReadProposal, isFull: bool
   const described = describeProposal(read);
   const { id, type, state, execution, cluster, missing, comments } = described;
   const { termsHash, error } = await verifyContents(sources, read);
-  const obstacle = error ?? (await overtaken(sources, read));
+  // The other clusters of a release cannot go ahead until an overtaken part is approved too.
+  const isNeededAnyway = proposal.release !== undefined && proposal.overtaken !== undefined;
+  const outdated = error || isNeededAnyway ? undefined : await outdatedChanges(sources.reader, read, bases);
+  // There is no point in approving a proposal whose objects have all changed since.
+  const obstacle = outdated?.isAll === true ? await overtakenError(sources.reader, proposal) : error;
   const contents = proposedContents(read, described, isFull);
-  const { counts, remarks, ...objects } = await loadObjects(sources, { contents, bases, isFull, ungoverned }, read);
+  const others = new OtherProposals(sources.reader);
+  const { counts, remarks, ...objects } = await loadObjects(
+    sources,
+    others,
+    { contents, bases, isFull, ungoverned },
+    read,
+  );
   const configuration = type === 'change' ? [] : await reviewConfig(sources, proposal.config, proposal);
   const hasKey = contents.length === 0 || (await sources.requester()) !== undefined;
-  const asksForVotes = state === 'OPEN' || (state === 'APPROVED' && proposal.hasObjectionPeriod === true);
   const isGone = type === 'change' && details === undefined;
   return {
     proposal: { id, type, state, execution, cluster, waitingFor: missing.people },
@@ -83,25 +93,20 @@ async function proposalReview(sources: Sources, read: ReadProposal, isFull: bool
     comments,
     configuration,
     rights: rightsOf(read, isFull),
-    ...placed(await contextOf(sources, { loaded: read, contents, bases }), [
+    ...placed(await contextOf(sources, { loaded: read, contents, bases, outdated: outdated?.changes }, others), [
       ...remarks,
       ...configuration.flatMap(({ unchecked }) => unchecked),
       ...(isGone ? [NO_DETAILS] : []),
       ...(hasKey ? [] : [NO_KEY]),
       ...(type === 'change' && isLive(proposal) ? await clusterRemarks(sources, cluster) : []),
       ...(isLive(proposal) ? await upgradeRemarks(sources, proposal.config) : []),
-      ...(obstacle && hasKey && !isGone && (asksForVotes || termsHash === null) ? [notApprovable(obstacle)] : []),
+      ...(obstacle && hasKey && !isGone && (asksForVotes(proposal) || termsHash === null)
+        ? [notApprovable(obstacle)]
+        : []),
     ]),
     termsHash,
     obstacle: obstacle ? { code: obstacle.code, payload: obstacle.payload, text: obstacle.message } : null,
   };
-}
-
-/** There is no point in approving a proposal whose objects have all changed since. */
-async function overtaken({ reader }: Sources, read: ReadProposal): Promise<ChainError | undefined> {
-  // The other clusters of a release cannot go ahead until this part is approved too.
-  if (read.proposal.release !== undefined && read.proposal.overtaken !== undefined) return undefined;
-  return (await outdatedChanges(reader, read, read.bases)).isAll ? overtakenError(reader, read.proposal) : undefined;
 }
 
 const DRAFT = {
@@ -121,7 +126,8 @@ async function changeDraftReview(sources: Sources, draft: ChangeDraft, isFull: b
   const requester = await sources.requester();
   const contents = [...changes, ...followUps];
   const bases = requester && draft.isByVoter ? await draftBases(sources, requester, draft, changes, followUps) : [];
-  const { counts, remarks, ...objects } = await loadObjects(sources, { contents, bases, isFull, ungoverned });
+  const others = new OtherProposals(sources.reader);
+  const { counts, remarks, ...objects } = await loadObjects(sources, others, { contents, bases, isFull, ungoverned });
   const [admits] = await loadRights(sources.reader, granting ? [granting] : []);
   return {
     ...DRAFT,
@@ -129,7 +135,7 @@ async function changeDraftReview(sources: Sources, draft: ChangeDraft, isFull: b
     heading: draftHeading(counts, cluster),
     ...objects,
     rights: rightsOf({ admits }, isFull),
-    ...placed(await contextOf(sources, { ...(granting && { draft: granting }), contents, replaces }), [
+    ...placed(await contextOf(sources, { draft: granting, contents, replaces }, others), [
       ...remarks,
       ...(await clusterRemarks(sources, cluster)),
     ]),

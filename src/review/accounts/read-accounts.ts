@@ -6,7 +6,7 @@ import { APP_VERSION_NEWEST } from '../../ledger/index.ts';
 import { policiesInForce } from '../chain/policies-in-force.ts';
 import { listerOf } from '../cluster/list-of.ts';
 import { RBAC_TYPES, readRbacLists, userOf } from '../cluster/rbac.ts';
-import { liveProposals } from '../configuration/live-proposals.ts';
+import type { OtherProposals } from '../context/other-proposals.ts';
 import { isForHelm } from '../coverage/deployers.ts';
 import { knownPowers, powersText } from '../coverage/powers.ts';
 import { distinct, isOutsideNamespaces } from '../coverage/selectors.ts';
@@ -30,6 +30,7 @@ const UNSEEN_BINDINGS: Remark = {
 /** Asks the reader's cluster and the chain about the accounts and CRDs of a proposal. A voter needs no access to the cluster: the review then says what is unknown. */
 export async function readAccounts(
   sources: Sources,
+  others: OtherProposals,
   cluster: string,
   changes: readonly ObjectChange[],
 ): Promise<AccountFacts> {
@@ -38,7 +39,7 @@ export async function readAccounts(
   const needsRoles = writesRoles || accounts.newly.length > 0;
   const [live, exemptions, { instances, remarks }] = await Promise.all([
     needsRoles ? readCluster(sources, cluster, changes).catch(orUndefined) : undefined,
-    accounts.all.length > 0 ? exemptionRisks(sources, cluster, accounts) : [],
+    accounts.all.length > 0 ? exemptionRisks(sources, others, cluster, accounts) : [],
     readInstances(() => sources.clusters?.open(cluster), changes),
   ]);
   const isBlind = accounts.newly.length > 0 && RBAC_TYPES.some((type) => live?.rbac[type] === undefined);
@@ -66,10 +67,11 @@ async function readCluster(
 /** The exemptions that wait for votes, and those in force if the proposal starts Pods under their account. */
 async function exemptionRisks(
   sources: Sources,
+  others: OtherProposals,
   cluster: string,
   accounts: ReturnType<typeof usedAccounts>,
 ): Promise<readonly Risk[]> {
-  const [policies, proposals] = await Promise.all([policiesInForce(sources), liveProposals(sources.reader)]);
+  const [policies, proposals] = await Promise.all([policiesInForce(sources), others.live()]);
   const enforced = policies.filter(({ spec }) => isEnforcedIn(spec, cluster));
   const proposed = proposals.map(({ id, config }) => ({
     source: `proposal/${id}`,

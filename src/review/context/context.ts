@@ -3,6 +3,7 @@ import { isChainError } from '../../errors/chain-error.ts';
 import { say, words } from '../../text/sentence.ts';
 import { evaluateOnState } from '../chain/state-documents.ts';
 import type { Remark } from '../remark.ts';
+import { grantingOf } from '../rights/load.ts';
 import type { Sources } from '../sources.ts';
 import { refusedControllers } from './controller-note.ts';
 import { earlierObjections } from './earlier-objections.ts';
@@ -16,9 +17,12 @@ import { focusOf, type Subject } from './subject.ts';
 import { undoneChanges } from './undone.ts';
 
 /** A proposal that has ended has only the objections before it, and the change that has overtaken it. */
-export async function contextOf(sources: Sources, subject: Subject): Promise<readonly Remark[]> {
+export async function contextOf(
+  sources: Sources,
+  subject: Subject,
+  others = new OtherProposals(sources.reader),
+): Promise<readonly Remark[]> {
   const focus = focusOf(subject);
-  const others = new OtherProposals(sources.reader);
   const objections = tried('objections', 'earlier objections', earlierObjections(others, focus, sources.nowMs()));
   if (!focus.isLive) return (await Promise.all([lostRaceRemarks(sources.reader, focus.proposal), objections])).flat();
   const parts = await Promise.all([
@@ -42,7 +46,7 @@ const tried = (kind: string, what: string, search: Promise<readonly Remark[]>): 
   });
 
 async function plannedBrakes({ reader }: Sources, { loaded, draft }: Subject): Promise<readonly Remark[]> {
-  const granting = loaded?.details ? { ...loaded.proposal, details: loaded.details, uses: loaded.uses } : draft;
+  const granting = (loaded && grantingOf(loaded)) ?? draft;
   if (granting === undefined) return [];
   return evaluateOnState(reader, (docs) => brakeRemarks(docs, reader.requestTimeMs(), granting));
 }

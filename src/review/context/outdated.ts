@@ -50,9 +50,9 @@ export async function outdatedChanges(
   };
 }
 
-export async function outdatedRemarks(reader: ChainReader, { loaded, bases }: Subject): Promise<Remark[]> {
+export async function outdatedRemarks(reader: ChainReader, { loaded, bases, outdated }: Subject): Promise<Remark[]> {
   if (loaded === undefined) return [];
-  const { changes } = await outdatedChanges(reader, loaded, bases);
+  const changes = outdated ?? (await outdatedChanges(reader, loaded, bases)).changes;
   if (changes.length === 0) return [];
   const { text: why = say`the object has changed since it was proposed`, ...winner } =
     (await whoCameFirst(reader, [loaded.proposal], changes)) ?? {};

@@ -1,30 +1,29 @@
 /** What `contextOf` is asked about, and the one form in which its parts see a proposal or a draft. */
-import type { VerifiedBody } from '../../change/index.ts';
 import { nativeBackend } from '../../crypto/index.ts';
 import { orUndefined } from '../../errors/or-undefined.ts';
 import { isLive } from '../../governance/transitions.ts';
 import { changesOf } from '../../modules/proposals/details.ts';
 import type { Proposal } from '../../modules/proposals/types.ts';
+import type { ChangeAttributes } from '../../types/change.ts';
 import type { ConfigChange } from '../../types/config-change.ts';
-import type { FollowUpGrant, HelmTerms } from '../../types/grant.ts';
-import type { BoundChange, CheckedBase } from '../bases/checked-base.ts';
+import type { HelmTerms } from '../../types/grant.ts';
+import type { CheckedBase } from '../bases/checked-base.ts';
 import type { ClusterReader } from '../cluster/reader.ts';
+import type { Content } from '../objects/content-review.ts';
 import type { LoadedProposal } from '../proposal/proposal.ts';
 import type { Granting } from '../rights/held.ts';
 import type { Sources } from '../sources.ts';
 
-export interface ReadChange {
-  readonly change: BoundChange;
-  /** Undefined if the reader cannot read it. */
-  readonly body: VerifiedBody | undefined;
-}
+export type ReadChange = Pick<Content, 'change' | 'body'>;
 
 export interface Subject {
   /** Absent for a draft. */
   readonly loaded?: LoadedProposal | undefined;
   /** The changes, and then the follow-ups, each of which has a grant. */
-  readonly contents?: readonly (ReadChange & { readonly grant?: FollowUpGrant | undefined })[] | undefined;
+  readonly contents?: readonly Content[] | undefined;
   readonly bases?: readonly CheckedBase[] | undefined;
+  /** The changes that `outdatedChanges` finds, if the review has asked it already. */
+  readonly outdated?: readonly ChangeAttributes[] | undefined;
   /** The terms of a draft. An author without a key has none. */
   readonly draft?: Granting | undefined;
   /** The proposals that a draft would end. */

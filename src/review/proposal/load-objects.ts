@@ -1,5 +1,6 @@
 import { isLive } from '../../governance/transitions.ts';
 import { readAccounts } from '../accounts/read-accounts.ts';
+import type { OtherProposals } from '../context/other-proposals.ts';
 import { contentReview, type Content } from '../objects/content-review.ts';
 import { findDependents } from '../risks/dependents.ts';
 import { findReplacements } from '../generated/find-replacements.ts';
@@ -24,6 +25,7 @@ interface ReviewInput {
 /** The review of the objects of a proposal, or of a draft without `loaded`, with all that the chain and the reader's cluster add to them. */
 export async function loadObjects(
   sources: Sources,
+  proposals: OtherProposals,
   { contents, bases, isFull, ungoverned: listed }: ReviewInput,
   loaded?: LoadedProposal,
 ): Promise<ObjectsReview> {
@@ -45,7 +47,9 @@ export async function loadObjects(
     ...(loaded && { proposal: loaded.proposal }),
     precedents,
     // What the cluster has today says nothing about a proposal that has ended.
-    ...((!loaded || isLive(loaded.proposal)) && { readAccounts: (changes) => readAccounts(sources, cluster, changes) }),
+    ...((!loaded || isLive(loaded.proposal)) && {
+      readAccounts: (changes) => readAccounts(sources, proposals, cluster, changes),
+    }),
     replacements,
     ungoverned: statedChanges.map((one, i) => ({
       ...one,

@@ -159,11 +159,13 @@ export function checkedTerms(chain: Hash, proposal: Proposal, details: ProposalD
 export const missingBody = ({ id, title }: Proposal): ChainError =>
   new ChainError('CLI_BODY', { proposal: id, object: title, reason: 'no node has the content of the proposal' });
 
+export const asksForVotes = ({ state, hasObjectionPeriod }: Proposal): boolean =>
+  state === 'OPEN' || (state === 'APPROVED' && hasObjectionPeriod === true);
+
 /** True if this member may vote and has not. */
 export function awaitsVoteOf(proposal: Proposal, who: { readonly org: string; readonly member: string }): boolean {
   const org = proposal.electors.find((elector) => elector === who.org);
-  const isAsking = proposal.state === 'OPEN' || (proposal.state === 'APPROVED' && proposal.hasObjectionPeriod === true);
-  if (!isAsking || org === undefined) return false;
+  if (!asksForVotes(proposal) || org === undefined) return false;
   return (
     mayVote(proposal, { org, member: who.member }) &&
     !proposal.votes.some((vote) => vote.org === who.org && vote.member === who.member && vote.frozen !== true)

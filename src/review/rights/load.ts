@@ -26,12 +26,16 @@ export async function loadRights(reader: ChainReader, proposals: readonly Granti
   });
 }
 
+/** Undefined without its details. */
+export const grantingOf = ({ proposal, details, uses }: LoadedProposal): Granting | undefined =>
+  details && { ...proposal, details, uses };
+
 /** Call this before a proposal is shown with what its approval admits. */
 export async function withRights(
   reader: ChainReader,
   loaded: readonly LoadedProposal[],
 ): Promise<readonly LoadedProposal[]> {
-  const granting = loaded.flatMap(({ proposal, details, uses }) => (details ? { ...proposal, details, uses } : []));
+  const granting = loaded.flatMap((one) => grantingOf(one) ?? []);
   const rights = await loadRights(reader, granting);
   return loaded.map((one) => {
     const admits = rights[granting.findIndex(({ id }) => id === one.proposal.id)];

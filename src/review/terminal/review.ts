@@ -41,14 +41,14 @@ export function reviewLines(
 /** The lines for the screen with the question, which a pager does not cover. `screenRows` is the height of that screen. */
 export function noteLines(review: Review, screenRows = Infinity): Lines {
   const { isFull, context, configuration, notes, unchecked } = review;
-  const { notes: folds, reminder } = configurationOf(review);
+  const { lines, notes: folds, reminder } = configurationOf(review);
   const reminders = [
     ...(context.length > 0
       ? [`see the ${context.length === 1 ? 'warning' : `${context.length} warnings`} at the top of the review`]
       : []),
     ...(reminder === undefined ? [] : [reminder]),
   ];
-  const isOffScreen = reminders.length > 0 && reviewLines(review).length >= screenRows;
+  const isOffScreen = reminders.length > 0 && reviewLines(review, changeLines(review), lines).length >= screenRows;
   // These stand under their change already.
   const shown = new Set(configuration.flatMap((one) => one.unchecked).map(({ kind }) => kind));
   // Many voters never have access to the cluster. A check that misses it says so itself.
