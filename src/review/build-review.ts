@@ -1,6 +1,5 @@
 /** The one way to a review, for the voter, the author and whoever only reads. A renderer needs nothing but its result. */
 import type { ChainError } from '../errors/chain-error.ts';
-import { orUndefined } from '../errors/or-undefined.ts';
 import { isLive } from '../governance/transitions.ts';
 import { named, say } from '../text/sentence.ts';
 import type { ConfigChange } from '../types/config-change.ts';
@@ -26,7 +25,7 @@ import type { Review } from './review.ts';
 import type { Granting } from './rights/held.ts';
 import { loadRights, loadWithRights } from './rights/load.ts';
 import { rightsOf } from './rights/rows.ts';
-import type { Sources } from './sources.ts';
+import { reachableCluster, type Sources } from './sources.ts';
 
 /** Changes of one cluster that their author is about to propose. */
 interface ChangeDraft {
@@ -185,8 +184,8 @@ const notApprovable = ({ message }: ChainError): Remark => ({
   text: say`this cannot be approved: ${message}`,
 });
 
-async function clusterRemarks({ clusters }: Sources, cluster: string): Promise<readonly Remark[]> {
-  if ((await Promise.try(() => clusters?.open(cluster)).catch(orUndefined)) !== undefined) return [];
+async function clusterRemarks(sources: Sources, cluster: string): Promise<readonly Remark[]> {
+  if ((await reachableCluster(sources, cluster)) !== undefined) return [];
   const text = say`you have no access to cluster ${named(cluster)}, so nothing was compared with its objects`;
   return [{ kind: 'cluster-not-read', level: 'unchecked', text }];
 }

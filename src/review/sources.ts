@@ -1,6 +1,7 @@
 /** All that a review reads from outside. The plugin provides it from its session, and any other program can provide its own. */
 import type { ChainReader } from '../client/reader.ts';
 import type { BodyRequest, CommandRequest, DetailsRequest } from '../client/signed-request.ts';
+import { orUndefined } from '../errors/or-undefined.ts';
 import type { ClusterId, Hash, OrgId } from '../types/brand.ts';
 import type { Validator } from '../types/chain.ts';
 import type { ClusterReader } from './cluster/reader.ts';
@@ -36,3 +37,7 @@ export interface Sources extends ChainAccess {
   /** The keys that the reader holds, to notice one person who votes for several organisations. */
   readonly ownKeyIds?: () => Promise<ReadonlySet<string>>;
 }
+
+/** Undefined if the reader has no access to it, for whatever reason. */
+export const reachableCluster = ({ clusters }: Sources, name: string): Promise<ClusterReader | undefined> =>
+  Promise.try(() => clusters?.open(name)).catch(orUndefined);

@@ -12,6 +12,9 @@ export const namespaceOf = (object: Json): string => textAt(object, 'metadata', 
 export const qualifiedResource = ({ group, resource }: Readonly<Record<'group' | 'resource', string>>): string =>
   group === '' ? resource : `${resource}.${group}`;
 
+export const isDefinition = ({ group, resource }: Readonly<Record<'group' | 'resource', string>>): boolean =>
+  group === 'apiextensions.k8s.io' && resource === 'customresourcedefinitions';
+
 export const asList = <T>(items: readonly T[]) => ({ apiVersion: 'v1', kind: 'List', items });
 
 /** A resource as the API server serves it. */

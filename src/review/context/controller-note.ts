@@ -16,9 +16,9 @@ import { refusalClauses, refusedParts } from '../controllers/refusal.ts';
 import { obstacleTo, type Writer } from '../controllers/writer.ts';
 import { distinct } from '../coverage/selectors.ts';
 import type { Remark } from '../remark.ts';
-import type { Sources } from '../sources.ts';
+import { reachableCluster, type Sources } from '../sources.ts';
 import type { OtherProposals } from './other-proposals.ts';
-import { clusterOf, type Focus } from './subject.ts';
+import type { Focus } from './subject.ts';
 
 const UNCHECKED: Remark = {
   kind: 'controllers-unchecked',
@@ -32,7 +32,7 @@ export async function refusedControllers(sources: Sources, others: OtherProposal
     .map(({ change }) => change.attributes)
     .filter((one) => !isBuiltIn(one) && one.subresource === '' && one.operation !== 'DELETE');
   if (focus.proposal?.state !== 'OPEN' || custom.length === 0) return [];
-  const kube = await clusterOf(sources, focus);
+  const kube = await reachableCluster(sources, focus.cluster);
   if (kube === undefined) return [UNCHECKED];
   const [cluster, policies, survey] = await Promise.all([
     readDocument(sources.reader, clusterKey(focus.cluster)),

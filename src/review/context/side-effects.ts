@@ -13,14 +13,15 @@ import type { BoundChange } from '../bases/checked-base.ts';
 import { mapConcurrently } from '../chain/concurrency.ts';
 import { ifReadable } from '../cluster/api-status.ts';
 import { listOf } from '../cluster/list-of.ts';
+import { livePath } from '../cluster/live-object.ts';
 import { nameOf } from '../cluster/objects.ts';
 import type { ClusterReader } from '../cluster/reader.ts';
 import { isWriteTo } from '../records/latest-change.ts';
 import type { Remark } from '../remark.ts';
-import type { Sources } from '../sources.ts';
+import { reachableCluster, type Sources } from '../sources.ts';
 import { writesAfter, type LaterWrite } from './later-writes.ts';
 import { pathsOverlap } from './likeness.ts';
-import { clusterOf, type Focus, type ReadChange } from './subject.ts';
+import type { Focus, ReadChange } from './subject.ts';
 
 const READ_AT_ONCE = 4;
 const AUTOSCALERS = { group: 'autoscaling', version: 'v2', resource: 'horizontalpodautoscalers' };
@@ -117,7 +118,7 @@ function freeFieldsRemark({ attributes, commitment }: BoundChange, writes: reado
 }
 
 async function readAutoscaled(sources: Sources, focus: Focus, workloads: readonly ReadChange[]) {
-  const kube = workloads.length === 0 ? undefined : await clusterOf(sources, focus);
+  const kube = workloads.length === 0 ? undefined : await reachableCluster(sources, focus.cluster);
   const autoscaled = new Map<ReadChange, Autoscaled>();
   if (kube === undefined) return { autoscaled, unread: workloads };
   const unread: ReadChange[] = [];
@@ -148,7 +149,7 @@ function manages(autoscaler: JsonObject, { group, resource, name }: ChangeAttrib
 }
 
 async function readWorkload(kube: ClusterReader, place: ChangeAttributes, autoscaler: JsonObject): Promise<Autoscaled> {
-  const live = await ifReadable(kube.get(pathOf(place, place.namespace, place.name)));
+  const live = await ifReadable(kube.get(livePath(place)));
   const replicas = at(live, 'spec', 'replicas');
   // KEDA scales through a HorizontalPodAutoscaler that it makes, but people know only their ScaledObject.
   const owner = listAt(autoscaler, 'metadata', 'ownerReferences').find((one) => textAt(one, 'kind') === 'ScaledObject');

@@ -1,6 +1,5 @@
 /** What `contextOf` is asked about, and the one form in which its parts see a proposal or a draft. */
 import { nativeBackend } from '../../crypto/index.ts';
-import { orUndefined } from '../../errors/or-undefined.ts';
 import { isLive } from '../../governance/transitions.ts';
 import { changesOf } from '../../modules/proposals/details.ts';
 import type { Proposal } from '../../modules/proposals/types.ts';
@@ -8,11 +7,9 @@ import type { ChangeAttributes } from '../../types/change.ts';
 import type { ConfigChange } from '../../types/config-change.ts';
 import type { HelmTerms } from '../../types/grant.ts';
 import type { CheckedBase } from '../bases/checked-base.ts';
-import type { ClusterReader } from '../cluster/reader.ts';
 import type { Content } from '../objects/content-review.ts';
 import type { LoadedProposal } from '../proposal/proposal.ts';
 import type { Granting } from '../rights/held.ts';
-import type { Sources } from '../sources.ts';
 
 export type ReadChange = Pick<Content, 'change' | 'body'>;
 
@@ -65,7 +62,3 @@ export function focusOf({ loaded, contents = [], draft, replaces = [], config = 
     replaces: proposal?.release?.replaces ?? replaces,
   };
 }
-
-/** Undefined if the reader has no access to it. */
-export const clusterOf = ({ clusters }: Sources, { cluster }: Focus): Promise<ClusterReader | undefined> =>
-  Promise.try(() => clusters?.open(cluster)).catch(orUndefined);

@@ -1,5 +1,6 @@
 import { at, isList, isObject, listAt } from '../../change/json.ts';
 import type { Json, JsonObject } from '../../types/json.ts';
+import { isDefinition } from '../cluster/objects.ts';
 import { leavesOf } from '../risks/fact.ts';
 import type { Place } from './defaults.ts';
 import { startsWith, type Row } from './row.ts';
@@ -9,9 +10,9 @@ import { yamlLines } from './yaml.ts';
 const LEAVES_MAX = 40;
 
 /** A new object. Of each long schema of a CRD only the defaults stay, because no other part puts values into objects. */
-export function withoutSchemas({ group, resource }: Place, object: JsonObject): readonly Row[] {
+export function withoutSchemas(place: Place, object: JsonObject): readonly Row[] {
   const lines = yamlLines(object, '+');
-  if (group !== 'apiextensions.k8s.io' || resource !== 'customresourcedefinitions') return lines;
+  if (!isDefinition(place)) return lines;
   return listAt(object, 'spec', 'versions').reduce<readonly Row[]>((rows, version, i) => {
     const schema = at(version, 'schema', 'openAPIV3Schema');
     if (!isObject(schema) || leavesOf(schema).length <= LEAVES_MAX) return rows;

@@ -2,7 +2,6 @@
 import { randomBytes } from 'node:crypto';
 import { CLUSTER_KEY_BYTES, deriveClusterKeys, redactedObject } from '../../change/index.ts';
 import { isObject, textAt } from '../../change/json.ts';
-import { parseJson } from '../../codec/index.ts';
 import { nativeBackend } from '../../crypto/index.ts';
 import { isLive } from '../../governance/transitions.ts';
 import { APP_VERSION_NEWEST } from '../../ledger/index.ts';
@@ -13,6 +12,7 @@ import { hasReviewedBases } from '../../modules/proposals/details.ts';
 import type { ChangeAttributes } from '../../types/change.ts';
 import type { JsonObject } from '../../types/json.ts';
 import { evaluateOnState } from '../chain/state-documents.ts';
+import { liveObject, livePath } from '../cluster/live-object.ts';
 import { recordedObjects, type RecordedObject } from '../records/recorded-object.ts';
 import { orUndefined } from '../../errors/or-undefined.ts';
 import { approvedObjects } from '../proposal/approved-object.ts';
@@ -142,19 +142,14 @@ export class KnownObjects {
 
   /** Undefined after any failure: a voter needs neither kubectl nor an account in the cluster. */
   #read(place: ChangeAttributes): Promise<Live | undefined> {
-    const { group, version, namespace, resource, name } = place;
-    const steps = [...(group === '' ? ['api'] : ['apis', group]), version, 'namespaces', namespace, resource, name];
-    const path = `/${steps.map(encodeURIComponent).join('/')}`;
     const read = async (): Promise<Live | undefined> => {
       const kube = this.#sources.clusters?.open(place.cluster);
       if (kube === undefined) return undefined;
-      const live = parseJson(await kube.run(['get', '--request-timeout=5s', '--raw', path]));
-      if (!isObject(live) || textAt(live, 'metadata', 'name') !== name) return undefined;
+      const live = await liveObject(kube, place);
+      if (!isObject(live) || textAt(live, 'metadata', 'name') !== place.name) return undefined;
       return { object: live, context: kube.name };
     };
-    const found = this.#live.get(path) ?? read().catch(orUndefined);
-    this.#live.set(path, found);
-    return found;
+    return this.#live.getOrInsertComputed(livePath(place), () => read().catch(orUndefined));
   }
 }
 

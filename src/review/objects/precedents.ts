@@ -1,6 +1,5 @@
 import { deletePolicyOf, normalDifference, referencesOf } from '../../change/index.ts';
 import { textAt } from '../../change/json.ts';
-import { parseJson } from '../../codec/index.ts';
 import { nativeBackend } from '../../crypto/index.ts';
 import { isRunnable } from '../../modules/admission/grants/rules.ts';
 import { acceptedState, isFormOf } from '../../modules/admission/results/accepted-state.ts';
@@ -12,6 +11,7 @@ import type { ObjectPlace } from '../../types/change.ts';
 import type { JsonObject } from '../../types/json.ts';
 import { mapConcurrently } from '../chain/concurrency.ts';
 import { evaluateOnState } from '../chain/state-documents.ts';
+import { liveObject } from '../cluster/live-object.ts';
 import { fetchBody } from '../records/bodies.ts';
 import { orUndefined } from '../../errors/or-undefined.ts';
 import { approvedObjects } from '../proposal/approved-object.ts';
@@ -160,7 +160,6 @@ export async function ofCronJob(
 async function liveCronJob(sources: Sources, place: ObjectPlace, uid: string): Promise<JsonObject | undefined> {
   const kube = sources.clusters?.open(place.cluster);
   if (kube === undefined) return undefined;
-  const path = `/apis/batch/v1/namespaces/${encodeURIComponent(place.namespace)}/cronjobs/${encodeURIComponent(place.name)}`;
-  const live = parseJson(await kube.run(['get', '--request-timeout=5s', '--raw', path]));
+  const live = await liveObject(kube, { ...place, version: 'v1' });
   return textAt(live, 'metadata', 'uid') === uid ? (live as JsonObject) : undefined;
 }

@@ -3,9 +3,8 @@ import { at, listAt, textAt } from '../../change/json.ts';
 import { counted } from '../../codec/english.ts';
 import { orUndefined } from '../../errors/or-undefined.ts';
 import { mapConcurrently } from '../chain/concurrency.ts';
-import { nameOf, namespaceOf } from '../cluster/objects.ts';
+import { isDefinition, nameOf, namespaceOf } from '../cluster/objects.ts';
 import type { ClusterReader } from '../cluster/reader.ts';
-import type { Place } from '../diff/defaults.ts';
 import type { ObjectChange } from '../objects/object-change.ts';
 import type { Remark } from '../remark.ts';
 
@@ -14,9 +13,6 @@ const READ_AT_ONCE_MAX = 4;
 
 /** The first objects of each kind that could be listed, by the name of its CRD. `more` is unknown if the API server does not count the rest. */
 export type Instances = ReadonlyMap<string, { readonly names: readonly string[]; readonly more: number | 'unknown' }>;
-
-export const isDefinition = ({ group, resource }: Place): boolean =>
-  group === 'apiextensions.k8s.io' && resource === 'customresourcedefinitions';
 
 /** `open` is called only if a CRD is deleted. */
 export async function readInstances(

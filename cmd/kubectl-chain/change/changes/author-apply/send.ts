@@ -4,6 +4,7 @@ import { canonicalText } from '../../../../../src/codec/index.ts';
 import { pathOf } from '../../../../../src/codec/object-path.ts';
 import { ChainError } from '../../../../../src/errors/chain-error.ts';
 import type { Proposal } from '../../../../../src/modules/proposals/types.ts';
+import { isDefinition } from '../../../../../src/review/cluster/objects.ts';
 import type { Identity } from '../../../core/chain/identity.ts';
 import type { Session } from '../../../core/chain/session.ts';
 import { KubeApi } from '../../../core/cluster/kube-api.ts';
@@ -124,13 +125,10 @@ export async function whenFree(terminal: Terminal, plan: () => Promise<readonly 
   });
 }
 
-const isDefinition = ({ resource: { group, resource } }: PredictedRequest): boolean =>
-  group === 'apiextensions.k8s.io' && resource === 'customresourcedefinitions';
-
 /** Namespaces and definitions before their objects, Pods after what admission reads for them, deletions last. A recreation stays together. */
 function rankOf(request: PredictedRequest): number {
   const { operation, resource, recreates } = request;
-  const isContainer = isDefinition(request) || (resource.group === '' && resource.resource === 'namespaces');
+  const isContainer = isDefinition(request.resource) || (resource.group === '' && resource.resource === 'namespaces');
   if (operation === 'DELETE' && recreates === undefined) return isContainer ? 4 : 3;
   if (isContainer) return 0;
   return resource.group === '' && resource.resource === 'pods' ? 2 : 1;
@@ -146,7 +144,10 @@ async function send(terminal: Terminal, kube: KubeApi, { request, attributes }: 
   }
   if (request.recreates !== undefined) await awaitDeletion(terminal, kube, request);
   await sendManifest(terminal, kube, request);
-  if (isDefinition(request) && !(await pollUntil(terminal, ESTABLISHED_WAIT_MS, () => isEstablished(kube, path))))
+  if (
+    isDefinition(request.resource) &&
+    !(await pollUntil(terminal, ESTABLISHED_WAIT_MS, () => isEstablished(kube, path)))
+  )
     throw new ChainError('CLI_NOT_APPLIED', { reason: `${resource.resource}/${name} is not established` });
 }
 
