@@ -1,3 +1,6 @@
+/** How many requests a review sends to the nodes at the same time. */
+export const READ_AT_ONCE_MAX = 8;
+
 /** Results in the order of the items; works on `concurrency` items at the same time. */
 export async function mapConcurrently<T, R>(
   items: readonly T[],

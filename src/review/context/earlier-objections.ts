@@ -7,7 +7,7 @@ import { objectHash } from '../../modules/proposals/review-hashes.ts';
 import { targetsKey } from '../../modules/proposals/state-keys.ts';
 import type { Proposal, Vote } from '../../modules/proposals/types.ts';
 import { moment, named, say, words, type Text } from '../../text/sentence.ts';
-import { mapConcurrently } from '../chain/concurrency.ts';
+import { mapConcurrently, READ_AT_ONCE_MAX } from '../chain/concurrency.ts';
 import { documentsBy } from '../chain/state-documents.ts';
 import type { Remark } from '../remark.ts';
 import {
@@ -24,7 +24,6 @@ import { isObjection, quotedReason, wasRejected } from './rejections.ts';
 import type { Focus } from './subject.ts';
 
 const SHOWN_MAX = 5;
-const READ_AT_ONCE = 8;
 
 /** A change of ours, and the most similar one that somebody has voted against. */
 interface Match {
@@ -85,7 +84,7 @@ async function search(others: OtherProposals, { proposal, isLive }: Focus, nowMs
 }
 
 const listed = (others: OtherProposals, proposals: readonly Proposal[]): Promise<readonly Listed[]> =>
-  mapConcurrently(proposals, READ_AT_ONCE, async (proposal) => ({
+  mapConcurrently(proposals, READ_AT_ONCE_MAX, async (proposal) => ({
     proposal,
     changes: (await others.changesOf(proposal))?.map(comparableChange).concat(proposal.config.map(comparableConfig)),
   }));

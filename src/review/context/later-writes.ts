@@ -6,7 +6,7 @@ import { basisOf, type Basis } from '../../governance/basis.ts';
 import { objectKey } from '../../modules/admission/state-keys.ts';
 import { auditKey } from '../../schema/audit-keys.ts';
 import type { ChangeAttributes, Commitments, ObjectPlace } from '../../types/change.ts';
-import { mapConcurrently } from '../chain/concurrency.ts';
+import { mapConcurrently, READ_AT_ONCE_MAX } from '../chain/concurrency.ts';
 import { documentsBy } from '../chain/state-documents.ts';
 import { objectHistory } from '../records/history.ts';
 import { admittedIn, isWriteTo, writesIn } from '../records/latest-change.ts';
@@ -14,7 +14,6 @@ import { isWrite } from './likeness.ts';
 
 const OBJECTS_MAX = 24;
 const RECORDS_MAX = 50;
-const READ_AT_ONCE = 8;
 
 export interface LaterWrite {
   readonly record: number;
@@ -39,7 +38,7 @@ export async function writesAfter(
   const objects = [...new Map(places.map((place) => [auditKey.object(place), place])).values()];
   const newest = await documentsBy(reader, objects, (one) => objectKey(nativeBackend.sha256, one as ChangeAttributes));
   const changed = objects.filter((one) => (newest.get(one)?.leaf ?? -1) > leaf);
-  const histories = await mapConcurrently(changed.slice(0, OBJECTS_MAX), READ_AT_ONCE, async (place) => {
+  const histories = await mapConcurrently(changed.slice(0, OBJECTS_MAX), READ_AT_ONCE_MAX, async (place) => {
     const { records, next } = await objectHistory(reader, place, RECORDS_MAX);
     const writes = records.filter((one) => one.index > leaf && !isLost(one)).flatMap((one) => writesOf(one, place));
     return { writes, unsearched: next !== null && next > leaf ? [place] : [] };

@@ -14,7 +14,7 @@ import { joined, named, say, words, type Text } from '../../text/sentence.ts';
 import type { ChangeAttributes, ObjectPlace } from '../../types/change.ts';
 import type { ConfigChange } from '../../types/config-change.ts';
 import type { BoundChange } from '../bases/checked-base.ts';
-import { mapConcurrently } from '../chain/concurrency.ts';
+import { mapConcurrently, READ_AT_ONCE_MAX } from '../chain/concurrency.ts';
 import { documentsBy } from '../chain/state-documents.ts';
 import type { Remark } from '../remark.ts';
 import { comparableConfig, isWrite, LIKENESS, likenessOf } from './likeness.ts';
@@ -25,7 +25,6 @@ const { sha256 } = nativeBackend;
 const SHOWN_MAX = 5;
 /** Each costs a request for its list of changes. Further ones are named on the word of their targets in the state. */
 const READ_MAX = 24;
-const READ_AT_ONCE = 8;
 
 interface Rival {
   readonly proposal: Proposal;
@@ -96,7 +95,7 @@ function configRival(own: readonly ConfigChange[], proposal: Proposal): Rival | 
 async function objectRivals(others: OtherProposals, focus: Focus, live: readonly Proposal[]) {
   const ours = focus.changes.map(({ change }) => change).filter(({ attributes }) => isWrite(attributes));
   const suspects = ours.length === 0 ? [] : await suspectsAmong(others, live, ours, focus);
-  const read = await mapConcurrently(suspects.slice(0, READ_MAX), READ_AT_ONCE, async (proposal) => {
+  const read = await mapConcurrently(suspects.slice(0, READ_MAX), READ_AT_ONCE_MAX, async (proposal) => {
     const theirs = await waitingChanges(others, proposal);
     return { proposal, isRead: theirs !== undefined, rival: theirs && objectRival(focus, ours, proposal, theirs) };
   });

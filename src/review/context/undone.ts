@@ -7,7 +7,7 @@ import { nativeBackend } from '../../crypto/index.ts';
 import { acceptedStatesOf, historyOf } from '../../modules/admission/results/history.ts';
 import type { Proposal } from '../../modules/proposals/types.ts';
 import { named, say } from '../../text/sentence.ts';
-import { mapConcurrently } from '../chain/concurrency.ts';
+import { mapConcurrently, READ_AT_ONCE_MAX } from '../chain/concurrency.ts';
 import { evaluateOnState } from '../chain/state-documents.ts';
 import { fetchBody } from '../records/bodies.ts';
 import { isWriteTo } from '../records/latest-change.ts';
@@ -15,8 +15,6 @@ import type { Remark } from '../remark.ts';
 import type { Sources } from '../sources.ts';
 import { proposalBy, RECENT_MS, type OtherProposals } from './other-proposals.ts';
 import type { Focus, ReadChange } from './subject.ts';
-
-const READ_AT_ONCE = 8;
 
 export async function undoneChanges(sources: Sources, others: OtherProposals, focus: Focus): Promise<Remark[]> {
   // A single edit is the very purpose of its change.
@@ -30,7 +28,7 @@ export async function undoneChanges(sources: Sources, others: OtherProposals, fo
   const pairs = (await others.load([...new Set(lastVotes.flat())]))
     .filter(({ id, openedMs }) => id < (focus.proposal?.id ?? Infinity) && openedMs > sources.nowMs() - RECENT_MS)
     .flatMap((proposal) => mixed.flatMap((one, i) => (lastVotes[i]?.includes(proposal.id) ? { proposal, one } : [])));
-  const found = await mapConcurrently(pairs, READ_AT_ONCE, async ({ proposal, one }) => {
+  const found = await mapConcurrently(pairs, READ_AT_ONCE_MAX, async ({ proposal, one }) => {
     const paths = await undonePaths(sources, others, proposal, one);
     return paths.length === 0 ? [] : [{ proposal, what: `${someOf(paths)} of ${objectName(one.change.attributes)}` }];
   });

@@ -1,15 +1,13 @@
 /** Pairs ConfigMaps and Secrets by what the workloads of a proposal read before and after it. Their names and labels prove nothing. */
 import type { ChangeAttributes } from '../../types/change.ts';
 import type { JsonObject } from '../../types/json.ts';
-import { mapConcurrently } from '../chain/concurrency.ts';
+import { mapConcurrently, READ_AT_ONCE_MAX } from '../chain/concurrency.ts';
 import { orUndefined } from '../../errors/or-undefined.ts';
 import type { Content } from '../objects/content-review.ts';
 import { isSamePlace, type Precedent } from '../objects/object-change.ts';
 import type { KnownObjects, Stated } from './known-objects.ts';
 import { isSameSwitch, switchesBetween, type Switch } from './references.ts';
 import type { Replacement } from './replacement.ts';
-
-const READ_AT_ONCE_MAX = 8;
 
 type Listed = Content & { readonly isUngoverned?: boolean };
 

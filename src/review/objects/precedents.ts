@@ -9,7 +9,7 @@ import { reviewedRequests, ungovernedRequests } from '../../modules/proposals/de
 import type { Proposal } from '../../modules/proposals/types.ts';
 import type { ObjectPlace } from '../../types/change.ts';
 import type { JsonObject } from '../../types/json.ts';
-import { mapConcurrently } from '../chain/concurrency.ts';
+import { mapConcurrently, READ_AT_ONCE_MAX } from '../chain/concurrency.ts';
 import { evaluateOnState } from '../chain/state-documents.ts';
 import { liveObject } from '../cluster/live-object.ts';
 import { fetchBody } from '../records/bodies.ts';
@@ -24,7 +24,6 @@ import { bodyBetween, isSameHook, type Precedent } from './object-change.ts';
 import type { Requester, Sources } from '../sources.ts';
 
 const { sha256 } = nativeBackend;
-const READ_AT_ONCE_MAX = 8;
 /** Of the proposals that approved the objects of a release, the newest are searched for its tests. */
 const EARLIER_PROPOSALS_MAX = 3;
 

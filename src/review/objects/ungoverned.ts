@@ -4,7 +4,7 @@ import { clusterKey } from '../../execution/state-keys.ts';
 import { matchedPolicies } from '../../governance/match.ts';
 import { ungovernedRequests } from '../../modules/proposals/details.ts';
 import type { ProposalDetails } from '../../modules/proposals/types.ts';
-import { mapConcurrently } from '../chain/concurrency.ts';
+import { mapConcurrently, READ_AT_ONCE_MAX } from '../chain/concurrency.ts';
 import { policiesInForce } from '../chain/policies-in-force.ts';
 import { readDocument } from '../chain/state-documents.ts';
 import { reasonRow } from '../diff/row.ts';
@@ -14,8 +14,6 @@ import { highlightsOf } from '../risks/summary.ts';
 import type { ObjectChange } from './object-change.ts';
 import { risk, type Risk } from '../risks/risk.ts';
 import type { ChainAccess, Requester } from '../sources.ts';
-
-const READ_AT_ONCE_MAX = 8;
 
 /** The objects of a release that no policy governs, as its proposer states them. */
 export interface Ungoverned {

@@ -9,7 +9,7 @@ import { checkDetails, digestsOf, reviewedRequests } from '../../modules/proposa
 import type { Hash } from '../../types/brand.ts';
 import type { BoundChange, CheckedBase } from '../bases/checked-base.ts';
 import { checkedBases } from '../bases/stated-base.ts';
-import { mapConcurrently } from '../chain/concurrency.ts';
+import { mapConcurrently, READ_AT_ONCE_MAX } from '../chain/concurrency.ts';
 import { policiesInForce } from '../chain/policies-in-force.ts';
 import { bodyOrReason } from '../records/bodies.ts';
 import type { Requester, Sources } from '../sources.ts';
@@ -21,7 +21,6 @@ import { readUngoverned, type Ungoverned } from '../objects/ungoverned.ts';
 import { isWriteTo } from '../records/latest-change.ts';
 
 const { sha256 } = nativeBackend;
-const READ_AT_ONCE_MAX = 8;
 
 interface ReadChange extends Awaited<ReturnType<typeof bodyOrReason>> {
   readonly change: BoundChange;
