@@ -1,9 +1,9 @@
 /** What each account can do after a proposal and could not before: worst first, and once. */
+import { quotedIfAmbiguous } from '../../client/sentences/objects.ts';
 import { allOf } from '../../codec/english.ts';
 import { RBAC_GROUP } from '../../governance/rights.ts';
 import { DEFAULT_GATE_NAME } from '../cluster/objects.ts';
 import type { RbacLists } from '../cluster/rbac.ts';
-import { quotedIfAmbiguous } from '../objects/names.ts';
 import type { ObjectChange } from '../objects/object-change.ts';
 import type { Remark } from '../remark.ts';
 import type { Instances } from '../risks/instances.ts';

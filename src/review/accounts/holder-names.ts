@@ -1,6 +1,6 @@
+import { objectNames, quotedIfAmbiguous } from '../../client/sentences/objects.ts';
 import { groupsOf, type Subject } from '../cluster/rbac.ts';
 import { RBAC_GROUP } from '../../governance/rights.ts';
-import { objectNames, quotedIfAmbiguous } from '../objects/names.ts';
 import { USER_ROLES } from './built-in-roles.ts';
 import type { Gain, Holder } from './gains.ts';
 import { keyOf } from './role-states.ts';

@@ -1,8 +1,8 @@
 /** The writes that a role allows besides its powers. */
+import { isBuiltIn } from '../../client/sentences/objects.ts';
 import { allOf } from '../../codec/english.ts';
 import { allows, type PolicyRule } from '../cluster/rbac.ts';
 import { distinct } from '../coverage/selectors.ts';
-import { isBuiltIn } from '../objects/names.ts';
 import { WRITE_VERBS, type Power } from './powers.ts';
 
 /** Every controller writes these: its events, the lease of its leader, and questions about a user's rights. */

@@ -1,5 +1,6 @@
 /** Compares the stated old object of a change with the accepted state that the chain holds for it. */
 import { normalDifference } from '../../change/index.ts';
+import { isBuiltIn } from '../../client/sentences/objects.ts';
 import { someOf } from '../../codec/english.ts';
 import { canonicalText } from '../../codec/index.ts';
 import { governsObject } from '../../governance/governed-object.ts';
@@ -16,7 +17,6 @@ import type { JsonObject } from '../../types/json.ts';
 import type { approvedObjects } from '../proposal/approved-object.ts';
 import { restOfWorkload } from '../diff/rest-of-workload.ts';
 import { sentenceRow } from '../diff/row.ts';
-import { isBuiltIn } from '../objects/names.ts';
 import { changesOnlyVersion } from '../objects/objects-review.ts';
 import {
   CONFIRMED,

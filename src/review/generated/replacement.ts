@@ -1,12 +1,12 @@
 /** A ConfigMap or Secret that takes the place of another one, and the rows that show how the two differ. */
 import { difference, isRedacted, type Change } from '../../change/index.ts';
 import { isObject, mapAt, without } from '../../change/json.ts';
+import { objectNames, quotedIfAmbiguous } from '../../client/sentences/objects.ts';
 import type { Json, JsonObject } from '../../types/json.ts';
 import type { Place } from '../diff/defaults.ts';
 import { sentenceRow, type Row } from '../diff/row.ts';
 import { yamlScalar } from '../diff/yaml.ts';
 import { editRows } from '../objects/edit-rows.ts';
-import { objectNames, quotedIfAmbiguous } from '../objects/names.ts';
 import { bodyBetween } from '../objects/object-change.ts';
 
 const HIDDEN = '(hidden)';

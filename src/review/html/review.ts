@@ -1,9 +1,9 @@
 /** The layout of a review as HTML. It needs no script, and whatever decides a vote is visible without a click. */
+import { objectNames } from '../../client/sentences/objects.ts';
 import { counted } from '../../codec/english.ts';
 import { markup, withBreaks, type Content } from '../../text/html.ts';
 import type { Text } from '../../text/sentence.ts';
 import { notesOf, outcomeText, ratifiedCounts, type ChangeReview } from '../configuration/change-review.ts';
-import { objectNames } from '../objects/names.ts';
 import type { Section } from '../objects/section.ts';
 import { commentTitle, type CommentJson } from '../proposal/comments.ts';
 import type { Heading } from '../proposal/heading.ts';

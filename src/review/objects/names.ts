@@ -2,7 +2,7 @@ import { objectName } from '../../client/sentences/objects.ts';
 import { allOf } from '../../codec/english.ts';
 import type { Place } from '../diff/defaults.ts';
 
-export { isBuiltIn, objectName, objectNames, quotedIfAmbiguous } from '../../client/sentences/objects.ts';
+export { objectName };
 
 /** For example "56 objects in shop". */
 export function objectCount(places: readonly Place[]): string {

@@ -1,9 +1,9 @@
+import { objectName } from '../../client/sentences/objects.ts';
 import { counted } from '../../codec/english.ts';
 import { accountRisks, type AccountFacts } from '../accounts/account-risks.ts';
 import type { Replacement } from '../generated/replacement.ts';
 import { editsOf } from './edits.ts';
 import { foldedObjects, foldedText } from './folded-objects.ts';
-import { objectName } from './names.ts';
 import { actionOf, isSamePlace, otherStep, type ObjectChange } from './object-change.ts';
 import { objectRisks } from '../risks/object-risks.ts';
 import { risk, worstFirst, type Risk } from '../risks/risk.ts';

@@ -1,5 +1,6 @@
 import { deletePolicyOf, normalDifference, referencesOf } from '../../change/index.ts';
 import { textAt } from '../../change/json.ts';
+import { objectName } from '../../client/sentences/objects.ts';
 import { nativeBackend } from '../../crypto/index.ts';
 import { isRunnable } from '../../modules/admission/grants/rules.ts';
 import { acceptedState, isFormOf } from '../../modules/admission/results/accepted-state.ts';
@@ -19,7 +20,6 @@ import { roleOf, type Content } from './content-review.ts';
 import { loadProposals } from '../proposal/proposal.ts';
 import { otherRecreationStep } from '../proposal/recreation-steps.ts';
 import { againstTemplate } from './cron-job-run.ts';
-import { objectName } from './names.ts';
 import { bodyBetween, isSameHook, type Precedent } from './object-change.ts';
 import type { Requester, Sources } from '../sources.ts';
 

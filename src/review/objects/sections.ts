@@ -1,4 +1,5 @@
 import type { VerifiedBody } from '../../change/index.ts';
+import { objectNames } from '../../client/sentences/objects.ts';
 import { changeTitle } from '../../codec/change-title.ts';
 import { words } from '../../text/sentence.ts';
 import { diffOf, unknownRows } from '../diff/body-diff.ts';
@@ -11,7 +12,7 @@ import { changesBesides } from '../generated/references.ts';
 import { replacementRemark, replacementRows, type Replacement } from '../generated/replacement.ts';
 import { shownEdits, type ShownEdit } from './edit-rows.ts';
 import { TOPICS } from './edits.ts';
-import { objectCount, objectNames } from './names.ts';
+import { objectCount } from './names.ts';
 import { actionOf, isSamePlace, type Action, type ObjectChange } from './object-change.ts';
 import type { Section } from './section.ts';
 

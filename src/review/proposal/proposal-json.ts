@@ -6,6 +6,7 @@ import { awaitedPeople, progressOf } from '../../governance/progress/progress.ts
 import { progressText } from '../../governance/progress/text.ts';
 import { strictest } from '../../governance/requirement.ts';
 import { countRequirement } from '../../governance/tally.ts';
+import { idOf } from '../../governance/teams/roster.ts';
 import { unusedCount } from '../../governance/transitions.ts';
 import { changesOf, digestsOf } from '../../modules/proposals/details.ts';
 import type { Proposal, ProposalSource, Requirement, Stop, Vote } from '../../modules/proposals/types.ts';
@@ -192,7 +193,7 @@ export function describeProposal(loaded: LoadedProposal): ProposalJson {
     author: authorOf(proposal),
     authorOrg: requester.org ?? '',
     authorSignature: signatureOf(proposal),
-    claimedBy: signedAuthors(proposal).map(({ org, member }) => `${org}/${member}`),
+    claimedBy: signedAuthors(proposal).map(idOf),
     reason: proposal.reason,
     ...(proposal.source && { source: proposal.source }),
     binding: strictest(details?.changes.map(({ binding }) => binding) ?? requirements.map(({ binding }) => binding)),
@@ -238,7 +239,7 @@ export function describeProposal(loaded: LoadedProposal): ProposalJson {
       ),
       requiredOrgs: [...new Set(counts.flatMap(({ count }) => count.missingOrgs))],
       notVoted: [...undecided].sort(),
-      people: proposal.state === 'OPEN' ? awaitedPeople(ofPolicies).map(({ org, member }) => `${org}/${member}`) : [],
+      people: proposal.state === 'OPEN' ? awaitedPeople(ofPolicies).map(idOf) : [],
       claim: proposal.state === 'OPEN' && awaitsClaim(proposal),
       ...(proposal.state === 'OPEN' && lacksReason(proposal) && { reason: true }),
       body: proposal.state === 'OPEN' && proposal.kind === 'change' && proposal.deadlineVotingMs === null,

@@ -1,4 +1,5 @@
 import { isObservedOnly } from '../../change/index.ts';
+import { objectNames } from '../../client/sentences/objects.ts';
 import { timeOf } from '../../client/time-text.ts';
 import { digestName } from '../../codec/change-digest.ts';
 import { changeTitle } from '../../codec/change-title.ts';
@@ -9,7 +10,6 @@ import { GRANT_NAMES, isSessionGrant, type GrantList, type GrantName, type Sessi
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { exactDuration } from '../../text/durations.ts';
 import { joined, moment, plainText, say, type Text } from '../../text/sentence.ts';
-import { objectNames } from '../objects/names.ts';
 import type { Granting, Held, HeldRights } from './held.ts';
 import { namesOf } from './holders.ts';
 

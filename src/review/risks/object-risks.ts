@@ -1,5 +1,6 @@
 import { MUTATOR_GROUP, referencesOf, type VerifiedBody } from '../../change/index.ts';
 import { at, jsonEqual, listAt, textAt } from '../../change/json.ts';
+import { isBuiltIn } from '../../client/sentences/objects.ts';
 import { allOf } from '../../codec/english.ts';
 import type { JsonObject } from '../../types/json.ts';
 import { isRbac } from '../accounts/role-states.ts';
@@ -8,7 +9,6 @@ import { BUILT_IN_WORKLOADS } from '../cluster/workloads.ts';
 import type { Place } from '../diff/defaults.ts';
 import { factChanges } from './summary.ts';
 import { contentRisks } from './content-risks.ts';
-import { isBuiltIn } from '../objects/names.ts';
 import { actionOf, type ObjectChange, type Precedent } from '../objects/object-change.ts';
 import type { Instances } from './instances.ts';
 import { declaredClaims, operandRisks } from './operand-risks.ts';

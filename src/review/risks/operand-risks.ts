@@ -1,9 +1,9 @@
 /** What a controller makes from an object: volume claims, and Pods that reach their Node. A custom resource has no known schema, so this goes by the usual names of fields. */
 import { at, isList, isObject, listAt, textAt } from '../../change/json.ts';
+import { isBuiltIn } from '../../client/sentences/objects.ts';
 import { counted } from '../../codec/english.ts';
 import type { Json, JsonObject } from '../../types/json.ts';
 import type { Place } from '../diff/defaults.ts';
-import { isBuiltIn } from '../objects/names.ts';
 import { factIfSet, type Fact } from './fact.ts';
 import { CONTAINER_LISTS, HOST_NAMESPACES, securityFacts } from './pod-facts.ts';
 import { labelOf, risk, type Risk } from './risk.ts';

@@ -1,6 +1,6 @@
 /** The risks of a review, as the lines that begin with `!`. */
+import { objectNames } from '../../client/sentences/objects.ts';
 import { rows } from '../../text/terminal.ts';
-import { objectNames } from '../objects/names.ts';
 import { labelOf, worstFirst, type Label, type Risk } from '../risks/risk.ts';
 
 const DELETIONS: readonly Label[] = ['deletes data', 'deletes custom', 'deletes'];

@@ -8,7 +8,7 @@ import { auditKey } from '../../../../src/schema/audit-keys.ts';
 import { CHANGES_MAX, OUTDATED_MAX } from '../../../../src/schema/limits.ts';
 import type { ClusterId, Hash } from '../../../../src/types/brand.ts';
 import type { Terms } from '../../../../src/types/grant.ts';
-import type { Identity } from '../../core/chain/identity.ts';
+import { signerName, type Identity } from '../../core/chain/identity.ts';
 import { policiesInForce } from '../../../../src/review/chain/policies-in-force.ts';
 import { clusterOf, type Session } from '../../core/chain/session.ts';
 import { checkPlannedTerms, type TermFlags } from './asked-terms.ts';
@@ -158,7 +158,7 @@ async function proposeParts(
   const changing = parts.filter((part) => planProposal(part, []).fresh.length > 0);
   const repeated = changing.flatMap((part) => repeatedHelmReleases(part, successor));
   const source = askedSource(options);
-  const own = { ...(source && { source }), requester: { user: `${identity.org}/${identity.member.name}` } };
+  const own = { ...(source && { source }), requester: { user: signerName(identity) } };
   for (const { id } of repeated.filter((one) => matched.length > 1 || !areRivals(own, one)))
     terminal.stderr(`note: approving this release will cancel the unapplied changes of proposal/${id}\n`);
   // A release with something new replaces the earlier ones whose policies are all among its own.
@@ -206,13 +206,19 @@ async function proposeParts(
   const what = `${counted(changes, 'change')} of ${fresh.map(({ cluster }) => cluster).join(', ')}`;
   if (options.dryRun === true) {
     await proposeExemptions(session, identity, exemptions, options);
-    await printOutcome(terminal, options, 'proposal', `for ${what} would be created as ${org}/${member} (dry run)`, {
-      changes,
-    });
+    await printOutcome(
+      terminal,
+      options,
+      'proposal',
+      `for ${what} would be created as ${signerName(identity)} (dry run)`,
+      {
+        changes,
+      },
+    );
     return holders;
   }
   if (options.yes !== true) terminal.stderr(reminder);
-  const question = `propose ${what} as ${org}/${member}`;
+  const question = `propose ${what} as ${signerName(identity)}`;
   if (options.apply === true)
     await confirm(terminal, options, `${question}, add your vote if it counts, and apply once approved`);
   const votesNow = options.apply !== true && (await confirmWithVote(terminal, options, identity, question));

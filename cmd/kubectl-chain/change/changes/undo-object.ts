@@ -12,13 +12,13 @@ import {
   type Change,
 } from '../../../../src/change/index.ts';
 import { at, isObject, jsonEqual, mapAt, textAt } from '../../../../src/change/json.ts';
+import { objectName } from '../../../../src/client/sentences/objects.ts';
 import { pathOf } from '../../../../src/codec/object-path.ts';
 import type { Json, JsonObject } from '../../../../src/types/json.ts';
 import type { IncidentObject } from '../../../../src/review/ratification/incident-objects.ts';
 import { withoutAt, type NetChange } from '../../../../src/review/ratification/net-change.ts';
 import type { PredictedRequest } from '../../core/prediction/canonical.ts';
 import { deletionRequest } from '../../core/prediction/deletion.ts';
-import { objectName } from '../../../../src/review/objects/names.ts';
 import { bodyBetween } from '../../../../src/review/objects/object-change.ts';
 import { failedWith } from '../../../../src/review/cluster/api-status.ts';
 import { restoringRequest, type Undoer } from './undo.ts';

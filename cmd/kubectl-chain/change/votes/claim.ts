@@ -2,7 +2,7 @@ import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { isStoppable } from '../../../../src/governance/progress/later-votes.ts';
 import { isRenounceable } from '../../../../src/governance/transitions.ts';
 import type { Proposal } from '../../../../src/modules/proposals/types.ts';
-import { identityOf, type Identity } from '../../core/chain/identity.ts';
+import { identityOf, signerName, signerOf, type Identity } from '../../core/chain/identity.ts';
 import { withSession, type Session } from '../../core/chain/session.ts';
 import { followProposal } from '../../core/installed-gate/follow-votes.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
@@ -20,7 +20,7 @@ import { grantOf } from '../../../../src/modules/access/coverage.ts';
 import { submitAndPrint } from '../../core/chain/submit-and-print.ts';
 import { closeAccess } from '../../emergency/close-access.ts';
 import { isSamePerson, countsOnlySignatures } from '../../../../src/governance/author.ts';
-import { awaitsReason, missingReason, lackingBeforePassphrase, personOf } from './give-reason.ts';
+import { awaitsReason, missingReason, lackingBeforePassphrase } from './give-reason.ts';
 import { matchingReason } from '../../core/proposals/required-reason.ts';
 import { checkReasonIsOpen } from '../../../../src/modules/proposals/claim.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
@@ -76,8 +76,8 @@ async function claimOne(session: Session, identity: Identity, id: number, option
   if (isConsent) tell(terminal, `note: a policy requires the consent of ${org}, so this claim counts as your consent`);
   if (reason !== '') tell(terminal, `note: your claim sets the reason of the proposal to: ${reason}`);
   if (options.dryRun === true)
-    return printOutcome(terminal, options, name, `would be ${outcome} as ${org}/${member.name} (dry run)`);
-  await confirm(terminal, options, `${isClaim ? 'claim' : 'withdraw the claim on'} ${name} as ${org}/${member.name}`);
+    return printOutcome(terminal, options, name, `would be ${outcome} as ${signerName(identity)} (dry run)`);
+  await confirm(terminal, options, `${isClaim ? 'claim' : 'withdraw the claim on'} ${name} as ${signerName(identity)}`);
   const own = [...proposal.claims, ...proposal.withdrawnClaims].filter(
     (mark) => mark.org === org && mark.member === member.name,
   );
@@ -98,9 +98,9 @@ async function reasonOfClaim(
 ): Promise<string> {
   if (!awaitsReason(proposal) && (options.reason || proposal.reason) === proposal.reason) return '';
   const { requester } = proposal;
-  if (awaitsReason(proposal) && requester.member !== null && !isSamePerson(requester, personOf(identity)))
+  if (awaitsReason(proposal) && requester.member !== null && !isSamePerson(requester, signerOf(identity)))
     throw missingReason(proposal);
-  checkReasonIsOpen(proposal, personOf(identity));
+  checkReasonIsOpen(proposal, signerOf(identity));
   return matchingReason(terminal, proposal.requirements, options);
 }
 
@@ -125,16 +125,20 @@ export async function withdraw(terminal: Terminal, word: string, options: Signin
         reason: whyNotWithdrawable(proposal),
       });
     if (isStop) tell(terminal, ...stopNote(proposal, 'withdraw'));
-    const { org, member } = identity;
     if (options.dryRun === true)
-      return printOutcome(terminal, options, `proposal/${id}`, `would be withdrawn as ${org}/${member.name} (dry run)`);
+      return printOutcome(
+        terminal,
+        options,
+        `proposal/${id}`,
+        `would be withdrawn as ${signerName(identity)} (dry run)`,
+      );
     if (proposal.origin === 'refusal' && !isWithdrawableRefusal(proposal, identity))
       throw new ChainError('GOVERNANCE_WITHDRAWAL_NOT_POSSIBLE', {
         proposal: id,
         reason: 'it was opened automatically, when the gate refused a change',
         remedy: `It expires by itself. To end it sooner, ask its voters to run: kubectl chain reject ${id}`,
       });
-    await confirm(terminal, options, `withdraw proposal/${id} as ${org}/${member.name}`);
+    await confirm(terminal, options, `withdraw proposal/${id} as ${signerName(identity)}`);
     const content = { kind: 'withdrawal', proposal: id } as const;
     await submitAndPrint(session, identity, options, content, `proposal/${id}`, 'withdrawn');
     await followProposal(session, proposal);

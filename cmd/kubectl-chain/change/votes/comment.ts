@@ -1,6 +1,6 @@
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { COMMENT_MAX } from '../../../../src/schema/limits.ts';
-import { freshNonce, identityOf, type Identity } from '../../core/chain/identity.ts';
+import { freshNonce, identityOf, signerName, type Identity } from '../../core/chain/identity.ts';
 import { withSession, type Session } from '../../core/chain/session.ts';
 import { submitAndPrint } from '../../core/chain/submit-and-print.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
@@ -22,7 +22,7 @@ export async function comment(
     const { proposal, lastInState } = await loadProposal(session.reader, id, false);
     if (lastInState !== null)
       throw new ChainError('GOVERNANCE_PROPOSAL_CLOSED', { proposal: id, state: `${proposal.state} and archived` });
-    const who = `${identity.org}/${identity.member.name}`;
+    const who = signerName(identity);
     if (options.dryRun === true)
       return printOutcome(terminal, options, `proposal/${id}`, `would be commented on as ${who} (dry run)`);
     await confirm(terminal, options, `comment on proposal/${id} as ${who}, which stays in the log permanently`);

@@ -3,7 +3,7 @@ import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { countsAsApproval, isSamePerson, mayVote, type Person } from '../../../../src/governance/author.ts';
 import { lacksReason, patternsOf, reasonError, reasonText } from '../../../../src/governance/reasons/required.ts';
 import type { Proposal } from '../../../../src/modules/proposals/types.ts';
-import { signAndSubmit, type Identity } from '../../core/chain/identity.ts';
+import { signAndSubmit, signerOf, type Identity } from '../../core/chain/identity.ts';
 import type { Session } from '../../core/chain/session.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
 import { checkedTerms, loadProposal, loadProposals } from '../../../../src/review/proposal/proposal.ts';
@@ -12,8 +12,6 @@ import { needsPassphrase } from '../../core/proposals/required-reason.ts';
 type Terms = Pick<Proposal, 'termsHash'> & { readonly proposal: Proposal };
 
 export const awaitsReason = (proposal: Proposal): boolean => proposal.state === 'OPEN' && lacksReason(proposal);
-
-export const personOf = ({ org, member }: Identity): Person => ({ org, member: member.name });
 
 /** An approval must not make a colleague an author unawares. For a pipeline's request it may, if that costs no vote. */
 export function approvesAsAuthor(proposal: Proposal, person: Person): boolean {
@@ -68,7 +66,7 @@ export async function giveReason(
 ): Promise<Terms> {
   const { terminal, reader, chain } = session;
   const { id, withdrawnClaims } = reviewed.proposal;
-  const own = withdrawnClaims.filter((mark) => isSamePerson(mark, personOf(identity)));
+  const own = withdrawnClaims.filter((mark) => isSamePerson(mark, signerOf(identity)));
   const sequence = Math.max(terminal.nowMs(), ...own.map((mark) => mark.sequence + 1));
   const { termsHash: before } = reviewed;
   await signAndSubmit(session, identity, {

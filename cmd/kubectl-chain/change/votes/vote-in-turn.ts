@@ -1,6 +1,6 @@
 import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts';
 import type { BallotChoice } from '../../../../src/modules/proposals/types.ts';
-import { identityOf, type Identity } from '../../core/chain/identity.ts';
+import { identityOf, signerName, signerOf, type Identity } from '../../core/chain/identity.ts';
 import { isUpgrade, oldRulesOf, refuseOldRules } from '../../core/chain/old-rules.ts';
 import { withSession, type Session } from '../../core/chain/session.ts';
 import { awaitsVoteOf, loadProposals, proposalIds } from '../../../../src/review/proposal/proposal.ts';
@@ -10,7 +10,7 @@ import type { Terminal } from '../../core/terminal/terminal.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
 import { checkedComment, sendComment } from './comment.ts';
 import { castBallots, review, showReviews, type Reviewed, type VoteOptions } from './vote.ts';
-import { approvesAsAuthor, awaitsReason, missingReason, personOf } from './give-reason.ts';
+import { approvesAsAuthor, awaitsReason, missingReason } from './give-reason.ts';
 import { matchingReason } from '../../core/proposals/required-reason.ts';
 import { tell, warn } from '../../core/terminal/tell.ts';
 
@@ -33,7 +33,7 @@ export async function voteInTurn(terminal: Terminal, options: VoteOptions): Prom
     const { org, member } = identity;
     if (!member.roles.includes('member'))
       throw new ChainError('GOVERNANCE_ROLE', { org, member: member.name, role: 'member' });
-    const who = `${org}/${member.name}`;
+    const who = signerName(identity);
     let left = await stillWaiting(session, identity, (await proposalIds(session.reader)).live);
     if (left.length === 0) {
       await refuseOldRules(session.reader);
@@ -85,7 +85,7 @@ async function decide(
   // An approval is offered only if nothing is in its way, so the review itself must not fail on an obstacle.
   for (const id of ids) reviewed.push(await review(session, identity, id, 'abstain', options.full === true));
   const lacking = reviewed.map(({ proposal }) => proposal).find(awaitsReason);
-  const needsAuthor = lacking !== undefined && !approvesAsAuthor(lacking, personOf(identity));
+  const needsAuthor = lacking !== undefined && !approvesAsAuthor(lacking, signerOf(identity));
   await showReviews(terminal, reviewed, options);
   if (needsAuthor) warn(terminal, `${missingReason(lacking).message}, which its author must give`);
   if (options.dryRun === true) return 'skip';

@@ -8,7 +8,7 @@ import { isStoppable } from '../../../../src/governance/progress/later-votes.ts'
 import type { BallotChoice, Proposal } from '../../../../src/modules/proposals/types.ts';
 import { REASON_MAX } from '../../../../src/schema/limits.ts';
 import type { Hash } from '../../../../src/types/brand.ts';
-import { identityOf, signAndSubmit, type Identity } from '../../core/chain/identity.ts';
+import { identityOf, signAndSubmit, signerName, signerOf, type Identity } from '../../core/chain/identity.ts';
 import { isUpgrade, refuseOldRules } from '../../core/chain/old-rules.ts';
 import { withSession, type Session } from '../../core/chain/session.ts';
 import { followProposal } from '../../core/installed-gate/follow-votes.ts';
@@ -23,7 +23,7 @@ import { paintDiff, type Terminal } from '../../core/terminal/terminal.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
 import { ballotEffect } from './ballot-effect.ts';
 import { stopNote } from './stopping.ts';
-import { awaitsReason, checkApprovable, giveReason, lackingBeforePassphrase, personOf } from './give-reason.ts';
+import { awaitsReason, checkApprovable, giveReason, lackingBeforePassphrase } from './give-reason.ts';
 import { mayVote } from '../../../../src/governance/author.ts';
 import { sourcesOf } from '../../core/proposals/sources.ts';
 import { tell } from '../../core/terminal/tell.ts';
@@ -73,7 +73,7 @@ export async function vote(terminal: Terminal, words: readonly string[], options
         const hasEnded = state !== 'OPEN' && state !== 'APPROVED';
         if (hasEnded && options.dryRun !== true && !isInReleaseOf(reviewed, id))
           throw await tooLateError(session, one.proposal);
-        if (choice === 'approve') checkApprovable(one.proposal, options.reason, personOf(identity));
+        if (choice === 'approve') checkApprovable(one.proposal, options.reason, signerOf(identity));
         reviewed.push(one);
         // A release is decided for all its clusters together, so its other proposals need this vote too. After the
         // approval, each cluster is handled separately.
@@ -144,18 +144,17 @@ async function voteOn(
   options: VoteOptions,
 ): Promise<void> {
   const { terminal } = session;
-  const { org, member } = identity;
   await showReviews(terminal, reviewed, options);
   const names = reviewed.map(({ proposal }) => `proposal/${proposal.id}`);
   for (const { proposal } of choice === 'approve' ? reviewed : [])
     if (awaitsReason(proposal))
       tell(terminal, `note: you sign proposal/${proposal.id} as its author, with the reason: ${options.reason ?? ''}`);
   if (options.dryRun === true) {
-    const outcome = `would be voted ${choice} as ${org}/${member.name} (dry run)`;
+    const outcome = `would be voted ${choice} as ${signerName(identity)} (dry run)`;
     for (const name of names) await printOutcome(terminal, options, name, outcome);
     return;
   }
-  await confirm(terminal, options, `${choice} ${names.join(', ')} as ${org}/${member.name}`);
+  await confirm(terminal, options, `${choice} ${names.join(', ')} as ${signerName(identity)}`);
   await castBallots(session, identity, reviewed, choice, options);
 }
 
@@ -195,7 +194,7 @@ export async function castBallots(
     const terms = givesReason ? await giveReason(session, identity, shown, reason) : shown;
     const { proposal } = terms;
     const { id } = proposal;
-    if (givesReason && !mayVote(proposal, personOf(identity))) {
+    if (givesReason && !mayVote(proposal, signerOf(identity))) {
       await printOutcome(terminal, options, `proposal/${id}`, 'claimed', { proposal: id, org, member: member.name });
       terminal.stderr(
         `note: proposal/${id} now has a reason. You are its author, so only other members can vote on it\n`,

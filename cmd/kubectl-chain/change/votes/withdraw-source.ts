@@ -1,5 +1,5 @@
 import type { Proposal } from '../../../../src/modules/proposals/types.ts';
-import { identityOf, signAndSubmit, type Identity } from '../../core/chain/identity.ts';
+import { identityOf, signAndSubmit, signerName, type Identity } from '../../core/chain/identity.ts';
 import { withSession, type Session } from '../../core/chain/session.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
 import { printOutcome } from '../../core/output/outcome.ts';
@@ -37,7 +37,7 @@ export async function withdrawAll(
   options: SigningOptions,
 ): Promise<void> {
   if (proposals.length === 0 || options.dryRun === true) return;
-  const who = `${identity.org}/${identity.member.name}`;
+  const who = signerName(identity);
   await confirm(session.terminal, options, `withdraw ${namesOf(proposals).join(', ')} as ${who}`);
   // The open parts of a release end together.
   for (const { id, state, release } of proposals)

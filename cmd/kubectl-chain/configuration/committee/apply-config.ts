@@ -3,7 +3,7 @@ import { ChainError } from '../../../../src/errors/chain-error.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { proposalsToSign, signAsAuthor } from '../../change/changes/author-apply/own-vote.ts';
 import { showReviews } from '../../change/votes/vote.ts';
-import type { Identity } from '../../core/chain/identity.ts';
+import { signerName, type Identity } from '../../core/chain/identity.ts';
 import { durationOption, type Session } from '../../core/chain/session.ts';
 import { tolerantReader } from '../../core/chain/tolerant-reader.ts';
 import { liveProposalWith } from '../../../../src/review/configuration/live-proposals.ts';
@@ -47,7 +47,7 @@ async function proposeAndVote(
   const { toSign, unseen } = await proposalsToSign(session, identity, [holder], options.full === true);
   if (unseen.length > 0) {
     await showReviews(session.terminal, unseen, options);
-    await confirm(session.terminal, options, `approve proposal/${id} as ${identity.org}/${identity.member.name}`);
+    await confirm(session.terminal, options, `approve proposal/${id} as ${signerName(identity)}`);
   }
   for (const terms of toSign) await signAsAuthor(session, identity, terms);
   return id;

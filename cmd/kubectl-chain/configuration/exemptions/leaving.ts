@@ -1,6 +1,7 @@
 /** The exempt accounts that a proposal deletes. Whoever creates an account of the same name later would inherit the exemption. */
 import { isToolHook } from '../../../../src/change/index.ts';
 import { listAt, textAt } from '../../../../src/change/json.ts';
+import { isBuiltIn } from '../../../../src/client/sentences/objects.ts';
 import { ACCOUNT_PREFIX, accountOf } from '../../../../src/governance/accounts.ts';
 import { grouped, withoutUsers } from '../../../../src/governance/exemptions.ts';
 import { matchesAnyGlob } from '../../../../src/governance/pattern.ts';
@@ -12,7 +13,6 @@ import { exemptUsersIn, isForHelm } from '../../../../src/review/coverage/deploy
 import type { NamedSpec, Rules } from '../../../../src/review/coverage/requests.ts';
 import { distinct } from '../../../../src/review/coverage/selectors.ts';
 import type { PredictedRequest } from '../../core/prediction/canonical.ts';
-import { isBuiltIn } from '../../../../src/review/objects/names.ts';
 import { mayControl } from '../../../../src/review/controllers/controllers.ts';
 import { groupsByRole } from '../../../../src/review/controllers/narrowest.ts';
 import { accountsOf } from './of-release.ts';

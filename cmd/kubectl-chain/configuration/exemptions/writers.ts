@@ -1,5 +1,6 @@
 /** The accounts that a proposal sets to work: its hooks and operators, the controllers of its custom resources, and exempt accounts that gain permissions. */
 import { jsonEqual, listAt, textAt, without } from '../../../../src/change/json.ts';
+import { isBuiltIn } from '../../../../src/client/sentences/objects.ts';
 import { accountOf } from '../../../../src/governance/accounts.ts';
 import { usersIn } from '../../../../src/governance/exemptions.ts';
 import { RIGHTS } from '../../../../src/governance/rights.ts';
@@ -12,7 +13,6 @@ import type { Rules } from '../../../../src/review/coverage/requests.ts';
 import { distinct } from '../../../../src/review/coverage/selectors.ts';
 import type { PredictedRequest } from '../../core/prediction/canonical.ts';
 import type { ClusterRequests } from '../../core/prediction/cluster-requests.ts';
-import { isBuiltIn } from '../../../../src/review/objects/names.ts';
 import {
   controllersFor,
   exemptionsOf,

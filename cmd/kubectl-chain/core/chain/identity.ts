@@ -9,6 +9,8 @@ import {
 import { keyIdOf, nativeBackend } from '../../../../src/crypto/index.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { registry } from '../../../../src/errors/registry.ts';
+import type { Person } from '../../../../src/governance/author.ts';
+import { idOf } from '../../../../src/governance/teams/roster.ts';
 import { signTransaction } from '../../../../src/ledger/index.ts';
 import { formerKeysKey } from '../../../../src/modules/committee/state-keys.ts';
 import type { Signer } from '../../../../src/ports/crypto.ts';
@@ -32,6 +34,11 @@ export interface Identity extends Requester {
   readonly member: Member;
   readonly key: SigningKey;
 }
+
+export const signerOf = ({ org, member }: Identity): Person => ({ org, member: member.name });
+
+/** `ORG/MEMBER`. */
+export const signerName = (identity: Identity): string => idOf(signerOf(identity));
 
 const identityWith = (session: Session, org: OrgId, member: Member, key: SigningKey): Identity => ({
   org,

@@ -5,7 +5,7 @@ import { versionHash } from '../../../../src/ledger/version-hash.ts';
 import { configProposal } from '../../../../src/modules/proposals/config-proposal.ts';
 import type { Hash } from '../../../../src/types/brand.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
-import { freshNonce, identityOf, signAndSubmit, type Identity } from '../chain/identity.ts';
+import { freshNonce, identityOf, signAndSubmit, signerName, type Identity } from '../chain/identity.ts';
 import { withSession, type Session } from '../chain/session.ts';
 import { followProposal } from '../installed-gate/follow-votes.ts';
 import { widen, wideningsOf } from '../installed-gate/widen.ts';
@@ -68,13 +68,13 @@ export async function submitConfig(
       terminal,
       options,
       'proposal',
-      `for ${what} would be created as ${org}/${member.name} (dry run)`,
+      `for ${what} would be created as ${signerName(identity)} (dry run)`,
     );
     return undefined;
   }
   const widenings = await wideningsOf(session, config);
   const widens = widenings.length > 0 && config.some(({ type }) => type === 'policy-put');
-  const question = `propose ${what} as ${org}/${member.name}${also}${widens ? ', and extend the gate to it' : ''}`;
+  const question = `propose ${what} as ${signerName(identity)}${also}${widens ? ', and extend the gate to it' : ''}`;
   const offersVote = options.offersVote !== false;
   if (!offersVote) await confirm(terminal, options, question);
   const votesNow = offersVote && (await confirmWithVote(terminal, options, identity, question));

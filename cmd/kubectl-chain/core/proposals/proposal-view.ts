@@ -1,10 +1,10 @@
 import { configTitle } from '../../../../src/client/config-title.ts';
+import { objectName } from '../../../../src/client/sentences/objects.ts';
 import { personOf } from '../../../../src/governance/teams/roster.ts';
 import { ageOf, humanDuration } from '../../../../src/text/durations.ts';
 import type { OutputOptions, View } from '../output/print.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { executionText, type ProposalJson } from '../../../../src/review/proposal/proposal-json.ts';
-import { objectName } from '../../../../src/review/objects/names.ts';
 import { inline } from '../../../../src/text/terminal.ts';
 import { titledChange } from '../../../../src/codec/change-title.ts';
 import { shortUser } from '../../../../src/governance/accounts.ts';

@@ -1,5 +1,5 @@
 import { at, textAt } from '../../../../../src/change/json.ts';
-import type { Identity } from '../../../core/chain/identity.ts';
+import { signerName, type Identity } from '../../../core/chain/identity.ts';
 import {
   clusterNameOf,
   clusterOf,
@@ -109,7 +109,7 @@ async function proposeAndApply(given: readonly Target[], options: ApplyOptions):
     await confirm(
       terminal,
       options,
-      `sign this as its author ${identity.org}/${identity.member.name}, add your vote if it counts, and apply once approved`,
+      `sign this as its author ${signerName(identity)}, add your vote if it counts, and apply once approved`,
     );
   } else if (ids.length > 0 && !holders.some(({ isNew }) => isNew))
     await confirm(terminal, options, `apply your changes in ${names.join(', ')} once approved`);
