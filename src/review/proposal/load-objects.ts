@@ -1,5 +1,5 @@
 import { isLive } from '../../governance/transitions.ts';
-import { readAccounts } from '../accounts/read-accounts.ts';
+import { readAccounts } from '../accounts/live-facts.ts';
 import type { OtherProposals } from '../context/other-proposals.ts';
 import { contentReview, type Content } from '../objects/content-review.ts';
 import { findDependents } from '../risks/dependents.ts';
