@@ -16,7 +16,7 @@ import { isRbac } from './role-states.ts';
 import { usedAccounts } from './used-accounts.ts';
 
 /** What the reader's own cluster and the chain say about the accounts and CRDs of a proposal. The proposer states none of it. */
-export interface AccountFacts {
+export interface LiveFacts {
   readonly rbac: RbacLists;
   /** The names of the gate's webhook configurations. Absent if they cannot be listed. */
   readonly gates?: readonly string[];
@@ -26,13 +26,13 @@ export interface AccountFacts {
   readonly remarks?: readonly Remark[];
 }
 
-const NO_FACTS: AccountFacts = { rbac: {}, exemptions: [] };
+const NO_FACTS: LiveFacts = { rbac: {}, exemptions: [] };
 /** Whoever runs a Pod or reads a Secret there can act as the control plane. */
 const SYSTEM_NAMESPACE = 'kube-system';
 
 type Held = Reach & Pick<Gain, 'holder' | 'namespace' | 'role'>;
 
-export function accountRisks(changes: readonly ObjectChange[], facts: AccountFacts = NO_FACTS): readonly Risk[] {
+export function accountRisks(changes: readonly ObjectChange[], facts: LiveFacts = NO_FACTS): readonly Risk[] {
   const { rbac: live, gates = [], exemptions } = facts;
   const { newly } = usedAccounts(changes);
   if (newly.length === 0 && !changes.some(({ place }) => isRbac(place))) return exemptions;

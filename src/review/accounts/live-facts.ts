@@ -11,7 +11,7 @@ import { isForHelm } from '../coverage/deployers.ts';
 import { knownPowers, powersText } from '../coverage/powers.ts';
 import { distinct, isOutsideNamespaces } from '../coverage/selectors.ts';
 import { installedGates } from '../cluster/configurations.ts';
-import { byText, type AccountFacts } from './account-risks.ts';
+import { byText, type LiveFacts } from './account-risks.ts';
 import { isRbac } from './role-states.ts';
 import { usedAccounts } from './used-accounts.ts';
 import type { ObjectChange } from '../objects/object-change.ts';
@@ -28,12 +28,12 @@ const UNSEEN_BINDINGS: Remark = {
 };
 
 /** Asks the reader's cluster and the chain about the accounts and CRDs of a proposal. A voter needs no access to the cluster: the review then says what is unknown. */
-export async function readAccounts(
+export async function readLiveFacts(
   sources: Sources,
   others: OtherProposals,
   cluster: string,
   changes: readonly ObjectChange[],
-): Promise<AccountFacts> {
+): Promise<LiveFacts> {
   const accounts = usedAccounts(changes);
   const writesRoles = changes.some(({ place, body }) => isRbac(place) && body?.whole.new);
   const needsRoles = writesRoles || accounts.newly.length > 0;
@@ -50,7 +50,7 @@ async function readCluster(
   sources: Sources,
   cluster: string,
   changes: readonly ObjectChange[],
-): Promise<Omit<AccountFacts, 'exemptions'> | undefined> {
+): Promise<Omit<LiveFacts, 'exemptions'> | undefined> {
   const kube = sources.clusters?.open(cluster);
   if (kube === undefined) return undefined;
   // The proposer chooses these names, and they become part of a path.

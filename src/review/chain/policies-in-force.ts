@@ -15,6 +15,6 @@ export interface AttestRules {
   readonly appVersion: number;
 }
 
-export async function attestRulesInForce(session: ChainAccess): Promise<AttestRules> {
-  return { policies: await policiesInForce(session), appVersion: await appVersionInForce(session.reader) };
+export async function attestRulesInForce(chain: ChainAccess): Promise<AttestRules> {
+  return { policies: await policiesInForce(chain), appVersion: await appVersionInForce(chain.reader) };
 }

@@ -17,10 +17,10 @@ export async function readTeams({ reader }: Pick<ChainAccess, 'reader'>): Promis
   return (await readDocument(reader, TEAMS_KEY)) ?? [];
 }
 
-export async function readStaff(session: ChainAccess): Promise<Staff> {
+export async function readStaff(chain: ChainAccess): Promise<Staff> {
   return {
-    orgs: await organisations(session),
-    teams: await readTeams(session),
-    policies: await policiesInForce(session),
+    orgs: await organisations(chain),
+    teams: await readTeams(chain),
+    policies: await policiesInForce(chain),
   };
 }

@@ -3,7 +3,7 @@ import { isObject, mapAt, without } from '../../change/json.ts';
 import { changeTitle } from '../../codec/change-title.ts';
 import type { Proposal } from '../../modules/proposals/types.ts';
 import type { FollowUpGrant } from '../../types/grant.ts';
-import type { AccountFacts } from '../accounts/account-risks.ts';
+import type { LiveFacts } from '../accounts/account-risks.ts';
 import type { Replacement } from '../generated/replacement.ts';
 import { sentenceRow, type Row } from '../diff/row.ts';
 import { editsOf } from './edits.ts';
@@ -38,7 +38,7 @@ interface ReviewAdditions {
   /** Objects of the same release that no policy governs, each with `statedBy`. */
   readonly ungoverned?: readonly ObjectChange[];
   readonly risks?: readonly Risk[];
-  readonly readAccounts?: (changes: readonly ObjectChange[]) => Promise<AccountFacts>;
+  readonly readLiveFacts?: (changes: readonly ObjectChange[]) => Promise<LiveFacts>;
 }
 
 export function roleOf({ change, grant }: Pick<Content, 'change' | 'grant'>): ObjectChange['role'] {
@@ -52,7 +52,7 @@ export async function contentReview(
   contents: readonly Content[],
   bases: readonly CheckedBase[],
   isFull: boolean,
-  { proposal, precedents = [], replacements = [], ungoverned = [], risks = [], readAccounts }: ReviewAdditions = {},
+  { proposal, precedents = [], replacements = [], ungoverned = [], risks = [], readLiveFacts }: ReviewAdditions = {},
 ): Promise<ObjectsReview> {
   const changes = contents.map((content, i): ObjectChange => {
     const { change, body, diff, remark = '' } = content;
@@ -75,7 +75,7 @@ export async function contentReview(
     };
   });
   const all = [...changes, ...ungoverned];
-  const review = reviewObjects(all, isFull, risks, { accounts: await readAccounts?.(all), replacements });
+  const review = reviewObjects(all, isFull, risks, { facts: await readLiveFacts?.(all), replacements });
   const warnings = contents.flatMap(({ change }, i): Remark | readonly Remark[] => {
     const { warning = '' } = bases[i] ?? {};
     if (warning === '') return [];

@@ -1,6 +1,6 @@
 import { objectName } from '../../client/sentences/objects.ts';
 import { counted } from '../../codec/english.ts';
-import { accountRisks, type AccountFacts } from '../accounts/account-risks.ts';
+import { accountRisks, type LiveFacts } from '../accounts/account-risks.ts';
 import type { Replacement } from '../generated/replacement.ts';
 import { editsOf } from './edits.ts';
 import { foldedObjects, foldedText } from './folded-objects.ts';
@@ -31,11 +31,11 @@ export function reviewObjects(
   moreRisks: readonly Risk[] = [],
   {
     groupsEdits = true,
-    accounts,
+    facts,
     replacements = [],
   }: {
     readonly groupsEdits?: boolean;
-    readonly accounts?: AccountFacts | undefined;
+    readonly facts?: LiveFacts | undefined;
     readonly replacements?: readonly Replacement[];
   } = {},
 ): ObjectsReview {
@@ -49,11 +49,11 @@ export function reviewObjects(
     ...unreadableRisks(changes),
     ...accountRisks(
       steps.map((one) => withReplaced(changes, one)),
-      accounts,
+      facts,
     ),
     ...ungovernedRisks(shown),
     ...steps.flatMap((one) =>
-      objectRisks(withReplaced(changes, one), otherStep(steps, one) !== undefined, accounts?.instances),
+      objectRisks(withReplaced(changes, one), otherStep(steps, one) !== undefined, facts?.instances),
     ),
     ...moreRisks,
   ];
@@ -63,7 +63,7 @@ export function reviewObjects(
     risks: worstFirst(found),
     foldedObjects: foldedText(folded) ?? '',
     sections,
-    remarks: [...remarksOn(changes, sections), ...(accounts?.remarks ?? [])],
+    remarks: [...remarksOn(changes, sections), ...(facts?.remarks ?? [])],
   };
 }
 

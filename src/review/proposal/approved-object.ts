@@ -10,18 +10,17 @@ import type { ChainAccess, Requester } from '../sources.ts';
 
 /** Reads approved results as their voters saw them. Undefined for a deletion, and if the content has expired or was erased. */
 export function approvedObjects(
-  session: ChainAccess,
-  identity: Requester,
+  chain: ChainAccess,
+  requester: Requester,
 ): (result: AcceptedState) => Promise<JsonObject | undefined> {
   const proposals = new Map<number, Promise<readonly ProposedChange[]>>();
   return async ({ proposal, object }) => {
-    const changes = proposals.get(proposal) ?? changesIn(session, proposal);
-    proposals.set(proposal, changes);
+    const changes = proposals.getOrInsertComputed(proposal, (id) => changesIn(chain, id));
     const all = (await changes.catch(orUndefined)) ?? [];
     const approved = all.find(({ commitment }) => commitment.result === object);
     // A rollback accepts the old object.
     const change = approved ?? all.find(({ commitment }) => commitment.base === object);
-    const body = change && (await fetchBody(session, identity, change).catch(orUndefined));
+    const body = change && (await fetchBody(chain, requester, change).catch(orUndefined));
     return body?.whole[approved ? 'new' : 'old'] ?? undefined;
   };
 }

@@ -1,5 +1,5 @@
 import { isLive } from '../../governance/transitions.ts';
-import { readAccounts } from '../accounts/live-facts.ts';
+import { readLiveFacts } from '../accounts/live-facts.ts';
 import type { OtherProposals } from '../context/other-proposals.ts';
 import { contentReview, type Content } from '../objects/content-review.ts';
 import { findDependents } from '../risks/dependents.ts';
@@ -48,7 +48,7 @@ export async function loadObjects(
     precedents,
     // What the cluster has today says nothing about a proposal that has ended.
     ...((!loaded || isLive(loaded.proposal)) && {
-      readAccounts: (changes) => readAccounts(sources, proposals, cluster, changes),
+      readLiveFacts: (changes) => readLiveFacts(sources, proposals, cluster, changes),
     }),
     replacements,
     ungoverned: statedChanges.map((one, i) => ({

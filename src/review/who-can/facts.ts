@@ -46,14 +46,14 @@ export interface Facts extends Survey {
   readonly unread: readonly string[];
 }
 
-export async function peopleOf(session: ChainAccess, cluster: ClusterId): Promise<People> {
-  const bindings = await userBindings(session.reader, cluster);
-  return { orgs: await organisations(session), bindings };
+export async function peopleOf(chain: ChainAccess, cluster: ClusterId): Promise<People> {
+  const bindings = await userBindings(chain.reader, cluster);
+  return { orgs: await organisations(chain), bindings };
 }
 
 /** The facts under the rules in force, for these namespaces. */
 export async function presentFacts(
-  session: ChainAccess,
+  chain: ChainAccess,
   kube: ClusterReader,
   rules: Rules & { readonly cluster: ClusterRecord },
   namespaces: readonly string[],
@@ -61,10 +61,10 @@ export async function presentFacts(
   const facts = await readFacts(
     kube,
     rules,
-    await peopleOf(session, rules.cluster.name),
+    await peopleOf(chain, rules.cluster.name),
     await surveyOf(kube, namespaces),
   );
-  return { ...facts, scopes: await gateScopesOf(session.reader, rules.cluster) };
+  return { ...facts, scopes: await gateScopesOf(chain.reader, rules.cluster) };
 }
 
 export async function readFacts(

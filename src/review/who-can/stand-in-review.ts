@@ -30,11 +30,11 @@ export async function withStandIns(
   const users = exemptUsersIn(exempted).filter((user) => !context.describedUsers.has(user));
   if (!context.isPending || users.length === 0) return review;
   for (const user of users) context.describedUsers.add(user);
-  const { sources: session } = context;
-  const here = await session.clusters?.current();
-  const all = (await registeredClusters(session.reader)).filter((name) => matchesAnyGlob(clusters, name));
+  const { sources } = context;
+  const here = await sources.clusters?.current();
+  const all = (await registeredClusters(sources.reader)).filter((name) => matchesAnyGlob(clusters, name));
   const others = all.filter((name) => name !== here);
-  const kube = others.length < all.length ? session.clusters?.open() : undefined;
+  const kube = others.length < all.length ? sources.clusters?.open() : undefined;
   const { unchecked, ...remarks } = await standInReview(kube, exempted, users);
   const elsewhere = `the exemption applies in the clusters ${others.join(', ')}, whose RBAC was not checked; to check one, use --cluster-name`;
   return withRemarks(review, {

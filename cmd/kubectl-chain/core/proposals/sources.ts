@@ -5,14 +5,14 @@ import { clusterNameOf, sessionInCluster, withClusterContext, type Session } fro
 import { KubeApi } from '../cluster/kube-api.ts';
 
 /** What a review reads in this session: the chain, the contents with the user's key, and the clusters of the kubeconfig. */
-export function sourcesOf(session: Session, identity?: Requester | Sources['requester']): Sources {
+export function sourcesOf(session: Session, requester?: Requester | Sources['requester']): Sources {
   const { reader, nowMs, validators } = session;
   let asked: ReturnType<Sources['requester']> | undefined;
   return {
     reader,
     nowMs,
     validators,
-    requester: () => (asked ??= typeof identity === 'function' ? identity() : Promise.resolve(identity)),
+    requester: () => (asked ??= typeof requester === 'function' ? requester() : Promise.resolve(requester)),
     clusters: {
       current: () => clusterNameOf(withClusterContext(session)).catch(orUndefined),
       open: (name) => openCluster(session, name),

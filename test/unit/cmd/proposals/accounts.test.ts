@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { AccountFacts } from '../../../../src/review/accounts/account-risks.ts';
+import type { LiveFacts } from '../../../../src/review/accounts/account-risks.ts';
 import { bodyBetween, type ObjectChange } from '../../../../src/review/objects/object-change.ts';
 import { reviewObjects } from '../../../../src/review/objects/objects-review.ts';
 import { objectLines, summaryLines } from '../../../../src/review/terminal/objects.ts';
@@ -41,11 +41,11 @@ const running = (serviceAccountName: string, more: Plain = {}): Plain => ({
   spec: { serviceAccountName, containers: [{ name: 'a', image: 'a:1', ...more }] },
 });
 
-const reviewed = (changes: ObjectChange[], facts: Partial<AccountFacts> = {}) =>
-  reviewObjects(changes, false, [], { accounts: { rbac: {}, exemptions: [], ...facts } }).risks;
+const reviewed = (changes: ObjectChange[], facts: Partial<LiveFacts> = {}) =>
+  reviewObjects(changes, false, [], { facts: { rbac: {}, exemptions: [], ...facts } }).risks;
 
 /** The kind of each risk, and who gains it. */
-const risksOf = (changes: ObjectChange[], facts?: Partial<AccountFacts>): string[] =>
+const risksOf = (changes: ObjectChange[], facts?: Partial<LiveFacts>): string[] =>
   reviewed(changes, facts).map(({ kind, holders = [] }) => [kind, ...holders].join(' '));
 const WEB = 'ServiceAccount shop:web';
 const bound = (...rules: Plain[]): string[] => risksOf(created(role('web', ...rules), binding('web')));

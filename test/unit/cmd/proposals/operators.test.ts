@@ -61,7 +61,7 @@ test('an uninstall begins with its data, and has a line for each kind of object'
     ...['backups', 'databases', 'restores', 'unseen'].map(definition),
     database(tenant(4), null),
   ];
-  const { risks } = reviewObjects(changes, false, [], { accounts: { rbac: {}, exemptions: [], instances } });
+  const { risks } = reviewObjects(changes, false, [], { facts: { rbac: {}, exemptions: [], instances } });
   const definitions = risks.filter(({ place }) => place?.resource === 'customresourcedefinitions');
   expect(Object.fromEntries(definitions.map(({ place, kind }) => [place?.name, kind]))).toEqual({
     'databases.db.example': 'deletes-data',
