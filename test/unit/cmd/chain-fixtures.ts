@@ -1,5 +1,6 @@
 import { attestRequest, deriveClusterKeys } from '../../../src/change/index.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
+import type { Policy } from '../../../src/governance/policy.ts';
 import { APP_VERSION_NEWEST } from '../../../src/ledger/app-version.ts';
 import type { Genesis } from '../../../src/types/chain.ts';
 import type { ValidatorId } from '../../../src/types/brand.ts';
@@ -23,8 +24,13 @@ export function newChain(options: ChainOptions | Genesis = {}): { chain: TestCha
   return { chain, node: new FakeNode(chain) };
 }
 
-export function attested(request: Json, appVersion = APP_VERSION_NEWEST, cluster = CLUSTER): Written {
-  const { attestation, body } = attestRequest(request, { cluster, keys, sha256, hmacSha256, appVersion });
+export function attested(
+  request: Json,
+  appVersion = APP_VERSION_NEWEST,
+  cluster = CLUSTER,
+  policies: readonly Policy[] = [],
+): Written {
+  const { attestation, body } = attestRequest(request, { cluster, keys, sha256, hmacSha256, appVersion, policies });
   const { admissionUid: _admissionUid, ...change } = attestation;
   return { change, body };
 }

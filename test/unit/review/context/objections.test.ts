@@ -1,4 +1,7 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
+import { contextOf } from '../../../../src/review/context/context.ts';
+import { OtherProposals } from '../../../../src/review/context/other-proposals.ts';
+import { loadProposal } from '../../../../src/review/proposal/proposal.ts';
 import { plainText } from '../../../../src/text/sentence.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { DAY_MS, draftOf, flags, policyOf, Scene } from './scene.ts';
@@ -132,4 +135,27 @@ test('one proposal with a malformed list of changes does not hide the objections
   const body = { unknown: true } as never;
   scene.object(scene.propose([flags(null, OLD, 'malformed')], 'beta', { body }));
   expect(await scene.kinds(draftOf(open))).toEqual(['earlier-objection 1', 'objections-unchecked']);
+});
+
+test.each([
+  [1_000, []],
+  [5_000, ['objections-unchecked']],
+])('among %i recent proposals, the search reads about 1,000 and says if that is not all', async (id, kinds) => {
+  const scene = new Scene();
+  scene.chain.withdraw('alpha', scene.propose([open]));
+  const loaded = await loadProposal(scene.sources.reader, 1);
+  // A chain with so many proposals would take minutes to build, so each is a copy of the first.
+  const others = new OtherProposals(scene.sources.reader);
+  const load = vi
+    .spyOn(others, 'load')
+    .mockImplementation(async (ids) => ids.map((one) => ({ ...loaded.proposal, id: one })));
+  const remarks = await contextOf(
+    scene.sources,
+    { loaded: { ...loaded, proposal: { ...loaded.proposal, id } } },
+    others,
+  );
+  expect(remarks.map(({ kind }) => kind)).toEqual(kinds);
+  const read = load.mock.calls.flatMap(([ids]) => ids);
+  expect(read.length).toBeGreaterThanOrEqual(1_000);
+  expect(read.length).toBeLessThan(1_100);
 });

@@ -40,6 +40,28 @@ test('the deletion of the object, or of its namespace, is a rival', async () => 
   expect(await scene.kinds(2)).toEqual(['rival-outdated-by-this 3', 'rival-outdated-by-this 1']);
 });
 
+test('the deletion of a CRD is a rival of the changes to objects of its kind, and of no others', async () => {
+  const scene = new Scene('result', undefined, { match: [{ resources: [{ group: '*', resource: '*/*' }] }] });
+  const deletion = scene.propose([
+    request({
+      resource: 'customresourcedefinitions',
+      apiVersion: 'apiextensions.k8s.io/v1',
+      kind: 'CustomResourceDefinition',
+      name: 'topics.kafka.example',
+      old: {},
+      object: null,
+    }),
+  ]);
+  const resize = (resource: string, kind: string, apiVersion: string): number =>
+    scene.propose([request({ resource, kind, apiVersion, name: 'orders', old: { size: 1 }, object: { size: 2 } })]);
+  const rivalsOf = async (id: number) => (await scene.kinds(id)).filter((one) => one.startsWith('rival'));
+  const topic = resize('topics', 'Topic', 'kafka.example/v1');
+  const others = [resize('users', 'User', 'kafka.example/v1'), resize('topics', 'Topic', 'other.example/v1')];
+  expect(await rivalsOf(topic)).toEqual([`rival-outdates-this ${deletion}`]);
+  expect(await rivalsOf(deletion)).toEqual([`rival-outdated-by-this ${topic}`]);
+  for (const id of others) expect(await rivalsOf(id)).toEqual([]);
+});
+
 test('a proposal for other objects of the same Helm release is a rival', async () => {
   const scene = new Scene();
   const of = (name: string) => ({

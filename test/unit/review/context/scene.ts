@@ -1,6 +1,7 @@
 import { verifyBody } from '../../../../src/change/index.ts';
 import { memoryLastSeen } from '../../../../src/client/last-seen.ts';
 import { ChainReader } from '../../../../src/client/reader.ts';
+import type { Policy } from '../../../../src/governance/policy.ts';
 import { encodeDetails, hashOfDetails } from '../../../../src/modules/proposals/details.ts';
 import { contextOf } from '../../../../src/review/context/context.ts';
 import type { Subject } from '../../../../src/review/context/subject.ts';
@@ -14,7 +15,7 @@ import { attested, newChain, type Written } from '../../cmd/chain-fixtures.ts';
 import { persisted, sha256, type TestChain } from '../../state-machine/test-chain.ts';
 
 export const DAY_MS = 86_400_000;
-const ENDPOINT = 'https://a.example';
+export const ENDPOINT = 'https://a.example';
 
 export const policyOf = (binding = 'result', approvals = 2): object => ({
   clusters: ['*'],
@@ -33,27 +34,32 @@ interface Request {
   readonly object: JsonObject | null;
   readonly subResource?: string;
   readonly user?: string;
+  /** Only needed if they leave some paths free. */
+  readonly policies?: readonly Policy[];
 }
 
-export function request({ resource, apiVersion, kind, name, old, object, subResource, user = 'ci' }: Request): Written {
+export function request(given: Request): Written {
+  const { resource, apiVersion, kind, name, old, object, subResource, user = 'ci', policies } = given;
   const [version = '', group = ''] = apiVersion.split('/').toReversed();
   const metadata = { name, uid: `uid-${name}`, resourceVersion: '1' };
-  const place = kind === 'Namespace' ? {} : { namespace: 'prod-web' };
+  const isDefinition = kind === 'CustomResourceDefinition';
+  const place = kind === 'Namespace' || isDefinition ? {} : { namespace: 'prod-web' };
   const type = subResource === 'scale' ? { apiVersion: 'autoscaling/v1', kind: 'Scale' } : { apiVersion, kind };
   const whole = (part: JsonObject | null) => part && { ...type, metadata: { ...metadata, ...place }, ...part };
-  return attested({
+  const review = {
     uid: 'review',
     kind: subResource === 'scale' ? { group: 'autoscaling', version, kind: 'Scale' } : { group, version, kind },
     resource: { group, version, resource },
     ...(subResource !== undefined && { subResource }),
     name,
-    namespace: 'prod-web',
+    namespace: isDefinition ? '' : 'prod-web',
     operation: old === null ? 'CREATE' : object === null ? 'DELETE' : 'UPDATE',
     userInfo: { username: user, groups: ['system:authenticated'] },
     object: whole(object),
     oldObject: whole(old),
     dryRun: false,
-  });
+  };
+  return attested(review, undefined, undefined, policies);
 }
 
 type Data = Readonly<Record<string, string>> | null;
@@ -89,8 +95,9 @@ export class Scene {
   readonly node: ReturnType<typeof newChain>['node'];
   readonly sources: Sources;
 
-  constructor(binding = 'result', proposalRetentionMs = 30 * DAY_MS) {
-    const policies = [{ name: 'production', spec: policyOf(binding) }];
+  /** `more` replaces fields of the policy. */
+  constructor(binding = 'result', proposalRetentionMs = 30 * DAY_MS, more: object = {}) {
+    const policies = [{ name: 'production', spec: { ...policyOf(binding), ...more } }];
     ({ chain: this.chain, node: this.node } = newChain({ policies, params: { proposalRetentionMs } }));
     const nowMs = (): number => this.chain.nowMs;
     const reader = new ChainReader({
