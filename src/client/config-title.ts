@@ -78,43 +78,106 @@ const nodesText = (count: number): Sentence => (count <= 1 ? say`a single node` 
 
 const joinerOf = (descriptor: string): Sentence => named(descriptorIn(descriptor)?.org ?? '(invalid descriptor)');
 
-/** It completes "propose to". A new kind of change does not compile without its case. */
-export function configSentence(change: ConfigChange, n: Naming = ALL_NAMES, known: Known = {}): Sentence {
+/** What a change is about. Empty for one that adds something new, which no other change can touch. */
+function subjectSentence(change: ConfigChange, n: Naming): Sentence {
   switch (change.type) {
     case 'policy-put':
-      return say`${addOrChange(change)} policy ${named(change.name)}`;
     case 'policy-delete':
-      return say`remove policy ${named(change.name)}`;
-    case 'team-put':
-      return say`${addOrChange(change)} team ${named(change.name)}`;
-    case 'team-delete':
-      return say`remove team ${named(change.name)}`;
+      return say`policy ${named(change.name)}`;
     case 'exemption-put':
-      return say`change the exemptions of policy ${named(change.policy)}`;
+      return say`policy ${named(change.policy)}`;
+    case 'team-put':
+    case 'team-delete':
+      return say`team ${named(change.name)}`;
+    case 'member-put':
+      return say`member ${personText({ org: change.org, member: change.member.name }, n)}`;
+    case 'member-delete':
+      return say`member ${personText({ org: change.org, member: change.name }, n)}`;
+    case 'binding-put':
+    case 'binding-delete': {
+      const { user, cluster } = change.type === 'binding-put' ? change.binding : change;
+      return say`the mapping of user ${named(user)}${ofCluster(cluster, n)}`;
+    }
+    case 'cluster-put':
+      return say`cluster ${named(change.cluster.name)}`;
+    case 'guard-put':
+      return say`webhook ${named(change.hook)}${ofCluster(change.cluster, n)}`;
+    case 'votes-required-put':
+      return say`the number of votes that ${named(change.org)} needs`;
+    case 'params-put':
+      return say`the parameters of the chain`;
+    case 'config-policy-put':
+      return say`the votes that configuration changes need`;
+    case 'validator-join':
+    case 'validator-replace':
+      return say`the node of ${joinerOf(change.descriptor)}`;
+    case 'validator-remove':
+      return say`the node of ${named(change.org)}`;
+    case 'replicas-put':
+      return say`the replicas of the node`;
+    case 'engine-set':
+      return say`the engine`;
+    case 'store-put':
+      return say`the store`;
+    case 'tariff-put':
+      return say`the tariff${ofCluster(change.cluster, n)}`;
+    case 'brake-set':
+      return say`the brake${n.namesOrgs ? say` of ${named(change.org)}` : ''}`;
+    case 'brake-end':
+      return say`brake/${change.brake}`;
+    case 'access-grant':
+      return say`the access of ${personText(change, n)} to cluster ${named(change.cluster)}`;
+    case 'tickets-put':
+      return say`the tickets of ${personText(change, n)} for cluster ${named(change.cluster)}`;
+    case 'amendment-put':
+      return say`the amendment of record ${change.record}`;
+    case 'finding-ratify':
+      return say`finding/${change.finding}${ofCluster(change.cluster, n)}`;
+    default:
+      change.type satisfies 'brake-plan' | 'breakglass-ratify' | 'correction-put' | 'tombstone';
+      return say``;
+  }
+}
+
+/** Equal for all changes of one thing, so that a review finds its rivals and its earlier versions. Not escaped. */
+export const configSubject = (change: ConfigChange): string => plainText(subjectSentence(change, ALL_NAMES));
+
+/** It completes "propose to". A new kind of change does not compile without its case. */
+export function configSentence(change: ConfigChange, n: Naming = ALL_NAMES, known: Known = {}): Sentence {
+  const subject = subjectSentence(change, n);
+  switch (change.type) {
+    case 'policy-put':
+    case 'team-put':
+      return say`${addOrChange(change)} ${subject}`;
+    case 'policy-delete':
+    case 'team-delete':
+    case 'binding-delete':
+    case 'member-delete':
+      return say`remove ${subject}`;
+    case 'params-put':
+    case 'config-policy-put':
+      return say`change ${subject}`;
+    case 'exemption-put':
+      return say`change the exemptions of ${subject}`;
     case 'cluster-put': {
-      const { name } = change.cluster;
-      if (change.replaces === null) return say`add cluster ${named(name)}`;
-      const before = known.cluster?.(name) ?? change.cluster;
+      if (change.replaces === null) return say`add ${subject}`;
+      const before = known.cluster?.(change.cluster.name) ?? change.cluster;
       const settings = changedSettings(before, change.cluster).map((field) => CLUSTER_SETTINGS[field]);
       const which = settings.length === 0 ? '' : words(`: ${settings.join(', ')}`);
-      return say`change the settings of ${n.namesClusters ? say`cluster ${named(name)}` : say`the cluster`}${which}`;
+      return say`change the settings of ${n.namesClusters ? subject : say`the cluster`}${which}`;
     }
     case 'binding-put': {
       const { user, org, member, cluster } = change.binding;
       const owner = member === null ? named(org) : personText({ org, member }, n);
       return say`map user ${named(user)}${ofCluster(cluster, n)} to ${owner}`;
     }
-    case 'binding-delete':
-      return say`remove the mapping of user ${named(change.user)}${ofCluster(change.cluster, n)}`;
     case 'member-put': {
       const { org, member } = change;
       const before = known.organisation?.(org)?.members.find(({ name }) => name === member.name);
       const effects = memberEffects(before ?? member, member);
       const who = effects.length === 0 ? '' : words(`, who ${allOf(effects)}`);
-      return say`${addOrChange(change)} member ${personText({ org, member: member.name }, n)}${who}`;
+      return say`${addOrChange(change)} ${subject}${who}`;
     }
-    case 'member-delete':
-      return say`remove member ${personText({ org: change.org, member: change.name }, n)}`;
     case 'votes-required-put': {
       const whose = n.namesOrgs ? named(change.org) : say`an approval`;
       return say`change the votes that ${whose} needs from ${change.from} to ${change.votesRequired}`;
@@ -122,7 +185,7 @@ export function configSentence(change: ConfigChange, n: Naming = ALL_NAMES, know
     case 'validator-join':
       return say`add organisation ${joinerOf(change.descriptor)}`;
     case 'validator-replace':
-      return say`change the keys or addresses of the node of ${joinerOf(change.descriptor)}`;
+      return say`change the keys or addresses of ${subject}`;
     case 'validator-remove':
       return say`remove organisation ${named(change.org)}`;
     case 'replicas-put': {
@@ -130,11 +193,7 @@ export function configSentence(change: ConfigChange, n: Naming = ALL_NAMES, know
       return say`run ${nodesText(change.addresses.length)}${instead}`;
     }
     case 'guard-put':
-      return say`announce the next addresses and CAs of webhook ${named(change.hook)}${ofCluster(change.cluster, n)}`;
-    case 'params-put':
-      return say`change the parameters of the chain`;
-    case 'config-policy-put':
-      return say`change the votes that configuration changes need`;
+      return say`announce the next addresses and CAs of ${subject}`;
     case 'tombstone': {
       const version = versionActivatedBy(change.body);
       if (version !== undefined) return say`upgrade to version ${version} of the chain rules`;
@@ -145,32 +204,28 @@ export function configSentence(change: ConfigChange, n: Naming = ALL_NAMES, know
     case 'amendment-put':
       return say`${words(change.action)} record ${change.record}`;
     case 'finding-ratify':
-      return say`accept finding/${change.finding}${ofCluster(change.cluster, n)}`;
+      return say`accept ${subject}`;
     case 'breakglass-ratify': {
       const who = known.users?.join(', ') || (n.namesOrgs ? change.org : '');
       return say`accept what ${who === '' ? say`was` : named(who)} changed without votes (breakglass/${change.id})`;
     }
-    case 'brake-set': {
-      const verb = change.untilMs === 0 ? say`release` : say`move the end of`;
-      return say`${verb} the brake${n.namesOrgs ? say` of ${named(change.org)}` : ''}`;
-    }
+    case 'brake-set':
+      return say`${change.untilMs === 0 ? say`release` : say`move the end of`} ${subject}`;
     case 'brake-plan': {
       const namespaces = [...new Set(change.match.flatMap((one) => one.namespaces ?? ['*']))];
       const where = namespaces.includes('*') ? '' : inNamespaces({ namespaces });
       return say`plan a brake${where} from ${moment(timeOf(change.fromMs))} until ${moment(timeOf(change.untilMs))}`;
     }
     case 'brake-end':
-      return say`${change.untilMs === 0 ? say`end` : say`shorten`} the planned brake/${change.brake}`;
+      return say`${change.untilMs === 0 ? say`end` : say`shorten`} the planned ${subject}`;
     case 'access-grant':
       return known.hasDetails
         ? say`give ${personText(change, n)} access in ${named(change.namespaces.join(', '))}`
         : say`give ${personText(change, n)} access: ${accessScope(change, n)}`;
     case 'tickets-put':
       return say`issue ${words(counted(change.count, 'ticket'))} for ${personText(change, n)}: changes while the chain has no quorum`;
-    case 'tariff-put': {
-      const verb = change.tariff === null ? say`end` : addOrChange(change);
-      return say`${verb} the tariff${ofCluster(change.cluster, n)}`;
-    }
+    case 'tariff-put':
+      return say`${change.tariff === null ? say`end` : addOrChange(change)} ${subject}`;
     case 'correction-put':
       return say`correct the statement ${named(change.correction.period)}${ofCluster(change.cluster, n)}`;
     case 'store-put':

@@ -3,15 +3,17 @@ import { versionHash } from '../../ledger/version-hash.ts';
 import type { Hash } from '../../types/brand.ts';
 import { when, yamlContext, yamlDiff, type PartialReview } from './change-review.ts';
 import type { ReviewContext } from './review-context.ts';
+import { configSubject } from '../../client/config-title.ts';
+import type { ConfigChange } from '../../types/config-change.ts';
 
 type Versioned = Parameters<typeof versionHash>[1];
 
-/** A change that replaces one version of a document. Undefined stands for a document that does not exist. */
+/** A change that replaces one version of a document. */
+type Replacing = Extract<ConfigChange, { readonly replaces: Hash | null }>;
+
+/** Undefined stands for a document that does not exist. */
 interface Comparison<T> {
-  /** Such as `policy production`. */
-  readonly subject: string;
   readonly inForce: T | undefined;
-  readonly replaces: Hash | null;
   readonly after: T | undefined;
   /** Only for a document whose version is not its usual hash. */
   readonly hash?: (document: T) => Hash;
@@ -27,8 +29,13 @@ interface Comparison<T> {
 export const versionOf = (document: Versioned): Hash => versionHash(nativeBackend.sha256, document);
 
 /** The difference to the version that a change replaces. That is the one in force, unless the review says otherwise. */
-export async function compare<T>(context: ReviewContext, comparison: Comparison<T>): Promise<PartialReview> {
-  const { subject, replaces, after, shown = (document) => document } = comparison;
+export async function compare<T>(
+  context: ReviewContext,
+  change: Replacing,
+  comparison: Comparison<T>,
+): Promise<PartialReview> {
+  const [subject, { replaces }] = [configSubject(change), change];
+  const { after, shown = (document) => document } = comparison;
   const { hash = (document) => versionOf(document as Versioned) } = comparison;
   const hashOf = (document: T | undefined): Hash | null => (document === undefined ? null : hash(document));
   const yaml = (document: T | undefined): unknown => (document === undefined ? undefined : shown(document));

@@ -1,5 +1,5 @@
 /** How alike two changes are, of objects or of the configuration. It needs no contents, which a withdrawal deletes. */
-import { descriptorIn } from '../../client/config-title.ts';
+import { configSubject } from '../../client/config-title.ts';
 import { objectName } from '../../client/sentences/objects.ts';
 import { digestName } from '../../codec/change-digest.ts';
 import { canonicalText } from '../../codec/index.ts';
@@ -61,11 +61,11 @@ export function comparableConfig(change: ConfigChange): Comparable {
   // The version that it replaces changes with every other vote on the same thing.
   const content = { ...change, replaces: null } as Json;
   const identity = canonicalText(content);
-  const name = thingOf(change);
+  const name = configSubject(change);
   const entries = change.type === 'exemption-put' ? ([...change.added, ...change.removed] as Json[]) : undefined;
   return {
-    key: name ?? identity,
-    name: name ?? 'the configuration',
+    key: name || identity,
+    name: name || 'the configuration',
     identities: [identity],
     values: new Map(valuesOf(content)),
     paths: entries?.flatMap((entry) => listAt(entry, 'users').map((user) => `/${canonicalText(user)}`)) ?? [''],
@@ -90,66 +90,4 @@ function editsOf(base: Values, values: Values): ReadonlySet<string> {
   const replaced = new Set(added.values());
   const removed = [...base].filter(([value, path]) => !values.has(value) && !replaced.has(path));
   return new Set([...added, ...removed].map(([value]) => value));
-}
-
-/** Undefined for a change that adds something new, and so is comparable only with itself. */
-function thingOf(change: ConfigChange): string | undefined {
-  switch (change.type) {
-    case 'policy-put':
-    case 'policy-delete':
-      return `policy ${change.name}`;
-    case 'exemption-put':
-      return `policy ${change.policy}`;
-    case 'team-put':
-    case 'team-delete':
-      return `team ${change.name}`;
-    case 'member-put':
-      return `member ${change.org}/${change.member.name}`;
-    case 'member-delete':
-      return `member ${change.org}/${change.name}`;
-    case 'binding-put':
-      return `user ${change.binding.user} of cluster ${change.binding.cluster}`;
-    case 'binding-delete':
-      return `user ${change.user} of cluster ${change.cluster}`;
-    case 'cluster-put':
-      return `cluster ${change.cluster.name}`;
-    case 'guard-put':
-      return `webhook ${change.hook} of cluster ${change.cluster}`;
-    case 'votes-required-put':
-      return `the number of votes that ${change.org} needs`;
-    case 'params-put':
-      return 'the parameters';
-    case 'config-policy-put':
-      return 'the rules for changing the configuration';
-    case 'validator-join':
-    case 'validator-replace':
-      return `the node of ${descriptorIn(change.descriptor)?.org ?? 'an unknown organisation'}`;
-    case 'validator-remove':
-      return `the node of ${change.org}`;
-    case 'replicas-put':
-      return 'the replicas of the node';
-    case 'engine-set':
-      return 'the engine';
-    case 'store-put':
-      return 'the store';
-    case 'tariff-put':
-      return `the tariff of cluster ${change.cluster}`;
-    case 'brake-set':
-      return `the brake of ${change.org}`;
-    case 'brake-end':
-      return `brake/${change.brake}`;
-    case 'access-grant':
-      return `the access of ${change.org}/${change.member} to cluster ${change.cluster}`;
-    case 'tickets-put':
-      return `the tickets of ${change.org}/${change.member} for cluster ${change.cluster}`;
-    case 'amendment-put':
-      return `the amendment of record ${change.record}`;
-    case 'finding-ratify':
-      return `finding ${change.finding} of cluster ${change.cluster}`;
-    case 'brake-plan':
-    case 'breakglass-ratify':
-    case 'correction-put':
-    case 'tombstone':
-      return undefined;
-  }
 }

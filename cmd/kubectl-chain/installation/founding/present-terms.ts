@@ -4,9 +4,13 @@ import { KEY } from '../../../../src/execution/state-keys.ts';
 import { REPLICAS_KEY } from '../../../../src/modules/committee/state-keys.ts';
 import { STORE_KEY } from '../../../../src/modules/store/state-keys.ts';
 import { appVersionInForce } from '../../../../src/review/chain/app-version.ts';
-import { organisations } from '../../../../src/review/chain/state-documents.ts';
 import { policiesInForce } from '../../../../src/review/chain/policies-in-force.ts';
-import { clusterRecords, documentOf, userBindings } from '../../../../src/review/chain/state-documents.ts';
+import {
+  clusterRecords,
+  documentOf,
+  userBindings,
+  organisations,
+} from '../../../../src/review/chain/state-documents.ts';
 import { storedPass } from '../../core/chain/stored-pass.ts';
 import { flagsOf } from '../../core/cluster/kube-api.ts';
 import type { GlobalOptions } from '../../core/output/options.ts';

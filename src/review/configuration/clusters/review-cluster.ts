@@ -20,17 +20,13 @@ import { recoveryUserWeakening } from './recovery-users.ts';
 import { ROLE_POWERS } from './roles.ts';
 import { userNameNote, userNameWarning } from '../../cluster/user-names.ts';
 
-export async function reviewCluster(
-  context: ReviewContext,
-  { cluster, replaces }: ChangeOf<'cluster-put'>,
-): Promise<PartialReview> {
+export async function reviewCluster(context: ReviewContext, change: ChangeOf<'cluster-put'>): Promise<PartialReview> {
+  const { cluster } = change;
   const inForce = await context.document(clusterKey(cluster.name));
   const after = votedCluster(inForce, cluster);
   const moves = context.isPending ? await movedNodes(context, inForce, after) : [];
-  const review = await compare(context, {
-    subject: `cluster ${cluster.name}`,
+  const review = await compare(context, change, {
     inForce,
-    replaces,
     after,
     async *candidates() {
       const first = (await context.sources.reader.genesis()).genesis.clusters;
@@ -176,10 +172,8 @@ export async function reviewUserBinding(
   const { cluster, user } = change.type === 'binding-put' ? change.binding : change;
   const ofPerson = (text: string | undefined): string[] => (after?.member && text !== undefined ? [text] : []);
   const ofDeployer = after && context.isPending ? await mappingWeakenings(context.sources, after) : [];
-  return compare<UserBinding>(context, {
-    subject: `the mapping of Kubernetes user ${user} in cluster ${cluster}`,
+  return compare<UserBinding>(context, change, {
     inForce: await context.document(userBindingKey(nativeBackend.sha256, cluster, user)),
-    replaces: change.replaces,
     after,
     async *candidates() {
       yield* (await context.sources.reader.genesis()).genesis.bindings;

@@ -1,7 +1,7 @@
 import { timeOf } from '../../../client/time-text.ts';
 import { counted } from '../../../codec/english.ts';
 import { needsSshsig, sshKeyOf, sshKeyText } from '../../../codec/ssh-key.ts';
-import { descriptorIn } from '../../../client/config-title.ts';
+import { descriptorIn, configSubject } from '../../../client/config-title.ts';
 import { keyIdOf } from '../../../crypto/index.ts';
 import { orgKey } from '../../../execution/state-keys.ts';
 import type { Person } from '../../../governance/author.ts';
@@ -37,7 +37,7 @@ export async function reviewMember(
   context: ReviewContext,
   change: ChangeOf<'member-put' | 'member-delete'>,
 ): Promise<PartialReview> {
-  const { org, replaces } = change;
+  const { org } = change;
   const proposed = change.type === 'member-put' ? change.member : undefined;
   const { name } = change.type === 'member-put' ? change.member : change;
   const inForce = (await context.document(orgKey(org)))?.members.find((one) => one.name === name);
@@ -53,10 +53,8 @@ export async function reviewMember(
     ...pipelineWarnings({ ...staff, orgs }, staff),
     ...(isAbout ? freezeWarnings(staff.orgs, { org, member: name }, context.proposal) : []),
   ];
-  const review = await compare<Member>(context, {
-    subject: `member ${org}/${name}`,
+  const review = await compare<Member>(context, change, {
     inForce,
-    replaces,
     after,
     isFollowed: voted !== undefined,
     candidates: () => earlierVersions(context, org, name),
@@ -97,7 +95,7 @@ export async function reviewVotesRequired(
   change: ChangeOf<'votes-required-put'>,
 ): Promise<PartialReview> {
   const { org, from, votesRequired } = change;
-  const subject = `the rule of ${org}`;
+  const subject = configSubject(change);
   const inForce = (await context.document(orgKey(org)))?.votesRequired;
   const current = context.changed.get(subject) ?? inForce;
   context.changed.set(subject, votesRequired);

@@ -13,15 +13,13 @@ export const teamAfter = (change: TeamChange): Team | undefined =>
   change.type === 'team-put' ? { name: change.name, members: change.members } : undefined;
 
 export async function reviewTeam(context: ReviewContext, change: TeamChange): Promise<PartialReview> {
-  const { name, replaces } = change;
+  const { name } = change;
   const staff = await readStaff(context.sources);
   const after = teamAfter(change);
   const policies = context.isPending ? policiesNaming(staff.policies, name) : [];
   const teams = [...staff.teams.filter((team) => team.name !== name), ...(after ? [after] : [])];
-  return compare<Team>(context, {
-    subject: `team ${name}`,
+  return compare<Team>(context, change, {
     inForce: staff.teams.find((team) => team.name === name),
-    replaces,
     after,
     async *candidates() {
       for await (const [earlier] of context.earlierChanges())

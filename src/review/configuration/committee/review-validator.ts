@@ -1,4 +1,4 @@
-import { descriptorIn } from '../../../client/config-title.ts';
+import { descriptorIn, configSubject } from '../../../client/config-title.ts';
 import { counted } from '../../../codec/english.ts';
 import { keysOf, type NodeDescriptor } from '../../../ledger/descriptor.ts';
 import { KEY, orgKey } from '../../../execution/state-keys.ts';
@@ -76,7 +76,7 @@ export async function reviewJoin(
   const { org, validator } = descriptor;
   const validators = await validatorsOf(context);
   const isKnown = validators.some((one) => one.org === org) || (await context.document(joinerKey(org))) !== undefined;
-  context.changed.set(`the node of ${org}`, validator);
+  context.changed.set(configSubject(change), validator);
   return {
     warnings: isKnown
       ? when(context.isPending, staleWarning(`organisation ${org}`))
@@ -99,10 +99,8 @@ export async function reviewReplacement(
   const descriptor = descriptorIn(change.descriptor);
   if (descriptor === undefined) return undefined;
   const { org, validator: after } = descriptor;
-  const { diff = [], ...review } = await compare<Validator>(context, {
-    subject: `the node of ${org}`,
+  const { diff = [], ...review } = await compare<Validator>(context, change, {
     inForce: (await validatorsOf(context)).find((one) => one.org === org),
-    replaces: change.replaces,
     after,
     candidates: () => earlierValidators(context),
     effects: (before) => ({
@@ -118,18 +116,17 @@ export async function reviewReplacement(
 
 export async function reviewRemoval(
   context: ReviewContext,
-  { org, replaces }: ChangeOf<'validator-remove'>,
+  change: ChangeOf<'validator-remove'>,
 ): Promise<PartialReview> {
+  const { org } = change;
   const validators = await validatorsOf(context);
   const joiner = await context.document(joinerKey(org));
   const inForce = joiner?.validator ?? validators.find((one) => one.org === org);
   const people = joiner?.organisation ?? (await context.document(orgKey(org)));
   const shrinks = context.isPending && joiner === undefined && inForce !== undefined && validators.length > 1;
   const warnings = shrinks ? await supersededWarnings(context) : [];
-  const review = await compare<Validator>(context, {
-    subject: `the node of ${org}`,
+  const review = await compare<Validator>(context, change, {
     inForce,
-    replaces,
     after: undefined,
     candidates: () => earlierValidators(context),
     shown: (validator) => ({ name: org, validator, ...(context.isPending && people && peopleDocument(people)) }),

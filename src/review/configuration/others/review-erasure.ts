@@ -82,11 +82,9 @@ export async function reviewAmendment(
   context: ReviewContext,
   change: ChangeOf<'amendment-put'>,
 ): Promise<PartialReview> {
-  const { record, action, text, replaces } = change;
-  const review = await compare<Amendment>(context, {
-    subject: `the amendment of record ${record}`,
+  const { record, action, text } = change;
+  const review = await compare<Amendment>(context, change, {
     inForce: await context.document(amendmentKey(record)),
-    replaces,
     after: { action, text, proposal: context.proposal?.id ?? 0 },
     async *candidates() {
       for await (const [earlier, proposal] of context.earlierChanges())

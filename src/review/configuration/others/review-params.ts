@@ -9,18 +9,14 @@ import { exactDuration } from '../../../text/durations.ts';
 
 const fromTo = (oldMs: number, nextMs: number): string => `${exactDuration(oldMs)} -> ${exactDuration(nextMs)}`;
 
-export async function reviewParams(
-  context: ReviewContext,
-  { params, replaces }: ChangeOf<'params-put'>,
-): Promise<PartialReview> {
+export async function reviewParams(context: ReviewContext, change: ChangeOf<'params-put'>): Promise<PartialReview> {
+  const { params } = change;
   const shown = ([name, value]: readonly [string, unknown]): readonly [string, unknown] => [
     name,
     name.endsWith('Ms') && Number(value) >= 1_000 ? `${Number(value)} (${exactDuration(Number(value))})` : value,
   ];
-  return compare<ChainParams>(context, {
-    subject: 'the parameters of the chain',
+  return compare<ChainParams>(context, change, {
     inForce: await context.document(KEY.params),
-    replaces,
     after: params,
     async *candidates() {
       yield (await context.sources.reader.genesis()).genesis.params;
@@ -64,15 +60,14 @@ const RULES: readonly ConfigPolicy['rule'][] = ['majority', 'two-thirds', 'all']
 
 export async function reviewConfigPolicy(
   context: ReviewContext,
-  { configPolicy: after, replaces }: ChangeOf<'config-policy-put'>,
+  change: ChangeOf<'config-policy-put'>,
 ): Promise<PartialReview> {
+  const { configPolicy: after } = change;
   const { length: orgs } = (await context.document(KEY.orgs)) ?? [];
   const ruleText = ({ rule }: ConfigPolicy): string =>
     context.isPending ? `${rule} (${configurationApprovals(rule, orgs)} of ${orgs})` : rule;
-  return compare<ConfigPolicy>(context, {
-    subject: 'the votes that configuration changes need',
+  return compare<ConfigPolicy>(context, change, {
     inForce: await context.document(KEY.configPolicy),
-    replaces,
     after,
     async *candidates() {
       yield (await context.sources.reader.genesis()).genesis.configPolicy;

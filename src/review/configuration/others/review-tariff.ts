@@ -13,15 +13,11 @@ import { compare } from '../comparison.ts';
 import type { ReviewContext } from '../review-context.ts';
 import { shortest } from './amounts.ts';
 
-export async function reviewTariff(
-  context: ReviewContext,
-  { cluster, tariff, replaces }: ChangeOf<'tariff-put'>,
-): Promise<PartialReview> {
+export async function reviewTariff(context: ReviewContext, change: ChangeOf<'tariff-put'>): Promise<PartialReview> {
+  const { cluster, tariff } = change;
   const schedule = await context.document(tariffsKey(cluster));
-  const review = await compare<Tariff>(context, {
-    subject: `the tariff of cluster ${cluster}`,
+  const review = await compare<Tariff>(context, change, {
     inForce: schedule?.at(-1)?.tariff ?? undefined,
-    replaces,
     after: tariff ?? undefined,
     shown: specOf,
     async *candidates() {

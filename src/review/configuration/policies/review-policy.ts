@@ -9,8 +9,7 @@ import { policyDigest } from '../../../ledger/version-hash.ts';
 import { KEY, orgKey, policyKey, policyVersionKey } from '../../../execution/state-keys.ts';
 import { adopts } from '../../../modules/baselines/adoption.ts';
 import type { ClusterRecord, Organisation } from '../../../types/chain.ts';
-import { organisations } from '../../chain/state-documents.ts';
-import { clusterRecords } from '../../chain/state-documents.ts';
+import { clusterRecords, organisations } from '../../chain/state-documents.ts';
 import { when, withRemarks, type ChangeOf, type PartialReview } from '../change-review.ts';
 import { compare } from '../comparison.ts';
 import type { ReviewContext } from '../review-context.ts';
@@ -45,10 +44,8 @@ export async function reviewPolicy(
   const inForce = (await context.document(policyKey(name)))?.spec;
   const committee = after === undefined && context.isPending ? await organisations(context.sources) : undefined;
   let replaced: PolicySpec | undefined;
-  const review = await compare<PolicySpec>(context, {
-    subject: `policy ${name}`,
+  const review = await compare<PolicySpec>(context, change, {
     inForce,
-    replaces,
     after,
     hash: (spec) => policyDigest(nativeBackend.sha256, name, spec),
     shown: (spec) => ({ ...spec, exclude: spec.exclude.map(inOneLine) }),
