@@ -11,7 +11,7 @@ const NAMED_MAX = 3;
 /** They are about the gate itself. To ratify a missing webhook would be to accept it. */
 export const GATE_FINDINGS: readonly FindingKind[] = ['webhook', 'canary', 'guard'];
 
-const WHAT_HAPPENED: Readonly<Record<FindingKind, string>> = {
+export const WHAT_HAPPENED: Readonly<Record<FindingKind, string>> = {
   webhook: 'the gate was removed or altered',
   canary: 'the gate failed a test',
   unattributed: 'something changed without a record',

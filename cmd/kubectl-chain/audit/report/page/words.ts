@@ -1,6 +1,7 @@
 import type { FindingKind } from '../../../../../src/modules/findings/types.ts';
 import { numberText } from '../progress.ts';
 import { UNKNOWN_AUTHOR, type Exception, type Row } from '../row.ts';
+import { WHAT_HAPPENED } from '../../../../../src/client/sentences/findings.ts';
 
 export type Explained = readonly [title: string, meaning: string];
 
@@ -91,17 +92,6 @@ export const GLOSSARY: readonly Explained[] = [
   ],
 ];
 
-const FINDINGS: Readonly<Record<FindingKind, string>> = {
-  webhook: 'The gate was removed or altered',
-  canary: 'The gate failed a test',
-  unattributed: 'Something was changed without a matching record',
-  'failed-open': 'A change got in while the gate did not answer',
-  unasked: 'Changes could get in without passing the gate',
-  impersonation: 'Somebody acted under the name of an exempt program',
-  guard: 'The protection of the gate was removed or altered',
-  'refused-write': 'An organisation tried to store a change that the others refused',
-};
-
 const VERBS: Readonly<Record<string, string>> = {
   CREATE: 'Create',
   UPDATE: 'Update',
@@ -121,7 +111,7 @@ export function titleOf({ exception, operation, object, bypass }: Row): string {
   const kind = exception === 'finding' ? /^finding\/\d+: (\S+)/.exec(object)?.[1] : undefined;
   return kind === undefined
     ? capitalised(`${VERBS[operation] ?? ''} ${object}`.trim())
-    : `${FINDINGS[kind as FindingKind]} (${object})`;
+    : `${capitalised(WHAT_HAPPENED[kind as FindingKind])} (${object})`;
 }
 
 export const placeOf = ({ cluster, namespace }: Row): string =>
