@@ -25,6 +25,17 @@ export function matchesAnyGlob(patterns: readonly string[], text: string): boole
   return patterns.some((pattern) => matchesGlob(pattern, text));
 }
 
+/** Whether some text matches both. If both have a `*`, only their ends can conflict. */
+export function globsOverlap(one: string, other: string): boolean {
+  if (!one.includes('*') || !other.includes('*')) return matchesGlob(one, other) || matchesGlob(other, one);
+  const head = (glob: string): string => glob.slice(0, glob.indexOf('*'));
+  const tail = (glob: string): string => glob.slice(glob.lastIndexOf('*') + 1);
+  return (
+    (one.startsWith(head(other)) || other.startsWith(head(one))) &&
+    (one.endsWith(tail(other)) || other.endsWith(tail(one)))
+  );
+}
+
 /** How a path may fall short of a pattern and still count. */
 interface PathTolerance {
   /** The path stands for everything below it. */

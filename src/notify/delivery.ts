@@ -1,26 +1,18 @@
 import { addressHash, addressOf, FINGERPRINT_LENGTH, type Receiver } from '../config/receiver.ts';
-import type { Hash, OrgId } from '../types/brand.ts';
 import type { ReceiverStatus } from '../types/receiver-status.ts';
 import { Heartbeat, periodOf, type HeartbeatSources } from './heartbeat.ts';
 import { Notifier, type NotifierSources } from './notifier.ts';
 import { payloadOf } from './payload.ts';
 import { postTo, reasonOf, type Attempt } from './post.ts';
-import { abortOf, progressName, type Progress, type Turn } from './turn.ts';
+import { abortOf, progressName, type Turn, type SenderDeps } from './turn.ts';
 
 const RETEST_MIN_MS = 2_000;
 const RETEST_MAX_MS = 60_000;
 
-export interface DeliveryDeps extends HeartbeatSources, NotifierSources {
-  readonly chain: Hash;
-  readonly org: OrgId;
-  readonly local: Progress;
-  readonly turn: () => Promise<Turn | undefined>;
+export interface DeliveryDeps extends HeartbeatSources, NotifierSources, Omit<SenderDeps, 'receiver' | 'posted'> {
   /** False while another replica posts. */
   readonly isOnDuty: () => boolean;
-  readonly nowMs: () => number;
   readonly posted: (outcome: 'accepted' | 'failed') => void;
-  readonly info: (message: string, details: object) => void;
-  readonly warn: (message: string, details: object) => void;
 }
 
 /** How the last posts to a receiver went, as stored and shared with the other replicas. */

@@ -1,6 +1,6 @@
 import { isAboutNode } from '../config/receiver-filter.ts';
 import type { Receiver } from '../config/receiver.ts';
-import { matchesGlob } from '../governance/pattern.ts';
+import { globsOverlap } from '../governance/pattern.ts';
 
 type Filter = Pick<Receiver, 'namespaces' | 'events'>;
 
@@ -15,13 +15,5 @@ export function isWanted(filter: Filter, key: string, eventType: string, namespa
 /** An empty list means that the namespaces are unknown. It is better to tell a team too much than to hide something from it. */
 export function isConcerned({ namespaces: own }: Filter, namespaces: readonly string[]): boolean {
   if (own === undefined || namespaces.length === 0) return true;
-  return own.some((one) => namespaces.some((other) => overlap(one, other)));
-}
-
-/** Whether some name fits both globs. */
-function overlap(a: string, b: string): boolean {
-  if (!a.includes('*') || !b.includes('*')) return matchesGlob(a, b) || matchesGlob(b, a);
-  const [[startA = '', ...restA], [startB = '', ...restB]] = [a.split('*'), b.split('*')];
-  const [endA = '', endB = ''] = [restA.at(-1), restB.at(-1)];
-  return (startA.startsWith(startB) || startB.startsWith(startA)) && (endA.endsWith(endB) || endB.endsWith(endA));
+  return own.some((one) => namespaces.some((other) => globsOverlap(one, other)));
 }

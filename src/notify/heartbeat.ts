@@ -1,8 +1,7 @@
 import type { Receiver } from '../config/receiver.ts';
-import type { Hash, OrgId } from '../types/brand.ts';
 import { payloadOf } from './payload.ts';
-import { postTo, reasonOf, type Attempt } from './post.ts';
-import { abortOf, progressName, type Progress, type Turn } from './turn.ts';
+import { postTo, reasonOf } from './post.ts';
+import { abortOf, progressName, type Turn, type SenderDeps } from './turn.ts';
 
 const EVERY_MS = 60_000;
 /** A beat that could not be sent is tried again well before a dead man's switch gives up. */
@@ -20,18 +19,7 @@ export interface HeartbeatSources {
   readonly checkpoint: () => Promise<string>;
 }
 
-interface Deps extends HeartbeatSources {
-  readonly receiver: () => Receiver;
-  readonly chain: Hash;
-  readonly org: OrgId;
-  readonly local: Progress;
-  /** Undefined while another replica posts. */
-  readonly turn: () => Promise<Turn | undefined>;
-  readonly nowMs: () => number;
-  readonly posted: (attempt: Attempt) => void;
-  readonly info: (message: string, details: object) => void;
-  readonly warn: (message: string, details: object) => void;
-}
+type Deps = HeartbeatSources & SenderDeps;
 
 /** Posts the signed checkpoint to one receiver, for as long as this node does its job. Silence is the alarm, so nothing is kept or sent later. */
 export class Heartbeat {

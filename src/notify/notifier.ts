@@ -1,6 +1,4 @@
 import { chat } from '../text/markdown.ts';
-import type { Receiver } from '../config/receiver.ts';
-import type { Hash, OrgId } from '../types/brand.ts';
 import { ConditionNotices } from './condition-notices.ts';
 import type { Condition } from './conditions.ts';
 import { emergenciesOf, endOfEmergency } from './emergencies.ts';
@@ -9,9 +7,9 @@ import type { LocalDetails, Notice, NoticeReader } from './notice.ts';
 import { listsOf, noticeOf } from './notices.ts';
 import { noticeOfRollback } from './other-company.ts';
 import { payloadOf, type Event } from './payload.ts';
-import { postTo, reasonOf, type Attempt } from './post.ts';
+import { postTo, reasonOf } from './post.ts';
 import { QuorumNotices, type Quorum } from './quorum.ts';
-import { abortOf, progressName, type Progress, type Turn } from './turn.ts';
+import { abortOf, progressName, type Turn, type SenderDeps } from './turn.ts';
 
 const checkIntervalMs = 2_000;
 const retryAfterMs = 1_000;
@@ -26,18 +24,7 @@ export interface NotifierSources {
   readonly conditions: (turn: Turn) => readonly Condition[];
 }
 
-interface Deps extends NotifierSources {
-  readonly receiver: () => Receiver;
-  readonly chain: Hash;
-  readonly org: OrgId;
-  readonly local: Progress;
-  /** Undefined while another replica posts. */
-  readonly turn: () => Promise<Turn | undefined>;
-  readonly nowMs: () => number;
-  readonly posted: (attempt: Attempt) => void;
-  readonly info: (message: string, details: object) => void;
-  readonly warn: (message: string, details: object) => void;
-}
+type Deps = NotifierSources & SenderDeps;
 
 /** What a receiver has accepted, as stored. */
 interface Delivered {

@@ -2,6 +2,8 @@ import { toHex, utf8Encode } from '../codec/index.ts';
 import type { Receiver } from '../config/receiver.ts';
 import { nativeBackend } from '../crypto/index.ts';
 import type { Condition } from './conditions.ts';
+import type { Hash, OrgId } from '../types/brand.ts';
+import type { Attempt } from './post.ts';
 
 /** Where a node keeps what its receivers have accepted. Another replica may replace a value at any time. */
 export interface Progress {
@@ -23,6 +25,20 @@ export interface Turn {
   isOver(): boolean;
   /** No other replica posts before `work` has ended, and they have got what it saved. */
   share<T>(work: Promise<T>): Promise<T>;
+}
+
+/** What the notifier or the heartbeat of one receiver needs. */
+export interface SenderDeps {
+  readonly receiver: () => Receiver;
+  readonly chain: Hash;
+  readonly org: OrgId;
+  readonly local: Progress;
+  /** Undefined while another replica posts. */
+  readonly turn: () => Promise<Turn | undefined>;
+  readonly nowMs: () => number;
+  readonly posted: (attempt: Attempt) => void;
+  readonly info: (message: string, details: object) => void;
+  readonly warn: (message: string, details: object) => void;
 }
 
 /** A node without replicas always has its turn. */

@@ -1,5 +1,5 @@
 import { policyMatches } from '../../governance/match.ts';
-import { matchesAnyGlob, matchesGlob } from '../../governance/pattern.ts';
+import { matchesAnyGlob, globsOverlap } from '../../governance/pattern.ts';
 import type { Policy, Selector } from '../../governance/policy.ts';
 import { unknownChange } from '../../governance/possible-policy.ts';
 import type { AttestedChange } from '../../types/change.ts';
@@ -53,17 +53,6 @@ export function overriddenPolicies(
     );
   };
   return policies.filter((policy) => names.some((name) => overrides(policy, name)));
-}
-
-/** Whether some text matches both. If both have a `*`, only their ends can conflict. */
-function globsOverlap(one: string, other: string): boolean {
-  if (!one.includes('*') || !other.includes('*')) return matchesGlob(one, other) || matchesGlob(other, one);
-  const head = (glob: string): string => glob.slice(0, glob.indexOf('*'));
-  const tail = (glob: string): string => glob.slice(glob.lastIndexOf('*') + 1);
-  return (
-    (one.startsWith(head(other)) || other.startsWith(head(one))) &&
-    (one.endsWith(tail(other)) || other.endsWith(tail(one)))
-  );
 }
 
 export const grantOf = ({ config }: Pick<Proposal, 'config'>): AccessGrant | undefined =>
