@@ -1,7 +1,5 @@
 import type { VerifiedRecord } from '../../client/answer.ts';
-import { nativeBackend } from '../../crypto/index.ts';
 import { clusterKey, KEY } from '../../execution/state-keys.ts';
-import { acceptedStatesOf, historyOf } from '../../modules/admission/results/history.ts';
 import { auditKey } from '../../schema/audit-keys.ts';
 import type { ChangeAttributes } from '../../types/change.ts';
 import { mapConcurrently } from '../chain/concurrency.ts';
@@ -13,6 +11,7 @@ import { READ_AT_ONCE_MAX, recentHistory } from './recent-records.ts';
 import type { ChainAccess, Requester } from '../sources.ts';
 import type { Row } from '../diff/row.ts';
 import { recordAt } from '../configuration/record-review.ts';
+import { acceptedIn } from '../records/history.ts';
 
 /** One record of a break-glass or a ticket. */
 export interface Use extends Step {
@@ -69,9 +68,7 @@ export async function storedWrites(sources: ChainAccess, uses: readonly Use[]): 
 /** Those that a ratification would accept. An observer's report comes too late for a write that many others have followed. */
 export const stillCounted = ({ reader }: ChainAccess, uses: readonly Use[]): Promise<readonly Use[]> =>
   evaluateOnState(reader, (docs) =>
-    uses.filter(({ place, leaf }) =>
-      acceptedStatesOf(historyOf(docs, nativeBackend.sha256, place)).unratified?.leaves.includes(leaf),
-    ),
+    uses.filter(({ place, leaf }) => acceptedIn(docs, place).unratified?.leaves.includes(leaf)),
   );
 
 /** The next write suggests this at once, but a controller may also have replaced the object. Observers report a lost write only after a minute. */

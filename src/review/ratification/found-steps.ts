@@ -15,7 +15,6 @@ import { observersNeeded } from '../../execution/active-config.ts';
 import { newestVersionFirst } from '../../execution/resource-version.ts';
 import { clusterKey, KEY } from '../../execution/state-keys.ts';
 import { acceptedState } from '../../modules/admission/results/accepted-state.ts';
-import { historyOf, acceptedStatesOf } from '../../modules/admission/results/history.ts';
 import type { Finding, ListedSnapshot } from '../../modules/findings/types.ts';
 import { auditKey } from '../../schema/audit-keys.ts';
 import type { ChangeAttributes } from '../../types/change.ts';
@@ -29,6 +28,7 @@ import { orUndefined } from '../../errors/or-undefined.ts';
 import { withReplicas, type Side, type Step } from './net-change.ts';
 import { READ_AT_ONCE_MAX, recentHistory } from './recent-records.ts';
 import type { ChainAccess, Requester } from '../sources.ts';
+import { acceptedIn } from '../records/history.ts';
 
 const { sha256 } = nativeBackend;
 
@@ -79,7 +79,7 @@ export async function foundSteps(
 /** Whether a new object took the place of an accepted one, whose deletion no observer saw. */
 function replacesAccepted({ reader }: ChainAccess, { openedLeaf }: Finding, { place }: Step): Promise<boolean> {
   return evaluateOnState(reader, (docs) => {
-    const results = acceptedStatesOf(historyOf(docs, sha256, place));
+    const results = acceptedIn(docs, place);
     const accepted = acceptedState(results);
     return results.voted < openedLeaf && accepted !== undefined && !accepted.removed && !accepted.passing;
   });

@@ -1,11 +1,9 @@
 import type { VerifiedRecord } from '../../client/answer.ts';
 import { contentPaths, CONTROLLER_ACCOUNTS } from '../../change/index.ts';
-import { nativeBackend } from '../../crypto/index.ts';
 import { newestVersionFirst } from '../../execution/resource-version.ts';
 import { clusterKey, KEY } from '../../execution/state-keys.ts';
 import { basisOf } from '../../governance/basis.ts';
 import type { AcceptedStates } from '../../modules/admission/results/accepted-state.ts';
-import { acceptedStatesOf, historyOf } from '../../modules/admission/results/history.ts';
 import { auditKey } from '../../schema/audit-keys.ts';
 import type { ChangeAttributes } from '../../types/change.ts';
 import { mapConcurrently } from '../chain/concurrency.ts';
@@ -15,6 +13,7 @@ import { isNeverStored } from '../records/record.ts';
 import { hasLeaf, isRestart, netChanges, type NetChange, type Step } from './net-change.ts';
 import { READ_AT_ONCE_MAX, recentHistory } from './recent-records.ts';
 import type { ChainAccess } from '../sources.ts';
+import { acceptedIn } from '../records/history.ts';
 
 /** A recorded write of an object that is no part of the incident. */
 export interface OtherWrite {
@@ -50,9 +49,7 @@ export async function incidentObjects(
   return mapConcurrently(objects, READ_AT_ONCE_MAX, async (own) => {
     const { place } = own[0] as Step;
     const { records, readFrom } = await recentHistory(sources, place);
-    const states = await evaluateOnState(sources.reader, (docs) =>
-      acceptedStatesOf(historyOf(docs, nativeBackend.sha256, place)),
-    );
+    const states = await evaluateOnState(sources.reader, (docs) => acceptedIn(docs, place));
     const others = records
       .filter((record) => !own.some((step) => hasLeaf(step, record.index)) && !isNeverStored(record, values))
       .flatMap((record) => otherWrite(record, states) ?? [])

@@ -1,8 +1,6 @@
 import { normalDifference, pathsOfChanges, verbOf, statesBase } from '../../../../src/change/index.ts';
 import type { VerifiedRecord } from '../../../../src/client/answer.ts';
-import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { basisOf, grantText, isWarned, type Basis } from '../../../../src/governance/basis.ts';
-import { historyOf, acceptedStatesOf } from '../../../../src/modules/admission/results/history.ts';
 import { isFormOf, acceptedState } from '../../../../src/modules/admission/results/accepted-state.ts';
 import { onlyRestarts } from '../../../../src/modules/admission/results/leads-to.ts';
 import type { ChangeAttestation } from '../../../../src/types/change.ts';
@@ -13,6 +11,7 @@ import { evaluateOnState } from '../../../../src/review/chain/state-documents.ts
 import { approvedObjects } from '../../../../src/review/proposal/approved-object.ts';
 import { partlyRolledBack } from './after-rollout-undo.ts';
 import { adoptedText } from './verify-baseline.ts';
+import { acceptedIn } from '../../../../src/review/records/history.ts';
 
 export interface Approval {
   /** The proposal that approved the object; null if no voter saw it. */
@@ -94,9 +93,7 @@ async function approvalOfContent(
   const isAccess = kind === 'access';
   const writer = isAccess ? 'an earlier write' : attributes.user;
   const forms = [commitment.result, commitment.exact, commitment.next];
-  const results = await evaluateOnState(session.reader, (docs) =>
-    acceptedStatesOf(historyOf(docs, nativeBackend.sha256, attributes)),
-  );
+  const results = await evaluateOnState(session.reader, (docs) => acceptedIn(docs, attributes));
   const [{ approved }, lasting] = [results, acceptedState(results)];
   const rolledBack = `, rolled back from proposal/${approved[0]?.proposal}`;
   const read = approvedObjects(session, identity);

@@ -4,7 +4,7 @@ import { pathOf } from '../../../../src/codec/object-path.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { isChainError } from '../../../../src/errors/chain-error.ts';
 import { precedesVersion12 } from '../../../../src/modules/admission/legacy/earlier-deletions.ts';
-import { baselineOf, historyOf, acceptedStatesOf } from '../../../../src/modules/admission/results/history.ts';
+import { baselineOf } from '../../../../src/modules/admission/results/history.ts';
 import {
   isFormOf,
   acceptedState,
@@ -24,6 +24,7 @@ import { controlPlaneWrites, isWriteTo, type ObjectName } from '../../../../src/
 import { openFindings } from '../../../../src/review/ratification/findings.ts';
 import { mayChangeUnrecorded } from './harmless-change.ts';
 import type { Verdict } from './verification.ts';
+import { acceptedIn } from '../../../../src/review/records/history.ts';
 
 export const adoptedText = ({ adopted, proposal }: AcceptedState): string =>
   adopted?.isRatified
@@ -43,7 +44,7 @@ export function isAdoptedSince(
       attributes.operation !== 'DELETE' &&
       [commitment.result, commitment.exact, commitment.next].some((form) => isFormOf(baseline, form));
     const since = baseline.adopted.isRatified
-      ? acceptedStatesOf(historyOf(docs, nativeBackend.sha256, attributes)).accepted
+      ? acceptedIn(docs, attributes).accepted
       : docs.get(adoptionKey(baseline.adopted.policy));
     return !isAsRecorded && record < (since?.leaf ?? -1);
   });
@@ -55,9 +56,7 @@ export async function verifyRatifiedDeletion(
   object: ObjectName,
   newest = -1,
 ): Promise<Verdict | undefined> {
-  const { deletedBy, voted } = await evaluateOnState(session.reader, (docs) =>
-    acceptedStatesOf(historyOf(docs, nativeBackend.sha256, object)),
-  );
+  const { deletedBy, voted } = await evaluateOnState(session.reader, (docs) => acceptedIn(docs, object));
   if (deletedBy === undefined || voted < newest) return undefined;
   const kube = new KubeApi(session.terminal, session.options);
   const resource = await kube.servedResource(object.group, object.resource);
@@ -76,7 +75,7 @@ export async function verifyBaseline(
   compares: 'all' | 'content' = 'all',
 ): Promise<Verdict | undefined> {
   const baseline = await evaluateOnState(session.reader, (docs) => {
-    const results = acceptedStatesOf(historyOf(docs, nativeBackend.sha256, object));
+    const results = acceptedIn(docs, object);
     const isScaled = results.scaled !== undefined && results.scaled.leaf === newest && results.unratified === undefined;
     return isScaled ? acceptedState(results) : baselineOf(docs, nativeBackend.sha256, object);
   });

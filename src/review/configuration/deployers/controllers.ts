@@ -1,9 +1,7 @@
 /** The controllers that became deployers by applying an approved change. The state has them under hashes, so the cluster must name the objects. */
-import { nativeBackend } from '../../../crypto/index.ts';
 import { isEnforcedIn } from '../../../governance/match.ts';
 import { matchesAnyGlob } from '../../../governance/pattern.ts';
 import type { Policy } from '../../../governance/policy.ts';
-import { acceptedStatesOf, historyOf } from '../../../modules/admission/results/history.ts';
 import type { ClusterId } from '../../../types/brand.ts';
 import { mapConcurrently } from '../../chain/concurrency.ts';
 import { policiesInForce } from '../../chain/policies-in-force.ts';
@@ -16,6 +14,7 @@ import { orUndefined } from '../../../errors/or-undefined.ts';
 import { namespaceObjects } from '../../who-can/namespace-objects.ts';
 import type { Sources } from '../../sources.ts';
 import type { ClusterReader } from '../../cluster/reader.ts';
+import { acceptedIn } from '../../records/history.ts';
 
 interface Found {
   readonly controllers: readonly { readonly user: string; readonly namespace: string; readonly policy: Policy }[];
@@ -54,10 +53,7 @@ async function controllersIn(
   const parts = await mapConcurrently(namespaces, LISTED_AT_ONCE, async (namespace): Promise<Found> => {
     const { objects, isPartial } = await namespaceObjects(kube, namespace);
     const users = await evaluateOnState(sources.reader, (docs) =>
-      objects.flatMap(
-        (object) =>
-          acceptedStatesOf(historyOf(docs, nativeBackend.sha256, { ...object, cluster, namespace })).controllers ?? [],
-      ),
+      objects.flatMap((object) => acceptedIn(docs, { ...object, cluster, namespace }).controllers ?? []),
     );
     const covering = policies.filter(({ spec }) => matchesAnyGlob(governedPlaces(spec), namespace));
     return {
