@@ -9,9 +9,12 @@ export async function liveProposals(reader: ChainReader): Promise<readonly Propo
   return (await loadProposals(reader, live, false)).map(({ proposal }) => proposal);
 }
 
+export const proposalWith = (proposals: readonly Proposal[], config: readonly ConfigChange[]): Proposal | undefined =>
+  proposals.find((proposal) => canonicalText(proposal.config) === canonicalText(config));
+
 export async function liveProposalWith(
   reader: ChainReader,
   config: readonly ConfigChange[],
 ): Promise<Proposal | undefined> {
-  return (await liveProposals(reader)).find((proposal) => canonicalText(proposal.config) === canonicalText(config));
+  return proposalWith(await liveProposals(reader), config);
 }

@@ -3,9 +3,8 @@
  * webhook stand by before it. Nodes enter an existing webhook last, when the API server trusts their certificates.
  */
 import { canaryNamespace } from '../../../../src/change/index.ts';
-import { canonicalText } from '../../../../src/codec/index.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
-import { durationOption, withSession, type Session } from '../../core/chain/session.ts';
+import { durationOption, withSession } from '../../core/chain/session.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
 import { kubeContext } from '../../core/cluster/kubeconfig.ts';
 import { proposeConfig } from '../../core/config/propose-config.ts';
@@ -20,7 +19,6 @@ import { imageOf } from '../node/objects/parts.ts';
 import { rolloutOf, START_TIMEOUT_MS, untilReady } from '../node/rollout.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
 import { printOutcome } from '../../core/output/outcome.ts';
-import { loadProposals, proposalIds, type LoadedProposal } from '../../../../src/review/proposal/proposal.ts';
 import { wait } from '../../core/proposals/wait.ts';
 import { confirm } from '../../core/terminal/confirm.ts';
 import { homeFolder } from '../../core/terminal/home.ts';
@@ -31,6 +29,7 @@ import { planEnlistment, type EnlistPlan } from './enlist-plan.ts';
 import { invitationText, readInvitation, readRequest, refuse, sealSecrets, type Request } from './exchange.ts';
 import { checkedLabel, defaultImage, writePublicly } from './layout.ts';
 import { withoutOutput } from './prepare.ts';
+import { liveProposals, liveProposalWith, proposalWith } from '../../../../src/review/configuration/live-proposals.ts';
 
 interface EnlistOptions extends SigningOptions {
   readonly request?: readonly string[];
@@ -58,9 +57,9 @@ export async function enlist(terminal: Terminal, words: readonly string[], optio
   const kube = new KubeApi(terminal, options);
   const [plan, proposed] = await withSession(terminal, options, async (session) => {
     // Before the plan, so that a proposal which is executed in between is not made again.
-    const live = await liveProposals(session);
+    const live = await liveProposals(session.reader);
     const planned = await planEnlistment(session, kube, orgs);
-    return [planned, proposalOf(live, planned)] as const;
+    return [planned, proposalWith(live, planned.config)?.id] as const;
   });
   const { namespace } = plan.invitation.content;
   const pods = await installedNodes(kube, namespace);
@@ -91,7 +90,8 @@ export async function enlist(terminal: Terminal, words: readonly string[], optio
   await standBy(enlistment);
   if (mustPropose) await propose();
   if (plan.config.length > 0) {
-    const id = proposed ?? proposalOf(await withSession(terminal, options, liveProposals), plan);
+    const id =
+      proposed ?? (await withSession(terminal, options, ({ reader }) => liveProposalWith(reader, plan.config)))?.id;
     if (id === undefined) refuse('the proposal is no longer open', 'Run this command again.');
     terminal.stderr(`\nNext, the committee votes:\n  kubectl chain approve ${id}\n`);
     if (!isWaiting) return terminal.stderr(afterVote(enlistment));
@@ -108,13 +108,6 @@ function afterVote({ orgs, newHooks, options: { request = [] } }: Enlistment): s
       : 'Once the vote passes, governed changes will fail until the new webhook is installed. To install it right away, leave this running during the vote';
   const words = [...orgs, ...(request.length === 0 ? [] : ['--request', ...request])];
   return `${urgency}:\n  kubectl chain enlist ${words.join(' ')} --wait 24h\n`;
-}
-
-const liveProposals = async ({ reader }: Session): Promise<readonly LoadedProposal[]> =>
-  loadProposals(reader, (await proposalIds(reader)).live, false);
-
-function proposalOf(live: readonly LoadedProposal[], { config }: EnlistPlan): number | undefined {
-  return live.find(({ proposal }) => canonicalText(proposal.config) === canonicalText(config))?.proposal.id;
 }
 
 /** A request counts only if it is that of the validator: its sender gets a token that reads Secrets. */

@@ -31,6 +31,9 @@ export interface ChangeOptions {
   readonly bypassGate?: boolean;
 }
 
+export const timeoutOf = ({ timeout }: ChangeOptions): number =>
+  durationOption('--timeout', timeout, START_TIMEOUT_MS) || Infinity;
+
 /**
  * `tryFirst` runs before the first write, and `secret` stores the URLs of receivers. Returns false if there was nothing to change. Throws CLI_NODE, whose
  * remedy says in which state the node is.
@@ -44,7 +47,7 @@ export async function changeNode(
   tryFirst?: () => Promise<void>,
   secret?: Write,
 ): Promise<boolean> {
-  const timeoutMs = durationOption('--timeout', options.timeout, START_TIMEOUT_MS) || Infinity;
+  const timeoutMs = timeoutOf(options);
   if (node.isHelmManaged && isDeepStrictEqual(values, node.values)) return false;
   checkOwner(node, values);
   const wanted = { ...node, values };

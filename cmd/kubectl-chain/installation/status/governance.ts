@@ -11,11 +11,11 @@ import { clusterNameOf, type Session } from '../../core/chain/session.ts';
 import { descriptorOf } from '../../core/chain/signing-key.ts';
 import { readDocument, organisations } from '../../../../src/review/chain/state-documents.ts';
 import { currentUser } from '../../core/cluster/current-user.ts';
-import { loadProposals, proposalIds } from '../../../../src/review/proposal/proposal.ts';
 import { keysFolder } from '../../core/terminal/home.ts';
 import { orUndefined } from '../../../../src/errors/or-undefined.ts';
 import { readEndingFacts, type EndingFacts } from '../../emergency/ways-to-end.ts';
 import { descriptorOfKey } from '../../keys/key-files.ts';
+import { liveProposals } from '../../../../src/review/configuration/live-proposals.ts';
 
 /** Today's rules and people, for the person who reads the status. */
 export interface Governance extends EndingFacts {
@@ -30,17 +30,16 @@ export async function readGovernance(session: Session): Promise<Governance> {
     const specs = policies.map(({ spec }) => parsePolicySpec(spec, appVersion));
     return { specs, orgs, me: await viewerAmong(session, orgs, false), live: [] };
   }
-  const [policies, orgs, ids] = await Promise.all([
+  const [policies, orgs, live] = await Promise.all([
     policiesInForce(session),
     organisations(session),
-    proposalIds(reader),
+    liveProposals(reader),
   ]);
   const me = await viewerAmong(session, orgs, true);
-  const live = await loadProposals(reader, ids.live, false);
   return {
     ...(await readEndingFacts(session, { orgs, me })),
     specs: policies.map(({ spec }) => spec),
-    live: live.map(({ proposal }) => proposal),
+    live,
   };
 }
 

@@ -18,6 +18,7 @@ import { DEFAULT_VALUES, valueAt, withImage, type NodeSpec, type NodeValues } fr
 import { besideUserOf, withHelperPod } from '../volume/helper-pod.ts';
 import { clusterUid, type ClusterState } from './pod-backup.ts';
 import type { BackupOptions, Source } from './source.ts';
+import { execIn } from '../replicas/copy.ts';
 
 const CONFIG = '/config/node.yaml';
 const SUBSTITUTE_CONFIG = '/tmp/node.yaml';
@@ -30,7 +31,7 @@ export async function fromNode(
   save: (source: Source) => Promise<void>,
 ): Promise<void> {
   const node = await findNode(kube, options);
-  const { namespace, values } = node;
+  const { values } = node;
   const state = JSON.stringify(await clusterStateOf(kube, node));
   const configured = valueAt(nodeConfig(values), ['backup', 'recipients']);
   // A pod that has not been upgraded yet may lack /notify.
@@ -47,7 +48,7 @@ export async function fromNode(
   await throughGateIfAsked(terminal, kube, node, options.bypassGate, async () => {
     const running = (options.fromVolume ?? options.image) === undefined ? await runningReplica(kube, node) : undefined;
     if (running !== undefined) {
-      const exec = ['exec', podName(node, running), `--namespace=${namespace}`, '--container=node'];
+      const exec = execIn(node, running, 'node');
       // Standard output cannot be written twice, so the gate must refuse before that.
       if (options.bypassGate === true) await kube.run([...exec, '--', 'node', '--version']);
       return saveFrom(exec, CONFIG);

@@ -18,7 +18,7 @@ const HAS_DATA = "fs.existsSync('/data/node/descriptor.json')";
 /** The status of a pod follows its containers with a delay. */
 const STATUS_DELAY_MS = 10_000;
 
-const execIn = (node: NodeSpec, replica: number, container: string): readonly string[] => [
+export const execIn = (node: NodeSpec, replica: number, container: string): readonly string[] => [
   'exec',
   podName(node, replica),
   `--namespace=${node.namespace}`,

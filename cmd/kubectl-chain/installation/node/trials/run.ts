@@ -3,17 +3,15 @@ import { isDeepStrictEqual } from 'node:util';
 import { plainText } from '../../../../../src/text/sentence.ts';
 import { inline } from '../../../../../src/text/terminal.ts';
 import { warn } from '../../../core/terminal/tell.ts';
-import { durationOption } from '../../../core/chain/session.ts';
 import { KubeApi } from '../../../core/cluster/kube-api.ts';
 import type { GlobalOptions } from '../../../core/output/options.ts';
 import type { Terminal } from '../../../core/terminal/terminal.ts';
 import { usageError } from '../../../../../src/errors/usage-error.ts';
 import type { ItemName } from '../../production/item.ts';
 import { saveTrialResult, SETTINGS_OF } from '../../production/trial-results.ts';
-import { changeNode, type ChangeOptions } from '../change.ts';
+import { changeNode, timeoutOf, type ChangeOptions } from '../change.ts';
 import { findNode, type InstalledNode, type NodeChoice } from '../installed.ts';
 import { refuse } from '../refuse.ts';
-import { START_TIMEOUT_MS } from '../rollout.ts';
 import { valueAt, type NodeValues } from '../values.ts';
 import { portTrial } from './port/trial.ts';
 import { BACKUPS_TRIAL } from './backups.ts';
@@ -29,9 +27,6 @@ const TRIALS: readonly (readonly [ItemName, Trial])[] = [
 ];
 
 type Options = GlobalOptions & NodeChoice & ChangeOptions;
-
-export const timeoutOf = ({ timeout }: Options): number =>
-  durationOption('--timeout', timeout, START_TIMEOUT_MS) || Infinity;
 
 /** `node try`. */
 export async function tryItems(terminal: Terminal, wanted: string | undefined, options: Options): Promise<void> {

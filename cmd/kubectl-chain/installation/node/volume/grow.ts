@@ -1,10 +1,9 @@
 /** `node set --volume-size`. Each step can run again, and none needs a node that answers. */
-import { durationOption } from '../../../core/chain/session.ts';
 import type { KubeApi } from '../../../core/cluster/kube-api.ts';
 import { confirm } from '../../../core/terminal/confirm.ts';
 import { pollUntil } from '../../../core/terminal/poll.ts';
 import type { Terminal } from '../../../core/terminal/terminal.ts';
-import type { ChangeOptions } from '../change.ts';
+import { timeoutOf, type ChangeOptions } from '../change.ts';
 import {
   bytesIn,
   claimNameOf,
@@ -19,7 +18,7 @@ import { isGateDown, throughGate } from '../gate-bypass.ts';
 import type { InstalledNode } from '../installed.ts';
 import { podName } from '../objects/replicas.ts';
 import { refuse } from '../refuse.ts';
-import { failureOf, lastWarning, rolloutsOf, START_TIMEOUT_MS, untilReady } from '../rollout.ts';
+import { failureOf, lastWarning, rolloutsOf, untilReady } from '../rollout.ts';
 import type { NodeSpec } from '../values.ts';
 import { replaceTemplate } from './claim-template.ts';
 
@@ -31,7 +30,7 @@ export async function growVolume(
   size: string,
   options: ChangeOptions,
 ): Promise<boolean> {
-  const timeoutMs = durationOption('--timeout', options.timeout, START_TIMEOUT_MS) || Infinity;
+  const timeoutMs = timeoutOf(options);
   const titleOf = (replica: number): string => `${node.namespace}/${claimNameOf(node, replica)}`;
   const claims = await claimsOf(kube, node);
   for (const [replica, claim] of claims.entries()) {

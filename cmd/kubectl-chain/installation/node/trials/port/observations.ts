@@ -12,8 +12,9 @@ import { isInBlock, readCallers } from '../../../production/port-callers.ts';
 import { leftOutProblem, openedBy } from '../../../production/port.ts';
 import { isGateDown } from '../../gate-bypass.ts';
 import { portsFrom, webhookPortOf } from '../../objects/parts.ts';
-import { podName, replicaNumbers } from '../../objects/replicas.ts';
+import { replicaNumbers } from '../../objects/replicas.ts';
 import { connectFromPod, needsVotes, type PodContext } from './test-pods.ts';
+import { execIn } from '../../replicas/copy.ts';
 
 /** A load balancer may give each request to another API server. */
 const REQUESTS = 3;
@@ -31,17 +32,7 @@ export async function findLeftOutCallers(context: PodContext, from: readonly Jso
   const statuses = await Promise.all(
     replicaNumbers(node.values.replicas).map((replica) =>
       kube
-        .run([
-          'exec',
-          podName(node, replica),
-          `--namespace=${node.namespace}`,
-          '--container=node',
-          '--',
-          'node',
-          '-e',
-          PRINT_STATUS,
-          url,
-        ])
+        .run([...execIn(node, replica, 'node'), '--', 'node', '-e', PRINT_STATUS, url])
         .then((stdout) => JSON.parse(utf8Decode(stdout)) as Json)
         // A replica that is down knows no callers.
         .catch(() => null),
