@@ -41,11 +41,7 @@ export interface VerifiedLeaf {
 }
 
 /** The leaf of a transaction, decoded. */
-export interface VerifiedRecord {
-  readonly index: number;
-  readonly bytes: Uint8Array;
-  readonly proof: readonly Hash[];
-  readonly tree: Tree;
+export interface VerifiedRecord extends Omit<VerifiedLeaf, 'decoded'> {
   readonly leaf: Leaf;
   readonly transaction: DecodedTransaction;
   /** Records in which observers report whether the change was stored. */

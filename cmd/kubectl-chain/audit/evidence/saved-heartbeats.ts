@@ -6,6 +6,7 @@ import { savedCheckpoints, type SavedCheckpoint } from '../../../../src/client/s
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { decodeText } from '../../../../src/files/text.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
+import { attempt } from '../../core/terminal/files.ts';
 
 /** About a year of one heartbeat a minute, and less than the longest string of Node.js. */
 const FILE_BYTES_MAX = 500 * 1024 * 1024;
@@ -44,14 +45,11 @@ function filesUnder(path: string): readonly string[] {
 }
 
 function textOf(file: string): string {
-  try {
+  return attempt(file, () => {
     if (statSync(file).size > FILE_BYTES_MAX)
       throw new Error('it is larger than 500 MiB: split it into smaller files at line breaks');
     const bytes = readFileSync(file);
     const isGzip = bytes[0] === 0x1f && bytes[1] === 0x8b;
     return decodeText(isGzip ? gunzipSync(bytes, { maxOutputLength: FILE_BYTES_MAX }) : bytes);
-  } catch (cause) {
-    const { code, message } = cause as NodeJS.ErrnoException;
-    throw new ChainError('CLI_FILE', { file, reason: code === 'ENOENT' ? 'it does not exist' : message }, { cause });
-  }
+  });
 }

@@ -2,11 +2,10 @@
 import type { LoggedRecord } from '../../../../src/client/log-range.ts';
 import { basisOfResult, reviewedAs } from '../../../../src/governance/basis.ts';
 import { changesOf, previousLeaf } from '../../../../src/ledger/audit-index.ts';
-import { repeatKeyOf } from '../../../../src/modules/emergency/repeated-reviews.ts';
 import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import { auditKey } from '../../../../src/schema/audit-keys.ts';
 import type { ChangeAttestation, Operation } from '../../../../src/types/change.ts';
-import { RETRY_MS } from '../history/log/retries.ts';
+import { RETRY_MS, isAllowed, requestOf } from '../history/log/retries.ts';
 import type { Source } from './source/source.ts';
 
 /** Histories beyond these limits are read from the source. */
@@ -66,10 +65,9 @@ export class ObjectHistory {
         if (this.#recent.size >= OBJECTS_MAX) this.#recent.clear();
         this.#recent.set(object, { steps: [], before: prev.object });
       }
-      if (result.decision !== 'ADMITTED' && result.decision !== 'RECORDED') continue;
+      if (!isAllowed(result)) continue;
       this.#addStep(record, object);
-      const repeatKey =
-        payload.kind === 'mutation' && payload.ticket === undefined ? repeatKeyOf(payload.attestation) : undefined;
+      const repeatKey = requestOf(record);
       const key = `${repeatKey} ${result.code} ${result.proposal}`;
       const last = this.#requests.find((requests) => requests.has(object))?.get(object);
       if (last?.key === key && timeMs - last.timeMs <= RETRY_MS) retried = last.index;
@@ -119,10 +117,10 @@ export class ObjectHistory {
 }
 
 function stepOf({ index, leaf: { result }, transaction: { payload } }: LoggedRecord, object: string): Step | undefined {
-  const [{ decision }, basis] = [result, basisOfResult(result)];
+  const basis = basisOfResult(result);
   // The use of an access is no release, so the next repetition is no rollback.
   const proposal = reviewedAs(basis) === 'change' ? result.proposal : null;
-  if (decision !== 'ADMITTED' && decision !== 'RECORDED') return undefined;
+  if (!isAllowed(result)) return undefined;
   const isCovered = proposal !== null || basis.kind === 'baseline';
   const change = changesOf(payload).findLast(
     (one) => (isCovered || one.operation === 'DELETE') && auditKey.object(one) === object,

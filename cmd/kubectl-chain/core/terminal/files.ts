@@ -89,7 +89,8 @@ export function writeFolder(folder: string, files: ReadonlyMap<string, Uint8Arra
   });
 }
 
-function attempt<T>(file: string, body: () => T): T {
+/** Throws CLI_FILE if `body` throws. */
+export function attempt<T>(file: string, body: () => T): T {
   try {
     return body();
   } catch (cause) {

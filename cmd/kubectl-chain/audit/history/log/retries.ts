@@ -32,10 +32,10 @@ export async function withoutRetries(
   return [...shown];
 }
 
-const isAllowed = ({ decision }: { readonly decision: string }): boolean =>
+export const isAllowed = ({ decision }: { readonly decision: string }): boolean =>
   decision === 'ADMITTED' || decision === 'RECORDED';
 
-const requestOf = ({ transaction: { payload } }: VerifiedRecord): string | undefined =>
+export const requestOf = ({ transaction: { payload } }: Pick<VerifiedRecord, 'transaction'>): string | undefined =>
   payload.kind === 'mutation' && payload.ticket === undefined ? repeatKeyOf(payload.attestation) : undefined;
 
 /** Follows the links of the object's history, because a filter may hide the write that undid the earlier request. */
