@@ -12,7 +12,7 @@ import { readDocument } from '../chain/state-documents.ts';
 import { ifReadable } from '../cluster/api-status.ts';
 import { surveyOf } from '../cluster/survey.ts';
 import { controllersFor, exemptionCommand } from '../controllers/controllers.ts';
-import { refusalClauses, refusedParts } from '../controllers/refusal.ts';
+import { furtherRights, refusalClauses, refusedParts } from '../controllers/refusal.ts';
 import { obstacleTo, type Writer } from '../controllers/writer.ts';
 import { distinct } from '../coverage/selectors.ts';
 import type { Remark } from '../remark.ts';
@@ -58,7 +58,7 @@ function remarkOn(writer: Writer, live: readonly Proposal[]): Remark {
     };
   const parts = refusedParts(writer);
   const obstacle = obstacleTo(writer.survey, writer, writer.namespaces);
-  const rights = parts.flatMap(({ right }) => (right === 'objects' ? [] : right));
+  const rights = furtherRights(parts);
   const remedy =
     obstacle === undefined
       ? say`To exempt it: ${command(exemptionCommand(name, writer.namespaces, rights))}`

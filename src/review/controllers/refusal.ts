@@ -16,6 +16,10 @@ export interface RefusedPart {
   readonly namespaces: readonly string[];
 }
 
+/** The rights that an exemption needs for these parts, besides the one that it always has. */
+export const furtherRights = (parts: readonly RefusedPart[]): readonly Right[] =>
+  parts.flatMap(({ right }) => (right === 'objects' ? [] : right));
+
 type Account = Pick<Writer, 'survey' | 'user' | 'namespaces'>;
 type PlacedEntry = Selector & { readonly namespace: string };
 

@@ -59,6 +59,9 @@ export function actionOf({ place, body }: ObjectChange): Action {
   return operation === 'CREATE' ? 'create' : 'change';
 }
 
+/** True for the changes and the hooks of a release, and false for what may follow it, such as a test or a rollback. */
+export const isOfRelease = ({ role = 'hook' }: ObjectChange): boolean => role === 'hook';
+
 export const isSamePlace = (a: Place, b: Place): boolean =>
   a.name === b.name &&
   a.resource === b.resource &&
@@ -79,7 +82,7 @@ export function isSameHook(a: Place, b: Place): boolean {
 /** If `all` deletes an object and creates it again: for one of the two steps, the other. */
 export function otherStep(all: readonly ObjectChange[], step: ObjectChange): ObjectChange | undefined {
   // Nobody checks an ungoverned creation, so it must not excuse a governed deletion.
-  const isOwn = ({ role = 'hook', statedBy }: ObjectChange): boolean => role === 'hook' && statedBy === step.statedBy;
+  const isOwn = (one: ObjectChange): boolean => isOfRelease(one) && one.statedBy === step.statedBy;
   const other = { create: 'delete', delete: 'create', change: '', access: '' }[actionOf(step)];
   if (other === '' || !isOwn(step)) return undefined;
   return all.find((one) => isSamePlace(one.place, step.place) && actionOf(one) === other && isOwn(one));

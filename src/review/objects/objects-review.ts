@@ -4,7 +4,7 @@ import { accountRisks, type LiveFacts } from '../accounts/account-risks.ts';
 import type { Replacement } from '../generated/replacement.ts';
 import { editsOf } from './edits.ts';
 import { foldedObjects, foldedText } from './folded-objects.ts';
-import { actionOf, isSamePlace, otherStep, type ObjectChange } from './object-change.ts';
+import { actionOf, isOfRelease, isSamePlace, otherStep, type ObjectChange } from './object-change.ts';
 import { objectRisks } from '../risks/object-risks.ts';
 import { risk, worstFirst, type Risk } from '../risks/risk.ts';
 import { hasFolds, type Section } from './section.ts';
@@ -82,9 +82,8 @@ function remarksOn(changes: readonly ObjectChange[], sections: readonly Section[
 /** A new object replaces what the same proposal deletes. One that Helm creates afterwards replaces the result of the release. */
 function withReplaced(all: readonly ObjectChange[], change: ObjectChange): ObjectChange {
   if (actionOf(change) !== 'create') return change;
-  const isForward = ({ role = 'hook' }: ObjectChange): boolean => role === 'hook';
-  const steps = all.filter((one) => one !== change && isForward(one) && isSamePlace(one.place, change.place));
-  const written = isForward(change) ? [] : steps.flatMap(({ body }) => (body?.whole.new ? [body.whole.new] : []));
+  const steps = all.filter((one) => one !== change && isOfRelease(one) && isSamePlace(one.place, change.place));
+  const written = isOfRelease(change) ? [] : steps.flatMap(({ body }) => (body?.whole.new ? [body.whole.new] : []));
   const replaced =
     written.length > 0
       ? written

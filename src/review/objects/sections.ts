@@ -13,7 +13,7 @@ import { replacementRemark, replacementRows, type Replacement } from '../generat
 import { shownEdits, type ShownEdit } from './edit-rows.ts';
 import { TOPICS } from './edits.ts';
 import { objectCount } from './names.ts';
-import { actionOf, isSamePlace, type Action, type ObjectChange } from './object-change.ts';
+import { actionOf, isOfRelease, isSamePlace, type Action, type ObjectChange } from './object-change.ts';
 import type { Section } from './section.ts';
 
 /** More objects are counted, if they share only the version of their chart or are hooks that voters know. */
@@ -77,8 +77,6 @@ export function briefSections(
     ...editSections(back),
   ];
 }
-
-const isOfRelease = ({ role = 'hook' }: ObjectChange): boolean => role === 'hook';
 
 const isCreationOf = ({ place }: Replacement, change: ObjectChange): boolean =>
   isSamePlace(place, change.place) && actionOf(change) === 'create' && isOfRelease(change);

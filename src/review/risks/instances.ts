@@ -5,7 +5,7 @@ import { orUndefined } from '../../errors/or-undefined.ts';
 import { mapConcurrently } from '../chain/concurrency.ts';
 import { isDefinition, nameOf, namespaceOf } from '../cluster/objects.ts';
 import type { ClusterReader } from '../cluster/reader.ts';
-import type { ObjectChange } from '../objects/object-change.ts';
+import { isOfRelease, type ObjectChange } from '../objects/object-change.ts';
 import type { Remark } from '../remark.ts';
 
 const NAMED_MAX = 3;
@@ -20,9 +20,7 @@ export async function readInstances(
   changes: readonly ObjectChange[],
 ): Promise<{ readonly instances: Instances; readonly remarks: readonly Remark[] }> {
   // What a rollback will find is not known yet.
-  const deleted = changes.filter(
-    ({ place, body, role = 'hook' }) => isDefinition(place) && role === 'hook' && body?.whole.new === null,
-  );
+  const deleted = changes.filter((one) => isDefinition(one.place) && isOfRelease(one) && one.body?.whole.new === null);
   const found = await mapConcurrently(deleted, READ_AT_ONCE_MAX, (one) => listed(open, one).catch(orUndefined));
   const known = found.filter((one) => one !== undefined);
   const unknown = deleted.length - known.length;

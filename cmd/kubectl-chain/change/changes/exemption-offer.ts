@@ -8,6 +8,7 @@ import { exemptionCommand } from '../../../../src/review/controllers/controllers
 import { chainRulesOf, exemptionChanges } from '../../configuration/exemptions/of-release.ts';
 import { obstacleTo, type Writer } from '../../../../src/review/controllers/writer.ts';
 import {
+  furtherRights,
   refusalClauses,
   refusedAnyway,
   refusedParts,
@@ -125,9 +126,6 @@ async function askFor(terminal: Terminal, writer: Writer, parts: readonly Refuse
   }
   return accepted;
 }
-
-const furtherRights = (parts: readonly RefusedPart[]): readonly Right[] =>
-  parts.flatMap(({ right }) => (right === 'objects' ? [] : right));
 
 /** The flags with which the exemption covers all these parts. */
 function flagsFor({ user }: Writer, parts: readonly RefusedPart[]): string {
