@@ -1,6 +1,6 @@
 import { canonicalText } from '../../codec/index.ts';
 import { isAbout, isClusterScoped, partsOf, selectedResources } from '../../governance/match.ts';
-import { matchesGlob } from '../../governance/pattern.ts';
+import { globsOverlap, matchesGlob } from '../../governance/pattern.ts';
 import { PATTERNS_MAX } from '../../governance/policy-parse.ts';
 import type { ResourcePattern, Selector } from '../../governance/policy.ts';
 import type { ChangeAttributes, Operation } from '../../types/change.ts';
@@ -40,15 +40,7 @@ function meet(a: Value, b: Value): boolean {
     const [[name, sub = ''], [other, otherSub = '']] = [partsOf(a.resource), partsOf(b.resource)];
     return meet(a.group, b.group) && meet(name, other) && meet(sub, otherSub);
   }
-  const [one, other] = [a as string, b as string];
-  if (!one.includes('*') || !other.includes('*')) return matchesGlob(one, other) || matchesGlob(other, one);
-  const [[start = '', end = ''], [otherStart = '', otherEnd = '']] = [
-    one.split(/\*(?:.*\*)?/),
-    other.split(/\*(?:.*\*)?/),
-  ];
-  return (
-    (start.startsWith(otherStart) || otherStart.startsWith(start)) && (end.endsWith(otherEnd) || otherEnd.endsWith(end))
-  );
+  return globsOverlap(a as string, b as string);
 }
 
 const valuesOf = (entry: Selector, field: (typeof FIELDS)[number]): readonly Value[] | undefined =>

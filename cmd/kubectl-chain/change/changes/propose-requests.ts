@@ -182,8 +182,8 @@ async function proposeParts(
     const removed = await unexempt(others);
     const names = others.map((id) => `proposal/${id}`);
     const outcome = { proposal: others[0], proposals: idsOf(holders), changes: all.length, org, member };
-    await printOutcome(terminal, options, names, 'unchanged', { ...outcome, ...removalField(removed) });
     if (options.output !== undefined) await tellAwaited(session, outcome.proposals);
+    await printOutcome(terminal, options, names, 'unchanged', { ...outcome, ...removalField(removed) });
     return [...holders, ...removed];
   }
   if (changes > CHANGES_MAX) throw tooManyChanges(String(changes));
@@ -231,9 +231,10 @@ async function proposeParts(
   const removed = await proposeRemoval(session, identity, removal, ids, options);
   const names = ids.map((id) => `proposal/${id}`);
   const outcome = { proposal: ids[0], proposals: [...others, ...ids, ...idsOf(added)], changes, org, member, record };
+  // This comes first, because the output of a JSONPath does not end its line, and a log has both streams.
+  if (!votesNow && options.output !== undefined) await tellAwaited(session, outcome.proposals);
   await printOutcome(terminal, options, names, 'proposed', { ...outcome, ...removalField(removed) });
   if (votesNow) await addAuthorVote(session, identity, [...ids, ...idsOf(removed)]);
-  else if (options.output !== undefined) await tellAwaited(session, outcome.proposals);
   return [
     ...holders,
     ...ids.map((id, i) => ({ id, changes: fresh[i]?.fresh.length ?? 0, isNew: true })),
