@@ -259,5 +259,5 @@ test("one warning names the objects that a chart's own mutating webhook may chan
   );
   writeChart(pipeline, mutator, configMap('a'), configMap('b'));
   const { stderr } = await pipeline.run(`${PROPOSE} --dry-run --helm -- install rules ./chart -n shop`);
-  expect(stderr.match(/^.*cannot be predicted/gm), stderr).toEqual([expect.stringMatching(/rules-a, .*rules-b/)]);
+  expect(stderr.match(/^.*cannot be predicted/gm), stderr).toEqual([expect.stringMatching(/rules-a and .*rules-b/)]);
 });

@@ -115,6 +115,7 @@ exec ${programs.helm} "$@"`;
   const { code, shown } = await applying;
   expect(code, shown).toBe(1);
   expect(shown).toContain('kubectl chain propose delete configmaps/pruned-old -n shop --apply');
+  expect(shown).toContain(`proposal/${before + 2} by alice`);
   expect(await world.committee.proposal(await lastProposal()), shown).toMatchObject({
     origin: 'refusal',
     title: expect.stringContaining('DELETE') as string,

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { manifest, Pipeline, TIMEOUT_MS } from '../harness/pipeline.ts';
 import { withCompany } from '../harness/with-playground.ts';
+import { reviewOf } from '../harness/review.ts';
 
 const STEP = { timeout: TIMEOUT_MS };
 const PROPOSE = 'kubectl chain propose change -k app -n bank --yes';
@@ -68,7 +69,9 @@ test('a release that prunes is compared with the accepted state, before and afte
   const id = await alice.passes(`${PROPOSE} --prune -l part=web -o 'jsonpath={.proposals[0]}' 2>/dev/null`);
   const review = await bob.passes(`kubectl chain approve ${id} --yes`);
   expectChange(review, 'oidc', 'none');
-  expect(review).toMatch(/^! deletes +configmap bank\/web-/m);
+  const { risks } = await reviewOf(world.playground, 'bob', id.trim());
+  const deleted = risks.filter(({ kind }) => kind === 'deletes').map(({ place }) => place?.resource);
+  expect(deleted).toEqual(['configmaps', 'configmaps']);
   expect(review).not.toContain('read from');
   expect(review).toMatch(/^note: there may be dependents in bank .*you may not list \d+ kinds \(see --full\)$/m);
   expect(await bob.passes(`kubectl chain show proposal/${id} --full`)).toMatch(/you may not list .*rolebindings/);

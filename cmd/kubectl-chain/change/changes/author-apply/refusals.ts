@@ -16,6 +16,7 @@ import { failedWith } from '../../../../../src/review/cluster/api-status.ts';
 import { lostRaceError, whoCameFirst } from '../../../../../src/review/context/race.ts';
 import { recordPages } from '../../../../../src/review/records/history.ts';
 import { tell, warn } from '../../../core/terminal/tell.ts';
+import { say } from '../../../../../src/text/sentence.ts';
 
 /** The node of a webhook may be a block behind, or somebody else applies the same change. These open no proposal. */
 export const PASSING_REFUSALS = [
@@ -69,7 +70,11 @@ export async function reportingRefusals<T>(
     );
     const winner = unapproved.length === 0 ? undefined : await whoCameFirst(session.reader, approved, unapproved);
     const what = 'the gate refused a request that the approval does not cover';
-    if (winner !== undefined) throw lostRaceError(what, winner);
+    if (winner !== undefined) {
+      // Our own error has the better remedy, such as the command that deletes what Helm has left behind.
+      if (!isChainError(error, 'CLI_NOT_APPLIED')) throw lostRaceError(what, winner);
+      tell(session.terminal, say`note: ${winner.text}`);
+    }
     // The gate's own message asks for votes on the proposal that has just been withdrawn.
     if (hasWithdrawn && failedWith(error, 'GOVERNANCE_VOTES_REQUIRED'))
       throw new ChainError('CLI_NOT_APPLIED', { reason: what }, { cause: error });
