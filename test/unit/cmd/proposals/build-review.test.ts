@@ -1,6 +1,7 @@
 import { beforeEach, expect, test } from 'vitest';
 import { identityOf } from '../../../../cmd/kubectl-chain/core/chain/identity.ts';
 import { withSession } from '../../../../cmd/kubectl-chain/core/chain/session.ts';
+import { encodeDetails, hashOfDetails } from '../../../../src/modules/proposals/details.ts';
 import { buildReview } from '../../../../src/review/build-review.ts';
 import type { LoadedProposal } from '../../../../src/review/proposal/proposal.ts';
 import type { ShownJson } from '../../../../src/review/proposal/shown-json.ts';
@@ -9,6 +10,7 @@ import { loadWithRights } from '../../../../src/review/rights/load.ts';
 import { noteLines, reviewLines } from '../../../../src/review/terminal/review.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import { FakeTransport } from '../../client/fake-node.ts';
+import { sha256 } from '../../state-machine/test-chain.ts';
 import { attested, deployment, newChain, refused, updateRequest } from '../chain-fixtures.ts';
 import { cleanUp, keyFile, newWorld, pin, terminalOf, type World } from '../fake-terminal.ts';
 
@@ -17,13 +19,14 @@ cleanUp();
 
 let world: World;
 let made: ReturnType<typeof newChain>;
-beforeEach(() => {
+function begin(options?: Parameters<typeof newChain>[0]): void {
   world = newWorld();
-  made = newChain();
+  made = newChain(options);
   world.transport = new FakeTransport().add(ENDPOINT, made.node);
   world.nowMs = () => made.chain.nowMs;
   pin(world, made.chain, [ENDPOINT]);
-});
+}
+beforeEach(() => begin());
 
 const key = (): string => keyFile(world, 'ann of beta');
 const kindsOf = (items: readonly { readonly kind?: string }[]): unknown[] => items.map(({ kind }) => kind);
@@ -87,6 +90,28 @@ test('no ballot is signed if the terms on the chain differ from those that are s
   const review = await built(true, (loaded) => ({ ...loaded, proposal: { ...loaded.proposal, reason: 'another' } }));
   expect(review).toMatchObject({ termsHash: null, obstacle: { code: 'CLI_TERMS' } });
   expect(() => termsToSign(review, 'reject')).toThrow(withCode('CLI_TERMS'));
+});
+
+test('P1 a proposal that names a weaker policy than the one that governs its change can be rejected, but not approved', async () => {
+  const { spec } = made.chain.policies()[0]!;
+  const lax = { ...spec, match: [{ namespaces: ['sandbox'] }], require: { ...spec.require, approvals: 1 } };
+  begin({
+    policies: [
+      { name: 'production', spec },
+      { name: 'sandbox', spec: lax },
+    ],
+  });
+  const { chain, node } = made;
+  const { change, body } = attested(updateRequest('v1', 'v2', 'ann@alpha'));
+  const details = encodeDetails(chain.details([change]));
+  node.bodies.set(change.bodyHash, body).set(hashOfDetails(details, sha256), details);
+  const policies = chain.policies().flatMap(({ name, digest }) => (name === 'sandbox' ? digest : []));
+  expect(chain.propose('alpha', [change], { policies })).toBe('DONE OK');
+
+  const review = await built(true);
+  expect(review.obstacle).toMatchObject({ code: 'GOVERNANCE_DETAILS', payload: { part: 'its policies' } });
+  expect(() => termsToSign(review, 'approve')).toThrow(withCode('GOVERNANCE_DETAILS'));
+  expect(termsToSign(review, 'reject')).toBe(chain.proposal(1).termsHash);
 });
 
 const shown = async (): Promise<ShownJson> =>
