@@ -89,6 +89,10 @@ function subjectSentence(change: ConfigChange, n: Naming): Sentence {
     case 'team-put':
     case 'team-delete':
       return say`team ${named(change.name)}`;
+    case 'committee-put':
+      return say`the committee${n.namesOrgs ? say` of ${named(change.org)}` : ''}`;
+    case 'step-in':
+      return say`the committee's help for team ${named(change.team)}`;
     case 'member-put':
       return say`member ${personText({ org: change.org, member: change.member.name }, n)}`;
     case 'member-delete':
@@ -154,6 +158,10 @@ export function configSentence(change: ConfigChange, n: Naming = ALL_NAMES, know
     case 'binding-delete':
     case 'member-delete':
       return say`remove ${subject}`;
+    case 'committee-put':
+      return say`${change.replaces === null ? 'name' : 'change'} ${subject}`;
+    case 'step-in':
+      return change.forMs === 0 ? say`end ${subject}` : say`let the committee step in for team ${named(change.team)}`;
     case 'params-put':
     case 'config-policy-put':
       return say`change ${subject}`;

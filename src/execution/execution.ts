@@ -2,6 +2,7 @@ import type { Hash, PublicKeyHex, OrgId, ValidatorId, StateKey } from '../types/
 import type { Validator, AppState } from '../types/chain.ts';
 import type { CryptoBackend, Sha256, VerifyEd25519 } from '../ports/crypto.ts';
 import type { ExecutedBlock } from '../ports/application.ts';
+import type { Person } from '../governance/author.ts';
 import type { Policy } from '../governance/policy.ts';
 import type { ChainError } from '../errors/chain-error.ts';
 import type { Proposal } from '../modules/proposals/types.ts';
@@ -31,6 +32,9 @@ export interface Chain {
 
 export type FailureDetails = Pick<Proposal, 'notReady'>;
 
+/** Who votes on a change of the configuration: the committee, all voters, or the team that owns these policies. */
+export type Deciders = 'committee' | 'everybody' | readonly Policy[];
+
 /** The rules of one type of configuration change. No rule has a default: each is a decision. */
 export interface ConfigKind<C> {
   /** As in `Kind`. */
@@ -39,6 +43,8 @@ export interface ConfigKind<C> {
   readonly comesIntoForce: 'after-delay' | 'at-once' | 'after-handover';
   /** `all`: the committee's usual rule. Otherwise these organisations have no vote on the proposal. */
   readonly voters: 'all' | { readonly except: (x: Execution, change: C) => readonly OrgId[] };
+  /** Absent: the committee. */
+  readonly decidedBy?: (x: Execution, change: C, proposer: Person) => Deciders;
   /** Organisations whose yes it needs besides the usual votes, because it can cost them money. */
   readonly requiredOrgs: 'none' | ((x: Execution, change: C) => readonly OrgId[]);
   /** For a ratification: the member (`ORG/NAME`) whose own acts it judges. He has no ballot. */

@@ -1,8 +1,11 @@
 import type { Proposal, Requirement } from '../modules/proposals/types.ts';
 import type { ApproverGroup } from '../types/chain.ts';
 import { isApproverExcluded, type Person } from './author.ts';
-import { idOf, membersOfGroup, namesIn, personOf } from './teams/roster.ts';
+import { idOf, membersNamed, membersOfGroup, namesIn, personOf } from './teams/roster.ts';
 import { fillSeats } from './teams/seats.ts';
+
+/** So many members of an owning team reject a proposal. Otherwise a team of ten would need nine to say no. */
+const TEAM_REJECTIONS = 2;
 
 /** The status of one entry of `approvers`. It is met when `approvedBy` has `count` people. */
 export interface GroupTally extends ApproverGroup {
@@ -23,7 +26,7 @@ export interface ApproversTally {
 /** Counts the named approvers of a requirement. One that names nobody is met. */
 export function countApprovers(
   proposal: Pick<Proposal, 'requester' | 'claims' | 'electors' | 'votes' | 'roster'>,
-  requirement: Pick<Requirement, 'approvers' | 'excludeAuthor'>,
+  requirement: Pick<Requirement, 'approvers' | 'excludeAuthor' | 'recused' | 'team'>,
 ): ApproversTally {
   const groups = (requirement.approvers ?? []).map((group) => {
     const people = new Set(membersOfGroup(proposal.roster, group));
@@ -39,6 +42,8 @@ export function countApprovers(
   const holders = fillSeats(groups, [...approving, ...undecided]);
   const seated = holders.flat().filter((id) => choices.has(id));
   const seats = seatsOf(requirement.approvers);
+  const owners = requirement.team === undefined ? [] : membersNamed(proposal.roster, requirement.team);
+  const isTurnedDown = owners.filter((id) => choices.get(id) === 'reject').length >= TEAM_REJECTIONS;
   return {
     groups: groups.map(({ group, admits }, i) => {
       const approvedBy = approving.filter((id) => holders[i]?.includes(id));
@@ -47,7 +52,7 @@ export function countApprovers(
     }),
     awaited: undecided.filter((id) => fillSeats(groups, [...seated, id]).flat().length > seated.length).map(personOf),
     met: seated.length === seats,
-    impossible: holders.flat().length < seats,
+    impossible: holders.flat().length < seats || isTurnedDown,
   };
 }
 
@@ -77,8 +82,8 @@ export function impliesApprovers(
 }
 
 /** `team database or acme/carol` */
-export const groupName = ({ teams, members }: ApproverGroup): string =>
-  [...teams.map((team) => `team ${team}`), ...members].join(' or ');
+export const groupName = ({ teams, members, author }: ApproverGroup): string =>
+  [...teams.map((team) => `team ${team}`), ...members, ...(author ? ['the author'] : [])].join(' or ');
 
 /** `1 of team database and 2 of team security` */
 export const approversText = (groups: readonly ApproverGroup[]): string =>

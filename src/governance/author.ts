@@ -1,6 +1,6 @@
 import type { OrgId } from '../types/brand.ts';
 import type { Proposal, Requirement, Threshold, Vote } from '../modules/proposals/types.ts';
-import { idOf, membersOfGroup } from './teams/roster.ts';
+import { COMMITTEE, idOf, membersNamed, membersOfGroup } from './teams/roster.ts';
 import { lacksReason, type Reasoned } from './reasons/required.ts';
 
 type Authored = Pick<Proposal, 'requester' | 'claims' | 'electors' | 'origin' | 'thresholds' | 'roster'>;
@@ -53,7 +53,7 @@ export function awaitsClaim(proposal: Authored & Reasoned): boolean {
 export function exclusionOf(proposal: Authored, requirement: Requirement): Requirement['excludeAuthor'] {
   const excludeAuthor = requirement.approvers ? approverExclusionOf(proposal, requirement) : requirement.excludeAuthor;
   if (proposal.electors.length > 1) return excludeAuthor;
-  return excludeAuthor === 'person' && (soleElector(proposal)?.voters ?? 1) > 1 ? 'person' : 'none';
+  return excludeAuthor === 'person' && (soleElector(proposal, requirement)?.voters ?? 1) > 1 ? 'person' : 'none';
 }
 
 /**
@@ -62,7 +62,7 @@ export function exclusionOf(proposal: Authored, requirement: Requirement): Requi
  */
 function needsAuthor(proposal: Authored, requirement: Requirement): boolean {
   if (requirement.approvals === 0) return false;
-  const sole = soleElector(proposal);
+  const sole = soleElector(proposal, requirement);
   const isPersonal = sole !== undefined && exclusionOf(proposal, requirement) === 'person';
   return isPersonal && sole.voters <= sole.votesRequired && proposal.requester.member !== null;
 }
@@ -75,14 +75,23 @@ function hasSignatureForRequester(proposal: Authored): boolean {
 
 /** How many equal ballots of members who are not excluded make the vote of an organisation that needs k; see `needsAuthor`. */
 export function ballotsNeeded(proposal: Authored, requirement: Requirement, k: number): number {
-  const sole = soleElector(proposal);
+  const sole = soleElector(proposal, requirement);
   if (sole === undefined || exclusionOf(proposal, requirement) !== 'person') return k;
-  return Math.max(1, Math.min(k, sole.voters - consentingAuthors(proposal).length));
+  const authors = consentingAuthors(proposal).filter((author) => speaksForOrg(proposal, requirement, author));
+  return Math.max(1, Math.min(k, sole.voters - authors.length));
 }
 
-function soleElector({ electors, thresholds }: Authored): Threshold | undefined {
-  return electors.length === 1 ? thresholds?.[0] : undefined;
+function soleElector({ electors, thresholds, roster }: Authored, { committee }: Requirement): Threshold | undefined {
+  const sole = electors.length === 1 ? thresholds?.[0] : undefined;
+  return sole && committee ? { ...sole, voters: membersNamed(roster, COMMITTEE).length } : sole;
 }
+
+/** Whether this voter is among those who cast the vote of their organisation. */
+export const speaksForOrg = (
+  { roster }: Pick<Proposal, 'roster'>,
+  { committee }: Requirement,
+  person: Person,
+): boolean => committee !== true || membersNamed(roster, COMMITTEE).includes(idOf(person));
 
 /**
  * Opened by a refusal and claimed by nobody. It gives way to a person's own proposal, and is the first to go where a
@@ -111,6 +120,7 @@ export const isRecused = ({ requirements }: Pick<Proposal, 'requirements'>, pers
 /** Whether the requirement leaves this member's ballot out of its approvals. */
 export function isBallotExcluded(proposal: Authored, requirement: Requirement, vote: Person): boolean {
   if (isOrgExcluded(proposal, requirement, vote.org) || isRecused({ requirements: [requirement] }, vote)) return true;
+  if (!speaksForOrg(proposal, requirement, vote)) return true;
   return exclusionOf(proposal, requirement) === 'person' && isAuthor(proposal, vote);
 }
 
@@ -124,9 +134,10 @@ export function approverExclusionOf(
 
 export function isApproverExcluded(
   proposal: Pick<Proposal, 'requester' | 'claims' | 'electors'>,
-  requirement: Pick<Requirement, 'excludeAuthor'>,
+  requirement: Pick<Requirement, 'excludeAuthor' | 'recused'>,
   person: Person,
 ): boolean {
+  if (requirement.recused?.includes(idOf(person))) return true;
   const exclusion = approverExclusionOf(proposal, requirement);
   if (exclusion === 'org') return authorOrgs(proposal).has(person.org);
   return exclusion === 'person' && isAuthor(proposal, person);
@@ -151,8 +162,10 @@ export const countsOnlySignatures = ({ thresholds }: Pick<Proposal, 'thresholds'
 /** Whether a ballot of this member can matter. From app version 7 on, no authorship takes away the consent of a required organisation, or a veto. */
 export function mayVote(proposal: Authored & Pick<Proposal, 'requirements'>, person: Person): boolean {
   if (isRecused(proposal, person)) return false;
-  const isNamed = ({ requiredOrgs, veto }: Requirement): boolean =>
-    countsOnlySignatures(proposal) && [...requiredOrgs, ...veto].includes(person.org);
+  const isNamed = (one: Requirement): boolean =>
+    countsOnlySignatures(proposal) &&
+    [...one.requiredOrgs, ...one.veto].includes(person.org) &&
+    speaksForOrg(proposal, one, person);
   return proposal.requirements.some((one) => isNamed(one) || countsAsApproval(proposal, one, person));
 }
 

@@ -1,13 +1,35 @@
 import { faultyMax } from '../math/quorum.ts';
 import type { OrgId } from '../types/brand.ts';
 import type { Member, Organisation } from '../types/chain.ts';
-import type { Threshold } from '../modules/proposals/types.ts';
-import type { Person } from './author.ts';
+import type { Threshold, Vote } from '../modules/proposals/types.ts';
+
+type Person = Pick<Vote, 'org' | 'member'>;
 
 /** Members whose ballots count. */
 export function voters(org: Organisation): readonly Member[] {
   return org.members.filter((member) => member.roles.includes('member'));
 }
+
+/** The voters who vote on the configuration. */
+export function committeeOf(org: Organisation): readonly Member[] {
+  return voters(org).filter(({ name }) => org.committee?.includes(name) ?? true);
+}
+
+export const isInCommittee = (orgs: readonly Organisation[], { org, member }: Person): boolean =>
+  orgs.some((one) => one.name === org && committeeOf(one).some(({ name }) => name === member));
+
+/** False on a chain on which every voter still votes on the configuration. */
+export const hasCommittee = (orgs: readonly Organisation[]): boolean =>
+  orgs.some(({ committee }) => committee !== undefined);
+
+/** The organisation as a vote of the committee sees it. */
+export const committeeOnly = (org: Organisation): Organisation => ({ ...org, members: committeeOf(org) });
+
+/** The organisations with only the members who cast their votes for this requirement. */
+export const electorateOf = (
+  orgs: readonly Organisation[],
+  requirement: { readonly committee?: true } | undefined,
+): readonly Organisation[] => (requirement?.committee ? orgs.map(committeeOnly) : orgs);
 
 export const isProposer = ({ roles }: Member): boolean => roles.includes('proposer');
 
@@ -16,9 +38,9 @@ export function canVote(org: Organisation): boolean {
   return voters(org).length >= org.votesRequired;
 }
 
-/** False while so many of its keys are frozen that it cannot vote. It stays an elector. */
+/** False while so many of its keys are frozen that it cannot vote on the configuration. It stays an elector. */
 export function canVoteNow(org: Organisation): boolean {
-  return voters(org).filter(({ frozen }) => frozen !== true).length >= org.votesRequired;
+  return committeeOf(org).filter(({ frozen }) => frozen !== true).length >= org.votesRequired;
 }
 
 /** How many of n organisations must always be able to vote, to replace the frozen keys of the others: f + 1, and never one alone. */

@@ -1,7 +1,7 @@
 import { ChainError } from '../errors/chain-error.ts';
 import type { OrgId } from '../types/brand.ts';
 import type { ClusterRecord, Organisation } from '../types/chain.ts';
-import { canVote, voters } from './electors.ts';
+import { canVote, electorateOf, voters } from './electors.ts';
 import { isLeftOut } from './operators.ts';
 import { matchesAnyGlob } from './pattern.ts';
 import type { PolicySpec, ResourcePattern, Selector } from './policy.ts';
@@ -34,7 +34,7 @@ export function checkFeasible(
   orgs: readonly Organisation[],
   clusters: readonly ClusterRecord[],
 ): void {
-  const able = orgs.filter(canVote);
+  const able = electorateOf(orgs, spec.require).filter(canVote);
   const isElector = (org: OrgId): boolean => able.some((other) => other.name === org);
   for (const org of [...spec.require.requiredOrgs, ...spec.require.veto]) {
     if (!isElector(org)) throw neverMet(name, `${org} is not an organisation with enough members who vote`);
@@ -74,7 +74,11 @@ export function checkFeasible(
  */
 export function hasSecondVoter(spec: PolicySpec, orgs: readonly Organisation[]): boolean {
   const { approvals, excludeAuthor } = spec.require;
-  return approvals === 0 || excludeAuthor !== 'person' || orgs.filter(canVote).flatMap(voters).length > 1;
+  return (
+    approvals === 0 ||
+    excludeAuthor !== 'person' ||
+    electorateOf(orgs, spec.require).filter(canVote).flatMap(voters).length > 1
+  );
 }
 
 /** Throws GOVERNANCE_POLICY_NEVER_MET unless `hasSecondVoter`. */

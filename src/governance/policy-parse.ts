@@ -27,6 +27,7 @@ import {
 } from './policy.ts';
 import { parseDeployers } from './deployers/parse.ts';
 import { RIGHTS } from './rights.ts';
+import { parseOwner } from './teams/owners.ts';
 import { parseApprovers } from './teams/parse-approvers.ts';
 import { checkPattern } from './reasons/matcher.ts';
 
@@ -80,6 +81,7 @@ export function parsePolicySpec(input: unknown, appVersion: number): PolicySpec 
     ...(appVersion < SINCE_VERSION.governedNamespaces ? [] : ['baseline']),
     ...(appVersion < SINCE_VERSION.enforcedTemplates ? [] : ['templates', 'mutations']),
     ...(appVersion < SINCE_VERSION.fewerRights ? [] : ['deployers']),
+    ...(appVersion < SINCE_VERSION.teams ? [] : ['owner']),
   ];
   const spec = fieldsOf(input, 'spec', [...known, ...later]);
   const require = fieldsOf(needed(spec, 'require', 'spec'), 'spec.require', [
@@ -90,6 +92,7 @@ export function parsePolicySpec(input: unknown, appVersion: number): PolicySpec 
     ...(appVersion < SINCE_VERSION.signedAuthors ? [] : ['signedAuthor']),
     ...(appVersion < SINCE_VERSION.namedApprovers ? [] : ['approvers']),
     ...(appVersion < SINCE_VERSION.requiredReasons ? [] : ['reason']),
+    ...(appVersion < SINCE_VERSION.teams ? [] : ['committee']),
   ]);
   const deadlines = fieldsOf(spec['deadlines'] ?? {}, 'spec.deadlines', [
     'voting',
@@ -102,7 +105,7 @@ export function parsePolicySpec(input: unknown, appVersion: number): PolicySpec 
     exclude: selectors(spec['exclude'] ?? [], 'spec.exclude', 0, excludeGrammar(appVersion)),
     ...parseDeployers(spec['deployers'] ?? []),
     ...(spec['when'] !== undefined && { when: condition(spec['when']) }),
-    require: requirement(require),
+    require: requirement(require, appVersion),
     binding: oneOf<BindingMode>(
       spec['binding'] ?? 'diff',
       'spec.binding',
@@ -119,7 +122,7 @@ export function parsePolicySpec(input: unknown, appVersion: number): PolicySpec 
       }),
     },
   };
-  return { ...parsed, ...templates(spec, parsed.match) };
+  return { ...parsed, ...templates(spec, parsed.match), ...parseOwner(spec['owner'], parsed) };
 }
 
 /** Throws as `parsePolicySpec` does, also for an entry that names no user. */
@@ -278,13 +281,14 @@ function templates(spec: Fields, match: readonly Selector[]): Pick<PolicySpec, '
 }
 
 /** A policy that names people has other defaults: it needs no organisations besides them, and excludes the person who signed as the author. */
-function requirement(fields: Fields): PolicySpec['require'] {
+function requirement(fields: Fields, appVersion: number): PolicySpec['require'] {
   const path = 'spec.require';
   const isNamed = fields['approvers'] !== undefined;
   const needsOrgs = !isNamed || (fields['approvals'] ?? 0) !== 0;
   const votes = {
     approvals: needsOrgs ? positive(needed(fields, 'approvals', path), `${path}.approvals`) : 0,
-    ...(isNamed && { approvers: parseApprovers(fields['approvers'], `${path}.approvers`) }),
+    ...(isNamed && { approvers: parseApprovers(fields['approvers'], `${path}.approvers`, appVersion) }),
+    ...(flag(fields['committee'] ?? false, `${path}.committee`) && { committee: true as const }),
     requiredOrgs: orgs(fields['requiredOrgs'] ?? [], `${path}.requiredOrgs`),
     veto: orgs(fields['veto'] ?? [], `${path}.veto`),
     excludeAuthor: oneOf(

@@ -59,9 +59,13 @@ export interface PolicySpec {
   readonly deployers?: readonly Deployer[];
   /** A condition in CEL on `object` and `oldObject`. The policy applies unless it is false. The nodes of the webhooks judge it, never a block. From app version 4 on. */
   readonly when?: string;
+  /** The team that owns the namespaces which `match` names and covers as a whole. From app version 12 on. */
+  readonly owner?: string;
   readonly require: {
     /** Organisations. It can be 0 only with `approvers`. */
     readonly approvals: number;
+    /** Only the committee of an organisation casts its vote. From app version 12 on. */
+    readonly committee?: true;
     /** From app version 8 on. */
     readonly approvers?: readonly ApproverGroup[];
     readonly requiredOrgs: readonly OrgId[];

@@ -4,6 +4,7 @@ import type { BindingMode } from '../types/change.ts';
 import type { Proposal, Requirement } from '../modules/proposals/types.ts';
 import { quorumOf } from '../math/quorum.ts';
 import { impliesApprovers } from './approvers.ts';
+import { hasCommittee } from './electors.ts';
 import { durationMs } from './duration.ts';
 import { CONFIGURATION_POLICY, type Policy, type PolicySpec } from './policy.ts';
 
@@ -27,6 +28,8 @@ function requirementOf(policy: Policy): Requirement {
     policyDigest: policy.digest,
     approvals: require.approvals,
     ...(require.approvers && { approvers: require.approvers }),
+    ...(require.committee && { committee: true }),
+    ...(policy.spec.owner !== undefined && { team: policy.spec.owner }),
     requiredOrgs: require.requiredOrgs,
     veto: require.veto,
     excludeAuthor: require.excludeAuthor,
@@ -89,7 +92,7 @@ export function coversPolicies(
 export function configurationRequirement(
   policy: ConfigPolicy,
   policyDigest: Hash,
-  orgs: readonly Pick<Organisation, 'name'>[],
+  orgs: readonly Organisation[],
   removed: readonly OrgId[],
 ): Requirement {
   // An organisation that is to be removed has no say in it; two thirds of the others are needed.
@@ -100,6 +103,7 @@ export function configurationRequirement(
     policyDigest,
     approvals: others === orgs.length ? approvals : Math.max(approvals, Math.ceil((2 * others) / 3)),
     ...(others === orgs.length ? {} : { excludedOrgs: removed }),
+    ...(hasCommittee(orgs) && { committee: true }),
     requiredOrgs: [],
     veto: [],
     excludeAuthor: 'none',
@@ -121,7 +125,7 @@ export function configurationApprovals(rule: ConfigPolicy['rule'], n: number): n
 /** The requirements of a policy. An edit of its other fields ends no approval, and neither does a required reason: what runs stays accepted. */
 export type ApprovedRequirement = Pick<
   Requirement,
-  'policy' | 'approvals' | 'approvers' | 'requiredOrgs' | 'veto' | 'excludeAuthor' | 'signedAuthor'
+  'policy' | 'approvals' | 'approvers' | 'committee' | 'requiredOrgs' | 'veto' | 'excludeAuthor' | 'signedAuthor'
 > &
   Pick<Policy, 'enforcedBy'>;
 
@@ -140,6 +144,7 @@ export function isMet(
     (asked.enforcedBy ?? proposal) >= enforcedBy &&
     asked.approvals >= require.approvals &&
     impliesApprovers(asked.approvers, require.approvers) &&
+    (asked.committee === true || require.committee !== true) &&
     require.requiredOrgs.every((org) => asked.requiredOrgs.includes(org)) &&
     require.veto.every((org) => asked.veto.includes(org)) &&
     (asked.signedAuthor === true || require.signedAuthor !== true) &&
@@ -149,10 +154,11 @@ export function isMet(
 
 /** What an accepted state keeps of a requirement of its proposal. */
 export function approvedRequirement(requirement: Requirement, policies: readonly Policy[]): ApprovedRequirement {
-  const { policy, approvals, approvers, requiredOrgs, veto, excludeAuthor, signedAuthor } = requirement;
+  const { policy, approvals, approvers, committee, requiredOrgs, veto, excludeAuthor, signedAuthor } = requirement;
   const enforcedBy = policies.find(({ name }) => name === policy)?.enforcedBy;
   const optional = {
     ...(approvers && { approvers }),
+    ...(committee && { committee }),
     ...(signedAuthor && { signedAuthor }),
     ...(enforcedBy && { enforcedBy }),
   };

@@ -11,6 +11,8 @@ import {
   isSamePerson,
   consentingAuthors,
   countsOnlySignatures,
+  speaksForOrg,
+  type Person,
 } from './author.ts';
 import type { Reasoned } from './reasons/required.ts';
 
@@ -74,7 +76,7 @@ export function countRequirement(
   const open = eligible.filter((org) => choices.get(org) === undefined);
   const named = (org: OrgId): OrgVote =>
     countsOnlySignatures(proposal)
-      ? signedOrgVote(proposal, org, kOf(org))
+      ? signedOrgVote(proposal, requirement, org, kOf(org))
       : orgVoteByName(proposal, org, choices, counted(org));
   const missingOrgs = requirement.requiredOrgs.filter((org) => named(org).consent !== 'given');
   const lost = missingOrgs.some((org) => named(org).consent === 'refused');
@@ -102,10 +104,11 @@ interface OrgVote {
 }
 
 /** All its ballots count, whoever the author is. A member who signed as an author has approved, unless its ballot says otherwise. */
-function signedOrgVote(proposal: TallyInput, org: OrgId, k: number): OrgVote {
-  const ballots = ballotsOf(proposal, org);
+function signedOrgVote(proposal: TallyInput, requirement: Requirement, org: OrgId, k: number): OrgVote {
+  const speaks = (person: Person): boolean => person.org === org && speaksForOrg(proposal, requirement, person);
+  const ballots = ballotsOf(proposal, org).filter(speaks);
   const authors = consentingAuthors(proposal).filter(
-    (author) => author.org === org && !ballots.some((vote) => isSamePerson(vote, author)),
+    (author) => speaks(author) && !ballots.some((vote) => isSamePerson(vote, author)),
   );
   const choice = choiceOf([...ballots, ...authors.map(() => ({ choice: 'approve' as const }))], k);
   return orgVoteOf(choice, ballots, proposal.electors.includes(org));

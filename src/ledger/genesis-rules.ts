@@ -1,6 +1,7 @@
 import { keyMaterialOf, needsSshsig } from '../codec/ssh-key.ts';
 import type { ClusterRecord, Genesis, Organisation, StoreDefinition, Validator } from '../types/chain.ts';
 import type { PublicKeyHex } from '../types/brand.ts';
+import { committeeOf } from '../governance/electors.ts';
 import { SINCE_VERSION } from '../types/rules.ts';
 import { ChainError } from '../errors/chain-error.ts';
 import { operatorProblem } from '../governance/operators.ts';
@@ -116,7 +117,12 @@ function checkOrganisations({ orgs, appVersion }: Genesis): void {
     const proposer = org.members.findIndex(({ roles }) => roles.includes('proposer'));
     if (proposer >= 0 && appVersion < SINCE_VERSION.proposers)
       throw new ChainError('LEDGER_GENESIS_ROLE', { path: `${path}/members/${proposer}/roles`, appVersion });
-    const voters = org.members.filter((member) => member.roles.includes('member')).length;
+    if (org.committee !== undefined && appVersion < SINCE_VERSION.teams)
+      throw new ChainError('LEDGER_RULES', { needed: SINCE_VERSION.teams, appVersion });
+    const stranger = org.committee?.find((name) => committeeOf(org).every((member) => member.name !== name));
+    if (stranger !== undefined)
+      throw new ChainError('LEDGER_GENESIS_COMMITTEE', { path: `${path}/committee`, name: stranger });
+    const voters = committeeOf(org).length;
     if (org.votesRequired > voters) {
       throw new ChainError('LEDGER_GENESIS_VOTES_REQUIRED', {
         path: `${path}/votesRequired`,

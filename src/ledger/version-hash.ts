@@ -6,6 +6,7 @@ import type {
   UserBinding,
   ClusterRecord,
   Member,
+  Organisation,
   Replicas,
   Team,
   Validator,
@@ -30,6 +31,7 @@ export function versionHash(
     | UserBinding
     | Member
     | Team
+    | NonNullable<Organisation['committee']>
     | ChainParams
     | ConfigPolicy
     | ExpectedHook

@@ -62,6 +62,12 @@ export const replicaAddressesSchema = z.array(text(ADDRESS_MAX)).max(REPLICAS_MA
 
 export const memberSchema: z.ZodType<Member> = z.strictObject({ name, key: memberPublicKey, roles: rolesSchema });
 
+export const committeeSchema = z
+  .array(name)
+  .min(1)
+  .max(MEMBERS_MAX)
+  .refine((names) => names.every((one, i) => (names[i - 1] ?? '') < one), 'must be sorted, each member once');
+
 export const valuesKeptInSchema = z
   .array(z.string().regex(/^[a-z0-9*-]{1,63}$/, 'the name of a namespace, in which * stands for any characters'))
   .max(OPERATOR_LIST_MAX);
@@ -148,6 +154,7 @@ export function namedSchemas(names: NameSchemas) {
     name: names.org,
     members: z.array(memberSchema).max(MEMBERS_MAX),
     votesRequired: positive,
+    committee: committeeSchema.exactOptional(),
   });
   const orgs = z.array(names.org).max(VALIDATORS_MAX);
   const cluster: z.ZodType<ClusterRecord> = z.strictObject({

@@ -98,7 +98,10 @@ export const INCIDENT_MS_MAX = 4 * 3_600_000;
 /** Reviews of one change that are one use. `kubectl drain` asks every five seconds. */
 export const REVIEWS_PER_USE_MAX = 16;
 /** Configuration changes that execute atomically. */
-export const CONFIG_CHANGES_MAX = 64;
+export const CONFIG_CHANGES_MAX = 512;
+export const CONFIG_CHANGES_BEFORE_12_MAX = 64;
+/** Long enough for a weekend, or to find new people. After that, the committee votes again. */
+export const STEP_IN_MS_MAX = 7 * 86_400_000;
 /** Id of a due transition: a kind and a key. */
 export const DUE_ID_MAX = 512;
 /** Standard base64 of consensus sign-bytes, which are below 200 bytes. */

@@ -59,6 +59,8 @@ export interface Organisation {
   readonly members: readonly Member[];
   /** How many of the members must make the same choice before it counts as the vote of the organisation; 1 by default. */
   readonly votesRequired: number;
+  /** The voters who vote on the configuration, sorted. Absent: all of them. From app version 12 on. */
+  readonly committee?: readonly string[];
   /** The keys that are frozen on the word of one colleague. Never in a genesis; from app version 9 on. */
   readonly freezes?: readonly { readonly member: string; readonly by: string }[];
 }
@@ -77,7 +79,16 @@ export interface Team {
 export interface ApproverGroup {
   readonly teams: readonly string[];
   readonly members: readonly string[];
+  /** The requester of the proposal counts too, if that is a voter. From app version 12 on. */
+  readonly author?: true;
   readonly count: number;
+}
+
+/** Until then, the members of the committee count as members of the team. From app version 12 on. */
+export interface StepIn {
+  readonly team: string;
+  readonly untilMs: number;
+  readonly proposal: number;
 }
 
 /** One of the w webhook entries and the organisations whose nodes may serve it. No organisation is in two groups. */

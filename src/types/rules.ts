@@ -130,6 +130,8 @@ export const SINCE_VERSION = {
   helmSecretDeadlines: 12,
   /** Observers report a lost field, an object that was deleted unseen, and a gate that went back to one entry or an old secret. */
   stricterFindings: 12,
+  /** A committee votes on the configuration, and a team can own a namespace. */
+  teams: 12,
 } as const;
 
 /** The rules of the last release. A chain with older rules can only be read, exported, verified, backed up and voted to newer ones. */

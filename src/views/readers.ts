@@ -1,17 +1,19 @@
 // This file names the people who may read the values in a body. A node stores these names with the body, in the same
 // list as the organisations, so they reach its replicas and backups, and outlast the policy.
 
+import { committeeOf } from '../governance/electors.ts';
 import { editOf, withoutExemptions } from '../governance/governed-object.ts';
 import { isAbout } from '../governance/match.ts';
 import type { Policy, PolicySpec } from '../governance/policy.ts';
-import { idOf, namesIn } from '../governance/teams/roster.ts';
+import { idOf } from '../governance/teams/roster.ts';
 import type { OrgId } from '../types/brand.ts';
-import type { Member, Team } from '../types/chain.ts';
+import type { Member, Organisation, Team } from '../types/chain.ts';
 import type { ChangeAttributes } from '../types/change.ts';
 
 /** Auditors read every body. If they are named, the list is complete, and nobody has to look for further readers. */
 export const AUDITORS = 'reader/auditors';
 export const VOTERS = 'reader/voters';
+const COMMITTEE = 'reader/committee';
 export const PROPOSERS = 'reader/proposers';
 
 export const memberAsReader = (org: OrgId, member: string): string => `reader/member/${idOf({ org, member })}`;
@@ -21,12 +23,15 @@ const approver = (name: string): string => `reader/approver/${name}`;
 
 export const isReaderName = (name: string): boolean => name.startsWith('reader/');
 
-type Votes = Pick<PolicySpec['require'], 'approvals' | 'approvers' | 'requiredOrgs' | 'veto'>;
+type Votes = Pick<PolicySpec['require'], 'approvals' | 'approvers' | 'committee' | 'requiredOrgs' | 'veto'>;
 
-/** Everybody whose ballot can count for this requirement. */
-export function votersOn({ approvals, approvers = [], requiredOrgs, veto }: Votes): readonly string[] {
+/** Everybody whose ballot can count for this requirement. The committee also reads what belongs to a team. */
+export function votersOn(votes: Votes & { readonly team?: string | undefined }): readonly string[] {
+  const { approvals, approvers = [], committee, team, requiredOrgs, veto } = votes;
+  const named = approvers.flatMap(({ teams, members }) => [...teams, ...members]).map(approver);
+  if (committee) return [COMMITTEE, ...named];
   if (approvals > 0) return [VOTERS];
-  return [...approvers.flatMap(namesIn).map(approver), ...[...requiredOrgs, ...veto].map(votersOfOrg)];
+  return [...named, ...[...requiredOrgs, ...veto].map(votersOfOrg), ...(team === undefined ? [] : [COMMITTEE])];
 }
 
 /**
@@ -38,17 +43,21 @@ export function votersOnWrite(policies: readonly Policy[], write: ChangeAttribut
     if (spec.when !== undefined && write.unmet?.includes(digest) === true) return [];
     const whole = withoutExemptions(spec);
     const withAnyPath = { ...whole, match: whole.match.map(({ paths: _paths, ...entry }) => entry) };
-    return isAbout(whole, write) || isAbout(withAnyPath, editOf(write)) ? votersOn(spec.require) : [];
+    return isAbout(whole, write) || isAbout(withAnyPath, editOf(write))
+      ? votersOn({ ...spec.require, team: spec.owner })
+      : [];
   });
 }
 
 /** All names that stand for this member. */
-export function namesOfReader(org: OrgId, { name, roles }: Member, teams: readonly Team[]): readonly string[] {
+export function namesOfReader(organisation: Organisation, member: Member, teams: readonly Team[]): readonly string[] {
+  const [org, { name, roles }] = [organisation.name, member];
   const id = idOf({ org, member: name });
   const own = teams.filter(({ members }) => members.includes(id)).map((team) => team.name);
   return [
     memberAsReader(org, name),
     ...(roles.includes('member') ? [VOTERS, votersOfOrg(org), ...[id, ...own].map(approver)] : []),
+    ...(committeeOf(organisation).includes(member) ? [COMMITTEE] : []),
     ...(roles.includes('proposer') ? [PROPOSERS] : []),
     ...(roles.includes('auditor') ? [AUDITORS] : []),
   ];

@@ -59,6 +59,11 @@ export const genesisErrors = {
     (p) => `${p.path}: the key is already used at ${p.first}; each person and purpose needs a separate key`,
     FIX_GENESIS,
   ),
+  LEDGER_GENESIS_COMMITTEE: entry<At & { name: string }>(
+    400,
+    (p) => `${p.path}: ${p.name} is not a voting member`,
+    FIX_GENESIS,
+  ),
   LEDGER_GENESIS_VOTES_REQUIRED: entry<At & { votesRequired: number; voters: number }>(
     400,
     (p) => `${p.path}: ${p.votesRequired} votes are required, but only ${p.voters} members may vote`,

@@ -6,22 +6,21 @@
  */
 import type { Proposal, Vote } from '../../modules/proposals/types.ts';
 import type { Member, Organisation } from '../../types/chain.ts';
-import { voters } from '../electors.ts';
+import { committeeOf } from '../electors.ts';
 import { tally, type TallyInput } from '../tally.ts';
-import { idOf } from '../teams/roster.ts';
-import { frozenBy, ignoresFreezesOf, subjectOf, votersBesides } from './recusal.ts';
+import { committeeBesides, frozenBy, ignoresFreezesOf, subjectOf } from './recusal.ts';
 
 /** Longer than a weekend or a short absence, because a thief chooses the day. */
 export const OBJECTION_PERIOD_MS = 7 * 86_400_000;
 
 /**
- * The voters of the subject's organisation besides him. There are none in any other vote or organisation. One who is frozen on the word of another
+ * The committee of the subject's organisation besides him. There are none in any other vote or organisation. One who is frozen on the word of another
  * colleague alone stays a witness, or a thief with an operator's key could silence them all.
  */
 function colleaguesIn(org: Organisation, proposal: TallyInput): Record<'frozen' | 'witnesses', readonly Member[]> {
   const subject = subjectOf(proposal);
   if (subject?.org !== org.name || !ignoresFreezesOf(proposal, subject)) return { frozen: [], witnesses: [] };
-  const colleagues = votersBesides(org, [idOf(subject)]);
+  const colleagues = committeeBesides(org, subject);
   const isWitness = ({ name, frozen }: Member): boolean =>
     frozen !== true || (org.freezes ?? []).some(({ member, by }) => member === name && by !== subject.member);
   return {
@@ -70,5 +69,5 @@ export const mayObject = (org: Organisation, proposal: TallyInput, member: strin
 
 /** Whether the keys that have cast a ballot, and are not frozen, are too few for a vote. The others may be lost. */
 export const haveTooFewAnswered = (org: Organisation, proposal: TallyInput): boolean =>
-  voters(org).filter((one) => one.frozen !== true && choiceOf(org, proposal, one) !== undefined).length <
+  committeeOf(org).filter((one) => one.frozen !== true && choiceOf(org, proposal, one) !== undefined).length <
   org.votesRequired;

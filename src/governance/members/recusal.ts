@@ -2,7 +2,7 @@
 import type { Proposal, Requirement, Threshold } from '../../modules/proposals/types.ts';
 import type { Member, Organisation } from '../../types/chain.ts';
 import type { Person } from '../author.ts';
-import { thresholdsOf, voters } from '../electors.ts';
+import { committeeOnly, electorateOf, thresholdsOf, voters } from '../electors.ts';
 import { idOf, personOf } from '../teams/roster.ts';
 
 type Terms = Pick<Proposal, 'requirements'>;
@@ -19,9 +19,13 @@ export function subjectOf({ requirements }: Terms): Person | undefined {
 export const votersBesides = (org: Organisation, ids: readonly string[]): readonly Member[] =>
   voters(org).filter(({ name }) => !ids.includes(idOf({ org: org.name, member: name })));
 
+/** Those who decide about a member. */
+export const committeeBesides = (org: Organisation, subject: Person): readonly Member[] =>
+  votersBesides(committeeOnly(org), [idOf(subject)]);
+
 /** An organisation that needs all its members does without the one whom the vote is about. */
 export const ballotsAbout = (org: Organisation, subject: Person): number =>
-  Math.min(org.votesRequired, Math.max(BALLOTS_ABOUT_MEMBER_MIN, votersBesides(org, [idOf(subject)]).length));
+  Math.min(org.votesRequired, Math.max(BALLOTS_ABOUT_MEMBER_MIN, committeeBesides(org, subject).length));
 
 /**
  * What the requirement of a ratification says about those who acted, or may have. Suspects have no ballot if the others are enough. Otherwise all vote,
@@ -57,8 +61,9 @@ export function thresholdsFor(
     if (recused.length === 0 || proposal.config[0]?.type !== 'breakglass-ratify') return org.votesRequired;
     return Math.min(org.votesRequired, Math.max(1, votersBesides(org, recused).length));
   };
+  const voting = electorateOf(orgs, proposal.requirements[0]);
   return thresholdsOf(
-    orgs.map((org) => ({ ...org, votesRequired: needed(org) })),
+    orgs.map((org, i) => ({ ...org, votesRequired: needed(voting[i] ?? org) })),
     proposal.electors,
   );
 }
@@ -80,6 +85,6 @@ export function ignoresFreezesOf(proposal: Terms & Pick<Proposal, 'thresholds'>,
 /** Whether the colleagues of this member can decide about him without his ballot. */
 export function canDecideWithout(org: Organisation, subject: Person): boolean {
   const heard = frozenBy(org, subject);
-  const able = votersBesides(org, [idOf(subject)]).filter((one) => one.frozen !== true || heard.includes(one));
+  const able = committeeBesides(org, subject).filter((one) => one.frozen !== true || heard.includes(one));
   return able.length >= ballotsAbout(org, subject);
 }

@@ -3,7 +3,15 @@ import type { OrgId } from '../../types/brand.ts';
 import type { Organisation } from '../../types/chain.ts';
 import type { Progress, VoterGroup } from '../../types/progress.ts';
 import { groupName } from '../approvers.ts';
-import { ballotsNeeded, consentingAuthors, isBallotExcluded, isSamePerson, mayVote, type Person } from '../author.ts';
+import {
+  ballotsNeeded,
+  consentingAuthors,
+  isBallotExcluded,
+  isSamePerson,
+  mayVote,
+  speaksForOrg,
+  type Person,
+} from '../author.ts';
 import { voters } from '../electors.ts';
 import { frozenVotersHeard } from '../members/frozen-voters.ts';
 import { idOf } from '../teams/roster.ts';
@@ -33,7 +41,7 @@ export function progressOf(
   // The approvals of the only organisation are also its consent.
   const required = count.missingOrgs
     .filter((org) => org !== sole || isMet)
-    .map((org) => consentOf(proposal, org, kOf(org), organisation(org)));
+    .map((org) => consentOf(proposal, requirement, org, kOf(org), organisation(org)));
   const canSign = ({ org, member }: Person): boolean =>
     organisation(org)?.members.some(({ name, frozen }) => name === member && frozen !== true) === true;
   const named = count.approvers.groups.map((group) => ({
@@ -81,13 +89,20 @@ export function awaitedPeople(parts: readonly Pick<Progress, 'awaited'>[]): read
 }
 
 /** For a required organisation, the signature of an author counts as an approval. */
-function consentOf(proposal: TallyInput, name: OrgId, needed: number, org: Organisation | undefined): VoterGroup {
-  const silent = withoutBallot(proposal, org).filter((person) => mayVote(proposal, person));
+function consentOf(
+  proposal: TallyInput,
+  requirement: Requirement,
+  name: OrgId,
+  needed: number,
+  org: Organisation | undefined,
+): VoterGroup {
+  const speaks = (person: Person): boolean => speaksForOrg(proposal, requirement, person);
+  const silent = withoutBallot(proposal, org).filter((person) => speaks(person) && mayVote(proposal, person));
   const authors = silent.filter((person) => consentingAuthors(proposal).some((one) => isSamePerson(one, person)));
   return {
     name: `required ${name}`,
     needed,
-    approved: [...authors, ...approving(proposal, name)],
+    approved: [...authors, ...approving(proposal, name).filter(speaks)],
     awaited: silent.filter((person) => !authors.includes(person)),
   };
 }

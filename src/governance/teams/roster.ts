@@ -1,6 +1,11 @@
-import type { Requirement, RosterEntry, Vote } from '../../modules/proposals/types.ts';
+import type { Proposal, Requirement, RosterEntry, Vote } from '../../modules/proposals/types.ts';
 import type { OrgId } from '../../types/brand.ts';
-import type { ApproverGroup, Organisation, Team } from '../../types/chain.ts';
+import type { ApproverGroup, Organisation, StepIn, Team } from '../../types/chain.ts';
+import { committeeOnly } from '../electors.ts';
+
+/** Names in a roster that no team and no member can have. */
+export const COMMITTEE = ':committee';
+export const AUTHOR = ':author';
 
 type Person = Pick<Vote, 'org' | 'member'>;
 
@@ -19,19 +24,48 @@ export const voterIds = (orgs: readonly Organisation[]): readonly string[] =>
   );
 
 /** Only the name of a member has a slash, so the two kinds cannot collide. */
-export const namesIn = ({ teams, members }: ApproverGroup): readonly string[] => [...teams, ...members];
+export const namesIn = ({ teams, members, author }: ApproverGroup): readonly string[] => [
+  ...teams,
+  ...members,
+  ...(author ? [AUTHOR] : []),
+];
+
+export const committeeIds = (orgs: readonly Organisation[]): readonly string[] => voterIds(orgs.map(committeeOnly));
+
+/** The teams, with the committee in each one for which it has stepped in. */
+export function withStepIns(
+  teams: readonly Team[],
+  stepIns: readonly StepIn[],
+  orgs: readonly Organisation[],
+): readonly Team[] {
+  return teams.map((team) =>
+    stepIns.some((one) => one.team === team.name)
+      ? { ...team, members: [...new Set([...team.members, ...committeeIds(orgs)])].sort() }
+      : team,
+  );
+}
+
+export const namesPeople = ({ approvers, committee }: Pick<Requirement, 'approvers' | 'committee'>): boolean =>
+  approvers !== undefined || committee === true;
 
 /** The voters behind each name in these requirements, sorted by name. */
 export function rosterOf(
-  requirements: readonly Pick<Requirement, 'approvers'>[],
+  requirements: readonly Pick<Requirement, 'approvers' | 'committee'>[],
   orgs: readonly Organisation[],
   teams: readonly Team[],
+  { org, member }: Pick<Proposal['requester'], 'org' | 'member'> = { org: null, member: null },
 ): readonly RosterEntry[] {
   const voters = new Set(voterIds(orgs));
   const names = new Set(requirements.flatMap(({ approvers = [] }) => approvers.flatMap(namesIn)));
+  if (requirements.some(({ committee }) => committee)) names.add(COMMITTEE);
+  const known = [
+    ...teams,
+    { name: COMMITTEE, members: committeeIds(orgs) },
+    { name: AUTHOR, members: org === null || member === null ? [] : [idOf({ org, member })] },
+  ];
   return [...names].sort().map((name) => ({
     name,
-    members: (teams.find((team) => team.name === name)?.members ?? [name]).filter((id) => voters.has(id)),
+    members: (known.find((team) => team.name === name)?.members ?? [name]).filter((id) => voters.has(id)),
   }));
 }
 
@@ -52,6 +86,9 @@ export const rosterAtApproval = (roster: readonly RosterEntry[] = []): readonly 
 
 export const membersOfGroup = (roster: readonly RosterEntry[] = [], group: ApproverGroup): readonly string[] =>
   roster.flatMap(({ name, members }) => (namesIn(group).includes(name) ? members : []));
+
+export const membersNamed = (roster: readonly RosterEntry[] = [], name: string): readonly string[] =>
+  roster.find((entry) => entry.name === name)?.members ?? [];
 
 export const isOnRoster = (roster: readonly RosterEntry[] | undefined, person: Person): boolean =>
   roster?.some(({ members }) => members.includes(idOf(person))) === true;

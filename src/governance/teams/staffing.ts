@@ -84,7 +84,7 @@ export function approvableTest(
   teams: readonly Team[],
 ): (author?: Person) => boolean {
   const electors = electorsOf(orgs);
-  const proposal = { electors, roster: rosterOf([require], orgs, teams), claims: [], votes: [] };
+  const proposal = { electors, claims: [], votes: [] };
   const needsEveryOrg =
     require.excludeAuthor === 'person' && electors.length > 1 && require.approvals === electors.length;
   const isIndispensable = ({ org, member }: Person): boolean =>
@@ -94,7 +94,8 @@ export function approvableTest(
   return (author) => {
     if (author !== undefined && needsEveryOrg && isIndispensable(author)) return false;
     const requester = { user: '', org: null, member: null, ...author };
-    return !countApprovers({ ...proposal, requester }, require).impossible;
+    const roster = rosterOf([require], orgs, teams, requester);
+    return !countApprovers({ ...proposal, requester, roster }, require).impossible;
   };
 }
 

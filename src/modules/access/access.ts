@@ -13,8 +13,7 @@ import { grantCovers, overriddenPolicies } from './coverage.ts';
 import { ACCESSES_KEY, accessKey } from './state-keys.ts';
 import type { Access, AccessClosePayload, AccessGrant } from './types.ts';
 import { repeatKeyOf } from '../emergency/repeated-reviews.ts';
-import { idOf } from '../../governance/teams/roster.ts';
-import { teamsOf } from '../committee/teams.ts';
+import { actsForTeam } from '../committee/teams.ts';
 
 /** An ended access stays in the state this long, so that notifications can report its last uses and its end. */
 const KEPT_MS = 3_600_000;
@@ -44,9 +43,6 @@ export function isBoundToGrantee(x: Execution, { cluster, user, org, member }: A
   const binding = userBindingOf(x.docs, x.chain, cluster, user);
   return binding?.org === org && binding.member === member;
 }
-
-export const isInTeam = (x: Execution, person: Person, team: string): boolean =>
-  teamsOf(x.docs).some(({ name, members }) => name === team && members.includes(idOf(person)));
 
 /** Whether a policy that the grant overrides is new, or has changed since these requirements. */
 export const lacksVotes = (x: Execution, grant: AccessGrant, requirements: Access['requirements']): boolean =>
@@ -88,7 +84,7 @@ export function revokeAccesses(x: Execution, gone: readonly Person[]): void {
   for (const access of openAccesses(x.docs, x.timeMs)) {
     const { grant, approvers, requirements } = access;
     const lostSigner = [grant, ...approvers].some((signer) => gone.some((person) => isSamePerson(signer, person)));
-    const leftTeam = approvers.some((approver) => approver.teams.some((team) => !isInTeam(x, approver, team)));
+    const leftTeam = approvers.some((approver) => approver.teams.some((team) => !actsForTeam(x.docs, approver, team)));
     if (lostSigner || leftTeam || lacksVotes(x, grant, requirements) || !isBoundToGrantee(x, grant))
       endAccess(x, access, 'revoked');
   }

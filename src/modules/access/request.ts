@@ -9,11 +9,11 @@ import type { Execution } from '../../execution/execution.ts';
 import type { LeafIndex } from '../../types/brand.ts';
 import { readProposal, type Draft } from '../proposals/proposals.ts';
 import type { Requirement, Vote } from '../proposals/types.ts';
-import { isBoundToGrantee, isInTeam, openAccess } from './access.ts';
+import { isBoundToGrantee, openAccess } from './access.ts';
 import { overriddenPolicies, policyRequirements, SECOND_PERSON } from './coverage.ts';
 import type { AccessGrant } from './types.ts';
 import { rosterOf } from '../../governance/teams/roster.ts';
-import { teamsOf } from '../committee/teams.ts';
+import { actingTeams, actsForTeam } from '../committee/teams.ts';
 
 /** A late vote must not open an access that its grantee has forgotten. So a request waits as long as the access would last, but at least this long. */
 const VOTING_MIN_MS = 3_600_000;
@@ -41,7 +41,7 @@ export function accessTerms(x: Execution, draft: Draft, grant: AccessGrant): Dra
 function decidesAlone(x: Execution, draft: Draft, { org, member }: AccessGrant): boolean {
   const orgs = organisations(x.docs);
   const electors = electorsOf(orgs);
-  const roster = rosterOf(draft.requirements, orgs, teamsOf(x.docs));
+  const roster = rosterOf(draft.requirements, orgs, actingTeams(x.docs), draft.requester);
   const own: Vote = { org, member, choice: 'approve', sequence: 1, reason: '', atMs: 0, leaf: 0 as LeafIndex };
   return (
     tally({ ...draft, electors, thresholds: thresholdsOf(orgs, electors), roster, votes: [own] }, () => 1).kind ===
@@ -76,7 +76,11 @@ export function grantAccess(x: Execution, grant: AccessGrant, id: number): void 
   const named = proposal.roster?.map(({ name }) => name) ?? [];
   const approvers = proposal.votes
     .filter((vote) => vote.choice === 'approve' && vote.frozen !== true && mayVote(proposal, vote))
-    .map((vote) => ({ org: vote.org, member: vote.member, teams: named.filter((team) => isInTeam(x, vote, team)) }));
+    .map((vote) => ({
+      org: vote.org,
+      member: vote.member,
+      teams: named.filter((team) => actsForTeam(x.docs, vote, team)),
+    }));
   // An organisation may have lowered its threshold since `accessTerms`.
   if (approvers.every((approver) => isSamePerson(approver, grant))) throw refusal('nobody else has approved it');
   openAccess(x, {

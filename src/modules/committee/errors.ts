@@ -47,6 +47,11 @@ export const committeeErrors = {
     (p) => `the parameter ${p.name} is ${p.value}; it must be from ${p.min} to ${p.max}`,
     'Choose a value in this range.',
   ),
+  GOVERNANCE_NAMESPACE_OWNED: entry<{ namespace: string; team: string; policy: string }>(
+    409,
+    (p) => `team ${p.team} already owns namespace ${p.namespace}, by policy ${p.policy}`,
+    'A namespace has one owner. Change that policy first.',
+  ),
   GOVERNANCE_LAST_VOTERS: entry<{ act: string; needed: number }>(
     409,
     (p) =>

@@ -25,10 +25,18 @@ import {
   label,
   orgId,
 } from '../../schema/scalars.ts';
-import { EXEMPTION_DELAY_MAX_MS, NOTE_MAX, USER_MAX, DESCRIPTOR_MAX, TEAM_MEMBERS_MAX } from '../../schema/limits.ts';
+import {
+  EXEMPTION_DELAY_MAX_MS,
+  NOTE_MAX,
+  USER_MAX,
+  DESCRIPTOR_MAX,
+  STEP_IN_MS_MAX,
+  TEAM_MEMBERS_MAX,
+} from '../../schema/limits.ts';
 import { noIndexes, type TransactionFormats, type ConfigSchemas } from '../../schema/format.ts';
 import {
   chainSchemas,
+  committeeSchema,
   memberSchema,
   paramsSchema,
   configPolicySchema,
@@ -168,6 +176,13 @@ export const configChanges = {
     replaces: hash.nullable(),
   }),
   'team-delete': z.strictObject({ type: z.literal('team-delete'), name: label, replaces: hash }),
+  'committee-put': z.strictObject({
+    type: z.literal('committee-put'),
+    org: orgId,
+    members: committeeSchema,
+    replaces: hash.nullable(),
+  }),
+  'step-in': z.strictObject({ type: z.literal('step-in'), team: label, forMs: z.int().min(0).max(STEP_IN_MS_MAX) }),
   'params-put': z.strictObject({ type: z.literal('params-put'), params: paramsSchema, replaces: hash }),
   'config-policy-put': z.strictObject({
     type: z.literal('config-policy-put'),

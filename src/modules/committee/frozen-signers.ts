@@ -6,7 +6,7 @@ import type { Execution } from '../../execution/execution.ts';
 import type { SignerRule } from '../../execution/kind.ts';
 import { byMember } from '../../execution/signers.ts';
 import { isSamePerson } from '../../governance/author.ts';
-import { voters } from '../../governance/electors.ts';
+import { committeeOf } from '../../governance/electors.ts';
 import { frozenVotersHeard, mayObject } from '../../governance/members/frozen-voters.ts';
 import { ballotsAbout, frozenBy } from '../../governance/members/recusal.ts';
 import { idOf } from '../../governance/teams/roster.ts';
@@ -47,7 +47,7 @@ export const byProposer = byMemberOrHeard<ProposalPayload>((docs, org, { member,
   const [removal, ...others] = config.filter(({ type }) => type !== 'binding-delete');
   if (removal?.type !== 'member-delete' || removal.org !== org.name || others.length > 0) return false;
   const subject = { org: org.name, member: removal.name };
-  const frozen = frozenBy(org, subject).filter((one) => voters(org).includes(one));
+  const frozen = frozenBy(org, subject).filter((one) => committeeOf(org).includes(one));
   const isRepeated = (id: number): boolean => {
     const { requester, requirements } = readProposal(docs, id) ?? {};
     return requester?.org === org.name && requester.member === member && requirements?.[0]?.about === idOf(subject);

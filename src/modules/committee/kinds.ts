@@ -1,6 +1,6 @@
 import { needsSshsig } from '../../codec/ssh-key.ts';
 import { hasZoneFields } from '../../ledger/genesis-rules.ts';
-import type { SignerRule, MempoolCheck, Kinds } from '../../execution/kind.ts';
+import type { SignerRule, MempoolCheck, Kinds, DueRules } from '../../execution/kind.ts';
 import type { KeyFreezePayload, ValidatorJoinPayload } from './types.ts';
 import { byMember, byNode } from '../../execution/signers.ts';
 import { putExemptions } from './exemptions.ts';
@@ -19,11 +19,12 @@ import { executeEvidence } from './equivocation.ts';
 import { putPolicy, deletePolicy } from './policies.ts';
 import { putCluster, putUserBinding, deleteUserBinding } from './clusters.ts';
 import { consentOfPayer } from '../metering/committee-changes.ts';
-import { addsVoter, putMember, deleteMember, putVotesRequired } from './members.ts';
+import { addsVoter, putMember, deleteMember, putCommittee, putVotesRequired } from './members.ts';
 import { isProposer } from '../../governance/electors.ts';
 import { versionOfParams, putParams, putConfigPolicy } from './params.ts';
 import { EMBEDDED_VALIDATORS_MAX } from '../../schema/limits.ts';
 import { executeReplicaAdmit, executeReplicaLeave, putReplicas } from './replicas.ts';
+import { endStepIn, stepIn } from './step-in.ts';
 import { deleteTeam, putTeam } from './teams.ts';
 
 /** Binaries that know only 23 validators read no longer note of a handover, and no longer list of organisations. */
@@ -233,6 +234,23 @@ export const configChanges = {
     isAlone: false,
     apply: deleteTeam,
   },
+  'committee-put': {
+    since: SINCE_VERSION.teams,
+    comesIntoForce: 'after-delay',
+    voters: 'all',
+    requiredOrgs: (x, { org }) => consentOfPayer(x.docs, org),
+    isAlone: false,
+    apply: putCommittee,
+  },
+  'step-in': {
+    since: SINCE_VERSION.teams,
+    comesIntoForce: 'at-once',
+    voters: 'all',
+    requiredOrgs: 'none',
+    // Its review must not be hidden among other changes.
+    isAlone: true,
+    apply: stepIn,
+  },
   'params-put': {
     since: ({ params }) => versionOfParams(params),
     comesIntoForce: 'after-delay',
@@ -283,4 +301,4 @@ export const configChanges = {
   },
 } satisfies Partial<ConfigKinds>;
 
-export const dueTransitions = {};
+export const dueTransitions = { 'step-in': endStepIn } satisfies DueRules;

@@ -55,12 +55,34 @@ export function putVotesRequired(x: Execution, change: Extract<ConfigChange, { t
   putOrganisation(x, after);
 }
 
+export function putCommittee(x: Execution, { type, org, members, replaces }: ConfigChanges['committee-put']): void {
+  const owner = ownerOf(x, type, org);
+  checkReplaces(type, org, versionAt(x, owner.committee), replaces);
+  const stranger = members.find((name) => !isVoter(owner, name));
+  if (stranger !== undefined) throw invalidConfig(type, `${org}/${stranger} is not a voting member`);
+  putOrganisation(x, { ...owner, committee: members });
+}
+
+const isVoter = (org: Organisation, name: string): boolean => voters(org).some((member) => member.name === name);
+
+/** Call this after all changes of a proposal, because one of them may name a successor. */
+export function checkCommittees(orgs: readonly Organisation[]): void {
+  for (const { name, committee, votesRequired } of orgs)
+    if (committee !== undefined && committee.length < votesRequired)
+      throw invalidConfig(
+        'committee',
+        `the committee of ${name} needs ${votesRequired} members: name a successor in the same proposal`,
+      );
+}
+
 /** Refuses a change after which not even new keys would let the organisation meet its own k-of-m rule. */
 function putOrganisation(x: Execution, org: Organisation): void {
   if (voters(org).length < org.votesRequired) {
     throw invalidConfig('member', `${org.name} needs ${org.votesRequired} voting members`);
   }
-  x.docs.put(orgKey(org.name), org);
+  // A later member of the same name must inherit no seat.
+  const committee = org.committee?.filter((name) => isVoter(org, name));
+  x.docs.put(orgKey(org.name), { ...org, ...(committee && { committee }) });
   pruneTeams(x);
 }
 

@@ -3,7 +3,7 @@ import type { Execution } from '../../execution/execution.ts';
 import type { ConfigChanges } from '../../types/config-change.ts';
 import { checkPolicyName, parsePolicySpec } from '../../governance/policy-parse.ts';
 import { checkReplaces } from '../../execution/config-refusal.ts';
-import { organisations } from '../../execution/active-config.ts';
+import { organisations, readPolicies } from '../../execution/active-config.ts';
 import { policyKey, KEY } from '../../execution/state-keys.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { addToList, listOf, removeFromList } from '../../execution/lists.ts';
@@ -11,6 +11,7 @@ import { POLICIES_MAX, type PolicySpec } from '../../governance/policy.ts';
 import { noteAdoption } from '../baselines/adoption.ts';
 import { ChainError } from '../../errors/chain-error.ts';
 import { policyDigest } from '../../ledger/version-hash.ts';
+import { checkOneOwner } from '../../governance/teams/owners.ts';
 import { checkNamedMembers } from '../../governance/teams/staffing.ts';
 import { canonicalText } from '../../codec/index.ts';
 import { freesAllHelmSecrets } from '../../governance/deployers/entries.ts';
@@ -30,6 +31,7 @@ export function putPolicy(
   const spec = parsePolicySpec(rawSpec, x.appVersion);
   if (x.appVersion >= SINCE_VERSION.typedConditions) checkCondition(spec.when, x.appVersion);
   checkNamedMembers({ name, spec }, organisations(x.docs));
+  if (spec.owner !== undefined) checkOneOwner({ name, spec }, readPolicies(x.docs));
   if (
     x.appVersion >= SINCE_VERSION.fewerRights &&
     before &&

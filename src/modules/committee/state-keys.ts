@@ -1,5 +1,5 @@
 import type { StateKey, Hash, PublicKeyHex } from '../../types/brand.ts';
-import type { Team, ValidatorSet, Joiner, Replicas, Validator, OperatorWrites } from '../../types/chain.ts';
+import type { StepIn, Team, ValidatorSet, Joiner, Replicas, Validator, OperatorWrites } from '../../types/chain.ts';
 import type { Expiring } from '../../execution/documents.ts';
 
 /** Validators that signed twice: see `evidence.ts`. */
@@ -8,6 +8,8 @@ export const EQUIVOCATIONS_KEY = 'evidence' as StateKey<EquivocationSummary>;
 export const NEWEST_SET_KEY = 'set' as StateKey<{ readonly n: number }>;
 /** All teams, sorted by name. Absent on a chain that never had one. */
 export const TEAMS_KEY = 'teams' as StateKey<readonly Team[]>;
+/** The teams for which the committee acts now. */
+export const STEP_INS_KEY = 'step-ins' as StateKey<readonly StepIn[]>;
 /** Absent on a chain that never had replicas. */
 export const REPLICAS_KEY = 'replicas' as StateKey<Replicas>;
 export const JOINERS_KEY = 'list/joiners' as StateKey<readonly string[]>;

@@ -2,13 +2,13 @@
 import { organisation, organisations } from '../../execution/active-config.ts';
 import type { Execution } from '../../execution/execution.ts';
 import { orgKey } from '../../execution/state-keys.ts';
-import type { Person } from '../../governance/author.ts';
-import { voters } from '../../governance/electors.ts';
+import { isSamePerson, type Person } from '../../governance/author.ts';
+import { committeeOf } from '../../governance/electors.ts';
 import { haveTooFewAnswered } from '../../governance/members/frozen-voters.ts';
 import { canDecideWithout, frozenBy } from '../../governance/members/recusal.ts';
 import { idOf } from '../../governance/teams/roster.ts';
 import type { Member, Organisation } from '../../types/chain.ts';
-import type { ConfigChange } from '../../types/config-change.ts';
+import type { ConfigChange, ConfigChanges } from '../../types/config-change.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { readProposal } from '../proposals/proposals.ts';
 import type { Proposal, Requirement } from '../proposals/types.ts';
@@ -22,6 +22,7 @@ const ABOUT_PEOPLE: readonly ConfigChange['type'][] = [
   'binding-put',
   'binding-delete',
   'team-put',
+  'committee-put',
   'votes-required-put',
 ];
 
@@ -32,6 +33,7 @@ export function subjectOfChanges(x: Execution, config: readonly ConfigChange[]):
   const [demoted, rekeyed]: [Person[], Person[]] = [[], []];
   for (const change of config) {
     if (change.type === 'member-delete') demoted.push({ org: change.org, member: change.name });
+    if (change.type === 'committee-put') demoted.push(...unseated(x, change));
     if (change.type !== 'member-put') continue;
     const { org, member } = change;
     const before = organisation(x.docs, org)?.members.find(({ name }) => name === member.name);
@@ -39,8 +41,18 @@ export function subjectOfChanges(x: Execution, config: readonly ConfigChange[]):
     if (!isAboutRoles(x, before, change)) rekeyed.push({ org, member: member.name });
     else if (before.roles.some((role) => !member.roles.includes(role))) demoted.push({ org, member: member.name });
   }
-  const [subject, another] = demoted.length > 0 ? demoted : rekeyed;
-  return another === undefined ? subject : undefined;
+  const [subject, ...others] = demoted.length > 0 ? demoted : rekeyed;
+  // A leaver is named twice if the same proposal fills his seat in the committee.
+  const isSame = (other: Person): boolean =>
+    x.appVersion >= SINCE_VERSION.teams && isSamePerson(other, subject as Person);
+  return others.every(isSame) ? subject : undefined;
+}
+
+/** Those who lose their seat in the committee. */
+function unseated(x: Execution, { org, members }: ConfigChanges['committee-put']): readonly Person[] {
+  const before = organisation(x.docs, org);
+  const names = before === undefined ? [] : committeeOf(before).map(({ name }) => name);
+  return names.filter((name) => !members.includes(name)).map((member) => ({ org, member }));
 }
 
 /** What the requirement of these changes says about their subject. His approval counts only where his colleagues are too few. */
@@ -55,7 +67,7 @@ export function subjectTerms(x: Execution, config: readonly ConfigChange[]): Pic
 const mayHaveLostVote = (x: Execution, org: Organisation, subject: Person, proposal: Proposal): boolean =>
   proposal.hasObjectionPeriod === true &&
   x.timeMs >= (proposal.deadlineExecutionMs ?? Infinity) &&
-  !voters(org).some(({ name }) => name === subject.member) &&
+  !committeeOf(org).some(({ name }) => name === subject.member) &&
   haveTooFewAnswered(org, proposal);
 
 /**

@@ -1,16 +1,28 @@
-import { voterIds } from '../../governance/teams/roster.ts';
+import type { Person } from '../../governance/author.ts';
+import { idOf, voterIds, withStepIns } from '../../governance/teams/roster.ts';
 import { organisations, readPolicies } from '../../execution/active-config.ts';
 import { checkReplaces, invalidConfig, versionAt } from '../../execution/config-refusal.ts';
 import type { ReadDocuments } from '../../execution/documents.ts';
 import type { Execution } from '../../execution/execution.ts';
 import { TEAMS_MAX } from '../../schema/limits.ts';
-import type { Team } from '../../types/chain.ts';
+import type { StepIn, Team } from '../../types/chain.ts';
 import type { ConfigChange, ConfigChanges } from '../../types/config-change.ts';
-import { TEAMS_KEY } from './state-keys.ts';
+import { STEP_INS_KEY, TEAMS_KEY } from './state-keys.ts';
 
 export const teamsOf = (docs: ReadDocuments): readonly Team[] => docs.get(TEAMS_KEY) ?? [];
 
-const teamOf = (docs: ReadDocuments, name: string): Team | undefined =>
+export const stepInsOf = (docs: ReadDocuments): readonly StepIn[] => docs.get(STEP_INS_KEY) ?? [];
+
+/** Who can act for each team now. */
+export function actingTeams(docs: ReadDocuments): readonly Team[] {
+  const stepIns = stepInsOf(docs);
+  return stepIns.length === 0 ? teamsOf(docs) : withStepIns(teamsOf(docs), stepIns, organisations(docs));
+}
+
+export const actsForTeam = (docs: ReadDocuments, person: Person, team: string): boolean =>
+  actingTeams(docs).some(({ name, members }) => name === team && members.includes(idOf(person)));
+
+export const teamOf = (docs: ReadDocuments, name: string): Team | undefined =>
   teamsOf(docs).find((team) => team.name === name);
 
 export function putTeam(x: Execution, { type, name, members, replaces }: ConfigChanges['team-put']): void {

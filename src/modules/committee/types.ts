@@ -151,6 +151,15 @@ declare module '../../types/config-change.ts' {
     /** From app version 8 on, like the next. */
     'team-put': Team & { readonly type: 'team-put'; readonly replaces: Hash | null };
     'team-delete': { readonly type: 'team-delete'; readonly name: string; readonly replaces: Hash };
+    /** Who votes on the configuration for this organisation. From app version 12 on, like the next. */
+    'committee-put': {
+      readonly type: 'committee-put';
+      readonly org: OrgId;
+      readonly members: readonly string[];
+      readonly replaces: Hash | null;
+    };
+    /** The committee's members count as members of the team for this long. 0 ends that. */
+    'step-in': { readonly type: 'step-in'; readonly team: string; readonly forMs: number };
     'params-put': { readonly type: 'params-put'; readonly params: ChainParams; readonly replaces: Hash };
     'config-policy-put': {
       readonly type: 'config-policy-put';

@@ -5,14 +5,14 @@ import type { ConfigChange } from '../../types/config-change.ts';
 import type { ValidatorJoinPayload } from './types.ts';
 import { canonicalText, utf8Encode } from '../../codec/index.ts';
 import { ChainError } from '../../errors/chain-error.ts';
-import { isProposer, voters } from '../../governance/electors.ts';
+import { hasCommittee, isProposer, voters } from '../../governance/electors.ts';
 import { keysOf, openDescriptor, type NodeDescriptor } from '../../ledger/descriptor.ts';
 import { refusedDescriptor } from '../../ledger/self-signed.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { MEMBERS_MAX } from '../../schema/limits.ts';
 import { endRatification } from '../emergency/break-glass.ts';
 import { forgetEngineReport, nextEngine, votingObstacle } from '../engine/periods.ts';
-import { clusterRecord, organisation } from '../../execution/active-config.ts';
+import { clusterRecord, organisation, organisations } from '../../execution/active-config.ts';
 import { checkReplaces, invalidConfig, versionAt } from '../../execution/config-refusal.ts';
 import { beginClosing, isPostponed } from '../receipts/epoch.ts';
 import { done, type Execution, type Outcome } from '../../execution/execution.ts';
@@ -42,7 +42,9 @@ export function admitJoiner(x: Execution, { type, descriptor }: Change<'validato
   const { org, validator, members, votesRequired } = open(x, descriptor);
   if (organisation(x.docs, org) !== undefined || joiner(x, org) !== undefined)
     throw new ChainError('GOVERNANCE_CONFIG_CONFLICT', { type, name: org });
-  const organisationOf: Organisation = { name: org, members, votesRequired };
+  const founded: Organisation = { name: org, members, votesRequired };
+  const committee = voters(founded).map(({ name }) => name);
+  const organisationOf = hasCommittee(organisations(x.docs)) ? { ...founded, committee: committee.sort() } : founded;
   if (members.length > MEMBERS_MAX || new Set(members.map((member) => member.name)).size !== members.length)
     throw invalidConfig(type, `its members must have different names, and there may be at most ${MEMBERS_MAX}`);
   if (voters(organisationOf).length < votesRequired)

@@ -6,7 +6,7 @@ import type { LeafIndex, OrgId } from '../../types/brand.ts';
 import type { Organisation } from '../../types/chain.ts';
 import type { Proposal, Vote, BallotPayload } from './types.ts';
 import { ChainError } from '../../errors/chain-error.ts';
-import { isRecused, isSamePerson, mayVote } from '../../governance/author.ts';
+import { isRecused, isSamePerson, mayVote, speaksForOrg } from '../../governance/author.ts';
 import { currentVotes } from '../../governance/progress/later-votes.ts';
 import { afterObjections } from '../../governance/members/frozen-voters.ts';
 import { isUntouched } from '../../governance/transitions.ts';
@@ -104,6 +104,8 @@ function checkBallot(x: Execution, proposal: Proposal, payload: BallotPayload): 
   if (!proposal.electors.includes(org)) throw new ChainError('GOVERNANCE_BALLOT_STRANGER', { proposal: id, org });
   if (isRecused(proposal, payload)) throw new ChainError('GOVERNANCE_BALLOT_RECUSED', { proposal: id, org, member });
   if (!mayVote(proposal, { org, member })) {
+    if (proposal.requirements.every((one) => !speaksForOrg(proposal, one, payload)))
+      throw new ChainError('GOVERNANCE_BALLOT_COMMITTEE', { proposal: id, member });
     const isOutsider =
       proposal.requirements.every(({ approvals }) => approvals === 0) && !isOnRoster(proposal.roster, payload);
     throw new ChainError(isOutsider ? 'GOVERNANCE_BALLOT_NOT_NAMED' : 'GOVERNANCE_BALLOT_EXCLUDED', {

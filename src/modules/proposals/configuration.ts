@@ -7,6 +7,7 @@ import { invalidConfig } from '../../execution/config-refusal.ts';
 import { attempt, type Execution, configKindOf } from '../../execution/execution.ts';
 import { addDue } from '../../execution/due.ts';
 import { checkAbleToVote } from '../committee/able-to-vote.ts';
+import { checkCommittees } from '../committee/members.ts';
 import { keyDelayMs } from '../committee/member-keys.ts';
 import { liftFreezes, pruneFreezes, subjectOfChanges } from '../committee/subject.ts';
 import { replicaNumber } from '../../governance/replicas.ts';
@@ -95,6 +96,7 @@ export function applyConfiguration(x: Execution, changes: readonly ConfigChange[
   x.policies = undefined;
   if (subject !== undefined) liftFreezes(x, before, subject, proposal);
   pruneFreezes(x);
+  checkCommittees(organisations(x.docs));
   if (hasRecusal) checkAbleToVote(x, before, 'change the members');
   // After the removal of a member, every policy must still be satisfiable. If writes are left to operators, every
   // policy must still match something.

@@ -105,6 +105,11 @@ export const proposalsErrors = {
     (p) => `${p.member} of ${p.org} is not an approver of proposal ${p.proposal}`,
     '`kubectl chain show proposal/ID` shows whose votes are still needed. Any member can comment.',
   ),
+  GOVERNANCE_BALLOT_COMMITTEE: entry<{ proposal: number; member: string }>(
+    403,
+    (p) => `only the committee votes on proposal ${p.proposal}, and ${p.member} is not in it`,
+    '`kubectl chain show proposal/ID` shows whose votes are still needed. Any member can comment.',
+  ),
   GOVERNANCE_AUTHOR_IS_APPROVER: entry<{ policy: string; needs: string; author: string }>(
     409,
     (p) => `policy ${p.policy} needs ${p.needs}, but too few of them could vote if ${p.author} is the author`,

@@ -12,6 +12,7 @@ import { executeWithdrawal } from './withdrawal.ts';
 import type { Kinds, DueRules } from '../../execution/kind.ts';
 import { runDeadline } from './deadlines.ts';
 import type { ProposalPayload } from './types.ts';
+import { CONFIG_CHANGES_BEFORE_12_MAX } from '../../schema/limits.ts';
 import { type ConfigKinds, configKindOf } from '../../execution/execution.ts';
 
 export const transactions = {
@@ -103,6 +104,7 @@ function firstVersionOfProposal(payload: ProposalPayload, configKinds: ConfigKin
       ? SINCE_VERSION.throwawayPods
       : 1,
     parts.some(({ grants }) => grants?.passesBrakes !== undefined) ? SINCE_VERSION.plannedBrakes : 1,
+    config.length > CONFIG_CHANGES_BEFORE_12_MAX ? SINCE_VERSION.teams : 1,
     payload.source === undefined ? 1 : SINCE_VERSION.pullRequests,
     payload.caller === undefined ? 1 : SINCE_VERSION.boundCallers,
     ...config.map((change) => {

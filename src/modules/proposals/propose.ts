@@ -7,10 +7,11 @@ import { repeatsHelmRelease } from './succession.ts';
 import { isReplaceableBy } from '../../governance/transitions.ts';
 import type { Policy } from '../../governance/policy.ts';
 import { partyTerms } from '../../governance/members/recusal.ts';
-import { configurationRequirement, deadlinesOf, requirementsOf } from '../../governance/requirement.ts';
+import { deadlinesOf, requirementsOf } from '../../governance/requirement.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { hashOfReviews } from './review-hashes.ts';
-import { versionHash } from '../../ledger/version-hash.ts';
+import { electorateOf } from '../../governance/electors.ts';
+import { companyRequirement, decidersOf, teamRequirements } from '../committee/deciders.ts';
 import { invalidConfig } from '../../execution/config-refusal.ts';
 import {
   activePolicies,
@@ -136,7 +137,6 @@ function statedPolicies(x: Execution, digests: readonly Hash[]): readonly Policy
 function configurationDraft(x: Execution, payload: ProposalPayload): Draft {
   // Tried now, so that the proposer learns at once if it could never be executed; tried again once it is approved.
   tryConfiguration(x, payload.config);
-  const policy = configPolicy(x.docs);
   const removed = payload.config.flatMap((change) => {
     const { voters } = configKindOf(x.chain.configKinds, change);
     return voters === 'all' ? [] : voters.except(x, change);
@@ -156,8 +156,10 @@ function configurationDraft(x: Execution, payload: ProposalPayload): Draft {
       'finding-ratify',
       'a finding that may be a repair during an outage cannot be ratified together with other kinds of change',
     );
-  const digest = versionHash(x.chain.sha256, policy);
-  const requirement = configurationRequirement(policy, digest, organisations(x.docs), removed);
+  if (payload.config.some(({ type }) => type === 'step-in') && payload.reason.trim() === '')
+    throw invalidConfig('step-in', 'it needs a reason, which the team will read');
+  const deciders = decidersOf(x, payload.config, payload);
+  const requirement = companyRequirement(x, deciders === 'everybody' ? deciders : 'committee', removed);
   const draft: Draft = {
     ...personal(payload),
     kind: 'configuration',
@@ -168,18 +170,20 @@ function configurationDraft(x: Execution, payload: ProposalPayload): Draft {
         ...votesForKeys(x, payload.config, requirement),
         requiredOrgs: [...new Set(required)].sort(),
         ...subjectTerms(x, payload.config),
-        ...partyTerms(organisations(x.docs), parties('recused'), parties('suspected')),
+        ...partyTerms(electorateOf(organisations(x.docs), requirement), parties('recused'), parties('suspected')),
       },
     ],
     details: '',
     title: '',
     digests: [],
     config: payload.config,
-    votingMs: policy.votingMs,
+    votingMs: configPolicy(x.docs).votingMs,
     executionMs: delayOf(x, payload.config),
   };
   const grant = grantOf(payload);
-  return grant === undefined ? draft : accessTerms(x, { ...draft, claims: [claimOf(x, payload, 0)] }, grant);
+  const signed = (): Draft => ({ ...draft, claims: [claimOf(x, payload, 0)] });
+  if (grant !== undefined) return accessTerms(x, signed(), grant);
+  return typeof deciders === 'string' ? draft : { ...signed(), requirements: teamRequirements(deciders) };
 }
 
 function personal({

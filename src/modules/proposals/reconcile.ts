@@ -1,7 +1,9 @@
 import { usersIn } from '../../governance/exemptions.ts';
 import { matchesAnyGlob } from '../../governance/pattern.ts';
 import { parseExemptions } from '../../governance/policy-parse.ts';
-import { digestsOfPolicy, ofPolicies } from '../../governance/requirement.ts';
+import { CONFIGURATION_POLICY } from '../../governance/policy.ts';
+import { isPostponed } from '../receipts/epoch.ts';
+import { BRAKE_PASS, digestsOfPolicy, ofPolicies } from '../../governance/requirement.ts';
 import type { ConfigChanges } from '../../types/config-change.ts';
 import type { Proposal } from './types.ts';
 import { readPolicies } from '../../execution/active-config.ts';
@@ -11,6 +13,7 @@ import { closeProposal, digestsOfProposal, liveProposalIds, proposalById } from 
 import { revoke } from './stop.ts';
 import { scopedDigest } from '../../codec/caller.ts';
 import { lacksVotes } from '../access/access.ts';
+import { endRatification } from '../emergency/break-glass.ts';
 import { grantOf } from '../access/coverage.ts';
 
 /**
@@ -24,9 +27,27 @@ export function reconcileProposals(x: Execution): void {
     const proposal = proposalById(x, id);
     const grant = proposal.state === 'OPEN' ? grantOf(proposal) : undefined;
     if (grant !== undefined && lacksVotes(x, grant, proposal.requirements)) endOutdated(x, proposal);
+    const isTeamsOwn = proposal.kind === 'configuration' && proposal.state === 'OPEN' && grant === undefined;
+    if (isTeamsOwn && proposal.requirements.some((one) => one.team !== undefined && !inForce.has(one.policyDigest))) {
+      endOutdated(x, proposal);
+      endRatification(x, proposal, 'superseded');
+    }
     if (proposal.kind !== 'change') continue;
     if (ofPolicies(proposal.requirements).every(({ policyDigest }) => inForce.has(policyDigest))) continue;
     endOutdated(x, proposal);
+  }
+}
+
+/** Call this when a chain gets its first committee. The votes that are open would still count the ballots of everybody. */
+export function supersedeVotesOfEverybody(x: Execution): void {
+  for (const id of liveProposalIds(x.docs)) {
+    const proposal = proposalById(x, id);
+    const isCompanyVote = proposal.requirements.some(({ policy }) =>
+      [CONFIGURATION_POLICY, BRAKE_PASS].includes(policy),
+    );
+    if (proposal.state !== 'OPEN' || !isCompanyVote || isPostponed(x.docs, proposal)) continue;
+    closeProposal(x, proposal, 'SUPERSEDED', 'GOVERNANCE_COMMITTEE_CHANGED');
+    endRatification(x, proposal, 'superseded');
   }
 }
 

@@ -1,16 +1,16 @@
 import { ChainError } from '../../errors/chain-error.ts';
 import { approversText, understaffedRequirement } from '../../governance/approvers.ts';
-import { idOf, narrowedRoster, rosterOf } from '../../governance/teams/roster.ts';
+import { idOf, namesPeople, narrowedRoster, rosterOf } from '../../governance/teams/roster.ts';
 import { organisations } from '../../execution/active-config.ts';
 import type { ReadDocuments } from '../../execution/documents.ts';
-import { teamsOf } from '../committee/teams.ts';
+import { actingTeams } from '../committee/teams.ts';
 import type { Proposal } from './types.ts';
 
-/** The same object if no requirement names approvers. */
+/** The same object if no requirement names approvers or the committee. */
 export function withCurrentRoster(docs: ReadDocuments, proposal: Proposal): Proposal {
   const { requirements, state, roster = [] } = proposal;
-  if (requirements.every(({ approvers }) => approvers === undefined)) return proposal;
-  const now = rosterOf(requirements, organisations(docs), teamsOf(docs));
+  if (!requirements.some(namesPeople)) return proposal;
+  const now = rosterOf(requirements, organisations(docs), actingTeams(docs), proposal.requester);
   return { ...proposal, roster: state === 'OPEN' ? now : narrowedRoster(roster, now) };
 }
 

@@ -8,7 +8,7 @@ import type { Proposal } from './types.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { isChainError } from '../../errors/chain-error.ts';
 import { isSamePerson, type Person } from '../../governance/author.ts';
-import { formerSigners, frozenVoters } from '../../governance/electors.ts';
+import { formerSigners, frozenVoters, hasCommittee } from '../../governance/electors.ts';
 import { awaitsObjections, OBJECTION_PERIOD_MS } from '../../governance/members/frozen-voters.ts';
 import { countRequirement, tally, type Verdict } from '../../governance/tally.ts';
 import { metaOf, organisation, organisations } from '../../execution/active-config.ts';
@@ -34,7 +34,7 @@ import {
   saveProposal,
   withUnused,
 } from './proposals.ts';
-import { closeExempted, reconcileProposals } from './reconcile.ts';
+import { closeExempted, reconcileProposals, supersedeVotesOfEverybody } from './reconcile.ts';
 import { replaceEarlier, replaceEarlierHelmRelease } from './release.ts';
 import { asCountedNow, signersOf, updateSignatures } from './signatures.ts';
 import { canBeStopped, endApproval } from './stop.ts';
@@ -176,6 +176,7 @@ export function enforce(x: Execution, proposal: Proposal): Proposal {
   for (const change of proposal.config) if (change.type === 'exemption-put') closeExempted(x, change);
   const executed = saveProposal(x, proposal, { ...proposal, state: 'EXECUTED', endCode: 'OK' });
   reconcileProposals(x);
+  if (!hasCommittee(before) && hasCommittee(organisations(x.docs))) supersedeVotesOfEverybody(x);
   if (x.appVersion >= SINCE_VERSION.deadProposals) closeConflicting(x);
   if (x.appVersion >= SINCE_VERSION.signedAuthors) recount(x, formerSigners(before, organisations(x.docs)));
   return executed;

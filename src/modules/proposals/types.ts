@@ -123,6 +123,10 @@ export interface Requirement {
   readonly approvals: number;
   /** People, each of whom counts for one group. From app version 8 on. */
   readonly approvers?: readonly ApproverGroup[];
+  /** Only the committee of an organisation casts its vote. From app version 12 on, as is `team`. */
+  readonly committee?: true;
+  /** The owner of the policy. */
+  readonly team?: string;
   readonly requiredOrgs: readonly OrgId[];
   readonly veto: readonly OrgId[];
   readonly excludeAuthor: 'org' | 'person' | 'none';
@@ -254,7 +258,7 @@ export interface Proposal {
    * it was opened under them, or was open at the upgrade.
    */
   readonly thresholds?: readonly Threshold[];
-  /** Only if a requirement has `approvers`. It follows the configuration while the proposal is open, and then only shrinks. */
+  /** Only if a requirement has `approvers` or `committee`. It follows the configuration while the proposal is open, and then only shrinks. */
   readonly roster?: readonly RosterEntry[];
   /** Its proposer has proposed one of these changes before, without success. From app version 7 on. */
   readonly repeated?: true;

@@ -9,6 +9,7 @@ import type { NodeDatabase } from '../../db/index.ts';
 import { ChainError } from '../../errors/chain-error.ts';
 import { KEY, userBindingKey } from '../../execution/state-keys.ts';
 import type { Policy } from '../../governance/policy.ts';
+import { ownerOf } from '../../governance/teams/owners.ts';
 import { TEAMS_KEY } from '../../modules/committee/state-keys.ts';
 import type { Proposal } from '../../modules/proposals/types.ts';
 import type { LedgerReader } from '../../ports/ledger-reader.ts';
@@ -61,11 +62,12 @@ export class BodyReaders {
     if (voters.length === 0) return [AUDITORS];
     const evaluation = reader.evaluate(change);
     const approved = evaluation.kind === 'approved' ? reader.proposal(evaluation.proposal) : undefined;
+    const isOwned = ownerOf(this.#policies(), change.attributes.cluster, change.attributes.namespace) !== undefined;
     return [
       AUDITORS,
       ...voters,
-      // All voters ratify what was done in an emergency.
-      ...(usesTicket || evaluation.kind === 'emergency' ? [VOTERS] : []),
+      // All voters may ratify what was done in an emergency, unless a team owns the namespace.
+      ...((usesTicket || evaluation.kind === 'emergency') && !isOwned ? [VOTERS] : []),
       ...this.#boundTo(change.attributes.cluster, change.attributes.user),
       ...(approved === undefined ? [] : this.#authorsOf(approved)),
     ];
@@ -156,8 +158,9 @@ export class BodyReaders {
 
   #namesOf(org: OrgId, name: string): readonly string[] {
     const { reader } = this.#deps;
-    const member = reader.organisation(org)?.members.find((one) => one.name === name);
-    return member === undefined ? [] : namesOfReader(org, member, stateDocument(reader, TEAMS_KEY) ?? []);
+    const own = reader.organisation(org);
+    const member = own?.members.find((one) => one.name === name);
+    return own && member ? namesOfReader(own, member, stateDocument(reader, TEAMS_KEY) ?? []) : [];
   }
 
   #readersOf(proposal: Proposal): readonly string[] {

@@ -48,6 +48,8 @@ const CHANGE_VIEWS: { readonly [T in ConfigChange['type']]: ChangeView<ChangeOf<
   'votes-required-put': reviewVotesRequired,
   'team-put': reviewTeam,
   'team-delete': reviewTeam,
+  'committee-put': (_context, change) => ({ diff: yamlDiff(undefined, change.members) }),
+  'step-in': (_context, change) => ({ diff: yamlDiff(undefined, change) }),
   'params-put': reviewParams,
   'config-policy-put': reviewConfigPolicy,
   'validator-join': reviewJoin,

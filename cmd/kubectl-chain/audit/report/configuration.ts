@@ -219,6 +219,9 @@ export class Configuration implements Voters {
         const put = { type: 'policy-put', name: before.name, spec, replaces: before.digest } as const;
         return { ...this.#apply(put, timeMs, proposal), weakenings: exemptionWeakenings(exemptions) };
       }
+      case 'committee-put':
+      case 'step-in':
+        return {};
       case 'cluster-put': {
         const after = votedCluster(this.clusters.at(change.cluster.name, timeMs), change.cluster);
         const before = this.clusters.put(after.name, timeMs, after);

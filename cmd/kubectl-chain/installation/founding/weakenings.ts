@@ -27,6 +27,7 @@ const orgNames = ({ orgs }: Terms): readonly string[] => orgs.map(({ name }) => 
 const ORGANISATION: Checks<Founder> = {
   name: harmless,
   validator: harmless,
+  committee: harmless,
   // Members state their own roles, in their descriptors, and their organisation may add more.
   members: ({ name: org, members }) =>
     members.flatMap(({ name, roles }) =>

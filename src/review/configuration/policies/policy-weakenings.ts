@@ -16,6 +16,8 @@ type Checks<T> = { readonly [Field in keyof T]-?: (old: T, next: T) => readonly 
 const REQUIRE: Checks<PolicySpec['require']> = {
   approvals: (old, next) =>
     when(next.approvals < old.approvals, `${counted(old.approvals, 'approval')} -> ${next.approvals}`),
+  committee: (old, next) =>
+    when(old.committee === true && next.committee !== true, 'members outside the committee may vote'),
   approvers: ({ approvers: old = [] }, { approvers: next = [] }) =>
     when(
       !impliesApprovers(next, old),
@@ -49,6 +51,8 @@ const BINDINGS = {
 const SPEC: Checks<PolicySpec> = {
   mode: (_old, next) => when(next.mode === 'warn', 'the policy only warns, and no longer requires votes'),
   require: (old, next) => Object.values(REQUIRE).flatMap((check) => check(old.require, next.require)),
+  owner: ({ owner: old }, { owner: next }) =>
+    when(old !== undefined && next !== old, `team ${old} no longer owns its namespaces`),
   clusters: (old, next) =>
     when(
       !old.clusters.every((cluster) => matchesAnyGlob(next.clusters, cluster)),

@@ -72,6 +72,8 @@ const SAID: Readonly<Record<ConfigChange['type'], readonly string[]>> = {
   'votes-required-put': ['the vote of beta needs 2 members instead of 1', '- votesRequired: 1\n+ votesRequired: 2'],
   'team-put': ['gamma/bob joins team database', 'beta/bob leaves team database'],
   'team-delete': ['remove team database', 'beta/ann leaves team database'],
+  'committee-put': ['name the committee'],
+  'step-in': ['let the committee step in for team database'],
   'params-put': ['precisionMs 500ms -> 1m', 'bodyRetentionMs: 34560000000 (400d)', '+ receipts: true'],
   'config-policy-put': ['longer voting period: 1h -> 1d', '- rule: majority', '+ delay: 1m30s'],
   'guard-put': ['https://west.example/admit', new X509Certificate(samples.AUTHORITY).fingerprint256],

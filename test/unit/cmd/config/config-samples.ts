@@ -116,7 +116,8 @@ const selector: Required<Omit<Selector, 'scopes' | 'traits' | 'owners' | 'rights
   secretTypes: ['Opaque'],
 };
 
-const spec: Required<PolicySpec> & { readonly require: Required<PolicySpec['require']> } = {
+// An owner needs a team, which the samples of the teams vote for.
+const spec: Required<Omit<PolicySpec, 'owner'>> & { readonly require: Required<PolicySpec['require']> } = {
   clusters: ['prod'],
   match: [selector, { namespaces: ['prod-db'] }],
   exclude: [{ ...selector, names: ['cache'] }],
@@ -124,6 +125,7 @@ const spec: Required<PolicySpec> & { readonly require: Required<PolicySpec['requ
   when: 'object.spec.replicas > 1',
   require: {
     approvals: 1,
+    committee: true,
     approvers: [{ teams: [], members: ['beta/bob'], count: 1 }],
     requiredOrgs: [beta],
     veto: [gamma],
@@ -202,6 +204,11 @@ const SAMPLES: Samples = {
   'votes-required-put': () => ({ org: beta, from: 1, votesRequired: 2 }),
   'team-put': ({ chain }) => ({ name: 'database', members: ['beta/ann', 'gamma/bob'], replaces: votedTeam(chain) }),
   'team-delete': ({ chain }) => ({ name: 'database', replaces: votedTeam(chain) }),
+  'committee-put': () => ({ org: beta, members: ['ann'], replaces: null }),
+  'step-in': ({ chain }) => {
+    votedTeam(chain);
+    return { team: 'database', forMs: 3_600_000 };
+  },
   'params-put': ({ chain }) => {
     const before = stored<ChainParams>(chain, KEY.params);
     return {

@@ -1,0 +1,62 @@
+/** Which team owns a namespace. An enforced policy says so with `owner`. From app version 12 on. */
+import { ChainError } from '../../errors/chain-error.ts';
+import { matchesWholeNamespaces } from '../match.ts';
+import { globsOverlap, matchesAnyGlob } from '../pattern.ts';
+import { badValue, LABEL, text } from '../policy-values.ts';
+import type { Policy, PolicySpec } from '../policy.ts';
+import { namesIn } from './roster.ts';
+
+type Named = Pick<Policy, 'name' | 'spec'>;
+
+/** A pattern gives nothing away, or a team would own every namespace that somebody creates with a fitting name. */
+const wholeNamespaces = ({ match }: PolicySpec): readonly string[] =>
+  match.filter(matchesWholeNamespaces).flatMap(({ namespaces = [] }) => namespaces.filter((one) => LABEL.test(one)));
+
+/** The namespaces that the policy gives to its owner. */
+export const ownedNamespaces = (spec: PolicySpec): readonly string[] =>
+  spec.owner === undefined || spec.mode === 'warn' ? [] : wholeNamespaces(spec);
+
+/** The policies that give this namespace to a team. They all name the same one. */
+export const owningPolicies = <P extends Pick<Policy, 'spec'>>(
+  policies: readonly P[],
+  cluster: string,
+  namespace: string,
+): readonly P[] =>
+  policies.filter(({ spec }) => ownedNamespaces(spec).includes(namespace) && matchesAnyGlob(spec.clusters, cluster));
+
+export const ownerOf = (
+  policies: readonly Pick<Policy, 'spec'>[],
+  cluster: string,
+  namespace: string,
+): string | undefined => owningPolicies(policies, cluster, namespace)[0]?.spec.owner;
+
+/** Reads `owner` for a policy whose other fields are read. Throws as `parsePolicySpec` does. */
+export function parseOwner(value: unknown, spec: PolicySpec): Pick<PolicySpec, 'owner'> {
+  if (value === undefined) return {};
+  const owner = text(value, 'spec.owner');
+  if (!LABEL.test(owner)) throw badValue('spec.owner', 'the name of a team');
+  if (wholeNamespaces(spec).length === 0)
+    throw badValue(
+      'spec.match',
+      'a list with an entry for whole namespaces, such as {namespaces: [shop]}, to have an owner',
+    );
+  if (!spec.require.approvers?.some((group) => namesIn(group).join() === owner))
+    throw badValue(
+      'spec.require.approvers',
+      `a list with the entry {teams: [${owner}]}, because that team is the owner`,
+    );
+  return { owner };
+}
+
+/** Throws GOVERNANCE_NAMESPACE_OWNED if the policy gives a namespace to a second team. */
+export function checkOneOwner({ name, spec }: Named, inForce: readonly Named[]): void {
+  const own = ownedNamespaces(spec);
+  for (const other of inForce) {
+    const team = other.spec.owner;
+    if (other.name === name || team === undefined || team === spec.owner) continue;
+    const namespace = ownedNamespaces(other.spec).find((one) => own.includes(one));
+    const sharesCluster = spec.clusters.some((glob) => other.spec.clusters.some((one) => globsOverlap(glob, one)));
+    if (namespace !== undefined && sharesCluster)
+      throw new ChainError('GOVERNANCE_NAMESPACE_OWNED', { namespace, team, policy: other.name });
+  }
+}
