@@ -40,7 +40,7 @@ export function awaitsClaim(proposal: Authored & Reasoned): boolean {
   const isUnsigned = signedAuthors(proposal).length === 0;
   return proposal.requirements.some((requirement) => {
     if (isUnsigned && requirement.signedAuthor === true) return true;
-    if (needsAuthor(proposal, requirement) && !hasSignatureForRequester(proposal)) return true;
+    if (needsAuthor(proposal, requirement) && !hasSignatureForRequester(proposal, requirement)) return true;
     const exclusion = requirement.approvers ? requirement.excludeAuthor : exclusionOf(proposal, requirement);
     return exclusion !== 'none' && isUnclaimed(proposal);
   });
@@ -68,18 +68,21 @@ function needsAuthor(proposal: Authored, requirement: Requirement): boolean {
 }
 
 /** A `proposer` can sign only for itself: it is none of the k. */
-function hasSignatureForRequester(proposal: Authored): boolean {
+function hasSignatureForRequester(proposal: Authored, requirement: Requirement): boolean {
   const isOwn = (author: Person): boolean => isSamePerson(proposal.requester, author);
-  return consentingAuthors(proposal).length > 0 || signedAuthors(proposal).some(isOwn);
+  return votingAuthors(proposal, requirement).length > 0 || signedAuthors(proposal).some(isOwn);
 }
 
 /** How many equal ballots of members who are not excluded make the vote of an organisation that needs k; see `needsAuthor`. */
 export function ballotsNeeded(proposal: Authored, requirement: Requirement, k: number): number {
   const sole = soleElector(proposal, requirement);
   if (sole === undefined || exclusionOf(proposal, requirement) !== 'person') return k;
-  const authors = consentingAuthors(proposal).filter((author) => speaksForOrg(proposal, requirement, author));
-  return Math.max(1, Math.min(k, sole.voters - authors.length));
+  return Math.max(1, Math.min(k, sole.voters - votingAuthors(proposal, requirement).length));
 }
+
+/** Anybody can claim a proposal, so a claim from outside the committee must not stand in for one of its ballots. */
+const votingAuthors = (proposal: Authored, requirement: Requirement): readonly Person[] =>
+  consentingAuthors(proposal).filter((author) => speaksForOrg(proposal, requirement, author));
 
 function soleElector({ electors, thresholds, roster }: Authored, { committee }: Requirement): Threshold | undefined {
   const sole = electors.length === 1 ? thresholds?.[0] : undefined;

@@ -5,6 +5,7 @@ import { committeeOf } from '../governance/electors.ts';
 import { editOf, withoutExemptions } from '../governance/governed-object.ts';
 import { isAbout } from '../governance/match.ts';
 import type { Policy, PolicySpec } from '../governance/policy.ts';
+import { ownerOf } from '../governance/teams/owners.ts';
 import { idOf } from '../governance/teams/roster.ts';
 import type { OrgId } from '../types/brand.ts';
 import type { Member, Organisation, Team } from '../types/chain.ts';
@@ -39,7 +40,10 @@ export function votersOn(votes: Votes & { readonly team?: string | undefined }):
  * writes of exempt users, and those that a policy only warns about.
  */
 export function votersOnWrite(policies: readonly Policy[], write: ChangeAttributes): readonly string[] {
+  const isOwned = ownerOf(policies, write.cluster, write.namespace) !== undefined;
   return policies.flatMap(({ spec, digest }) => {
+    // A trial for the whole company must not open a team's contents to it.
+    if (isOwned && spec.mode === 'warn') return [];
     if (spec.when !== undefined && write.unmet?.includes(digest) === true) return [];
     const whole = withoutExemptions(spec);
     const withAnyPath = { ...whole, match: whole.match.map(({ paths: _paths, ...entry }) => entry) };

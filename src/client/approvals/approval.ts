@@ -3,7 +3,7 @@ import { basisOf, reviewedAs, usedGrant } from '../../governance/basis.ts';
 import { ticketName } from '../../modules/emergency/tickets.ts';
 import { canonicalText } from '../../codec/index.ts';
 import { nativeBackend } from '../../crypto/index.ts';
-import { isApprover, isBallotExcluded } from '../../governance/author.ts';
+import { isApprover, isBallotExcluded, speaksForOrg } from '../../governance/author.ts';
 import type { PolicySpec } from '../../governance/policy.ts';
 import { requirementsOf } from '../../governance/requirement.ts';
 import { countRequirement, tally, type VotesRequired } from '../../governance/tally.ts';
@@ -188,7 +188,7 @@ function counted(terms: Terms, index: number): ProvenApproval {
     vote.choice === 'approve' &&
     met.requirements.some(
       (one) =>
-        one.requiredOrgs.includes(vote.org) ||
+        (one.requiredOrgs.includes(vote.org) && speaksForOrg(met, one, vote)) ||
         isApprover(met, one, vote) ||
         (!isBallotExcluded(met, one, vote) && countRequirement(met, one, votesRequired).approvedBy.includes(vote.org)),
     );
@@ -200,7 +200,7 @@ function counted(terms: Terms, index: number): ProvenApproval {
     reason: proposal.reason,
     requirements: proposal.requirements,
     approvers: met?.votes.filter(counts).map(nameOf) ?? [],
-    ...(met && proposal.roster && { groups: groupsOf(met) }),
+    ...(met && proposal.requirements.some(({ approvers }) => approvers) && { groups: groupsOf(met) }),
     ballots: ballots.map(({ atMs: _atMs, ...ballot }) => ballot),
     covers: null,
     incident: null,
@@ -210,10 +210,11 @@ function counted(terms: Terms, index: number): ProvenApproval {
 
 const groupsOf = (proposal: Proposal): NonNullable<ProvenApproval['groups']> =>
   proposal.requirements.flatMap((requirement) =>
-    countApprovers(proposal, requirement).groups.map(({ teams, members, count, approvedBy }) => ({
+    countApprovers(proposal, requirement).groups.map(({ teams, members, author, count, approvedBy }) => ({
       policy: requirement.policy,
       teams,
       members,
+      ...(author && { author }),
       count,
       approvedBy: approvedBy.map(nameOf),
     })),

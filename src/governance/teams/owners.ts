@@ -30,6 +30,15 @@ export const ownerOf = (
   namespace: string,
 ): string | undefined => owningPolicies(policies, cluster, namespace)[0]?.spec.owner;
 
+type OfTeams = readonly { readonly team?: string | undefined }[];
+
+/**
+ * Whether a vote with these requirements asks every team that the others ask. A proposer states the policies, so one
+ * team could otherwise replace, reject or overrule the change of another, by naming its digest under their own policy.
+ */
+export const asksSameTeams = (requirements: OfTeams, others: OfTeams): boolean =>
+  others.every(({ team }) => team === undefined || requirements.some((one) => one.team === team));
+
 /** Reads `owner` for a policy whose other fields are read. Throws as `parsePolicySpec` does. */
 export function parseOwner(value: unknown, spec: PolicySpec): Pick<PolicySpec, 'owner'> {
   if (value === undefined) return {};

@@ -13,7 +13,7 @@ import { hasRandomSuffix, isObservedOnly } from '../../change/index.ts';
 import { awaitsClaim } from '../../governance/author.ts';
 import { bindingOf } from '../../governance/match.ts';
 import type { Policy } from '../../governance/policy.ts';
-import { coversPolicies } from '../../governance/requirement.ts';
+import { coversPolicies, requirementsOf } from '../../governance/requirement.ts';
 import { unusedCount } from '../../governance/transitions.ts';
 import type { ReadDocuments } from '../../execution/documents.ts';
 import { isGrantee } from './legacy/grantees.ts';
@@ -28,6 +28,7 @@ import { hasReviewedBase, isSuperseded, objectStateOf, reviewOf, type ObjectStat
 import { reviewedForms, type ReviewedForm } from './results/reviewed-forms.ts';
 import { objectOf } from './results/leads-to.ts';
 import { callerOf, scopedDigest } from '../../codec/caller.ts';
+import { asksSameTeams } from '../../governance/teams/owners.ts';
 import { standingRejection } from '../proposals/rejections.ts';
 import { heldFor, type HeldDigest } from './held-digest.ts';
 import { secondStepOf } from './recreation.ts';
@@ -269,13 +270,14 @@ function mayRestore(request: Request, state: ObjectState, by: ReviewedForm['by']
  * rejected it.
  */
 function unproposedStatus(
-  { docs, sha256, binding, timeMs }: Request,
+  { docs, sha256, matched, binding, timeMs }: Request,
   forms: readonly AttestedChange[],
 ): ApprovalStatus {
-  const [proposal] = forms.flatMap(
+  const rejected = forms.flatMap(
     ({ attributes, digest }) =>
       standingRejection(docs, scopedDigest(sha256, boundDigest(digest, binding), callerOf(attributes)), timeMs) ?? [],
   );
+  const proposal = rejected.find(({ requirements }) => asksSameTeams(requirements, requirementsOf(matched)));
   return proposal === undefined ? { kind: 'unproposed', binding } : { kind: 'rejected', binding, proposal };
 }
 
@@ -340,7 +342,9 @@ function proposalStatus(request: Request, { proposal, index }: HeldDigest): Appr
   if (predatesPolicy || !coversPolicies(proposal.requirements, matched)) {
     // An approval that is in use is left for the observers to settle. And a policy that matches only because of who
     // sent the request is no reason to end a vote.
-    if (use === undefined && hasNewPolicy(docs, proposal, matched)) return { kind: 'outdated', binding, proposal };
+    const isOutdated =
+      hasNewPolicy(docs, proposal, matched) || !asksSameTeams(proposal.requirements, requirementsOf(matched));
+    if (use === undefined && isOutdated) return { kind: 'outdated', binding, proposal };
     if (proposal.state !== 'OPEN') return pending('GOVERNANCE_APPROVAL_OUTDATED');
   }
   if (proposal.state === 'OPEN') return pending(pendingReason(proposal));

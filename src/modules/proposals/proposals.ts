@@ -361,7 +361,7 @@ function makeRoom(x: Execution, draft: Pick<Draft, 'cluster' | 'requester' | 're
   const listed = (key: StateKey<readonly number[]>): readonly Proposal[] =>
     openList(x, key).map((id) => proposalById(x, id));
   for (const { key, max, who } of caps) {
-    if (openList(x, key).length < max || hasReservedRoom(draft, () => listed(requester))) continue;
+    if (openList(x, key).length < max || hasReservedRoom(x.docs, draft, () => listed(requester))) continue;
     // Never one with votes: nobody must be able to undo a vote by reaching the limit.
     const oldest = listed(key).find(
       (proposal) =>

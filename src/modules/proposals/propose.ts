@@ -10,6 +10,7 @@ import { partyTerms } from '../../governance/members/recusal.ts';
 import { deadlinesOf, requirementsOf } from '../../governance/requirement.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { hashOfReviews } from './review-hashes.ts';
+import { asksSameTeams } from '../../governance/teams/owners.ts';
 import { electorateOf } from '../../governance/electors.ts';
 import { companyRequirement, decidersOf, teamRequirements } from '../committee/deciders.ts';
 import { invalidConfig } from '../../execution/config-refusal.ts';
@@ -223,6 +224,8 @@ function supersedeOrRefuse(
   if (held === undefined || release?.replaces.includes(held.proposal.id)) return;
   const { proposal: other, index } = held;
   const successor = { policies: payload.policies, inForce: activePolicies(x), helm: payload.grants?.helm };
+  if (!asksSameTeams(requirementsOf(statedPolicies(x, payload.policies)), other.requirements))
+    throw new ChainError('GOVERNANCE_PROPOSAL_EXISTS', { proposal: other.id });
   if (repeatsHelmRelease(successor, other)) return;
   if (isReplaceableBy(other, payload, held.failed)) {
     // A member's proposal keeps its other changes, or each of them could be used to end all of it.

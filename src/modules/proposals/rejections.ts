@@ -4,6 +4,7 @@ import { addDue } from '../../execution/due.ts';
 import type { Execution } from '../../execution/execution.ts';
 import { KEY } from '../../execution/state-keys.ts';
 import { currentVotes } from '../../governance/progress/later-votes.ts';
+import { asksSameTeams } from '../../governance/teams/owners.ts';
 import type { Hash, StateKey } from '../../types/brand.ts';
 import type { ChainParams } from '../../types/chain.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
@@ -56,7 +57,8 @@ export function linkRejections(x: Execution, id: number, from = 0): void {
 
 /** An approval overrules earlier rejections of its changes. */
 export function overruleRejections(x: Execution, approved: Proposal): void {
-  if (approved.rejections !== undefined) drop(x, approved, () => true);
+  if (approved.rejections === undefined) return;
+  drop(x, approved, (id) => asksSameTeams(approved.requirements, readProposal(x.docs, id)?.requirements ?? []));
 }
 
 /** Call this before a proposal leaves the state. */

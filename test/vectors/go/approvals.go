@@ -199,7 +199,8 @@ func (b *bundle) approval(raw []byte, r any, log included, chain string, isEmerg
 		})
 		must(len(list(file, "policies")) == len(ofPolicies), "a policy is missing")
 		for i, policy := range list(file, "policies") {
-			asked, fields := list(p, "requirements")[i], "approvals approvers requiredOrgs veto excludeAuthor reason"
+			asked, fields := list(p, "requirements")[i], "approvals approvers committee requiredOrgs veto excludeAuthor reason"
+			must(at(asked, "team") == at(policy, "spec", "owner"), "another owner")
 			must(has(asked, "signedAuthor") == (at(policy, "spec", "require", "signedAuthor") == true), "another policy")
 			must(hashOf("policy", policy) == text(asked, "policyDigest") && equal(pick(asked, fields), pick(at(policy, "spec", "require"), fields)), "another policy")
 		}
@@ -285,21 +286,24 @@ func count(p any, ballots []ballot, signers []any, k func(any) int64, rosterFiel
 	isAuthors := func(org any) bool {
 		return slices.ContainsFunc(authors, func(one any) bool { return at(one, "org") == org })
 	}
-	of := func(org any) (own []any) {
-		for _, one := range slices.Backward(ballots) {
-			if at(one.payload, "org") == org {
-				own = append(own, one.payload)
-			}
-		}
-		return own
-	}
-	voters := int64(0)
-	if len(electors) == 1 && has(p, "thresholds") {
-		voters = number(list(p, "thresholds")[0], "voters")
-	}
-	counted := []any{}
-	consenting := slices.DeleteFunc(slices.Clone(signers), func(one any) bool { return has(one, "nonVoting") })
+	committee, counted := peopleOf(p, []any{":committee"}, rosterFields), []any{}
 	for _, r := range list(p, "requirements") {
+		speaks := func(one any) bool { return !has(r, "committee") || slices.Contains(committee, any(person(one))) }
+		of := func(org any) (own []any) {
+			for _, one := range slices.Backward(ballots) {
+				if at(one.payload, "org") == org && speaks(one.payload) {
+					own = append(own, one.payload)
+				}
+			}
+			return own
+		}
+		voters := int64(0)
+		if len(electors) == 1 && has(r, "committee") {
+			voters = int64(len(committee))
+		} else if len(electors) == 1 && has(p, "thresholds") {
+			voters = number(list(p, "thresholds")[0], "voters")
+		}
+		consenting := slices.DeleteFunc(slices.Clone(signers), func(one any) bool { return has(one, "nonVoting") || !speaks(one) })
 		exclusion, approvals, left := text(r, "excludeAuthor"), int64(0), map[any][]any{}
 		if len(electors) == 1 && exclusion == "org" && has(r, "approvers") {
 			exclusion = "person"
@@ -349,7 +353,11 @@ func count(p any, ballots []ballot, signers []any, k func(any) int64, rosterFiel
 		}
 		seats := [][]string{}
 		for _, group := range list(r, "approvers") {
-			people, candidates := peopleOf(p, group, rosterFields), []string{}
+			names := slices.Concat(list(group, "teams"), list(group, "members"))
+			if has(group, "author") {
+				names = append(names, ":author")
+			}
+			people, candidates := peopleOf(p, names, rosterFields), []string{}
 			for _, one := range ballots {
 				vote := one.payload
 				isExcluded := exclusion != "none" && among(authors, vote) || exclusion == "org" && len(electors) > 1 && isAuthors(at(vote, "org"))
@@ -381,9 +389,9 @@ func count(p any, ballots []ballot, signers []any, k func(any) int64, rosterFiel
 	return approvers
 }
 
-func peopleOf(p, group any, rosterFields []string) (people []any) {
+func peopleOf(p any, names []any, rosterFields []string) (people []any) {
 	for _, entry := range list(p, "roster") {
-		if slices.Contains(slices.Concat(list(group, "teams"), list(group, "members")), at(entry, "name")) {
+		if slices.Contains(names, at(entry, "name")) {
 			for _, field := range rosterFields {
 				people = append(people, list(entry, field)...)
 			}

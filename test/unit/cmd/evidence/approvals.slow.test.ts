@@ -21,6 +21,7 @@ import { FakeTransport } from '../../client/fake-node.ts';
 import { withRoles } from '../../modules/committee/member-keys.ts';
 import { decide, rotation, settled } from '../../modules/committee/set-changes.ts';
 import { ONE_OF_EACH, requiring, team } from '../../modules/committee/teams.ts';
+import { owned } from '../../modules/committee/two-teams.ts';
 import { attested, newChain, updateRequest } from '../chain-fixtures.ts';
 import { cleanUp, keyFile, newWorld, pin } from '../fake-terminal.ts';
 import { grantAccess, restart } from '../../modules/access/grants.ts';
@@ -220,6 +221,28 @@ describe('approvals prove themselves offline', { timeout: 300_000 }, () => {
       expect((await verified(folder)).outcome).toBe('TAMPERED');
     },
   );
+
+  test("a team's approval is proven with the seat of its author, and the committee's without other voters", async () => {
+    const { chain, opened, request, proven } = scene();
+    const namespace = updateRequest('v1', 'v2', 'ann@alpha').namespace ?? '';
+    const { spec, digest } = chain.policies()[0]!;
+    const require = { approvals: 1, committee: true, requiredOrgs: ['delta'] };
+    decide(chain, [
+      team(chain, 'pay', 'beta/ann', 'beta/bob'),
+      owned(chain, namespace, 'pay'),
+      { type: 'policy-put', name: 'production', spec: { ...spec, require }, replaces: digest },
+      { type: 'committee-put', org: 'beta' as OrgId, members: ['ann'], replaces: null },
+    ]);
+    const id = opened('v1', 'v2');
+    chain.vote('beta', id, { member: 'bob' });
+    chain.vote('alpha', id);
+    chain.vote('delta', id);
+    const { leaf } = request('v1', 'v2');
+    const approvers = ['beta/bob', 'alpha/ann', 'delta/ann'];
+    expect(await proven(leaf)).toMatchObject({ outcome: 'MATCH', approval: { status: 'APPROVED', approvers } });
+    decide(chain, [{ type: 'committee-put', org: 'delta' as OrgId, members: ['bob'], replaces: null }]);
+    expect(await proven(leaf)).toMatchObject({ outcome: 'MATCH', approval: { status: 'APPROVED_THEN', approvers } });
+  });
 
   test("the claim of a proposer stands in for none of a required organisation's approvers", async () => {
     const { chain, opened, request, proven } = scene();
