@@ -13,6 +13,7 @@ const QUESTIONS: { readonly [Name in BinaryName]?: readonly string[] } = {
   kubectl: ['version', '--client'],
   cometbft: ['version'],
   helm: ['version'],
+  helm4: ['version'],
   krew: ['version'],
 };
 /** Each is checked once, unless the check failed. */

@@ -1,4 +1,4 @@
-/** Kubernetes without compiling it, for the quickstart, the playground and `.ci/run`. conda-forge lacks the newer versions of `binaries.ts`. */
+/** Kubernetes and Helm without compiling them, for the quickstart, the playground and `.ci/run`. conda-forge lacks the newer versions of `binaries.ts`. */
 import { execFile } from 'node:child_process';
 import { mkdirSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,6 +11,8 @@ import { ensureRelease, type Release } from './releases.ts';
 
 const KUBERNETES: Release = '1.34.3';
 const ETCD = '3.4.16';
+const HELM = '3.19.0';
+const HELM4 = '4.2.0';
 
 /**
  * Absolute paths of etcd, kube-apiserver and kubectl from conda-forge; downloads them once. Empty if the machine has its own, or if the download
@@ -42,14 +44,19 @@ export async function prebuiltBinaries({
 }
 
 /**
- * A directory for `KUBEBUILDER_ASSETS`, with Kubernetes' servers and kubectl from conda-forge; downloads them once.
+ * A directory for `KUBEBUILDER_ASSETS`, with Kubernetes' servers, kubectl and Helm from conda-forge; downloads them once. It has no etcd, because
+ * conda-forge's is too old for the API server to answer consistent reads from its cache, as it does in production.
  * @throws Error if no conda client is on the PATH, or with the client's output if it fails.
  */
 export async function prebuiltAssets(): Promise<string> {
-  const kubectl = join(await ensurePackage('kubernetes-client', KUBERNETES), 'bin', 'kubectl');
+  const clients = {
+    kubectl: join(await ensurePackage('kubernetes-client', KUBERNETES), 'bin', 'kubectl'),
+    helm: join(await ensurePackage('kubernetes-helm', HELM), 'bin', 'helm'),
+    helm4: join(await ensurePackage('kubernetes-helm', HELM4), 'bin', 'helm'),
+  };
   const dir = join(cacheDir(), 'prebuilt');
   mkdirSync(dir, { recursive: true });
-  for (const [name, file] of Object.entries({ ...(await ensureRelease(KUBERNETES)), kubectl })) {
+  for (const [name, file] of Object.entries({ ...(await ensureRelease(KUBERNETES)), ...clients })) {
     rmSync(join(dir, name), { force: true });
     symlinkSync(file, join(dir, name));
   }
