@@ -4,34 +4,41 @@ import { batchesOf, type Environment, type Job, type Soak } from './jobs.ts';
 
 const FILE_SHARDS = {
   consensus: testFiles(
-    'sim/{large,recovered,replicas}.slow',
+    'sim/{large,recovered,replicas,starved}.slow',
+    'unit/replica/pool/fair-blocks.slow',
     'fault/{bad-start,lying-node,notify,receivers,recovery,set-change,snapshot}',
     'cluster/replicas/{backups,notifications,scaling}',
   ),
-  'four-nodes': testFiles('cli/{four-companies,story}'),
+  'four-nodes': testFiles(
+    'cli/{four-companies,story}',
+    'cluster/{attribution,company/replicas}',
+    'fault/{read-your-writes,tickets}',
+    'unit/modules/committee/large-committee.slow',
+  ),
   admission: testFiles(
     'cluster/confirm/*',
     'cluster/{chosen-namespaces,install,match-conditions,match-conditions/*,mutations,secret/*,webhook-configuration}',
   ),
-  governance: testFiles('cluster/{govern/holes,taken-names,workflow}'),
+  governance: testFiles('cluster/{govern/holes,taken-names,workflow}', 'unit/review/context/crowd.slow'),
   controllers: testFiles('cluster/controllers/*'),
   company: without(testFiles('cluster/company/*'), testFiles('cluster/company/{morning,night,people,replicas}')),
   helm: testFiles(
     'cluster/helm/{exemptions,large-chart,public-charts,real-run}',
-    'cluster/{manifest-errors,releases/*,twins/long}',
+    'cluster/{manifest-errors,releases/*,twins/*}',
   ),
   platform: testFiles('cluster/platform/*'),
-  life: testFiles('cluster/life/{deadlines,long,shared}'),
+  life: testFiles('cluster/life/{brief,deadlines,long,shared}'),
   'pull-request': testFiles('cluster/pull-request/*'),
   observer: testFiles('cluster/{lying-observed,mirrors,replicas/observers,vanished,histories/*,year/*}'),
-  clients: testFiles('cluster/{logins/*,peers,playground}', 'tools/{build,cluster}'),
+  clients: testFiles('cli/commands', 'cluster/{logins/*,peers,playground}', 'tools/{build,cluster}'),
   packages: testFiles('install/{alerts,chart-objects,init,installer,package,release}'),
   kubelet: testFiles('install/{chart,founding,helm-hook,port,production,replicas,store,trial}'),
   volumes: testFiles('install/{backup,replicas-helm,replicas-scale,upload}'),
-  store: testFiles('cluster/store*', 'fault/etcd/*', 'released/store', 'sim/store/*'),
+  store: testFiles('cluster/store*', 'fault/etcd/*', 'released/store', 'sim/store/*', 'unit/etcd/replica/replica.slow'),
   optional: testFiles(
     'cluster/{cometbft,metering,metering/*,releases}',
-    'fault/{broker,cometbft/{crashes,edges,move}}',
+    'fault/{broker,cometbft/*}',
+    'unit/modules/metering/properties.slow',
   ),
 };
 
@@ -46,7 +53,7 @@ const ON_STORE = testFiles('cluster/{approvals,mutations,peers,taken-names}');
 /** What depends on the engine: votes and admission, nodes that lie or are killed, and the loss of the quorum. */
 const ON_COMETBFT = testFiles('cluster/{approvals,nodes,outage}');
 
-/** `.ci/run` has these on the prebuilt Kubernetes, which is older than the one that we compile. */
+/** `.ci/run` has these with the prebuilt Kubernetes and Helm, which are older than those that we compile. */
 const ON_NEWEST = without(testFiles('cluster/**/*', 'cli/*'), SHARDED_FILES);
 
 const soak = (name: string, env?: Environment): Soak => ({ kind: 'soak', name, env });

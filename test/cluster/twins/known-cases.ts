@@ -3,7 +3,7 @@ import type { Case } from './cases.ts';
 
 const DEBUG = [{ name: 'DEBUG', value: '1' }];
 
-/** From public bug reports. They run in CI. */
+/** From public bug reports. `brief.test.ts` plays them. */
 export const REPORTED_CASES: readonly Case[] = [
   {
     name: 'binding-with-empty-group',

@@ -145,7 +145,7 @@ test('CI runs a test of each optional feature', () => {
   const shortTests = {
     broker: 'test/unit/broker/data.test.ts',
     clusters: 'test/unit/cmd/releases/releases.slow.test.ts',
-    cometbft: 'test/fault/cometbft/released.test.ts',
+    cometbft: 'test/unit/modules/engine/engine.test.ts',
     metering: 'test/unit/cmd/metering/metering.slow.test.ts',
     store: 'test/unit/etcd/service.slow.test.ts',
   };
