@@ -224,7 +224,7 @@ describe('approvals prove themselves offline', { timeout: 300_000 }, () => {
 
   test("a team's approval is proven with the seat of its author, and the committee's without other voters", async () => {
     const { chain, opened, request, proven } = scene();
-    const namespace = updateRequest('v1', 'v2', 'ann@alpha').namespace ?? '';
+    const { namespace } = attested(updateRequest('v1', 'v2', 'ann@alpha')).change.attributes;
     const { spec, digest } = chain.policies()[0]!;
     const require = { approvals: 1, committee: true, requiredOrgs: ['delta'] };
     decide(chain, [

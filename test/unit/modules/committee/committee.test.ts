@@ -57,6 +57,7 @@ describe('P1: the committee votes on the configuration', () => {
     const spec = { clusters: ['*'], match: [{ namespaces: ['core'] }], require };
     decideBy(chain, FOUNDERS, { type: 'policy-put', name: 'core', spec, replaces: null });
     const id = chain.review(changeOf('v2', { namespace: 'core' })).result.proposal ?? 0;
+    chain.held(id, ['alpha']);
     for (const member of SHOP) expect(chain.claim('alpha', id, { member })).toBe('DONE OK');
     expect(ballots(chain, id, ['ian', 'ann'])).toEqual(['GOVERNANCE_BALLOT_COMMITTEE', 'OK']);
     expect(chain.proposal(id).state).toBe('OPEN');

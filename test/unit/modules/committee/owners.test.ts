@@ -40,7 +40,7 @@ describe("P1: a change in a team's namespace needs two people", () => {
   test('neither another team nor the committee has a ballot, and a claim gives none', () => {
     const chain = twoTeams();
     const id = chain.review(changeIn('pay', 'sam')).result.proposal ?? 0;
-    chain.claim('alpha', id, { member: 'sue' });
+    chain.held(id, ['alpha']).claim('alpha', id, { member: 'sue' });
     expect(ballots(chain, id, ['sam', 'sue', 'ann', 'bob'])).toEqual(['OK', NOT_NAMED, NOT_NAMED, NOT_NAMED]);
     expect(chain.proposal(id).state).toBe('OPEN');
   });
