@@ -22,7 +22,7 @@ import { attempt, type Chain, type Execution, type LastBlockFacts } from '../exe
 import { executeTx } from './execute-tx.ts';
 import { dropExpired, storeExpiring } from '../execution/expiry.ts';
 import { KEY } from '../execution/state-keys.ts';
-import { recordLastBlock } from '../modules/committee/validator-sets.ts';
+import { recordLastBlock } from '../modules/committee/validators/validator-sets.ts';
 import { recountAfterUpgrade } from '../modules/proposals/settle.ts';
 import { retireProposals } from '../modules/proposals/retirement.ts';
 import { noteUpgradeToRights } from '../modules/admission/legacy/carried-over.ts';

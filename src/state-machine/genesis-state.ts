@@ -10,7 +10,7 @@ import { readPolicies } from '../execution/active-config.ts';
 import type { Documents } from '../execution/documents.ts';
 import type { Chain } from '../execution/execution.ts';
 import { REPLICAS_KEY } from '../modules/committee/state-keys.ts';
-import { writeFirstSet } from '../modules/committee/validator-sets.ts';
+import { writeFirstSet } from '../modules/committee/validators/validator-sets.ts';
 import { userBindingKey, userBindingsKey, clusterKey, KEY, orgKey, policyKey } from '../execution/state-keys.ts';
 import { LIVE_PROPOSALS_KEY } from '../modules/proposals/state-keys.ts';
 import { writeStoreRecord } from '../modules/store/definition.ts';

@@ -6,7 +6,7 @@ import { nextAppVersion } from '../execution/active-config.ts';
 import type { DocumentReader } from '../execution/documents.ts';
 import type { Chain } from '../execution/execution.ts';
 import { KEY } from '../execution/state-keys.ts';
-import { validatorsAt } from '../modules/committee/validator-sets.ts';
+import { validatorsAt } from '../modules/committee/validators/validator-sets.ts';
 import { cometAt } from '../modules/engine/heights.ts';
 import { blockIdOf } from '../ledger/header.ts';
 import { rootOf } from '../ledger/log/merkle.ts';

@@ -10,9 +10,9 @@ import { done, type Execution, type Outcome } from '../../execution/execution.ts
 import { keysInUse } from './keys-in-use.ts';
 import { orgKey } from '../../execution/state-keys.ts';
 import { noteFormerKey } from './member-keys.ts';
-import { noteRotation } from './node-rotations.ts';
-import { isReplicated, KEYS_ARE_SHARED } from './replicas.ts';
-import { changeSet } from './validator-sets.ts';
+import { noteRotation } from './validators/node-rotations.ts';
+import { isReplicated, KEYS_ARE_SHARED } from './validators/replicas.ts';
+import { changeSet } from './validators/validator-sets.ts';
 
 const DOMAIN = utf8Encode('kubectl-chain/key-rotation/v1\0');
 

@@ -3,8 +3,8 @@ import type { Member } from '../../types/chain.ts';
 import { keysOf } from '../../ledger/descriptor.ts';
 import { organisations } from '../../execution/active-config.ts';
 import type { Execution } from '../../execution/execution.ts';
-import { joinersOf } from './joiners.ts';
-import { newestSet } from './validator-sets.ts';
+import { joinersOf } from './validators/joiners.ts';
+import { newestSet } from './validators/validator-sets.ts';
 
 /** All registered keys, of members, nodes and joining nodes: no key may have two purposes, not even under another type. */
 export function keysInUse(x: Execution, except?: Member): Pick<ReadonlySet<string>, 'has'> {

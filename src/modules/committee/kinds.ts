@@ -9,13 +9,13 @@ import type { ClusterRecord } from '../../types/chain.ts';
 import { joinerKey } from './state-keys.ts';
 import { ChainError } from '../../errors/chain-error.ts';
 import type { Execution, ConfigKinds } from '../../execution/execution.ts';
-import { recordLastBlock } from './validator-sets.ts';
+import { recordLastBlock } from './validators/validator-sets.ts';
 import { executeKeyRotation, executeMemberKey } from './key-rotation.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { executeKeyFreeze } from './key-freeze.ts';
-import { executeValidatorJoin, admitJoiner, replaceValidator, removeValidator } from './validator-change.ts';
-import { executeHandover } from './handover.ts';
-import { executeEvidence } from './equivocation.ts';
+import { executeValidatorJoin, admitJoiner, replaceValidator, removeValidator } from './validators/validator-change.ts';
+import { executeHandover } from './validators/handover.ts';
+import { executeEvidence } from './validators/equivocation.ts';
 import { putPolicy, deletePolicy } from './policies.ts';
 import { putCluster, putUserBinding, deleteUserBinding } from './clusters.ts';
 import { consentOfPayer } from '../metering/committee-changes.ts';
@@ -23,7 +23,7 @@ import { addsVoter, putMember, deleteMember, putCommittee, putVotesRequired } fr
 import { isProposer } from '../../governance/electors.ts';
 import { versionOfParams, putParams, putConfigPolicy } from './params.ts';
 import { EMBEDDED_VALIDATORS_MAX } from '../../schema/limits.ts';
-import { executeReplicaAdmit, executeReplicaLeave, putReplicas } from './replicas.ts';
+import { executeReplicaAdmit, executeReplicaLeave, putReplicas } from './validators/replicas.ts';
 import { endStepIn, stepIn } from './step-in.ts';
 import { deleteTeam, putTeam } from './teams.ts';
 

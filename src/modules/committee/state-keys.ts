@@ -18,7 +18,7 @@ export const JOINERS_KEY = 'list/joiners' as StateKey<readonly string[]>;
 export const equivocationKey = (validator: string, step: string) =>
   `evidence/${validator}/${step}` as StateKey<Expiring>;
 export const setKey = (n: number) => `set/${n}` as StateKey<ValidatorSet>;
-/** Keys that a node replaced itself: see `node-rotations.ts`. */
+/** Keys that a node replaced itself: see `validators/node-rotations.ts`. */
 export const rotationsKey = (org: string) => `rotations/${org}` as StateKey<readonly PastRotation[]>;
 export const joinerKey = (org: string) => `joiner/${org}` as StateKey<Joiner>;
 /** Height at which a validator was last seen to take part. */

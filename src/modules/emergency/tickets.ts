@@ -1,5 +1,5 @@
 import { needsSshsig, sshKeyOf } from '../../codec/ssh-key.ts';
-import { isReplicated } from '../committee/replicas.ts';
+import { isReplicated } from '../committee/validators/replicas.ts';
 import { encodeSshsig } from '../../codec/sshsig.ts';
 import type { Hash, LeafIndex, OrgId, PublicKeyHex } from '../../types/brand.ts';
 import type { ClusterRecord } from '../../types/chain.ts';

@@ -1,6 +1,6 @@
 import type { ReadDocuments } from '../../execution/documents.ts';
 import type { CometPosition, ValidatorSet } from '../../types/chain.ts';
-import { newestSet, setAt, setNumber } from '../committee/validator-sets.ts';
+import { newestSet, setAt, setNumber } from '../committee/validators/validator-sets.ts';
 import { enginePeriods } from './periods.ts';
 
 /*

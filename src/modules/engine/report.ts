@@ -9,7 +9,7 @@ import { byNode } from '../../execution/signers.ts';
 import type { ValidatorId } from '../../types/brand.ts';
 import type { Validator } from '../../types/chain.ts';
 import { joinerKey, JOINERS_KEY } from '../committee/state-keys.ts';
-import { newestSet } from '../committee/validator-sets.ts';
+import { newestSet } from '../committee/validators/validator-sets.ts';
 import { cometNodeOf } from './periods.ts';
 import { engineReportKey } from './state-keys.ts';
 import type { CometNode, EngineReadyPayload } from './types.ts';

@@ -11,12 +11,12 @@ import { checkCommittees } from '../committee/members.ts';
 import { keyDelayMs } from '../committee/member-keys.ts';
 import { liftFreezes, pruneFreezes, subjectOfChanges } from '../committee/subject.ts';
 import { replicaNumber } from '../../governance/replicas.ts';
-import { joinersOf } from '../committee/joiners.ts';
-import { checkReplicasFit } from '../committee/replicas.ts';
+import { joinersOf } from '../committee/validators/joiners.ts';
+import { checkReplicasFit } from '../committee/validators/replicas.ts';
 import { checkMeteredClusters } from '../metering/committee-changes.ts';
 import { checkStoreHooks } from '../store/definition.ts';
 import { closeProposal, dueId, liveProposalIds, proposalById } from './proposals.ts';
-import { isHandoverPending } from '../committee/validator-sets.ts';
+import { isHandoverPending } from '../committee/validators/validator-sets.ts';
 import { isChainError, type ChainError } from '../../errors/chain-error.ts';
 import {
   checkNotNewlyFrozen,

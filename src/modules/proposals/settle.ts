@@ -40,7 +40,7 @@ import { asCountedNow, signersOf, updateSignatures } from './signatures.ts';
 import { canBeStopped, endApproval } from './stop.ts';
 import { endedProposalIds } from './ended.ts';
 import { rolloutOf } from '../admission/grants/rollout.ts';
-import { isHandoverPending } from '../committee/validator-sets.ts';
+import { isHandoverPending } from '../committee/validators/validator-sets.ts';
 import { hasObjection, overruleRejections, recordRejection } from './rejections.ts';
 import { revokeAccesses } from '../access/access.ts';
 

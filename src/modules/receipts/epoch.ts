@@ -9,7 +9,7 @@ import { addDue, dueList, removeDue } from '../../execution/due.ts';
 import { done, type Execution, type Outcome } from '../../execution/execution.ts';
 import { KEY } from '../../execution/state-keys.ts';
 import { renewedKey, EPOCH_KEY } from './state-keys.ts';
-import { newestSet } from '../committee/validator-sets.ts';
+import { newestSet } from '../committee/validators/validator-sets.ts';
 
 /** A mutation that names the last block of its node must be in one of this many blocks after it. */
 export const INCLUSION_WINDOW_BLOCKS = 1_000;

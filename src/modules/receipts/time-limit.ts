@@ -11,7 +11,7 @@ import { isHeightBound, type HeightBoundMutation } from './height-bound.ts';
 import { ChainError } from '../../errors/chain-error.ts';
 import type { SignerRule } from '../../execution/kind.ts';
 import { byNode } from '../../execution/signers.ts';
-import { validatorsAt } from '../committee/validator-sets.ts';
+import { validatorsAt } from '../committee/validators/validator-sets.ts';
 
 /**
  * Whether `notAfterMs` counts. It does not for a change that no policy matches: it was allowed when a quorum had receipted it, and must then get into the

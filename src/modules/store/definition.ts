@@ -8,7 +8,7 @@ import type { Documents, ReadDocuments } from '../../execution/documents.ts';
 import type { Chain, Execution } from '../../execution/execution.ts';
 import type { StoreDefinition } from '../../types/chain.ts';
 import type { ConfigChanges } from '../../types/config-change.ts';
-import { checkFitsEmbedded } from '../committee/committee-size.ts';
+import { checkFitsEmbedded } from '../committee/validators/committee-size.ts';
 import { isQuorum } from '../../math/quorum.ts';
 import { cometNodeOf } from '../engine/periods.ts';
 import { STORE_KEY } from './state-keys.ts';

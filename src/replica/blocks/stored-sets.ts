@@ -1,6 +1,6 @@
 import { nativeBackend } from '../../crypto/index.ts';
 import { DocumentReader } from '../../execution/documents.ts';
-import { newestSet, setNumber } from '../../modules/committee/validator-sets.ts';
+import { newestSet, setNumber } from '../../modules/committee/validators/validator-sets.ts';
 import { StateTree } from '../../ledger/index.ts';
 import type { TreeSource } from '../../ports/state.ts';
 import type { ValidatorSet } from '../../types/chain.ts';

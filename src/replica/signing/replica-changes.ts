@@ -2,7 +2,7 @@ import { toBase64 } from '../../codec/index.ts';
 import { replicaPublicKeys } from '../../config/replica-keys.ts';
 import { signerFromSeed } from '../../crypto/index.ts';
 import { replicaCount, replicaNumber } from '../../governance/replicas.ts';
-import { replicaBytes } from '../../modules/committee/replicas.ts';
+import { replicaBytes } from '../../modules/committee/validators/replicas.ts';
 import type { ReplicaAdmitPayload, ReplicaLeavePayload } from '../../modules/committee/types.ts';
 import type { LedgerReader } from '../../ports/ledger-reader.ts';
 import type { Hash, ValidatorId } from '../../types/brand.ts';

@@ -1,5 +1,5 @@
 import { replicaId } from '../../../src/governance/replicas.ts';
-import { replicaBytes } from '../../../src/modules/committee/replicas.ts';
+import { replicaBytes } from '../../../src/modules/committee/validators/replicas.ts';
 import { ReplicaChanges } from '../../../src/replica/signing/replica-changes.ts';
 import { toBase64, toHex } from '../../../src/codec/index.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';

@@ -4,7 +4,7 @@ import { KEY } from '../../../../src/execution/state-keys.ts';
 import { genesisBytes, loadGenesis } from '../../../../src/ledger/index.ts';
 import { versionHash } from '../../../../src/ledger/version-hash.ts';
 import { FENCE_TICK } from '../../../../src/modules/clock/tick.ts';
-import { replicaBytes } from '../../../../src/modules/committee/replicas.ts';
+import { replicaBytes } from '../../../../src/modules/committee/validators/replicas.ts';
 import { LOSSES_KEY } from '../../../../src/modules/gaps/state-keys.ts';
 import { stateDocument } from '../../../../src/replica/state-document.ts';
 import type { OrgId } from '../../../../src/types/brand.ts';

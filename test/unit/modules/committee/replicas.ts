@@ -2,7 +2,7 @@
 import { toBase64 } from '../../../../src/codec/index.ts';
 import { replicaId } from '../../../../src/governance/replicas.ts';
 import { versionHash } from '../../../../src/ledger/version-hash.ts';
-import { replicaBytes } from '../../../../src/modules/committee/replicas.ts';
+import { replicaBytes } from '../../../../src/modules/committee/validators/replicas.ts';
 import type { ReplicaKeys } from '../../../../src/modules/committee/types.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import {

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { signBytes } from '../../../../src/consensus/sign-bytes.ts';
 import { toBase64, utf8Decode } from '../../../../src/codec/index.ts';
 import { rotationBytes } from '../../../../src/modules/committee/key-rotation.ts';
-import { APP_HASHES_KEPT, LIVE_BLOCKS } from '../../../../src/modules/committee/validator-sets.ts';
+import { APP_HASHES_KEPT, LIVE_BLOCKS } from '../../../../src/modules/committee/validators/validator-sets.ts';
 import { validatorsHashOf } from '../../../../src/ledger/header.ts';
 import { decodeLeaf } from '../../../../src/ledger/leaf.ts';
 import { versionHash } from '../../../../src/ledger/version-hash.ts';

@@ -3,7 +3,7 @@ import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { certificateHashOf } from '../../../../src/ledger/certificate.ts';
 import { cometChainId, PREVOTE } from '../../../../src/ledger/cometbft/vote.ts';
 import { versionHash } from '../../../../src/ledger/version-hash.ts';
-import { LIVE_BLOCKS } from '../../../../src/modules/committee/validator-sets.ts';
+import { LIVE_BLOCKS } from '../../../../src/modules/committee/validators/validator-sets.ts';
 import { configProposal } from '../../../../src/modules/proposals/config-proposal.ts';
 import type { Height, OrgId, ValidatorId } from '../../../../src/types/brand.ts';
 import type { Certificate, CometPosition } from '../../../../src/types/chain.ts';

@@ -1,13 +1,13 @@
-import { invalidConfig } from '../../execution/config-refusal.ts';
-import type { ReadDocuments } from '../../execution/documents.ts';
-import type { Execution } from '../../execution/execution.ts';
-import { listOf } from '../../execution/lists.ts';
-import { KEY } from '../../execution/state-keys.ts';
-import { EMBEDDED_VALIDATORS_MAX, VALIDATORS_MAX } from '../../schema/limits.ts';
-import { SINCE_VERSION } from '../../types/rules.ts';
-import { nextEngine } from '../engine/periods.ts';
-import { STORE_KEY } from '../store/state-keys.ts';
-import { JOINERS_KEY } from './state-keys.ts';
+import { invalidConfig } from '../../../execution/config-refusal.ts';
+import type { ReadDocuments } from '../../../execution/documents.ts';
+import type { Execution } from '../../../execution/execution.ts';
+import { listOf } from '../../../execution/lists.ts';
+import { KEY } from '../../../execution/state-keys.ts';
+import { EMBEDDED_VALIDATORS_MAX, VALIDATORS_MAX } from '../../../schema/limits.ts';
+import { SINCE_VERSION } from '../../../types/rules.ts';
+import { nextEngine } from '../../engine/periods.ts';
+import { STORE_KEY } from '../../store/state-keys.ts';
+import { JOINERS_KEY } from '../state-keys.ts';
 
 /** An admitted organisation counts: it becomes a validator without another vote. */
 function committeeSize(docs: ReadDocuments): number {

@@ -1,18 +1,18 @@
-import type { EvidencePayload } from './types.ts';
-import { fromBase64 } from '../../codec/index.ts';
-import { ChainError } from '../../errors/chain-error.ts';
-import { validatorById } from '../../execution/active-config.ts';
+import type { EvidencePayload } from '../types.ts';
+import { fromBase64 } from '../../../codec/index.ts';
+import { ChainError } from '../../../errors/chain-error.ts';
+import { validatorById } from '../../../execution/active-config.ts';
 import { validatorsAt } from './validator-sets.ts';
-import { putExpiring } from '../../execution/expiry.ts';
-import { done, type Execution, type Outcome } from '../../execution/execution.ts';
-import { cometChainId, readCometVote } from '../../ledger/cometbft/vote.ts';
-import { readSignedVote } from '../../ledger/signed-vote.ts';
-import type { VerifyEd25519 } from '../../ports/crypto.ts';
-import type { Validator } from '../../types/chain.ts';
-import { setAtComet } from '../engine/heights.ts';
-import { enginePeriods } from '../engine/periods.ts';
-import { STORE_KEY } from '../store/state-keys.ts';
-import { EQUIVOCATIONS_KEY, equivocationKey } from './state-keys.ts';
+import { putExpiring } from '../../../execution/expiry.ts';
+import { done, type Execution, type Outcome } from '../../../execution/execution.ts';
+import { cometChainId, readCometVote } from '../../../ledger/cometbft/vote.ts';
+import { readSignedVote } from '../../../ledger/signed-vote.ts';
+import type { VerifyEd25519 } from '../../../ports/crypto.ts';
+import type { Validator } from '../../../types/chain.ts';
+import { setAtComet } from '../../engine/heights.ts';
+import { enginePeriods } from '../../engine/periods.ts';
+import { STORE_KEY } from '../../store/state-keys.ts';
+import { EQUIVOCATIONS_KEY, equivocationKey } from '../state-keys.ts';
 
 /** The leaf stays forever. The state remembers the double signature for this time, so that it is not recorded again. */
 const EQUIVOCATION_RETENTION_MS = 400 * 86_400_000;

@@ -1,12 +1,12 @@
-import type { Hash, OrgId } from '../../types/brand.ts';
-import type { Validator } from '../../types/chain.ts';
-import { SINCE_VERSION } from '../../types/rules.ts';
-import { ChainError } from '../../errors/chain-error.ts';
-import { keysOf } from '../../ledger/descriptor.ts';
-import { versionAt } from '../../execution/config-refusal.ts';
-import type { Execution } from '../../execution/execution.ts';
-import { rotationsKey, type PastRotation } from './state-keys.ts';
-import { liveProposalIds, proposalById } from '../proposals/proposals.ts';
+import type { Hash, OrgId } from '../../../types/brand.ts';
+import type { Validator } from '../../../types/chain.ts';
+import { SINCE_VERSION } from '../../../types/rules.ts';
+import { ChainError } from '../../../errors/chain-error.ts';
+import { keysOf } from '../../../ledger/descriptor.ts';
+import { versionAt } from '../../../execution/config-refusal.ts';
+import type { Execution } from '../../../execution/execution.ts';
+import { rotationsKey, type PastRotation } from '../state-keys.ts';
+import { liveProposalIds, proposalById } from '../../proposals/proposals.ts';
 
 /**
  * Each rotation is a new validator set, which stays in the state and whose handover every client must verify, and no other change of the set is possible

@@ -1,9 +1,9 @@
-import type { LeafIndex } from '../../types/brand.ts';
-import type { Validator } from '../../types/chain.ts';
-import type { HandoverPayload } from './types.ts';
-import { ChainError } from '../../errors/chain-error.ts';
-import { verifyCheckpoint } from '../../ledger/log/checkpoint.ts';
-import { done, type Execution, type Outcome } from '../../execution/execution.ts';
+import type { LeafIndex } from '../../../types/brand.ts';
+import type { Validator } from '../../../types/chain.ts';
+import type { HandoverPayload } from '../types.ts';
+import { ChainError } from '../../../errors/chain-error.ts';
+import { verifyCheckpoint } from '../../../ledger/log/checkpoint.ts';
+import { done, type Execution, type Outcome } from '../../../execution/execution.ts';
 import { completeHandover, newestSet, setNumber } from './validator-sets.ts';
 
 /**

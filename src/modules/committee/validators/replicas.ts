@@ -2,25 +2,25 @@
  * A vote says how many replicas the only company of a chain has. The nodes then reach that number by themselves, one change of the validator set at
  * a time. From app version 11 on.
  */
-import { canonicalJson, concatBytes, fromBase64, utf8Encode } from '../../codec/index.ts';
-import { ChainError } from '../../errors/chain-error.ts';
-import { organisation, organisations, validatorById } from '../../execution/active-config.ts';
-import { checkReplaces, invalidConfig, versionAt } from '../../execution/config-refusal.ts';
-import type { ReadDocuments } from '../../execution/documents.ts';
-import { done, type Execution, type Outcome } from '../../execution/execution.ts';
-import { addToList } from '../../execution/lists.ts';
-import { hasReplicas, replicaCount, replicaId, replicaNumber } from '../../governance/replicas.ts';
-import { keysOf } from '../../ledger/descriptor.ts';
-import { replicasProblem } from '../../ledger/genesis-rules.ts';
-import type { Organisation, Validator } from '../../types/chain.ts';
-import type { ConfigChanges } from '../../types/config-change.ts';
-import { nextEngine } from '../engine/periods.ts';
-import { closeWithout, epochOf } from '../receipts/epoch.ts';
-import { STORE_KEY } from '../store/state-keys.ts';
+import { canonicalJson, concatBytes, fromBase64, utf8Encode } from '../../../codec/index.ts';
+import { ChainError } from '../../../errors/chain-error.ts';
+import { organisation, organisations, validatorById } from '../../../execution/active-config.ts';
+import { checkReplaces, invalidConfig, versionAt } from '../../../execution/config-refusal.ts';
+import type { ReadDocuments } from '../../../execution/documents.ts';
+import { done, type Execution, type Outcome } from '../../../execution/execution.ts';
+import { addToList } from '../../../execution/lists.ts';
+import { hasReplicas, replicaCount, replicaId, replicaNumber } from '../../../governance/replicas.ts';
+import { keysOf } from '../../../ledger/descriptor.ts';
+import { replicasProblem } from '../../../ledger/genesis-rules.ts';
+import type { Organisation, Validator } from '../../../types/chain.ts';
+import type { ConfigChanges } from '../../../types/config-change.ts';
+import { nextEngine } from '../../engine/periods.ts';
+import { closeWithout, epochOf } from '../../receipts/epoch.ts';
+import { STORE_KEY } from '../../store/state-keys.ts';
 import { forgetJoiner, joinersOf } from './joiners.ts';
-import { keysInUse } from './keys-in-use.ts';
-import { joinerKey, JOINERS_KEY, REPLICAS_KEY } from './state-keys.ts';
-import type { ReplicaAdmitPayload, ReplicaKeys, ReplicaLeavePayload } from './types.ts';
+import { keysInUse } from '../keys-in-use.ts';
+import { joinerKey, JOINERS_KEY, REPLICAS_KEY } from '../state-keys.ts';
+import type { ReplicaAdmitPayload, ReplicaKeys, ReplicaLeavePayload } from '../types.ts';
 import { changeSet, newestSet } from './validator-sets.ts';
 
 const DOMAIN = utf8Encode('kubectl-chain/replica/v1\0');

@@ -1,15 +1,15 @@
-import type { Hash, LeafIndex, ValidatorId } from '../../types/brand.ts';
-import type { AppState, Validator, ValidatorSet } from '../../types/chain.ts';
-import { ChainError } from '../../errors/chain-error.ts';
-import { setChangeProblem } from '../../math/set-change.ts';
-import { appHashOf } from '../../ledger/header.ts';
-import { VALIDATORS_MAX } from '../../schema/limits.ts';
-import type { Documents, ReadDocuments } from '../../execution/documents.ts';
-import type { Execution } from '../../execution/execution.ts';
-import { appHashKey, liveKey, setKey, NEWEST_SET_KEY, JOINERS_KEY } from './state-keys.ts';
-import { KEY } from '../../execution/state-keys.ts';
-import { nextEngine, votingObstacle } from '../engine/periods.ts';
-import { listOf } from '../../execution/lists.ts';
+import type { Hash, LeafIndex, ValidatorId } from '../../../types/brand.ts';
+import type { AppState, Validator, ValidatorSet } from '../../../types/chain.ts';
+import { ChainError } from '../../../errors/chain-error.ts';
+import { setChangeProblem } from '../../../math/set-change.ts';
+import { appHashOf } from '../../../ledger/header.ts';
+import { VALIDATORS_MAX } from '../../../schema/limits.ts';
+import type { Documents, ReadDocuments } from '../../../execution/documents.ts';
+import type { Execution } from '../../../execution/execution.ts';
+import { appHashKey, liveKey, setKey, NEWEST_SET_KEY, JOINERS_KEY } from '../state-keys.ts';
+import { KEY } from '../../../execution/state-keys.ts';
+import { nextEngine, votingObstacle } from '../../engine/periods.ts';
+import { listOf } from '../../../execution/lists.ts';
 
 /**
  * A validator counts as live for this many blocks after it proposed one, or signed the certificate in one. Each
