@@ -13,7 +13,7 @@ export async function main(terminal: Terminal, args: readonly string[]): Promise
   const isCompletion = args[0] === '__complete';
   const given: Terminal = isCompletion
     ? { ...terminal, completionWords: args.slice(1) }
-    : { ...terminal, warnings: [] };
+    : { ...terminal, warnings: [], known: { orgs: [] } };
   const program = buildProgram(given, async (handler) => {
     code = (await handler()) ?? exitCode.ok;
   });
@@ -31,7 +31,7 @@ export async function main(terminal: Terminal, args: readonly string[]): Promise
     if (isParsing && error.exitCode === 0) return exitCode.ok;
     code = isParsing
       ? exitCode.refused
-      : (await import('./core/terminal/failure.ts')).reportFailure(terminal, error, args);
+      : (await import('./core/terminal/failure.ts')).reportFailure(given, error, args);
     if (isParsing || (error as { readonly code?: unknown }).code === 'CLI_USAGE')
       terminal.stderr((await import('./shell/near-miss.ts')).nearMissHint(args));
     return code;

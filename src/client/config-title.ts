@@ -71,6 +71,15 @@ export const UNREADABLE_CHANGE = say`make a change that this release cannot read
 
 const ALL_NAMES = namingOf(0, 0);
 
+/** One company reads no organisation's name, unless one of the changes is about another organisation. */
+export function configNaming(orgs: readonly string[], changes: readonly ConfigChange[]): Naming {
+  const others = changes.flatMap((change) => {
+    if (change.type === 'validator-join') return [''];
+    return change.type === 'binding-put' ? [change.binding.org] : 'org' in change ? [change.org] : [];
+  });
+  return orgs.length === 1 ? namingOf(new Set([...orgs, ...others]).size, 0) : ALL_NAMES;
+}
+
 const addOrChange = ({ replaces }: { readonly replaces: string | null }): Sentence =>
   replaces === null ? say`add` : say`change`;
 
@@ -247,8 +256,8 @@ export function configSentence(change: ConfigChange, n: Naming = ALL_NAMES, know
 }
 
 /** The same words for a field of JSON, a cell or a report, which must not depend on the reader's clock. Not escaped. */
-export const configTitle = (change: ConfigChange): string =>
-  configSentence(change)
+export const configTitle = (change: ConfigChange, n: Naming = ALL_NAMES): string =>
+  configSentence(change, n)
     .parts.map(({ type, value }) => (type === 'time' ? `${value.slice(0, 16).replace('T', ' ')} UTC` : value))
     .join('');
 

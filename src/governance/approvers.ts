@@ -85,6 +85,17 @@ export function impliesApprovers(
 export const groupName = ({ teams, members, author }: ApproverGroup): string =>
   [...teams.map((team) => `team ${team}`), ...members, ...(author ? ['the author'] : [])].join(' or ');
 
-/** `1 of team database and 2 of team security` */
-export const approversText = (groups: readonly ApproverGroup[]): string =>
-  groups.map((group) => `${group.count} of ${groupName(group)}`).join(' and ');
+/** The team, if every seat is for its members or the author. */
+export function soleTeamOf(groups: readonly ApproverGroup[] = []): string | undefined {
+  const team = groups[0]?.teams[0];
+  const isAlone = groups.every(({ teams, members }) => teams.length === 1 && teams[0] === team && members.length === 0);
+  return isAlone ? team : undefined;
+}
+
+/** `1 of team database and 2 of team security`, or `two members of team pay, or one and the author` */
+export function approversText(groups: readonly ApproverGroup[]): string {
+  const [team, seats] = [soleTeamOf(groups), seatsOf(groups)];
+  if (team !== undefined && seats === 2 && groups.some(({ author }) => author))
+    return `two members of team ${team}, or one and the author`;
+  return groups.map((group) => `${group.count} of ${groupName(group)}`).join(' and ');
+}

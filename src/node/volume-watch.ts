@@ -152,13 +152,17 @@ export class VolumeWatch implements BackgroundTask {
     };
   }
 
+  get #namedOrg(): string | undefined {
+    return this.#deps.chain().validators === 1 ? undefined : this.#deps.config.org;
+  }
+
   #withoutUpload(): readonly LastingProblem[] {
     const { org, backup, dataDir } = this.#deps.config;
     if (backup?.expectUpload !== true) return [];
     const lastMs = backup.job === undefined ? lastUploadMs(backup.dir) : (lastJobUpload(dataDir)?.timeMs ?? null);
     const late = lateBackup(
       'upload',
-      { org, everyMs: backup.everyMs, lastMs, startedMs: this.#startedMs },
+      { org: this.#namedOrg, everyMs: backup.everyMs, lastMs, startedMs: this.#startedMs },
       this.#deps.now(),
     );
     if (late === undefined) return [];
@@ -171,7 +175,7 @@ export class VolumeWatch implements BackgroundTask {
     const { config, chain, now } = this.#deps;
     const { org, backup, dataDir } = config;
     const lastMs = lastBackupMs(dataDir);
-    const late = lateBackup('backup', { org, everyMs: backup?.everyMs, lastMs }, now());
+    const late = lateBackup('backup', { org: this.#namedOrg, everyMs: backup?.everyMs, lastMs }, now());
     if (late === undefined || (backup === undefined && chain().validators > 1)) return [];
     const ofSchedule =
       backup?.job === undefined

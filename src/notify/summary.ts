@@ -12,7 +12,7 @@ const NAMED_MAX = 3;
 const VERBS: Readonly<Record<string, string>> = { CREATE: 'create', UPDATE: 'change', DELETE: 'delete' };
 
 export function titlesOf({ cluster, config, title }: Proposal): readonly string[] {
-  return cluster === '' ? config.slice(0, NAMED_MAX).map(configTitle) : [title];
+  return cluster === '' ? config.slice(0, NAMED_MAX).map((one) => configTitle(one)) : [title];
 }
 
 /** The field `summary`, for programs: `UPDATE deployments.apps shop/web (image), CREATE secrets shop/db in cluster main`. Not escaped. */

@@ -66,7 +66,7 @@ const isRead = (loaded: LoadedProposal): loaded is ReadProposal => 'contents' in
 async function proposalReview(sources: Sources, read: ReadProposal, isFull: boolean): Promise<Review> {
   const { proposal, details, bases, ungoverned } = read;
   const described = describeProposal(read);
-  const { id, type, state, execution, cluster, missing, comments } = described;
+  const { id, type, state, execution, cluster, electors, missing, comments } = described;
   const { termsHash, error } = await verifyContents(sources, read);
   // The other clusters of a release cannot go ahead until an overtaken part is approved too.
   const isNeededAnyway = proposal.release !== undefined && proposal.overtaken !== undefined;
@@ -85,7 +85,7 @@ async function proposalReview(sources: Sources, read: ReadProposal, isFull: bool
   const hasKey = contents.length === 0 || (await sources.requester()) !== undefined;
   const isGone = type === 'change' && details === undefined;
   return {
-    proposal: { id, type, state, execution, cluster, waitingFor: missing.people },
+    proposal: { id, type, state, execution, cluster, electors, waitingFor: missing.people },
     isFull,
     heading: headingOf(described, counts, sources.nowMs(), { isFull, hasRisks: objects.risks.length > 0 }),
     ...objects,

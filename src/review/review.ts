@@ -40,7 +40,10 @@ export interface Review {
   readonly obstacle: Obstacle | null;
 }
 
-export interface ReviewedProposal extends Pick<ProposalJson, 'id' | 'type' | 'state' | 'execution' | 'cluster'> {
+export interface ReviewedProposal extends Pick<
+  ProposalJson,
+  'id' | 'type' | 'state' | 'execution' | 'cluster' | 'electors'
+> {
   /** Members whose approval would advance the open vote, as `org/member`. */
   readonly waitingFor: readonly string[];
 }

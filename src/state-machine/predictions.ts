@@ -3,7 +3,7 @@ import { organisations, readPolicies } from '../execution/active-config.ts';
 import type { ReadDocuments } from '../execution/documents.ts';
 import { approversText, fewestApprovals } from '../governance/approvers.ts';
 import { approverExclusionOf } from '../governance/author.ts';
-import { voters } from '../governance/electors.ts';
+import { committeeOf, voters } from '../governance/electors.ts';
 import { policiesFor, type Ruled } from '../execution/users.ts';
 import { warningPolicies } from '../governance/match.ts';
 import type { PolicySpec } from '../governance/policy.ts';
@@ -105,7 +105,7 @@ function approvalsNeeded(docs: ReadDocuments, { require }: PolicySpec): number {
   const [sole, other] = organisations(docs);
   if (sole === undefined || other !== undefined || require.approvals === 0) return fewestApprovals(require);
   const excluded = require.approvers ? approverExclusionOf({ electors: [sole.name] }, require) : require.excludeAuthor;
-  const eligible = voters(sole).length - (excluded === 'person' ? 1 : 0);
+  const eligible = (require.committee ? committeeOf : voters)(sole).length - (excluded === 'person' ? 1 : 0);
   return Math.max(fewestApprovals(require), Math.min(sole.votesRequired, eligible));
 }
 

@@ -13,6 +13,10 @@ export interface VoterGroup {
   readonly approved: readonly Voter[];
   /** Those who have no ballot yet, and whose approval would count. */
   readonly awaited: readonly Voter[];
+  /** Set for the one group of a team's own policy. */
+  readonly team?: string;
+  /** An author who is awaited, and is not in that team. */
+  readonly author?: Voter;
 }
 
 /** The tally of one requirement, with the people behind it. It is only shown: no rule reads it. */
@@ -23,6 +27,8 @@ export interface Progress {
   readonly given: number;
   /** A lower bound of the approvals that must still come, also for `groups`. */
   readonly missing: number;
+  /** Only the committee votes, and there are voters outside it. */
+  readonly committee?: true;
   /** The organisations in which somebody has approved, and those that are still asked. */
   readonly orgs: readonly VoterGroup[];
   /** Named approvers, and required organisations that have not consented. */

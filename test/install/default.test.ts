@@ -51,7 +51,7 @@ test('three colleagues protect the cluster, and only Alice is cluster-admin', as
     'Who may repair': '',
   };
   expect(await alice(readme.init, { replies })).toContain('The gate is installed, so governed changes now need votes.');
-  expect(await bob(readme.join)).toContain('You are acme/bob (member, emergency).');
+  expect(await bob(readme.join)).toContain('You are bob (member, emergency).');
   expect(await carol(readme.join)).toContain('The API server confirms your Kubernetes user carol@acme.example.');
   for (const colleague of [bob, carol])
     expect(await colleague('kubectl auth can-i --list -n chain')).not.toMatch(/secrets|exec|\*\.\*/);
@@ -158,7 +158,7 @@ test("the node budgets governed objects by its pod's memory limit", async () => 
 test('status shows the volume and that it has no backup, and one command grows it without a restart', async () => {
   const status = await carol('kubectl chain status -o wide');
   expect(status).toMatch(/FULL IN +LAST BACKUP +WRITES MOST +NEXT WRITERS\s+acme .*\/day .* never +\S+ \(\d+%\)/);
-  expect(status).toContain('the node of acme has no backup');
+  expect(status).toContain('the node has no backup');
   const pod = () => site.people.must('alice', 'kubectl get pod/acme-0 -n chain -o jsonpath={.metadata.uid}');
   const before = await pod();
   expect(await alice('kubectl chain node set --volume-size 20Gi')).toContain('10Gi -> 20Gi');

@@ -80,7 +80,7 @@ function reasonLines(
 /** `you and one of alice, carol`. Undefined if the vote is more than a number of people from one list. */
 function awaitedText(progress: readonly Progress[], sender: Sender | undefined): string | undefined {
   const [unmet, ...further] = progress.filter(({ missing }) => missing > 0);
-  if (unmet === undefined || further.length > 0 || unmet.groups.length > 0) return undefined;
+  if (unmet === undefined || further.length > 0 || unmet.groups.length > 0 || unmet.committee) return undefined;
   const { awaited, missing } = unmet;
   if (awaited.length < missing) return undefined;
   const others = awaited.filter((person) => !(sender && isSamePerson(sender, person))).map(({ member }) => member);

@@ -16,6 +16,7 @@ import type { Terminal } from '../core/terminal/terminal.ts';
 import { usageError } from '../../../src/errors/usage-error.ts';
 import { brakeNumber } from '../../../src/review/context/planned-brakes.ts';
 import { movePlannedBrake, planBrake, type PlanOptions } from './plan-brake.ts';
+import { plainly } from '../core/terminal/tell.ts';
 
 const hourMs = 3_600_000;
 
@@ -85,8 +86,8 @@ export function proposeBrake(terminal: Terminal, words: readonly string[], optio
   return proposeConfig(terminal, options, async (session): Promise<readonly ConfigChange[]> => {
     const { reader } = session;
     const nowMs = terminal.nowMs();
-    const named = ((await readDocument(reader, BRAKES_KEY)) ?? []).filter(({ org, member }) =>
-      [org, `${org}/${member}`].includes(name),
+    const named = ((await readDocument(reader, BRAKES_KEY)) ?? []).filter(
+      ({ org, member }) => [org, `${org}/${member}`].includes(name) || plainly(terminal, `${org}/${member}`) === name,
     );
     const id = named.length === 0 ? brakeNumber(name) : undefined;
     if (id !== undefined)

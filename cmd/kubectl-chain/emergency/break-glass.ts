@@ -20,7 +20,7 @@ import { checkLogin } from './own-login.ts';
 import { isOffCall, readEndingFacts, stoppingByVote } from './ways-to-end.ts';
 import { command, say } from '../../../src/text/sentence.ts';
 import { hanging, inline } from '../../../src/text/terminal.ts';
-import { tell } from '../core/terminal/tell.ts';
+import { plainly, tell } from '../core/terminal/tell.ts';
 
 const WHILE_DOWN =
   'Break-glass needs a running node. If you were given --may-repair, you can use kubectl as usual.\nTo see why the node is down, and what else you can do: kubectl chain status';
@@ -44,7 +44,7 @@ export async function openBreakGlass(
     for (const warning of [...ofLogin, ...warnings]) tell(terminal, ...hanging('warning: ', warning));
     const changes = counted(open.uses, open.continues === undefined ? 'change' : 'more change');
     const what = `up to ${changes} of ${scopeText(open.match)} on cluster ${cluster} without votes for ${humanDuration(open.forMs)}`;
-    const who = `${org}/${member.name} (Kubernetes user ${users.join(', ')})`;
+    const who = `${plainly(terminal, `${org}/${member.name}`)} (Kubernetes user ${users.join(', ')})`;
     if (options.dryRun === true)
       return printOutcome(terminal, options, 'breakglass', `would allow ${who} ${what} (dry run)`);
     tell(

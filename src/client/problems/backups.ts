@@ -11,7 +11,8 @@ const UNSCHEDULED_AGE_MAX_MS = 7 * UNIT_MS.d;
 export const BACKUP_KINDS = ['backup-overdue', 'upload-overdue'];
 
 interface Schedule {
-  readonly org: string;
+  /** Undefined if it is the only one. */
+  readonly org?: string | undefined;
   /** Undefined without a schedule. */
   readonly everyMs: number | undefined;
   readonly lastMs: number | null;
@@ -25,9 +26,10 @@ export function lateBackup(what: keyof typeof GRACE_MS, schedule: Schedule, nowM
   const ageMaxMs = everyMs === undefined ? UNSCHEDULED_AGE_MAX_MS : everyMs + GRACE_MS[what];
   if (Math.abs(nowMs - (lastMs ?? startedMs)) <= ageMaxMs) return undefined;
   const last = lastMs === null ? undefined : moment(timeOf(lastMs));
+  const owner = org === undefined ? '' : say` of ${named(org)}`;
   const text =
     what === 'upload'
-      ? say`the backups of ${named(org)} have ${last ? say`not been uploaded since ${last}` : say`never been uploaded`}`
-      : say`the node of ${named(org)} has ${last ? say`no recent backup: the last is from ${last}` : say`no backup`}`;
+      ? say`the backups${owner} have ${last ? say`not been uploaded since ${last}` : say`never been uploaded`}`
+      : say`the node${owner} has ${last ? say`no recent backup: the last is from ${last}` : say`no backup`}`;
   return warning(`${what}-overdue`, text);
 }

@@ -15,6 +15,28 @@ export const namingOf = (orgs: number, clusters: number): Naming => ({
 export const personText = ({ org, member }: { readonly org: string; readonly member: string }, n: Naming): Sentence =>
   named(n.namesOrgs ? `${org}/${member}` : member);
 
+/** `id` is ORG/MEMBER, or a Kubernetes user. `orgs` are those of the chain, or the electors of a proposal. */
+export const nameAmong = (orgs: readonly string[], id: string): string =>
+  orgs.length === 1 && id.startsWith(`${orgs[0]}/`) ? id.slice(id.indexOf('/') + 1) : id;
+
+export interface Staffed {
+  readonly name: string;
+  readonly members: readonly { readonly name: string }[];
+}
+
+/**
+ * Shortens `acme/alice` and `alice of acme` to `alice`, if acme is the only organisation and alice is its member. Use it for sentences about people.
+ * Never use it for a diff or a list of objects, where a namespace and an object may have the same two names.
+ */
+export function withoutOrg(text: string, [org, ...others]: readonly Staffed[]): string {
+  if (org === undefined || others.length > 0) return text;
+  // A command would take the bare name of a member who is called like the company for the company.
+  const names = org.members.map(({ name }) => name).filter((name) => name !== org.name);
+  const [company, member] = [RegExp.escape(org.name), names.map((name) => RegExp.escape(name)).join('|')];
+  const person = `(?<![\\w./:@-])(?:${company}/(${member})|(${member}) of ${company})(?![\\w/@-]|\\.\\w)`;
+  return member === '' ? text : text.replace(new RegExp(person, 'g'), '$1$2');
+}
+
 /** Empty, or with a leading space. The names may be globs. */
 export function clustersText(clusters: readonly string[], n: Naming): Sentence {
   if (!n.namesClusters) return say``;

@@ -2,7 +2,7 @@ import type { Requirement } from '../../modules/proposals/types.ts';
 import type { OrgId } from '../../types/brand.ts';
 import type { Organisation } from '../../types/chain.ts';
 import type { Progress, VoterGroup } from '../../types/progress.ts';
-import { groupName } from '../approvers.ts';
+import { groupName, soleTeamOf } from '../approvers.ts';
 import {
   ballotsNeeded,
   consentingAuthors,
@@ -14,7 +14,7 @@ import {
 } from '../author.ts';
 import { voters } from '../electors.ts';
 import { frozenVotersHeard } from '../members/frozen-voters.ts';
-import { idOf } from '../teams/roster.ts';
+import { idOf, membersNamed, personOf, voterIds } from '../teams/roster.ts';
 import { countRequirement, type TallyInput } from '../tally.ts';
 
 export function progressOf(
@@ -44,21 +44,45 @@ export function progressOf(
     .map((org) => consentOf(proposal, requirement, org, kOf(org), organisation(org)));
   const canSign = ({ org, member }: Person): boolean =>
     organisation(org)?.members.some(({ name, frozen }) => name === member && frozen !== true) === true;
-  const named = count.approvers.groups.map((group) => ({
+  const approvers = count.approvers.awaited.filter(canSign);
+  const seats = count.approvers.groups.map((group) => ({
     name: group.teams.length === 0 ? '' : groupName(group),
     needed: group.count,
     approved: group.approvedBy,
     awaited: group.waitingFor.filter(canSign),
   }));
+  const team = soleTeamOf(requirement.approvers);
+  const named = team !== undefined && team === requirement.team ? [teamGroup(proposal, team, seats, approvers)] : seats;
+  const everybody = voterIds(proposal.electors.flatMap((name) => organisation(name) ?? []));
+  const isOfCommittee = everybody.some((id) => !speaksForOrg(proposal, requirement, personOf(id)));
   const emptySeats = named.reduce((sum, group) => sum + group.needed - group.approved.length, 0);
   return {
     policy: requirement.policy,
     needed,
     given,
     missing: Math.max(needed - given, required.length, emptySeats),
+    ...(isOfCommittee && { committee: true }),
     orgs,
     groups: [...named, ...required],
-    awaited: awaitedPeople([...orgs, ...required, { awaited: count.approvers.awaited.filter(canSign) }]),
+    awaited: awaitedPeople([...orgs, ...required, { awaited: approvers }]),
+  };
+}
+
+/** The seats of a team's own policy as one group, because nobody needs to know which of them a person takes. */
+function teamGroup(
+  { roster }: TallyInput,
+  team: string,
+  seats: readonly VoterGroup[],
+  awaited: readonly Person[],
+): VoterGroup {
+  const author = awaited.find((person) => !membersNamed(roster, team).includes(idOf(person)));
+  return {
+    name: `team ${team}`,
+    needed: seats.reduce((sum, { needed }) => sum + needed, 0),
+    approved: seats.flatMap(({ approved }) => approved),
+    awaited,
+    team,
+    ...(author && { author }),
   };
 }
 

@@ -1,5 +1,5 @@
 import type { BallotChoice, Proposal } from '../../modules/proposals/types.ts';
-import { awaitsClaim, type Person } from '../author.ts';
+import { awaitsClaim, isSamePerson, type Person } from '../author.ts';
 import { currentVotes } from './later-votes.ts';
 import type { TallyInput } from '../tally.ts';
 import type { Progress, VoterGroup } from '../../types/progress.ts';
@@ -59,36 +59,62 @@ function sentences(proposal: Voted, progress: readonly Progress[], style: Style)
   ];
 }
 
-function policyText({ needed, given, orgs, groups }: Progress, style: Style): string {
+function policyText({ needed, given, orgs, groups, committee }: Progress, style: Style): string {
   const counted = orgs.filter((org) => style.isSole || org.approved.length >= org.needed);
   const approved = counted.flatMap((org) => org.approved);
   const awaited = orgs
     .filter((org) => org.awaited.length > 0)
     .flatMap((org) => (style.isSole ? namesOf(org.awaited, style) : [awaitedOrg(org, style)]));
-  const groupText = (group: VoterGroup): string =>
-    `${group.name === '' ? '' : `${style.escape(group.name)}: `}${countText(group.approved.length, group.needed, group.approved, namesOf(group.awaited, style), style)}`;
-  const ofOrgs = needed === 0 ? [] : [countText(given, needed, approved, awaited, style)];
-  return [...ofOrgs, ...groups.map(groupText)].join('. ');
+  const whom = (committee && style.isSole ? someFrom('the committee') : someOf)(needed - given, awaited, style);
+  const ofOrgs = needed === 0 ? [] : [countText(given, needed, approved, whom, style)];
+  return [...ofOrgs, ...groups.map((group) => groupText(group, style))].join('. ');
 }
 
-function countText(
-  given: number,
-  needed: number,
-  approved: readonly Person[],
-  awaited: readonly string[],
-  style: Style,
-): string {
+function groupText(group: VoterGroup, style: Style): string {
+  const { name, needed, approved, awaited, team } = group;
+  const missing = needed - approved.length;
+  const whom =
+    team === undefined ? someOf(missing, namesOf(awaited, style), style) : awaitedInTeam(missing, group, style);
+  const label = name === '' || team !== undefined ? '' : `${style.escape(name)}: `;
+  return label + countText(approved.length, needed, approved, whom, style);
+}
+
+/** `joy or kim of team pay`. An author from outside the team may take one of the seats. */
+function awaitedInTeam(missing: number, { name, awaited, author }: VoterGroup, style: Style): string {
+  const members = namesOf(
+    awaited.filter((person) => author === undefined || !isSamePerson(person, author)),
+    style,
+  );
+  const some = (count: number): string => someFrom(style.escape(name))(count, members, style);
+  if (author === undefined) return some(missing);
+  const own = `the author ${allOf([author], style)}`;
+  if (members.length === 0) return own;
+  if (missing === 1) return `${some(1)}, or for ${own}`;
+  return `${some(missing - 1)}, and for ${own}${members.length >= missing ? ' or another member' : ''}`;
+}
+
+/** `bob or carol of the committee`, or `2 members of the committee (alice, bob, carol)`. */
+const someFrom =
+  (group: string): typeof someOf =>
+  (count, names, style) => {
+    if (names.length === 0) return '';
+    if (names.length <= style.listedMax && (count === 1 || count >= names.length))
+      return `${someOf(count, names, style)} of ${group}`;
+    return `${count === 1 ? 'a member' : `${count} members`} of ${group} (${listed(names, ', ', style)})`;
+  };
+
+function countText(given: number, needed: number, approved: readonly Person[], awaited: string, style: Style): string {
   const count = `${given} of ${needed}${approved.length === 0 ? '' : `: ${allOf(approved, style)}`}`;
   if (!style.isOpen || given >= needed) return count;
-  return `${count}; ${awaited.length === 0 ? 'nobody is left to vote' : `waiting for ${someOf(needed - given, awaited, style)}`}`;
+  return `${count}; ${awaited === '' ? 'nobody is left to vote' : `waiting for ${awaited}`}`;
 }
 
 /** `beta/bob`, `beta (ann or bob)`, or `beta (1 of 2: ann; waiting for bob)`. */
 function awaitedOrg({ name, needed, approved, awaited }: VoterGroup, style: Style): string {
   if (needed === 1 && awaited.length === 1) return allOf(awaited, style);
   const inside = { ...style, isSole: true };
-  const names = namesOf(awaited, inside);
-  return `${name} (${approved.length === 0 ? someOf(needed, names, inside) : countText(approved.length, needed, approved, names, inside)})`;
+  const whom = someOf(needed - approved.length, namesOf(awaited, inside), inside);
+  return `${name} (${approved.length === 0 ? whom : countText(approved.length, needed, approved, whom, inside)})`;
 }
 
 const namesOf = (people: readonly Person[], { isSole, escape }: Style): readonly string[] =>

@@ -25,7 +25,9 @@ import { reviewAccess } from './emergencies/review-access.ts';
 import { reviewTeam } from './committee/review-team.ts';
 import { reviewBrakeEnd, reviewBrakePlan } from './emergencies/review-planned-brake.ts';
 import type { Sources } from '../sources.ts';
-import { configSentence, UNREADABLE_CHANGE } from '../../client/config-title.ts';
+import { configNaming, configSentence, UNREADABLE_CHANGE } from '../../client/config-title.ts';
+import { withoutOrg, type Staffed } from '../../client/sentences/naming.ts';
+import { organisations } from '../chain/state-documents.ts';
 
 /** Undefined if it cannot be decoded. `all`: the changes of the same proposal. */
 type ChangeView<C> = (
@@ -86,15 +88,35 @@ export async function reviewConfig(
   // A later version may have added a kind or a field, which must not be dropped.
   const readable = changes.filter((change) => configChangeSchema.safeParse(change).success);
   const separating = context.isPending ? await separatingChange(sources, readable) : undefined;
+  const orgs = await organisations(sources);
+  const naming = configNaming(proposal?.electors ?? orgs.map(({ name }) => name), readable);
+  const joining = readable.flatMap((change) => (change.type === 'member-put' ? [change.member] : []));
+  const company = naming.namesOrgs
+    ? []
+    : orgs.map(({ name, members }) => ({ name, members: [...members, ...joining] }));
   for (const change of changes) {
     const view = CHANGE_VIEWS[change.type] as ChangeView<ConfigChange>;
     const described = readable.includes(change) ? await view(context, change, changes) : undefined;
     const remarks = change === separating ? await separationRemarks(sources) : {};
     const { known, ...parts } = withRemarks(described ?? undecoded(change), remarks);
-    const title = described === undefined ? UNREADABLE_CHANGE : configSentence(change, undefined, known);
-    reviews.push({ title, weakenings: [], warnings: [], unchecked: [], notes: [], diff: [], records: [], ...parts });
+    const title = described === undefined ? UNREADABLE_CHANGE : configSentence(change, naming, known);
+    const review = { title, weakenings: [], warnings: [], unchecked: [], notes: [], diff: [], records: [], ...parts };
+    reviews.push(ABOUT_PEOPLE.test(change.type) ? withPlainNames(review, company) : review);
   }
   return reviews;
+}
+
+/** The remarks on these kinds name no Kubernetes objects, which could be taken for people. */
+const ABOUT_PEOPLE = /^(member|team|committee|binding|access)-/;
+
+function withPlainNames(review: ChangeReview, orgs: readonly Staffed[]): ChangeReview {
+  const plain = (texts: readonly string[]): readonly string[] => texts.map((text) => withoutOrg(text, orgs));
+  return {
+    ...review,
+    weakenings: plain(review.weakenings),
+    warnings: plain(review.warnings),
+    notes: plain(review.notes),
+  };
 }
 
 const undecoded = (change: ConfigChange): PartialReview => ({

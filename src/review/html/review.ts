@@ -22,7 +22,7 @@ export function reviewHtml(review: Review): Content {
     ${list('warnings', texts(context))}
     ${part('Risks', risksHtml(review.risks))}
     ${part('Weakenings', weakeningsHtml(configuration))}
-    ${part('Reasons and comments', [...heading.longReasons.map(quotation), ...comments.map(commentHtml)])}
+    ${part('Reasons and comments', [...heading.longReasons.map(quotation), ...comments.map((one) => commentHtml(one, proposal?.electors))])}
     ${part('Changes', [...changesHtml(review), ...paragraph(heading.unlisted), ...paragraph(outcome), ...configuration.map(configurationHtml)])}
     ${part('What the approval allows', definitions(rightsRows.map(({ label, statements }) => [label, texts(statements)])))}
     ${part('Not checked', list('warnings', texts(unchecked)))}
@@ -58,8 +58,8 @@ const headingHtml = ({ title, reason, summary, fields }: Heading): Content => ma
   ${definitions(fields.map(({ label, text }) => [label, [text]]))}
 </header>`;
 
-const commentHtml = (comment: CommentJson): Content => [
-  paragraph(commentTitle(comment)),
+const commentHtml = (comment: CommentJson, electors?: readonly string[]): Content => [
+  paragraph(commentTitle(comment, electors)),
   comment.text !== null && quotation(withBreaks(comment.text)),
 ];
 

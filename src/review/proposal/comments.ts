@@ -5,6 +5,7 @@ import { isSamePerson } from '../../governance/author.ts';
 import type { Proposal } from '../../modules/proposals/types.ts';
 import { orUndefined } from '../../errors/or-undefined.ts';
 import { named, say, type Text } from '../../text/sentence.ts';
+import { nameAmong } from '../../client/sentences/naming.ts';
 
 export interface CommentJson {
   readonly org: string;
@@ -47,7 +48,10 @@ export function describeComments(
 }
 
 /** It introduces the text, or says why there is none. */
-export function commentTitle({ org, member, isAuthor, time, text }: CommentJson): Text {
-  const title = say`Comment by ${named(`${org}/${member}`)}${isAuthor ? ' (author)' : ''}, ${time}:`;
+export function commentTitle(
+  { org, member, isAuthor, time, text }: CommentJson,
+  electors: readonly string[] = [],
+): Text {
+  const title = say`Comment by ${named(nameAmong(electors, `${org}/${member}`))}${isAuthor ? ' (author)' : ''}, ${time}:`;
   return text === null ? say`${title} the text is not available from any reachable node` : title;
 }

@@ -1,4 +1,4 @@
-import { allOf, someOf } from '../../codec/english.ts';
+import { allOf, counted, someOf } from '../../codec/english.ts';
 import { approversText } from '../../governance/approvers.ts';
 import { STOP_ENDS, STOP_LEAVES, stopText } from '../../governance/progress/stop.ts';
 import { idOf } from '../../governance/teams/roster.ts';
@@ -8,6 +8,7 @@ import { sourceText } from './source.ts';
 import { named, say, type Text } from '../../text/sentence.ts';
 import { inline } from '../../text/terminal.ts';
 import { patternsOf, reasonText } from '../../governance/reasons/required.ts';
+import { nameAmong } from '../../client/sentences/naming.ts';
 
 /** Who proposes what and why, and where the vote stands. */
 export interface Heading {
@@ -113,7 +114,9 @@ export function headingOf(
       .map(([kind, text]) => ({ kind, label: LABELS[kind], text })),
     longReasons: [
       ...(isLong(reason) ? [say`Reason: ${reason}`] : []),
-      ...moved.map((vote) => say`${named(`${vote.org}/${vote.member}`)} approves: ${vote.reason}`),
+      ...moved.map(
+        (vote) => say`${named(nameAmong(proposal.electors, `${vote.org}/${vote.member}`))} approves: ${vote.reason}`,
+      ),
     ],
     unlisted: changes.length === 0 && changeCount > 0 ? someOf([proposal.title], 1, changeCount) : '',
   };
@@ -130,13 +133,14 @@ function rowsOf(proposal: ProposalJson, counts: string, now: number, isFull: boo
   const isBrief = !isFull && proposal.state === 'OPEN';
   const detail = (text: string): string => (isFull ? text : '');
   const claimedBy = proposal.claimedBy.join(', ');
+  const claimants = proposal.claimedBy.map((id) => nameAmong(proposal.electors, id)).join(', ');
   return [
     ['proposal', detail(`proposal/${proposal.id}, instance ${proposal.instance}, ${stateText(proposal)}`)],
     ...stopFields(proposal),
     ['author', detail(`${authorLine(proposal.author, proposal.authorOrg)}${SIGNATURE[proposal.authorSignature]}`)],
     [
       'claimants',
-      [proposal.author, `${proposal.authorOrg}/${proposal.author}`].includes(claimedBy) ? detail(claimedBy) : claimedBy,
+      [proposal.author, `${proposal.authorOrg}/${proposal.author}`].includes(claimedBy) ? detail(claimants) : claimants,
     ],
     ['reason', detail(proposal.reason)],
     ['changes', detail(counts)],
@@ -158,12 +162,12 @@ function rowsOf(proposal: ProposalJson, counts: string, now: number, isFull: boo
     ['caller', proposal.caller === undefined ? '' : `user ${proposal.caller}, and whoever may impersonate this user`],
     ...proposal.requirements
       .filter((one) => isFull || !isOnlyACount(one, proposal))
-      .map((requirement) => ['policy', requirementText(requirement, proposal.electors.length === 1)] as const),
+      .map((requirement) => ['policy', requirementText(requirement, proposal.electors)] as const),
     // The progress names those who only approve.
     ...proposal.votes
       .filter(({ choice, reason, frozen }) => !isBrief || choice !== 'approve' || reason !== '' || frozen)
-      .map((vote) => ['vote', voteText(vote)] as const),
-    ...(proposal.laterVotes ?? []).map((vote) => ['later-vote', voteText(vote)] as const),
+      .map((vote) => ['vote', voteText(vote, proposal)] as const),
+    ...(proposal.laterVotes ?? []).map((vote) => ['later-vote', voteText(vote, proposal)] as const),
     ['not-voted', proposal.state === 'OPEN' && proposal.electors.length > 1 ? detail(missing.notVoted.join(', ')) : ''],
     ['progress', detail(proposal.progress)],
     [
@@ -183,13 +187,16 @@ const claimNote = ({ id, missing, requirements }: ProposalJson): string =>
 
 const stateText = ({ state, endCode }: ProposalJson): string => `${state} ${endCode}`.trimEnd();
 
-const voteText = ({ org, member, choice, reason, frozen }: ProposalJson['votes'][number]): string =>
-  `${org}/${member}: ${choice}${reason === '' ? '' : ` (${reason})`}${frozen ? '; does not count: the key is frozen or may no longer vote' : ''}`;
+const voteText = (
+  { org, member, choice, reason, frozen }: ProposalJson['votes'][number],
+  { electors }: ProposalJson,
+): string =>
+  `${nameAmong(electors, `${org}/${member}`)}: ${choice}${reason === '' ? '' : ` (${reason})`}${frozen ? '; does not count: the key is frozen or may no longer vote' : ''}`;
 
-function stopFields({ stop }: ProposalJson): readonly Row[] {
+function stopFields({ stop, electors }: ProposalJson): readonly Row[] {
   if (stop === undefined) return [];
   return [
-    ['stopped', `${stop.time}: it ${stopText(stop)}`],
+    ['stopped', `${stop.time}: it ${stopText(stop, (id) => nameAmong(electors, id))}`],
     ['ended', STOP_ENDS],
     ['remains', STOP_LEAVES],
   ];
@@ -214,9 +221,10 @@ function authorText({ author, authorOrg, authorSignature, electors }: ProposalJs
 
 /** Then the progress says all of it: how many must approve, and who may. A sole organisation is required, and has a veto, anyway. */
 function isOnlyACount(requirement: ProposalJson['requirements'][number], { electors }: ProposalJson): boolean {
-  const { approvers, signedAuthor, requiredOrgs, veto, excludedOrgs = [] } = requirement;
+  const { approvers, signedAuthor, requiredOrgs, veto, excludedOrgs = [], progress } = requirement;
   const named = [...requiredOrgs, ...veto].filter((org) => electors.length > 1 || org !== electors[0]);
-  return approvers === undefined && signedAuthor !== true && named.length + excludedOrgs.length === 0;
+  const isTold = approvers === undefined || progress.groups[0]?.team !== undefined;
+  return isTold && signedAuthor !== true && named.length + excludedOrgs.length === 0;
 }
 
 /** When an approval takes effect, or how long and for what it holds. */
@@ -256,14 +264,19 @@ function requirementText(
     met,
     progress,
   }: ProposalJson['requirements'][number],
-  isSole: boolean,
+  electors: readonly string[],
 ): string {
+  const isSole = electors.length === 1;
   const ofOrgs = isSole ? progress.orgs.flatMap(({ approved }) => approved.map(({ member }) => member)) : approvedBy;
   // The groups of named approvers come before those of required organisations.
-  const seated = progress.groups.slice(0, approvers?.length ?? 0).flatMap(({ approved }) => approved);
+  const seated = progress.groups
+    .slice(0, progress.groups[0]?.team ? 1 : (approvers?.length ?? 0))
+    .flatMap(({ approved }) => approved);
   const approving = [...new Set([...ofOrgs, ...seated.map((person) => (isSole ? person.member : idOf(person)))])];
   const needs = [
-    ...(progress.needed > 0 ? [`${progress.needed} approvals`] : []),
+    ...(progress.needed > 0
+      ? [counted(progress.needed, 'approval') + (progress.committee ? ' of the committee' : '')]
+      : []),
     ...(approvers ? [approversText(approvers)] : []),
   ];
   const parts = [
@@ -276,7 +289,9 @@ function requirementText(
       : ['the author may vote: there is only one organisation']),
     ...(signedAuthor === true ? ['the author must sign'] : []),
     ...(reason === undefined ? [] : [reasonText([reason])]),
-    ...(excludedOrgs.length + recused.length > 0 ? [`not counting ${[...excludedOrgs, ...recused].join(', ')}`] : []),
+    ...(excludedOrgs.length + recused.length > 0
+      ? [`not counting ${[...excludedOrgs, ...recused.map((id) => nameAmong(electors, id))].join(', ')}`]
+      : []),
     `approved by ${approving.join(', ') || 'nobody'}${met ? ', met' : ''}`,
     ...(missingOrgs.length > 0 ? [`still needs the consent of ${missingOrgs.join(', ')}`] : []),
   ];

@@ -3,6 +3,7 @@ import { codeBlock, codeSpan } from '../../text/markdown.ts';
 import type { Review, ReviewedProposal } from '../review.ts';
 import { noteLines, reviewLines } from '../terminal/review.ts';
 import { sectionLines } from '../terminal/sections.ts';
+import { nameAmong } from '../../client/sentences/naming.ts';
 
 /** A comment on GitHub has 65,536 characters, and other forges allow more. The rest is for what a workflow adds. */
 const MARKDOWN_BYTES_MAX = 60_000;
@@ -55,12 +56,17 @@ export function reviewMarkdown(review: Review, hasDiffs = true): string {
 /** The review up to its last risk. */
 const topLines = (review: Review): Lines => reviewLines({ ...review, comments: [], rights: [] }, [], []);
 
-function heading({ id, state, execution, waitingFor }: ReviewedProposal): Lines {
+function heading({ id, state, execution, electors, waitingFor }: ReviewedProposal): Lines {
   if (state !== 'OPEN')
     return [`### proposal/${id}: ${state}${state === 'APPROVED' && execution !== '' ? ` (${execution})` : ''}`];
   return [
     `### proposal/${id} is waiting for votes`,
-    waitingFor.length === 0 ? '' : `Can still vote: ${someOf(waitingFor.map(codeSpan), VOTERS_MAX)}.`,
+    waitingFor.length === 0
+      ? ''
+      : `Can still vote: ${someOf(
+          waitingFor.map((one) => codeSpan(nameAmong(electors, one))),
+          VOTERS_MAX,
+        )}.`,
     'This comment is not signed. Vote in your terminal, which shows exactly what you sign:',
     codeBlock([`kubectl chain approve ${id}`], 'sh'),
   ];

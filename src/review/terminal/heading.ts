@@ -24,7 +24,7 @@ export const longReasonLines = ({ longReasons }: Heading): readonly string[] =>
   longReasons.flatMap((text) => rows('', text, QUOTE));
 
 /** Every row of the text is quoted, so that it cannot pass for a vote or a diff. */
-export function commentLines(comment: CommentJson): readonly string[] {
-  const head = inline(commentTitle(comment));
+export function commentLines(comment: CommentJson, electors?: readonly string[]): readonly string[] {
+  const head = inline(commentTitle(comment, electors));
   return comment.text === null ? [head] : [head, ...quotedRows(comment.text)];
 }

@@ -28,7 +28,7 @@ export function reviewLines(
     risks,
     // Between the two, so that no comment pushes the risks off the first screen, or the changes off the last.
     longReasonLines(heading),
-    ...comments.map(commentLines),
+    ...comments.map((comment) => commentLines(comment, review.proposal?.electors)),
     changes[0] === '' ? changes.slice(1) : changes,
     heading.unlisted === '' ? [] : [inline(heading.unlisted)],
     rightsLines(review.rights),

@@ -158,6 +158,6 @@ test('two colleagues whose keys an operator froze propose her removal, which wai
   await must('dave', 'approve 8 --yes');
   expect(await must('carol', 'show proposal/8')).toMatch(/APPROVED[^]*alice froze the key of bob/);
   await must('carol', 'reject 8 --reason stolen --yes');
-  expect((await proposing).shown).toContain('rejected in proposal/8, by acme/carol: "stolen"');
+  expect((await proposing).shown).toContain('rejected in proposal/8, by carol: "stolen"');
   expect(await must('bob', 'members')).toContain('alice');
 });

@@ -109,8 +109,7 @@ describe('P1 from a pull request to the cluster', { timeout: 400_000 }, () => {
 
   test('P5 the comment has the diff and the voters, no Secret value, and the text of others as text', async () => {
     const comment = await repository.comment(number);
-    for (const text of [`kubectl chain approve ${id}`, '`acme/bob`', 'tea:', 'PASSWORD'])
-      expect(comment).toContain(text);
+    for (const text of [`kubectl chain approve ${id}`, '`bob`', 'tea:', 'PASSWORD']) expect(comment).toContain(text);
     for (const text of [PASSWORD, btoa(PASSWORD)]) expect(comment).not.toContain(text);
     const rendered = (Text: string) =>
       gitea.call<string>('alice', 'POST', `${REPOSITORY}/markdown`, { Text, Mode: 'comment' });

@@ -21,6 +21,10 @@ function textOf(committee: Committee, required: readonly object[], ballots: read
     requester: author,
     roster: [
       { name: 'database', members: ['acme/bob', 'acme/carol', 'acme/frozen'] },
+      { name: ':author', members: ['acme/alice'] },
+      { name: ':committee', members: ['acme/alice', 'acme/bob', 'acme/carol'] },
+      { name: 'pay', members: ['acme/ian', 'acme/joy', 'acme/kim'] },
+      { name: 'shop', members: ['acme/alice', 'acme/ian', 'acme/joy'] },
       { name: 'acme/alice', members: ['acme/alice'] },
     ],
     claims: [author],
@@ -49,6 +53,13 @@ function textOf(committee: Committee, required: readonly object[], ballots: read
 const ONE: Committee = { acme: [2, 'alice', 'bob', 'carol', 'frozen'] };
 const SEVERAL: Committee = { acme: [1, 'alice'], beta: [1, 'bob'], gamma: [2, 'carol', 'cem', 'chen'] };
 
+const LARGE: Committee = { acme: [2, 'alice', 'bob', 'carol', 'ian', 'joy', 'kim'] };
+
+function ownedBy(team: string): object {
+  const seat = { teams: [team], members: [], count: 1 };
+  return { team, approvals: 0, excludeAuthor: 'none', approvers: [seat, { ...seat, author: true }] };
+}
+
 test.each<[string, Committee, object[], string[]]>([
   ['0 of 2; waiting for 2 of alice, bob and carol', ONE, [{}], []],
   ['1 of 2: alice; waiting for bob or carol', ONE, [{}, {}], ['acme/alice']],
@@ -60,6 +71,15 @@ test.each<[string, Committee, object[], string[]]>([
   ['1 of 1: gamma/cem, gamma/chen. required beta: 0 of 1; waiting for beta/bob', SEVERAL, [{ requiredOrgs: ['beta'] }], ['gamma/cem', 'gamma/chen']],
   ['team database: 0 of 1; waiting for bob or carol', ONE, [{ approvals: 0, approvers: [{ teams: ['database'], members: [], count: 1 }] }], []],
   ['policy p1: 1 of 2: alice; waiting for bob or carol. policy p0: 1 of 1: alice', ONE, [{ approvals: 0, excludeAuthor: 'none', approvers: [{ teams: [], members: ['acme/alice'], count: 1 }] }, {}], ['acme/alice']],
+  ['0 of 2; waiting for 2 members of team shop (alice, ian, joy)', LARGE, [ownedBy('shop')], []],
+  ['1 of 2: ian; waiting for alice or joy of team shop', LARGE, [ownedBy('shop')], ['acme/ian']],
+  ['0 of 2; waiting for ian, joy or kim of team pay, and for the author alice or another member', LARGE, [ownedBy('pay')], []],
+  ['1 of 2: alice; waiting for ian, joy or kim of team pay', LARGE, [ownedBy('pay')], ['acme/alice']],
+  ['1 of 2: ian; waiting for joy or kim of team pay, or for the author alice', LARGE, [ownedBy('pay')], ['acme/ian']],
+  ['2 of 2: ian, alice', LARGE, [ownedBy('pay')], ['acme/ian', 'acme/alice']],
+  ['0 of 2; waiting for 2 members of the committee (alice, bob, carol)', LARGE, [{ committee: true }], []],
+  ['1 of 2: alice; waiting for bob or carol of the committee', LARGE, [{ committee: true }], ['acme/alice']],
+  ['1 of 2: bob; waiting for alice or carol', { acme: [2, 'alice', 'bob', 'carol'] }, [{ committee: true }], ['acme/bob']],
 ])('%s', (text, committee, required, ballots) => {
   expect(textOf(committee, required, ballots)).toBe(text);
 }); // prettier-ignore

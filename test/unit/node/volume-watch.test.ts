@@ -161,7 +161,7 @@ test('the only node says at once that it has no backup, and notifies after a day
   const notified = (watch: VolumeWatch) => watch.problems().filter(({ subject }) => subject === 'backup/acme');
   const first = watchOf(1);
   await first.sample();
-  expect(first.status()?.warnings.join()).toMatch(/acme has no backup.*kubectl chain node backup/);
+  expect(first.status()?.warnings.join()).toMatch(/the node has no backup.*kubectl chain node backup/);
   expect(notified(first)).toEqual([]);
 
   nowMs += DAY_MS;

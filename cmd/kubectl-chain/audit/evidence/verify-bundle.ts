@@ -281,7 +281,7 @@ function actText(payload: Payload): string {
   if (payload.kind === 'breakglass' && payload.open !== null)
     return `break-glass for incident ${JSON.stringify(payload.open.incident)}`;
   if (payload.kind === 'proposal')
-    return `proposal of ${[payload.title, ...payload.config.map(configTitle)].filter(Boolean).join(', ')}`;
+    return `proposal of ${[payload.title, ...payload.config.map((one) => configTitle(one))].filter(Boolean).join(', ')}`;
   return 'proposal' in payload ? `${payload.kind} on proposal/${payload.proposal}` : payload.kind;
 }
 

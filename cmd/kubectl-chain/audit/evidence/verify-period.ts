@@ -193,7 +193,7 @@ function exceptionsIn(record: LoggedRecord, timeMs: number): readonly string[] {
 }
 
 function titleOf({ transaction: { payload } }: Subject): string {
-  if (payload.kind === 'proposal') return payload.config.map(configTitle).join(', ');
+  if (payload.kind === 'proposal') return payload.config.map((one) => configTitle(one)).join(', ');
   const attributes = payload.kind === 'mutation' ? payload.attestation.attributes : undefined;
   return attributes === undefined ? payload.kind : `${attributes.operation} ${subjectNameOf(attributes)}`;
 }

@@ -101,7 +101,7 @@ export function linesOf(
       binding: result.binding ?? '',
       witnesses: result.witnesses,
       ticket: payload.kind === 'mutation' && payload.ticket !== undefined,
-      configuration: payload.kind === 'proposal' ? payload.config.map(configTitle) : [],
+      configuration: payload.kind === 'proposal' ? payload.config.map((one) => configTitle(one)) : [],
       stored,
       transaction: transaction.hash,
       ...(sees !== undefined && { sees }),

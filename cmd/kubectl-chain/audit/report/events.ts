@@ -139,7 +139,7 @@ export function lapseOf(proposal: Proposal): Row | undefined {
 
 function eventOf(proposal: Proposal | undefined, timeMs: number, fields: Partial<Row>): Row {
   const { cluster = '', title = '', config = [], changeCount = 0, requirements = [] } = proposal ?? {};
-  const about = `${title}${changeCount > 1 ? ` and ${changeCount - 1} more` : ''}${config.map(configTitle).join(', ')}`;
+  const about = `${title}${changeCount > 1 ? ` and ${changeCount - 1} more` : ''}${config.map((one) => configTitle(one)).join(', ')}`;
   const object = `proposal/${fields.proposal}${about === '' ? '' : `: ${about}`}`;
   // The log names only the first change of a proposal.
   const namespace = changeCount === 1 ? (titledChange(title)?.namespace ?? '') : '';

@@ -12,6 +12,7 @@ import { isRestricted, restrictionText } from '../../core/proposals/window.ts';
 import { poll } from '../../core/terminal/poll.ts';
 import { grantOf } from '../../../../src/modules/access/coverage.ts';
 import { orUndefined } from '../../../../src/errors/or-undefined.ts';
+import { nameAmong } from '../../../../src/client/sentences/naming.ts';
 
 const EPOCH_POLL_INTERVAL_MS = 200;
 const EPOCH_POLLS_MAX = 50;
@@ -43,6 +44,8 @@ export async function ballotEffect(session: Session, before: Proposal, record: n
   ];
   return { fields: { state: proposal.state, progress, deciding }, lines };
 }
+
+const authorName = (proposal: Proposal): string => nameAmong(proposal.electors, authorOf(proposal));
 
 const isOverruled = (proposal: Proposal, record: number): boolean =>
   proposal.state === 'APPROVED' &&
@@ -86,10 +89,10 @@ function nextStep(proposal: Proposal, hasItsVotes: boolean): string | undefined 
       return afterApproval(proposal);
     case 'EXECUTED':
       if (grantOf(proposal) !== undefined)
-        return `is approved: ${authorOf(proposal)} has access now. To close it: kubectl chain withdraw ${proposal.id}`;
+        return `is approved: ${authorName(proposal)} has access now. To close it: kubectl chain withdraw ${proposal.id}`;
       return 'is approved, and is in force now';
     case 'REJECTED':
-      return `is rejected. Next, ${authorOf(proposal)} can correct the change and propose it again`;
+      return `is rejected. Next, ${authorName(proposal)} can correct the change and propose it again`;
     default:
       return `is ${state} (${endCode}), and changes nothing`;
   }
@@ -99,7 +102,7 @@ function afterApproval(proposal: Proposal): string {
   const { kind, unused, release, executed, reserved, laterVotes, stop } = proposal;
   const deadline = zonedTime(proposal.deadlineExecutionMs ?? 0);
   if (kind === 'configuration') return `is approved, and will take effect automatically, no earlier than ${deadline}`;
-  if (stop !== undefined) return stopText(stop);
+  if (stop !== undefined) return stopText(stop, (id) => nameAmong(proposal.electors, id));
   if (laterVotes !== undefined) return 'still has enough approvals';
   if (unused !== 'READY') return `has lost its approval: it is ${executionOf(proposal)}`;
   if (isRestricted(proposal.grants) && executed + reserved.length === 0)

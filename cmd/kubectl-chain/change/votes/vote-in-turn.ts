@@ -12,7 +12,7 @@ import { checkedComment, sendComment } from './comment.ts';
 import { castBallots, review, showReviews, type Reviewed, type VoteOptions } from './vote.ts';
 import { approvesAsAuthor, awaitsReason, missingReason } from './give-reason.ts';
 import { matchingReason } from '../../core/proposals/required-reason.ts';
-import { tell, warn } from '../../core/terminal/tell.ts';
+import { plainly, tell, warn } from '../../core/terminal/tell.ts';
 
 type Action = BallotChoice | 'comment' | 'skip' | 'quit';
 
@@ -33,7 +33,7 @@ export async function voteInTurn(terminal: Terminal, options: VoteOptions): Prom
     const { org, member } = identity;
     if (!member.roles.includes('member'))
       throw new ChainError('GOVERNANCE_ROLE', { org, member: member.name, role: 'member' });
-    const who = signerName(identity);
+    const who = plainly(terminal, signerName(identity));
     let left = await stillWaiting(session, identity, (await proposalIds(session.reader)).live);
     if (left.length === 0) {
       await refuseOldRules(session.reader);

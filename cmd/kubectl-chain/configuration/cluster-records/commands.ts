@@ -94,7 +94,7 @@ export const clusterRecordCommands: readonly CommandDefinition[] = [
     flags: (command) =>
       fileFlags(proposalFlags(command))
         .option('--kube-user <name>', 'name of the Kubernetes user')
-        .option('--member <org/member>', 'member who is responsible for the user; for a service account, give only ORG')
+        .option('--member <[org/]name>', 'member who is responsible for the user; for a service account, give only ORG')
         .option('--delete', 'remove the mapping of --kube-user, or the mappings in the files given with -f'),
     run: async (terminal, _words, options) =>
       (await import('./propose-binding.ts')).proposeUserBinding(terminal, options),

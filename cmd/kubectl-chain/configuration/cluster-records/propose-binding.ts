@@ -3,10 +3,10 @@ import { decodeWith } from '../../../../src/codec/index.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { userBindingKey } from '../../../../src/execution/state-keys.ts';
 import type { ClusterId, OrgId } from '../../../../src/types/brand.ts';
-import type { UserBinding } from '../../../../src/types/chain.ts';
+import type { Organisation, UserBinding } from '../../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { clusterNameOf } from '../../core/chain/session.ts';
-import { documentsBy } from '../../../../src/review/chain/state-documents.ts';
+import { organisations, documentsBy } from '../../../../src/review/chain/state-documents.ts';
 import { refuseWildcard } from '../../../../src/review/cluster/user-names.ts';
 import { versionOf } from '../../../../src/review/configuration/comparison.ts';
 import {
@@ -45,7 +45,7 @@ export function proposeUserBinding(terminal: Terminal, options: UserBindingOptio
         ? (await documentsOf(terminal, requiredFiles(options), 'binding')).map((document) =>
             document.check(() => decodeWith(schema, document.value, 'Binding').spec as UserBinding),
           )
-        : [userBindingOfFlags(await clusterNameOf(session), options.kubeUser, options)];
+        : [userBindingOfFlags(await clusterNameOf(session), options.kubeUser, options, await organisations(session))];
     const inForce = await documentsBy(session.reader, wanted, ({ cluster, user }) =>
       userBindingKey(nativeBackend.sha256, cluster, user),
     );
@@ -63,9 +63,19 @@ export function proposeUserBinding(terminal: Terminal, options: UserBindingOptio
 }
 
 /** A deletion uses only its cluster and user. */
-function userBindingOfFlags(cluster: ClusterId, user: string, options: UserBindingOptions): UserBinding {
+function userBindingOfFlags(
+  cluster: ClusterId,
+  user: string,
+  options: UserBindingOptions,
+  orgs: readonly Organisation[],
+): UserBinding {
   if (options.member === undefined && options.delete !== true)
-    throw usageError('missing flag: --member ORG/NAME, or --member ORG for a service account');
+    throw usageError('missing flag: --member [ORG/]NAME, or --member ORG for a service account');
   const [org = '', member = null] = options.member?.split('/') ?? [];
+  const [sole, other] = orgs;
+  // A name alone has always meant the organisation, so that meaning comes first.
+  const isBareName = member === null && other === undefined && org !== sole?.name;
+  if (isBareName && sole?.members.some(({ name }) => name === org))
+    return { cluster, user, org: sole.name, member: org };
   return { cluster, user, org: org as OrgId, member };
 }

@@ -15,7 +15,7 @@ import { signTransaction } from '../../../../src/ledger/index.ts';
 import { formerKeysKey } from '../../../../src/modules/committee/state-keys.ts';
 import type { Signer } from '../../../../src/ports/crypto.ts';
 import type { Hash, OrgId } from '../../../../src/types/brand.ts';
-import type { Member } from '../../../../src/types/chain.ts';
+import type { Member, Organisation } from '../../../../src/types/chain.ts';
 import type { PayloadBase } from '../../../../src/types/payload-base.ts';
 import type { Payload, TxResult } from '../../../../src/types/transaction.ts';
 import { sessionKeyFor } from './session-keys.ts';
@@ -47,6 +47,12 @@ const identityWith = (session: Session, org: OrgId, member: Member, key: Signing
   signRequest: (content, audience) => signedRequest(session, { org, member, key }, content, audience),
 });
 
+async function knownOrganisations(session: Session): Promise<readonly Organisation[]> {
+  const orgs = await organisations(session);
+  if (session.terminal.known !== undefined) session.terminal.known.orgs = orgs;
+  return orgs;
+}
+
 /** Throws CLI_KEY_FOREIGN if no member has this key, and the errors of finding the key. */
 export async function identityOf(session: Session, options: KeyOptions): Promise<Identity> {
   return memberWithKey(session, await signingKey(session.terminal, session.home, session.config.defaultKey, options));
@@ -54,7 +60,7 @@ export async function identityOf(session: Session, options: KeyOptions): Promise
 
 /** The member with this key, or with the other one. Throws CLI_KEY_FOREIGN. */
 export async function memberWithKey(session: Session, key: SigningKey, other?: SigningKey): Promise<Identity> {
-  const orgs = await organisations(session);
+  const orgs = await knownOrganisations(session);
   for (const one of other === undefined ? [key] : [key, other])
     for (const { name: org, members } of orgs) {
       const member = members.find((candidate) => candidate.key === one.publicKey);
@@ -71,7 +77,7 @@ export async function identityByAnyKey(session: Session, options: KeyOptions): P
 
 /** The member who has or had this key. Throws CLI_KEY_FOREIGN. */
 export async function memberWithAnyKey(session: Session, key: SigningKey): Promise<Identity> {
-  const people = (await organisations(session)).flatMap(({ name, members }) =>
+  const people = (await knownOrganisations(session)).flatMap(({ name, members }) =>
     members.map((member) => identityWith(session, name, member, key)),
   );
   const current = people.find(({ member }) => member.key === key.publicKey);

@@ -1,6 +1,6 @@
 import { apiVersion, formatOf, hasRows, printDocument } from './print.ts';
 import type { Terminal } from '../terminal/terminal.ts';
-import { answer } from '../terminal/tell.ts';
+import { plainly, answer } from '../terminal/tell.ts';
 
 /**
  * Prints the result of a command that changed something: `proposal/7 voted`, `proposal/7` with -o name, or an Outcome with -o json. For several
@@ -18,6 +18,6 @@ export async function printOutcome(
   const [name] = names;
   if (!hasRows(format))
     return printDocument(terminal, format, { apiVersion, kind: 'Outcome', name, outcome, ...fields });
-  const suffix = format.kind === 'name' ? '' : ` ${outcome}`;
+  const suffix = format.kind === 'name' ? '' : ` ${plainly(terminal, outcome)}`;
   answer(terminal, ...names.map((one) => one + suffix));
 }

@@ -8,7 +8,7 @@ import type { Terminal } from '../terminal/terminal.ts';
 import { ballotOf, isTooLate } from './ballot.ts';
 import { describeProposal } from '../../../../src/review/proposal/proposal-json.ts';
 import { checkedTerms, loadProposal } from '../../../../src/review/proposal/proposal.ts';
-import { tell } from '../terminal/tell.ts';
+import { plainly, tell } from '../terminal/tell.ts';
 
 /** Asks once whether to propose, and to vote too. True if the author wants to vote, which --yes never implies. Throws as `confirm` does. */
 export async function confirmWithVote(
@@ -21,7 +21,10 @@ export async function confirmWithVote(
     await confirm(terminal, options, what);
     return false;
   }
-  const reply = await terminal.ask(`${what}, and add your vote if it counts? (p: only propose) [y/N] `, false);
+  const reply = await terminal.ask(
+    `${plainly(terminal, what)}, and add your vote if it counts? (p: only propose) [y/N] `,
+    false,
+  );
   if (!/^(y|yes|p)$/i.test(reply.trim())) throw new ChainError('CLI_DECLINED', { what });
   return /^y/i.test(reply.trim());
 }

@@ -1,4 +1,4 @@
-import { configTitle } from '../../../../src/client/config-title.ts';
+import { configNaming, configTitle } from '../../../../src/client/config-title.ts';
 import { objectName } from '../../../../src/client/sentences/objects.ts';
 import { personOf } from '../../../../src/governance/teams/roster.ts';
 import { ageOf, humanDuration } from '../../../../src/text/durations.ts';
@@ -8,6 +8,8 @@ import { executionText, type ProposalJson } from '../../../../src/review/proposa
 import { inline } from '../../../../src/text/terminal.ts';
 import { titledChange } from '../../../../src/codec/change-title.ts';
 import { shortUser } from '../../../../src/governance/accounts.ts';
+import { nameAmong, type Naming } from '../../../../src/client/sentences/naming.ts';
+import { totalOf } from '../../../../src/governance/progress/progress.ts';
 
 /** More do not fit into a cell. */
 const PEOPLE_MAX = 5;
@@ -17,8 +19,8 @@ function othersText({ changeCount, config }: ProposalJson): string {
   return others > 0 ? ` (+${others})` : '';
 }
 
-const firstChange = ({ title, config: [first] }: ProposalJson): string =>
-  first === undefined ? title : configTitle(first);
+const firstChange = ({ title, config: [first] }: ProposalJson, n?: Naming): string =>
+  first === undefined ? title : configTitle(first, n);
 
 /** Counts people where only one organisation votes. */
 function missingApprovals({ electors, missing, requirements }: ProposalJson): readonly string[] {
@@ -107,7 +109,9 @@ function clipped(text: string, columns: number, end = ''): string {
 
 function briefChange(proposal: ProposalJson): string {
   const change = proposal.config.length === 0 ? titledChange(proposal.title) : undefined;
-  return change ? `${change.operation.toLowerCase()} ${objectName(change)}` : firstChange(proposal);
+  return change
+    ? `${change.operation.toLowerCase()} ${objectName(change)}`
+    : firstChange(proposal, configNaming(proposal.electors, proposal.config));
 }
 
 /** A proposal stays APPROVED after its changes were applied, or its approval has lapsed. */
@@ -120,7 +124,9 @@ function briefVotes({ requirements, missing }: ProposalJson): string {
   const [most] = requirements.map(({ progress }) => progress).toSorted((a, b) => b.missing - a.missing);
   if (missing.claim) return missing.reason ? 'no reason' : 'unclaimed';
   if (most === undefined) return '';
-  if (most.groups.length === 0) return `${most.given} of ${most.needed}`;
+  const { given, needed } = totalOf(most);
+  const isOfTeam = most.needed === 0 && most.groups.every(({ team }) => team !== undefined);
+  if (most.groups.length === 0 || isOfTeam) return `${given} of ${needed}`;
   return most.missing === 0 ? 'enough' : `needs ${most.missing}`;
 }
 
@@ -131,7 +137,7 @@ const briefView: View<ProposalJson> = {
     { header: 'ID', cell: ({ id }) => String(id) },
     { header: 'STATE', cell: briefState, watchWidth: 'UNAVAILABLE'.length },
     { header: 'AGE', cell: ({ opened }, nowMs) => ageOf(opened, nowMs) },
-    { header: 'AUTHOR', cell: ({ author }) => clipped(shortUser(author), 15) },
+    { header: 'AUTHOR', cell: ({ author, electors }) => clipped(nameAmong(electors, shortUser(author)), 15) },
     { header: 'CHANGE', cell: (proposal) => clipped(briefChange(proposal), 39, othersText(proposal)) },
     { header: 'VOTES', cell: briefVotes },
   ],

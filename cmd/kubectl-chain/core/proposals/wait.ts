@@ -21,6 +21,7 @@ import { poll } from '../terminal/poll.ts';
 import { tell } from '../terminal/tell.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
+import { nameAmong } from '../../../../src/client/sentences/naming.ts';
 
 export interface WaitOptions extends GlobalOptions {
   readonly for: string;
@@ -125,12 +126,15 @@ function waitingLines(loaded: Progress): readonly string[] {
 }
 
 /** How the vote stands, for whoever waits for it. */
-export function voteLines({ id, state, progress, missing, comments }: ProposalJson): readonly string[] {
+export function voteLines({ id, state, progress, missing, comments, electors }: ProposalJson): readonly string[] {
   const count = `proposal/${id}: ${progress}`;
   if (state !== 'OPEN') return [count];
   return [
     count,
     ...(missing.claim ? [`the author: kubectl chain claim ${id}${missing.reason ? ' --reason TEXT' : ''}`] : []),
-    ...comments.map(({ org, member }, i) => `comment ${i + 1}, by ${org}/${member}: kubectl chain show proposal/${id}`),
+    ...comments.map(
+      ({ org, member }, i) =>
+        `comment ${i + 1}, by ${nameAmong(electors, `${org}/${member}`)}: kubectl chain show proposal/${id}`,
+    ),
   ];
 }

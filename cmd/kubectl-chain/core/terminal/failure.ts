@@ -5,6 +5,7 @@ import { exitCode } from './exit-code.ts';
 import type { Terminal } from './terminal.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
 import { multiline } from '../../../../src/text/terminal.ts';
+import { plainly } from './tell.ts';
 
 const HOOK_DOWN =
   'The API server cannot reach any node that serves this webhook, so neither votes nor a ticket can admit a change. Start a node, or renew its certificate. `kubectl chain status` shows the cause, the fix, and who may change objects in the meantime.';
@@ -21,8 +22,8 @@ export function reportFailure(terminal: Terminal, failure: unknown, args: readon
   );
   if (isChainError(error)) {
     const { remedy: own = isHookDown(error) ? HOOK_DOWN : '' } = error.payload as { readonly remedy?: string };
-    // A message with several lines comes from another command (kubectl): it is shown unchanged, but without control characters.
-    const [message, remedy] = [error.message, own === '' ? error.remedy : own].map(multiline);
+    // A message with several lines comes from another command (kubectl): it keeps its lines, but loses its control characters.
+    const [message, remedy] = [plainly(terminal, error.message), own === '' ? error.remedy : own].map(multiline);
     const code = isChainError(error, 'CLIENT_REFUSED') ? '' : ` [${error.code}]`;
     terminal.stderr(`error: ${message}${code}\n${remedy}\n`);
   } else {

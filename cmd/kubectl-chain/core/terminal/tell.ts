@@ -1,6 +1,11 @@
 import { say, type Text } from '../../../../src/text/sentence.ts';
 import { screen } from '../../../../src/text/terminal.ts';
 import type { Terminal } from './terminal.ts';
+import { withoutOrg } from '../../../../src/client/sentences/naming.ts';
+
+/** A sentence about people as one company reads it, without its own name. */
+export const plainly = ({ known }: Pick<Terminal, 'known'>, text: string): string =>
+  withoutOrg(text, known?.orgs ?? []);
 
 /** Writes each text as one line on standard error. */
 export const tell = (terminal: Pick<Terminal, 'stderr'>, ...texts: readonly Text[]): void =>

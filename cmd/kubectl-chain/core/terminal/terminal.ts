@@ -1,5 +1,6 @@
 import type { Readable, Writable } from 'node:stream';
 import type { Transport, TransportOptions } from '../../../../src/client/transport.ts';
+import type { Staffed } from '../../../../src/client/sentences/naming.ts';
 import type { Text } from '../../../../src/text/sentence.ts';
 
 export interface KubectlResult {
@@ -46,6 +47,8 @@ export interface Terminal {
   readonly stderr: (text: string) => void;
   /** What `warn` has written in this run, so that a command can repeat it where a pager or a long review has covered it. */
   readonly warnings?: Warning[];
+  /** The organisations of the chain, once this run has looked up its signer. Questions and errors then leave out the name of the only one. */
+  readonly known?: { orgs: readonly Staffed[] };
   /** True if a user can answer questions: standard input and standard error are terminals. */
   readonly isInteractive: boolean;
   readonly isStdoutTerminal: boolean;

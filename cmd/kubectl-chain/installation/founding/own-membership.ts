@@ -31,7 +31,7 @@ export async function checkOwnMembership(
           : `warning: none of your keys belongs to a member of ${org}, and ${namesake.name} is listed with a different key. Unless you have replaced that key, somebody else may be able to vote as you. Compare it with \`kubectl chain keys list\``,
       );
     for (const { name, roles } of own) {
-      tell(terminal, `You are ${org}/${name} (${roles.join(', ')}).`);
+      tell(terminal, `You are ${orgs.length === 1 ? name : `${org}/${name}`} (${roles.join(', ')}).`);
       const users = bindings.filter((one) => one.org === org && one.member === name).map(({ user }) => user);
       const actual = users.length === 0 ? undefined : await currentUser(terminal, options);
       const doubt =

@@ -123,7 +123,7 @@ function judge({ config, values, nowMs }: ItemContext, destination: string, atte
   const every = at(config, 'backup', 'everyMs');
   const everyMs = typeof every === 'number' ? every : (parseDuration(textAt(config, 'backup', 'everyMs')) ?? UNIT_MS.h);
   const what = textAt(values, 'backup', 'upload', 'to') === '' ? 'backup' : 'upload';
-  const late = lateBackup(what, { org: textAt(values, 'org'), everyMs, lastMs: lastWorkedMs ?? null }, nowMs);
+  const late = lateBackup(what, { everyMs, lastMs: lastWorkedMs ?? null }, nowMs);
   const found = late
     ? verdict('failing', say`${late.text}.`, TRY)
     : verdict('done', `Backups are arriving at ${destination}.`);

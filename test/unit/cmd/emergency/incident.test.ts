@@ -170,7 +170,7 @@ test('while the node is down, it names the way out', async () => {
 
 test.each([
   ['bob@alpha', true, /^Break-glass allows/],
-  ['oidc:bob', false, /propose binding --kube-user oidc:bob --member alpha\/bob/],
+  ['oidc:bob', false, /propose binding --kube-user oidc:bob --member bob/],
   ['ann@alpha', true, /^warning: you are logged in as ann@alpha/],
   ['kubernetes-admin', true, /^warning: you are logged in as kubernetes-admin/],
 ])('logged in as %s, it opens: %s', async (username, opens, text) => {

@@ -4,7 +4,15 @@ import type { Review } from '../../../../src/review/review.ts';
 
 /** The review of an open proposal that says nothing but what it changes. */
 export const asReview = ({ counts: _counts, remarks, ...objects }: ObjectsReview): Review => ({
-  proposal: { id: 7, type: 'change', state: 'OPEN', execution: 'OPEN', cluster: 'prod', waitingFor: ['acme/bob'] },
+  proposal: {
+    id: 7,
+    type: 'change',
+    state: 'OPEN',
+    execution: 'OPEN',
+    cluster: 'prod',
+    electors: ['acme', 'beta'],
+    waitingFor: ['acme/bob'],
+  },
   isFull: false,
   heading: draftHeading(),
   context: [],

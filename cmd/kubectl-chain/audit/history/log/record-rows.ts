@@ -1,6 +1,6 @@
 import type { VerifiedBody } from '../../../../../src/change/index.ts';
 import type { VerifiedRecord } from '../../../../../src/client/answer.ts';
-import { configTitle } from '../../../../../src/client/config-title.ts';
+import { configNaming, configTitle } from '../../../../../src/client/config-title.ts';
 import { someOf } from '../../../../../src/codec/english.ts';
 import { mapConcurrently } from '../../../../../src/review/chain/concurrency.ts';
 import { diffOrReason, fetchBody } from '../../../../../src/review/records/bodies.ts';
@@ -81,7 +81,7 @@ async function contentOf(
 function eventWords({ type, operation, proposal: id }: RecordJson, { proposals }: Sources): string {
   const proposal = type === 'proposal' && id !== null ? proposals.get(id) : undefined;
   if (proposal === undefined) return operation.toLowerCase();
-  const { title, config, changeCount } = proposal;
-  const first = config[0] === undefined ? title : configTitle(config[0]);
+  const { title, config, changeCount, electors } = proposal;
+  const first = config[0] === undefined ? title : configTitle(config[0], configNaming(electors, config));
   return `propose ${someOf([first], 1, changeCount + config.length)}`;
 }
