@@ -31,6 +31,6 @@ test.each([
 test('check calls a backup overdue from the same moment as the node does, and in the same words', async () => {
   const lastMs = NOW_MS - 2 * UNIT_MS.h;
   expect(await itemWith('acme', lastMs)).toMatchObject({ state: 'done' });
-  const late = lateBackup('backup', { org: 'acme', everyMs: UNIT_MS.h, lastMs: lastMs - 1 }, NOW_MS);
+  const late = lateBackup('backup', { everyMs: UNIT_MS.h, lastMs: lastMs - 1 }, NOW_MS);
   expect(await itemWith('acme', lastMs - 1)).toMatchObject({ state: 'failing', text: say`${late!.text}.` });
 });
