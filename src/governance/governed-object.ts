@@ -33,9 +33,13 @@ function reaches({ mode: _mode, ...spec }: PolicySpec, write: ChangeAttributes):
 }
 
 /** The policy with only those exclusions that take whole objects out of it, whoever writes whatever to them. */
-export function withoutExemptions({ clusters, match, exclude }: PolicySpec): Parameters<typeof isAbout>[0] {
+export function withoutExemptions({
+  exclude,
+  deployers: _deployers,
+  ...spec
+}: PolicySpec): Parameters<typeof isAbout>[0] {
   const namesObjects = (entry: Selector): boolean => Object.keys(entry).every((field) => PLACE_FIELDS.includes(field));
-  return { clusters, match, exclude: exclude.filter(namesObjects) };
+  return { ...spec, exclude: exclude.filter(namesObjects) };
 }
 
 /** An update of the object itself that has no other effect. Without the attributes of a write, nobody in particular makes it. */

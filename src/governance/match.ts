@@ -19,7 +19,7 @@ export const STRICT_GROUPS: readonly string[] = [
 ];
 
 /** The parts of a policy that say which changes it is about. */
-type Matching = Pick<PolicySpec, 'clusters' | 'match' | 'exclude' | 'deployers'>;
+type Matching = Pick<PolicySpec, 'clusters' | 'match' | 'exclude' | 'deployers' | 'owner' | 'indirectChanges'>;
 
 /** The policies that hold for a change with the attested attributes, in the given order. */
 export function matchedPolicies(policies: readonly Policy[], change: ChangeAttributes): readonly Policy[] {
@@ -84,8 +84,16 @@ export function isAbout(spec: Matching, change: ChangeAttributes): boolean {
   return effectsOf(change).some((effect) => {
     const names = namesOf(effect);
     if (isExcluded(spec, names)) return false;
-    return names.some((name) => isMatched(spec, name)) || spec.match.some((entry) => selectsContents(entry, effect));
+    return names.some((name) => isMatched(spec, name)) || reachesContents(spec, effect);
   });
+}
+
+/** What reaches into every namespace is not for one team to allow or to refuse. */
+function reachesContents({ match, owner, indirectChanges }: Matching, change: ChangeAttributes): boolean {
+  const isEverywhere = contentsOf(change).some(({ namespace }) => namespace === undefined);
+  if (isEverywhere && owner !== undefined) return false;
+  if (isEverywhere && indirectChanges === true && change.trait !== 'no-namespaced-objects') return true;
+  return match.some((entry) => selectsContents(entry, change));
 }
 
 /** The eviction of a replaced Pod is no deletion to vote on, and neither is a trusted controller's report that a Pod has ended. */

@@ -27,7 +27,7 @@ import {
 } from './policy.ts';
 import { parseDeployers } from './deployers/parse.ts';
 import { RIGHTS } from './rights.ts';
-import { parseOwner } from './teams/owners.ts';
+import { parseOwner, writtenRequirement } from './teams/owners.ts';
 import { parseApprovers } from './teams/parse-approvers.ts';
 import { checkPattern } from './reasons/matcher.ts';
 
@@ -81,10 +81,10 @@ export function parsePolicySpec(input: unknown, appVersion: number): PolicySpec 
     ...(appVersion < SINCE_VERSION.governedNamespaces ? [] : ['baseline']),
     ...(appVersion < SINCE_VERSION.enforcedTemplates ? [] : ['templates', 'mutations']),
     ...(appVersion < SINCE_VERSION.fewerRights ? [] : ['deployers']),
-    ...(appVersion < SINCE_VERSION.teams ? [] : ['owner']),
+    ...(appVersion < SINCE_VERSION.teams ? [] : ['owner', 'indirectChanges']),
   ];
   const spec = fieldsOf(input, 'spec', [...known, ...later]);
-  const require = fieldsOf(needed(spec, 'require', 'spec'), 'spec.require', [
+  const require = fieldsOf(writtenRequirement(spec), 'spec.require', [
     'approvals',
     'requiredOrgs',
     'veto',
@@ -114,6 +114,7 @@ export function parsePolicySpec(input: unknown, appVersion: number): PolicySpec 
     // The usual mode is left out: a policy has the same digest under all versions.
     ...(oneOf(spec['mode'] ?? 'enforce', 'spec.mode', ['enforce', 'warn']) === 'warn' && { mode: 'warn' as const }),
     ...baseline(spec),
+    ...(flag(spec['indirectChanges'] ?? false, 'spec.indirectChanges') && { indirectChanges: true as const }),
     deadlines: {
       voting: duration(deadlines['voting'] ?? '24h', 'spec.deadlines.voting'),
       execution: duration(deadlines['execution'] ?? '1h', 'spec.deadlines.execution'),

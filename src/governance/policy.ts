@@ -61,6 +61,11 @@ export interface PolicySpec {
   readonly when?: string;
   /** The team that owns the namespaces which `match` names and covers as a whole. From app version 12 on. */
   readonly owner?: string;
+  /**
+   * It also matches the changes that reach into every namespace from outside: those of CRDs and APIServices, and `nodes/proxy`. A policy with an owner
+   * leaves them to this one. From app version 12 on.
+   */
+  readonly indirectChanges?: true;
   readonly require: {
     /** Organisations. It can be 0 only with `approvers`. */
     readonly approvals: number;
@@ -102,6 +107,8 @@ export interface Policy {
   readonly firstHeight?: number;
   /** The proposal with which it began to be enforced, under app version 11 or later. What was accepted before does not count under it. */
   readonly enforcedBy?: number;
+  /** What it required before it changed its owner, newest first. What was accepted with those votes stays accepted. From app version 12 on. */
+  readonly inherited?: readonly PolicySpec['require'][];
 }
 
 /** All policies in force are read for each change; more would let a vote slow every block. */

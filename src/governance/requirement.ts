@@ -134,7 +134,7 @@ const EXCLUSIONS = ['none', 'person', 'org'];
 
 /** `proposal`: the one that has these requirements, unless they are those of an accepted state. */
 export function isMet(
-  { name, spec: { require }, enforcedBy = 0 }: Policy,
+  { name, spec, enforcedBy = 0, inherited = [] }: Policy,
   requirements: readonly ApprovedRequirement[],
   proposal = 0,
 ): boolean {
@@ -142,6 +142,15 @@ export function isMet(
   return (
     asked !== undefined &&
     (asked.enforcedBy ?? proposal) >= enforcedBy &&
+    [spec.require, ...inherited].some((require) => impliesVotes(asked, require))
+  );
+}
+
+type Votes = Omit<PolicySpec['require'], 'reason'>;
+
+/** Whether all approvals that meet `asked` also meet `require`. */
+export function impliesVotes(asked: Votes, require: Votes): boolean {
+  return (
     asked.approvals >= require.approvals &&
     impliesApprovers(asked.approvers, require.approvers) &&
     (asked.committee === true || require.committee !== true) &&

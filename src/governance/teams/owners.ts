@@ -2,8 +2,8 @@
 import { ChainError } from '../../errors/chain-error.ts';
 import { matchesWholeNamespaces } from '../match.ts';
 import { globsOverlap, matchesAnyGlob } from '../pattern.ts';
-import { badValue, LABEL, text } from '../policy-values.ts';
-import type { Policy, PolicySpec } from '../policy.ts';
+import { badValue, LABEL, needed, text, type Fields } from '../policy-values.ts';
+import type { Policy, PolicySpec, Selector } from '../policy.ts';
 import { namesIn } from './roster.ts';
 
 type Named = Pick<Policy, 'name' | 'spec'>;
@@ -39,16 +39,57 @@ type OfTeams = readonly { readonly team?: string | undefined }[];
 export const asksSameTeams = (requirements: OfTeams, others: OfTeams): boolean =>
   others.every(({ team }) => team === undefined || requirements.some((one) => one.team === team));
 
+/** The entries of `match` that reach beyond the namespaces which an owner of this policy would get. */
+export function entriesOutside(spec: PolicySpec): readonly Selector[] {
+  const own = wholeNamespaces(spec);
+  return spec.match.filter(({ namespaces = ['*'] }) => namespaces.some((name) => !own.includes(name)));
+}
+
+/** Two different people: the author of a change and a member of the team, or two members. */
+export const teamRule = (team: string): PolicySpec['require'] => ({
+  approvals: 0,
+  approvers: [
+    { teams: [team], members: [], count: 1 },
+    { teams: [team], members: [], author: true, count: 1 },
+  ],
+  requiredOrgs: [],
+  veto: [],
+  excludeAuthor: 'none',
+  signedAuthor: false,
+});
+
+/** `require` as it is written. A policy with an owner has the team's rule, unless it says who approves. */
+export function writtenRequirement(spec: Fields): unknown {
+  if (spec['owner'] === undefined) return needed(spec, 'require', 'spec');
+  const written = spec['require'] ?? {};
+  if (typeof written !== 'object' || Array.isArray(written) || 'approvals' in written || 'approvers' in written)
+    return written;
+  const { approvers, excludeAuthor } = teamRule(ownerName(spec['owner']));
+  return { approvers, excludeAuthor, ...written };
+}
+
+function ownerName(value: unknown): string {
+  const owner = text(value, 'spec.owner');
+  if (!LABEL.test(owner)) throw badValue('spec.owner', 'the name of a team');
+  return owner;
+}
+
 /** Reads `owner` for a policy whose other fields are read. Throws as `parsePolicySpec` does. */
 export function parseOwner(value: unknown, spec: PolicySpec): Pick<PolicySpec, 'owner'> {
   if (value === undefined) return {};
-  const owner = text(value, 'spec.owner');
-  if (!LABEL.test(owner)) throw badValue('spec.owner', 'the name of a team');
+  const owner = ownerName(value);
   if (wholeNamespaces(spec).length === 0)
     throw badValue(
       'spec.match',
       'a list with an entry for whole namespaces, such as {namespaces: [shop]}, to have an owner',
     );
+  const [outside] = entriesOutside(spec);
+  if (outside !== undefined)
+    throw badValue(
+      `spec.match[${spec.match.indexOf(outside)}]`,
+      `an entry that names only the namespaces of team ${owner}; put any other into the policy cluster-wide`,
+    );
+  if (spec.indirectChanges) throw badValue('spec.indirectChanges', 'false in a policy that has an owner');
   if (!spec.require.approvers?.some((group) => namesIn(group).join() === owner))
     throw badValue(
       'spec.require.approvers',

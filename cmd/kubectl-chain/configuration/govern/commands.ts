@@ -43,10 +43,16 @@ export const governCommands: readonly CommandDefinition[] = [
       ['Enforce the policy, and keep an autoscaler working', 'propose govern shop --exempt keda:keda-operator'],
       ['Let a pipeline run Helm in the namespace', 'propose govern shop --deployer system:serviceaccount:ci:release'],
       ['Require a ticket number in the reason of each change', "propose govern shop --require-reason 'SHOP-[0-9]+'"],
+      ['Give a namespace to a team', 'propose govern pay --team pay'],
       ['Remove a deployer', 'propose govern shop --remove-deployer bob@example.com'],
     ],
     flags: (command) =>
       governFlags(proposalFlags(command))
+        .option(
+          '--team <name>',
+          'give the namespace to this team, which then approves its changes (default: keep the owner)',
+        )
+        .option('--no-team', 'take the namespace back from its team, so that any members approve its changes')
         .option(
           '--remove-deployer <user>',
           'remove this deployer from every policy that covers the namespace; repeat for several',

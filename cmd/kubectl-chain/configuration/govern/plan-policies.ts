@@ -15,6 +15,7 @@ import { surveyOf } from '../../../../src/review/cluster/survey.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { readFacts, type People } from '../../../../src/review/who-can/facts.ts';
 import { summaryLines } from '../../../../src/review/who-can/summary.ts';
+import { withClusterWide } from './cluster-wide.ts';
 import { withControllers } from './choose-controllers.ts';
 import { deployerWarnings, forControllers, withDeployers } from './choose-deployers.ts';
 import { type GovernOptions, hasApiServer } from './dialogue.ts';
@@ -39,6 +40,8 @@ interface Plan {
   /** The policies in force that drafts may continue. */
   readonly continued?: readonly Named[];
   readonly people: People;
+  /** All policies in force. Absent under rules 11, which have no policy `cluster-wide`. */
+  readonly inForce?: readonly Named[] | undefined;
   /** The caller shows the result, so this prints only choices and warnings. */
   readonly isBrief?: boolean;
 }
@@ -48,7 +51,7 @@ const LISTED_AT_ONCE = 2;
 /** Every cluster has these ways into a namespace. */
 const USUAL_WAYS: readonly (typeof COVERS)[number][] = ['accounts', 'rbac'];
 
-/** Inspects the cluster, says what the policies will do there, and returns them with the user's choices. */
+/** Inspects the cluster, says what the policies will do there, and returns them with the user's choices, followed by the other policies that change. */
 export async function planPolicies(terminal: Terminal, options: GovernOptions, plan: Plan): Promise<readonly Named[]> {
   const [unknown] = missingIn([...COVERS, 'all'], options.cover ?? []);
   if (unknown !== undefined)
@@ -64,7 +67,9 @@ export async function planPolicies(terminal: Terminal, options: GovernOptions, p
   const explain = (lines: readonly string[]): void => tell(terminal, ...(isBrief ? [] : lines));
   const namespaces = plan.drafts.map(({ name }) => name);
   const inventories = await inventoriesOf(terminal, kube, namespaces, forControllers(options));
-  const drafts = await withDeployers(terminal, options, plan);
+  // A policy gets its owner back at the end, when its entries for other places move out of it.
+  const unowned = plan.drafts.map(({ name, spec: { owner: _owner, ...spec } }) => ({ name, spec }));
+  const drafts = await withDeployers(terminal, options, { ...plan, drafts: unowned });
   let policies: readonly Named[] = drafts.map(({ name, spec: { mode: _mode, ...spec } }) => ({
     name,
     spec: withReason(spec, options),
@@ -77,10 +82,13 @@ export async function planPolicies(terminal: Terminal, options: GovernOptions, p
   }
   explain([
     ...when(options.mode === 'warn', 'For now, this only warns. Once you enforce it:'),
-    ...policies.map(({ name, spec }) => `Everything in ${name} needs ${votesText(spec.require, plan.orgs)}.`),
+    ...plan.drafts.map(
+      ({ name, spec: { owner, require } }) =>
+        `${owner === undefined ? 'Everything' : 'A change'} in ${name} needs ${votesText(require, plan.orgs)}.`,
+    ),
     ...when(
       plan.cluster.namespaces === undefined,
-      "So do the cluster's mutating webhooks and admission policies: changing one without votes is reported as a finding.",
+      `${plan.inForce ? 'The committee approves' : 'So do'} the cluster's mutating webhooks and admission policies: changing one without votes is reported as a finding.`,
     ),
     ...freeLines(policies),
   ]);
@@ -107,12 +115,25 @@ export async function planPolicies(terminal: Terminal, options: GovernOptions, p
     tell(terminal, ...deployerWarnings(survey, policies, options));
     policies = policies.map(({ name }, i) => ({ name, spec: parsePolicySpec(specs[i], APP_VERSION_NEWEST) }));
     policies = await withCovers(terminal, kube, { ...plan, drafts: policies }, options);
-    const rules = { cluster: plan.cluster, policies: [...plan.others, ...policies] };
+    const final = finished(policies, plan, {});
+    const others = plan.others.filter(({ name }) => !final.some((one) => one.name === name));
+    const rules = { cluster: plan.cluster, policies: [...others, ...final] };
     if (!isBrief) tell(terminal, ...summaryLines(await readFacts(kube, rules, plan.people, survey), namespaces));
   }
-  if (options.mode !== 'warn') return policies;
-  tell(terminal, ...warnModeLines(namespaces));
-  return policies.map(({ name, spec }) => ({ name, spec: { ...spec, mode: 'warn' } }));
+  if (options.mode === 'warn') tell(terminal, ...warnModeLines(namespaces));
+  return finished(policies, plan, options);
+}
+
+function finished(
+  policies: readonly Named[],
+  { drafts, inForce, orgs }: Plan,
+  { mode }: GovernOptions,
+): readonly Named[] {
+  const planned = policies.map(({ name, spec }, i) => {
+    const owner = drafts[i]?.spec.owner;
+    return { name, spec: { ...spec, ...(owner !== undefined && { owner }), ...(mode === 'warn' && { mode }) } };
+  });
+  return inForce === undefined ? planned : withClusterWide(planned, inForce, orgs);
 }
 
 /** Without the flag, a policy keeps its pattern. */

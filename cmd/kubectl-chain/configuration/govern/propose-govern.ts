@@ -1,4 +1,5 @@
 import { isObservedOnly } from '../../../../src/change/index.ts';
+import { counted } from '../../../../src/codec/english.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { isChainError } from '../../../../src/errors/chain-error.ts';
 import { canVote, voters } from '../../../../src/governance/electors.ts';
@@ -33,10 +34,16 @@ import { standardSpec } from '../../../../src/review/configuration/policies/stan
 import { chooseRoles } from './choose-roles.ts';
 import { roleEvidence } from './role-evidence.ts';
 import { checkPattern } from '../../../../src/governance/reasons/matcher.ts';
+import { appVersionInForce } from '../../../../src/review/chain/app-version.ts';
+import { CLUSTER_WIDE } from '../../../../src/review/configuration/policies/cluster-wide.ts';
+import { SINCE_VERSION } from '../../../../src/types/rules.ts';
+import { checkOwner, withOwner } from './owner.ts';
 import { warn } from '../../core/terminal/tell.ts';
 
 interface Options extends SigningOptions, GovernOptions, RemovalOptions {
   readonly replace?: boolean;
+  /** False takes the namespace back from its team. */
+  readonly team?: string | false;
 }
 
 /** Without one of these, `--remove-deployer` changes nothing else. */
@@ -51,6 +58,7 @@ const GOVERNING_FLAGS: readonly (keyof Options)[] = [
   'scheduler',
   'autoscaler',
   'replace',
+  'team',
 ];
 
 /** One proposal, with a policy for each namespace. */
@@ -66,6 +74,8 @@ export function proposeGovern(terminal: Terminal, words: readonly string[], opti
   // Before the question for the passphrase.
   if (typeof requireReason === 'string') checkPattern(requireReason);
   return proposeConfig(terminal, options, async (session) => {
+    const appVersion = await appVersionInForce(session.reader);
+    if (typeof options.team === 'string') await checkOwner(session, options.team, appVersion);
     const orgs = await electorate(session);
     const stored = await policiesInForce(session);
     const reduced = removeDeployers(terminal, stored, namespaces, options);
@@ -76,7 +86,9 @@ export function proposeGovern(terminal: Terminal, words: readonly string[], opti
         standardSpec(name, orgs),
         inForce.filter((one) => one.name !== name),
       );
-      return { name, spec: draftOf(terminal, name, before(name)?.spec, standard, options) };
+      const old = before(name)?.spec;
+      const draft = draftOf(terminal, name, old, standard, options);
+      return { name, spec: withOwner(draft, options.team ?? old?.owner, standard) };
     });
     const clusters = await reachedClusters(session, drafts, options);
     checkGovernable(namespaces, [
@@ -95,35 +107,56 @@ export function proposeGovern(terminal: Terminal, words: readonly string[], opti
       storeCluster: (await readDocument(session.reader, STORE_KEY))?.cluster,
       continued: options.replace === true ? [] : inForce,
       people,
+      inForce:
+        appVersion < SINCE_VERSION.teams || ![...drafts, ...inForce].some(({ spec }) => spec.owner)
+          ? undefined
+          : inForce,
     });
     const evidence = await roleEvidence(session, there, cluster.name, people);
     const operators = await chooseRoles(terminal, there, cluster.operators ?? [], evidence);
-    return withinLimit([
+    const putOf = ({ name, spec }: Named): ConfigChange[] => {
+      const replaces = before(name)?.digest ?? null;
+      return replaces === policyDigest(nativeBackend.sha256, name, spec)
+        ? []
+        : [{ type: 'policy-put', name, spec: groupedSpec(spec), replaces }];
+    };
+    const isReduced = (name: string): boolean => reduced.some((one) => one.name === name);
+    const tidied = planned.filter(({ name }) => ![...namespaces, CLUSTER_WIDE].includes(name) && !isReduced(name));
+    const needed = [
       ...clusters.flatMap((record) =>
-        gateExtension(terminal, record, planned, record.name === cluster.name ? operators : record.operators),
+        gateExtension(terminal, record, drafts, record.name === cluster.name ? operators : record.operators),
       ),
-      ...reduced.filter((policy) => others.includes(policy)).map(policyPut),
-      ...planned.flatMap(({ name, spec }): ConfigChange[] => {
-        const replaces = before(name)?.digest ?? null;
-        return replaces === policyDigest(nativeBackend.sha256, name, spec)
-          ? []
-          : [{ type: 'policy-put', name, spec: groupedSpec(spec), replaces }];
-      }),
-    ]);
+      ...reduced.filter(({ name }) => !planned.some((one) => one.name === name)).map(policyPut),
+      ...missingIn(tidied, planned).flatMap(putOf),
+    ];
+    return withinLimit(terminal, needed, tidied.flatMap(putOf));
   });
 }
 
 /** An envelope holds its payload in base64, beside the reason and the signature. */
 const CHANGES_BYTES_MAX = (TX_BYTES_MAX * 3) / 4 - 2_000;
 
-function withinLimit(changes: readonly ConfigChange[]): readonly ConfigChange[] {
-  const bytes = Buffer.byteLength(JSON.stringify(changes));
+const bytesOf = (changes: readonly ConfigChange[]): number => Buffer.byteLength(JSON.stringify(changes));
+
+/** `tidying`: it takes the mutators out of the policies of other namespaces, which can wait for another vote. */
+function withinLimit(
+  terminal: Terminal,
+  changes: readonly ConfigChange[],
+  tidying: readonly ConfigChange[],
+): readonly ConfigChange[] {
+  const bytes = bytesOf(changes);
   if (bytes > CHANGES_BYTES_MAX)
     refuse(
       `these policies take ${bytes} bytes, but a proposal can hold only ${CHANGES_BYTES_MAX}`,
       'Name fewer namespaces at once, or add some of the controllers with `kubectl chain propose exemption`.',
     );
-  return changes;
+  const fitting = tidying.filter((_change, i) => bytes + bytesOf(tidying.slice(0, i + 1)) <= CHANGES_BYTES_MAX);
+  if (fitting.length < tidying.length)
+    warn(
+      terminal,
+      `mutators stay in ${counted(tidying.length - fitting.length, 'other policy', 'other policies')}, because this proposal is full: repeat this command after the vote`,
+    );
+  return [...changes, ...fitting];
 }
 
 async function electorate(session: Session): Promise<Electorate> {

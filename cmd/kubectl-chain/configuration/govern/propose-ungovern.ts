@@ -1,6 +1,6 @@
 import { matchesAnyGlob } from '../../../../src/governance/pattern.ts';
 import type { Policy } from '../../../../src/governance/policy.ts';
-import { isClusterScoped } from '../../../../src/governance/match.ts';
+import { isClusterScoped, matchesWholeNamespaces } from '../../../../src/governance/match.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { identityOf } from '../../core/chain/identity.ts';
 import { policiesInForce } from '../../../../src/review/chain/policies-in-force.ts';
@@ -11,9 +11,11 @@ import { usageError } from '../../../../src/errors/usage-error.ts';
 import { applyConfig, type ApplyOptions } from '../committee/apply-config.ts';
 import { refuse } from './namespaces.ts';
 import { governsAll } from '../../../../src/review/configuration/policies/namespace-policy.ts';
+import { missingIn } from '../../../../src/review/configuration/change-review.ts';
+import { CLUSTER_WIDE } from '../../../../src/review/configuration/policies/cluster-wide.ts';
 import { warn } from '../../core/terminal/tell.ts';
 
-/** Proposes to delete the policies that `propose govern` made for these namespaces. */
+/** Proposes to delete the policies that `propose govern` made for these namespaces, and with the last one also `cluster-wide`. */
 export async function proposeUngovern(
   terminal: Terminal,
   words: readonly string[],
@@ -26,17 +28,19 @@ export async function proposeUngovern(
   await withSession(terminal, options, async (session) => {
     const identity = await identityOf(session, options);
     const inForce = await policiesInForce(session);
-    const config = namespaces.map((name): ConfigChange => ({
-      type: 'policy-delete',
-      name,
-      replaces: ownPolicy(name, namespaces, inForce).digest,
-    }));
-    for (const policy of inForce.filter(({ name }) => !namespaces.includes(name)))
+    const own = namespaces.map((name) => ownPolicy(name, namespaces, inForce));
+    const left = missingIn(own, inForce);
+    const isLast = left.every(({ name, spec }) => name === CLUSTER_WIDE || !governsNamespace(spec));
+    const deleted = [...own, ...left.filter(({ name }) => isLast && name === CLUSTER_WIDE)];
+    const config = deleted.map(({ name, digest }): ConfigChange => ({ type: 'policy-delete', name, replaces: digest }));
+    for (const policy of missingIn(deleted, inForce))
       for (const namespace of namespaces.filter((one) => reaches(policy, one)))
         warn(terminal, `policy ${policy.name} stays in force, and also applies in ${namespace}`);
     await (options.apply === true ? applyConfig : submitConfig)(session, identity, config, options);
   });
 }
+
+const governsNamespace = ({ match }: Policy['spec']): boolean => match.some(matchesWholeNamespaces);
 
 const reaches = ({ spec }: Policy, namespace: string): boolean =>
   spec.match.some((selector) => !isClusterScoped(selector) && matchesAnyGlob(selector.namespaces ?? ['*'], namespace));

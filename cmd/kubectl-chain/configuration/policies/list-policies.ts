@@ -65,7 +65,8 @@ const policyView: View<PolicyJson> = {
   ],
 };
 
-/** It comes last, so that it moves no column that a script reads. */
+/** These come last, so that they move no column that a script reads. */
+const ownerColumn = { header: 'OWNER', cell: ({ spec }: PolicyJson): string => spec.owner ?? '' };
 const reasonColumn = { header: 'REASON', cell: ({ spec }: PolicyJson): string => spec.require.reason ?? '' };
 
 /** For a terminal. The table for programs counts organisations, also where there is only one. */
@@ -83,14 +84,14 @@ const viewForPeople = (orgs: readonly Organisation[]): View<PolicyJson> => ({
 export async function policies(terminal: Terminal, name: string | undefined, options: ListOptions): Promise<void> {
   await withReadSession(terminal, options, async ({ reader }) => {
     const stored = await listedDocuments(reader, KEY.policies, policyKey);
-    const all = stored.map(({ formerDigests: _formerDigests, ...policy }) => policy);
+    const all = stored.map(({ formerDigests: _formerDigests, inherited: _inherited, ...policy }) => policy);
     const found = name === undefined ? all : all.filter((policy) => policy.name === withoutKind(name, 'policy'));
     const staff = { orgs: await organisations({ reader }), teams: await readTeams({ reader }), policies: found };
     for (const warning of [...conditionWarnings(found), ...pipelineWarnings(staff)]) warn(terminal, say`${warning}`);
     const isForPerson = terminal.isStdoutTerminal && options.output === undefined && options.headers !== false;
     const usual = isForPerson ? viewForPeople(staff.orgs) : policyView;
-    const hasReasons = found.some(({ spec }) => spec.require.reason !== undefined);
-    const view = hasReasons ? { ...usual, columns: [...usual.columns, reasonColumn] } : usual;
+    const filled = [reasonColumn, ownerColumn].filter(({ cell }) => found.some((policy) => cell(policy) !== ''));
+    const view = { ...usual, columns: [...usual.columns, ...filled] };
     if (name === undefined) return printList(terminal, options, view, found);
     const [only] = found;
     if (only === undefined) throw new ChainError('CLI_NOT_FOUND', { what: `policy/${withoutKind(name, 'policy')}` });

@@ -5,16 +5,18 @@ import type { PolicySpec, Selector } from '../../../governance/policy.ts';
 import { yamlDiff } from '../change-review.ts';
 import { inOneLine } from '../../coverage/powers.ts';
 
-/** Undefined if the policy matches less than the standard one, or if its whole diff is no longer. */
+/** Undefined if the policy matches less than the standard one, or if its whole diff is no longer. `formerStandard`: the one for `before`. */
 export function againstStandard(
   standard: PolicySpec,
   before: PolicySpec | undefined,
   after: PolicySpec,
   wholeDiff: readonly string[],
+  formerStandard = standard,
 ): readonly string[] | undefined {
   if ([before ?? after, after].some(({ match }) => onlyIn(standard.match, match).length > 0)) return undefined;
-  const diff = yamlDiff(before && deviations(standard, before), deviations(standard, after));
-  const start = `It is the standard policy of \`propose govern\` (--full shows its ${counted(wholeDiff.length, 'line')})`;
+  const diff = yamlDiff(before && deviations(formerStandard, before), deviations(standard, after));
+  const command = `propose govern${standard.owner === undefined ? '' : ` --team ${standard.owner}`}`;
+  const start = `It is the standard policy of \`${command}\` (--full shows its ${counted(wholeDiff.length, 'line')})`;
   const lines = diff.length === 0 ? [`${start}.`] : [`${start}, except for:`, ...diff];
   return lines.length < wholeDiff.length ? lines : undefined;
 }
@@ -24,7 +26,9 @@ const onlyIn = (some: readonly Selector[], others: readonly Selector[]): readonl
 
 /** Every field that has another value, the additional entries of the two lists, and under `without` what only the standard policy has. */
 function deviations(standard: PolicySpec, spec: PolicySpec): object | undefined {
-  const { match, exclude, ...fields } = spec;
+  const { reason, ...votes } = spec.require;
+  const addsReason = reason !== undefined && isDeepStrictEqual(votes, standard.require);
+  const { match, exclude, ...fields } = { ...spec, ...(addsReason && { require: { reason } }) };
   const usual = new Map(Object.entries(standard));
   const lacking = [...usual].filter(([field]) => !Object.hasOwn(spec, field));
   return mapOf([

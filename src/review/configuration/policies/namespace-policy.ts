@@ -7,7 +7,12 @@ import { isForHelm } from '../../coverage/deployers.ts';
 const core = (resource: string): Pick<Selector, 'resources'> => ({ resources: [{ group: '', resource }] });
 
 /** They can rewrite every Pod after its template was approved. */
-const MUTATORS = MUTATOR_RESOURCES.map((resource) => ({ group: MUTATOR_GROUP, resource }));
+export const MUTATORS: Selector = {
+  resources: MUTATOR_RESOURCES.map((resource) => ({ group: MUTATOR_GROUP, resource })),
+  scopes: ['Cluster'],
+};
+
+export const HARMLESS_MUTATORS: Selector = { traits: ['harmless-mutator'] };
 
 interface FreeWrite {
   readonly title: string;
@@ -38,7 +43,7 @@ export function freeWrites(namespace: string): readonly FreeWrite[] {
     { title: 'status reports', selector: { namespaces, traits: ['status-report'] } },
     {
       title: 'changes to mutating webhooks and policies that do not affect governed objects',
-      selector: { traits: ['harmless-mutator'] },
+      selector: HARMLESS_MUTATORS,
     },
   ];
 }
@@ -70,13 +75,13 @@ export const NEVER_ASKED: readonly { readonly title: string; readonly resources:
   { title: 'reads, even of Secrets, logs and kubelet metrics', resources: [] },
 ];
 
-/** The policy of `propose govern` and `init --govern`, as people would write it. */
+/** All that `propose govern` and `init --govern` govern for a namespace, as one policy. From rules 12 on, its mutators go into `cluster-wide`. */
 export function namespacePolicy(namespace: string, require: object): { readonly name: string; readonly spec: object } {
   return {
     name: namespace,
     spec: {
       clusters: ['*'],
-      match: [{ namespaces: [namespace] }, { resources: MUTATORS, scopes: ['Cluster'] }],
+      match: [{ namespaces: [namespace] }, MUTATORS],
       exclude: freeWrites(namespace).map(({ selector }) => selector),
       require,
       binding: 'result',

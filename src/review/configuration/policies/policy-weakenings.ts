@@ -8,6 +8,7 @@ import { approversText, impliesApprovers } from '../../../governance/approvers.t
 import { qualifiedResource } from '../../cluster/objects.ts';
 import { controllerLines, isCopied } from '../../coverage/powers.ts';
 import { anyCompanyLines, deployerLines, onlyNamesDeployers, placedDeployers } from '../../coverage/deployers.ts';
+import { INDIRECT_TEXT } from './cluster-wide.ts';
 
 /** One check for each field, so that a new field cannot be forgotten. */
 type Checks<T> = { readonly [Field in keyof T]-?: (old: T, next: T) => readonly string[] };
@@ -15,7 +16,12 @@ type Checks<T> = { readonly [Field in keyof T]-?: (old: T, next: T) => readonly 
 /** In the order in which they are said. */
 const REQUIRE: Checks<PolicySpec['require']> = {
   approvals: (old, next) =>
-    when(next.approvals < old.approvals, `${counted(old.approvals, 'approval')} -> ${next.approvals}`),
+    when(
+      next.approvals < old.approvals,
+      next.approvals === 0
+        ? `only the named approvers have to agree: ${approversText(next.approvers ?? [])}`
+        : `${counted(old.approvals, 'approval')} -> ${next.approvals}`,
+    ),
   committee: (old, next) =>
     when(old.committee === true && next.committee !== true, 'members outside the committee may vote'),
   approvers: ({ approvers: old = [] }, { approvers: next = [] }) =>
@@ -53,6 +59,8 @@ const SPEC: Checks<PolicySpec> = {
   require: (old, next) => Object.values(REQUIRE).flatMap((check) => check(old.require, next.require)),
   owner: ({ owner: old }, { owner: next }) =>
     when(old !== undefined && next !== old, `team ${old} no longer owns its namespaces`),
+  indirectChanges: (old, next) =>
+    when(old.indirectChanges === true && next.indirectChanges !== true, `it stops governing ${INDIRECT_TEXT}`),
   clusters: (old, next) =>
     when(
       !old.clusters.every((cluster) => matchesAnyGlob(next.clusters, cluster)),

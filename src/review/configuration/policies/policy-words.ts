@@ -1,14 +1,15 @@
 /** A policy in a few words, for `status`, `policies`, `init` and `join`. */
-import { MUTATOR_GROUP } from '../../../change/index.ts';
 import { counted, someOf, allOf, firstOf } from '../../../codec/english.ts';
 import { shortUser } from '../../../governance/accounts.ts';
 import { approversText } from '../../../governance/approvers.ts';
-import type { PolicySpec, Selector } from '../../../governance/policy.ts';
+import type { PolicySpec } from '../../../governance/policy.ts';
 import type { Member } from '../../../types/chain.ts';
 import { when } from '../change-review.ts';
 import { exemptUsersIn } from '../../coverage/deployers.ts';
 import { reasonText } from '../../../governance/reasons/required.ts';
 import { distinct } from '../../coverage/selectors.ts';
+import { isForMutators } from './cluster-wide.ts';
+import { teamOfRule, teamRuleText } from './required-votes.ts';
 
 const NAMED_MAX = 8;
 
@@ -16,13 +17,11 @@ const NAMED_MAX = 8;
 interface Voting {
   readonly name: string;
   readonly votesRequired: number;
+  readonly committee?: readonly string[];
   readonly members: readonly Pick<Member, 'name' | 'roles'>[];
 }
 
 const voters = ({ members }: Voting): Voting['members'] => members.filter(({ roles }) => roles.includes('member'));
-
-const isForMutators = ({ resources }: Selector): boolean =>
-  resources?.every(({ group }) => group === MUTATOR_GROUP) === true;
 
 /** `shop`, `parts of bank`. The mutators that the policy of a namespace also governs only serve to protect it. */
 function placesOf(specs: readonly PolicySpec[]): readonly string[] {
@@ -43,21 +42,20 @@ function placesOf(specs: readonly PolicySpec[]): readonly string[] {
 export const placesText = (specs: readonly PolicySpec[]): string => someOf(placesOf(specs), NAMED_MAX);
 
 /** `2 members`, or with names `2 of alice, bob, carol`. Between companies it counts organisations. */
-export function neededVotes(
-  { approvals, approvers, excludeAuthor, requiredOrgs, veto }: PolicySpec['require'],
-  orgs: readonly Voting[],
-  style: 'names' | 'count',
-): string {
+export function neededVotes(require: PolicySpec['require'], orgs: readonly Voting[], style: 'names' | 'count'): string {
+  const team = teamOfRule(require);
+  if (team !== undefined) return `2 people, at least 1 of team ${team}`;
+  const { approvals, approvers, committee, excludeAuthor, requiredOrgs, veto } = require;
   const electors = orgs.filter((org) => voters(org).length >= org.votesRequired);
   const sole = electors.length === 1 ? electors[0] : undefined;
-  const names = (sole ? voters(sole) : electors).map(({ name }) => name);
+  const names = (committee && sole?.committee) ?? (sole ? voters(sole) : electors).map(({ name }) => name);
   const isPersonal = excludeAuthor === 'person' || (excludeAuthor === 'org' && approvers !== undefined);
   const withoutAuthor = sole ? isPersonal && names.length > 1 : excludeAuthor !== 'none';
   const count = sole ? Math.min(sole.votesRequired, names.length - Number(withoutAuthor)) : approvals;
   const some =
     style === 'names'
       ? `${count} of ${firstOf(names, NAMED_MAX).join(', ')}`
-      : counted(count, sole ? 'member' : 'organisation');
+      : counted(count, sole ? (committee ? 'committee member' : 'member') : 'organisation');
   const author = !sole && excludeAuthor === 'org' ? "the author's organisation" : 'the author';
   return [
     [...when(approvals > 0, some), ...(approvers ? [approversText(approvers)] : [])].join(' and '),
@@ -67,12 +65,18 @@ export function neededVotes(
   ].join(', ');
 }
 
-/** One sentence for all policies that need the same votes. */
+function votesNeeded(require: PolicySpec['require'], orgs: readonly Voting[]): string {
+  const team = teamOfRule(require);
+  return team === undefined ? `the approval of ${neededVotes(require, orgs, 'names')}` : teamRuleText(team);
+}
+
+/** One sentence for all policies that need the same votes. The committee's policy for mutators gets none, since it only serves the others. */
 export function ruleSentences(specs: readonly PolicySpec[], orgs: readonly Voting[]): readonly string[] {
-  const byRule = Map.groupBy(specs, ({ mode, require }) =>
+  const own = specs.filter(({ match, require }) => !(require.committee && match.every(isForMutators)));
+  const byRule = Map.groupBy(own.length === 0 ? specs : own, ({ mode, require }) =>
     mode === 'warn'
       ? 'passes without votes, and gets a warning'
-      : `needs the approval of ${neededVotes(require, orgs, 'names')}${require.reason === undefined ? '' : `, and ${reasonText([require.reason])}`}`,
+      : `needs ${votesNeeded(require, orgs)}${require.reason === undefined ? '' : `, and ${reasonText([require.reason])}`}`,
   );
   return [...byRule].map(([rule, some]) => `a change in ${placesText(some)} ${rule}`);
 }

@@ -1,8 +1,10 @@
+import { isDeepStrictEqual } from 'node:util';
 import { counted } from '../../../codec/english.ts';
 import type { PolicySpec } from '../../../governance/policy.ts';
 import type { Organisation } from '../../../types/chain.ts';
 import { when } from '../change-review.ts';
 import { approversText } from '../../../governance/approvers.ts';
+import { teamRule } from '../../../governance/teams/owners.ts';
 
 /** The organisations that can vote. */
 export type Electorate = readonly Pick<Organisation, 'name' | 'votesRequired'>[];
@@ -18,14 +20,26 @@ export function requiredVotes([first, ...others]: Electorate): Partial<PolicySpe
     : { ...company, excludeAuthor: 'person', signedAuthor: true };
 }
 
+/** The team whose rule this is, if it asks for no other votes. */
+export function teamOfRule({ reason: _reason, ...votes }: PolicySpec['require']): string | undefined {
+  const team = votes.approvers?.[0]?.teams[0];
+  return team !== undefined && isDeepStrictEqual(votes, teamRule(team)) ? team : undefined;
+}
+
+export const teamRuleText = (team: string): string =>
+  `two people: its author and a member of team ${team}, or two members of that team`;
+
 export function votesText(require: PolicySpec['require'], [first, ...others]: Electorate): string {
-  const { approvals, approvers, excludeAuthor, requiredOrgs, veto, signedAuthor } = require;
+  const team = teamOfRule(require);
+  if (team !== undefined) return teamRuleText(team);
+  const { approvals, approvers, committee, excludeAuthor, requiredOrgs, veto, signedAuthor } = require;
   const isSole = first !== undefined && others.length === 0;
   const orgs = isSole
-    ? `${counted(first.votesRequired, 'member')} of ${first.name}`
+    ? `${counted(first.votesRequired, 'member')} of ${committee ? 'the committee' : first.name}`
     : counted(approvals, 'organisation');
   return [
     `the approval of ${[...when(approvals > 0, orgs), ...(approvers ? [approversText(approvers)] : [])].join(' and ')}`,
+    ...when(committee === true && !isSole, 'each by its committee'),
     ...when(excludeAuthor === 'person', 'not counting the author'),
     ...when(excludeAuthor === 'org' && !isSole, "not counting the author's organisation"),
     ...when(signedAuthor === true, "with the author's signature"),

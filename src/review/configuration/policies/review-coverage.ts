@@ -13,9 +13,7 @@ export async function reviewPolicyWithHoles(
   change: ChangeOf<'policy-put' | 'policy-delete'>,
   all: readonly ConfigChange[],
 ): Promise<PartialReview | undefined> {
-  const review = await reviewPolicy(context, change);
-  if (review === undefined || !context.isPending) return review;
-  const records = await clusterRecords(context.sources.reader);
+  const records = context.isPending ? await clusterRecords(context.sources.reader) : [];
   const clusters = new Map(records.map((record) => [record.name, record]));
   const specs = new Map((await policiesInForce(context.sources)).map(({ name, spec }) => [name, spec]));
   const before = specs.get(change.name);
@@ -24,6 +22,8 @@ export async function reviewPolicyWithHoles(
     if (one.type === 'policy-delete') specs.delete(one.name);
     if (one.type === 'policy-put') for (const spec of canonical(one.spec)) specs.set(one.name, spec);
   }
+  const review = await reviewPolicy(context, change, specs);
+  if (review === undefined || !context.isPending) return review;
   const policies = [...specs].map(([name, spec]) => ({ name, spec }));
   return withRemarks(review, reviewHoles([...clusters.values()], policies, change.name, before));
 }

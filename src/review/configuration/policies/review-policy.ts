@@ -20,7 +20,9 @@ import { governsAll } from './namespace-policy.ts';
 import { policyWeakenings, selectorText, uncovered } from './policy-weakenings.ts';
 import { neededVotes, placesText } from './policy-words.ts';
 import { votesText } from './required-votes.ts';
-import { standardSpec } from './standard-spec.ts';
+import { nearestStandard } from './standard-spec.ts';
+import { INDIRECT_TEXT } from './cluster-wide.ts';
+import { handover } from './handover.ts';
 import { reopened, zoneNotes } from './zone-notes.ts';
 import { withApprovers } from '../committee/review-team.ts';
 import { controllerLines, inOneLine } from '../../coverage/powers.ts';
@@ -28,10 +30,11 @@ import { anyCompanyLines, deployerLines, deployerNames, placedDeployers, placeTe
 import { keptHelmSecrets } from './kept-helm-secrets.ts';
 import { reasonText } from '../../../governance/reasons/required.ts';
 
-/** Undefined for a spec that this version cannot read. */
+/** Undefined for a spec that this version cannot read. `policies`: those in force, with the changes of the whole proposal. */
 export async function reviewPolicy(
   context: ReviewContext,
   change: ChangeOf<'policy-put' | 'policy-delete'>,
+  policies: ReadonlyMap<string, PolicySpec>,
 ): Promise<PartialReview | undefined> {
   const { name, replaces } = change;
   const [after] = change.type === 'policy-put' ? canonical(change.spec) : [];
@@ -42,7 +45,8 @@ export async function reviewPolicy(
   const zone = after && zoneNotes(clusters, after);
   const baseline = after?.baseline === undefined ? [] : await baselineNotes(context, name, after);
   const inForce = (await context.document(policyKey(name)))?.spec;
-  const committee = after === undefined && context.isPending ? await organisations(context.sources) : undefined;
+  const electorate = (await organisations(context.sources)).filter(canVote);
+  const committee = context.isPending ? electorate : undefined;
   let replaced: PolicySpec | undefined;
   const review = await compare<PolicySpec>(context, change, {
     inForce,
@@ -62,7 +66,9 @@ export async function reviewPolicy(
       const isFirst = before === undefined || before.mode === 'warn';
       const controllers = isFirst ? controllerLines(after?.exclude ?? []) : [];
       const [had, has] = [before ? placedDeployers(before) : [], after ? placedDeployers(after) : []];
+      const handed = after && handover(before, after, policies, electorate);
       const notes = [
+        ...(handed?.notes ?? []),
         ...controllers,
         ...reasonNotes(before, after),
         ...(isFirst ? deployerLines(has) : []),
@@ -70,7 +76,7 @@ export async function reviewPolicy(
         ...(zone?.notes ?? []),
         ...(adopts(before, after) ? baseline : []),
       ];
-      const weakenings = isFirst ? anyCompanyLines(has) : [];
+      const weakenings = [...(isFirst ? anyCompanyLines(has) : []), ...(handed?.weakenings ?? [])];
       if (before === undefined)
         return after?.mode === 'warn'
           ? { weakenings, notes: ['this policy only warns, and refuses nothing'] }
@@ -79,7 +85,7 @@ export async function reviewPolicy(
       return {
         ...zone,
         notes,
-        weakenings: [...weakenings, ...policyChangeWeakenings(before, after, clusters, isSole)],
+        weakenings: [...weakenings, ...policyChangeWeakenings(handed?.before ?? before, after, clusters, isSole)],
       };
     },
   });
@@ -88,7 +94,7 @@ export async function reviewPolicy(
   const exempted = uncovered(after?.exclude ?? [], inForce?.exclude ?? []);
   const staffed = after && context.isPending ? await withApprovers(context, review, { name, spec: after }) : review;
   const showsApprovals = context.isPending && inForce === undefined && after?.require.approvals === 1;
-  const brief = after && (await briefly(context, name, replaced, after, review.diff ?? []));
+  const brief = after && committee && briefly(committee, name, replaced, after, review.diff ?? []);
   const notes = brief?.notes ?? (isSole && showsApprovals ? await approvalsNotes(context, orgs) : []);
   const kept =
     after && inForce && context.isPending
@@ -99,18 +105,23 @@ export async function reviewPolicy(
 }
 
 /** Undefined unless the policy is close to the standard one. That follows from today's members and rules, which say nothing about an ended proposal. */
-async function briefly(
-  context: ReviewContext,
+function briefly(
+  orgs: readonly Organisation[],
   name: string,
   before: PolicySpec | undefined,
   after: PolicySpec,
   wholeDiff: readonly string[],
-): Promise<{ readonly diff: readonly string[]; readonly notes: readonly string[] } | undefined> {
-  if (!context.isPending || !governsAll(after, name)) return undefined;
-  const orgs = (await organisations(context.sources)).filter(canVote);
-  const diff = againstStandard(standardSpec(name, orgs), before, after, wholeDiff);
+): { readonly diff: readonly string[]; readonly notes: readonly string[] } | undefined {
+  const standard = nearestStandard(name, after, orgs);
+  if (standard === undefined) return undefined;
+  const diff = againstStandard(standard, before, after, wholeDiff, before && nearestStandard(name, before, orgs));
   const start = after.mode === 'warn' ? 'once it is enforced, ' : '';
-  return diff && { diff, notes: [`${start}changes in ${name} need ${votesText(after.require, orgs)}`] };
+  return diff && { diff, notes: [`${start}${subjectOf(name, after)} ${votesText(after.require, orgs)}`] };
+}
+
+function subjectOf(name: string, spec: PolicySpec): string {
+  if (governsAll(spec, name)) return spec.owner === undefined ? `changes in ${name} need` : `a change in ${name} needs`;
+  return `mutating webhooks and admission policies${spec.indirectChanges ? `, ${INDIRECT_TEXT}` : ''} need`;
 }
 
 function reasonNotes(before: PolicySpec | undefined, after: PolicySpec | undefined): readonly string[] {
@@ -159,6 +170,7 @@ function removalWeakenings(spec: PolicySpec, committee: readonly Organisation[] 
       `such a change no longer needs a reason that matches ${spec.require.reason}`,
     ),
     ...spec.match.map((selector) => `it stops governing: ${selectorText(selector)}`),
+    ...when(spec.indirectChanges === true, `it stops governing ${INDIRECT_TEXT}`),
   ];
 }
 

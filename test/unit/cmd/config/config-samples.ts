@@ -117,7 +117,9 @@ const selector: Required<Omit<Selector, 'scopes' | 'traits' | 'owners' | 'rights
 };
 
 // An owner needs a team, which the samples of the teams vote for.
-const spec: Required<Omit<PolicySpec, 'owner'>> & { readonly require: Required<PolicySpec['require']> } = {
+const spec: Required<Omit<PolicySpec, 'owner' | 'indirectChanges'>> & {
+  readonly require: Required<PolicySpec['require']>;
+} = {
   clusters: ['prod'],
   match: [selector, { namespaces: ['prod-db'] }],
   exclude: [{ ...selector, names: ['cache'] }],

@@ -6,43 +6,11 @@ import { deployersOf } from '../../../../src/governance/deployers/entries.ts';
 import { parsePolicySpec } from '../../../../src/governance/policy-parse.ts';
 import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import { storedPolicy } from '../../governance/stored-policy.ts';
-import { genesisOf, type ChainOptions } from '../../state-machine/test-chain.ts';
-import type { Genesis } from '../../../../src/types/chain.ts';
-import { FakeTransport } from '../../client/fake-node.ts';
-import { attested, newChain, updateRequest } from '../chain-fixtures.ts';
-import { cleanUp, keyFile, newWorld, pin } from '../fake-terminal.ts';
+import { attested, updateRequest } from '../chain-fixtures.ts';
+import { cleanUp, keyFile } from '../fake-terminal.ts';
+import { begin } from './begin.ts';
 
 cleanUp();
-
-function begin(options: ChainOptions = {}, edit = (_genesis: Genesis): object => ({})) {
-  const world = newWorld();
-  const genesis = genesisOf({ policies: [], ...options });
-  const { chain, node } = newChain({ ...genesis, ...edit(genesis) });
-  world.transport = new FakeTransport().add('https://a.example', node);
-  world.nowMs = () => chain.nowMs;
-  pin(world, chain, ['https://a.example']);
-  const propose = (line: string) =>
-    world.run(
-      'propose',
-      'govern',
-      ...line.split(' '),
-      '--yes',
-      '-o=jsonpath={.proposal}',
-      '--key',
-      keyFile(world, 'ann of alpha'),
-    );
-  const decide = async (line: string): Promise<string> => {
-    const { out, err } = await propose(line);
-    expect(out, err).toMatch(/^\d+$/);
-    for (const { name } of genesis.orgs.slice(0, 3))
-      for (const member of ['ann', 'bob'].slice(0, options.votesRequired ?? 1))
-        chain.vote(name, Number(out), { member });
-    chain.advance(1_000).block();
-    expect(chain.state(Number(out))).toBe('EXECUTED');
-    return err;
-  };
-  return { world, chain, propose, decide };
-}
 
 test('one proposal governs each namespace by a policy with its name, and says what it could not check', async () => {
   const { world, chain, decide } = begin();

@@ -13,6 +13,7 @@ const OTHER_VALUES: { readonly [field in keyof PolicySpec]-?: readonly [NonNulla
   match: [[...standard.match, { namespaces: ['bank'] }], '+   - namespaces: [bank]'],
   exclude: [[...standard.exclude, { users: ['ci'] }], '+   - users: [ci]'],
   deployers: [[{ user: 'ci' }], '+   - user: ci'],
+  indirectChanges: [true, '+ indirectChanges: true'],
   owner: ['pay', '+ owner: pay'],
   when: ['false', '+ when: "false"'],
   require: [{ ...standard.require, approvals: 3 }, '+   approvals: 3'],
