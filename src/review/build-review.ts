@@ -83,6 +83,9 @@ async function proposalReview(sources: Sources, read: ReadProposal, isFull: bool
   );
   const configuration = type === 'change' ? [] : await reviewConfig(sources, proposal.config, proposal);
   const hasKey = contents.length === 0 || (await sources.requester()) !== undefined;
+  // Its readers can approve it, so there is nothing to warn of.
+  const isOfOtherTeam =
+    read.contents.length > 0 && read.contents.every(({ missing }) => missing?.cause === 'other-team');
   const isGone = type === 'change' && details === undefined;
   return {
     proposal: { id, type, state, execution, cluster, electors, waitingFor: missing.people },
@@ -99,7 +102,7 @@ async function proposalReview(sources: Sources, read: ReadProposal, isFull: bool
       ...(hasKey ? [] : [NO_KEY]),
       ...(type === 'change' && isLive(proposal) ? await clusterRemarks(sources, cluster) : []),
       ...(isLive(proposal) ? await upgradeRemarks(sources, proposal.config) : []),
-      ...(obstacle && hasKey && !isGone && (asksForVotes(proposal) || termsHash === null)
+      ...(obstacle && hasKey && !isGone && !isOfOtherTeam && (asksForVotes(proposal) || termsHash === null)
         ? [notApprovable(obstacle)]
         : []),
     ]),

@@ -7,7 +7,14 @@ import { createDurableFile } from '../../../src/files/durable-file.ts';
 import { LABEL_PATTERN } from '../../../src/schema/scalars.ts';
 import type { OrgId, PublicKeyHex } from '../../../src/types/brand.ts';
 import type { MemberRole } from '../../../src/types/chain.ts';
-import { descriptorOf, firstLine, keyNames, keyOfPublicFile, signedWith } from '../core/chain/signing-key.ts';
+import {
+  descriptorOfKey,
+  descriptorOf,
+  firstLine,
+  keyNames,
+  keyOfPublicFile,
+  signedWith,
+} from '../core/chain/signing-key.ts';
 import { agentKeys, publicKeyLine, readPublicKey } from '../core/chain/ssh-agent.ts';
 import type { KeyOptions, ListOptions } from '../core/output/options.ts';
 import { printOutcome } from '../core/output/outcome.ts';
@@ -97,8 +104,6 @@ async function reportNewKey(
     keyId: keyIdOf(publicKey),
   });
 }
-
-export const descriptorOfKey = (keyFile: string): string => `${keyFile.replace(/\.(pem|pub)$/, '')}.descriptor.json`;
 
 /** Writes a new key, and the descriptor for it. Throws CLI_FILE if the key exists. */
 export function writeMemberKey(

@@ -8,9 +8,16 @@ import { createDurableFile, renameDurably, replaceDurableFile } from '../../../s
 import { rotationBytes } from '../../../src/modules/committee/key-rotation.ts';
 import { memberWithAnyKey, memberWithKey, signAndSubmit, type Identity } from '../core/chain/identity.ts';
 import { withSession, type Session } from '../core/chain/session.ts';
-import { keyOfPublicFile, keyOfSigner, signedWith, signingKey, type SigningKey } from '../core/chain/signing-key.ts';
+import {
+  descriptorOfKey,
+  keyOfPublicFile,
+  keyOfSigner,
+  signedWith,
+  signingKey,
+  type SigningKey,
+} from '../core/chain/signing-key.ts';
 import { publicKeyLine, readPublicKey } from '../core/chain/ssh-agent.ts';
-import { descriptorOfKey, newPassphrase } from './key-files.ts';
+import { newPassphrase } from './key-files.ts';
 import type { SigningOptions } from '../core/output/options.ts';
 import { printOutcome } from '../core/output/outcome.ts';
 import { confirm } from '../core/terminal/confirm.ts';

@@ -6,7 +6,7 @@ import type { LeafIndex, OrgId } from '../../types/brand.ts';
 import type { Organisation } from '../../types/chain.ts';
 import type { Proposal, Vote, BallotPayload } from './types.ts';
 import { ChainError } from '../../errors/chain-error.ts';
-import { isRecused, isSamePerson, mayVote, speaksForOrg } from '../../governance/author.ts';
+import { isSamePerson } from '../../governance/author.ts';
 import { currentVotes } from '../../governance/progress/later-votes.ts';
 import { afterObjections } from '../../governance/members/frozen-voters.ts';
 import { isUntouched } from '../../governance/transitions.ts';
@@ -21,6 +21,7 @@ import { revokeIfLost, settle, stopIfLost, updateObjectionPeriod } from './settl
 import { canBeStopped } from './stop.ts';
 import { idOf, isOnRoster, rosterAtApproval } from '../../governance/teams/roster.ts';
 import { lacksReason, patternsOf, reasonText } from '../../governance/reasons/required.ts';
+import { ballotRefusal } from '../../governance/ballot-refusal.ts';
 
 /**
  * The most ballots that a proposal stores for one organisation. Even with reasons of full length, the ballots of 23
@@ -101,19 +102,8 @@ function checkBallot(x: Execution, proposal: Proposal, payload: BallotPayload): 
       proposal: id,
       needs: reasonText(patternsOf(proposal.requirements)),
     });
-  if (!proposal.electors.includes(org)) throw new ChainError('GOVERNANCE_BALLOT_STRANGER', { proposal: id, org });
-  if (isRecused(proposal, payload)) throw new ChainError('GOVERNANCE_BALLOT_RECUSED', { proposal: id, org, member });
-  if (!mayVote(proposal, { org, member })) {
-    if (proposal.requirements.every((one) => !speaksForOrg(proposal, one, payload)))
-      throw new ChainError('GOVERNANCE_BALLOT_COMMITTEE', { proposal: id, member });
-    const isOutsider =
-      proposal.requirements.every(({ approvals }) => approvals === 0) && !isOnRoster(proposal.roster, payload);
-    throw new ChainError(isOutsider ? 'GOVERNANCE_BALLOT_NOT_NAMED' : 'GOVERNANCE_BALLOT_EXCLUDED', {
-      proposal: id,
-      org,
-      member,
-    });
-  }
+  const refusal = ballotRefusal(proposal, payload);
+  if (refusal !== undefined) throw refusal;
   // Members cannot vote against their own demotion. The newest ballot is the vote of the whole organisation, so they
   // could otherwise overrule their colleagues.
   if (choice !== 'approve' && demotes(x, proposal.config, org, member))

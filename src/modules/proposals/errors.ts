@@ -100,9 +100,10 @@ export const proposalsErrors = {
     (p) => `${p.member} of ${p.org} is an author of proposal ${p.proposal} and may not vote on it`,
     'Ask somebody else to vote.',
   ),
-  GOVERNANCE_BALLOT_NOT_NAMED: entry<{ proposal: number; org: string; member: string }>(
+  GOVERNANCE_BALLOT_NOT_NAMED: entry<{ proposal: number; org: string; member: string; teams?: readonly string[] }>(
     403,
-    (p) => `${p.member} of ${p.org} is not an approver of proposal ${p.proposal}`,
+    (p) =>
+      `${p.member} of ${p.org} is not an approver of proposal ${p.proposal}${p.teams ? `, which belongs to team ${p.teams.join(' and team ')}` : ''}`,
     '`kubectl chain show proposal/ID` shows whose votes are still needed. Any member can comment.',
   ),
   GOVERNANCE_BALLOT_COMMITTEE: entry<{ proposal: number; member: string }>(

@@ -14,6 +14,7 @@ import { reasonRow, type Row } from '../diff/row.ts';
 import { diffLines } from '../terminal/diff.ts';
 import { hidesCommandLine, withCommandLine } from './exec-command.ts';
 import type { ChainAccess, Requester } from '../sources.ts';
+import { ownerOf } from '../../governance/teams/owners.ts';
 
 /** Bodies that are requested at the same time. */
 const FETCHED_AT_ONCE_MAX = 8;
@@ -49,7 +50,7 @@ export function requestBody<T>(
 /** Why the content of a change cannot be read. */
 interface Missing {
   readonly code: 'BODY_ERASED' | 'BODY_UNAVAILABLE';
-  readonly cause: 'erased' | 'ungoverned' | 'not-approved' | 'no-member' | 'failed';
+  readonly cause: 'erased' | 'ungoverned' | 'not-approved' | 'no-member' | 'other-team' | 'failed';
   readonly why: string;
 }
 
@@ -98,9 +99,9 @@ const unavailable = (cause: Missing['cause'], why: string): Missing => ({ code: 
 
 function withoutDiff(missing: Missing): RecordedBody {
   const reason = `${missing.code}: ${missing.why}`;
-  // It is normal that an ungoverned write or an unapproved change has no values, so people need no error code for that.
-  const text = missing.cause === 'ungoverned' || missing.cause === 'not-approved' ? missing.why : reason;
-  return { rows: [reasonRow(reason)], reason, missing: { ...missing, text } };
+  // It is normal that such contents are missing, so people need no error code for that.
+  const text = ['ungoverned', 'not-approved', 'other-team'].includes(missing.cause) ? missing.why : reason;
+  return { rows: [reasonRow(missing.cause === 'other-team' ? text : reason)], reason, missing: { ...missing, text } };
 }
 
 async function wasNotApproved({ reader }: ChainAccess, id: number | null): Promise<boolean> {
@@ -146,8 +147,14 @@ export async function missingBody(
   if (erased) return { code: 'BODY_ERASED', cause: 'erased', why: 'the members voted to erase it' };
   const code = isChainError(error, 'CLIENT_REFUSED') ? error.payload.code : error.code;
   const isRefused = code === 'BODY_UNKNOWN' || code === 'BODY_FORBIDDEN';
-  if (!isRefused || concernsObject(begunBefore(await policiesInForce(chain), height), attested.attributes))
-    return unavailable('failed', error.message);
+  if (!isRefused) return unavailable('failed', error.message);
+  const policies = begunBefore(await policiesInForce(chain), height);
+  const { cluster, namespace } = attested.attributes;
+  const team = code === 'BODY_FORBIDDEN' ? ownerOf(policies, cluster, namespace) : undefined;
+  if (concernsObject(policies, attested.attributes))
+    return team === undefined
+      ? unavailable('failed', error.message)
+      : unavailable('other-team', `only team ${team}, the committee, auditors and the author may read the contents`);
   return unavailable('ungoverned', code === 'BODY_UNKNOWN' ? NOT_KEPT : FOR_AUDITORS);
 }
 

@@ -80,6 +80,8 @@ const POLICY = {
 };
 
 export interface ChainOptions {
+  /** For `company`, if its changes are attested with real keys. */
+  readonly clusterKeyId?: Hash;
   readonly orgs?: readonly string[];
   /** Number of hooks, w; 1 unless given. Hook i is answered by organisation i, the last one by all that are left. */
   readonly hooks?: number;
@@ -249,8 +251,8 @@ export class TestChain {
   }
 
   /** Registers the cluster's key, which everything that is attested needs. */
-  ready(): this {
-    this.run({ kind: 'cluster-key', node: 'alpha' as ValidatorId, cluster: CLUSTER, keyId: hashOf('cluster key') });
+  ready(keyId = hashOf('cluster key')): this {
+    this.run({ kind: 'cluster-key', node: 'alpha' as ValidatorId, cluster: CLUSTER, keyId });
     return this;
   }
 

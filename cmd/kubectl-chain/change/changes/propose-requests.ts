@@ -41,6 +41,7 @@ import type { Terminal } from '../../core/terminal/terminal.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
 import { reasonUnder } from '../../core/proposals/required-reason.ts';
 import { lacksReason } from '../../../../src/governance/reasons/required.ts';
+import { authorMayVote } from '../../core/proposals/who-votes.ts';
 
 const { sha256 } = nativeBackend;
 
@@ -219,9 +220,14 @@ async function proposeParts(
   }
   if (options.yes !== true) terminal.stderr(reminder);
   const question = `propose ${what} as ${signerName(identity)}`;
+  const mayCount = await authorMayVote(session, identity, stated);
   if (options.apply === true)
-    await confirm(terminal, options, `${question}, add your vote if it counts, and apply once approved`);
-  const votesNow = options.apply !== true && (await confirmWithVote(terminal, options, identity, question));
+    await confirm(
+      terminal,
+      options,
+      `${question}, ${mayCount ? 'add your vote if it counts, ' : ''}and apply once approved`,
+    );
+  const wish = options.apply === true ? 'no' : await confirmWithVote(terminal, options, identity, question, mayCount);
   const release = matched.length > 1 ? { replaces, ...(options.isTask && { task: true as const }) } : undefined;
   const { record, ids } = await submitProposals(session, identity, fresh, reason, release, source);
   const added = await proposeExemptions(session, identity, exemptions, options).catch((error: unknown) => {
@@ -232,9 +238,9 @@ async function proposeParts(
   const names = ids.map((id) => `proposal/${id}`);
   const outcome = { proposal: ids[0], proposals: [...others, ...ids, ...idsOf(added)], changes, org, member, record };
   // This comes first, because the output of a JSONPath does not end its line, and a log has both streams.
-  if (!votesNow && options.output !== undefined) await tellAwaited(session, outcome.proposals);
+  if (wish === 'no' && options.output !== undefined) await tellAwaited(session, outcome.proposals);
   await printOutcome(terminal, options, names, 'proposed', { ...outcome, ...removalField(removed) });
-  if (votesNow) await addAuthorVote(session, identity, [...ids, ...idsOf(removed)]);
+  if (wish !== 'no') await addAuthorVote(session, identity, [...ids, ...idsOf(removed)], wish);
   return [
     ...holders,
     ...ids.map((id, i) => ({ id, changes: fresh[i]?.fresh.length ?? 0, isNew: true })),

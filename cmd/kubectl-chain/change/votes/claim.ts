@@ -2,14 +2,14 @@ import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { isStoppable } from '../../../../src/governance/progress/later-votes.ts';
 import { isRenounceable } from '../../../../src/governance/transitions.ts';
 import type { Proposal } from '../../../../src/modules/proposals/types.ts';
-import { identityOf, signerName, signerOf, type Identity } from '../../core/chain/identity.ts';
+import { type Signing, identityOf, signerName, signerOf, type Identity } from '../../core/chain/identity.ts';
 import { withSession, type Session } from '../../core/chain/session.ts';
 import { followProposal } from '../../core/installed-gate/follow-votes.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
 import { printOutcome } from '../../core/output/outcome.ts';
 import { printPaged, type PagerOptions } from '../../core/output/pager.ts';
 import { executionOf } from '../../../../src/review/proposal/proposal-json.ts';
-import { checkedTerms, loadProposal, proposalNumber } from '../../../../src/review/proposal/proposal.ts';
+import { loadProposals, checkedTerms, loadProposal, proposalNumber } from '../../../../src/review/proposal/proposal.ts';
 import { loadWithRights } from '../../../../src/review/rights/load.ts';
 import { isWithdrawableRefusal } from '../../core/proposals/of-source.ts';
 import { confirm } from '../../core/terminal/confirm.ts';
@@ -28,6 +28,10 @@ import { tell } from '../../core/terminal/tell.ts';
 import { sourcesOf } from '../../core/proposals/sources.ts';
 import { buildReview } from '../../../../src/review/build-review.ts';
 import { noteLines, reviewLines } from '../../../../src/review/terminal/review.ts';
+import { frozenRefusal, roleRefusal, signerBeforePassphrase } from '../../core/proposals/who-votes.ts';
+import { isOnRoster } from '../../../../src/governance/teams/roster.ts';
+import { isInCommittee } from '../../../../src/governance/electors.ts';
+import { organisations } from '../../../../src/review/chain/state-documents.ts';
 
 export interface ClaimOptions extends SigningOptions, PagerOptions {
   /** Shows every diff, however many there are. */
@@ -44,11 +48,31 @@ export async function claim(terminal: Terminal, words: readonly string[], given:
   const ids = words.map((word) => Number(proposalNumber(word)));
   if (given.withdraw === true && given.reason !== undefined) throw usageError('use either --withdraw or --reason');
   await withSession(terminal, given, async (session) => {
+    const presumed = await signerBeforePassphrase(session, given);
+    if (presumed !== undefined) await checkClaimant(session, presumed, ids[0] ?? 0, given);
     const lacking = given.withdraw === true ? undefined : await lackingBeforePassphrase(session, ids, given);
     const options = lacking ? { ...given, reason: await matchingReason(terminal, lacking.requirements, given) } : given;
     const identity = await identityOf(session, options);
-    for (const id of ids) await claimOne(session, identity, id, options);
+    for (const id of ids) {
+      await checkClaimant(session, identity, id, options);
+      await claimOne(session, identity, id, options);
+    }
   });
+}
+
+/** Throws what the chain would say to this member's claim, as far as that depends on who they are. */
+async function checkClaimant(session: Session, signer: Signing, id: number, options: ClaimOptions): Promise<void> {
+  const refusal = frozenRefusal(signer) ?? roleRefusal(signer, 'member', 'proposer');
+  if (refusal !== undefined) throw refusal;
+  const [loaded] = options.withdraw === true ? [] : await loadProposals(session.reader, [id], false);
+  if (loaded === undefined) return;
+  const { requirements, requester, roster } = loaded.proposal;
+  const person = signerOf(signer);
+  const teams = [...new Set(requirements.flatMap(({ team }) => team ?? []))];
+  const isInside = isSamePerson(requester, person) || isOnRoster(roster, person);
+  if (teams.length === 0 || isInside || isInCommittee(await organisations(session), person)) return;
+  const reason = `it belongs to team ${teams.join(' and team ')}, and ${person.member} is neither in that team nor in the committee`;
+  throw new ChainError('GOVERNANCE_CLAIM_NOT_POSSIBLE', { proposal: id, reason });
 }
 
 async function claimOne(session: Session, identity: Identity, id: number, options: ClaimOptions): Promise<void> {

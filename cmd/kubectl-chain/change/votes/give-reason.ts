@@ -17,6 +17,7 @@ export const awaitsReason = (proposal: Proposal): boolean => proposal.state === 
 export function approvesAsAuthor(proposal: Proposal, person: Person): boolean {
   const { requester, requirements } = proposal;
   if (requester.member !== null) return isSamePerson(requester, person);
+  if (requirements.some(({ team }) => team !== undefined) && !mayVote(proposal, person)) return false;
   const claimed = { ...proposal, claims: [{ ...person, sequence: 0 }] };
   return requirements.every(
     (one) => countsAsApproval(claimed, one, person) || !countsAsApproval(proposal, one, person),

@@ -1,9 +1,9 @@
-import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts';
+import { isChainError } from '../../../../src/errors/chain-error.ts';
 import type { BallotChoice } from '../../../../src/modules/proposals/types.ts';
-import { identityOf, signerName, signerOf, type Identity } from '../../core/chain/identity.ts';
+import { type Signing, identityOf, signerName, signerOf, type Identity } from '../../core/chain/identity.ts';
 import { isUpgrade, oldRulesOf, refuseOldRules } from '../../core/chain/old-rules.ts';
 import { withSession, type Session } from '../../core/chain/session.ts';
-import { awaitsVoteOf, loadProposals, proposalIds } from '../../../../src/review/proposal/proposal.ts';
+import { loadProposals, proposalIds } from '../../../../src/review/proposal/proposal.ts';
 import { exitCode } from '../../core/terminal/exit-code.ts';
 import { exitCodeOf, reportFailure } from '../../core/terminal/failure.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
@@ -13,6 +13,7 @@ import { castBallots, review, showReviews, type Reviewed, type VoteOptions } fro
 import { approvesAsAuthor, awaitsReason, missingReason } from './give-reason.ts';
 import { matchingReason } from '../../core/proposals/required-reason.ts';
 import { plainly, tell, warn } from '../../core/terminal/tell.ts';
+import { awaitsSigner, roleRefusal, signerBeforePassphrase, tellWhoVotes } from '../../core/proposals/who-votes.ts';
 
 type Action = BallotChoice | 'comment' | 'skip' | 'quit';
 
@@ -29,19 +30,22 @@ export async function voteInTurn(terminal: Terminal, options: VoteOptions): Prom
       'name the proposals, as in `kubectl chain approve 7`, or run `kubectl chain vote` alone to be asked about each',
     );
   return withSession(terminal, options, async (session) => {
-    const identity = await identityOf(session, options);
-    const { org, member } = identity;
-    if (!member.roles.includes('member'))
-      throw new ChainError('GOVERNANCE_ROLE', { org, member: member.name, role: 'member' });
-    const who = plainly(terminal, signerName(identity));
-    let left = await stillWaiting(session, identity, (await proposalIds(session.reader)).live);
+    const signer = (await signerBeforePassphrase(session, options)) ?? (await identityOf(session, options));
+    const refusal = roleRefusal(signer, 'member');
+    if (refusal !== undefined) throw refusal;
+    const who = plainly(terminal, signerName(signer));
+    let left = await stillWaiting(session, signer, (await proposalIds(session.reader)).live);
     if (left.length === 0) {
       await refuseOldRules(session.reader);
       tell(terminal, `No proposal is waiting for the vote of ${who}`);
-    } else if (!terminal.isInteractive && options.dryRun !== true)
+      await tellWhoVotes(session, signer);
+      return exitCode.ok;
+    }
+    if (!terminal.isInteractive && options.dryRun !== true)
       throw usageError(
         `without a terminal, you must specify the proposals and your vote. These are waiting for ${who}: ${left.flat().join(' ')}`,
       );
+    const identity = await identityOf(session, options);
     let code: number = exitCode.ok;
     for (let [ids] = left; ids !== undefined; [ids] = left) {
       tell(terminal, '', `== ${left.length} left for ${who}`);
@@ -62,13 +66,13 @@ export async function voteInTurn(terminal: Terminal, options: VoteOptions): Prom
 /** The proposals of one release are one entry, because they are decided together. On an old chain, only an upgrade can be voted on. */
 async function stillWaiting(
   { reader }: Session,
-  { org, member }: Identity,
+  signer: Signing,
   ids: readonly number[],
 ): Promise<readonly (readonly number[])[]> {
   const isOld = (await oldRulesOf(reader)) !== undefined;
   const waiting = (await loadProposals(reader, ids, false))
+    .filter((loaded) => awaitsSigner(loaded, signer))
     .map(({ proposal }) => proposal)
-    .filter((proposal) => awaitsVoteOf(proposal, { org, member: member.name }))
     .filter(({ config }) => !isOld || isUpgrade(config));
   const releases = Map.groupBy(waiting, ({ id, release }) => release?.proposals[0] ?? id);
   return [...releases.values()].map((parts) => parts.map(({ id }) => id));

@@ -8,7 +8,14 @@ import { isStoppable } from '../../../../src/governance/progress/later-votes.ts'
 import type { BallotChoice, Proposal } from '../../../../src/modules/proposals/types.ts';
 import { REASON_MAX } from '../../../../src/schema/limits.ts';
 import type { Hash } from '../../../../src/types/brand.ts';
-import { identityOf, signAndSubmit, signerName, signerOf, type Identity } from '../../core/chain/identity.ts';
+import {
+  type Signing,
+  identityOf,
+  signAndSubmit,
+  signerName,
+  signerOf,
+  type Identity,
+} from '../../core/chain/identity.ts';
 import { isUpgrade, refuseOldRules } from '../../core/chain/old-rules.ts';
 import { withSession, type Session } from '../../core/chain/session.ts';
 import { followProposal } from '../../core/installed-gate/follow-votes.ts';
@@ -23,16 +30,17 @@ import { paintDiff, type Terminal } from '../../core/terminal/terminal.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
 import { ballotEffect } from './ballot-effect.ts';
 import { stopNote } from './stopping.ts';
-import { awaitsReason, checkApprovable, giveReason, lackingBeforePassphrase } from './give-reason.ts';
-import { mayVote } from '../../../../src/governance/author.ts';
+import { approvesAsAuthor, awaitsReason, checkApprovable, giveReason, lackingBeforePassphrase } from './give-reason.ts';
+import { mayVote, type Person } from '../../../../src/governance/author.ts';
 import { sourcesOf } from '../../core/proposals/sources.ts';
-import { tell } from '../../core/terminal/tell.ts';
+import { plainly, warn, tell } from '../../core/terminal/tell.ts';
 import { buildReview } from '../../../../src/review/build-review.ts';
 import { overtakenError, winnerOver } from '../../../../src/review/context/race.ts';
 import { termsToSign, type Review } from '../../../../src/review/review.ts';
 import { noteLines, reviewLines } from '../../../../src/review/terminal/review.ts';
 import type { Text } from '../../../../src/text/sentence.ts';
 import { inline } from '../../../../src/text/terminal.ts';
+import { signerBeforePassphrase, voteRefusal } from '../../core/proposals/who-votes.ts';
 
 export interface VoteOptions extends SigningOptions, PagerOptions {
   readonly approve?: boolean;
@@ -61,6 +69,9 @@ export async function vote(terminal: Terminal, words: readonly string[], options
   if ((options.reason?.length ?? 0) > REASON_MAX) throw usageError(`--reason: at most ${REASON_MAX} characters`);
   const ids = new Set(words.map((word) => Number(proposalNumber(word))));
   await withSession(terminal, options, async (session) => {
+    const presumed = await signerBeforePassphrase(session, options);
+    const [first = 0] = ids;
+    if (presumed !== undefined && options.dryRun !== true) await checkVoter(session, presumed, first, options);
     const lacking = choice === 'approve' ? await lackingBeforePassphrase(session, ids, options) : undefined;
     if (lacking !== undefined) checkApprovable(lacking, options.reason);
     const identity = await identityOf(session, options);
@@ -68,6 +79,7 @@ export async function vote(terminal: Terminal, words: readonly string[], options
     let failure: Error | undefined;
     for (const id of ids) {
       try {
+        await checkVoter(session, identity, id, options);
         const one = await review(session, identity, id, choice, options.full === true);
         const { state } = one.proposal;
         const hasEnded = state !== 'OPEN' && state !== 'APPROVED';
@@ -89,6 +101,16 @@ export async function vote(terminal: Terminal, words: readonly string[], options
     if (skipped.length > 0) terminal.stderr(`note: not reviewed: ${skipped.join(', ')}\n`);
     throw failure;
   });
+}
+
+/** A dry run only warns, because people use it to read a review. */
+async function checkVoter(session: Session, signer: Signing, id: number, options: VoteOptions): Promise<void> {
+  const givesReason = (proposal: Proposal, person: Person): boolean =>
+    options.approve === true && awaitsReason(proposal) && approvesAsAuthor(proposal, person);
+  const refusal = await voteRefusal(session, signer, id, givesReason);
+  if (refusal === undefined) return;
+  if (options.dryRun !== true) throw refusal;
+  warn(session.terminal, plainly(session.terminal, refusal.message));
 }
 
 const isInReleaseOf = (reviewed: readonly Reviewed[], id: number): boolean =>

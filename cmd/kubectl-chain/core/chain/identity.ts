@@ -35,10 +35,13 @@ export interface Identity extends Requester {
   readonly key: SigningKey;
 }
 
-export const signerOf = ({ org, member }: Identity): Person => ({ org, member: member.name });
+/** The signer without the key. */
+export type Signing = Pick<Identity, 'org' | 'member'>;
+
+export const signerOf = ({ org, member }: Signing): Person => ({ org, member: member.name });
 
 /** `ORG/MEMBER`. */
-export const signerName = (identity: Identity): string => idOf(signerOf(identity));
+export const signerName = (identity: Signing): string => idOf(signerOf(identity));
 
 const identityWith = (session: Session, org: OrgId, member: Member, key: SigningKey): Identity => ({
   org,
@@ -47,7 +50,8 @@ const identityWith = (session: Session, org: OrgId, member: Member, key: Signing
   signRequest: (content, audience) => signedRequest(session, { org, member, key }, content, audience),
 });
 
-async function knownOrganisations(session: Session): Promise<readonly Organisation[]> {
+/** Reads the organisations, and lets the terminal know them. */
+export async function knownOrganisations(session: Session): Promise<readonly Organisation[]> {
   const orgs = await organisations(session);
   if (session.terminal.known !== undefined) session.terminal.known.orgs = orgs;
   return orgs;

@@ -236,6 +236,8 @@ export function keyNames(home: string): readonly string[] {
   }
 }
 
+export const descriptorOfKey = (keyFile: string): string => `${keyFile.replace(/\.(pem|pub)$/, '')}.descriptor.json`;
+
 /** Whose key a descriptor file names; all empty if there is no such file. */
 export function descriptorOf(file: string): Readonly<Record<'org' | 'member' | 'keyId', string>> {
   if (!existsSync(file)) return { org: '', member: '', keyId: '' };

@@ -5,7 +5,7 @@ import { versionHash } from '../../../../src/ledger/version-hash.ts';
 import { configProposal } from '../../../../src/modules/proposals/config-proposal.ts';
 import type { Hash } from '../../../../src/types/brand.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
-import { freshNonce, identityOf, signAndSubmit, signerName, type Identity } from '../chain/identity.ts';
+import { signerOf, freshNonce, identityOf, signAndSubmit, signerName, type Identity } from '../chain/identity.ts';
 import { withSession, type Session } from '../chain/session.ts';
 import { followProposal } from '../installed-gate/follow-votes.ts';
 import { widen, wideningsOf } from '../installed-gate/widen.ts';
@@ -22,6 +22,8 @@ import { versionOf } from '../../../../src/review/configuration/comparison.ts';
 import { sourcesOf } from '../proposals/sources.ts';
 import { buildReview } from '../../../../src/review/build-review.ts';
 import { noteLines, reviewLines } from '../../../../src/review/terminal/review.ts';
+import { isInCommittee } from '../../../../src/governance/electors.ts';
+import { organisations } from '../../../../src/review/chain/state-documents.ts';
 
 export interface FileOptions extends SigningOptions {
   readonly filename?: readonly string[];
@@ -77,7 +79,9 @@ export async function submitConfig(
   const question = `propose ${what} as ${signerName(identity)}${also}${widens ? ', and extend the gate to it' : ''}`;
   const offersVote = options.offersVote !== false;
   if (!offersVote) await confirm(terminal, options, question);
-  const votesNow = offersVote && (await confirmWithVote(terminal, options, identity, question));
+  // Only the chain knows whether a team decides instead of the committee.
+  const mayCount = isInCommittee(await organisations(session), signerOf(identity));
+  const wish = offersVote ? await confirmWithVote(terminal, options, identity, question, mayCount) : 'no';
   const { index, result } = await signAndSubmit(
     session,
     identity,
@@ -90,9 +94,9 @@ export async function submitConfig(
     record: index,
   });
   for (const widening of widenings) await widen(session, widening, config);
-  if (votesNow) {
+  if (wish !== 'no') {
     const id = result.proposal ?? 0;
-    await addAuthorVote(session, identity, [id]);
+    await addAuthorVote(session, identity, [id], wish);
     await followProposal(session, { id, config });
   }
   return result.proposal ?? undefined;

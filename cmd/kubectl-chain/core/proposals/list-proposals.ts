@@ -1,5 +1,5 @@
 import { isSamePerson } from '../../../../src/governance/author.ts';
-import { identityOf, type Identity } from '../chain/identity.ts';
+import { identityOf, type Signing } from '../chain/identity.ts';
 import { tolerantReader } from '../chain/tolerant-reader.ts';
 import { clusterNameOf, withReadSession, type Session } from '../chain/session.ts';
 import type { KeyOptions, ListOptions } from '../output/options.ts';
@@ -7,7 +7,6 @@ import { isTable, printList, printOne } from '../output/print.ts';
 import { describeProposal } from '../../../../src/review/proposal/proposal-json.ts';
 import { proposalViewFor } from './proposal-view.ts';
 import {
-  awaitsVoteOf,
   isExecuted,
   loadProposal,
   loadProposals,
@@ -21,6 +20,7 @@ import { poll } from '../terminal/poll.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
 import { warn } from '../terminal/tell.ts';
+import { awaitsSigner, signerBeforePassphrase, tellWhoVotes } from './who-votes.ts';
 
 export interface ProposalsOptions extends ListOptions, KeyOptions {
   readonly state?: string;
@@ -54,7 +54,11 @@ export async function proposals(
     // A table needs neither bodies nor the use of each change, unless it shows the digest.
     const inFull = !isTable(options) || options.output === 'wide';
     const limit = limitOf(options.limit);
-    const fits = await filterOf(session, options);
+    const isPersonal = options.mine === true || options.awaitingMe === true;
+    const me = isPersonal
+      ? ((await signerBeforePassphrase(session, options)) ?? (await identityOf(session, options)))
+      : undefined;
+    const fits = filterOf(options, me);
     const load = async (): Promise<Found> => {
       const page = await find(session, limit, inFull, options.awaitingMe === true, fits);
       return { ...page, found: await completed(page.found) };
@@ -64,6 +68,7 @@ export async function proposals(
       truncated,
       unavailable,
     });
+    if (me !== undefined && options.awaitingMe === true && found.length === 0) await tellWhoVotes(session, me);
     if (truncated) terminal.stderr(`note: only the newest ${limit} proposals are shown; use --limit to show more\n`);
     if (unavailable.length > 0)
       warn(
@@ -114,23 +119,20 @@ async function find(
   return { found, truncated, unavailable };
 }
 
-async function filterOf(session: Session, options: ProposalsOptions): Promise<(loaded: LoadedProposal) => boolean> {
+function filterOf(options: ProposalsOptions, me: Signing | undefined): (loaded: LoadedProposal) => boolean {
   const states = options.state?.toUpperCase().split(/ *, */);
   const unknown = states?.find((state) => state !== 'OPEN' && state !== 'APPROVED' && !terminalStates.has(state));
   if (unknown !== undefined)
     throw usageError(`--state ${unknown}: must be OPEN, APPROVED or one of ${[...terminalStates].join(', ')}`);
-  const me = options.mine === true || options.awaitingMe === true ? await identityOf(session, options) : undefined;
-  return ({ proposal }) =>
+  return (loaded) =>
     (states === undefined ||
-      states.includes(proposal.state) ||
-      (states.includes('EXECUTED') && isExecuted(proposal))) &&
-    (options.mine !== true || me === undefined || isMine(proposal, me)) &&
-    (options.awaitingMe !== true ||
-      me === undefined ||
-      (me.member.roles.includes('member') && awaitsVoteOf(proposal, { org: me.org, member: me.member.name })));
+      states.includes(loaded.proposal.state) ||
+      (states.includes('EXECUTED') && isExecuted(loaded.proposal))) &&
+    (options.mine !== true || me === undefined || isMine(loaded.proposal, me)) &&
+    (options.awaitingMe !== true || me === undefined || awaitsSigner(loaded, me));
 }
 
-function isMine({ requester, claims }: LoadedProposal['proposal'], { org, member }: Identity): boolean {
+function isMine({ requester, claims }: LoadedProposal['proposal'], { org, member }: Signing): boolean {
   return [requester, ...claims].some((author) => isSamePerson(author, { org, member: member.name }));
 }
 

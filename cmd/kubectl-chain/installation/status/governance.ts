@@ -8,13 +8,12 @@ import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import type { Organisation } from '../../../../src/types/chain.ts';
 import { policiesInForce } from '../../../../src/review/chain/policies-in-force.ts';
 import { clusterNameOf, type Session } from '../../core/chain/session.ts';
-import { descriptorOf } from '../../core/chain/signing-key.ts';
+import { descriptorOfKey, descriptorOf } from '../../core/chain/signing-key.ts';
 import { readDocument, organisations } from '../../../../src/review/chain/state-documents.ts';
 import { currentUser } from '../../core/cluster/current-user.ts';
 import { keysFolder } from '../../core/terminal/home.ts';
 import { orUndefined } from '../../../../src/errors/or-undefined.ts';
 import { readEndingFacts, type EndingFacts } from '../../emergency/ways-to-end.ts';
-import { descriptorOfKey } from '../../keys/key-files.ts';
 import { liveProposals } from '../../../../src/review/configuration/live-proposals.ts';
 
 /** Today's rules and people, for the person who reads the status. */

@@ -29,7 +29,7 @@ export function company(
         : { ...org, votesRequired: 1 },
     ),
     bindings: people.map((member) => ({ cluster: CLUSTER, user: userOf(member), org: ALPHA, member })),
-  }).ready();
+  }).ready(options.clusterKeyId);
 }
 
 export const newcomer = (name: string): ConfigChange => ({
