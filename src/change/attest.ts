@@ -18,7 +18,7 @@ import {
 import { conditionEvaluator } from './cel/evaluator.ts';
 import type { ClusterKeys } from './cluster-key.ts';
 import { lastAppliedChange, type LastAppliedChange } from './last-applied.ts';
-import { GROUPS_BYTES_MAX, OPTIONS_CHARS_MAX } from './limits.ts';
+import { GROUPS_BYTES_MAX, OPTIONS_CHARS_MAX, UNMET_MAX } from './limits.ts';
 import { withGeneratedNamespace } from './canonical/generated-namespace.ts';
 import { isDryRun, normalise, normaliseDeleteOptions, withoutUnsetMetadata } from './canonical/normalise.ts';
 import { imperativeCommand } from './canonical/commands.ts';
@@ -37,6 +37,7 @@ import { ignoredPaths, resultContents, transitionContents, type ResultContents }
 import { attestedTraits } from './traits.ts';
 import { gracePeriodOf } from './workloads/grace-period.ts';
 import { containersOf, withoutDrawnNames } from './workloads/throwaway-pods.ts';
+import { candidatePolicies } from '../governance/policy-index.ts';
 
 export interface AttestContext {
   readonly cluster: ClusterId;
@@ -238,7 +239,7 @@ function withUnmet(
   review: Review,
   { policies = [], appVersion }: AttestContext,
 ): ChangeAttributes {
-  const unmet = policies.every(({ spec }) => spec.when === undefined)
+  const unmet = candidatePolicies(policies, attributes).every(({ spec }) => spec.when === undefined)
     ? []
     : unmetPolicies(policies, attributes, review, appVersion);
   return unmet.length === 0 ? attributes : { ...attributes, unmet };
@@ -272,5 +273,6 @@ function unmetPolicies(
   return conditionalPolicies(policies, change)
     .filter(({ spec: { when } }) => when !== undefined && !holds(when))
     .map(({ digest }) => digest)
-    .toSorted();
+    .toSorted()
+    .slice(0, UNMET_MAX);
 }

@@ -32,3 +32,6 @@ export const OWNERS_MAX = 8;
 
 /** In the attribute `containers`. */
 export const CONTAINERS_MAX = 8;
+
+/** Policies whose condition is attested as false for one change. Further ones count as met, and so ask for their votes. */
+export const UNMET_MAX = 64;

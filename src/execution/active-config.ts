@@ -75,7 +75,12 @@ export function userBindingOf(
   return docs.get(userBindingKey(chain.sha256, cluster, user));
 }
 
+/** On a node, this is the same list until a policy changes, so that a write neither reads all policies nor indexes them again. */
 export function readPolicies(docs: ReadDocuments): readonly Policy[] {
+  return docs.derived?.(listedPolicies) ?? listedPolicies(docs);
+}
+
+function listedPolicies(docs: ReadDocuments): readonly Policy[] {
   return listOf(docs, KEY.policies).map((name) => docs.get(policyKey(name)) as PolicyDocument);
 }
 

@@ -4,7 +4,10 @@ import type { StateOverlay } from '../ledger/state/state-overlay.ts';
 import type { StateKey } from '../types/brand.ts';
 
 /** For code that only reads: the documents of a block in execution, or of the committed state. */
-export type ReadDocuments = Pick<DocumentReader, 'get'>;
+export type ReadDocuments = Pick<DocumentReader, 'get'> & Partial<Pick<DocumentReader, 'derived'>>;
+
+/** A pure function of some documents. */
+type Derivation<T> = (docs: ReadDocuments) => T;
 
 /** Parsed documents that are kept from block to block. About a dozen of them are needed by every transaction. */
 const KEPT_MAX = 4_096;
@@ -18,6 +21,7 @@ const ABSENT = Symbol('absent');
 export class DocumentReader {
   #state: StateReader;
   protected readonly parsed = new Map<string, unknown>();
+  readonly #derived = new Map<Derivation<unknown>, { readonly value: unknown; readonly keys: ReadonlySet<string> }>();
 
   constructor(state: StateReader) {
     this.#state = state;
@@ -27,7 +31,30 @@ export class DocumentReader {
   advance(state: StateReader, changed: Iterable<string>): void {
     this.#state = state;
     if (this.parsed.size > KEPT_MAX) this.parsed.clear();
-    for (const key of changed) this.parsed.delete(key);
+    for (const key of changed) {
+      this.parsed.delete(key);
+      for (const [derive, { keys }] of this.#derived) if (keys.has(key)) this.#derived.delete(derive);
+    }
+  }
+
+  /**
+   * The result of `derive`, which is the same object until a document that it has read changes. `derive` must be a module's own function, because its
+   * result is kept under it.
+   */
+  derived<T>(derive: Derivation<T>): T {
+    return this.derivation(derive).value;
+  }
+
+  /** The same, with the keys that it has read. */
+  derivation<T>(derive: Derivation<T>): { readonly value: T; readonly keys: ReadonlySet<string> } {
+    return this.#derived.getOrInsertComputed(derive, () => {
+      const keys = new Set<string>();
+      const get = <D>(key: StateKey<D>): D | undefined => {
+        keys.add(key);
+        return this.get(key);
+      };
+      return { value: derive({ get }), keys };
+    }) as { readonly value: T; readonly keys: ReadonlySet<string> };
   }
 
   get<T>(key: StateKey<T>): T | undefined {
@@ -62,6 +89,11 @@ export class Documents extends DocumentReader {
   override get<T>(key: StateKey<T>): T | undefined {
     if (this.#below !== undefined && !this.#written.has(key)) return this.#below.get(key);
     return super.get(key);
+  }
+
+  override derived<T>(derive: Derivation<T>): T {
+    const before = this.#below?.derivation(derive);
+    return before?.keys.isDisjointFrom(this.#written) ? before.value : derive(this);
   }
 
   put<T extends object>(key: StateKey<T>, value: NoInfer<T>): void {

@@ -15,6 +15,7 @@ import { organisation, organisations } from './active-config.ts';
 import type { ReadDocuments } from './documents.ts';
 import type { Execution } from './execution.ts';
 import { formerUserBindingKey, userBindingKey } from './state-keys.ts';
+import { candidatePolicies } from '../governance/policy-index.ts';
 
 /** The state, and the rules by which it is read. */
 export interface Ruled {
@@ -68,7 +69,9 @@ export function policiesFor(
   const isOfLeaver =
     secretType === HELM_RELEASE && appVersion >= SINCE_VERSION.fewerRights && hasLeft(docs, sha256, cluster, { user });
   if (!isOfLeaver) return matchedPolicies(policies, request);
-  return policies.filter((one) => matchedPolicies([{ ...one, spec: forAnybody(one.spec) }], request).length > 0);
+  return candidatePolicies(policies, request).filter(
+    (one) => matchedPolicies([{ ...one, spec: forAnybody(one.spec) }], request).length > 0,
+  );
 }
 
 /**

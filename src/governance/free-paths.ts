@@ -1,6 +1,7 @@
 import type { ChangeAttributes } from '../types/change.ts';
 import { policyMatches } from './match.ts';
 import type { Policy, PolicySpec, Selector } from './policy.ts';
+import { candidatePolicies } from './policy-index.ts';
 
 /** Tells the paths of an object that anybody may UPDATE without votes, whatever the user, the conditions of the policies and the effects of the field. */
 export function freePathTest(policies: readonly Policy[], object: ChangeAttributes): (path: string) => boolean {
@@ -12,11 +13,13 @@ export function freePathTest(policies: readonly Policy[], object: ChangeAttribut
 export function singlesOutPaths(policies: readonly Policy[], object: ChangeAttributes): boolean {
   const namesPaths = ({ spec }: Policy): boolean =>
     [...spec.match, ...spec.exclude].some(({ paths }) => paths !== undefined);
-  return updateSpecs(policies.filter(namesPaths), object).length > 0;
+  return updateSpecs(candidatePolicies(policies, object).filter(namesPaths), object).length > 0;
 }
 
 const updateSpecs = (policies: readonly Policy[], object: ChangeAttributes): readonly PolicySpec[] =>
-  policies.map(({ spec }) => forAnybody(spec)).filter((spec) => policyMatches(spec, updateOf(object, [''], true)));
+  candidatePolicies(policies, object)
+    .map(({ spec }) => forAnybody(spec))
+    .filter((spec) => policyMatches(spec, updateOf(object, [''], true)));
 
 function updateOf(object: ChangeAttributes, paths: readonly string[], pathsTruncated: boolean): ChangeAttributes {
   return { ...object, operation: 'UPDATE', subresource: '', paths, pathsTruncated };

@@ -2,6 +2,7 @@ import type { ChangeAttributes, ObjectPlace } from '../types/change.ts';
 import { governs, isAbout } from './match.ts';
 import { matchesAnyGlob } from './pattern.ts';
 import type { Policy, PolicySpec, Selector } from './policy.ts';
+import { candidatePolicies } from './policy-index.ts';
 
 /** Observers compare these objects with their whole history, whatever the policies say. */
 const ALWAYS_CONCERNED_GROUP = 'admissionregistration.k8s.io';
@@ -15,13 +16,18 @@ export function governsObject(spec: PolicySpec, { cluster, group, resource, name
   return governs({ ...spec, match }, cluster, group, resource);
 }
 
+export const policiesOfObject = (policies: readonly Policy[], object: ObjectPlace): readonly Policy[] =>
+  candidatePolicies(policies, object).filter(({ spec }) => governsObject(spec, object));
+
 /**
  * Whether a policy is about any write of this object, even if it only warns. An exempt write counts too: it changed a governed object without votes, and
  * observers compare the object with it. Nodes keep the values of these objects; no block depends on this.
  */
 export function concernsObject(policies: readonly Policy[], write: ChangeAttributes): boolean {
   if (write.group === ALWAYS_CONCERNED_GROUP) return true;
-  return policies.some(({ spec }) => isAbout(withoutExemptions(spec), write) || reaches(spec, write));
+  return candidatePolicies(policies, write).some(
+    ({ spec }) => isAbout(withoutExemptions(spec), write) || reaches(spec, write),
+  );
 }
 
 function reaches({ mode: _mode, ...spec }: PolicySpec, write: ChangeAttributes): boolean {

@@ -7,6 +7,7 @@ import type { Policy, PolicySpec, ResourcePattern, Selector } from './policy.ts'
 import { haveSameTerms, strictest } from './requirement.ts';
 import { deployersOf, entryOf, forAnybody, HELM_SECRET_NAMES } from './deployers/entries.ts';
 import { HELM_RELEASE, rightFor } from './rights.ts';
+import { candidatePolicies } from './policy-index.ts';
 
 /**
  * Groups whose objects decide who may do what. A patch of them is always approved against exactly one base version
@@ -23,7 +24,9 @@ type Matching = Pick<PolicySpec, 'clusters' | 'match' | 'exclude' | 'deployers' 
 
 /** The policies that hold for a change with the attested attributes, in the given order. */
 export function matchedPolicies(policies: readonly Policy[], change: ChangeAttributes): readonly Policy[] {
-  const matched = policies.filter((policy) => policyMatches(policy.spec, change) && isMet(policy, change));
+  const matched = candidatePolicies(policies, change).filter(
+    (policy) => policyMatches(policy.spec, change) && isMet(policy, change),
+  );
   if (change.group !== 'admissionregistration.k8s.io') return matched;
   return matched.filter((policy) => !matched.some((other) => yieldsTo(policy, other)));
 }
@@ -52,7 +55,7 @@ export function conditionalPolicies<P extends Pick<Policy, 'spec'>>(
   // A condition is about the object of the request. If others are affected too, or the object in another way or in another form, nobody can judge it.
   const isInOtherForm = isOldForm(change) || change.subresource === 'scale';
   if (isInOtherForm || effectsOf(change).length > 1 || contentsOf(change).length > 0) return [];
-  return policies.filter(({ spec }) => spec.when !== undefined && isAbout(spec, change));
+  return candidatePolicies(policies, change).filter(({ spec }) => spec.when !== undefined && isAbout(spec, change));
 }
 
 /** A condition that nobody attested as false counts as met, also if the policy has changed since. */
@@ -61,7 +64,7 @@ const isMet = ({ spec, digest }: Policy, { unmet = [] }: ChangeAttributes): bool
 
 /** Those that would hold for it if they were enforced, and only warn. */
 export function warningPolicies(policies: readonly Policy[], change: ChangeAttributes): readonly Policy[] {
-  return policies.filter(
+  return candidatePolicies(policies, change).filter(
     (policy) => policy.spec.mode === 'warn' && isAbout(policy.spec, change) && isMet(policy, change),
   );
 }
@@ -105,7 +108,7 @@ export const excludesEffects = ({ traits, rights }: Selector): boolean => (trait
  */
 export function holdsForAnybody(policies: readonly Policy[], change: ChangeAttributes): boolean {
   const isForAll = ({ users, groups }: Selector): boolean => users === undefined && groups === undefined;
-  return policies.some((policy) => {
+  return candidatePolicies(policies, change).some((policy) => {
     const spec = { ...forAnybody(policy.spec), match: policy.spec.match.filter(isForAll) };
     return policyMatches(spec, change) && isMet(policy, change);
   });
@@ -120,7 +123,7 @@ export function escapedPolicy(
   change: ChangeAttributes,
   writer: Pick<ChangeAttributes, 'user' | 'groups'>,
 ): Policy | undefined {
-  return policies.find(
+  return candidatePolicies(policies, change).find(
     (policy) =>
       !policyMatches(policy.spec, change) &&
       policyMatches(policy.spec, { ...change, ...writer }) &&

@@ -5,9 +5,9 @@
 
 /** `*` stands for any number of characters, the empty text included; every other character for itself. */
 export function matchesGlob(pattern: string, text: string): boolean {
+  if (!pattern.includes('*')) return pattern === text;
   const pieces = pattern.split('*');
   const first = pieces[0] ?? '';
-  if (pieces.length === 1) return pattern === text;
   const last = pieces[pieces.length - 1] ?? '';
   if (text.length < first.length + last.length || !text.startsWith(first) || !text.endsWith(last)) return false;
   let at = first.length;

@@ -2,6 +2,7 @@ import type { ApproverGroup } from '../types/chain.ts';
 import type { BindingMode, Operation, Trait } from '../types/change.ts';
 import type { Hash, OrgId } from '../types/brand.ts';
 import type { Right } from './rights.ts';
+import { SINCE_VERSION } from '../types/rules.ts';
 
 /** A resource as a policy names it: `deployments`, `deployments/scale`, `pods/*`; globs are allowed in each part. */
 export interface ResourcePattern {
@@ -111,7 +112,9 @@ export interface Policy {
   readonly inherited?: readonly PolicySpec['require'][];
 }
 
-/** All policies in force are read for each change; more would let a vote slow every block. */
-export const POLICIES_MAX = 64;
+/** A write is compared only with the policies of its namespace, but each change of the configuration checks them all. */
+export const POLICIES_MAX = 512;
+export const policiesMax = (appVersion: number): number =>
+  appVersion >= SINCE_VERSION.manyPolicies ? POLICIES_MAX : 64;
 /** Reserved: the requirement of a configuration proposal has this name. */
 export const CONFIGURATION_POLICY = 'configuration';

@@ -4,6 +4,7 @@ import { isEviction } from './effects.ts';
 import { policyMatches } from './match.ts';
 import type { Policy, Selector } from './policy.ts';
 import type { ZoneRequest } from './zone-rules.ts';
+import { candidatePolicies } from './policy-index.ts';
 
 /** The attributes of a request of which only the target is known. */
 export function unknownChange(write: ZoneRequest & { readonly cluster?: ClusterId }): ChangeAttributes {
@@ -33,5 +34,7 @@ export function possiblePolicy(
     ...(actor && groups && { groups }),
     ...(write.name !== '' && names && { names }),
   });
-  return policies.find(({ spec }) => policyMatches({ ...spec, match: spec.match.map(widened) }, change));
+  return candidatePolicies(policies, change).find(({ spec }) =>
+    policyMatches({ ...spec, match: spec.match.map(widened) }, change),
+  );
 }

@@ -5,6 +5,7 @@ import { isEviction } from './effects.ts';
 import { matchesAnyGlob } from './pattern.ts';
 
 export const RULE_FIELDS = ['operations', 'resources', 'namespaces', 'names'] as const;
+type Field = keyof ZoneRule;
 
 /** The operation of an eviction in a zone. Rules have no negation, and must be able to close every CREATE but this one. */
 export const EVICT = 'EVICT';
@@ -14,6 +15,9 @@ export const EVICT_OTHER = 'EVICT-OTHER';
 
 /** The operation of an update that is no status report. In a rule, `UPDATE` includes it. */
 export const UPDATE_INTENT = 'UPDATE-INTENT';
+
+/** How many characters of each name a zone keeps. It takes the first with which the names fit. */
+const PREFIX_LENGTHS = [Infinity, 24, 16, 12, 8, 4];
 
 /** The rule with the globs that a request's operation is matched with. */
 export const withVariants = (rule: ZoneRule): ZoneRule => ({
@@ -30,7 +34,7 @@ export type ZoneRequest = Pick<
   readonly user?: string;
 };
 
-export function ruleOf(globsOf: (field: keyof ZoneRule) => readonly string[]): ZoneRule {
+export function ruleOf(globsOf: (field: Field) => readonly string[]): ZoneRule {
   return {
     operations: globsOf('operations'),
     resources: globsOf('resources'),
@@ -54,28 +58,61 @@ function operationOf(request: ZoneRequest): string {
   return request.operation === 'UPDATE' && request.trait !== 'status-report' ? UPDATE_INTENT : request.operation;
 }
 
-/** Whether one of `rules` matches all that `inner` matches. A `*` in a glob of `inner` is matched as a character, which only another `*` can cover. */
+/**
+ * Whether `rules` match all that `inner` matches. Different rules may cover its namespaces. A `*` in a glob of `inner` is matched as a character, which
+ * only another `*` can cover.
+ */
 export function containsRule(rules: readonly ZoneRule[], inner: ZoneRule): boolean {
-  return rules
-    .map(withVariants)
-    .some((outer) => RULE_FIELDS.every((field) => inner[field].every((glob) => matchesAnyGlob(outer[field], glob))));
+  const covers = (outer: ZoneRule, field: Field): boolean =>
+    field === 'namespaces' || inner[field].every((glob) => matchesAnyGlob(outer[field], glob));
+  const fitting = rules.map(withVariants).filter((outer) => RULE_FIELDS.every((field) => covers(outer, field)));
+  return inner.namespaces.every((glob) =>
+    fitting.some(({ namespaces }) => namespaces.includes(glob) || matchesAnyGlob(namespaces, glob)),
+  );
 }
 
 /**
- * A short list that matches at least the same requests, whatever the order of the input. With more input, each rule of the result only grows, so
- * that `containsRule` recognises a wider zone.
+ * A short list that matches at least the same requests as the rules of these selectors, whatever their order. With more input, the result only grows, so
+ * that `containsRule` recognises a wider zone. It is the first of these that fits:
+ *
+ * 1. All rules, joined where they differ only in their namespaces.
+ * 2. Those that no other rule of their selector contains, also joined where their names differ.
+ * 3. The same with only the beginnings of namespaces and names, where there are many.
+ * 4. One rule for everything.
  */
-export function compactRules(rules: readonly ZoneRule[], charsMax: number): readonly ZoneRule[] {
-  const sorted = rules.filter(canMatch).map((rule) => union([rule]));
-  const groups = Map.groupBy(sorted, ({ operations, resources, names }) => textOf([operations, resources, names]));
-  const merged = [...groups.values()].map(union).sort((a, b) => (textOf(a) < textOf(b) ? -1 : 1));
-  if (textOf(merged).length <= charsMax) return merged.reduce(withRule, []);
-  const all = union(merged);
-  return [ruleOf((field) => (textOf(all[field]).length > charsMax / RULE_FIELDS.length ? ['*'] : all[field]))];
+export function compactRules(bySelector: readonly (readonly ZoneRule[])[], charsMax: number): readonly ZoneRule[] {
+  const sorted = bySelector.map((rules) => rules.filter(canMatch).map((rule) => union([rule])));
+  const exact = joined(sorted.flat(), ['operations', 'resources', 'names']);
+  if (textOf(exact).length <= charsMax) return exact.reduce(withRule, []);
+  const all = union(exact);
+  const long = RULE_FIELDS.filter((field) => textOf(all[field]).length > charsMax / RULE_FIELDS.length);
+  const needed = sorted.flatMap((rules) => rules.reduce(withRule, []));
+  const shared: readonly Field[] = ['operations', 'resources'];
+  const cut = long.filter((field) => !shared.includes(field));
+  for (const length of PREFIX_LENGTHS) {
+    const rules = joined(
+      needed.map((rule) => withPrefixes(rule, cut, length)),
+      shared,
+    );
+    if (textOf(rules).length <= charsMax) return rules.reduce(withRule, []);
+  }
+  return [ruleOf((field) => (long.includes(field) ? ['*'] : all[field]))];
+}
+
+/** One rule for all those that are equal in these fields. */
+function joined(rules: readonly ZoneRule[], fields: readonly Field[]): readonly ZoneRule[] {
+  const groups = Map.groupBy(rules, (rule) => textOf(fields.map((field) => rule[field])));
+  return [...groups.values()].map(union).sort((a, b) => (textOf(a) < textOf(b) ? -1 : 1));
+}
+
+function withPrefixes(rule: ZoneRule, fields: readonly Field[], length: number): ZoneRule {
+  const prefixOf = (glob: string): string => (glob.length > length ? `${glob.slice(0, length)}*` : glob);
+  return ruleOf((field) => (fields.includes(field) ? rule[field].map(prefixOf) : rule[field]));
 }
 
 export function withRule(rules: readonly ZoneRule[], rule: ZoneRule): readonly ZoneRule[] {
-  return containsRule(rules, rule) ? rules : [...rules.filter((other) => !containsRule([rule], other)), rule];
+  const isContained = rules.some((other) => containsRule([other], rule));
+  return isContained ? rules : [...rules.filter((other) => !containsRule([rule], other)), rule];
 }
 
 /** Unusual characters become `*`, so that no glob needs quoting in CEL. */

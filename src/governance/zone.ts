@@ -102,19 +102,20 @@ function recoveryParts(
 function zoneOf(cluster: ZonedCluster, policies: readonly Pick<Policy, 'spec'>[]): Zone {
   const specs = policies.map(({ spec }) => spec).filter((spec) => isEnforcedIn(spec, cluster.name));
   const selectors = specs.flatMap(({ match }) => match);
-  const governed = specs.flatMap((spec) => spec.match.flatMap((selector) => objectRules(selector, spec)));
+  const governed = specs.flatMap((spec) => spec.match.map((selector) => objectRules(selector, spec)));
+  const narrowed = (part: (rule: ZoneRule) => Partial<ZoneRule>) =>
+    governed.map((rules) => rules.map((rule) => ({ ...rule, ...part(rule) })));
   const namespaces = recoveryNamespaces(cluster);
   const recoveryUsers = [...new Set(cluster.recoveryUsers)].sort();
   return {
     governed: compactRules(governed, GOVERNED_CHARS_MAX),
     recovery: [zoneRule({ namespaces: namespaces.toSorted() }), zoneRule({ resources: RECOVERY_RESOURCES })],
     always: [
-      selectors.flatMap(containerRules),
-      governed.map((rule) => ({ ...rule, namespaces: rule.namespaces.filter((name) => namespaces.includes(name)) })),
-      governed.map((rule) => ({ ...rule, resources: rule.resources.filter(namesRecoveryResource) })),
+      selectors.map(containerRules),
+      narrowed((rule) => ({ namespaces: rule.namespaces.filter((name) => namespaces.includes(name)) })),
+      narrowed((rule) => ({ resources: rule.resources.filter(namesRecoveryResource) })),
       // No pod needs a new permission in order to start again.
-      governed.map((rule) => ({
-        ...rule,
+      narrowed((rule) => ({
         resources: RBAC_RESOURCES.filter((resource) => matchesAnyGlob(rule.resources, resource)),
       })),
     ].flatMap((rules) => compactRules(rules, ALWAYS_CHARS_MAX)),

@@ -6,7 +6,7 @@ import { canonicalJson, decodeWith, parseJson } from '../codec/index.ts';
 import { checkVersion } from './canonical-structure.ts';
 import { domainHashHex } from './domain-hash.ts';
 import { validateGenesis } from './genesis-rules.ts';
-import { BINDINGS_MAX, CLUSTERS_MAX, GENESIS_BYTES_MAX, NAME_MAX, GENESIS_POLICIES_MAX } from '../schema/limits.ts';
+import { BINDINGS_MAX, CLUSTERS_MAX, GENESIS_BYTES_MAX, NAME_MAX } from '../schema/limits.ts';
 import {
   configPolicySchema,
   namedSchemas,
@@ -43,7 +43,7 @@ const genesisSchema: z.ZodType<Genesis> = z.strictObject({
   bindings: z.array(schemas.binding).max(BINDINGS_MAX),
   policies: z
     .array(z.strictObject({ name: anyName, spec: z.unknown().refine((spec) => spec !== undefined, 'required') }))
-    .max(GENESIS_POLICIES_MAX),
+    .max(LIST_MAX),
   configPolicy: configPolicySchema,
   params: paramsSchema,
   store: z.strictObject(storeDefinitionShape).exactOptional(),

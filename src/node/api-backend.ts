@@ -35,7 +35,6 @@ import { lackedHeights, type HistoryGap, type NodeDatabase } from '../db/index.t
 import type { ClusterId, Hash, OrgId } from '../types/brand.ts';
 import type { Certificate, Member } from '../types/chain.ts';
 import type { Json } from '../types/json.ts';
-import { policiesOf } from '../views/current-policies.ts';
 import { memberAsReader } from '../views/readers.ts';
 import { ANYBODY, type Bodies } from '../replica/bodies.ts';
 import type { Checkpoints } from '../replica/signing/checkpoints.ts';
@@ -326,7 +325,7 @@ export class NodeApiBackend implements ApiBackend {
       sha256,
       hmacSha256: nativeBackend.hmacSha256,
       appVersion: reader.info().appVersion,
-      policies: policiesOf(reader)(),
+      policies: reader.policies(),
     });
     const { admissionUid: _admissionUid, ...change } = attestation;
     // A draft expires unless somebody proposes it. A client that only compares an object sends a dry run.

@@ -14,7 +14,6 @@ import { isNodeConnection } from '../change/index.ts';
 import type { ErrorCode } from '../errors/registry.ts';
 import { retentionMs } from '../views/retention.ts';
 import { ClusterScopes } from '../views/cluster-scopes.ts';
-import { policiesOf } from '../views/current-policies.ts';
 import type { AdmissionLedger, OpenZoneLedger, Outage } from '../ports/admission-ledger.ts';
 import { nodesOfCluster, type Bodies } from '../replica/bodies.ts';
 import { lacksWitness, witnessed } from '../replica/pool/witnesses.ts';
@@ -147,11 +146,10 @@ export function hookLedgers(deps: Deps): {
 }
 
 function bodyKeeper({ host: { app }, cluster, bodies, readers, commandLines }: Deps, lifeMaxMs = Infinity): PutBody {
-  const policies = policiesOf(app);
   return async ({ attestation, body, command }, usesTicket) => {
     const { bodyHash, attributes } = attestation;
     const orgs = [...entitled(app.cluster(cluster))];
-    const lifeMs = retentionMs(app.params(), policies(), attributes);
+    const lifeMs = retentionMs(app.params(), app.policies(), attributes);
     if (lifeMs === undefined) {
       if (app.stateGet(STORE_KEY) !== undefined) bodies.keepInMemory(bodyHash, body, orgs);
       return 'not kept';
@@ -170,7 +168,7 @@ function refusedControllersOf({ host: { app }, cluster }: Deps): RefusedControll
       const stored = app.stateGet(userBindingKey(nativeBackend.sha256, cluster, user));
       return stored !== undefined && (JSON.parse(utf8Decode(stored)) as UserBinding).member !== null;
     },
-    policies: policiesOf(app),
+    policies: () => app.policies(),
     operators: () => operators().voted,
     now: () => Date.now(),
   });

@@ -24,7 +24,6 @@ import type { NodeIdentity } from '../config/identity.ts';
 import { bindAddress, listening } from '../config/listen.ts';
 import type { NodeMetrics } from '../replica/metrics.ts';
 import { operatorsOf } from '../views/voted-operators.ts';
-import { policiesOf } from '../views/current-policies.ts';
 import type { OwnTransactions } from '../replica/signing/own-transactions.ts';
 import { KubeHttp } from '../kube/kube-http.ts';
 import { expectedHooksKey } from '../modules/findings/state-keys.ts';
@@ -117,7 +116,7 @@ export class HookService {
     const exclusions = { nodeAgents: nodeAgentsOf(config) };
     const left = operatorsOf(this.#deps.host.app, name);
     const operators = (hook: Hook): readonly OperatorWrites[] => left()[hook === 'gate' ? 'voted' : 'known'];
-    const policies = policiesOf(this.#deps.host.app);
+    const policies = () => this.#deps.host.app.policies();
     this.#reviews = new ReviewThread({
       cluster: name,
       exclusions,

@@ -13,7 +13,6 @@ import type { CheckName, ObserverStatus } from '../types/observing.ts';
 import type { ObservationPayload, ObservedResult } from '../modules/admission/types.ts';
 import type { NodeDatabase } from '../db/index.ts';
 import { ObservedApprovals } from '../observer/drift/observed-approvals.ts';
-import { policiesOf } from '../views/current-policies.ts';
 import { nodesOfCluster, type Bodies } from '../replica/bodies.ts';
 import { entitled, type ClusterKeys } from '../../webhook/ledger/cluster-keys.ts';
 import type { ClusterSettings, NodeConfig } from '../config/config.ts';
@@ -72,7 +71,6 @@ export function accessTo({ kubeconfig, context }: ClusterSettings): ClusterConfi
 export class ObserverService {
   readonly #deps: Deps;
   readonly #health: DetectorHealth;
-  readonly #policies: ReturnType<typeof policiesOf>;
   readonly #local: NodeDatabase['local'];
   readonly #peers: ObserverPeers;
   readonly #sight: SightReporter;
@@ -94,7 +92,6 @@ export class ObserverService {
 
   constructor(deps: Deps) {
     this.#deps = deps;
-    this.#policies = policiesOf(deps.host.app);
     const warn = (message: string, details: object): void => deps.log.warn(details, message);
     this.#health = new DetectorHealth(['observer'], { now: () => performance.now(), warn });
     this.#peers = new ObserverPeers(deps.self, deps.host, deps.duty);
@@ -357,7 +354,7 @@ export class ObserverService {
 
   #attestContext(cluster: ClusterId): AttestContext | undefined {
     const held = this.#deps.clusterKeys.get(cluster);
-    const rules = { policies: this.#policies(), appVersion: this.#deps.host.app.info().appVersion };
+    const rules = { policies: this.#deps.host.app.policies(), appVersion: this.#deps.host.app.info().appVersion };
     return held && { cluster, keys: deriveClusterKeys(held.key, sha256, hmacSha256), sha256, hmacSha256, ...rules };
   }
 }

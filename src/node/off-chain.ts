@@ -14,7 +14,6 @@ import { CommandLines } from '../../webhook/ledger/command-lines.ts';
 import { LastBackups } from './backup-job/last-backups.ts';
 import { BodyReaders } from './readers/body-readers.ts';
 import type { NodeCore } from './core.ts';
-import { policiesOf } from '../views/current-policies.ts';
 import { votersOnWrite } from '../views/readers.ts';
 
 const { sha256 } = nativeBackend;
@@ -111,7 +110,7 @@ export function offChainParts({ config, self, host, own, duty, log, info, warn, 
     clusterKeys,
     network: mesh,
     proposal: (id) => app.proposal(id),
-    isGoverned: ({ attributes }) => votersOnWrite(policiesOf(app)(), attributes).length > 0,
+    isGoverned: ({ attributes }) => votersOnWrite(app.policies(), attributes).length > 0,
   });
   return {
     orgOf,

@@ -26,7 +26,6 @@ import { BaselineReporter, type BaselineReport } from './baseline/baseline-repor
 import type { ComparisonStatus } from './gaps/comparison.ts';
 import { BypassDetector, type BypassOutputs } from './bypass-detector.ts';
 import { PendingDecisions } from './persistence/pending-decisions.ts';
-import { policiesOf } from '../views/current-policies.ts';
 import { recordedWrites } from './persistence/recorded-writes.ts';
 import { ReleaseApplier } from './release-applier.ts';
 import { reportTaskResults } from './task-results.ts';
@@ -136,7 +135,7 @@ export function startObserver(deps: ObserverDeps): RunningObserver {
   const { config, cluster, org, turns, reader, warn, publish, attestContext } = deps;
   const http = new KubeHttp(deps.access);
   const pending = new PendingDecisions(deps);
-  const policies = policiesOf(reader);
+  const policies = () => reader.policies();
   const findings = new ClusterFindings(reader, cluster);
   const namespaces = (): readonly string[] | undefined => findings.namespaces();
   const isObserver = (): boolean => findings.isObserver(org);

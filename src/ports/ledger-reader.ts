@@ -18,6 +18,7 @@ import type { SpoolHead, SpoolTotals } from '../modules/admission/types.ts';
 import type { PayloadKind, TxResult } from '../types/transaction.ts';
 import type { ErrorCode } from '../errors/registry.ts';
 import type { Count, Evaluation, LostRace, Sender, Warned } from './admission-ledger.ts';
+import type { Policy } from '../governance/policy.ts';
 import type { Terms } from '../types/grant.ts';
 
 /** An attestation of a change that no policy matches. */
@@ -136,6 +137,8 @@ export interface LedgerReader extends Predictions {
   /** For an attestation that the mempool accepted: null if only a block can decide the change. */
   receiptable(tx: Uint8Array): Receiptable | null;
   params(): ChainParams;
+  /** The policies in force. It is the same list until one of them changes. */
+  policies(): readonly Policy[];
   organisation(name: OrgId): Organisation | undefined;
   cluster(name: string): ClusterRecord | undefined;
   clusterKeyId(cluster: string): Hash | undefined;

@@ -1,6 +1,5 @@
 import * as z from 'zod';
-import { CONTAINERS_MAX, IGNORED_MAX } from '../change/limits.ts';
-import { POLICIES_MAX } from '../governance/policy.ts';
+import { CONTAINERS_MAX, IGNORED_MAX, UNMET_MAX } from '../change/limits.ts';
 import type {
   ChangeAttestation,
   ChangeAttributes,
@@ -73,7 +72,7 @@ const ofChange = {
   gracePeriod: z.exactOptional(z.strictObject({ asked: count, usual: count })),
 };
 /** In app versions before 4 there are no conditions. */
-const unmet = { unmet: z.exactOptional(z.array(hash).min(1).max(POLICIES_MAX)) };
+const unmet = { unmet: z.exactOptional(z.array(hash).min(1).max(UNMET_MAX)) };
 export const recordedAttributes = z.strictObject({ cluster: clusterId, ...ofChange, ...requested });
 const attributesSchema: z.ZodType<ChangeAttributes> = recordedAttributes.extend(unmet);
 

@@ -62,8 +62,6 @@ export const SPOOL_ENTRIES_MAX = 64;
 export const OWNERS_MAX = 8;
 /** `UPDATE <resource>.<group>/<subresource> <namespace>/<name>`, each of full length. */
 export const TITLE_MAX = 1_600;
-/** Policies that one proposal names: all that may be in force. */
-export const PROPOSAL_POLICIES_MAX = 64;
 /** 500 changes with 16 KiB of paths each, and what one answer between nodes may hold. */
 export const DETAILS_BYTES_MAX = 15 * 1024 * 1024;
 /** A webhook, or a Kubernetes user whose name somebody else used. */
@@ -112,8 +110,6 @@ export const TEAMS_MAX = 64;
 export const TEAM_MEMBERS_MAX = 128;
 export const CLUSTERS_MAX = 100;
 export const BINDINGS_MAX = 10_000;
-/** Only bounds the parsing of a genesis: the state machine accepts fewer (`POLICIES_MAX`). */
-export const GENESIS_POLICIES_MAX = 500;
 /** w, the number of webhooks that must all allow. */
 export const HOOKS_MAX = 8;
 /** Writes of a cluster's operators: a network driver, a storage driver and a cloud controller have about twenty. They fit into one proposal. */

@@ -3,7 +3,7 @@ import { SINCE_VERSION } from '../types/rules.ts';
 import { checkCondition } from '../change/index.ts';
 import { ChainError } from '../errors/chain-error.ts';
 import { checkFeasible, checkSecondVoter } from '../governance/feasibility.ts';
-import { POLICIES_MAX } from '../governance/policy.ts';
+import { policiesMax } from '../governance/policy.ts';
 import { checkPolicyName, parsePolicySpec } from '../governance/policy-parse.ts';
 import { policyDigest } from '../ledger/version-hash.ts';
 import { readPolicies } from '../execution/active-config.ts';
@@ -41,8 +41,8 @@ export function writeGenesisState(docs: Documents, chain: Chain, genesis: Genesi
     docs.put(userBindingKey(chain.sha256, binding.cluster, binding.user), binding);
   if (genesis.replicas !== undefined) docs.put(REPLICAS_KEY, { addresses: genesis.replicas, proposal: 0 });
   if (genesis.store !== undefined) writeStoreRecord(docs, chain, genesis.store, 1);
-  if (genesis.policies.length > POLICIES_MAX)
-    throw new ChainError('GOVERNANCE_TOO_MANY_POLICIES', { max: POLICIES_MAX });
+  const max = policiesMax(genesis.appVersion);
+  if (genesis.policies.length > max) throw new ChainError('GOVERNANCE_TOO_MANY_POLICIES', { max });
   for (const { name, spec: raw } of genesis.policies) {
     checkPolicyName(name);
     const spec = parsePolicySpec(raw, genesis.appVersion);

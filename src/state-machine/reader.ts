@@ -121,6 +121,7 @@ export function createReader(
     epoch: () => epochOf(docs()) ?? null,
     receiptable: (bytes) => receiptable(docs(), chain, cache.decode(bytes)),
     params: () => docs().get(KEY.params) as ChainParams,
+    policies: () => readPolicies(docs()),
     organisation: (name: OrgId): Organisation | undefined => organisation(docs(), name),
     cluster: (name): ClusterRecord | undefined => clusterRecord(docs(), name),
     clusterKeyId: (cluster) => docs().get(clusterKeyIdKey(cluster))?.keyId,

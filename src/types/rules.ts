@@ -132,6 +132,8 @@ export const SINCE_VERSION = {
   stricterFindings: 12,
   /** A committee votes on the configuration, and a team can own a namespace. */
   teams: 12,
+  /** A chain can have more than 64 policies, and a proposal can name as many. */
+  manyPolicies: 12,
 } as const;
 
 /** The rules of the last release. A chain with older rules can only be read, exported, verified, backed up and voted to newer ones. */

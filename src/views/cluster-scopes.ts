@@ -1,7 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { isGated, proposedPolicies } from '../change/index.ts';
 import { nativeBackend } from '../crypto/index.ts';
-import type { Policy } from '../governance/policy.ts';
 import { matchesRules, type ZoneRequest } from '../governance/zone-rules.ts';
 import { requiredScope } from '../governance/zone.ts';
 import type { ReadDocuments } from '../execution/documents.ts';
@@ -17,30 +16,27 @@ import { stateDocument, stateText } from '../replica/state-document.ts';
 import type { ClusterId, StateKey } from '../types/brand.ts';
 import type { ClusterRecord } from '../types/chain.ts';
 import type { GateScopes, Zone } from '../types/zone.ts';
-import { policiesOf } from './current-policies.ts';
 
 /** What the gate of a cluster must cover, and has covered. */
 export class ClusterScopes {
-  readonly #reader: Pick<LedgerReader, 'stateGet'>;
+  readonly #reader: Pick<LedgerReader, 'stateGet' | 'policies'>;
   readonly #docs: ReadDocuments;
   readonly #cluster: ClusterId;
-  readonly #policies: () => readonly Policy[];
   /** Periods never change, so each is read once. */
   readonly #periods: ScopePeriod[] = [];
   #record: { readonly text: string; readonly value: ClusterRecord } | undefined;
   #sources: readonly unknown[] = [];
   #current: GateScopes = { first: {}, confirmed: {}, required: {} };
 
-  constructor(reader: Pick<LedgerReader, 'stateGet'>, cluster: ClusterId) {
+  constructor(reader: Pick<LedgerReader, 'stateGet' | 'policies'>, cluster: ClusterId) {
     this.#reader = reader;
     this.#docs = { get: <T>(key: StateKey<T>) => stateDocument(reader, key) };
     this.#cluster = cluster;
-    this.#policies = policiesOf(reader);
   }
 
   /** The same object until the record, a policy, the history or those on call change. */
   current(): GateScopes {
-    const [text, policies] = [stateText(this.#reader, clusterKey(this.#cluster)), this.#policies()];
+    const [text, policies] = [stateText(this.#reader, clusterKey(this.#cluster)), this.#reader.policies()];
     if (text === undefined) return this.#current;
     if (text !== this.#record?.text) this.#record = { text, value: JSON.parse(text) as ClusterRecord };
     const record = withUsersOnCall(this.#docs, nativeBackend.sha256, this.#record.value);
@@ -58,7 +54,10 @@ export class ClusterScopes {
     const record = this.#docs.get(clusterKey(this.#cluster));
     const live = this.#docs.get(LIVE_PROPOSALS_KEY) ?? [];
     const config = live.flatMap((id) => this.#docs.get(proposalKey(id))?.config ?? []);
-    return record && requiredScope(record, [...this.#policies(), ...proposedPolicies(config, APP_VERSION_NEWEST)]).zone;
+    return (
+      record &&
+      requiredScope(record, [...this.#reader.policies(), ...proposedPolicies(config, APP_VERSION_NEWEST)]).zone
+    );
   }
 
   history(): ScopeHistory {
@@ -103,6 +102,6 @@ export class ClusterScopes {
   }
 
   #policyZone(): Zone | undefined {
-    return requiredScope({ name: this.#cluster, failClosed: 'governed' }, this.#policies()).zone;
+    return requiredScope({ name: this.#cluster, failClosed: 'governed' }, this.#reader.policies()).zone;
   }
 }

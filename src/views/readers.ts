@@ -10,6 +10,7 @@ import { idOf } from '../governance/teams/roster.ts';
 import type { OrgId } from '../types/brand.ts';
 import type { Member, Organisation, Team } from '../types/chain.ts';
 import type { ChangeAttributes } from '../types/change.ts';
+import { candidatePolicies } from '../governance/policy-index.ts';
 
 /** Auditors read every body. If they are named, the list is complete, and nobody has to look for further readers. */
 export const AUDITORS = 'reader/auditors';
@@ -41,7 +42,7 @@ export function votersOn(votes: Votes & { readonly team?: string | undefined }):
  */
 export function votersOnWrite(policies: readonly Policy[], write: ChangeAttributes): readonly string[] {
   const isOwned = ownerOf(policies, write.cluster, write.namespace) !== undefined;
-  return policies.flatMap(({ spec, digest }) => {
+  return candidatePolicies(policies, write).flatMap(({ spec, digest }) => {
     // A trial for the whole company must not open a team's contents to it.
     if (isOwned && spec.mode === 'warn') return [];
     if (spec.when !== undefined && write.unmet?.includes(digest) === true) return [];

@@ -12,7 +12,6 @@ import { clusterKey } from '../../execution/state-keys.ts';
 import { expectedHooksKey } from '../../modules/findings/state-keys.ts';
 import type { ExpectedHook, ExpectedHooks } from '../../modules/findings/types.ts';
 import { ClusterScopes } from '../../views/cluster-scopes.ts';
-import { policiesOf } from '../../views/current-policies.ts';
 import { operatorsOf } from '../../views/voted-operators.ts';
 import type { Application } from '../../ports/application.ts';
 import type { LedgerReader } from '../../ports/ledger-reader.ts';
@@ -21,6 +20,7 @@ import type { ClusterId } from '../../types/brand.ts';
 import type { ClusterRecord, OperatorWrites } from '../../types/chain.ts';
 import type { ChangeAttributes, ObjectPlace } from '../../types/change.ts';
 import type { GateScopes } from '../../types/zone.ts';
+import { candidatePolicies } from '../../governance/policy-index.ts';
 
 export type MainState = LedgerReader & Pick<Application, 'info'>;
 
@@ -55,7 +55,7 @@ const SUBRESOURCES = [
 
 /** Asked for every write; reads the state once for each block. */
 export function governanceOf(main: MainState, cluster: ClusterId, nodeAgents: readonly string[]): () => Governance {
-  const [policiesNow, operatorsNow] = [policiesOf(main), operatorsOf(main, cluster)];
+  const operatorsNow = operatorsOf(main, cluster);
   const clusterScopes = new ClusterScopes(main, cluster);
   let current: Governance | undefined;
   let sources: readonly unknown[] = [];
@@ -67,7 +67,7 @@ export function governanceOf(main: MainState, cluster: ClusterId, nodeAgents: re
     const [record = '{}', gate = '{}'] = [clusterKey(cluster), expectedHooksKey(cluster)].map((key) =>
       stateText(main, key),
     );
-    const [policies, { known }] = [policiesNow(), operatorsNow()];
+    const [policies, { known }] = [main.policies(), operatorsNow()];
     const scopes = clusterScopes.current();
     const found = [record, gate, policies, known, scopes];
     if (current !== undefined && found.every((source, i) => source === sources[i])) return current;
@@ -77,7 +77,8 @@ export function governanceOf(main: MainState, cluster: ClusterId, nodeAgents: re
     const hookNames = [...hooks.map(({ name }) => name), RECORD_HOOK];
     // A vote that accepts a missing webhook must not end the rules.
     const wasInstalled = expected.length > 0 || throughVersion !== '0';
-    const specs = !wasInstalled ? [] : policies.filter(({ spec }) => spec.mode !== 'warn').map(widened);
+    const enforced = !wasInstalled ? [] : policies.filter(({ spec }) => spec.mode !== 'warn');
+    const specs = enforced.map((policy) => ({ spec: widened(policy) }));
     current = {
       sinceHeight: height,
       policies,
@@ -90,7 +91,9 @@ export function governanceOf(main: MainState, cluster: ClusterId, nodeAgents: re
       governs: (place, subresources = SUBRESOURCES) =>
         isGated(scopes.confirmed.namespaces, place) &&
         reachOf(place.group, place.resource, 'UPDATE').kind !== 'never' &&
-        specs.some((spec) => subresources.some((sub) => isAbout(spec, deletionOf({ ...place, cluster }, sub)))),
+        subresources
+          .map((sub) => deletionOf({ ...place, cluster }, sub))
+          .some((deletion) => candidatePolicies(specs, deletion).some(({ spec }) => isAbout(spec, deletion))),
     };
     return current;
   };

@@ -5,6 +5,7 @@ import { globsOverlap, matchesAnyGlob } from '../pattern.ts';
 import { badValue, LABEL, needed, text, type Fields } from '../policy-values.ts';
 import type { Policy, PolicySpec, Selector } from '../policy.ts';
 import { namesIn } from './roster.ts';
+import { policiesIn } from '../policy-index.ts';
 
 type Named = Pick<Policy, 'name' | 'spec'>;
 
@@ -22,7 +23,7 @@ export const owningPolicies = <P extends Pick<Policy, 'spec'>>(
   cluster: string,
   namespace: string,
 ): readonly P[] =>
-  policies.filter(({ spec }) => ownedNamespaces(spec).includes(namespace) && matchesAnyGlob(spec.clusters, cluster));
+  policiesIn(policies, namespace).filter(({ spec }) => ownedNamespaces(spec).includes(namespace) && matchesAnyGlob(spec.clusters, cluster));
 
 export const ownerOf = (
   policies: readonly Pick<Policy, 'spec'>[],

@@ -1,4 +1,4 @@
-import { governsObject } from '../../governance/governed-object.ts';
+import { policiesOfObject } from '../../governance/governed-object.ts';
 import type { Policy } from '../../governance/policy.ts';
 import { activePolicies } from '../../execution/active-config.ts';
 import type { Execution } from '../../execution/execution.ts';
@@ -23,7 +23,7 @@ type Placed = BaselineObject & ObjectPlace;
 /** The history of an object with this content at the leaf of the adoption; undefined if the object cannot be adopted, or is already. */
 export function adoptedHistory(x: Execution, adoption: Adoption, object: Placed): HistoryDocument | undefined {
   const { own, recent } = historyOf(x.docs, x.chain.sha256, object);
-  const policies = activePolicies(x).filter(({ spec }) => governsObject(spec, object));
+  const policies = policiesOfObject(activePolicies(x), object);
   if (own.through > adoption.leaf || !policies.some(({ name }) => name === adoption.policy)) return undefined;
   const earlier = recent.filter(({ leaf }) => leaf <= adoption.leaf);
   const known = earlier.reduce(after, own.before);

@@ -7,7 +7,7 @@ import { organisations, readPolicies } from '../../execution/active-config.ts';
 import { policyKey, KEY } from '../../execution/state-keys.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { addToList, listOf, removeFromList } from '../../execution/lists.ts';
-import { POLICIES_MAX, type Policy, type PolicySpec } from '../../governance/policy.ts';
+import { policiesMax, type Policy, type PolicySpec } from '../../governance/policy.ts';
 import { noteAdoption } from '../baselines/adoption.ts';
 import { ChainError } from '../../errors/chain-error.ts';
 import { policyDigest } from '../../ledger/version-hash.ts';
@@ -61,8 +61,8 @@ export function putPolicy(
   if (x.appVersion >= SINCE_VERSION.teams && before && leavesClusterScope(before.spec, spec))
     return putKeepingProposals(x, before, spec);
   addToList(x, KEY.policies, name);
-  if (listOf(x.docs, KEY.policies).length > POLICIES_MAX)
-    throw new ChainError('GOVERNANCE_TOO_MANY_POLICIES', { max: POLICIES_MAX });
+  const max = policiesMax(x.appVersion);
+  if (listOf(x.docs, KEY.policies).length > max) throw new ChainError('GOVERNANCE_TOO_MANY_POLICIES', { max });
   noteAdoption(x, name, spec, proposal);
   const digest = policyDigest(x.chain.sha256, name, spec);
   const age = before &&

@@ -15,7 +15,6 @@ import {
   NAME_MAX,
   NONCE_MAX,
   OUTDATED_MAX,
-  PROPOSAL_POLICIES_MAX,
   REASON_MAX,
   RELEASED_MAX,
   RELEASE_CLUSTERS_MAX,
@@ -30,6 +29,7 @@ import { clusterId, count, hash, positive, text } from '../../schema/scalars.ts'
 import { sourceSchema } from '../../schema/source.ts';
 import type { ConfigChange } from '../../types/config-change.ts';
 import { noIndexes, type TransactionFormats } from '../../schema/format.ts';
+import { POLICIES_MAX } from '../../governance/policy.ts';
 
 const outdated = z.exactOptional(z.array(resultPartsSchema).min(1).max(OUTDATED_MAX));
 
@@ -62,7 +62,7 @@ const releasePart = z.strictObject({
   details: hash,
   title: text(TITLE_MAX).min(1),
   digests: z.array(hash).min(1).max(CHANGES_MAX),
-  policies: z.array(hash).min(1).max(PROPOSAL_POLICIES_MAX),
+  policies: z.array(hash).min(1).max(POLICIES_MAX),
   outdated,
   reviews,
   targets,
@@ -80,7 +80,7 @@ const proposal = (configChange: z.ZodType<ConfigChange>): z.ZodType<ProposalPayl
       details: z.union([hash, z.literal('')]),
       title: text(TITLE_MAX),
       digests: z.array(hash).max(CHANGES_MAX),
-      policies: z.array(hash).max(PROPOSAL_POLICIES_MAX),
+      policies: z.array(hash).max(POLICIES_MAX),
       config: z.array(configChange).max(CONFIG_CHANGES_MAX),
       outdated,
       reviews,

@@ -14,6 +14,7 @@ import { runDeadline } from './deadlines.ts';
 import type { ProposalPayload } from './types.ts';
 import { CONFIG_CHANGES_BEFORE_12_MAX } from '../../schema/limits.ts';
 import { type ConfigKinds, configKindOf } from '../../execution/execution.ts';
+import { policiesMax } from '../../governance/policy.ts';
 
 export const transactions = {
   proposal: {
@@ -105,6 +106,7 @@ function firstVersionOfProposal(payload: ProposalPayload, configKinds: ConfigKin
       : 1,
     parts.some(({ grants }) => grants?.passesBrakes !== undefined) ? SINCE_VERSION.plannedBrakes : 1,
     config.length > CONFIG_CHANGES_BEFORE_12_MAX ? SINCE_VERSION.teams : 1,
+    parts.some(({ policies }) => policies.length > policiesMax(1)) ? SINCE_VERSION.manyPolicies : 1,
     payload.source === undefined ? 1 : SINCE_VERSION.pullRequests,
     payload.caller === undefined ? 1 : SINCE_VERSION.boundCallers,
     ...config.map((change) => {

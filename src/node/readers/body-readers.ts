@@ -8,7 +8,6 @@ import { nativeBackend } from '../../crypto/index.ts';
 import type { NodeDatabase } from '../../db/index.ts';
 import { ChainError } from '../../errors/chain-error.ts';
 import { KEY, userBindingKey } from '../../execution/state-keys.ts';
-import type { Policy } from '../../governance/policy.ts';
 import { ownerOf } from '../../governance/teams/owners.ts';
 import { TEAMS_KEY } from '../../modules/committee/state-keys.ts';
 import type { Proposal } from '../../modules/proposals/types.ts';
@@ -19,7 +18,6 @@ import { stateDocument } from '../../replica/state-document.ts';
 import { hash as hashSchema, name as nameSchema, orgId } from '../../schema/scalars.ts';
 import type { ClusterId, Hash, OrgId } from '../../types/brand.ts';
 import type { ChangeAttestation } from '../../types/change.ts';
-import { policiesOf } from '../../views/current-policies.ts';
 import {
   AUDITORS,
   isReaderName,
@@ -40,7 +38,7 @@ const { sha256 } = nativeBackend;
 
 interface Deps {
   readonly org: OrgId;
-  readonly reader: Pick<LedgerReader, 'stateGet' | 'organisation' | 'isErased' | 'evaluate' | 'proposal'>;
+  readonly reader: Pick<LedgerReader, 'stateGet' | 'policies' | 'organisation' | 'isErased' | 'evaluate' | 'proposal'>;
   readonly store: Pick<NodeDatabase, 'bodyInfo' | 'getBody' | 'index' | 'readLeaf'>;
   readonly network: Pick<PeerNetwork, 'connected' | 'request'>;
   readonly bodies: () => Pick<Bodies, 'find' | 'serve' | 'proposalsNaming' | 'copyFromReplicas'>;
@@ -48,21 +46,19 @@ interface Deps {
 
 export class BodyReaders {
   readonly #deps: Deps;
-  readonly #policies: () => readonly Policy[];
 
   constructor(deps: Deps) {
     this.#deps = deps;
-    this.#policies = policiesOf(deps.reader);
   }
 
   /** The readers of a write that a webhook decides now. */
   ofWrite(change: ChangeAttestation, usesTicket = false): readonly string[] {
     const { reader } = this.#deps;
-    const voters = votersOnWrite(this.#policies(), change.attributes);
+    const voters = votersOnWrite(this.#deps.reader.policies(), change.attributes);
     if (voters.length === 0) return [AUDITORS];
     const evaluation = reader.evaluate(change);
     const approved = evaluation.kind === 'approved' ? reader.proposal(evaluation.proposal) : undefined;
-    const isOwned = ownerOf(this.#policies(), change.attributes.cluster, change.attributes.namespace) !== undefined;
+    const isOwned = ownerOf(this.#deps.reader.policies(), change.attributes.cluster, change.attributes.namespace) !== undefined;
     return [
       AUDITORS,
       ...voters,
@@ -146,7 +142,7 @@ export class BodyReaders {
     if (bytes === undefined) return [];
     const all = stateDocument(reader, KEY.clusters) ?? [];
     const named = all.filter((cluster) => stored.includes(nodesOfCluster(cluster)));
-    const voters = readersOfUnmarked(store, this.#policies(), {
+    const voters = readersOfUnmarked(store, this.#deps.reader.policies(), {
       hash,
       bytes,
       clusters: named.length > 0 ? named : all,

@@ -4,7 +4,6 @@ import type { ObjectName } from '../drift/tracked-object.ts';
 import { nativeBackend } from '../../crypto/index.ts';
 import { basisOfResult, reviewedAs } from '../../governance/basis.ts';
 import { concernsObject, editOf } from '../../governance/governed-object.ts';
-import type { Policy } from '../../governance/policy.ts';
 import { AUDITORS, VOTERS } from '../../views/readers.ts';
 import { retentionMs } from '../../views/retention.ts';
 import { auditKey } from '../../schema/audit-keys.ts';
@@ -18,8 +17,8 @@ import type { NodeDatabase } from '../../db/index.ts';
 import type { ClusterId, Hash, LeafIndex, OrgId, ValidatorId } from '../../types/brand.ts';
 import type { ChangeAttestation, ChangeAttributes } from '../../types/change.ts';
 import { stateDocument } from '../../replica/state-document.ts';
-import { policiesOf } from '../../views/current-policies.ts';
 import { blockTimeMs, payloadOf, recordAt } from '../../views/stored-leaf.ts';
+import { candidatePolicies } from '../../governance/policy-index.ts';
 
 const { sha256 } = nativeBackend;
 /** Maximum number of leaves that are searched for one object: if many people write it at once, there are hundreds of newer leaves. */
@@ -57,13 +56,11 @@ export interface LoggedWrite extends Write {
 /** The changes that the log admitted for an object of the cluster, with their bodies. */
 export class RecordReader {
   readonly #deps: RecordSources;
-  readonly #policies: () => readonly Policy[];
   /** The attestations that were read and used an approval. */
   readonly #approved = new WeakSet<ChangeAttestation>();
 
   constructor(sources: RecordSources) {
     this.#deps = sources;
-    this.#policies = policiesOf(sources.reader);
   }
 
   /** Newest first; ends with null if there are too many to search. */
@@ -136,7 +133,7 @@ export class RecordReader {
     if (here !== undefined && this.#expiresTooSoon(attestation)) await keepBody(bodyHash, here, []);
     if (here !== undefined) return here;
     const isOwed = this.#isOwed(record);
-    if (!isOwed && retentionMs(reader.params(), this.#policies(), attestation.attributes) === undefined) return 'gone';
+    if (!isOwed && retentionMs(reader.params(), reader.policies(), attestation.attributes) === undefined) return 'gone';
     const bytes = await findBody(bodyHash, nodes);
     if (bytes === undefined && (reader.isErased(bodyHash) || !isOwed)) return 'gone';
     if (bytes === undefined) return nodes.some((node) => connected().includes(node)) ? 'withheld' : 'unreachable';
@@ -157,7 +154,7 @@ export class RecordReader {
 
   /** Whether a policy is about this object now. */
   isConcerned(name: ObjectName): boolean {
-    return concernsObject(this.#policies(), editOf({ ...name, cluster: this.#deps.cluster }));
+    return concernsObject(this.#deps.reader.policies(), editOf({ ...name, cluster: this.#deps.cluster }));
   }
 
   /** Keeps what an observer saw of a bypass. Any voter may have to ratify it, if the object is governed. */
@@ -173,12 +170,14 @@ export class RecordReader {
     const shortMs = ungovernedRetentionMs(params);
     if (shortMs === params.bodyRetentionMs) return false;
     const expiresMs = store.bodyInfo(bodyHash)?.expiresMs ?? Infinity;
-    return expiresMs <= Date.now() + shortMs && concernsObject(this.#policies(), attributes);
+    return expiresMs <= Date.now() + shortMs && concernsObject(this.#deps.reader.policies(), attributes);
   }
 
   /** Whether the nodes that attested the write must still have its body. They keep none if no policy was about the object then. */
   #isOwed({ attestation, height, timeMs = Infinity }: AdmittedRecord): boolean {
-    const thenInForce = this.#policies().filter(({ sinceHeight = 0 }) => sinceHeight < height);
+    const thenInForce = candidatePolicies(this.#deps.reader.policies(), attestation.attributes).filter(
+      ({ sinceHeight = 0 }) => sinceHeight < height,
+    );
     const wasGoverned = this.#approved.has(attestation) || concernsObject(thenInForce, attestation.attributes);
     return wasGoverned && timeMs + this.#deps.reader.params().bodyRetentionMs >= Date.now();
   }

@@ -1,12 +1,19 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { policyMatches } from '../../../src/governance/match.ts';
-import type { Selector } from '../../../src/governance/policy.ts';
+import { POLICIES_MAX, type Selector } from '../../../src/governance/policy.ts';
 import { coversScope } from '../../../src/governance/scope-order.ts';
 import { isClosed, recoveryReach, requiredScope } from '../../../src/governance/zone.ts';
+import type { ZoneRequest } from '../../../src/governance/zone-rules.ts';
 import type { ChangeAttributes, Operation } from '../../../src/types/change.ts';
 import { change } from './policy-fixtures.ts';
 import { matching, randomSelector, randomSelectors, resources, zonedCluster, zoneFor } from './random-policies.ts';
+import { parsePolicySpec } from '../../../src/governance/policy-parse.ts';
+import { namespacePolicy } from '../../../src/review/configuration/policies/namespace-policy.ts';
+import { APP_VERSION_NEWEST } from '../../../src/ledger/index.ts';
+import { NAMESPACES } from './large-company.ts';
+import { candidatePolicies } from '../../../src/governance/policy-index.ts';
+import { governsObject } from '../../../src/governance/governed-object.ts';
 
 /** From `OPERATION GROUP/RESOURCE/SUBRESOURCE NAMESPACE/NAME`. It changes every path, which has the most indirect effects. */
 function request(text: string): ChangeAttributes {
@@ -55,6 +62,24 @@ test('P1 outside the recovery set, the closed zone has every request that a poli
       expect(OUTSIDE_RECOVERY.filter((one) => policyMatches(spec, one) && !isClosed(zone, one))).toEqual([]);
     }),
     { numRuns: 1_000 },
+  );
+});
+
+test('the index of policies leaves out none that concerns a request, and keeps their order', async () => {
+  await fc.assert(
+    fc.property(fc.array(randomSelector, { minLength: 9, maxLength: 20 }), (selectors) => {
+      const policies = selectors.map((selector) => ({ spec: matching(selector) }));
+      const concerned = (some: typeof policies, one: ChangeAttributes): string =>
+        some
+          .flatMap((policy) =>
+            policyMatches(policy.spec, one) || governsObject(policy.spec, one) ? policies.indexOf(policy) : [],
+          )
+          .join();
+      expect(
+        ALL.filter((one) => concerned(candidatePolicies(policies, one), one) !== concerned(policies, one)),
+      ).toEqual([]);
+    }),
+    { numRuns: 100 },
   );
 });
 
@@ -117,6 +142,37 @@ test('the largest policies give a zone that fits into a transaction, covers them
   expect(['UPDATE /nodes/ /n', 'DELETE /pods/ chain/acme-0'].filter((text) => isClosed(zone, request(text)))).toEqual(
     [],
   );
+});
+
+const standardZone = (namespaces: readonly string[]) =>
+  requiredScope(
+    zonedCluster,
+    namespaces.map((name) => ({
+      spec: parsePolicySpec(namespacePolicy(name, { approvals: 1 }).spec, APP_VERSION_NEWEST),
+    })),
+  );
+
+test('the zone of 200 governed namespaces closes only those, and leaves their drains and status reports open', () => {
+  const { zone } = standardZone(NAMESPACES);
+  const last = NAMESPACES.at(-1);
+  expect(NAMESPACES.filter((name) => !isClosed(zone, request(`CREATE /configmaps/ ${name}/c`)))).toEqual([]);
+  const free: readonly ZoneRequest[] = [
+    request(`CREATE /configmaps/ ${last}2/c`),
+    request('DELETE /namespaces/ dev/dev'),
+    { ...request(`CREATE /pods/eviction ${last}/p`), trait: 'drain' },
+    { ...request(`UPDATE /pods/status ${last}/p`), trait: 'status-report' },
+  ];
+  expect(free.filter((one) => isClosed(zone, one))).toEqual([]);
+});
+
+test('P4 if the names of the namespaces do not fit, the zone keeps their beginnings, and still only grows', () => {
+  const names = Array.from({ length: POLICIES_MAX }, (_, i) => `${NAMESPACES[i % 200]}-${i}`.padEnd(63, 'x'));
+  const scopes = [1, 30, 60, 120, 250, POLICIES_MAX].map((count) => standardZone(names.slice(0, count)));
+  expect(scopes.slice(1).map((scope, i) => coversScope(scope, scopes[i]!))).toEqual([true, true, true, true, true]);
+  const { zone } = scopes.at(-1)!;
+  expect(JSON.stringify(zone).length).toBeLessThan(30_000);
+  expect(names.filter((name) => !isClosed(zone, request(`CREATE /configmaps/ ${name}/c`)))).toEqual([]);
+  expect(isClosed(zone, request('CREATE /configmaps/ dev/c'))).toBe(false);
 });
 
 test('voters learn which parts of the recovery set a policy closes, and which stay open', () => {

@@ -46,6 +46,7 @@ beforeEach(() => {
     cluster: () => ({ name: 'main', hooks: [], observers, failClosed }),
     info: () => ({ appVersion, state: { logSize: 0 }, validators: validators.map((id) => ({ id, org: 'alpha' })) }),
     liveProposals: () => [],
+    policies: () => [],
     stateGet: (key: string) => (state[key] === undefined ? undefined : Buffer.from(JSON.stringify(state[key]))),
     observationSequence: () => 4,
     validators: () => [],

@@ -100,6 +100,7 @@ function startObserver(): void {
     cluster: () => record,
     validators: () => [1, 2, 3, 4],
     isErased: () => false,
+    policies: () => [],
     stateGet: (key: string) => {
       const value = state.get(key);
       return value === undefined ? undefined : new TextEncoder().encode(JSON.stringify(value));

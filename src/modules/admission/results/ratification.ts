@@ -1,7 +1,7 @@
 import { isEviction } from '../../../change/index.ts';
 import { activePolicies } from '../../../execution/active-config.ts';
 import type { Execution } from '../../../execution/execution.ts';
-import { governsObject } from '../../../governance/governed-object.ts';
+import { policiesOfObject } from '../../../governance/governed-object.ts';
 import { requirementOfPolicy } from '../../../governance/requirement.ts';
 import type { Hash, LeafIndex, StateKey } from '../../../types/brand.ts';
 import type { AttestedChange, ObjectPlace } from '../../../types/change.ts';
@@ -96,7 +96,7 @@ function ratifiedState(
   proposal: number,
   { forms, replicas, ignored }: NonNullable<FoundObject['content']>,
 ): AcceptedState {
-  const policies = activePolicies(x).filter(({ spec }) => governsObject(spec, place));
+  const policies = policiesOfObject(activePolicies(x), place);
   return {
     proposal,
     requirements: policies.map(requirementOfPolicy),

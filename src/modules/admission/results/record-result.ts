@@ -27,7 +27,7 @@ import { noteLost, recordWitnessed } from './witnessed.ts';
 import { isVoted, proposalOf, validOf, type AdmittedBy } from './admitted-by.ts';
 import { earlierHistory } from '../legacy/record.ts';
 import { controllerOf } from '../../../execution/users.ts';
-import { governsObject } from '../../../governance/governed-object.ts';
+import { policiesOfObject } from '../../../governance/governed-object.ts';
 import { actionOf, goesBack } from '../grants/rules.ts';
 import { noteSessions } from '../grants/sessions.ts';
 import { firstUseEntry } from './acceptance.ts';
@@ -137,7 +137,7 @@ function isUngoverned(x: Execution, { results }: ObjectState, change: AttestedCh
   const { attributes } = change;
   if (x.appVersion < SINCE_VERSION.fewerRights || results.approved.length === 0 || keepsContent(change)) return false;
   const isWhole = attributes.namespace !== '' && attributes.subresource === '';
-  return isWhole && !activePolicies(x).some(({ spec }) => governsObject(spec, attributes));
+  return isWhole && policiesOfObject(activePolicies(x), attributes).length === 0;
 }
 
 /** Notes what the request shows of its object. `valid`: the accepted state that it leads to. */

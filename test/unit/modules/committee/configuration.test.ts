@@ -262,14 +262,16 @@ describe('a proposal that could never be executed is refused immediately', () =>
     );
   });
 
-  test('a sixty-fifth policy', () => {
+  test('a sixty-fifth policy under rules 11', () => {
     const policies = Array.from({ length: 64 }, (_, i) => ({ name: `p${i}`, spec: rawSpec }));
     expect(
-      alone({ policies })
+      alone({ policies, appVersion: 11 })
         .ready()
         .configure('alpha', [put('one-more')]),
     ).toBe('REFUSED GOVERNANCE_TOO_MANY_POLICIES');
-    expect(() => alone({ policies: [...policies, { name: 'one-more', spec: rawSpec }] })).toThrow('64 policies');
+    expect(() => alone({ policies: [...policies, { name: 'one-more', spec: rawSpec }], appVersion: 11 })).toThrow(
+      '64 policies',
+    );
   });
 
   test('the removal of members that a policy or the organisation needs', () => {

@@ -2,14 +2,13 @@ import { expect, test } from 'vitest';
 import { possiblePolicy } from '../../../../src/governance/possible-policy.ts';
 import { requiredScope } from '../../../../src/governance/zone.ts';
 import { ungovernedOpenWrites } from '../../../../src/observer/drift/open-writes.ts';
-import { policiesOf } from '../../../../src/views/current-policies.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import { alone, attributesOf, CLUSTER } from '../../state-machine/test-chain.ts';
 
 function rulesOf(selector: object, ...exclude: readonly object[]) {
   const spec = { clusters: ['*'], match: [selector], exclude, require: { approvals: 2 } };
   const { app } = alone({ policies: [{ name: 'one', spec }] }).ready();
-  return { record: app.cluster(CLUSTER) as ClusterRecord, policies: policiesOf(app) };
+  return { record: app.cluster(CLUSTER) as ClusterRecord, policies: () => app.policies() };
 }
 
 const everywhere = { namespaces: ['*'] };
