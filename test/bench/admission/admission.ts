@@ -6,22 +6,24 @@ import { print, quantile } from '../figure.ts';
 import { footprintOf } from './footprint.ts';
 import { enableCounters } from './node-usage.ts';
 import { createConfigMaps, scenarios, type Scenario, type Values } from './scenarios.ts';
-import { startGate, startPeer, startReplicas, startWithoutWebhook, type Gate, type Subject } from './subjects.ts';
+import { startGate, startLarge, startPeer, startReplicas, startWithoutWebhook, type Gate, type Subject } from './subjects.ts';
 import { addedTimes, webhookTimes } from './webhook-metrics.ts';
 
 const WARM_UP_CLIENTS = 16;
 const PROFILES: readonly Gate['profile'][] = ['default', 'witnessed', 'single'];
+/** Variants of the default installation, which is their peer. */
+const VARIANTS = Object.entries({ replicas: startReplicas, large: startLarge });
 
 /**
  * What changes cost through a real API server: without a webhook, with one that does nothing (the peer), and through the gate. The peer of four replicas
- * is one node.
+ * is one node, and that of 200 governed namespaces is one.
  */
 export async function benchAdmission(args: readonly string[]): Promise<void> {
   const { values } = parseArgs({
     args: [...args],
     options: {
       scenario: { type: 'string', multiple: true, default: Object.keys(scenarios) },
-      profile: { type: 'string', multiple: true, default: ['default', 'replicas', 'witnessed', 'single', 'none'] },
+      profile: { type: 'string', multiple: true, default: ['default', 'replicas', 'large', 'witnessed', 'single', 'none'] },
       commit: { type: 'string', multiple: true, default: [] },
       rounds: { type: 'string' },
       'warm-up': { type: 'string', default: '2000' },
@@ -31,7 +33,8 @@ export async function benchAdmission(args: readonly string[]): Promise<void> {
   const root = mkdtempSync(join(tmpdir(), 'kubectl-chain-bench-'));
   if (values.counts) enableCounters(root);
   const profiles = new Set(values.profile);
-  if (profiles.has('replicas')) profiles.add('default');
+  const variants = VARIANTS.filter(([name]) => profiles.has(name));
+  if (variants.length > 0) profiles.add('default');
   // The commits of one gate run side by side.
   const groups = PROFILES.filter((profile) => profiles.has(profile)).map((profile) =>
     [...values.commit, undefined].map(
@@ -65,15 +68,16 @@ export async function benchAdmission(args: readonly string[]): Promise<void> {
     for (const starts of groups) {
       const subjects: Subject[] = [];
       for (const start of starts) subjects.push(await startWarm(start));
-      await compareAll(subjects, peer);
-      // The replicas start only now, so that their idle work is in no other figure.
-      const oneNode = subjects.find(({ name }) => name === 'default');
-      if (oneNode !== undefined && profiles.has('replicas')) {
-        const replicas = await startWarm(startReplicas);
+      if (values.profile.length > variants.length) await compareAll(subjects, peer);
+      // A variant starts only now, so that its idle work is in no other figure.
+      const usual = subjects.find(({ name }) => name === 'default');
+      for (const [, start] of variants) {
+        if (usual === undefined) break;
+        const variant = await startWarm(start);
         const footprint = (subject: Subject): Values[] => [footprints.get(subject) ?? {}];
-        printBeside(replicas, footprint(replicas), oneNode, footprint(oneNode), 'after the warm-up');
-        await compareAll([replicas], oneNode);
-        await replicas.stop();
+        printBeside(variant, footprint(variant), usual, footprint(usual), 'after the warm-up');
+        await compareAll([variant], usual);
+        await variant.stop();
       }
       for (const subject of subjects) await subject.stop();
     }

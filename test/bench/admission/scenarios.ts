@@ -22,6 +22,7 @@ export interface Scenario {
 
 const BURST_OBJECTS = 200;
 const APPROVED_OBJECTS = 100;
+const EXEMPT_WRITES = 300;
 const ROLLOUT_PODS = 300;
 const waitMaxMs = 600_000;
 
@@ -30,23 +31,24 @@ const creates = (clients: number, calls: number, rounds: number): Scenario => ({
   rounds,
   run: async ({ cluster, playground }, tag) => {
     const before = playground && (await usageOf(playground));
-    const apiServer = cluster.processes.filter(({ name }) => name.includes('apiserver')).map(({ pid }) => pid);
-    const apiServerBeforeMs = cpuMs(apiServer);
-    const { latenciesMs, perSecond } = await createConfigMaps(cluster, tag, clients, calls);
+    const values = await timed(cluster, () => createConfigMaps(cluster, tag, clients, calls));
     // The last receipted changes still need their block. That work belongs to this run, and must not slow down the peer's.
     const after = playground && (await sleep(batchDelayMs + 200).then(() => usageOf(playground)));
-    return {
-      p50: { value: quantile(latenciesMs, 0.5), unit: 'ms' },
-      p99: { value: quantile(latenciesMs, 0.99), unit: 'ms' },
-      rate: { value: perSecond, unit: '1/s' },
-      'CPU time of the API server for each create': {
-        value: (cpuMs(apiServer) - apiServerBeforeMs) / calls,
-        unit: 'ms',
-      },
-      ...(before && after && usagePerCreate(before, after, calls)),
-    };
+    return { ...values, ...(before && after && usagePerCreate(before, after, calls)) };
   },
 });
+
+async function timed(cluster: Cluster, loop: () => Promise<LoopResult>): Promise<Values> {
+  const apiServer = cluster.processes.filter(({ name }) => name.includes('apiserver')).map(({ pid }) => pid);
+  const beforeMs = cpuMs(apiServer);
+  const { latenciesMs, perSecond } = await loop();
+  return {
+    p50: { value: quantile(latenciesMs, 0.5), unit: 'ms' },
+    p99: { value: quantile(latenciesMs, 0.99), unit: 'ms' },
+    rate: { value: perSecond, unit: '1/s' },
+    'CPU time of the API server for each write': { value: (cpuMs(apiServer) - beforeMs) / latenciesMs.length, unit: 'ms' },
+  };
+}
 
 const configMap = (name: string): string =>
   JSON.stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data: { value: 'x'.repeat(1_000) } });
@@ -69,10 +71,24 @@ export async function createConfigMaps(
 export const scenarios: Readonly<Record<string, Scenario>> = {
   '1 client': creates(1, 150, 5),
   '16 clients': creates(16, 320, 5),
+  'exempt writes': { controlPlane: 'api', rounds: 9, run: exemptWrites },
   'approved writes': { controlPlane: 'api', rounds: 9, run: approvedWrites },
   'burst of 200': { controlPlane: 'api', rounds: 3, run: burst },
   'rollout of 300 pods': { controlPlane: 'full', rounds: 1, run: rollout },
 };
+
+/** One client renews a Lease, as kubelets and controllers do all day. No webhook is called, so the gate costs only its match conditions. */
+async function exemptWrites({ cluster, playground }: Subject, tag: string): Promise<Values> {
+  const leases = `/apis/coordination.k8s.io/v1/namespaces/${playground?.state.isCompany ? 'shop' : 'default'}/leases`;
+  await cluster.request(leases, { method: 'POST', body: { metadata: { name: tag } } });
+  const renew = async (index: number): Promise<boolean> => {
+    const patch = { method: 'PATCH', contentType: 'application/merge-patch+json' } as const;
+    const { status, text } = await cluster.request(`${leases}/${tag}`, { ...patch, body: { spec: { holderIdentity: `h${index}` } } });
+    if (status !== 200) throw new Error(`a renewal failed: ${status} ${text}`);
+    return true;
+  };
+  return timed(cluster, () => closedLoop(1, EXEMPT_WRITES, renew));
+}
 
 /** One client creates ConfigMaps in `shop` that two members have approved. A peer without a chain just creates them, and several companies have no such namespace. */
 async function approvedWrites({ cluster, playground }: Subject, tag: string): Promise<Values> {
@@ -87,13 +103,10 @@ async function approvedWrites({ cluster, playground }: Subject, tag: string): Pr
     const proposal = await run('alice', 'propose change -n shop -f - --yes -o name');
     for (const member of ['bob', 'carol']) await run(member, `approve ${proposal} --yes`);
   }
-  const { latenciesMs } = await createConfigMaps(cluster, tag, 1, APPROVED_OBJECTS, playground ? 'shop' : 'default');
+  const values = await timed(cluster, () => createConfigMaps(cluster, tag, 1, APPROVED_OBJECTS, playground ? 'shop' : 'default'));
   // The observer reports them a moment later, which must not slow down the next subject.
   await sleep(playground === undefined ? 0 : 2_000);
-  return {
-    p50: { value: quantile(latenciesMs, 0.5), unit: 'ms' },
-    p99: { value: quantile(latenciesMs, 0.99), unit: 'ms' },
-  };
+  return values;
 }
 
 /** `kubectl apply -k` of a folder with 200 ConfigMaps: one process that asks for and creates one after the other. */

@@ -10,6 +10,8 @@ import { mustRun } from '../../../tools/playground/run-command.ts';
 import type { ControlPlane } from '../../../tools/playground/state.ts';
 import { checkOut } from '../../released/check-out.ts';
 import { startIdleWebhook } from '../idle-webhook.ts';
+import { Committee } from '../../cluster/harness/committee.ts';
+import { governMany, untilAdopted } from '../../cluster/harness/many-namespaces.ts';
 
 /** A cluster to measure. Each has its own API server: in a shared one, the observers would report the writes of the peer as a bypass. */
 export interface Subject {
@@ -59,6 +61,16 @@ export async function startGate(dir: string, controlPlane: ControlPlane, gate: G
 export async function startReplicas(dir: string, controlPlane: ControlPlane): Promise<Subject> {
   const playground = await startPlayground({ dir, controlPlane, company: {}, replicas: 4 });
   return { name: 'four replicas', cluster: playground.cluster, playground, stop: playground.stop };
+}
+
+/** The README's installation with 200 governed namespaces. */
+export async function startLarge(dir: string, controlPlane: ControlPlane): Promise<Subject> {
+  const playground = await startPlayground({ dir, controlPlane, company: {} });
+  const committee = new Committee(playground);
+  await governMany({ playground, committee });
+  await untilAdopted(committee);
+  committee.close();
+  return { name: '200 namespaces', cluster: playground.cluster, playground, stop: playground.stop };
 }
 
 /** The commit's own playground, with its nodes, rules and webhook configuration. */

@@ -1,0 +1,97 @@
+/** 200 people in 40 teams, each of which approves the changes in its five namespaces. */
+import { beforeAll, expect, test } from 'vitest';
+import { namespacePolicy } from '../../../../src/review/configuration/policies/namespace-policy.ts';
+import type { OrgId } from '../../../../src/types/brand.ts';
+import type { Genesis } from '../../../../src/types/chain.ts';
+import type { ConfigChange } from '../../../../src/types/config-change.ts';
+import { NAMESPACES, namespacesOf, TEAMS } from '../../governance/large-company.ts';
+import { alone, changeOf, genesisOf, signerOf, type TestChain } from '../../state-machine/test-chain.ts';
+import { decideByAll, removal } from './member-keys.ts';
+import { team } from './teams.ts';
+
+const org = 'alpha' as OrgId;
+const peopleOf = (name: string): readonly string[] => [1, 2, 3, 4, 5].map((i) => `${name}-${i}`);
+
+function founded(appVersion: number): TestChain {
+  const genesis: Genesis = genesisOf({ orgs: [org], policies: [], votesRequired: 2, appVersion });
+  return alone(genesis).ready();
+}
+
+const joining = (name: string): ConfigChange => ({
+  type: 'member-put',
+  org,
+  member: { name, key: signerOf(`${name} of ${org}`).publicKey, roles: ['member'] },
+  replaces: null,
+});
+
+/** The outcomes of the votes that add the teams, eight at a time, with their people and policies. */
+function grow(chain: TestChain, specOf: (namespace: string, owner: string) => object): readonly string[] {
+  return [0, 8, 16, 24, 32].flatMap((first) => {
+    const names = TEAMS.slice(first, first + 8);
+    const people = names.flatMap((name) => [
+      ...peopleOf(name).map(joining),
+      team(chain, name, ...peopleOf(name).map((person) => `${org}/${person}`)),
+    ]);
+    const policies = names.flatMap((owner) =>
+      namespacesOf(owner).map((name): ConfigChange => ({ type: 'policy-put', name, spec: specOf(name, owner), replaces: null })),
+    );
+    return [people, policies].map((changes) => decideByAll(chain, changes, [org]));
+  });
+}
+
+const approvedByTeam = (namespace: string, owner: string): object =>
+  namespacePolicy(namespace, { approvers: [{ teams: [owner], count: 2 }], excludeAuthor: 'none' }).spec;
+
+let chain: TestChain;
+
+beforeAll(() => {
+  chain = founded(12);
+  expect(new Set(grow(chain, approvedByTeam))).toEqual(new Set(['EXECUTED']));
+});
+
+function proposed(changes: Parameters<TestChain['propose']>[1]): number {
+  expect(chain.propose(org, changes)).toBe('DONE OK');
+  const { id } = chain.app.liveProposals().at(-1)!;
+  chain.held(id, [org]);
+  return id;
+}
+
+function approve(id: number, teams: readonly string[]): string {
+  const ballots = teams.flatMap((name) => peopleOf(name).slice(0, 2).map((member) => chain.sign(chain.ballot(org, id, { member }))));
+  chain.block(...ballots);
+  return chain.proposal(id).state;
+}
+
+test('a change in the last of 200 namespaces needs its team, and one elsewhere needs nobody', () => {
+  const change = changeOf('v2', { namespace: NAMESPACES.at(-1)! });
+  const id = proposed([change]);
+  expect(chain.proposal(id).requirements.map(({ policy }) => policy)).toEqual(NAMESPACES.slice(-1));
+  expect(approve(id, TEAMS.slice(-1))).toBe('APPROVED');
+  expect(chain.review(change).result).toMatchObject({ decision: 'ADMITTED', proposal: id });
+  expect(chain.review(changeOf('v2', { namespace: 'dev' })).result).toMatchObject({ decision: 'ADMITTED', proposal: null });
+});
+
+test('one proposal can name all 200 policies, and needs every team', () => {
+  const change = changeOf('crd', { group: 'apiextensions.k8s.io', resource: 'customresourcedefinitions', operation: 'DELETE', namespace: '', name: 'widgets.example.com' });
+  const id = proposed([change]);
+  expect(chain.proposal(id).requirements).toHaveLength(200);
+  expect(approve(id, TEAMS.slice(1))).toBe('OPEN');
+  expect(approve(id, TEAMS.slice(0, 1))).toBe('APPROVED');
+  expect(chain.review(change).result.decision).toBe('ADMITTED');
+});
+
+test('the list of policies stays the same object until a vote changes one, so that no write reads them again', () => {
+  const before = chain.app.policies();
+  chain.review(changeOf('v3', { namespace: 'dev' }));
+  expect(decideByAll(chain, [removal(chain, org, peopleOf(TEAMS[0]!)[4]!)], [org])).toBe('EXECUTED');
+  expect(chain.app.policies()).toBe(before);
+  const { name, spec, digest } = before[100]!;
+  const edit: ConfigChange = { type: 'policy-put', name, spec: { ...spec, binding: 'strict' }, replaces: digest };
+  expect(decideByAll(chain, [edit], [org])).toBe('EXECUTED');
+  expect(chain.app.policies()[100]?.spec.binding).toBe('strict');
+});
+
+test('rules 11 refuse the vote that would add the sixty-fifth policy', () => {
+  const outcomes = grow(founded(11), approvedByTeam);
+  expect(outcomes.slice(0, 4)).toEqual(['EXECUTED', 'EXECUTED', 'EXECUTED', 'REFUSED GOVERNANCE_TOO_MANY_POLICIES']);
+});
