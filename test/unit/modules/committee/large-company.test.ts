@@ -42,15 +42,26 @@ function grow(chain: TestChain, specOf: (namespace: string, owner: string) => ob
 const approvedByTeam = (namespace: string, owner: string): object =>
   namespacePolicy(namespace, { approvers: [{ teams: [owner], count: 2 }], excludeAuthor: 'none' }).spec;
 
+/** As `propose govern --team` writes it. */
+const ownedByTeam = (namespace: string, owner: string): object => ({
+  ...namespacePolicy(namespace, {
+    approvers: [{ teams: [owner] }, { teams: [owner], author: true }],
+    excludeAuthor: 'none',
+  }).spec,
+  match: [{ namespaces: [namespace] }],
+  exclude: [],
+  owner,
+});
+
 let chain: TestChain;
 
 beforeAll(() => {
   chain = founded(12);
-  expect(new Set(grow(chain, approvedByTeam))).toEqual(new Set(['EXECUTED']));
+  expect(new Set(grow(chain, ownedByTeam))).toEqual(new Set(['EXECUTED']));
 });
 
 function proposed(changes: Parameters<TestChain['propose']>[1]): number {
-  expect(chain.propose(org, changes)).toBe('DONE OK');
+  expect(chain.propose(org, changes, { targets: null })).toBe('DONE OK');
   const { id } = chain.app.liveProposals().at(-1)!;
   chain.held(id, [org]);
   return id;
@@ -71,13 +82,13 @@ test('a change in the last of 200 namespaces needs its team, and one elsewhere n
   expect(chain.review(changeOf('v2', { namespace: 'dev' })).result).toMatchObject({ decision: 'ADMITTED', proposal: null });
 });
 
-test('one proposal can name all 200 policies, and needs every team', () => {
-  const change = changeOf('crd', { group: 'apiextensions.k8s.io', resource: 'customresourcedefinitions', operation: 'DELETE', namespace: '', name: 'widgets.example.com' });
-  const id = proposed([change]);
+test('one proposal can change all 200 namespaces, and needs every team', () => {
+  const changes = NAMESPACES.map((namespace) => changeOf('v4', { namespace, name: 'agent' }));
+  const id = proposed(changes);
   expect(chain.proposal(id).requirements).toHaveLength(200);
   expect(approve(id, TEAMS.slice(1))).toBe('OPEN');
   expect(approve(id, TEAMS.slice(0, 1))).toBe('APPROVED');
-  expect(chain.review(change).result.decision).toBe('ADMITTED');
+  expect(chain.review(changes[150]!).result.decision).toBe('ADMITTED');
 });
 
 test('the list of policies stays the same object until a vote changes one, so that no write reads them again', () => {
