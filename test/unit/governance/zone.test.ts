@@ -69,7 +69,7 @@ test('the index of policies leaves out none that concerns a request, and keeps t
   await fc.assert(
     fc.property(fc.array(randomSelector, { minLength: 9, maxLength: 20 }), (selectors) => {
       const policies = selectors.map((selector) => ({ spec: matching(selector) }));
-      const concerned = (some: typeof policies, one: ChangeAttributes): string =>
+      const concerned = (some: Readonly<typeof policies>, one: ChangeAttributes): string =>
         some
           .flatMap((policy) =>
             policyMatches(policy.spec, one) || governsObject(policy.spec, one) ? policies.indexOf(policy) : [],
