@@ -23,7 +23,9 @@ export const owningPolicies = <P extends Pick<Policy, 'spec'>>(
   cluster: string,
   namespace: string,
 ): readonly P[] =>
-  policiesIn(policies, namespace).filter(({ spec }) => ownedNamespaces(spec).includes(namespace) && matchesAnyGlob(spec.clusters, cluster));
+  policiesIn(policies, namespace).filter(
+    ({ spec }) => ownedNamespaces(spec).includes(namespace) && matchesAnyGlob(spec.clusters, cluster),
+  );
 
 export const ownerOf = (
   policies: readonly Pick<Policy, 'spec'>[],

@@ -26,9 +26,10 @@ export function checkStaffed(
   tolerated: readonly string[] = [],
 ): void {
   const people = new Set<string>();
+  const checked = new Set<string>();
   for (const { name, spec } of policies) {
     const { approvers } = spec.require;
-    if (approvers === undefined) continue;
+    if (approvers === undefined || checked.has(JSON.stringify(spec.require))) continue;
     const unknown = approvers.flatMap((group) => group.teams).find((team) => !teams.some((one) => one.name === team));
     if (unknown !== undefined) throw unmet(name, `it names team ${unknown}, but that team would not exist`);
     for (const id of rosterOf([spec.require], orgs, teams).flatMap(({ members }) => members)) people.add(id);
@@ -40,6 +41,7 @@ export function checkStaffed(
     if (!isApprovable()) throw unmet(name, `${needs}, and there would be too few different people`);
     if (!possibleAuthors(orgs).some(isApprovable))
       throw unmet(name, `${needs}, and too few people would be left besides the author, whoever that is`);
+    checked.add(JSON.stringify(spec.require));
   }
 }
 
@@ -48,11 +50,19 @@ export const unstaffedPolicies = <P extends NamedSpec>(
   policies: readonly P[],
   orgs: readonly Organisation[],
   teams: readonly Team[],
-): readonly P[] =>
-  policies.filter(
+): readonly P[] => failing(policies, (require) => possibleAuthors(orgs).some(approvableTest(require, orgs, teams)));
+
+/** The policies with named approvers that fail the test. All namespaces of a team have the same requirement, so each is tested once. */
+function failing<P extends NamedSpec>(
+  policies: readonly P[],
+  test: (require: Policy['spec']['require']) => boolean,
+): readonly P[] {
+  const answers = new Map<string, boolean>();
+  return policies.filter(
     ({ spec: { require } }) =>
-      require.approvers !== undefined && !possibleAuthors(orgs).some(approvableTest(require, orgs, teams)),
+      require.approvers !== undefined && !answers.getOrInsertComputed(JSON.stringify(require), () => test(require)),
   );
+}
 
 /** Names of the policies whose approvers are too few without the frozen keys. */
 export function frozenPolicies(
@@ -61,9 +71,7 @@ export function frozenPolicies(
   teams: readonly Team[],
 ): readonly string[] {
   const unfrozen = orgs.map((org) => ({ ...org, members: org.members.filter(({ frozen }) => frozen !== true) }));
-  return policies
-    .filter(({ spec: { require } }) => require.approvers !== undefined && !approvableTest(require, unfrozen, teams)())
-    .map(({ name }) => name);
+  return failing(policies, (require) => approvableTest(require, unfrozen, teams)()).map(({ name }) => name);
 }
 
 /** A freeze may leave a policy without approvers, but no vote may. Both lists are from `frozenPolicies`. */

@@ -40,7 +40,7 @@ export const committeeErrors = {
   GOVERNANCE_TOO_MANY_POLICIES: entry<{ max: number }>(
     400,
     (p) => `the limit of ${p.max} policies is reached`,
-    'Delete or merge policies first.',
+    'Delete or merge policies first. Rules 12 raise the limit from 64 to 512; `kubectl chain propose upgrade` asks for them.',
   ),
   GOVERNANCE_PARAMS: entry<{ name: string; value: number; min: number; max: number }>(
     400,

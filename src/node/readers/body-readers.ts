@@ -58,7 +58,8 @@ export class BodyReaders {
     if (voters.length === 0) return [AUDITORS];
     const evaluation = reader.evaluate(change);
     const approved = evaluation.kind === 'approved' ? reader.proposal(evaluation.proposal) : undefined;
-    const isOwned = ownerOf(this.#deps.reader.policies(), change.attributes.cluster, change.attributes.namespace) !== undefined;
+    const isOwned =
+      ownerOf(this.#deps.reader.policies(), change.attributes.cluster, change.attributes.namespace) !== undefined;
     return [
       AUDITORS,
       ...voters,

@@ -6,7 +6,15 @@ import { print, quantile } from '../figure.ts';
 import { footprintOf } from './footprint.ts';
 import { enableCounters } from './node-usage.ts';
 import { createConfigMaps, scenarios, type Scenario, type Values } from './scenarios.ts';
-import { startGate, startLarge, startPeer, startReplicas, startWithoutWebhook, type Gate, type Subject } from './subjects.ts';
+import {
+  startGate,
+  startLarge,
+  startPeer,
+  startReplicas,
+  startWithoutWebhook,
+  type Gate,
+  type Subject,
+} from './subjects.ts';
 import { addedTimes, webhookTimes } from './webhook-metrics.ts';
 
 const WARM_UP_CLIENTS = 16;
@@ -23,7 +31,11 @@ export async function benchAdmission(args: readonly string[]): Promise<void> {
     args: [...args],
     options: {
       scenario: { type: 'string', multiple: true, default: Object.keys(scenarios) },
-      profile: { type: 'string', multiple: true, default: ['default', 'replicas', 'large', 'witnessed', 'single', 'none'] },
+      profile: {
+        type: 'string',
+        multiple: true,
+        default: ['default', 'replicas', 'large', 'witnessed', 'single', 'none'],
+      },
       commit: { type: 'string', multiple: true, default: [] },
       rounds: { type: 'string' },
       'warm-up': { type: 'string', default: '2000' },

@@ -46,7 +46,10 @@ async function timed(cluster: Cluster, loop: () => Promise<LoopResult>): Promise
     p50: { value: quantile(latenciesMs, 0.5), unit: 'ms' },
     p99: { value: quantile(latenciesMs, 0.99), unit: 'ms' },
     rate: { value: perSecond, unit: '1/s' },
-    'CPU time of the API server for each write': { value: (cpuMs(apiServer) - beforeMs) / latenciesMs.length, unit: 'ms' },
+    'CPU time of the API server for each write': {
+      value: (cpuMs(apiServer) - beforeMs) / latenciesMs.length,
+      unit: 'ms',
+    },
   };
 }
 
@@ -83,7 +86,10 @@ async function exemptWrites({ cluster, playground }: Subject, tag: string): Prom
   await cluster.request(leases, { method: 'POST', body: { metadata: { name: tag } } });
   const renew = async (index: number): Promise<boolean> => {
     const patch = { method: 'PATCH', contentType: 'application/merge-patch+json' } as const;
-    const { status, text } = await cluster.request(`${leases}/${tag}`, { ...patch, body: { spec: { holderIdentity: `h${index}` } } });
+    const { status, text } = await cluster.request(`${leases}/${tag}`, {
+      ...patch,
+      body: { spec: { holderIdentity: `h${index}` } },
+    });
     if (status !== 200) throw new Error(`a renewal failed: ${status} ${text}`);
     return true;
   };
@@ -103,7 +109,9 @@ async function approvedWrites({ cluster, playground }: Subject, tag: string): Pr
     const proposal = await run('alice', 'propose change -n shop -f - --yes -o name');
     for (const member of ['bob', 'carol']) await run(member, `approve ${proposal} --yes`);
   }
-  const values = await timed(cluster, () => createConfigMaps(cluster, tag, 1, APPROVED_OBJECTS, playground ? 'shop' : 'default'));
+  const values = await timed(cluster, () =>
+    createConfigMaps(cluster, tag, 1, APPROVED_OBJECTS, playground ? 'shop' : 'default'),
+  );
   // The observer reports them a moment later, which must not slow down the next subject.
   await sleep(playground === undefined ? 0 : 2_000);
   return values;

@@ -7,11 +7,18 @@ import { withCompany } from '../harness/with-playground.ts';
 const HOOK_DOWN = 'failed calling webhook';
 const LAST = FURTHER_NAMESPACES.at(-1) as string;
 
-const world = withCompany({}, async (w) => { const t = Date.now(); await governMany(w); console.log('governed', Date.now() - t); });
+const world = withCompany({}, governMany);
+  const t = Date.now();
+  await governMany(w);
+  console.log('governed', Date.now() - t);
+});
 
 async function create(namespace: string, name: string): Promise<string> {
   const path = `/api/v1/namespaces/${namespace}/configmaps`;
-  const { status, text } = await world.playground.cluster.request(path, { method: 'POST', body: { metadata: { name } } });
+  const { status, text } = await world.playground.cluster.request(path, {
+    method: 'POST',
+    body: { metadata: { name } },
+  });
   return status === 201 ? 'created' : text;
 }
 

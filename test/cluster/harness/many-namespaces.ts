@@ -19,15 +19,23 @@ const POLICIES_PER_VOTE = 40;
 /** Returns when the gate has been updated and observers have confirmed it. */
 export async function governMany({ playground, committee }: World): Promise<void> {
   for (const name of FURTHER_NAMESPACES) {
-    const { status, text } = await playground.cluster.request('/api/v1/namespaces', { method: 'POST', body: { metadata: { name } } });
+    const { status, text } = await playground.cluster.request('/api/v1/namespaces', {
+      method: 'POST',
+      body: { metadata: { name } },
+    });
     if (status !== 201) throw new Error(`namespace ${name}: ${status} ${text}`);
   }
   const orgs = await organisations(committee);
   for (let first = 0; first < FURTHER_NAMESPACES.length; first += POLICIES_PER_VOTE) {
     const names = FURTHER_NAMESPACES.slice(first, first + POLICIES_PER_VOTE);
-    await committee.decide(names.map((name) => ({ type: 'policy-put', name, spec: standardSpec(name, orgs), replaces: null })));
+    await committee.decide(
+      names.map((name) => ({ type: 'policy-put', name, spec: standardSpec(name, orgs), replaces: null })),
+    );
   }
-  for (const args of [['install', '--context=alice'], ['status', '--wait-for=healthy', '--timeout=90s']]) {
+  for (const args of [
+    ['install', '--context=alice'],
+    ['status', '--wait-for=healthy', '--timeout=90s'],
+  ]) {
     const { code, shown } = await playground.chain(null, args);
     if (code !== 0) throw new Error(`kubectl chain ${args.join(' ')}: ${shown}`);
   }

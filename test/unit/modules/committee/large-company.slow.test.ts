@@ -25,15 +25,24 @@ const joining = (name: string): ConfigChange => ({
 });
 
 /** The outcomes of the votes that add the teams, eight at a time, with their people and policies. */
-function grow(chain: TestChain, specOf: (namespace: string, owner: string) => object): readonly string[] {
-  return [0, 8, 16, 24, 32].flatMap((first) => {
+function grow(
+  chain: TestChain,
+  specOf: (namespace: string, owner: string) => object,
+  votes = [0, 8, 16, 24, 32],
+): readonly string[] {
+  return votes.flatMap((first) => {
     const names = TEAMS.slice(first, first + 8);
     const people = names.flatMap((name) => [
       ...peopleOf(name).map(joining),
       team(chain, name, ...peopleOf(name).map((person) => `${org}/${person}`)),
     ]);
     const policies = names.flatMap((owner) =>
-      namespacesOf(owner).map((name): ConfigChange => ({ type: 'policy-put', name, spec: specOf(name, owner), replaces: null })),
+      namespacesOf(owner).map((name): ConfigChange => ({
+        type: 'policy-put',
+        name,
+        spec: specOf(name, owner),
+        replaces: null,
+      })),
     );
     return [people, policies].map((changes) => decideByAll(chain, changes, [org]));
   });
@@ -68,7 +77,11 @@ function proposed(changes: Parameters<TestChain['propose']>[1]): number {
 }
 
 function approve(id: number, teams: readonly string[]): string {
-  const ballots = teams.flatMap((name) => peopleOf(name).slice(0, 2).map((member) => chain.sign(chain.ballot(org, id, { member }))));
+  const ballots = teams.flatMap((name) =>
+    peopleOf(name)
+      .slice(0, 2)
+      .map((member) => chain.sign(chain.ballot(org, id, { member }))),
+  );
   chain.block(...ballots);
   return chain.proposal(id).state;
 }
@@ -79,7 +92,10 @@ test('a change in the last of 200 namespaces needs its team, and one elsewhere n
   expect(chain.proposal(id).requirements.map(({ policy }) => policy)).toEqual(NAMESPACES.slice(-1));
   expect(approve(id, TEAMS.slice(-1))).toBe('APPROVED');
   expect(chain.review(change).result).toMatchObject({ decision: 'ADMITTED', proposal: id });
-  expect(chain.review(changeOf('v2', { namespace: 'dev' })).result).toMatchObject({ decision: 'ADMITTED', proposal: null });
+  expect(chain.review(changeOf('v2', { namespace: 'dev' })).result).toMatchObject({
+    decision: 'ADMITTED',
+    proposal: null,
+  });
 });
 
 test('one proposal can change all 200 namespaces, and needs every team', () => {
@@ -103,6 +119,6 @@ test('the list of policies stays the same object until a vote changes one, so th
 });
 
 test('rules 11 refuse the vote that would add the sixty-fifth policy', () => {
-  const outcomes = grow(founded(11), approvedByTeam);
-  expect(outcomes.slice(0, 4)).toEqual(['EXECUTED', 'EXECUTED', 'EXECUTED', 'REFUSED GOVERNANCE_TOO_MANY_POLICIES']);
+  const outcomes = grow(founded(11), approvedByTeam, [0, 8]);
+  expect(outcomes).toEqual(['EXECUTED', 'EXECUTED', 'EXECUTED', 'REFUSED GOVERNANCE_TOO_MANY_POLICIES']);
 });
