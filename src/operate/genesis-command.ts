@@ -8,14 +8,15 @@ import { durationSchema, parameterSchema, withChainDeadlines } from '../files/du
 import { parseTime } from '../files/time.ts';
 import { ChainError, isChainError } from '../errors/chain-error.ts';
 import { openText } from '../files/text.ts';
+import { committeeOf } from '../governance/electors.ts';
 import type { PolicySpec } from '../governance/policy.ts';
 import { parsePolicySpec } from '../governance/policy-parse.ts';
-import { APP_VERSION_OLDEST_SERVED } from '../types/rules.ts';
+import { APP_VERSION_OLDEST_SERVED, SINCE_VERSION } from '../types/rules.ts';
 import { APP_VERSION_NEWEST, genesisBytes, loadGenesis, type LoadedGenesis } from '../ledger/index.ts';
 import { PARAM_RANGES } from '../ledger/params-range.ts';
 import { unreachablePartsOf, type UnreachablePart } from '../modules/committee/policy-reach.ts';
 import { gateScopeShape, operatorSchema, replicaAddressesSchema, storeDefinitionShape } from '../schema/chain.ts';
-import type { ChainParams, ConfigPolicy, Genesis } from '../types/chain.ts';
+import type { ChainParams, ConfigPolicy, Genesis, Member, Organisation } from '../types/chain.ts';
 import { descriptorLine, documentIn, readText } from '../config/files.ts';
 
 export const PARAMS_OF_NEW_CHAIN: ChainParams = {
@@ -130,7 +131,12 @@ export async function makeGenesis(
     createdMs: plan.created,
     appVersion: plan.appVersion,
     validators: descriptors.map(({ validator }) => validator),
-    orgs: descriptors.map(({ org, members, votesRequired }) => ({ name: org, members, votesRequired })),
+    orgs: descriptors.map(({ org, members, votesRequired }) => ({
+      name: org,
+      members,
+      votesRequired,
+      ...foundingCommittee(members, plan.appVersion),
+    })),
     clusters: plan.clusters.map(({ operators, ...cluster }) =>
       operators.length === 0 ? cluster : { ...cluster, operators },
     ),
@@ -148,6 +154,15 @@ export async function makeGenesis(
   };
   // Encodes and decodes it again, so that the checks see what the others will read.
   return loadGenesis(genesisBytes(genesis as unknown as Genesis), nativeBackend);
+}
+
+/** The voters who found a chain are its committee, so that a later colleague gets a seat only by a vote. */
+export function foundingCommittee(
+  members: readonly Pick<Member, 'name' | 'roles'>[],
+  appVersion: number,
+): Pick<Organisation, 'committee'> {
+  const names = members.filter(({ roles }) => roles.includes('member')).map(({ name }) => name);
+  return appVersion < SINCE_VERSION.teams || names.length === 0 ? {} : { committee: [...new Set(names)].sort() };
 }
 
 /** These are only warnings, because the organisations may compute the genesis with different releases. */
@@ -186,5 +201,6 @@ export function describeGenesis({ genesis, hash }: LoadedGenesis): string {
     genesisHash: hash,
     chainName: genesis.chainName,
     validators: genesis.validators.map(({ id }) => id),
+    committee: genesis.orgs.flatMap((org) => committeeOf(org).map(({ name }) => `${org.name}/${name}`)),
   });
 }

@@ -4,7 +4,7 @@ import { stringify } from 'yaml';
 import { writeMemberKey } from '../../cmd/kubectl-chain/keys/key-files.ts';
 import { nativeBackend } from '../../src/crypto/index.ts';
 import { APP_VERSION_NEWEST, genesisBytes, loadGenesis } from '../../src/ledger/index.ts';
-import { makeGenesis as genesisOf, writeGenesis } from '../../src/operate/genesis-command.ts';
+import { foundingCommittee, makeGenesis as genesisOf, writeGenesis } from '../../src/operate/genesis-command.ts';
 import { keygen } from '../../src/operate/keygen.ts';
 import type { FailClosed, Genesis } from '../../src/types/chain.ts';
 import { SINCE_VERSION } from '../../src/types/rules.ts';
@@ -145,6 +145,10 @@ function asStored(genesis: Genesis, { appVersion = APP_VERSION_NEWEST, receipts 
   return {
     ...genesis,
     appVersion,
+    orgs: genesis.orgs.map(({ committee: _committee, ...org }) => ({
+      ...org,
+      ...foundingCommittee(org.members, appVersion),
+    })),
     params: { ...params, ...(retention && { ungovernedBodyRetentionMs }), ...(receipts && { receipts }) },
   };
 }

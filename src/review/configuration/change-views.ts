@@ -6,6 +6,7 @@ import { reviewAmendment, reviewErasure } from './others/review-erasure.ts';
 import { reviewUserBinding, reviewCluster } from './clusters/review-cluster.ts';
 import { reviewMember, reviewVotesRequired } from './committee/review-member.ts';
 import { separatingChange, separationRemarks } from './deployers/review-companies.ts';
+import { reviewCommittee } from './committee/review-committee.ts';
 import { reviewReplicas } from './committee/review-replicas.ts';
 import { reviewJoin, reviewRemoval, reviewReplacement } from './committee/review-validator.ts';
 import { withRemarks, yamlDiff, type ChangeOf, type ChangeReview, type PartialReview } from './change-review.ts';
@@ -50,7 +51,7 @@ const CHANGE_VIEWS: { readonly [T in ConfigChange['type']]: ChangeView<ChangeOf<
   'votes-required-put': reviewVotesRequired,
   'team-put': reviewTeam,
   'team-delete': reviewTeam,
-  'committee-put': (_context, change) => ({ diff: yamlDiff(undefined, change.members) }),
+  'committee-put': reviewCommittee,
   'step-in': (_context, change) => ({ diff: yamlDiff(undefined, change) }),
   'params-put': reviewParams,
   'config-policy-put': reviewConfigPolicy,

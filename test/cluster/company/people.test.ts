@@ -76,6 +76,7 @@ test('a new colleague gets his key, roles, team, user and access to the node by 
   await play('A new colleague');
   expect(await must('dave', 'whoami')).toMatch(/dave.*member,emergency/);
   expect(await must('dave', 'members --teams')).toContain('acme/bob,acme/carol,acme/dave');
+  expect(await must('dave', 'members')).toMatch(/carol .* yes +database\n.*dave .* no +database\n/);
   expect(await must('dave', 'bindings')).toMatch(/dave +acme +dave/);
   expect(await reachesPod('dave')).toBe(true);
 });
@@ -146,7 +147,7 @@ test('two colleagues whose keys an operator froze propose her removal, which wai
     [6, 'alice'],
     [7, 'carol'],
   ] as const) {
-    await must('bob', `propose member -f ${memberDescriptor(who)} --role member,operator --yes`);
+    await must('bob', `propose member -f ${memberDescriptor(who)} --role member,operator --committee --yes`);
     for (const voter of ['bob', 'dave']) await must(voter, `approve ${id} --yes`);
     await must('bob', `wait ${id} --for=executed`);
   }

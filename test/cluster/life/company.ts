@@ -273,6 +273,6 @@ export class Company {
 
   #hiring(member: string): readonly string[] {
     const descriptor = this.playground.layout.org(this.companyOf(member)).memberDescriptor(member);
-    return ['member', `--filename=${descriptor}`, `--kube-user=${member}`];
+    return ['member', `--filename=${descriptor}`, `--kube-user=${member}`, '--committee'];
   }
 }

@@ -105,7 +105,9 @@ test('a plan gives the newest rules by default, may name those of the last relea
     return (await makeGenesis(layout.planFile, descriptors)).genesis.appVersion;
   };
   expect(await rulesOf(undefined)).toBe(APP_VERSION_NEWEST);
+  expect((await makeGenesis(layout.planFile, descriptors)).genesis.orgs[0]?.committee).toEqual(['alice']);
   expect(await rulesOf(APP_VERSION_OLDEST_SERVED)).toBe(APP_VERSION_OLDEST_SERVED);
+  expect((await makeGenesis(layout.planFile, descriptors)).genesis.orgs[0]).not.toHaveProperty('committee');
   await expect(rulesOf(APP_VERSION_OLDEST_SERVED - 1)).rejects.toThrow(
     /:\d+:\d+: .*appVersion.*cannot use rules older than version \d+; remove this line/,
   );

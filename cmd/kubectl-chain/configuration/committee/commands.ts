@@ -50,6 +50,10 @@ export const committeeCommands: readonly CommandDefinition[] = [
         'Remove a member, along with their team memberships, user mappings and access to the node',
         'propose member --delete bob --apply',
       ],
+      [
+        'Remove a member of the committee, and give the seat to a successor in the same vote',
+        'propose member --delete bob -f dave.descriptor.json --committee',
+      ],
       ['Stop a member of another organisation from using break-glass', 'propose member --off-call alpha/alice'],
       ["Propose that your organisation's approval needs the votes of two members", 'propose member --votes-required 2'],
     ],
@@ -61,6 +65,7 @@ export const committeeCommands: readonly CommandDefinition[] = [
           collect,
         )
         .option('--team <team>', 'add the member to this team; repeat for several', collect)
+        .option('--committee', 'give the member a seat in the committee, which votes on the configuration')
         .option('--kube-user <user>', 'map this Kubernetes user to the member')
         .option('--delete <[org/]name>', 'remove this member and their user mappings; repeat for several', collect)
         .option(
@@ -78,6 +83,24 @@ export const committeeCommands: readonly CommandDefinition[] = [
           collect,
         ),
     run: async (terminal, _words, options) => (await import('./propose-member.ts')).proposeMember(terminal, options),
+  },
+  {
+    usage: 'propose committee',
+    description: 'propose who is in the committee, which votes on members, teams, policies and parameters',
+    examples: [
+      ['Give a colleague the seat of another', 'propose committee --add dave --remove bob'],
+      ['Name the first committee of an upgraded chain', 'propose committee --add alice,bob,carol'],
+    ],
+    flags: (command) =>
+      proposalFlags(command)
+        .option(
+          '--add <[org/]name>',
+          'give this member a seat; if no committee is named yet, only these members are in it; repeat for several',
+          collect,
+        )
+        .option('--remove <[org/]name>', 'take this member out of the committee; repeat for several', collect),
+    run: async (terminal, _words, options) =>
+      (await import('./propose-committee.ts')).proposeCommittee(terminal, options),
   },
   {
     usage: 'propose team <name>',

@@ -1,5 +1,8 @@
 import { keyIdOf } from '../../../../src/crypto/index.ts';
 import { KEY } from '../../../../src/execution/state-keys.ts';
+import { isInCommittee } from '../../../../src/governance/electors.ts';
+import { idOf } from '../../../../src/governance/teams/roster.ts';
+import { readTeams } from '../../../../src/review/chain/staff.ts';
 import { hasReplicas, replicaNumber } from '../../../../src/governance/replicas.ts';
 import { joinerKey, JOINERS_KEY } from '../../../../src/modules/committee/state-keys.ts';
 import type { Validator } from '../../../../src/types/chain.ts';
@@ -20,6 +23,9 @@ interface MemberJson {
   readonly keyId: string;
   /** Nothing that the key signs counts, until a vote registers another one. */
   readonly frozen: boolean;
+  /** Whether the member votes on the configuration. */
+  readonly committee: boolean;
+  readonly teams: readonly string[];
 }
 
 const memberView: View<MemberJson> = {
@@ -31,6 +37,8 @@ const memberView: View<MemberJson> = {
     { header: 'ROLES', cell: ({ roles }) => roles.join(',') },
     { header: 'VOTES-REQUIRED', cell: ({ votesRequired }) => String(votesRequired) },
     { header: 'KEY', cell: ({ keyId, frozen }) => `${keyId.slice(0, 16)}${frozen ? ' (frozen)' : ''}` },
+    { header: 'COMMITTEE', cell: ({ committee }) => (committee ? 'yes' : 'no') },
+    { header: 'TEAMS', cell: ({ teams }) => teams.join(',') },
     { header: 'PUBLIC-KEY', cell: ({ key }) => key, isWide: true },
   ],
 };
@@ -38,7 +46,8 @@ const memberView: View<MemberJson> = {
 export async function members(terminal: Terminal, options: ListOptions & { readonly teams?: boolean }): Promise<void> {
   if (options.teams === true) return listTeams(terminal, options);
   await withReadSession(terminal, options, async (session) => {
-    const found = (await organisations(session)).flatMap(({ name: org, votesRequired, members: people }) =>
+    const [orgs, teams] = await Promise.all([organisations(session), readTeams(session)]);
+    const found = orgs.flatMap(({ name: org, votesRequired, members: people }) =>
       people.map(({ name, roles, key, frozen = false }) => ({
         org,
         name,
@@ -47,6 +56,8 @@ export async function members(terminal: Terminal, options: ListOptions & { reado
         key,
         keyId: keyIdOf(key),
         frozen,
+        committee: isInCommittee(orgs, { org, member: name }),
+        teams: teams.filter((team) => team.members.includes(idOf({ org, member: name }))).map((team) => team.name),
       })),
     );
     await printList(terminal, options, memberView, found);

@@ -10,6 +10,8 @@ import { putIfChanged } from '../../core/config/propose-config.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
 import { readTeams } from '../../../../src/review/chain/staff.ts';
 import type { StatedMember } from './member-files.ts';
+import { missingIn } from '../../../../src/review/configuration/change-review.ts';
+import { checkSeats, committeeChange } from './propose-committee.ts';
 import { mapUser, unmapUsers } from './user-mappings.ts';
 
 export interface RequestedThreshold {
@@ -24,6 +26,7 @@ export interface MemberRequest {
   /** Like `kubeUser`, for the only one of `added`. */
   readonly teams: readonly string[];
   readonly kubeUser: string | undefined;
+  readonly joinsCommittee: boolean;
 }
 
 export const memberNamed = (orgs: readonly Organisation[], { org, member }: Person): Member | undefined =>
@@ -58,10 +61,35 @@ export async function memberChanges(
     ...puts,
     ...mapped,
     ...(first ? await joinTeams(session, first, request.teams) : []),
+    ...orgs.flatMap((org) => seatChanges(org, request, thresholds)),
     ...thresholds.filter((one) => !lowered.includes(one)),
     ...deletions,
     ...(await unmapUsers(session, removed)),
   ];
+}
+
+/** The chain itself takes a leaver out of the committee, but refuses to leave it too small. */
+function seatChanges(
+  org: Organisation,
+  { added, removed, joinsCommittee }: MemberRequest,
+  thresholds: readonly RequestedThreshold[],
+): readonly ConfigChange[] {
+  const own = added.filter((one) => one.org === org.name).map(({ member }) => member);
+  const nonVoters = own.filter(({ roles }) => !roles.includes('member')).map(({ name }) => name);
+  if (joinsCommittee && nonVoters.length > 0)
+    throw usageError('--committee: only members with the role "member" can be in the committee');
+  // Until a committee is named, every voter is in it.
+  if (org.committee === undefined) return [];
+  const leaving = [...removed.filter((one) => one.org === org.name).map(({ member }) => member), ...nonVoters];
+  const joining = missingIn(org.committee, joinsCommittee ? own.map(({ name }) => name) : []);
+  const seated = [...missingIn(leaving, org.committee), ...joining];
+  const votesRequired = thresholds.find((one) => one.org === org.name)?.votesRequired ?? org.votesRequired;
+  checkSeats(
+    { ...org, votesRequired },
+    seated,
+    'give somebody a seat in the same vote with -f DESCRIPTOR --committee, or first with kubectl chain propose committee --add NAME',
+  );
+  return joining.length === 0 ? [] : committeeChange(org, seated);
 }
 
 async function joinTeams(

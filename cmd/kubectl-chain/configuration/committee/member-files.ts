@@ -23,6 +23,8 @@ const printedSchema = z.strictObject({
   key: z.string(),
   keyId: z.string().optional(),
   frozen: z.boolean().optional(),
+  committee: z.boolean().optional(),
+  teams: z.array(z.string()).optional(),
 });
 
 /** A descriptor proves that its author has the key. For a registered key this was proven before, so a printed member with other roles is accepted too. */

@@ -23,6 +23,7 @@ interface MemberOptions extends FileOptions {
   readonly role?: readonly string[];
   readonly team?: readonly string[];
   readonly kubeUser?: string;
+  readonly committee?: boolean;
   readonly apply?: boolean;
   readonly timeout?: string;
 }
@@ -64,8 +65,8 @@ async function requestOf(
   if (filename.length + removed.length + votesRequired.length === 0 && offCall === undefined)
     throw usageError('give -f DESCRIPTOR, --delete ORG/NAME, --off-call ORG/NAME or --votes-required N');
   const stated = (await documentsOf(terminal, filename, 'descriptor')).map((document) => memberIn(document, orgs));
-  if ((role ?? team ?? kubeUser) !== undefined && stated.length !== 1)
-    throw usageError('--role, --team and --kube-user describe one member: give exactly one with -f');
+  if ((role ?? team ?? kubeUser ?? options.committee) !== undefined && stated.length !== 1)
+    throw usageError('--role, --team, --committee and --kube-user describe one member: give exactly one with -f');
   const withOrg = (text: string): string => (text.includes('/') ? text : `${own}/${text}`);
   return {
     added: [
@@ -76,6 +77,7 @@ async function requestOf(
     thresholds: votesRequired.map((text) => thresholdIn(text, own)),
     teams: listed(team ?? []),
     kubeUser,
+    joinsCommittee: options.committee === true,
   };
 }
 
@@ -95,14 +97,14 @@ function withoutEmergencyRole(orgs: readonly Organisation[], person: Person): St
 function rolesOf(
   stated: StatedMember,
   orgs: readonly Organisation[],
-  { role, apply }: MemberOptions,
+  { role, apply, committee }: MemberOptions,
 ): StatedMember['member']['roles'] {
   const { org, member, isDescriptor } = stated;
   if (role !== undefined) return checkedRoles(member.name, { org, role: listed(role) });
   const before = memberNamed(orgs, personIn(stated));
   if (before === undefined || !isDescriptor || member.roles.join() !== 'member') return member.roles;
-  // --apply may be repeated after the vote has registered the key.
-  return before.key !== member.key || apply === true ? before.roles : member.roles;
+  // --apply may be repeated after the vote has registered the key, and a successor may be a member already.
+  return before.key !== member.key || apply === true || committee === true ? before.roles : member.roles;
 }
 
 function thresholdIn(text: string, own: string): RequestedThreshold {

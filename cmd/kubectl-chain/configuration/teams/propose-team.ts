@@ -50,7 +50,8 @@ export async function proposeTeam(terminal: Terminal, word: string, options: Tea
   });
 }
 
-function membersIn(
+/** The values of a flag as ORG/MEMBER. `otherwise` says what is wrong with one that is not `known`. */
+export function membersIn(
   values: readonly string[],
   org: string,
   known: readonly string[],

@@ -56,6 +56,7 @@ export function describeCompany(terms: Terms, more: readonly LabelledRow[] = [])
       ...when(specs.length === 0 || clusters.length === 0, 'no change needs votes'),
     ],
     ['Members', ...orgs.flatMap(({ members }) => members.map((member) => memberText(terms, member)))],
+    ['Committee', ...orgs.flatMap(({ committee }) => (committee ? committeeText(committee) : []))],
     ['Exempt', ...when(exempt.size > 0, [...exempt].join(', '))],
     ['Helm', ...when(deployers.length > 0, `${allOf(deployers)} may edit release history without votes`)],
     [
@@ -70,6 +71,9 @@ export function describeCompany(terms: Terms, more: readonly LabelledRow[] = [])
   ]);
   return screen([...rows, ...special.flatMap((line) => hanging('! ', line))]);
 }
+
+export const committeeText = (committee: readonly string[]): string =>
+  `${allOf(committee)} ${committee.length === 1 ? 'votes' : 'vote'} on members and rules; a later colleague joins only by a vote`;
 
 function memberText({ bindings }: Terms, { name, key, roles }: Founder['members'][number]): string {
   const facts = [

@@ -10,6 +10,7 @@ import { onlyDocumentIn } from '../../../../src/files/documents.ts';
 import type { NodeDescriptor } from '../../../../src/ledger/descriptor.ts';
 import { loadGenesis, type LoadedGenesis } from '../../../../src/ledger/index.ts';
 import { openSelfSigned, signByEach } from '../../../../src/ledger/self-signed.ts';
+import { foundingCommittee } from '../../../../src/operate/genesis-command.ts';
 import type { Signer } from '../../../../src/ports/crypto.ts';
 import { LABEL_PATTERN } from '../../../../src/schema/scalars.ts';
 import type { Genesis, Member, Organisation, Validator } from '../../../../src/types/chain.ts';
@@ -123,12 +124,17 @@ export function readInvitation(file: string): Invitation {
   const content = contentOf(file, 'Invitation', invitationSchema);
   const loaded = loadGenesis(utf8Encode(content.genesis), nativeBackend);
   const nodes = content.descriptors.map((line) => openNodeDescriptor(file, utf8Encode(line)));
-  for (const { name, members, votesRequired } of loaded.genesis.orgs) {
+  for (const { name, members, votesRequired, committee } of loaded.genesis.orgs) {
     const validator = loaded.genesis.validators.find(({ org }) => org === name);
     const signed = nodes
       .filter(({ org }) => org === name)
       .map((one) => [one.validator, one.members, one.votesRequired]);
-    if (!isDeepStrictEqual(structuredClone(signed), structuredClone([[validator, members, votesRequired]])))
+    // Whoever makes the genesis must not choose who votes for another organisation.
+    const hasAllVoters = isDeepStrictEqual(committee, foundingCommittee(members, loaded.genesis.appVersion).committee);
+    if (
+      !hasAllVoters ||
+      !isDeepStrictEqual(structuredClone(signed), structuredClone([[validator, members, votesRequired]]))
+    )
       refuse(`${file}: the genesis differs from what ${name} has signed`, askAgain);
   }
   const digest = createHash('sha256').update(canonicalText(content)).digest('hex');

@@ -196,7 +196,7 @@ export function peopleWarnings({ orgs, bindings, clusters }: Terms): readonly Te
 }
 
 function lostKeyWarnings(company: Founder): readonly Text[] {
-  if (holders(company, 'member').length === company.votesRequired)
+  if ((company.committee ?? holders(company, 'member')).length === company.votesRequired)
     return [
       say`if one key is lost, nobody can freeze it, and too few voters remain to pass any vote. Add a member with \`${toPropose('member')}\``,
     ];

@@ -1,7 +1,11 @@
 import { hanging, screen } from '../../../../src/text/terminal.ts';
 import { tell, warn } from '../../core/terminal/tell.ts';
 import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
-import { configPolicyDefault, PARAMS_OF_NEW_CHAIN } from '../../../../src/operate/genesis-command.ts';
+import {
+  configPolicyDefault,
+  foundingCommittee,
+  PARAMS_OF_NEW_CHAIN,
+} from '../../../../src/operate/genesis-command.ts';
 import type { ClusterId } from '../../../../src/types/brand.ts';
 import type { ClusterRecord, HookGroup } from '../../../../src/types/chain.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
@@ -47,9 +51,10 @@ export async function planTerms(
   };
   // A repeated `init` must make the same genesis, even if an earlier release created the chain.
   const joined = joinedGenesis(terminal, options);
+  const appVersion = joined?.appVersion ?? APP_VERSION_NEWEST;
   const terms = {
-    appVersion: joined?.appVersion ?? APP_VERSION_NEWEST,
-    orgs,
+    appVersion,
+    orgs: orgs.map((org) => ({ ...org, ...foundingCommittee(org.members, appVersion) })),
     clusters: [cluster],
     bindings,
     policies: await governing(terminal, { orgs, bindings }, cluster, options),

@@ -3,11 +3,11 @@ import { say } from '../../../../src/text/sentence.ts';
 import { screen } from '../../../../src/text/terminal.ts';
 import { keyIdOf } from '../../../../src/crypto/index.ts';
 import { recoveryNamespaces } from '../../../../src/governance/zone.ts';
-import { PARAMS_OF_NEW_CHAIN } from '../../../../src/operate/genesis-command.ts';
+import { foundingCommittee, PARAMS_OF_NEW_CHAIN } from '../../../../src/operate/genesis-command.ts';
 import type { ChainParams, ClusterRecord } from '../../../../src/types/chain.ts';
 import { dateOf, when } from '../../../../src/review/configuration/change-review.ts';
 import { exactDuration } from '../../../../src/text/durations.ts';
-import { describeCompany } from './company-terms.ts';
+import { committeeText, describeCompany } from './company-terms.ts';
 import type { Founder, Invitation, Terms } from './exchange.ts';
 import { describeMode } from './gate-plan.ts';
 import { peopleWarnings } from './people.ts';
@@ -30,7 +30,11 @@ export function describeBriefly({ genesis, content, fingerprint }: Invitation, p
 }
 
 export function describeInvitation({ genesis, hash, nodes, content, fingerprint }: Invitation): string {
-  const all = nodes.map((node) => ({ ...node, name: node.org }));
+  const all = nodes.map((node) => ({
+    ...node,
+    name: node.org,
+    ...foundingCommittee(node.members, genesis.appVersion),
+  }));
   const isFounder = (org: Founder): boolean => genesis.orgs.some(({ name }) => name === org.name);
   const later = all.filter((org) => !isFounder(org));
   return [
@@ -74,13 +78,14 @@ export function describeTerms(terms: Terms): string {
   ]);
 }
 
-function orgLines({ name: org, validator, members, votesRequired }: Founder): readonly string[] {
+function orgLines({ name: org, validator, members, votesRequired, committee }: Founder): readonly string[] {
   return [
     `  organisation ${org}${validator === undefined ? '' : ` at ${validator.peerAddress}`}; its vote needs ${votesRequired} of:`,
     ...members.map(
       ({ name, key, roles }) =>
         `    ${name}, ${key === undefined ? 'a new key' : `key ${keyIdOf(key).slice(0, 16)}`} (${roles.join(', ')})`,
     ),
+    ...(committee ? [`    committee: ${committeeText(committee)}`] : []),
   ];
 }
 

@@ -14,13 +14,15 @@ import { compare, staleWarning, versionOf } from '../comparison.ts';
 import type { ReviewContext } from '../review-context.ts';
 import { removalRemarks } from '../deployers/leavers.ts';
 import { pipelineWarnings } from '../../who-can/with-pipeline.ts';
+import type { ConfigChange } from '../../../types/config-change.ts';
+import { seatEffects } from './review-committee.ts';
 import { approverEffects } from './review-team.ts';
 import { readStaff, type Staff } from '../../chain/staff.ts';
 import { staffingWarnings } from './staff.ts';
 import { orgsAfter } from '../deployers/review-companies.ts';
 
 export const POWERS: Readonly<Record<MemberRole, string>> = {
-  member: 'proposes, votes, engages the brake, reads the values of governed changes',
+  member: 'proposes, votes on changes, engages the brake, reads the values of governed changes',
   proposer: 'proposes and reads the values of its own changes, but does not vote',
   operator: 'engages the brake, freezes the keys of colleagues',
   auditor: 'reads all values that the log keeps, whatever RBAC allows',
@@ -36,6 +38,7 @@ export function memberDocument(member: Member): unknown {
 export async function reviewMember(
   context: ReviewContext,
   change: ChangeOf<'member-put' | 'member-delete'>,
+  all: readonly ConfigChange[],
 ): Promise<PartialReview> {
   const { org } = change;
   const proposed = change.type === 'member-put' ? change.member : undefined;
@@ -53,7 +56,7 @@ export async function reviewMember(
     ...pipelineWarnings({ ...staff, orgs }, staff),
     ...(isAbout ? freezeWarnings(staff.orgs, { org, member: name }, context.proposal) : []),
   ];
-  const review = await compare<Member>(context, change, {
+  const compared = await compare<Member>(context, change, {
     inForce,
     after,
     isFollowed: voted !== undefined,
@@ -61,6 +64,9 @@ export async function reviewMember(
     shown: memberDocument,
     effects: (before) => ({ ...memberEffects(`${org}/${name}`, before, after, staff), warnings }),
   });
+  const own = staff.orgs.find((one) => one.name === org);
+  const review =
+    own === undefined ? compared : withRemarks(compared, seatEffects(staff.orgs, own, inForce, after, all));
   const isLeaving = context.isPending && inForce !== undefined && after === undefined;
   return isLeaving ? withRemarks(review, await removalRemarks(context.sources, org, name)) : review;
 }

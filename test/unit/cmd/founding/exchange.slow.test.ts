@@ -74,7 +74,12 @@ test.each([
   ['another node in its place', await invitationOf(alpha, impostor), 'does not include the node of beta'],
   [
     'a member that its organisation has not named',
-    { ...invitation, genesis: invitation.genesis.replace('"ann"', '"eve"') },
+    { ...invitation, genesis: invitation.genesis.replaceAll('"ann"', '"eve"') },
+    'the genesis differs from what alpha has signed',
+  ],
+  [
+    'a committee other than the founders',
+    { ...invitation, genesis: invitation.genesis.replace(/"committee":[^\]]*\],/, '') },
     'the genesis differs from what alpha has signed',
   ],
   [
@@ -113,10 +118,11 @@ test('join shows what a founder has changed in the plan, and who is no founder',
 });
 
 test('a member can join a stored chain of rules 1 without receipts, and is told what it lacks', async () => {
-  const { clusters, params, ...rest } = JSON.parse(invitation.genesis) as Genesis;
+  const { clusters, params, orgs, ...rest } = JSON.parse(invitation.genesis) as Genesis;
   const { receipts: _receipts, ungovernedBodyRetentionMs: _retention, ...oldParams } = params;
   const oldClusters = clusters.map(({ failClosed: _mode, chainNamespace: _namespace, ...cluster }) => cluster);
-  const genesis = canonicalText({ ...rest, appVersion: 1, clusters: oldClusters, params: oldParams });
+  const oldOrgs = orgs.map(({ committee: _committee, ...org }) => org);
+  const genesis = canonicalText({ ...rest, appVersion: 1, orgs: oldOrgs, clusters: oldClusters, params: oldParams });
   const file = alpha.file('old.json', invitationText({ ...invitation, genesis, secrets: {} }));
   const { code, err } = await newWorld().run('join', file, '--yes');
   expect([code, err]).toEqual([0, expect.stringContaining('the chain uses version 1 of the rules')]);

@@ -1,0 +1,95 @@
+/** Who gains or loses a vote on the configuration. */
+import { allOf, counted } from '../../../codec/english.ts';
+import { voters } from '../../../governance/electors.ts';
+import type { Member, Organisation } from '../../../types/chain.ts';
+import type { ConfigChange } from '../../../types/config-change.ts';
+import { organisations } from '../../chain/state-documents.ts';
+import { missingIn, when, type ChangeOf, type PartialReview } from '../change-review.ts';
+import { compare } from '../comparison.ts';
+import type { ReviewContext } from '../review-context.ts';
+
+export const COMMITTEE_POWERS = 'votes on members, teams, policies and parameters';
+
+export async function reviewCommittee(
+  context: ReviewContext,
+  change: ChangeOf<'committee-put'>,
+): Promise<PartialReview> {
+  const orgs = await organisations(context.sources);
+  const org = orgs.find(({ name }) => name === change.org);
+  return compare<readonly string[]>(context, change, {
+    inForce: org?.committee,
+    after: change.members,
+    async *candidates() {
+      const { genesis } = await context.sources.reader.genesis();
+      yield* genesis.orgs.flatMap(({ committee }) => (committee ? [committee] : []));
+      for await (const [earlier] of context.earlierChanges())
+        if (earlier.type === 'committee-put' && earlier.org === change.org) yield earlier.members;
+    },
+    shown: (committee) => ({ committee }),
+    effects: (before) => committeeEffects(change, before, context.isPending ? orgs : []),
+  });
+}
+
+/** `orgs`: as they are now; none once the proposal has ended. */
+export function committeeEffects(
+  { org: own, members }: ChangeOf<'committee-put'>,
+  before: readonly string[] | undefined,
+  orgs: readonly Organisation[],
+): Required<Pick<PartialReview, 'weakenings' | 'warnings' | 'notes'>> {
+  const org = orgs.find(({ name }) => name === own);
+  const had = before ?? (org === undefined ? members : voters(org).map(({ name }) => name));
+  const [joining, leaving] = [missingIn(had, members), missingIn(members, had)];
+  const verb = (names: readonly string[], word: string): string =>
+    `${allOf(names)} ${word}${names.length === 1 ? 's' : ''}`;
+  return {
+    weakenings: when(joining.length > 0, `${verb(joining, 'join')} the committee, which ${COMMITTEE_POWERS}`),
+    warnings: spareSeatWarnings(orgs, members),
+    notes: [
+      ...when(
+        before === undefined,
+        `until now, every voter was in the committee, which ${COMMITTEE_POWERS}. From now on, only ${allOf(members)}`,
+      ),
+      ...when(leaving.length > 0, `${verb(leaving, 'leave')} the committee, which also affects open proposals`),
+    ],
+  };
+}
+
+/** Nobody outside the committee can help if it loses a key that it needs, except other organisations. */
+export function spareSeatWarnings(
+  [org, other]: readonly Organisation[],
+  committee: readonly string[],
+): readonly string[] {
+  if (org === undefined || other !== undefined) return [];
+  const { members, votesRequired } = org;
+  const able = committee.filter((name) => members.find((one) => one.name === name)?.frozen !== true);
+  return when(
+    able.length <= votesRequired,
+    `the committee would have ${counted(able.length, 'usable key')}, and its vote needs ${votesRequired}: if one key is lost, it cannot vote, not even to replace that key`,
+  );
+}
+
+/** What the review of one member says about their seat. `all`: the changes of the same proposal. */
+export function seatEffects(
+  orgs: readonly Organisation[],
+  org: Organisation,
+  before: Member | undefined,
+  after: Member | undefined,
+  all: readonly ConfigChange[],
+): PartialReview {
+  const { name = '' } = after ?? before ?? {};
+  const who = `${org.name}/${name}`;
+  const put = all.findLast(
+    (one): one is ChangeOf<'committee-put'> => one.type === 'committee-put' && one.org === org.name,
+  );
+  const committee = put?.members ?? org.committee;
+  const isSeated = committee?.includes(name) ?? true;
+  if (after?.roles.includes('member') !== true) {
+    if (committee === undefined || !isSeated) return {};
+    const warnings = spareSeatWarnings(orgs, missingIn([name], committee));
+    return { warnings, notes: [`${who} leaves the committee`] };
+  }
+  const isNewVoter = before?.key !== after.key || !before.roles.includes('member');
+  const unnamed = committee === undefined ? ', as every voter is until a vote names one' : '';
+  const seat = isSeated ? `in the committee${unnamed}` : 'not in the committee, so does not vote on the configuration';
+  return { notes: when(isNewVoter, `${who} is ${seat}`) };
+}
