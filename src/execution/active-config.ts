@@ -68,7 +68,7 @@ export function configPolicy(docs: ReadDocuments): ConfigPolicy {
 /** Who is responsible for a Kubernetes user; undefined if nobody is. */
 export function userBindingOf(
   docs: ReadDocuments,
-  chain: Chain,
+  chain: Pick<Chain, 'sha256'>,
   cluster: string,
   user: string,
 ): UserBinding | undefined {

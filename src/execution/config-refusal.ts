@@ -1,7 +1,7 @@
 import type { Hash } from '../types/brand.ts';
 import { ChainError } from '../errors/chain-error.ts';
 import { versionHash } from '../ledger/version-hash.ts';
-import type { Execution } from './execution.ts';
+import type { ChainView } from './execution.ts';
 
 /**
  * Compare-and-swap: throws GOVERNANCE_CONFIG_CONFLICT unless the current version is the one that was voted on; null
@@ -11,7 +11,7 @@ export function checkReplaces(type: string, name: string, present: Hash | undefi
   if ((present ?? null) !== replaces) throw new ChainError('GOVERNANCE_CONFIG_CONFLICT', { type, name });
 }
 
-export function versionAt(x: Execution, thing: Parameters<typeof versionHash>[1] | undefined): Hash | undefined {
+export function versionAt(x: ChainView, thing: Parameters<typeof versionHash>[1] | undefined): Hash | undefined {
   return thing === undefined ? undefined : versionHash(x.chain.sha256, thing);
 }
 

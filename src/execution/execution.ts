@@ -9,7 +9,7 @@ import type { Proposal } from '../modules/proposals/types.ts';
 import type { Leaf } from '../types/leaf.ts';
 import type { TxResult } from '../types/transaction.ts';
 import type { DecodedTransaction } from '../ledger/transaction.ts';
-import type { Documents, Expiring, ExpiringByHeight } from './documents.ts';
+import type { Documents, Expiring, ExpiringByHeight, ReadDocuments } from './documents.ts';
 import type { ChangeHashes } from './change-hashes.ts';
 import type { ConfigChanges, ConfigChange } from '../types/config-change.ts';
 
@@ -35,6 +35,12 @@ export type FailureDetails = Pick<Proposal, 'notReady'>;
 /** Who votes on a change of the configuration: the committee, all voters, or the team that owns these policies. */
 export type Deciders = 'committee' | 'everybody' | readonly Policy[];
 
+/** Enough to say who decides. The plugin builds it from proven state, and so asks the same rules as the chain. */
+export interface ChainView {
+  readonly docs: ReadDocuments;
+  readonly chain: Pick<Chain, 'sha256' | 'configKinds'>;
+}
+
 /** The rules of one type of configuration change. No rule has a default: each is a decision. */
 export interface ConfigKind<C> {
   /** As in `Kind`. */
@@ -44,7 +50,7 @@ export interface ConfigKind<C> {
   /** `all`: the committee's usual rule. Otherwise these organisations have no vote on the proposal. */
   readonly voters: 'all' | { readonly except: (x: Execution, change: C) => readonly OrgId[] };
   /** Absent: the committee. */
-  readonly decidedBy?: (x: Execution, change: C, proposer: Person) => Deciders;
+  readonly decidedBy?: (x: ChainView, change: C, proposer: Person) => Deciders;
   /** Organisations whose yes it needs besides the usual votes, because it can cost them money. */
   readonly requiredOrgs: 'none' | ((x: Execution, change: C) => readonly OrgId[]);
   /** For a ratification: the member (`ORG/NAME`) whose own acts it judges. He has no ballot. */

@@ -79,7 +79,7 @@ export const FINDINGS_UNCONFIRMED_MAX = 32;
 export const FINDINGS_OPEN_MAX = 1_000;
 /** Open findings of one kind and subject, so that a recurring bypass leaves room for all others. */
 export const FINDING_EPISODES_OPEN_MAX = 16;
-/** Brakes that are coming or running. */
+/** The committee's brakes that are coming or running. */
 export const PLANNED_BRAKES_MAX = 20;
 /** What a brake or an emergency covers. */
 export const SCOPE_ENTRIES_MAX = 16;

@@ -3,7 +3,8 @@ import { ChainError } from '../../errors/chain-error.ts';
 import { isSamePerson, type Person } from '../../governance/author.ts';
 import type { Policy } from '../../governance/policy.ts';
 import { coversPolicies } from '../../governance/requirement.ts';
-import { activePolicies, checkRole, userBindingOf } from '../../execution/active-config.ts';
+import { ownerOf } from '../../governance/teams/owners.ts';
+import { activePolicies, checkRole, readPolicies, userBindingOf } from '../../execution/active-config.ts';
 import type { ReadDocuments } from '../../execution/documents.ts';
 import { addDue, removeDue } from '../../execution/due.ts';
 import { done, type Execution, type Outcome } from '../../execution/execution.ts';
@@ -13,6 +14,7 @@ import { grantCovers, overriddenPolicies } from './coverage.ts';
 import { ACCESSES_KEY, accessKey } from './state-keys.ts';
 import type { Access, AccessClosePayload, AccessGrant } from './types.ts';
 import { repeatKeyOf } from '../emergency/repeated-reviews.ts';
+import { actsForCompany } from '../committee/outsiders.ts';
 import { actsForTeam } from '../committee/teams.ts';
 
 /** An ended access stays in the state this long, so that notifications can report its last uses and its end. */
@@ -62,21 +64,32 @@ export function useAccess(x: Execution, access: Access, change: AttestedChange, 
   x.docs.put(accessKey(access.proposal), { ...access, useCount: access.useCount + 1, recentUses });
 }
 
-/**
- * Only organisations that had a say may close it. Any other could keep the grantee out for ever, which the limits of the brake are there to prevent. Throws
- * GOVERNANCE_ROLE, GOVERNANCE_ACCESS_REFUSED.
- */
+/** Throws GOVERNANCE_ROLE, GOVERNANCE_ACCESS_REFUSED. */
 export function executeAccessClose(x: Execution, { org, member, proposal }: AccessClosePayload): Outcome {
   const refuse = (reason: string): ChainError => new ChainError('GOVERNANCE_ACCESS_REFUSED', { reason });
   const access = openAccesses(x.docs, x.timeMs).find((one) => one.proposal === proposal);
   if (access === undefined) throw refuse(`proposal/${proposal} has no open access`);
-  const { grant, approvers, requirements } = access;
-  if (!isSamePerson(grant, { org, member })) checkRole(x.docs, org, member, 'member', 'operator');
-  const closers = new Set([grant.org, ...approvers.map((one) => one.org), ...requirements.flatMap(({ veto }) => veto)]);
-  if (!closers.has(org))
-    throw refuse(`only ${[...closers].join(', ')} can close it; others can block its use with kubectl chain brake`);
+  if (!isSamePerson(access.grant, { org, member })) checkRole(x.docs, org, member, 'member', 'operator');
+  const problem = closingProblem(x.docs, access, { org, member });
+  if (problem !== undefined) throw refuse(problem);
   endAccess(x, access, 'closed');
   return done(proposal);
+}
+
+/**
+ * Why this member may not close the access. Only organisations that had a say may do that. Any other could keep the
+ * grantee out for ever, which the limits of the brake are there to prevent. The same holds for other teams than the owner.
+ */
+export function closingProblem(docs: ReadDocuments, access: Access, person: Person): string | undefined {
+  const { grant, approvers, requirements } = access;
+  const closers = new Set([grant.org, ...approvers.map((one) => one.org), ...requirements.flatMap(({ veto }) => veto)]);
+  if (!closers.has(person.org))
+    return `only ${[...closers].join(', ')} can close it; others can block its use with kubectl chain brake`;
+  const policies = readPolicies(docs);
+  const teams = [...new Set(grant.namespaces.flatMap((name) => ownerOf(policies, grant.cluster, name) ?? []))];
+  if (teams.length === 0 || isSamePerson(grant, person) || actsForCompany(docs, person)) return undefined;
+  if (teams.some((team) => actsForTeam(docs, person, team))) return undefined;
+  return `only ${grant.member}, team ${teams.join(', team ')}, the committee and operators can close it`;
 }
 
 /** Call this after a key freeze or a change of the configuration. `gone`: the members whose signatures no longer count. */

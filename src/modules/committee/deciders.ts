@@ -1,6 +1,6 @@
 /** Who votes on a proposal about the configuration. It is the committee, unless the kind of each change names the same others. */
 import { configPolicy, organisations } from '../../execution/active-config.ts';
-import { configKindOf, type Deciders, type Execution } from '../../execution/execution.ts';
+import { configKindOf, type ChainView, type Deciders, type Execution } from '../../execution/execution.ts';
 import type { Person } from '../../governance/author.ts';
 import type { Policy } from '../../governance/policy.ts';
 import { configurationRequirement, requirementsOf } from '../../governance/requirement.ts';
@@ -9,10 +9,14 @@ import type { OrgId } from '../../types/brand.ts';
 import type { ConfigChange } from '../../types/config-change.ts';
 import type { Requirement } from '../proposals/types.ts';
 
-export function decidersOf(x: Execution, config: readonly ConfigChange[], proposer: Person): Deciders {
+export function decidersOf(x: ChainView, config: readonly ConfigChange[], proposer: Person): Deciders {
   const all = config.map(
     (change) => configKindOf(x.chain.configKinds, change).decidedBy?.(x, change, proposer) ?? 'committee',
   );
+  return commonDeciders(all);
+}
+
+export function commonDeciders(all: readonly Deciders[]): Deciders {
   if (all.every((one) => one === 'everybody')) return 'everybody';
   const owned = all.filter((one) => typeof one !== 'string');
   const isOneTeam = owned.length === all.length && new Set(owned.flat().map(({ spec }) => spec.owner)).size === 1;

@@ -4,6 +4,7 @@ import type { SignerRule, MempoolCheck, Kinds, DueRules } from '../../execution/
 import type { KeyFreezePayload, ValidatorJoinPayload } from './types.ts';
 import { byMember, byNode } from '../../execution/signers.ts';
 import { putExemptions } from './exemptions.ts';
+import { exemptionDeciders } from './team-exemptions.ts';
 import { freezingKey } from './member-keys.ts';
 import type { ClusterRecord } from '../../types/chain.ts';
 import { joinerKey } from './state-keys.ts';
@@ -158,6 +159,7 @@ export const configChanges = {
     voters: 'all',
     requiredOrgs: 'none',
     isAlone: false,
+    decidedBy: exemptionDeciders,
     apply: putExemptions,
   },
   'cluster-put': {

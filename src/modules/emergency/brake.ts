@@ -1,27 +1,32 @@
 import type { ChangeAttributes } from '../../types/change.ts';
 import type { OrgId } from '../../types/brand.ts';
 import type { Brake, BrakePayload } from './types.ts';
-import type { ConfigChange } from '../../types/config-change.ts';
+import type { ConfigChanges } from '../../types/config-change.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { ChainError } from '../../errors/chain-error.ts';
-import { isAbout } from '../../governance/match.ts';
-import { matchesAnyGlob } from '../../governance/pattern.ts';
+import { isSamePerson } from '../../governance/author.ts';
 import { checkRole, organisations } from '../../execution/active-config.ts';
 import { checkReplaces, invalidConfig, versionAt } from '../../execution/config-refusal.ts';
 import type { ReadDocuments } from '../../execution/documents.ts';
 import { addDue, removeDue } from '../../execution/due.ts';
-import { done, type Execution, type Outcome } from '../../execution/execution.ts';
+import { done, type ChainView, type Execution, type Outcome } from '../../execution/execution.ts';
 import { dueId, liveProposalIds, proposalById, saveProposal } from '../proposals/proposals.ts';
+import type { Proposal } from '../proposals/types.ts';
 import { BRAKES_KEY } from './state-keys.ts';
+import { checkMayEngage, holdsFor, mayHoldUp } from './team-brakes.ts';
 
 /** One holder may stop changes for at most an hour of any 25. */
 const PAUSE_MS = 24 * 3_600_000;
 /** How far from now a vote may move the end. The next vote may move it again. */
 const EXTENDED_MAX_MS = 24 * 3_600_000;
 
-/** Who has one brake, and one pause after it. With several organisations, one must not block the others with a brake for each of its members. */
-function holderOf(x: Execution, { org, member }: Pick<Brake, 'org' | 'member'>): string {
-  return x.appVersion >= SINCE_VERSION.incidents && organisations(x.docs).length === 1 ? `${org}/${member}` : org;
+/**
+ * Who has one brake, and one pause after it. With several organisations, one must not block the others with a brake for
+ * each of its members. The brake of a team blocks only that team, so it does not use up that of its organisation.
+ */
+function holderOf(x: Execution, { org, member, team }: Pick<Brake, 'org' | 'member' | 'team'>): string {
+  const isAlone = x.appVersion >= SINCE_VERSION.incidents && organisations(x.docs).length === 1;
+  return isAlone || team !== undefined ? `${org}/${member}` : org;
 }
 
 /** One for each holder; also those that have ended. */
@@ -32,37 +37,45 @@ export function brakesOf(docs: ReadDocuments): readonly Brake[] {
 /** The brake that stops this change at this time, the one that ends last if there are several. */
 export function brakeOn(docs: ReadDocuments, change: ChangeAttributes, timeMs: number): Brake | undefined {
   return brakesOf(docs)
-    .filter(({ clusters, match, untilMs }) => timeMs < untilMs && isAbout({ clusters, match, exclude: [] }, change))
+    .filter((brake) => timeMs < brake.untilMs && holdsFor(docs, brake, change))
     .reduce<Brake | undefined>(
       (last, one) => (last === undefined || one.untilMs > last.untilMs ? one : last),
       undefined,
     );
 }
 
-/** One organisation stops changes without a vote. Throws GOVERNANCE_ROLE, GOVERNANCE_BRAKE_AGAIN. */
+/** One organisation stops changes without a vote. Throws GOVERNANCE_ROLE, GOVERNANCE_BRAKE_REACH, GOVERNANCE_BRAKE_AGAIN. */
 export function executeBrake(x: Execution, payload: BrakePayload): Outcome {
   const { org, member } = payload;
   checkRole(x.docs, org, member, 'member', 'operator');
-  const holder = holderOf(x, { org, member });
-  const last = brakesOf(x.docs).find((brake) => holderOf(x, brake) === holder && x.timeMs < brake.againMs);
+  checkMayEngage(x.docs, payload, payload);
+  const last = brakesOf(x.docs).find(
+    (brake) =>
+      (holderOf(x, brake) === holderOf(x, payload) || isSamePerson(brake, payload)) && x.timeMs < brake.againMs,
+  );
   if (last !== undefined)
     throw new ChainError('GOVERNANCE_BRAKE_AGAIN', {
-      org: holder,
+      org: holderOf(x, last),
       hours: Math.ceil((last.againMs - x.timeMs) / 3_600_000),
     });
   putBrake(x, engagedBrake(payload, x.timeMs));
   return done();
 }
 
-export function engagedBrake({ org, member, clusters, match, reason, forMs }: BrakePayload, sinceMs: number): Brake {
+export function engagedBrake(payload: BrakePayload, sinceMs: number): Brake {
+  const { org, member, clusters, match, team, reason, forMs } = payload;
   const untilMs = sinceMs + forMs;
-  return { org, member, clusters, match, reason, sinceMs, untilMs, againMs: untilMs + PAUSE_MS };
+  const own = team === undefined ? {} : { team };
+  return { org, member, clusters, match, ...own, reason, sinceMs, untilMs, againMs: untilMs + PAUSE_MS };
 }
 
+export const brakeNamedBy = (x: ChainView, { org, replaces }: ConfigChanges['brake-set']): Brake | undefined =>
+  brakesOf(x.docs).find((brake) => brake.org === org && versionAt(x, brake) === replaces);
+
 /** A vote releases a brake, or moves its end. */
-export function moveBrake(x: Execution, change: Extract<ConfigChange, { type: 'brake-set' }>): void {
+export function moveBrake(x: Execution, change: ConfigChanges['brake-set']): void {
   const { type, org, untilMs, replaces } = change;
-  const before = brakesOf(x.docs).find((brake) => brake.org === org && versionAt(x, brake) === replaces);
+  const before = brakeNamedBy(x, change);
   checkReplaces(type, org, versionAt(x, before), replaces);
   if (before === undefined) return;
   if (untilMs === 0) {
@@ -103,25 +116,22 @@ function putBrake(x: Execution, brake: Brake): void {
   if (brake.untilMs > x.timeMs) addDue(x, { dueMs: brake.untilMs, id });
 }
 
-/** How long changes of this cluster remain stopped if no vote changes it. Brakes at the same time count once. */
-export function stoppedMs(x: Execution, cluster: string, brakes = brakesOf(x.docs)): number {
-  const ends = brakes.filter(({ clusters }) => matchesAnyGlob(clusters, cluster)).map(({ untilMs }) => untilMs);
+/** How long the changes of this proposal may remain stopped if no vote changes it. Brakes at the same time count once. */
+export function stoppedMs(x: Execution, proposal: Proposal, brakes = brakesOf(x.docs)): number {
+  const ends = brakes.filter((brake) => mayHoldUp(x.docs, brake, proposal)).map(({ untilMs }) => untilMs);
   return Math.max(x.timeMs, ...ends) - x.timeMs;
 }
 
-/**
- * Approved changes keep the time that they have left. The chain does not know the namespaces of the changes in a
- * proposal, so the clock stops for all proposals of the cluster.
- */
+/** Approved changes keep the time that they have left, so the clock stops for each proposal that a brake may hold up. */
 function postponeDeadlines(x: Execution, before: readonly Brake[], after: readonly Brake[]): void {
   const moved: { dueMs: number; id: string }[] = [];
   for (const id of liveProposalIds(x.docs)) {
     const proposal = proposalById(x, id);
-    const { kind, cluster, deadlineExecutionMs } = proposal;
+    const { kind, deadlineExecutionMs } = proposal;
     if (kind !== 'change' || deadlineExecutionMs === null || deadlineExecutionMs <= x.timeMs) continue;
     const { notBeforeMs = 0, notAfterMs } = proposal.grants ?? {};
     const waitMs = (brakes: readonly Brake[]): number =>
-      Math.max(notBeforeMs - x.timeMs, stoppedMs(x, cluster, brakes));
+      Math.max(notBeforeMs - x.timeMs, stoppedMs(x, proposal, brakes));
     const ms = waitMs(after) - waitMs(before);
     // Voters signed the end of a window.
     if (ms === 0 || notAfterMs !== undefined) continue;

@@ -11,6 +11,11 @@ export const emergencyErrors = {
     (p) => `${p.org} may not engage the brake again for another ${p.hours} h`,
     'Ask a colleague (or, with several companies, another organisation) to engage the brake, or extend the last brake by vote: kubectl chain propose brake --extend ORG --for 1h.',
   ),
+  GOVERNANCE_BRAKE_REACH: entry<{ reason: string }>(
+    403,
+    (p) => `this brake reaches too far: ${p.reason}`,
+    'Use -n to name only the namespaces of one of your teams, or only namespaces that no team owns. For any other brake, ask the team, a member of the committee or an operator.',
+  ),
   GOVERNANCE_BRAKE_UNKNOWN: entry<{ brake: number }>(
     404,
     (p) => `there is no planned brake/${p.brake}: it has ended, or no vote has approved it yet`,

@@ -14,7 +14,7 @@ import {
   REVIEWS_PER_USE_MAX,
 } from '../../schema/limits.ts';
 import { ofMember, ofNode, person } from '../../schema/payload-base.ts';
-import { clusterId, ms, orgId, positive, hash, count } from '../../schema/scalars.ts';
+import { clusterId, label, ms, orgId, positive, hash, count } from '../../schema/scalars.ts';
 import { noIndexes, type TransactionFormats, type ConfigSchemas } from '../../schema/format.ts';
 
 const some = <T>(entry: z.ZodType<T>) => z.array(entry).min(1).max(SCOPE_LIST_MAX);
@@ -68,6 +68,7 @@ const brake: z.ZodType<BrakePayload> = z.strictObject({
   nonce: z.string().min(1).max(NONCE_MAX),
   clusters: z.array(glob).min(1).max(SCOPE_LIST_MAX),
   match: scopes,
+  team: label.exactOptional(),
   reason: oneLine(EMERGENCY_REASON_MAX),
   forMs: positive.max(EMERGENCY_MS_MAX),
 });
@@ -105,6 +106,7 @@ export const configChanges = {
     type: z.literal('brake-plan'),
     clusters: some(glob),
     match: scopes,
+    team: label.exactOptional(),
     reason: oneLine(EMERGENCY_REASON_MAX),
     fromMs: ms,
     untilMs: ms,

@@ -1,6 +1,6 @@
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { byMember, byNode } from '../../execution/signers.ts';
-import { executeBrake, moveBrake } from './brake.ts';
+import { brakeNamedBy, executeBrake, moveBrake } from './brake.ts';
 import { breakGlassOf, ratifiersWithout, ratifyBreakGlass, recusedFrom, closeBreakGlass } from './break-glass.ts';
 import type { Kinds, DueRules } from '../../execution/kind.ts';
 import { executeBreakGlass } from './opening.ts';
@@ -9,11 +9,12 @@ import { executeRefund } from './refund.ts';
 import { issueTickets } from './tickets.ts';
 import type { ConfigKinds } from '../../execution/execution.ts';
 import type { OrgId } from '../../types/brand.ts';
-import { dropEndedBrakes, endPlannedBrake, planBrake } from './planned-brake.ts';
+import { dropEndedBrakes, endPlannedBrake, planBrake, plannedBrake } from './planned-brake.ts';
+import { brakeDeciders, endDeciders } from './team-brakes.ts';
 
 export const transactions = {
   brake: {
-    since: SINCE_VERSION.emergencies,
+    since: ({ team }) => (team === undefined ? SINCE_VERSION.emergencies : SINCE_VERSION.teams),
     signer: byMember,
     lane: 'reserved',
     isSentByAllNodes: false,
@@ -52,15 +53,17 @@ export const configChanges = {
     voters: 'all',
     requiredOrgs: 'none',
     isAlone: false,
+    decidedBy: (x, change, proposer) => endDeciders(x.docs, brakeNamedBy(x, change), proposer),
     apply: moveBrake,
   },
   'brake-plan': {
-    since: SINCE_VERSION.plannedBrakes,
+    since: ({ team }) => (team === undefined ? SINCE_VERSION.plannedBrakes : SINCE_VERSION.teams),
     comesIntoForce: 'at-once',
     voters: 'all',
     requiredOrgs: 'none',
     // The number of its proposal is its name.
     isAlone: true,
+    decidedBy: ({ docs }, change) => brakeDeciders(docs, change),
     apply: planBrake,
   },
   'brake-end': {
@@ -69,6 +72,7 @@ export const configChanges = {
     voters: 'all',
     requiredOrgs: 'none',
     isAlone: false,
+    decidedBy: ({ docs }, { brake }, proposer) => endDeciders(docs, plannedBrake(docs, brake), proposer),
     apply: endPlannedBrake,
   },
   'breakglass-ratify': {

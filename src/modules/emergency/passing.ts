@@ -1,25 +1,28 @@
 /** One vote lets a change pass a planned brake: the terms of its proposal name the brake. */
 import { ChainError } from '../../errors/chain-error.ts';
-import { configPolicy, organisations } from '../../execution/active-config.ts';
 import type { Execution } from '../../execution/execution.ts';
 import { isSamePerson, isUnclaimedAutomatic, type Person } from '../../governance/author.ts';
-import { BRAKE_PASS, configurationRequirement } from '../../governance/requirement.ts';
-import { versionHash } from '../../ledger/version-hash.ts';
+import { BRAKE_PASS } from '../../governance/requirement.ts';
 import type { Terms } from '../../types/grant.ts';
+import { commonDeciders, companyRequirement, teamRequirements } from '../committee/deciders.ts';
 import { mayEnd, type Successor } from '../proposals/succession.ts';
 import type { Proposal, Requirement } from '../proposals/types.ts';
-import { plannedBrakesOf } from './planned-brake.ts';
+import { plannedBrake } from './planned-brake.ts';
+import { brakeDeciders } from './team-brakes.ts';
 
 /**
- * Besides those of its policies, such a proposal needs the votes that plan or end a brake. It can name only a brake that
+ * Besides those of its policies, such a proposal needs the votes of whoever planned the brake. It can name only a brake that
  * is planned already, so that its voters know what they override. Throws GOVERNANCE_BRAKE_UNKNOWN.
  */
 export function passRequirements(x: Execution, { passesBrakes }: Terms): readonly Requirement[] {
   if (passesBrakes === undefined) return [];
-  const unknown = passesBrakes.find((id) => plannedBrakesOf(x.docs).every((brake) => brake.id !== id));
-  if (unknown !== undefined) throw new ChainError('GOVERNANCE_BRAKE_UNKNOWN', { brake: unknown });
-  const policy = configPolicy(x.docs);
-  const requirement = configurationRequirement(policy, versionHash(x.chain.sha256, policy), organisations(x.docs), []);
+  const deciders = passesBrakes.map((id) => {
+    const brake = plannedBrake(x.docs, id);
+    if (brake === undefined) throw new ChainError('GOVERNANCE_BRAKE_UNKNOWN', { brake: id });
+    return brakeDeciders(x.docs, brake);
+  });
+  const common = commonDeciders(deciders);
+  const [requirement = companyRequirement(x, 'committee')] = typeof common === 'string' ? [] : teamRequirements(common);
   return [{ ...requirement, policy: BRAKE_PASS }];
 }
 

@@ -1,6 +1,6 @@
 import type { ChangeAttributes } from '../../types/change.ts';
-import { isAbout } from '../../governance/match.ts';
 import { brakesOf } from './brake.ts';
+import { holdsFor } from './team-brakes.ts';
 import type { ReadDocuments } from '../../execution/documents.ts';
 
 /** The end of a period, such as the time for a rollback. A brake refuses the request, so it stops this time too. */
@@ -14,8 +14,7 @@ export function pausedEndMs(
   let countedMs = sinceMs;
   for (const brake of brakesOf(docs).toSorted((one, other) => one.sinceMs - other.sinceMs)) {
     const fromMs = Math.max(countedMs, brake.sinceMs);
-    const { clusters, match } = brake;
-    if (fromMs > endMs || brake.untilMs <= fromMs || !isAbout({ clusters, match, exclude: [] }, attributes)) continue;
+    if (fromMs > endMs || brake.untilMs <= fromMs || !holdsFor(docs, brake, attributes)) continue;
     endMs += brake.untilMs - fromMs;
     countedMs = brake.untilMs;
   }

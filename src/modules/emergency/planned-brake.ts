@@ -5,20 +5,25 @@ import { addDue, removeDue } from '../../execution/due.ts';
 import type { Execution } from '../../execution/execution.ts';
 import { ChainError } from '../../errors/chain-error.ts';
 import { isEviction } from '../../governance/effects.ts';
-import { isAbout } from '../../governance/match.ts';
 import type { ChangeAttributes } from '../../types/change.ts';
 import type { ConfigChanges } from '../../types/config-change.ts';
 import type { Terms } from '../../types/grant.ts';
 import { PLANNED_BRAKES_MAX } from '../../schema/limits.ts';
 import { PLANNED_BRAKES_KEY } from './state-keys.ts';
+import { checkOwnReach, holdsFor } from './team-brakes.ts';
 import type { PlannedBrake, PlannedStop } from './types.ts';
 
 const DAY_MS = 86_400_000;
 const LENGTH_DAYS_MAX = 90;
 const AHEAD_DAYS_MAX = 366;
+/** Each team has room of its own, so that none can use up that of the committee or of another team. */
+const TEAM_BRAKES_MAX = 5;
 
 /** Those that are coming or running, by their start. */
 export const plannedBrakesOf = (docs: ReadDocuments): readonly PlannedBrake[] => docs.get(PLANNED_BRAKES_KEY) ?? [];
+
+export const plannedBrake = (docs: ReadDocuments, id: number): PlannedBrake | undefined =>
+  plannedBrakesOf(docs).find((brake) => brake.id === id);
 
 /** Why a brake cannot be planned for these times. Undefined if it can. */
 export function timesProblem(fromMs: number, untilMs: number, nowMs: number): string | undefined {
@@ -29,20 +34,23 @@ export function timesProblem(fromMs: number, untilMs: number, nowMs: number): st
   return undefined;
 }
 
-/** Throws GOVERNANCE_CONFIG_INVALID. */
+/** Throws GOVERNANCE_CONFIG_INVALID, GOVERNANCE_BRAKE_REACH. */
 export function planBrake(x: Execution, change: ConfigChanges['brake-plan'], id: number): void {
-  const { type, clusters, match, reason, fromMs, untilMs } = change;
+  const { type, clusters, match, team, reason, fromMs, untilMs } = change;
   const problem = timesProblem(fromMs, untilMs, x.timeMs);
   if (problem !== undefined) throw invalidConfig(type, problem);
-  if (plannedBrakesOf(x.docs).length >= PLANNED_BRAKES_MAX)
-    throw invalidConfig(type, `${PLANNED_BRAKES_MAX} brakes are already planned; cancel one, or wait until one ends`);
+  checkOwnReach(x.docs, change);
+  const max = team === undefined ? PLANNED_BRAKES_MAX : TEAM_BRAKES_MAX;
+  if (plannedBrakesOf(x.docs).filter((brake) => brake.team === team).length >= max)
+    throw invalidConfig(type, `${max} brakes are already planned; cancel one, or wait until one ends`);
+  const own = team === undefined ? {} : { team };
   // A vote that passes after the start has not stopped anything in the meantime.
-  replace(x, id, { id, clusters, match, reason, sinceMs: Math.max(fromMs, x.timeMs), untilMs });
+  replace(x, id, { id, clusters, match, ...own, reason, sinceMs: Math.max(fromMs, x.timeMs), untilMs });
 }
 
 /** A vote cancels a planned brake, ends it, or shortens it. Throws GOVERNANCE_CONFIG_CONFLICT, GOVERNANCE_CONFIG_INVALID. */
 export function endPlannedBrake(x: Execution, { type, brake: id, untilMs }: ConfigChanges['brake-end']): void {
-  const brake = plannedBrakesOf(x.docs).find((one) => one.id === id);
+  const brake = plannedBrake(x.docs, id);
   if (brake === undefined) throw new ChainError('GOVERNANCE_CONFIG_CONFLICT', { type, name: `brake/${id}` });
   if (untilMs >= brake.untilMs) throw invalidConfig(type, 'the new end must be before the current one');
   replace(x, id, untilMs > Math.max(x.timeMs, brake.sinceMs) ? { ...brake, untilMs } : undefined);
@@ -72,9 +80,7 @@ function replace(x: Execution, id: number, brake: PlannedBrake | undefined): voi
  * looking into a Pod or draining a machine. Nor does it hold in the chain's own namespace: the vote that ends it needs the chain.
  */
 export function plannedBrakesAbout(docs: ReadDocuments, request: ChangeAttributes): readonly PlannedBrake[] {
-  const about = plannedBrakesOf(docs).filter(({ clusters, match }) =>
-    isAbout({ clusters, match, exclude: [] }, request),
-  );
+  const about = plannedBrakesOf(docs).filter((brake) => holdsFor(docs, brake, request));
   if (about.length === 0 || request.operation === 'CONNECT' || isEviction(request)) return [];
   return request.namespace === clusterRecord(docs, request.cluster)?.chainNamespace ? [] : about;
 }

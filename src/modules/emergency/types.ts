@@ -14,7 +14,7 @@ export interface TicketUse {
 }
 
 /** One organisation stops changes that would be admitted, without a vote. Natural key (org, member, nonce). From app version 4 on. */
-export interface BrakePayload extends MemberPayload, Pick<Brake, 'clusters' | 'match' | 'reason'> {
+export interface BrakePayload extends MemberPayload, Pick<Brake, 'clusters' | 'match' | 'team' | 'reason'> {
   readonly kind: 'brake';
   readonly nonce: string;
   /** At most an hour. */
@@ -59,6 +59,8 @@ export interface Brake {
   /** Names of clusters; globs are allowed. */
   readonly clusters: readonly string[];
   readonly match: readonly Scope[];
+  /** The team whose own brake it is, and which votes on its end. Absent: the committee does. From app version 12 on. */
+  readonly team?: string;
   readonly reason: string;
   readonly sinceMs: number;
   /** Only a vote changes it. */
@@ -69,7 +71,7 @@ export interface Brake {
 }
 
 /** A brake that a vote has planned. Stored in the list `planned-brakes` until it ends. From app version 11 on. */
-export interface PlannedBrake extends Pick<Brake, 'clusters' | 'match' | 'reason' | 'sinceMs' | 'untilMs'> {
+export interface PlannedBrake extends Pick<Brake, 'clusters' | 'match' | 'team' | 'reason' | 'sinceMs' | 'untilMs'> {
   /** The proposal that planned it. */
   readonly id: number;
 }
@@ -204,7 +206,7 @@ declare module '../../types/config-change.ts' {
     /** Moves the end of a brake; 0 releases it now. It does not wait for the delay of the configuration. From app version 4 on. */
     'brake-set': { readonly type: 'brake-set'; readonly org: OrgId; readonly untilMs: number; readonly replaces: Hash };
     /** Stops new changes between two times. From app version 11 on, as is the next. */
-    'brake-plan': Pick<Brake, 'clusters' | 'match' | 'reason' | 'untilMs'> & {
+    'brake-plan': Pick<Brake, 'clusters' | 'match' | 'team' | 'reason' | 'untilMs'> & {
       readonly type: 'brake-plan';
       readonly fromMs: number;
     };

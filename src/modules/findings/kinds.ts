@@ -2,6 +2,7 @@ import { byNode } from '../../execution/signers.ts';
 import { executeFinding } from './finding.ts';
 import { executeGuardSeen, announceHook } from './expected-hooks.ts';
 import type { Kinds } from '../../execution/kind.ts';
+import { findingDeciders } from './deciders.ts';
 import { ratifyFinding } from './ratify.ts';
 import { possibleRepairers } from './repairers.ts';
 import type { ConfigKinds } from '../../execution/execution.ts';
@@ -57,6 +58,7 @@ export const configChanges = {
     voters: 'all',
     requiredOrgs: 'none',
     isAlone: false,
+    decidedBy: findingDeciders,
     suspected: possibleRepairers,
     apply: ratifyFinding,
   },

@@ -8,6 +8,7 @@ import type { Execution } from '../../execution/execution.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import type { ClusterRecord } from '../../types/chain.ts';
 import { FINDING_OBJECTS_MAX } from '../../schema/limits.ts';
+import { decidersOfObjects } from './deciders.ts';
 import { openEpisodes, saveFinding } from './finding.ts';
 import { factsHash, factsOf } from './finding-facts.ts';
 import { acceptThrough, expectHook } from './expected-hooks.ts';
@@ -16,7 +17,7 @@ import { closeIncidentRefusals } from '../admission/incident-refusals.ts';
 import { acceptFound } from '../admission/results/ratification.ts';
 
 /**
- * The committee accepts a finding as it is: objects stay, and a changed webhook entry becomes the expected one. The vote
+ * A vote accepts a finding as it is: objects stay, and a changed webhook entry becomes the expected one. The vote
  * names the facts, so it fails if observers have agreed on more since. Throws GOVERNANCE_CONFIG_INVALID,
  * GOVERNANCE_CONFIG_CONFLICT.
  */
@@ -32,7 +33,9 @@ export function ratifyFinding(
   if (!isOpenFinding(finding)) throw invalidConfig(type, `${title} is ${finding.state}`);
   const facts = factsOf(finding, cluster.observers, observersNeeded(x.validators.length, cluster));
   checkReplaces(type, title, factsHash(x.chain.sha256, facts), replaces);
-  const full = otherFullFindings(x, cluster, finding);
+  // Only the committee can accept what a finding does not list, because that may be in any namespace.
+  const acceptsOlder = decidersOfObjects(x.docs, finding) === 'committee';
+  const full = acceptsOlder ? otherFullFindings(x, cluster, finding) : [];
   const earlier = full.find((other) => other.id < id);
   if (earlier !== undefined)
     throw invalidConfig(
@@ -53,7 +56,7 @@ export function ratifyFinding(
   }
   if (facts.kind === 'webhook') expectHook(x, name, facts.subject, facts.value as Hash | '');
   // A refusal because of a later finding would let two block each other. Observers still accept the listed versions.
-  if (facts.kind === 'unattributed' && facts.throughVersion !== '' && full.length === 0)
+  if (acceptsOlder && facts.kind === 'unattributed' && facts.throughVersion !== '' && full.length === 0)
     acceptThrough(x, name, facts.throughVersion);
 }
 

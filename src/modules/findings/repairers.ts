@@ -1,5 +1,5 @@
 import { clusterRecord, organisations, userBindingOf } from '../../execution/active-config.ts';
-import type { Execution } from '../../execution/execution.ts';
+import type { ChainView } from '../../execution/execution.ts';
 import { voters } from '../../governance/electors.ts';
 import { idOf } from '../../governance/teams/roster.ts';
 import type { ConfigChanges } from '../../types/config-change.ts';
@@ -12,7 +12,7 @@ const OF_REPAIRS: readonly FindingKind[] = ['unattributed', 'failed-open'];
 
 /** The members who may have caused this finding by a repair while the chain was down. No record says which of them did. */
 export function possibleRepairers(
-  x: Execution,
+  x: ChainView,
   { cluster, finding: id }: ConfigChanges['finding-ratify'],
 ): readonly string[] {
   const finding = x.docs.get(findingKey(cluster, id));

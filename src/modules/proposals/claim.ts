@@ -3,6 +3,7 @@ import { ChainError } from '../../errors/chain-error.ts';
 import { isSamePerson, type Person, countsOnlySignatures, signedAuthors } from '../../governance/author.ts';
 import { checkRole, memberOf } from '../../execution/active-config.ts';
 import { done, type Execution, type Outcome } from '../../execution/execution.ts';
+import { outsiderProblem } from '../committee/outsiders.ts';
 import { digestsOfProposal, proposalById, saveProposal } from './proposals.ts';
 import { checkApproversLeft } from './roster.ts';
 import { settle } from './settle.ts';
@@ -25,6 +26,8 @@ export function executeClaim(x: Execution, payload: ClaimPayload): Outcome {
   if (proposal.kind !== 'change' || (proposal.origin !== 'refusal' && !isOrphaned))
     throw refuse('its author is already known');
   if (proposal.state !== 'OPEN') throw refuse(`it is ${proposal.state}`);
+  const problem = claim ? outsiderProblem(x.docs, proposal, payload) : undefined;
+  if (problem !== undefined) throw refuse(problem);
   // The claim of a required organisation is its consent, so it must name what it consents to.
   const isRequired = proposal.requirements.some(({ requiredOrgs }) => requiredOrgs.includes(org));
   const mark = claimOf(x, payload, sequence);

@@ -8,6 +8,7 @@ import type { ConfigChanges } from '../../types/config-change.ts';
 import type { Proposal } from './types.ts';
 import { readPolicies } from '../../execution/active-config.ts';
 import type { Execution } from '../../execution/execution.ts';
+import { policyKey } from '../../execution/state-keys.ts';
 import { digestKey } from './state-keys.ts';
 import { closeProposal, digestsOfProposal, liveProposalIds, proposalById } from './proposals.ts';
 import { revoke } from './stop.ts';
@@ -88,10 +89,14 @@ export function endIfReplaced(
  */
 export function closeExempted(x: Execution, change: ConfigChanges['exemption-put']): void {
   const { added, removed } = parseExemptions(change, x.appVersion);
+  // A team could otherwise name the pipeline of another team, and so close that team's proposals with their votes.
+  const isOwned = x.docs.get(policyKey(change.policy))?.spec.owner !== undefined;
   for (const id of liveProposalIds(x.docs)) {
     const proposal = proposalById(x, id);
     const { state, origin, requester, requirements } = proposal;
-    const changed = requirements.some(({ policy }) => policy === change.policy) ? added : removed;
+    const isUnder = requirements.some(({ policy }) => policy === change.policy);
+    if (isOwned && !isUnder) continue;
+    const changed = isUnder ? added : removed;
     if (state === 'OPEN' && origin === 'refusal' && matchesAnyGlob(usersIn(changed), requester.user))
       endOutdated(x, proposal);
   }

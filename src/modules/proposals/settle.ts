@@ -97,7 +97,7 @@ function approve(x: Execution, proposal: Proposal): Proposal {
   if (proposal.kind === 'configuration') return approveConfiguration(x, proposal);
   overruleRejections(x, proposal);
   const { notBeforeMs = 0, notAfterMs } = proposal.grants ?? {};
-  const opensMs = Math.max(notBeforeMs, x.timeMs + stoppedMs(x, proposal.cluster));
+  const opensMs = Math.max(notBeforeMs, x.timeMs + stoppedMs(x, proposal));
   const deadlineExecutionMs = notAfterMs ?? opensMs + proposal.executionMs;
   if (notBeforeMs > x.timeMs) addDue(x, { dueMs: notBeforeMs, id: dueId(proposal.id, 'window') });
   addDue(x, { dueMs: deadlineExecutionMs, id: dueId(proposal.id, 'execution') });

@@ -9,6 +9,7 @@ import { isRenounceable } from '../../governance/transitions.ts';
 import { checkRole } from '../../execution/active-config.ts';
 import { done, type Execution, type Outcome } from '../../execution/execution.ts';
 import { keepsKey } from '../committee/member-keys.ts';
+import { outsiderProblem } from '../committee/outsiders.ts';
 import { closeProposal, digestsOfProposal, proposalById, readProposal } from './proposals.ts';
 import { digestKey } from './state-keys.ts';
 import { canBeStopped, endApproval } from './stop.ts';
@@ -29,6 +30,8 @@ export function executeWithdrawal(x: Execution, { org, member, proposal: id }: W
   const proposal = proposalById(x, id);
   const refuse = (reason: string): ChainError =>
     new ChainError('GOVERNANCE_WITHDRAWAL_NOT_POSSIBLE', { proposal: id, reason });
+  const problem = proposal.origin === 'refusal' ? outsiderProblem(x.docs, proposal, { org, member }) : undefined;
+  if (problem !== undefined) throw refuse(problem);
   if (x.appVersion >= SINCE_VERSION.withdrawnRefusals && withdrawRefusal(x, proposal, { org, member })) return done(id);
   if (proposal.origin !== 'propose')
     throw refuse('it was opened by a refused request; its voters can reject it instead');

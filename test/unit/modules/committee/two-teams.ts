@@ -54,3 +54,15 @@ export const ballots = (
   people: readonly string[],
   choice: 'approve' | 'reject' = 'approve',
 ): readonly string[] => people.map((member) => chain.vote('alpha', id, { member, choice }).split(' ').at(-1) ?? '');
+
+/** Which of team pay, team shop and the committee can pass this change with two ballots, if the first of the two proposes it. */
+export function whoDecides(
+  prepared: () => TestChain,
+  ...changes: readonly ((chain: TestChain) => ConfigChange)[]
+): readonly string[] {
+  return Object.entries({ pay: PAY, shop: SHOP, committee: FOUNDERS }).flatMap(([name, people]) => {
+    const chain = prepared();
+    const state = decideBy(chain, people.slice(0, 2), ...changes.map((change) => change(chain)));
+    return state === 'EXECUTED' || state === 'APPROVED' ? [name] : [];
+  });
+}

@@ -2,9 +2,9 @@ import type { LoggedRecord } from '../../../../../src/client/log-range.ts';
 import { timeOf } from '../../../../../src/client/time-text.ts';
 import { counted } from '../../../../../src/codec/english.ts';
 import { basisOf } from '../../../../../src/governance/basis.ts';
-import { isAbout } from '../../../../../src/governance/match.ts';
 import { matchesAnyGlob } from '../../../../../src/governance/pattern.ts';
 import { BRAKE_PASS } from '../../../../../src/governance/requirement.ts';
+import { isInReach } from '../../../../../src/modules/emergency/team-brakes.ts';
 import type { Brake } from '../../../../../src/modules/emergency/types.ts';
 import { scopeText } from '../../../../../src/review/cluster/scope.ts';
 import { when } from '../../../../../src/review/configuration/change-review.ts';
@@ -16,7 +16,7 @@ import { engagedPeriods, plannedPeriods, type PlannedPeriod } from './periods.ts
 /** The row of a brake names so many changes. Each change names its brakes, so a search finds the others. */
 const NAMED_MAX = 20;
 
-interface Held extends Pick<Brake, 'clusters' | 'match'> {
+interface Held extends Pick<Brake, 'clusters' | 'match' | 'team'> {
   /** `brake/12` for a planned brake, and `record 58` for one that a member engaged. */
   readonly name: string;
   readonly periods: readonly (readonly [sinceMs: number, untilMs: number])[];
@@ -37,8 +37,8 @@ export class Brakes {
     this.#scope = scope;
     this.#votes = changes;
     this.#planned = plannedPeriods(changes);
-    this.#held = this.#planned.map(({ id, clusters, match, sinceMs, untilMs }) => {
-      return { name: `brake/${id}`, clusters, match, periods: [[sinceMs, untilMs]], named: [], count: 0 };
+    this.#held = this.#planned.map((brake) => {
+      return { ...brake, name: `brake/${brake.id}`, periods: [[brake.sinceMs, brake.untilMs]], named: [], count: 0 };
     });
   }
 
@@ -46,15 +46,14 @@ export class Brakes {
   add(record: LoggedRecord, timeMs: number): void {
     const { payload } = record.transaction;
     if (payload.kind === 'brake' && record.leaf.result.decision === 'DONE') {
-      const { clusters, match } = payload;
       const periods = engagedPeriods(this.#votes, payload, timeMs);
-      this.#held.push({ name: `record ${record.index}`, clusters, match, periods, named: [], count: 0 });
+      this.#held.push({ ...payload, name: `record ${record.index}`, periods, named: [], count: 0 });
     }
     if (payload.kind !== 'mutation' || ['none', 'free'].includes(basisOf(record).kind)) return;
     const holding = this.#held.filter(
-      ({ periods, clusters, match }) =>
-        periods.some(([sinceMs, untilMs]) => sinceMs <= timeMs && timeMs < untilMs) &&
-        isAbout({ clusters, match, exclude: [] }, payload.attestation.attributes),
+      (brake) =>
+        brake.periods.some(([sinceMs, untilMs]) => sinceMs <= timeMs && timeMs < untilMs) &&
+        isInReach(brake, payload.attestation.attributes),
     );
     if (holding.length > 0) this.#during.set(record.index, holding);
   }

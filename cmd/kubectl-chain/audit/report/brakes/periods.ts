@@ -17,7 +17,7 @@ export interface PlannedPeriod extends PlannedBrake {
 export function plannedPeriods(votes: Votes): readonly PlannedPeriod[] {
   return votes.flatMap(({ change, row: vote }) => {
     if (change.type !== 'brake-plan' || vote.proposal === null) return [];
-    const { clusters, match, reason, fromMs } = change;
+    const { type: _type, fromMs, ...planned } = change;
     const ends = votes.flatMap(({ change: end, row }) =>
       end.type === 'brake-end' && end.brake === vote.proposal
         ? { row, endMs: Math.max(end.untilMs, Date.parse(row.time)) }
@@ -26,7 +26,7 @@ export function plannedPeriods(votes: Votes): readonly PlannedPeriod[] {
     const sinceMs = Math.max(fromMs, Date.parse(vote.time));
     const untilMs = Math.min(change.untilMs, ...ends.map(({ endMs }) => endMs));
     const endings = ends.map(({ row }) => row);
-    return untilMs > sinceMs ? { id: vote.proposal, clusters, match, reason, sinceMs, untilMs, vote, endings } : [];
+    return untilMs > sinceMs ? { ...planned, id: vote.proposal, sinceMs, untilMs, vote, endings } : [];
   });
 }
 
