@@ -105,6 +105,7 @@ function subjectSentence(change: ConfigChange, n: Naming): Sentence {
     case 'member-put':
       return say`member ${personText({ org: change.org, member: change.member.name }, n)}`;
     case 'member-delete':
+    case 'member-thaw':
       return say`member ${personText({ org: change.org, member: change.name }, n)}`;
     case 'binding-put':
     case 'binding-delete': {
@@ -167,6 +168,8 @@ export function configSentence(change: ConfigChange, n: Naming = ALL_NAMES, know
     case 'binding-delete':
     case 'member-delete':
       return say`remove ${subject}`;
+    case 'member-thaw':
+      return say`thaw the key of ${subject}`;
     case 'committee-put':
       return say`${change.replaces === null ? 'name' : 'change'} ${subject}`;
     case 'step-in':

@@ -10,8 +10,8 @@ import type { PayloadKind, Payloads } from '../types/transaction.ts';
 export interface TxSigner {
   readonly org: OrgId;
   readonly key: PublicKeyHex;
-  /** A frozen key that is heard all the same. */
-  readonly isFrozen?: true;
+  /** The key of the directory, or a frozen key that is heard all the same. Its late and refused transactions get no record. */
+  readonly isRestricted?: true;
 }
 
 export interface SignerRule<P> {

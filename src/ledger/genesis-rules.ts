@@ -1,6 +1,7 @@
 import { keyMaterialOf, needsSshsig } from '../codec/ssh-key.ts';
 import type { ClusterRecord, Genesis, Organisation, StoreDefinition, Validator } from '../types/chain.ts';
 import type { PublicKeyHex } from '../types/brand.ts';
+import { isDirectory } from '../governance/members/leavers.ts';
 import { committeeOf } from '../governance/electors.ts';
 import { SINCE_VERSION } from '../types/rules.ts';
 import { ChainError } from '../errors/chain-error.ts';
@@ -117,6 +118,8 @@ function checkOrganisations({ orgs, appVersion }: Genesis): void {
     const proposer = org.members.findIndex(({ roles }) => roles.includes('proposer'));
     if (proposer >= 0 && appVersion < SINCE_VERSION.proposers)
       throw new ChainError('LEDGER_GENESIS_ROLE', { path: `${path}/members/${proposer}/roles`, appVersion });
+    if (org.members.some(isDirectory) && appVersion < SINCE_VERSION.leavers)
+      throw new ChainError('LEDGER_RULES', { needed: SINCE_VERSION.leavers, appVersion });
     if (org.committee !== undefined && appVersion < SINCE_VERSION.teams)
       throw new ChainError('LEDGER_RULES', { needed: SINCE_VERSION.teams, appVersion });
     const stranger = org.committee?.find((name) => committeeOf(org).every((member) => member.name !== name));

@@ -1,3 +1,4 @@
+import { isLeaver } from '../governance/members/leavers.ts';
 import { say, words, type Sentence, type Text } from '../text/sentence.ts';
 import {
   brakedText,
@@ -119,13 +120,16 @@ function breakGlassNotices(
 }
 
 function keyNotices(reader: NoticeReader, org: OrgId, n: Naming): readonly [string, Notice][] {
-  const members = stateDocument(reader, orgKey(org))?.members ?? [];
+  const { members = [], leavers = [] } = stateDocument(reader, orgKey(org)) ?? {};
   return members
     .filter(({ frozen }) => frozen === true)
     .map(({ name: member, key }) => {
       const who = personText({ org, member }, n);
-      const text = say`the key of ${who} is frozen, so its signatures no longer count`;
-      const endText = say`the frozen key of ${who} was replaced or removed`;
+      const hasLeft = isLeaver({ leavers }, member);
+      const text = hasLeft
+        ? say`the directory no longer lists ${who}, so the key is frozen until the committee removes or thaws it`
+        : say`the key of ${who} is frozen, so its signatures no longer count`;
+      const endText = say`the frozen key of ${who} was ${hasLeft ? 'removed or thawed' : 'replaced or removed'}`;
       return [`key/${org}/${key.slice(0, 16)}`, { ...notice('frozen', text, 'members', { org, member }), endText }];
     });
 }

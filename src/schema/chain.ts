@@ -54,9 +54,10 @@ export interface NameSchemas {
 }
 
 export const rolesSchema = z
-  .array(z.enum(['member', 'proposer', 'operator', 'auditor', 'emergency']))
+  .array(z.enum(['member', 'proposer', 'operator', 'auditor', 'emergency', 'directory']))
   .max(5)
-  .refine((list) => new Set(list).size === list.length, 'each role once');
+  .refine((list) => new Set(list).size === list.length, 'each role once')
+  .refine((list) => list.length === 1 || !list.includes('directory'), 'the role directory excludes every other role');
 
 export const replicaAddressesSchema = z.array(text(ADDRESS_MAX)).max(REPLICAS_MAX);
 

@@ -20,15 +20,15 @@ export function executeTx(x: Execution, tx: DecodedTransaction, leaf: LeafIndex)
   const { payload } = tx;
   checkRules(x.appVersion, payload);
   checkTerms(x, payload, EXPIRED_RECORDED_MS, 0);
-  const { key: signerKey, isFrozen } = signerOf(x.docs, x.validators, payload);
+  const { key: signerKey, isRestricted } = signerOf(x.docs, x.validators, payload);
   x.chain.verifyTx(tx, signerKey);
-  // A frozen key gets no record but that of a transaction that counts, or a thief could fill the log with late or refused ones.
-  if (isFrozen) checkTerms(x, payload, 0, 0);
+  // Such a key gets no record but that of a transaction that counts, or a thief could fill the log with late or refused ones.
+  if (isRestricted) checkTerms(x, payload, 0, 0);
   // It never expires, and its position in the spool is its natural key.
   if (payload.kind === 'spooled-record') return kindOf(payload).execute(x, payload, leaf, tx);
   const natural = naturalKeyOf(x.chain.sha256, tx);
   checkNaturalKey(x.docs, tx, natural, x.timeMs);
-  const outcome = isExpired(x, payload) ? expired() : executeOrRefuse(x, tx, leaf, isFrozen === true);
+  const outcome = isExpired(x, payload) ? expired() : executeOrRefuse(x, tx, leaf, isRestricted === true);
   const key = naturalKeyKey(natural);
   const known: NaturalKeyDocument = { tx: tx.hash, leaf };
   // By its own block, not by the height that its node names: so one list has the transactions of one block at most.
@@ -37,12 +37,12 @@ export function executeTx(x: Execution, tx: DecodedTransaction, leaf: LeafIndex)
   return outcome;
 }
 
-function executeOrRefuse(x: Execution, tx: DecodedTransaction, leaf: LeafIndex, isFrozen: boolean): Outcome {
+function executeOrRefuse(x: Execution, tx: DecodedTransaction, leaf: LeafIndex, isRestricted: boolean): Outcome {
   const { signer, execute } = kindOf(tx.payload);
   try {
     return attempt(x, () => execute(x, tx.payload, leaf, tx));
   } catch (error) {
-    if (!isRefusal(error) || !signer.isMember || isFrozen) throw error;
+    if (!isRefusal(error) || !signer.isMember || isRestricted) throw error;
     return { result: txResult('REFUSED', error.code), prev: NO_PREV };
   }
 }

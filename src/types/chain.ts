@@ -1,7 +1,7 @@
 import type { ClusterId, Hash, Height, LeafIndex, OrgId, PublicKeyHex, Round, ValidatorId } from './brand.ts';
 import type { Operation } from './change.ts';
 
-export type MemberRole = 'member' | 'proposer' | 'operator' | 'auditor' | 'emergency';
+export type MemberRole = 'member' | 'proposer' | 'operator' | 'auditor' | 'emergency' | 'directory';
 
 /** A person of an organisation. `key` signs claims, proposals and ballots. */
 export interface Member {
@@ -63,6 +63,17 @@ export interface Organisation {
   readonly committee?: readonly string[];
   /** The keys that are frozen on the word of one colleague. Never in a genesis; from app version 9 on. */
   readonly freezes?: readonly { readonly member: string; readonly by: string }[];
+  /** The keys that only the directory has frozen. Never in a genesis; from app version 12 on, like the next two. */
+  readonly leavers?: readonly MemberSince[];
+  /** The last vote that lifted the directory's freeze, for each member who had one. */
+  readonly thawed?: readonly MemberSince[];
+  /** When the directory last reported. */
+  readonly directoryRanMs?: number;
+}
+
+interface MemberSince {
+  readonly member: string;
+  readonly sinceMs: number;
 }
 
 /** `ORG/MEMBER` */

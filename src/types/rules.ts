@@ -134,6 +134,8 @@ export const SINCE_VERSION = {
   teams: 12,
   /** A chain can have more than 64 policies, and a proposal can name as many. */
   manyPolicies: 12,
+  /** A key with the role `directory` freezes members who have left the company, and proposes their removal. */
+  leavers: 12,
 } as const;
 
 /** The rules of the last release. A chain with older rules can only be read, exported, verified, backed up and voted to newer ones. */

@@ -31,7 +31,7 @@ export interface GenerateOptions extends KeyOptions {
   readonly output?: string;
 }
 
-const roles: readonly MemberRole[] = ['member', 'proposer', 'operator', 'auditor', 'emergency'];
+const roles: readonly MemberRole[] = ['member', 'proposer', 'operator', 'auditor', 'emergency', 'directory'];
 
 /**
  * Creates a key pair: NAME.pem (encrypted, 0600) and NAME.descriptor.json, which the organisation sends to the others. The key signs the descriptor,
@@ -70,6 +70,8 @@ export function checkedRoles(name: string, options: GenerateOptions): readonly M
   const unknown = wanted.find((role) => !roles.some((known) => known === role));
   if (unknown !== undefined)
     throw usageError(`--role ${unknown}: must be one of ${roles.join(', ')}, or "none" by itself`);
+  if (wanted.includes('directory') && wanted.some((role) => role !== 'directory'))
+    throw usageError('--role directory cannot be combined with another role: give the job a key of its own');
   return roles.filter((role) => wanted.includes(role));
 }
 

@@ -3,11 +3,15 @@
  *
  * An operator who froze honest colleagues looks the same as one who froze a thief. Only the other colleagues, the witnesses, can tell, but the
  * operator has chosen them, and their keys may be lost. So they can settle it either way at once, and their silence settles it after a week.
+ *
+ * From app version 12 on, keys that only the directory froze have the same say, in a vote about any member. A wrong list looks the same as a true one.
  */
 import type { Proposal, Vote } from '../../modules/proposals/types.ts';
 import type { Member, Organisation } from '../../types/chain.ts';
+import { isRecused } from '../author.ts';
 import { committeeOf } from '../electors.ts';
 import { tally, type TallyInput } from '../tally.ts';
+import { isLeaver } from './leavers.ts';
 import { committeeBesides, frozenBy, ignoresFreezesOf, subjectOf } from './recusal.ts';
 
 /** Longer than a weekend or a short absence, because a thief chooses the day. */
@@ -23,8 +27,11 @@ function colleaguesIn(org: Organisation, proposal: TallyInput): Record<'frozen' 
   const colleagues = committeeBesides(org, subject);
   const isWitness = ({ name, frozen }: Member): boolean =>
     frozen !== true || (org.freezes ?? []).some(({ member, by }) => member === name && by !== subject.member);
+  const leavers = committeeOf(org).filter(
+    ({ name }) => isLeaver(org, name) && !isRecused(proposal, { org: org.name, member: name }),
+  );
   return {
-    frozen: frozenBy(org, subject).filter((member) => colleagues.includes(member)),
+    frozen: [...frozenBy(org, subject).filter((member) => colleagues.includes(member)), ...leavers],
     witnesses: colleagues.filter(isWitness),
   };
 }
@@ -40,7 +47,10 @@ const isObjectedTo = (org: Organisation, proposal: TallyInput): boolean =>
 
 function withoutFrozenBallots(org: Organisation, proposal: TallyInput): readonly Vote[] {
   const { frozen } = colleaguesIn(org, proposal);
-  return proposal.votes.map((vote) => (frozen.some((one) => isBy(org, one, vote)) ? { ...vote, frozen: true } : vote));
+  // The directory's freeze erases no objection.
+  const isVoid = (vote: Vote): boolean =>
+    frozen.some((one) => isBy(org, one, vote)) && (vote.choice === 'approve' || !isLeaver(org, vote.member));
+  return proposal.votes.map((vote) => (isVoid(vote) ? { ...vote, frozen: true } : vote));
 }
 
 /** The frozen members who may still approve. */

@@ -1,5 +1,6 @@
 /** Votes in which a member is a party: on his membership, or on what he did without votes. From app version 9 on. */
 import type { Proposal, Requirement, Threshold } from '../../modules/proposals/types.ts';
+import type { OrgId } from '../../types/brand.ts';
 import type { Member, Organisation } from '../../types/chain.ts';
 import type { Person } from '../author.ts';
 import { committeeOnly, electorateOf, thresholdsOf, voters } from '../electors.ts';
@@ -80,6 +81,12 @@ export function ignoresFreezesOf(proposal: Terms & Pick<Proposal, 'thresholds'>,
   if (requirement?.about !== idOf(freezer)) return false;
   const own = proposal.thresholds?.find(({ org }) => org === freezer.org);
   return requirement.approvals > 1 || (own?.votesRequired ?? 1) > 1;
+}
+
+/** Whether the keys that only the directory has frozen count in this vote: as above, if it is about any member of their organisation. */
+export function hearsLeavers(proposal: Terms & Pick<Proposal, 'thresholds'>, org: OrgId): boolean {
+  const subject = subjectOf(proposal);
+  return subject?.org === org && ignoresFreezesOf(proposal, subject);
 }
 
 /** Whether the colleagues of this member can decide about him without his ballot. */

@@ -103,6 +103,11 @@ export function revokeAccesses(x: Execution, gone: readonly Person[]): void {
   }
 }
 
+export function revokeAccessesOf(x: Execution, holder: Person): void {
+  for (const access of openAccesses(x.docs, x.timeMs))
+    if (isSamePerson(access.grant, holder)) endAccess(x, access, 'revoked');
+}
+
 /** Due twice: at the end of an access, and when it leaves the state. */
 export function expireAccess(x: Execution, proposal: string): void {
   const access = x.docs.get(accessKey(proposal)) as Access;

@@ -58,6 +58,21 @@ export const committeeErrors = {
       `cannot ${p.act}: ${p.needed === 1 ? 'too few keys would be left to vote' : `at least ${p.needed} organisations must be able to vote`}`,
     'First approve new keys for the members whose keys are frozen, or add a member. If somebody froze them with a stolen key, remove the member whose key was stolen; frozen members can still vote on that: kubectl chain propose member --delete NAME.',
   ),
+  GOVERNANCE_DIRECTORY_KEY: entry<{ owner: string }>(
+    403,
+    (p) => `the key of ${p.owner} has the role directory, so it cannot sign this`,
+    'Sign with the key of a member. This key only runs `kubectl chain members sync`, which proposes the removal of each frozen member once.',
+  ),
+  GOVERNANCE_DIRECTORY_LIMIT: entry<{ member: string; reason: string }>(
+    409,
+    (p) => `the directory cannot freeze ${p.member}: ${p.reason}`,
+    'If this person has left, a member must propose the removal: kubectl chain propose member --delete NAME.',
+  ),
+  GOVERNANCE_DIRECTORY_REPORTED: entry<Record<string, never>>(
+    409,
+    () => 'the directory has already reported within the last 12 hours, and this report freezes nobody',
+    'No action is needed.',
+  ),
   GOVERNANCE_SET_PENDING: entry<{ set: number }>(
     409,
     (p) => `the handover to validator set ${p.set} is not complete`,

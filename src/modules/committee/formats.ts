@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import type {
+  DirectoryReportPayload,
   KeyFreezePayload,
   KeyRotationPayload,
   MemberKeyPayload,
@@ -42,6 +43,7 @@ import {
   configPolicySchema,
   replicaAddressesSchema,
 } from '../../schema/chain.ts';
+import { LEAVERS_MAX } from '../../governance/members/leavers.ts';
 import { REPLICAS_MAX } from '../../governance/replicas.ts';
 import { MEMBER_ID } from '../../types/chain.ts';
 
@@ -63,6 +65,12 @@ const keyFreeze: z.ZodType<KeyFreezePayload> = z.strictObject({
   ...ofMember('key-freeze'),
   who: name,
   key: memberPublicKey,
+});
+
+const directoryReport: z.ZodType<DirectoryReportPayload> = z.strictObject({
+  ...ofMember('directory-report'),
+  listed: positive,
+  leavers: z.array(name).max(LEAVERS_MAX),
 });
 
 const signedStatement = z.strictObject({ bytes: signedBytesText, signature: signatureText });
@@ -123,6 +131,7 @@ export const transactions = {
   'key-rotation': { schema: keyRotation, indexes: noIndexes },
   'member-key': { schema: memberKey, indexes: noIndexes },
   'key-freeze': { schema: keyFreeze, indexes: noIndexes },
+  'directory-report': { schema: directoryReport, indexes: noIndexes },
   'validator-join': { schema: validatorJoin, indexes: noIndexes },
   'replica-admit': { schema: replicaAdmit, indexes: noIndexes },
   'replica-leave': { schema: replicaLeave, indexes: noIndexes },
@@ -163,6 +172,7 @@ export const configChanges = {
     replaces: hash.nullable(),
   }),
   'member-delete': z.strictObject({ type: z.literal('member-delete'), org: orgId, name, replaces: hash }),
+  'member-thaw': z.strictObject({ type: z.literal('member-thaw'), org: orgId, name, replaces: hash }),
   'votes-required-put': z.strictObject({
     type: z.literal('votes-required-put'),
     org: orgId,

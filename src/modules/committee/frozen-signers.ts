@@ -1,19 +1,23 @@
-/** What a frozen key may still sign: the removal of the one member who froze it, and an objection to another's. Each case is bounded, so that a thief cannot fill the log. */
+/**
+ * What a frozen key may still sign: its part in a vote about a member (`frozen-voters.ts`), and an objection to another's. Also what the directory may
+ * propose. Each case is bounded, so that a thief cannot fill the log.
+ */
 import { ChainError } from '../../errors/chain-error.ts';
-import { memberOf, organisation, userBindingOf } from '../../execution/active-config.ts';
+import { checkRole, memberOf, organisation, userBindingOf } from '../../execution/active-config.ts';
 import type { ReadDocuments } from '../../execution/documents.ts';
 import type { Execution } from '../../execution/execution.ts';
 import type { SignerRule } from '../../execution/kind.ts';
-import { byMember } from '../../execution/signers.ts';
-import { isSamePerson } from '../../governance/author.ts';
+import { byDirectory, byMember } from '../../execution/signers.ts';
+import { isSamePerson, type Person } from '../../governance/author.ts';
 import { committeeOf } from '../../governance/electors.ts';
 import { frozenVotersHeard, mayObject } from '../../governance/members/frozen-voters.ts';
+import { isDirectory, isLeaver, UNDECIDED_MS } from '../../governance/members/leavers.ts';
 import { ballotsAbout, frozenBy } from '../../governance/members/recusal.ts';
 import { idOf } from '../../governance/teams/roster.ts';
 import type { Organisation } from '../../types/chain.ts';
 import type { MemberPayload } from '../../types/payload-base.ts';
 import { liveProposalIds, readProposal } from '../proposals/proposals.ts';
-import type { BallotPayload, ProposalPayload } from '../proposals/types.ts';
+import type { BallotPayload, Proposal, ProposalPayload } from '../proposals/types.ts';
 
 function byMemberOrHeard<P extends MemberPayload>(
   isHeard: (docs: ReadDocuments, org: Organisation, payload: P) => boolean,
@@ -25,7 +29,7 @@ function byMemberOrHeard<P extends MemberPayload>(
       if (frozen !== true) return byMember.find(docs, validators, payload);
       if (!isHeard(docs, organisation(docs, payload.org) as Organisation, payload))
         throw new ChainError('GOVERNANCE_KEY_FROZEN', { owner: idOf(payload) });
-      return { org: payload.org, key, isFrozen: true };
+      return { org: payload.org, key, isRestricted: true };
     },
   };
 }
@@ -42,34 +46,69 @@ export const byVoter = byMemberOrHeard<BallotPayload>((docs, org, ballot) => {
   );
 });
 
-/** A frozen key proposes only if the frozen keys are enough for the vote: otherwise a colleague takes part, and can propose. It has one such proposal at a time. */
-export const byProposer = byMemberOrHeard<ProposalPayload>((docs, org, { member, config, release }) => {
+/** The one member whom the proposal removes, if it does nothing else but delete user mappings. */
+function removedBy({ org, config, release }: ProposalPayload): Person | undefined {
   const [removal, ...others] = config.filter(({ type }) => type !== 'binding-delete');
-  if (removal?.type !== 'member-delete' || removal.org !== org.name || others.length > 0) return false;
-  const subject = { org: org.name, member: removal.name };
-  const frozen = frozenBy(org, subject).filter((one) => committeeOf(org).includes(one));
-  const isRepeated = (id: number): boolean => {
-    const { requester, requirements } = readProposal(docs, id) ?? {};
-    return requester?.org === org.name && requester.member === member && requirements?.[0]?.about === idOf(subject);
-  };
+  if (removal?.type !== 'member-delete' || removal.org !== org || others.length > 0 || release !== undefined)
+    return undefined;
+  return { org, member: removal.name };
+}
+
+const hasProposed = (docs: ReadDocuments, proposer: Person, subject: Person): boolean =>
+  liveProposalIds(docs).some((id) => {
+    const { requester, requirements } = readProposal(docs, id) as Proposal;
+    return isSamePerson(requester, proposer) && requirements[0]?.about === idOf(subject);
+  });
+
+/**
+ * A frozen key proposes only if the frozen keys are enough for the vote: otherwise a colleague takes part, and can propose. It has one such proposal at a
+ * time. Keys that the directory froze may only remove a member of the committee who does not act, and `checkProposer` makes them wait for that.
+ */
+const byFrozenProposer = byMemberOrHeard<ProposalPayload>((docs, org, payload) => {
+  const subject = removedBy(payload);
+  if (subject === undefined) return false;
+  const committee = committeeOf(org);
+  const canAct = committee.some(({ name, frozen }) => name === subject.member && frozen !== true);
+  const frozen = committee.filter((one) => frozenBy(org, subject).includes(one) || (canAct && isLeaver(org, one.name)));
   return (
-    release === undefined &&
     org.votesRequired > 1 &&
     frozen.length >= ballotsAbout(org, subject) &&
-    frozen.some(({ name }) => name === member) &&
-    !liveProposalIds(docs).some(isRepeated)
+    frozen.some(({ name }) => name === payload.member) &&
+    !hasProposed(docs, payload, subject)
   );
 });
 
-/** The part of `byProposer` that needs the chain's hash function: a frozen key deletes only the user mappings of the member whom it removes. */
-export function checkFrozenProposer(x: Execution, payload: ProposalPayload): void {
+/** The directory proposes only the removal of a frozen member, and has one such proposal for each. */
+export const byProposer: SignerRule<ProposalPayload> = {
+  isMember: true,
+  find(docs, validators, payload) {
+    if (!isDirectory(memberOf(docs, payload.org, payload.member)))
+      return byFrozenProposer.find(docs, validators, payload);
+    const subject = removedBy(payload);
+    const isFrozen = subject !== undefined && memberOf(docs, subject.org, subject.member).frozen === true;
+    if (!isFrozen || hasProposed(docs, payload, subject))
+      throw new ChainError('GOVERNANCE_DIRECTORY_KEY', { owner: idOf(payload) });
+    return byDirectory.find(docs, validators, payload);
+  },
+};
+
+/**
+ * The role of a proposer, and the part of `byProposer` that needs the chain's time and its hash function. A frozen key and the directory delete only the
+ * user mappings of the member whom they remove. Throws GOVERNANCE_ROLE, GOVERNANCE_KEY_FROZEN, GOVERNANCE_DIRECTORY_KEY.
+ */
+export function checkProposer(x: Execution, payload: ProposalPayload): void {
   const { org, member, config } = payload;
-  if (memberOf(x.docs, org, member).frozen !== true) return;
-  const removal = config.find((change) => change.type === 'member-delete');
-  for (const change of config) {
-    if (change.type !== 'binding-delete') continue;
+  const proposer = memberOf(x.docs, org, member);
+  if (!isDirectory(proposer)) checkRole(x.docs, org, member, 'member', 'proposer');
+  if (!isDirectory(proposer) && proposer.frozen !== true) return;
+  const code = isDirectory(proposer) ? 'GOVERNANCE_DIRECTORY_KEY' : 'GOVERNANCE_KEY_FROZEN';
+  const subject = removedBy(payload);
+  const deletesAnother = config.some((change) => {
+    if (change.type !== 'binding-delete') return false;
     const binding = userBindingOf(x.docs, x.chain, change.cluster, change.user);
-    if (binding === undefined || removal === undefined || !isSamePerson(binding, { org, member: removal.name }))
-      throw new ChainError('GOVERNANCE_KEY_FROZEN', { owner: idOf(payload) });
-  }
+    return binding === undefined || subject === undefined || !isSamePerson(binding, subject);
+  });
+  const leaver = organisation(x.docs, org)?.leavers?.find((one) => one.member === member);
+  if (deletesAnother || (leaver !== undefined && x.timeMs < leaver.sinceMs + UNDECIDED_MS))
+    throw new ChainError(code, { owner: idOf(payload) });
 }

@@ -11,6 +11,8 @@ import { done, type Execution, type Outcome } from '../../execution/execution.ts
 import { orgKey } from '../../execution/state-keys.ts';
 import { liveProposalIds, othersOfRelease, proposalById, saveProposal } from '../proposals/proposals.ts';
 import { recount, revokeIfLost, settle } from '../proposals/settle.ts';
+import type { Person } from '../../governance/author.ts';
+import { isLeaver } from '../../governance/members/leavers.ts';
 import { checkAbleToVote } from './able-to-vote.ts';
 
 /**
@@ -21,10 +23,11 @@ import { checkAbleToVote } from './able-to-vote.ts';
 export function executeKeyFreeze(x: Execution, { org, member, who }: KeyFreezePayload): Outcome {
   const owner = `${org}/${who}`;
   if (who !== member) checkRole(x.docs, org, member, 'operator');
-  const wasFrozen = memberOf(x.docs, org, who).frozen === true;
   const before = organisations(x.docs);
   const own = organisation(x.docs, org) as Organisation;
-  const { freezes = [] } = own;
+  // The directory's freeze says nothing about theft, so it is no first word.
+  const wasFrozen = memberOf(x.docs, org, who).frozen === true && !isLeaver(own, who);
+  const { freezes = [], leavers } = own;
   const earlier = freezes.find((freeze) => freeze.member === who);
   if (wasFrozen && (earlier === undefined || earlier.by === member))
     throw new ChainError('GOVERNANCE_KEY_FROZEN', { owner });
@@ -32,6 +35,7 @@ export function executeKeyFreeze(x: Execution, { org, member, who }: KeyFreezePa
   x.docs.put(orgKey(org), {
     ...own,
     members: own.members.map((other): Member => (other.name === who ? { ...other, frozen: true } : other)),
+    ...(leavers && { leavers: leavers.filter((leaver) => leaver.member !== who) }),
     ...(isOneWord && { freezes: [...freezes, { member: who, by: member }] }),
     ...(wasFrozen && { freezes: freezes.filter((freeze) => freeze !== earlier) }),
   });
@@ -39,8 +43,12 @@ export function executeKeyFreeze(x: Execution, { org, member, who }: KeyFreezePa
   if (x.appVersion < SINCE_VERSION.signedAuthors) dropVotesAndClaims(x, org, who);
   else recount(x, [{ org, member: who }], isOneWord ? { org, member } : undefined);
   endBrakeOf(x, org, who);
-  if (breakGlassOf(x.docs, org).open?.member === who) closeBreakGlass(x, org);
+  closeBreakGlassOf(x, { org, member: who });
   return done();
+}
+
+export function closeBreakGlassOf(x: Execution, { org, member }: Person): void {
+  if (breakGlassOf(x.docs, org).open?.member === member) closeBreakGlass(x, org);
 }
 
 /** Before app version 7: a proposal of the key, and a claim on an approved one, still count. */

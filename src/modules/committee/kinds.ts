@@ -2,7 +2,7 @@ import { needsSshsig } from '../../codec/ssh-key.ts';
 import { hasZoneFields } from '../../ledger/genesis-rules.ts';
 import type { SignerRule, MempoolCheck, Kinds, DueRules } from '../../execution/kind.ts';
 import type { KeyFreezePayload, ValidatorJoinPayload } from './types.ts';
-import { byMember, byNode } from '../../execution/signers.ts';
+import { byDirectory, byMember, byNode } from '../../execution/signers.ts';
 import { putExemptions } from './exemptions.ts';
 import { exemptionDeciders } from './team-exemptions.ts';
 import { freezingKey } from './member-keys.ts';
@@ -13,6 +13,8 @@ import type { Execution, ConfigKinds } from '../../execution/execution.ts';
 import { recordLastBlock } from './validators/validator-sets.ts';
 import { executeKeyRotation, executeMemberKey } from './key-rotation.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
+import { isDirectory } from '../../governance/members/leavers.ts';
+import { executeDirectoryReport, thawMember } from './directory.ts';
 import { executeKeyFreeze } from './key-freeze.ts';
 import { executeValidatorJoin, admitJoiner, replaceValidator, removeValidator } from './validators/validator-change.ts';
 import { executeHandover } from './validators/handover.ts';
@@ -87,6 +89,15 @@ export const transactions = {
     naturalKey: (p) => [p.org, p.member, p.who, p.notAfterMs],
     check: 'execute',
     execute: executeKeyFreeze,
+  },
+  'directory-report': {
+    since: SINCE_VERSION.leavers,
+    signer: byDirectory,
+    lane: 'reserved',
+    isSentByAllNodes: false,
+    naturalKey: (p) => [p.org, p.member, p.notAfterMs, ...p.leavers],
+    check: 'execute',
+    execute: executeDirectoryReport,
   },
   'validator-join': {
     since: 1,
@@ -195,6 +206,7 @@ export const configChanges = {
   },
   'member-put': {
     since: ({ member }) => {
+      if (isDirectory(member)) return SINCE_VERSION.leavers;
       if (needsSshsig(member.key)) return SINCE_VERSION.sshSignatures;
       return isProposer(member) ? SINCE_VERSION.proposers : 1;
     },
@@ -211,6 +223,14 @@ export const configChanges = {
     requiredOrgs: 'none',
     isAlone: false,
     apply: deleteMember,
+  },
+  'member-thaw': {
+    since: SINCE_VERSION.leavers,
+    comesIntoForce: 'after-delay',
+    voters: 'all',
+    requiredOrgs: 'none',
+    isAlone: false,
+    apply: thawMember,
   },
   'votes-required-put': {
     since: SINCE_VERSION.signedAuthors,

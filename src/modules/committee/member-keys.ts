@@ -6,6 +6,8 @@ import type { ConfigChange } from '../../types/config-change.ts';
 import type { KeyFreezePayload } from './types.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { ChainError } from '../../errors/chain-error.ts';
+import type { Person } from '../../governance/author.ts';
+import { isLeaver } from '../../governance/members/leavers.ts';
 import { votingOrgsMin, canVoteNow } from '../../governance/electors.ts';
 import { memberOf, metaOf, organisation, organisations } from '../../execution/active-config.ts';
 import { versionAt } from '../../execution/config-refusal.ts';
@@ -119,14 +121,16 @@ export function isCompromised(docs: ReadDocuments, org: OrgId, before: Member, k
   return before.frozen === true && [before, ...keys].some((known) => keyMaterialOf(known.key) === keyMaterialOf(key));
 }
 
-/** Members that get another key, as they are now. */
-function replacedMembers(x: Execution, config: readonly ConfigChange[]): readonly (Member & { readonly org: OrgId })[] {
+/** Members that get another key. The directory's freeze is no sign of theft, so it must not make that vote easier or faster. */
+function replacedMembers(x: Execution, config: readonly ConfigChange[]): readonly (Person & { isFrozen: boolean })[] {
   if (x.appVersion < SINCE_VERSION.formerKeys) return [];
   return config.flatMap((change) => {
     if (change.type !== 'member-put') return [];
     const { org, member } = change;
-    const before = organisation(x.docs, org)?.members.find(({ name }) => name === member.name);
-    return before === undefined || isAboutRoles(x, before, change) ? [] : [{ ...before, org }];
+    const own = organisation(x.docs, org);
+    const before = own?.members.find(({ name }) => name === member.name);
+    if (own === undefined || before === undefined || isAboutRoles(x, before, change)) return [];
+    return [{ org, member: member.name, isFrozen: before.frozen === true && !isLeaver(own, member.name) }];
   });
 }
 
@@ -137,7 +141,7 @@ function replacedMembers(x: Execution, config: readonly ConfigChange[]): readonl
 export function votesForKeys(x: Execution, config: readonly ConfigChange[], requirement: Requirement): Requirement {
   const replaced = replacedMembers(x, config);
   const orgs = organisations(x.docs);
-  if (replaced.some(({ frozen }) => frozen !== true))
+  if (replaced.some(({ isFrozen }) => !isFrozen))
     return { ...requirement, approvals: Math.max(requirement.approvals, Math.ceil((2 * orgs.length) / 3)) };
   if (replaced.length === 0 || replaced.length < config.length) return requirement;
   const able = Math.max(orgs.filter(canVoteNow).length, votingOrgsMin(orgs.length));
@@ -146,7 +150,7 @@ export function votesForKeys(x: Execution, config: readonly ConfigChange[], requ
 
 /** How long an approved configuration must wait at least. */
 export function keyDelayMs(x: Execution, config: readonly ConfigChange[]): number {
-  return replacedMembers(x, config).some(({ frozen }) => frozen !== true) ? LOST_KEY_DELAY_MS : 0;
+  return replacedMembers(x, config).some(({ isFrozen }) => !isFrozen) ? LOST_KEY_DELAY_MS : 0;
 }
 
 /**
@@ -154,7 +158,7 @@ export function keyDelayMs(x: Execution, config: readonly ConfigChange[]): numbe
  * Throws GOVERNANCE_WITHDRAWAL_NOT_POSSIBLE.
  */
 export function keepsKey(x: Execution, { id, config, state }: Proposal, org: OrgId, name: string): boolean {
-  const isOwn = replacedMembers(x, config).some((member) => member.org === org && member.name === name);
+  const isOwn = replacedMembers(x, config).some((one) => one.org === org && one.member === name);
   if (!isOwn || (state !== 'OPEN' && state !== 'APPROVED')) return false;
   const { keptMs } = formerKeys(x.docs, org, name);
   if (keptMs > 0 && x.timeMs < keptMs + FORMER_MS)

@@ -7,6 +7,7 @@ import { MEMBERS_MAX } from '../../schema/limits.ts';
 import type { ConfigChanges, ConfigChange } from '../../types/config-change.ts';
 import { ChainError } from '../../errors/chain-error.ts';
 import { canVoteNow, voters } from '../../governance/electors.ts';
+import { isLeaver } from '../../governance/members/leavers.ts';
 import { orgKey } from '../../execution/state-keys.ts';
 import type { OrgId } from '../../types/brand.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
@@ -23,8 +24,9 @@ export function putMember(x: Execution, change: MemberPut): void {
   // A vote that names a key which was frozen already is a mistaken attempt to thaw it.
   const keepsKey = before !== undefined && voted?.frozen !== true && isAboutRoles(x, before, change);
   const member: Member = keepsKey ? { ...before, roles: proposed.roles } : proposed;
+  const remedy = isLeaver(owner, member.name) ? 'thaw it first, with propose member --thaw' : 'propose a new one';
   if (before !== undefined && !keepsKey && isCompromised(x.docs, org, before, member.key))
-    throw invalidConfig('member-put', `the key of ${org}/${member.name} is frozen: propose a new one`);
+    throw invalidConfig('member-put', `the key of ${org}/${member.name} is frozen: ${remedy}`);
   if (!x.chain.isRegistrableKey(member.key)) throw invalidConfig('member-put', 'the key is not a valid public key');
   if (keysInUse(x, before).has(member.key)) throw invalidConfig('member-put', 'the key is already in use');
   const members = [...owner.members.filter((other) => other !== before), member].sort((a, b) =>

@@ -1,10 +1,12 @@
 /** A vote about one member, which that member cannot obstruct. From app version 9 on. */
+import { canonicalText } from '../../codec/index.ts';
 import { organisation, organisations } from '../../execution/active-config.ts';
 import type { Execution } from '../../execution/execution.ts';
 import { orgKey } from '../../execution/state-keys.ts';
 import { isSamePerson, type Person } from '../../governance/author.ts';
 import { committeeOf } from '../../governance/electors.ts';
 import { haveTooFewAnswered } from '../../governance/members/frozen-voters.ts';
+import { isLeaver, withThawed } from '../../governance/members/leavers.ts';
 import { canDecideWithout, frozenBy } from '../../governance/members/recusal.ts';
 import { idOf } from '../../governance/teams/roster.ts';
 import type { Member, Organisation } from '../../types/chain.ts';
@@ -19,6 +21,7 @@ import { isAboutRoles } from './member-keys.ts';
 const ABOUT_PEOPLE: readonly ConfigChange['type'][] = [
   'member-put',
   'member-delete',
+  'member-thaw',
   'binding-put',
   'binding-delete',
   'team-put',
@@ -26,13 +29,14 @@ const ABOUT_PEOPLE: readonly ConfigChange['type'][] = [
   'votes-required-put',
 ];
 
-/** The only member whom these changes remove or demote; if they demote nobody, the only one who gets another key. */
+/** The only member whom these changes remove or demote; if they demote nobody, the only one who gets another key, or whose key is thawed. */
 export function subjectOfChanges(x: Execution, config: readonly ConfigChange[]): Person | undefined {
   if (x.appVersion < SINCE_VERSION.recusal || !config.every(({ type }) => ABOUT_PEOPLE.includes(type)))
     return undefined;
   const [demoted, rekeyed]: [Person[], Person[]] = [[], []];
   for (const change of config) {
     if (change.type === 'member-delete') demoted.push({ org: change.org, member: change.name });
+    if (change.type === 'member-thaw') rekeyed.push({ org: change.org, member: change.name });
     if (change.type === 'committee-put') demoted.push(...unseated(x, change));
     if (change.type !== 'member-put') continue;
     const { org, member } = change;
@@ -60,7 +64,9 @@ export function subjectTerms(x: Execution, config: readonly ConfigChange[]): Pic
   const subject = subjectOfChanges(x, config);
   const org = subject && organisation(x.docs, subject.org);
   if (subject === undefined || org === undefined) return {};
-  return { about: idOf(subject), ...(canDecideWithout(org, subject) && { recused: [idOf(subject)] }) };
+  // A wrong list must not cost its victim the ballot that puts it right. Any colleague can void that ballot.
+  const isRecused = canDecideWithout(org, subject) && config.some(({ type }) => type !== 'member-thaw');
+  return { about: idOf(subject), ...(isRecused && { recused: [idOf(subject)] }) };
 }
 
 /** The vote has taken the subject's ballot, and so many colleagues stayed silent for the whole objection period that their keys may be lost. */
@@ -72,22 +78,24 @@ const mayHaveLostVote = (x: Execution, org: Organisation, subject: Person, propo
 
 /**
  * Call this after the changes of a vote about a member. The keys that he froze count again, provided that they approved, if nobody could vote otherwise:
- * too few others are left, or these stayed silent and may be lost. A trial has no proposal yet, and assumes that they will approve.
+ * too few others are left, or these stayed silent and may be lost. Keys that the directory froze count again only in the first case, or leavers could
+ * return through a routine vote that nobody heeds. A trial has no proposal yet, and assumes that they will approve.
  */
 export function liftFreezes(x: Execution, before: readonly Organisation[], subject: Person, id: number): void {
   const org = organisation(x.docs, subject.org);
   const proposal = readProposal(x.docs, id);
   if (org === undefined) return;
-  if (!losesVote(x, before) && !(proposal !== undefined && mayHaveLostVote(x, org, subject, proposal))) return;
+  const isShort = losesVote(x, before);
+  if (!isShort && !(proposal !== undefined && mayHaveLostVote(x, org, subject, proposal))) return;
   const votes = proposal?.votes.filter((vote) => vote.org === org.name && vote.frozen !== true);
-  const lifted = frozenBy(org, subject).filter(
+  const leavers = isShort ? committeeOf(org).filter(({ name }) => isLeaver(org, name)) : [];
+  const lifted = [...frozenBy(org, subject), ...leavers].filter(
     ({ name }) => votes?.some(({ member, choice }) => member === name && choice === 'approve') ?? true,
   );
-  const thawed = ({ frozen: _frozen, ...member }: Member): Member => member;
-  x.docs.put(orgKey(org.name), {
-    ...org,
-    members: org.members.map((one) => (lifted.includes(one) ? thawed(one) : one)),
-  });
+  x.docs.put(
+    orgKey(org.name),
+    lifted.reduce((after, { name }) => withThawed(after, name, x.timeMs), org),
+  );
 }
 
 /** Call this after each change of the configuration, so that a later member of the same name inherits no freeze. */
@@ -95,7 +103,9 @@ export function pruneFreezes(x: Execution): void {
   for (const org of organisations(x.docs)) {
     const named = (name: string): Member | undefined => org.members.find((member) => member.name === name);
     const freezes = org.freezes?.filter(({ member, by }) => named(member)?.frozen === true && named(by) !== undefined);
-    if (freezes !== undefined && freezes.length !== org.freezes?.length)
-      x.docs.put(orgKey(org.name), { ...org, freezes });
+    const leavers = org.leavers?.filter(({ member }) => named(member)?.frozen === true);
+    const thawed = org.thawed?.filter(({ member }) => named(member) !== undefined);
+    const pruned = { ...org, ...(freezes && { freezes }), ...(leavers && { leavers }), ...(thawed && { thawed }) };
+    if (canonicalText(pruned) !== canonicalText(org)) x.docs.put(orgKey(org.name), pruned);
   }
 }

@@ -40,6 +40,15 @@ export interface KeyFreezePayload extends MemberPayload {
   readonly key: PublicKeyHex;
 }
 
+/** A job has compared the members with the company's directory. Natural key (org, member, notAfterMs, leavers). From app version 12 on. */
+export interface DirectoryReportPayload extends MemberPayload {
+  readonly kind: 'directory-report';
+  /** How many logins its list had. The chain cannot check that. */
+  readonly listed: number;
+  /** The members whom this freezes. */
+  readonly leavers: readonly string[];
+}
+
 /** Two verified, conflicting signatures of one validator. Recorded once for each (validator, height, round, type). */
 export interface EvidencePayload extends NodePayload {
   readonly kind: 'evidence';
@@ -95,6 +104,7 @@ declare module '../../types/transaction.ts' {
     'key-rotation': KeyRotationPayload;
     'member-key': MemberKeyPayload;
     'key-freeze': KeyFreezePayload;
+    'directory-report': DirectoryReportPayload;
     'validator-join': ValidatorJoinPayload;
     'replica-admit': ReplicaAdmitPayload;
     'replica-leave': ReplicaLeavePayload;
@@ -137,6 +147,13 @@ declare module '../../types/config-change.ts' {
     };
     'member-delete': {
       readonly type: 'member-delete';
+      readonly org: OrgId;
+      readonly name: string;
+      readonly replaces: Hash;
+    };
+    /** Makes a key valid again that only the directory has frozen. From app version 12 on. */
+    'member-thaw': {
+      readonly type: 'member-thaw';
       readonly org: OrgId;
       readonly name: string;
       readonly replaces: Hash;

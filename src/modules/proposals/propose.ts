@@ -16,13 +16,12 @@ import { companyRequirement, decidersOf, teamRequirements } from '../committee/d
 import { invalidConfig } from '../../execution/config-refusal.ts';
 import {
   activePolicies,
-  checkRole,
   clusterByName,
   configPolicy,
   organisations,
   readPolicies,
 } from '../../execution/active-config.ts';
-import { checkFrozenProposer } from '../committee/frozen-signers.ts';
+import { checkProposer } from '../committee/frozen-signers.ts';
 import { claimOf } from './claim.ts';
 import { delayOf, tryConfiguration } from './configuration.ts';
 import { done, type Execution, type Outcome, configKindOf } from '../../execution/execution.ts';
@@ -46,8 +45,7 @@ import { givesWayToPass, passRequirements } from '../emergency/passing.ts';
 
 /** A person proposes changes or a new configuration. Proposing is not voting. Returns the first proposal of a release. */
 export function executeProposal(x: Execution, payload: ProposalPayload, leaf: LeafIndex): Outcome {
-  checkRole(x.docs, payload.org, payload.member, 'member', 'proposer');
-  checkFrozenProposer(x, payload);
+  checkProposer(x, payload);
   const release = noteRelease(x, payload);
   const [first = null] = partsOf(payload).map((part) => open(x, part, leaf, release));
   return done(first);

@@ -46,7 +46,7 @@ const electorateText = ({ thresholds, roster }: Proposal): string =>
   canonicalText([thresholds ?? null, roster ?? null]);
 
 /** The same object if none of them has signed anything. */
-function withoutSignatures(proposal: Proposal, gone: readonly Person[]): Proposal {
+export function withoutSignatures(proposal: Proposal, gone: readonly Person[]): Proposal {
   const { votes, laterVotes, claims, withdrawnClaims } = proposal;
   const isGone = (mark: Vote | Claim): boolean =>
     mark.frozen !== true && gone.some((person) => isSamePerson(person, mark));

@@ -6,10 +6,13 @@ import { cometIdOfKey } from '../../config/comet-identity.ts';
 import { keyIdOf, nativeBackend } from '../../crypto/index.ts';
 import { organisations } from '../../execution/active-config.ts';
 import type { ReadDocuments } from '../../execution/documents.ts';
+import { committeeOf } from '../../governance/electors.ts';
+import { isDirectory, isLeaver } from '../../governance/members/leavers.ts';
 import { decodeLeaf } from '../../ledger/leaf.ts';
 import { decodeTransaction } from '../../ledger/transaction.ts';
 import { keysOfMember } from '../../modules/committee/member-keys.ts';
 import type { Hash, PublicKeyHex } from '../../types/brand.ts';
+import type { Member, Organisation } from '../../types/chain.ts';
 import { isLoopback } from './port-forward.ts';
 
 /** A command that has just frozen, replaced or removed its own key may read for this long, because it must still verify the record of that. */
@@ -26,7 +29,10 @@ const STATE_ROUTES = new Set([
   '/v1/transactions',
 ]);
 
-/** `state` is for a sentry, and for a key that its member has replaced: if a thief did that, the owner must still be able to freeze the new key. */
+/**
+ * `state` is for a sentry, and for a key that its member has replaced: if a thief did that, the owner must still be able to freeze the new key.
+ * It is also for the directory, and for the members of the committee whom only the directory froze, who can still vote about members.
+ */
 type Right = 'log' | 'state' | 'frozen' | 'unknown';
 
 interface Deps {
@@ -47,6 +53,11 @@ interface Accepted {
   readonly opened: OpenedToken;
   readonly right: 'log' | 'state';
   readonly atMs: number;
+}
+
+function rightOfMember(org: Organisation, member: Member): Right {
+  if (member.frozen !== true) return isDirectory(member) ? 'state' : 'log';
+  return isLeaver(org, member.name) && committeeOf(org).includes(member) ? 'state' : 'frozen';
 }
 
 export class Readers {
@@ -77,7 +88,10 @@ export class Readers {
     const key = `the key ${keyIdOf(opened.key).slice(0, 16)}`;
     if (right === 'frozen') throw refuseReader(`${key} is frozen`);
     if (right === 'unknown') throw refuseReader(`${key} is not registered on this chain`);
-    if (!needsNoLog) throw refuseReader(`${key} has been replaced, or belongs to a sentry`);
+    if (!needsNoLog)
+      throw refuseReader(
+        `${key} may not read the log: it was replaced or frozen, or belongs to a sentry or the directory`,
+      );
     this.#remember(token, { opened, right, atMs: now() });
   }
 
@@ -93,11 +107,11 @@ export class Readers {
 
   #rightOf(key: PublicKeyHex): Right {
     const { docs, sentries } = this.#deps;
-    const people = organisations(docs).flatMap(({ name: org, members }) => members.map((member) => ({ org, member })));
+    const people = organisations(docs).flatMap((org) => org.members.map((member) => ({ org, member })));
     const owner = people.find(({ member }) => member.key === key);
-    if (owner !== undefined) return owner.member.frozen === true ? 'frozen' : 'log';
+    if (owner !== undefined) return rightOfMember(owner.org, owner.member);
     if (sentries.some((sentry) => sentry.startsWith(`${cometIdOfKey(key)}@`))) return 'state';
-    const former = people.find(({ org, member }) => keysOfMember(docs, org, member.name).includes(key));
+    const former = people.find(({ org, member }) => keysOfMember(docs, org.name, member.name).includes(key));
     if (former === undefined) return 'unknown';
     return former.member.frozen === true ? 'frozen' : 'state';
   }

@@ -23,6 +23,7 @@ import { reviewUpgrade } from './others/review-upgrade.ts';
 import { reviewPolicyWithHoles } from './policies/review-coverage.ts';
 import { reviewStore } from './others/review-store.ts';
 import { reviewAccess } from './emergencies/review-access.ts';
+import { reviewThaw } from './committee/review-thaw.ts';
 import { reviewTeam } from './committee/review-team.ts';
 import { reviewBrakeEnd, reviewBrakePlan } from './emergencies/review-planned-brake.ts';
 import type { Sources } from '../sources.ts';
@@ -48,6 +49,7 @@ const CHANGE_VIEWS: { readonly [T in ConfigChange['type']]: ChangeView<ChangeOf<
   'guard-put': reviewHook,
   'member-put': reviewMember,
   'member-delete': reviewMember,
+  'member-thaw': reviewThaw,
   'votes-required-put': reviewVotesRequired,
   'team-put': reviewTeam,
   'team-delete': reviewTeam,

@@ -1,3 +1,4 @@
+import { counted } from '../../codec/english.ts';
 import { boundDigest, changeDigests } from '../../codec/change-digest.ts';
 import { nativeBackend } from '../../crypto/index.ts';
 import { KEY, userBindingKey } from '../../execution/state-keys.ts';
@@ -129,6 +130,11 @@ const TRANSACTION_VIEWS: { readonly [K in Payload['kind']]: TransactionView<Extr
     'member-key': listed(['ROTATE'], ['members'], ({ member }) => ({ name: member })),
     brake: listed(['BRAKE'], ['clusters'], ({ clusters, reason }) => ({ name: clusters.join(','), reason })),
     'key-freeze': listed(['FREEZE'], ['members'], ({ who }) => ({ name: who })),
+    'directory-report': listed(['SYNC', 'FREEZE'], ['members'], ({ listed: logins, leavers }) => ({
+      operation: leavers.length > 0 ? 'FREEZE' : 'SYNC',
+      name: leavers.join(','),
+      reason: `${leavers.length > 0 ? 'missing from' : 'compared with'} the directory's list of ${counted(logins, 'login')}`,
+    })),
     breakglass: listed(['BREAK-GLASS', 'BREAK-GLASS-END'], ['clusters'], ({ open }) =>
       open === null
         ? { operation: 'BREAK-GLASS-END' }

@@ -112,7 +112,7 @@ test('a sentry, and a key that its member has replaced, get the state but no rec
   for (const token of [tokenOf(alice), tokenOf(sentry)]) {
     expect(ask(token, { route: '/v1/state' })).toBe('OK');
     for (const route of ['/v1/records', '/v1/leaves', '/tile/entries/*', '/v1/details'])
-      expect(ask(token, { route })).toContain('has been replaced, or belongs to a sentry');
+      expect(ask(token, { route })).toContain('may not read the log');
   }
 });
 

@@ -348,6 +348,7 @@ export const payloads: readonly Payload[] = [
     proof: Buffer.alloc(64, 3).toString('base64'),
   },
   { ...base, kind: 'key-freeze', ...person, who: 'bob', key: hashOf('key') as string as PublicKeyHex },
+  { ...base, kind: 'directory-report', ...person, listed: 40, leavers: ['bob'] },
   {
     ...base,
     kind: 'notarisation',

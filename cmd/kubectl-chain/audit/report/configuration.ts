@@ -36,6 +36,7 @@ import {
   userBindingWeakenings,
   clusterWeakenings,
 } from '../../../../src/review/configuration/clusters/review-cluster.ts';
+import { thawEffect } from '../../../../src/review/configuration/committee/review-thaw.ts';
 import { memberEffects } from '../../../../src/review/configuration/committee/review-member.ts';
 import { replicaNotes } from '../../../../src/review/configuration/committee/review-replicas.ts';
 import {
@@ -249,6 +250,8 @@ export class Configuration implements Voters {
       }
       case 'member-put':
         return this.#putMember(change, timeMs);
+      case 'member-thaw':
+        return { weakenings: [thawEffect(change)] };
       case 'member-delete':
         this.#voters.put(`${change.org}/${change.name}`, timeMs, false);
         this.#leaveTeams(timeMs, (id) => id === `${change.org}/${change.name}`);

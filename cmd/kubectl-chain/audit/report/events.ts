@@ -61,6 +61,14 @@ export function eventsIn(
         exception: 'frozen-key',
         object: `the key of ${payload.org}/${payload.who} was frozen`,
       });
+    case 'directory-report':
+      return payload.leavers.flatMap((name) =>
+        event(isInPeriod(scope, timeMs), {
+          exception: 'frozen-key',
+          object: `the key of ${payload.org}/${name} was frozen`,
+          reason: 'the directory no longer lists this person',
+        }),
+      );
     case 'evidence':
       return event(isInPeriod(scope, timeMs), {
         exception: 'finding',

@@ -29,6 +29,7 @@ const ROLES: Readonly<Record<Exclude<MemberRole, 'member'>, string>> = {
   operator: 'may freeze keys',
   proposer: 'may only propose',
   auditor: 'auditor',
+  directory: 'may only freeze members who have left',
 };
 
 /** `more`: further rows, which come last. */

@@ -83,7 +83,7 @@ export interface Invitation extends LoadedGenesis {
 }
 
 /** When `init` asks its question, the node of one company and the user's own key may not exist yet. */
-export interface Founder extends Omit<Organisation, 'members' | 'freezes'> {
+export interface Founder extends Omit<Organisation, 'members' | 'freezes' | 'leavers' | 'thawed' | 'directoryRanMs'> {
   readonly members: readonly (Omit<Member, 'key'> & Partial<Pick<Member, 'key'>>)[];
   readonly validator?: Validator;
 }

@@ -8,6 +8,7 @@ import { ChainError } from '../../../errors/chain-error.ts';
 import { hasCommittee, isProposer, voters } from '../../../governance/electors.ts';
 import { keysOf, openDescriptor, type NodeDescriptor } from '../../../ledger/descriptor.ts';
 import { refusedDescriptor } from '../../../ledger/self-signed.ts';
+import { isDirectory } from '../../../governance/members/leavers.ts';
 import { SINCE_VERSION } from '../../../types/rules.ts';
 import { MEMBERS_MAX } from '../../../schema/limits.ts';
 import { endRatification } from '../../emergency/break-glass.ts';
@@ -168,6 +169,8 @@ function open(x: Execution, descriptor: string): NodeDescriptor {
   // With the code of earlier binaries, whose schema does not have this role, or these keys.
   if (x.appVersion < SINCE_VERSION.proposers && opened.members.some(isProposer))
     throw refusedDescriptor(`has the role proposer, which needs version ${SINCE_VERSION.proposers} of the rules`);
+  if (x.appVersion < SINCE_VERSION.leavers && opened.members.some(isDirectory))
+    throw refusedDescriptor(`has the role directory, which needs version ${SINCE_VERSION.leavers} of the rules`);
   if (x.appVersion < SINCE_VERSION.sshSignatures && opened.members.some(({ key }) => needsSshsig(key)))
     throw refusedDescriptor(`has a FIDO or P-256 key, which needs version ${SINCE_VERSION.sshSignatures} of the rules`);
   return opened;

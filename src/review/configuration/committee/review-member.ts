@@ -5,6 +5,7 @@ import { descriptorIn, configSubject } from '../../../client/config-title.ts';
 import { keyIdOf } from '../../../crypto/index.ts';
 import { orgKey } from '../../../execution/state-keys.ts';
 import type { Person } from '../../../governance/author.ts';
+import { isLeaver } from '../../../governance/members/leavers.ts';
 import { frozenBy } from '../../../governance/members/recusal.ts';
 import { formerKeysKey } from '../../../modules/committee/state-keys.ts';
 import type { Proposal } from '../../../modules/proposals/types.ts';
@@ -27,6 +28,7 @@ export const POWERS: Readonly<Record<MemberRole, string>> = {
   operator: 'engages the brake, freezes the keys of colleagues',
   auditor: 'reads all values that the log keeps, whatever RBAC allows',
   emergency: 'changes objects without votes',
+  directory: 'freezes members who have left the company, and proposes their removal; does nothing else',
 };
 
 /** `keys` and `members` list a key by its id. Voters can compare a FIDO or P-256 key with its `.pub` file. */
@@ -55,6 +57,12 @@ export async function reviewMember(
     ...missingIn(staffingWarnings(staff), staffingWarnings({ ...staff, orgs })),
     ...pipelineWarnings({ ...staff, orgs }, staff),
     ...(isAbout ? freezeWarnings(staff.orgs, { org, member: name }, context.proposal) : []),
+    ...(isAbout
+      ? leaverWarnings(
+          staff.orgs.find((one) => one.name === org),
+          context.proposal,
+        )
+      : []),
   ];
   const compared = await compare<Member>(context, change, {
     inForce,
@@ -79,6 +87,18 @@ function freezeWarnings(orgs: readonly Organisation[], subject: Person, proposal
     .map(
       ({ name }) =>
         `${subject.member} froze the key of ${name}. The frozen key may still approve this proposal, and can become valid again afterwards. If the proposal depends on that key's vote, it waits up to 7 days so that other colleagues can object. If the key was stolen, reject this proposal${by}, and replace the key first`,
+    );
+}
+
+/** Only once such a key has approved, because most votes about a leaver are routine. */
+export function leaverWarnings(org: Organisation | undefined, proposal?: Proposal): readonly string[] {
+  const by = proposal?.hasObjectionPeriod ? ` by ${timeOf(proposal.deadlineExecutionMs ?? 0)}` : '';
+  return (proposal?.votes ?? [])
+    .filter((vote) => vote.org === org?.name && isLeaver(org, vote.member))
+    .filter(({ choice, frozen }) => choice === 'approve' && frozen !== true)
+    .map(
+      ({ member }) =>
+        `${member} has approved this with a key that the directory froze. If ${member} has really left the company, reject this proposal${by}, and remove ${member} first`,
     );
 }
 

@@ -15,6 +15,7 @@ import {
   votesRequired,
   withRoles,
 } from '../../../unit/modules/committee/member-keys.ts';
+import { directoryKey, sync, thaw } from '../../../unit/modules/committee/directory.ts';
 import { descriptorOf, handover, of, rotation } from '../../../unit/modules/committee/set-changes.ts';
 import { ONE_OF_EACH, team, teamRemoval } from '../../../unit/modules/committee/teams.ts';
 import { CLUSTER, hashOf, signerOf, validatorOf } from '../../../unit/state-machine/test-chain.ts';
@@ -82,6 +83,21 @@ function objections(chain: Recorder): void {
   chain.must(chain.state(unopposed), 'EXECUTED');
   chain.must(memberOf(chain, 'beta', frozen).frozen ?? 'thawed', 'thawed');
   chain.decide(removal(chain, 'beta', frozen));
+}
+
+/** The directory freezes two members. A vote thaws one, and its own proposal removes the other. */
+function leavers(chain: Recorder): void {
+  const [gone, overlooked] = [addMember(chain), addMember(chain)];
+  const name = chain.fresh('sync');
+  chain.decide(directoryKey('beta', name));
+  const { proposal } = chain.request(chain.change());
+  chain.held(proposal).vote('beta', proposal, { member: gone });
+  chain.must(sync(chain, [gone, overlooked], 'beta', name));
+  chain.decide(thaw(chain, overlooked, 'beta'));
+  chain.must(sync(chain, [overlooked], 'beta', name), 'GOVERNANCE_DIRECTORY_LIMIT');
+  chain.must(chain.configure('beta', [removal(chain, 'beta', gone)], name));
+  chain.must(chain.carry(chain.newest), 'EXECUTED');
+  chain.decide(removal(chain, 'beta', overlooked), removal(chain, 'beta', name));
 }
 
 function tokens(chain: Recorder): void {
@@ -240,6 +256,7 @@ export const COMMITTEE: readonly Scene[] = [
   { name: 'equivocation', since: 1, play: equivocation },
   { name: 'frozen keys', since: 4, play: frozenKeys },
   { name: 'objections to a frozen key', since: 9, play: objections },
+  { name: 'leavers', since: 12, play: leavers },
   { name: 'tokens', since: 8, play: tokens },
   { name: 'votes of an organisation', since: 7, play: thresholds },
   { name: 'the scope of a gate', since: 8, play: gateScope },

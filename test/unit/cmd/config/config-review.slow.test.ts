@@ -69,6 +69,7 @@ const SAID: Readonly<Record<ConfigChange['type'], readonly string[]>> = {
   'binding-delete': ['beta/ann no longer counts as the author', '- user: ann@beta'],
   'member-put': ['beta/eve gains the role member', 'beta/eve loses the role auditor', '- roles: [auditor]'],
   'member-delete': ['remove member beta/bob', 'beta/bob loses the role member'],
+  'member-thaw': ['thaw the key of member beta/eve', 'can sign again with the same key'],
   'votes-required-put': ['the vote of beta needs 2 members instead of 1', '- votesRequired: 1\n+ votesRequired: 2'],
   'team-put': ['gamma/bob joins team database', 'beta/bob leaves team database'],
   'team-delete': ['remove team database', 'beta/ann leaves team database'],

@@ -1,3 +1,4 @@
+import { directoryKey, sync } from '../../modules/committee/directory.ts';
 import { rootCertificates } from 'node:tls';
 import { utf8Decode } from '../../../../src/codec/index.ts';
 import type { PolicySpec, Selector } from '../../../../src/governance/policy.ts';
@@ -203,6 +204,11 @@ const SAMPLES: Samples = {
     replaces: versionOf(memberOf(chain, 'eve')),
   }),
   'member-delete': ({ chain }) => ({ org: beta, name: 'bob', replaces: versionOf(memberOf(chain, 'bob')) }),
+  'member-thaw': ({ chain }) => {
+    voteOn(chain, [directoryKey('beta')]);
+    sync(chain, ['eve'], 'beta');
+    return { org: beta, name: 'eve', replaces: versionOf(memberOf(chain, 'eve')) };
+  },
   'votes-required-put': () => ({ org: beta, from: 1, votesRequired: 2 }),
   'team-put': ({ chain }) => ({ name: 'database', members: ['beta/ann', 'gamma/bob'], replaces: votedTeam(chain) }),
   'team-delete': ({ chain }) => ({ name: 'database', replaces: votedTeam(chain) }),
