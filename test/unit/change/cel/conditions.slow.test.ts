@@ -143,6 +143,9 @@ test('a change names the policies whose condition is false', () => {
     attestRequest(given, { ...context, ...more }).attestation.attributes;
   const changed = request({ data: { phase: 'ordered' } }, { data: { phase: 'shipped' } });
   expect(attributesOf(changed).unmet).toEqual(['lose', 'pay']);
+  // The format has room for 64. The others count as met.
+  const many = Array.from({ length: 65 }, (_, i) => policy('false', `never-${i}`));
+  expect(attributesOf(changed, { policies: many }).unmet).toHaveLength(64);
   expect(attributesOf(changed, {})).not.toHaveProperty('unmet');
   const illTyped = { policies: [policy("size(object.data) == '2'", 'off')] };
   expect(attributesOf(changed, { ...illTyped, appVersion: 6 }).unmet).toEqual(['off']);
