@@ -7,7 +7,16 @@ import type { UserBinding, ClusterRecord, Genesis } from '../../../../src/types/
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { utf8Decode } from '../../../../src/codec/index.ts';
 import { signDescriptor } from '../../../../src/ledger/descriptor.ts';
-import { alone, changeOf, CLUSTER, genesisOf, hashOf, sha256, signerOf, validatorOf } from '../../state-machine/test-chain.ts';
+import {
+  alone,
+  changeOf,
+  CLUSTER,
+  genesisOf,
+  hashOf,
+  sha256,
+  signerOf,
+  validatorOf,
+} from '../../state-machine/test-chain.ts';
 import { decideByAll } from './member-keys.ts';
 import { team } from './teams.ts';
 
@@ -36,7 +45,10 @@ test(`a chain has at most ${POLICIES_MAX} policies`, () => {
 
 test('no block of rules 11 contains a proposal that names 65 policies, because earlier nodes could not read it', () => {
   const policies = names(65).map(hashOf);
-  const propose = (appVersion: number): string => alone({ appVersion }).ready().propose(alpha, [changeOf('v2')], { policies });
+  const propose = (appVersion: number): string =>
+    alone({ appVersion })
+      .ready()
+      .propose(alpha, [changeOf('v2')], { policies });
   expect([propose(11), propose(12)]).toEqual(['LEDGER_RULES', 'REFUSED GOVERNANCE_POLICY_NOT_IN_FORCE']);
 });
 
