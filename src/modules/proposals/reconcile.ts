@@ -4,6 +4,8 @@ import { parseExemptions } from '../../governance/policy-parse.ts';
 import { CONFIGURATION_POLICY } from '../../governance/policy.ts';
 import { isPostponed } from '../receipts/epoch.ts';
 import { BRAKE_PASS, digestsOfPolicy, ofPolicies } from '../../governance/requirement.ts';
+import { policyKey } from '../../execution/state-keys.ts';
+import type { Hash } from '../../types/brand.ts';
 import type { ConfigChanges } from '../../types/config-change.ts';
 import type { Proposal } from './types.ts';
 import { readPolicies } from '../../execution/active-config.ts';
@@ -28,15 +30,22 @@ export function reconcileProposals(x: Execution): void {
     const proposal = proposalById(x, id);
     const grant = proposal.state === 'OPEN' ? grantOf(proposal) : undefined;
     if (grant !== undefined && lacksVotes(x, grant, proposal.requirements)) endOutdated(x, proposal);
-    const isTeamsOwn = proposal.kind === 'configuration' && proposal.state === 'OPEN' && grant === undefined;
-    if (isTeamsOwn && proposal.requirements.some((one) => one.team !== undefined && !inForce.has(one.policyDigest))) {
-      endOutdated(x, proposal);
-      endRatification(x, proposal, 'superseded');
-    }
+    if (proposal.kind === 'configuration' && grant === undefined) reconcileTeamVote(x, proposal, inForce);
     if (proposal.kind !== 'change') continue;
     if (ofPolicies(proposal.requirements).every(({ policyDigest }) => inForce.has(policyDigest))) continue;
     endOutdated(x, proposal);
   }
+}
+
+/** A team's open vote ends with the policy whose votes it needs. One that only waits for its delay ends with the ownership. */
+function reconcileTeamVote(x: Execution, proposal: Proposal, inForce: ReadonlySet<Hash>): void {
+  const owned = proposal.requirements.filter(({ team }) => team !== undefined);
+  if (proposal.state === 'OPEN' && owned.some(({ policyDigest }) => !inForce.has(policyDigest))) {
+    endOutdated(x, proposal);
+    endRatification(x, proposal, 'superseded');
+  }
+  const hasOtherOwner = owned.some(({ policy, team }) => x.docs.get(policyKey(policy))?.spec.owner !== team);
+  if (proposal.state === 'APPROVED' && hasOtherOwner) closeProposal(x, proposal, 'FAILED', 'GOVERNANCE_POLICY_CHANGED');
 }
 
 /** Call this when a chain gets its first committee. The votes that are open would still count the ballots of everybody. */

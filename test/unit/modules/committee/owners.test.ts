@@ -123,3 +123,16 @@ describe('the committee steps in for a team', () => {
     expect(stepIn(twoTeams(), HOUR_MS, ' ')).toContain('GOVERNANCE_CONFIG_INVALID');
   });
 });
+
+test.each([
+  ['is still open', ['ian'], 'SUPERSEDED'],
+  ['waits for its delay', ['ian', 'joy'], 'FAILED'],
+])("a team's vote that %s ends when its namespace goes to another team", (_when, approvers, state) => {
+  const chain = twoTeams();
+  const removal = { type: 'exemption-put', policy: 'pay', added: [], removed: [{ users: ['keda'] }] } as const;
+  chain.configure('alpha', [{ ...removal, delayMs: HOUR_MS }], 'ian');
+  const id = newestProposal(chain);
+  ballots(chain, id, approvers);
+  decideBy(chain, FOUNDERS, owned(chain, 'pay', 'shop'));
+  expect(chain.state(id)).toBe(state);
+});
