@@ -8,10 +8,6 @@ const HOOK_DOWN = 'failed calling webhook';
 const LAST = FURTHER_NAMESPACES.at(-1) as string;
 
 const world = withCompany({}, governMany);
-  const t = Date.now();
-  await governMany(w);
-  console.log('governed', Date.now() - t);
-});
 
 async function create(namespace: string, name: string): Promise<string> {
   const path = `/api/v1/namespaces/${namespace}/configmaps`;

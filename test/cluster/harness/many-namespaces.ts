@@ -4,6 +4,7 @@ import { enforcedAdoptions } from '../../../src/modules/baselines/adoption.ts';
 import { baselineProgress, isClosed } from '../../../src/modules/baselines/baseline-report.ts';
 import { policiesInForce } from '../../../src/review/chain/policies-in-force.ts';
 import { evaluateOnState, organisations } from '../../../src/review/chain/state-documents.ts';
+import { withoutMutators } from '../../../src/review/configuration/policies/cluster-wide.ts';
 import { standardSpec } from '../../../src/review/configuration/policies/standard-spec.ts';
 import type { ClusterId } from '../../../src/types/brand.ts';
 import { CLUSTER_NAME } from '../../../tools/playground/paths.ts';
@@ -29,7 +30,12 @@ export async function governMany({ playground, committee }: World): Promise<void
   for (let first = 0; first < FURTHER_NAMESPACES.length; first += POLICIES_PER_VOTE) {
     const names = FURTHER_NAMESPACES.slice(first, first + POLICIES_PER_VOTE);
     await committee.decide(
-      names.map((name) => ({ type: 'policy-put', name, spec: standardSpec(name, orgs), replaces: null })),
+      names.map((name) => ({
+        type: 'policy-put',
+        name,
+        spec: withoutMutators(standardSpec(name, orgs)),
+        replaces: null,
+      })),
     );
   }
   for (const args of [
