@@ -8,8 +8,12 @@ import { NAMESPACES, namespacesOf, TEAMS } from '../../governance/large-company.
 import { alone, changeOf, genesisOf, signerOf, type TestChain } from '../../state-machine/test-chain.ts';
 import { decideByAll, removal } from './member-keys.ts';
 import { team } from './teams.ts';
+import { withoutMutators } from '../../../../src/review/configuration/policies/cluster-wide.ts';
+import { standardSpec } from '../../../../src/review/configuration/policies/standard-spec.ts';
+import { teamRule } from '../../../../src/governance/teams/owners.ts';
 
 const org = 'alpha' as OrgId;
+const { orgs: founders } = genesisOf({ orgs: [org], votesRequired: 2 });
 const peopleOf = (name: string): readonly string[] => [1, 2, 3, 4, 5].map((i) => `${name}-${i}`);
 
 function founded(appVersion: number): TestChain {
@@ -53,13 +57,9 @@ const approvedByTeam = (namespace: string, owner: string): object =>
 
 /** As `propose govern --team` writes it. */
 const ownedByTeam = (namespace: string, owner: string): object => ({
-  ...namespacePolicy(namespace, {
-    approvers: [{ teams: [owner] }, { teams: [owner], author: true }],
-    excludeAuthor: 'none',
-  }).spec,
-  match: [{ namespaces: [namespace] }],
-  exclude: [],
+  ...withoutMutators(standardSpec(namespace, founders)),
   owner,
+  require: teamRule(owner),
 });
 
 let chain: TestChain;
