@@ -10,7 +10,6 @@ import type { ConfigChanges } from '../../types/config-change.ts';
 import type { Proposal } from './types.ts';
 import { readPolicies } from '../../execution/active-config.ts';
 import type { Execution } from '../../execution/execution.ts';
-import { policyKey } from '../../execution/state-keys.ts';
 import { digestKey } from './state-keys.ts';
 import { closeProposal, digestsOfProposal, liveProposalIds, proposalById } from './proposals.ts';
 import { revoke } from './stop.ts';
