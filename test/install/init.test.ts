@@ -227,6 +227,7 @@ test('init writes nothing to kube-system, and a repetition keeps the genesis and
   expect(first.err).toMatch(/net\/unheard-of.* would be governed[^]*namespace net: found \d+ objects .*DaemonSet 1/);
   expect(readInvitation(file).genesis.policies).toMatchObject([
     { name: 'net', spec: { mode: 'warn', baseline: 'adopt' } },
+    { name: 'cluster-wide', spec: { mode: 'warn', require: { committee: true } } },
   ]);
   expect(readInvitation(file).genesis.params.receipts).toBe(true);
   expect(readInvitation(file).genesis.clusters).toMatchObject([{ failClosed: 'governed', chainNamespace: 'chain' }]);

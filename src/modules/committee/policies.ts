@@ -40,6 +40,9 @@ function inheritedVotes({ spec, inherited = [] }: Policy, next: PolicySpec): Pic
   return inherited.length > 0 && impliesVotes(spec.require, next.require) ? { inherited } : {};
 }
 
+const isSame = (x: Execution, { name, digest }: Policy, rawSpec: unknown): boolean =>
+  digest === policyDigest(x.chain.sha256, name, parsePolicySpec(rawSpec, x.appVersion));
+
 export function putPolicy(
   x: Execution,
   { name, spec: rawSpec, replaces }: ConfigChanges['policy-put'],
@@ -47,6 +50,8 @@ export function putPolicy(
 ): void {
   checkPolicyName(name);
   const before = x.docs.get(policyKey(name));
+  // Two open proposals that govern different namespaces may both bring the same policy `cluster-wide`.
+  if (x.appVersion >= SINCE_VERSION.teams && before && replaces !== before.digest && isSame(x, before, rawSpec)) return;
   checkReplaces('policy-put', name, before?.digest, replaces);
   const spec = parsePolicySpec(rawSpec, x.appVersion);
   if (x.appVersion >= SINCE_VERSION.typedConditions) checkCondition(spec.when, x.appVersion);

@@ -24,6 +24,7 @@ import { reviewPolicyWithHoles } from './policies/review-coverage.ts';
 import { reviewStore } from './others/review-store.ts';
 import { reviewAccess } from './emergencies/review-access.ts';
 import { reviewThaw } from './committee/review-thaw.ts';
+import { reviewStepIn } from './committee/review-step-in.ts';
 import { reviewTeam } from './committee/review-team.ts';
 import { reviewBrakeEnd, reviewBrakePlan } from './emergencies/review-planned-brake.ts';
 import type { Sources } from '../sources.ts';
@@ -54,7 +55,7 @@ const CHANGE_VIEWS: { readonly [T in ConfigChange['type']]: ChangeView<ChangeOf<
   'team-put': reviewTeam,
   'team-delete': reviewTeam,
   'committee-put': reviewCommittee,
-  'step-in': (_context, change) => ({ diff: yamlDiff(undefined, change) }),
+  'step-in': reviewStepIn,
   'params-put': reviewParams,
   'config-policy-put': reviewConfigPolicy,
   'validator-join': reviewJoin,

@@ -20,6 +20,7 @@ import { clusterPut } from '../cluster-records/propose-cluster.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
 import { proposeConfig } from '../../core/config/propose-config.ts';
 import { policyPut, withoutListed } from '../policies/deployer-changes.ts';
+import { concerns, INDIRECT } from '../../../../src/review/configuration/policies/cluster-wide.ts';
 import { uncovered } from '../../../../src/review/configuration/policies/policy-weakenings.ts';
 import { didYouMean } from '../../../../src/text/nearest.ts';
 import { warn } from '../../core/terminal/tell.ts';
@@ -110,8 +111,12 @@ async function addition(
   // A policy also refuses a write for what it does to other objects, such as the deletion of their namespace.
   const isGoverned = (entry: Selector, { spec }: Policy): boolean =>
     spec.match.some((selector) =>
-      overlaps(selector, reachesInside(entry) ? { namespaces } : { namespaces: [''], ...entry }),
+      overlaps(
+        selector,
+        reachesInside(entry) && spec.owner === undefined ? { namespaces } : { namespaces: [''], ...entry },
+      ),
     ) ||
+    (spec.indirectChanges === true && reachesInside(entry) && concerns(entry, [INDIRECT])) ||
     writes.some((write) => isAbout({ ...spec, exclude: [] }, write) && !isAbout({ ...spec, exclude: [entry] }, write));
   const governed = wanted.filter((entry) => policies.some((policy) => isGoverned(entry, policy)));
   if (governed.length === 0 && withoutQuorum !== true)
@@ -166,6 +171,11 @@ function removal(
     })),
   );
   const users = usersIn(taken);
+  // One entry for CRDs serves a controller in the namespaces of all teams.
+  const staysExemptElsewhere = policies
+    .flatMap(({ spec }) => spec.exclude)
+    .filter((entry) => entry.namespaces !== undefined && entry.users?.some((user) => users.includes(user)))
+    .some((entry) => !taken.some((one) => overlaps(entry, one)));
   const changes = (options.withoutQuorum === true ? [] : policies).flatMap((policy) => {
     const fitting = policy.spec.exclude.filter(
       (entry) => entry.users !== undefined && taken.some((one) => overlaps(entry, one)),
@@ -178,7 +188,10 @@ function removal(
       removed,
     );
     const isReached =
-      entries.length === 0 && policy.spec.match.some((selector) => taken.some((one) => overlaps(selector, one)));
+      entries.length === 0 &&
+      (policy.spec.indirectChanges === true
+        ? !staysExemptElsewhere
+        : policy.spec.match.some((selector) => taken.some((one) => overlaps(selector, one))));
     const outside = policy.spec.exclude.filter(
       (entry) => isReached && reachesInside(entry) && entry.users?.every((user) => users.includes(user)),
     );

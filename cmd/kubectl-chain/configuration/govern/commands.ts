@@ -82,4 +82,18 @@ export const governCommands: readonly CommandDefinition[] = [
     run: async (terminal, words, options) =>
       (await import('./propose-ungovern.ts')).proposeUngovern(terminal, words, options),
   },
+  {
+    usage: 'propose step-in <team>',
+    description: 'propose that the committee acts for a team that cannot, for a limited time',
+    examples: [
+      ['Act for a team for four hours', "propose step-in pay --for 4h --reason 'nobody of pay can be reached'"],
+      ['Stop earlier', "propose step-in pay --end --reason 'joy is back'"],
+    ],
+    flags: (command) =>
+      proposalFlags(command)
+        .option('--for <duration>', 'how long, counted from the deciding vote, such as 4h (at most 7d)')
+        .option('--end', 'stop acting for the team before that time is over'),
+    run: async (terminal, [team = ''], options) =>
+      (await import('./propose-step-in.ts')).proposeStepIn(terminal, team, options),
+  },
 ];

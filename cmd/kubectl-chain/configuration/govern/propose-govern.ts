@@ -107,10 +107,7 @@ export function proposeGovern(terminal: Terminal, words: readonly string[], opti
       storeCluster: (await readDocument(session.reader, STORE_KEY))?.cluster,
       continued: options.replace === true ? [] : inForce,
       people,
-      inForce:
-        appVersion < SINCE_VERSION.teams || ![...drafts, ...inForce].some(({ spec }) => spec.owner)
-          ? undefined
-          : inForce,
+      inForce: appVersion < SINCE_VERSION.teams ? undefined : inForce,
     });
     const evidence = await roleEvidence(session, there, cluster.name, people);
     const operators = await chooseRoles(terminal, there, cluster.operators ?? [], evidence);

@@ -15,6 +15,9 @@ import { configPolicyDefault, PARAMS_OF_NEW_CHAIN } from '../../../../src/operat
 import type { ClusterRecord, HookGroup, MemberRole } from '../../../../src/types/chain.ts';
 import { PLATFORMS } from '../../configuration/cluster-records/platforms.ts';
 import { hookGroups } from '../../configuration/committee/genesis-plan.ts';
+import { withClusterWide } from '../../configuration/govern/cluster-wide.ts';
+import { SINCE_VERSION } from '../../../../src/types/rules.ts';
+import { CLUSTER_WIDE } from '../../../../src/review/configuration/policies/cluster-wide.ts';
 import { standardSpec } from '../../../../src/review/configuration/policies/standard-spec.ts';
 import { governsAll } from '../../../../src/review/configuration/policies/namespace-policy.ts';
 import { exemptIn, ruleSentences } from '../../../../src/review/configuration/policies/policy-words.ts';
@@ -104,7 +107,7 @@ function usualTerms({ appVersion, orgs, clusters, bindings, policies, replicas }
   const ofPlatforms = PLATFORMS.flatMap(({ operators = [] }) => operators);
   const governing = policies.flatMap(({ name, spec }) => {
     const { match, exclude, mode, deployers = [] } = parsePolicySpec(spec, appVersion);
-    if (!governsAll({ match }, name)) return [];
+    if (name === CLUSTER_WIDE || !governsAll({ match }, name)) return [];
     const standard = standardSpec(name, orgs);
     const ofUsers = exclude.filter(({ users }) => users?.every((user) => !user.includes('*')));
     const shown = deployers.map(({ anyCompany: _anyCompany, ...deployer }) => deployer);
@@ -127,7 +130,8 @@ function usualTerms({ appVersion, orgs, clusters, bindings, policies, replicas }
       ),
     })),
     bindings: bindings.filter(({ member }) => member !== null),
-    policies: governing,
+    policies:
+      appVersion < SINCE_VERSION.teams || governing.length === 0 ? governing : withClusterWide(governing, [], orgs),
     configPolicy: configPolicyDefault,
     params: PARAMS_OF_NEW_CHAIN,
     ...(replicas && { replicas }),

@@ -13,6 +13,7 @@ import { hookGroups } from '../../configuration/committee/genesis-plan.ts';
 import { standInReview } from '../../../../src/review/who-can/stand-in-review.ts';
 import type { GovernOptions } from '../../configuration/govern/dialogue.ts';
 import { planPolicies } from '../../configuration/govern/plan-policies.ts';
+import { CLUSTER_WIDE } from '../../../../src/review/configuration/policies/cluster-wide.ts';
 import { standardSpec } from '../../../../src/review/configuration/policies/standard-spec.ts';
 import { isOpenShift } from '../node/plan.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
@@ -113,6 +114,7 @@ async function governing(
       orgs,
       cluster,
       others: [],
+      inForce: [],
       people,
       isBrief: isBrief(orgs, options),
     });
@@ -134,5 +136,5 @@ async function governing(
   if (kept.length < namespaces.length || !isSameMode || !hasReason)
     refuse(`the chain ${options.name} was created with different policies`, `Changing them needs a vote: ${command}.`);
   terminal.stderr(`note: the chain already exists, so its policies stay as they are. To change them, run ${command}\n`);
-  return kept;
+  return joined.policies.filter((policy) => kept.includes(policy) || policy.name === CLUSTER_WIDE);
 }

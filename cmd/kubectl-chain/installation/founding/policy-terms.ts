@@ -5,10 +5,20 @@ import { matchesAnyGlob } from '../../../../src/governance/pattern.ts';
 import { parsePolicySpec } from '../../../../src/governance/policy-parse.ts';
 import { when } from '../../../../src/review/configuration/change-review.ts';
 import { holeLines } from '../../../../src/review/coverage/hole-lines.ts';
-import { standardSpec } from '../../../../src/review/configuration/policies/standard-spec.ts';
+import { CLUSTER_WIDE, MUTATORS_TEXT } from '../../../../src/review/configuration/policies/cluster-wide.ts';
+import { handover } from '../../../../src/review/configuration/policies/handover.ts';
+import {
+  clusterWideSpec,
+  nearestStandard,
+  standardSpec,
+} from '../../../../src/review/configuration/policies/standard-spec.ts';
 import { votesText } from '../../../../src/review/configuration/policies/required-votes.ts';
 import { freeWrites, governsAll } from '../../../../src/review/configuration/policies/namespace-policy.ts';
-import { policyWeakenings, selectorText } from '../../../../src/review/configuration/policies/policy-weakenings.ts';
+import {
+  policyWeakenings,
+  selectorText,
+  uncovered,
+} from '../../../../src/review/configuration/policies/policy-weakenings.ts';
 import { zoneNotes } from '../../../../src/review/configuration/policies/zone-notes.ts';
 import type { Terms } from './exchange.ts';
 
@@ -18,10 +28,12 @@ type Named = Terms['policies'][number];
 export function policyText(terms: Terms, { name, spec }: Named): string {
   const parsed = parsePolicySpec(spec, terms.appVersion);
   const votes = votesText(parsed.require, terms.orgs);
-  if (!governsAll(parsed, name)) return `differs from the policy that init writes: ${JSON.stringify(spec)}`;
-  const { match } = standardSpec(name, terms.orgs);
+  const match = nearestStandard(name, parsed, terms.orgs)?.match;
+  if (match === undefined || uncovered(match, parsed.match).length > 0)
+    return `differs from the policy that init writes: ${JSON.stringify(spec)}`;
   const added = parsed.match.filter((selector) => !match.some((one) => isDeepStrictEqual(one, selector)));
-  return [`everything in ${name} requires ${votes}`, ...added.map(selectorText)].join('; so do ');
+  const subject = governsAll(parsed, name) ? `everything in ${name} requires` : `${MUTATORS_TEXT} require`;
+  return [`${subject} ${votes}`, ...added.map(selectorText)].join('; so do ');
 }
 
 /** What passes without votes, or with fewer than `--govern` asks for. */
@@ -29,7 +41,11 @@ export function policyGaps(terms: Terms, { name, spec }: Named): readonly string
   const parsed = parsePolicySpec(spec, terms.appVersion);
   const standard = standardSpec(name, terms.orgs);
   const isWhole = governsAll(parsed, name);
-  const reference = isWhole ? standard : { ...standard, match: parsed.match, exclude: [] };
+  if (name === CLUSTER_WIDE && !isWhole)
+    return [...zoneNotes(terms.clusters, parsed).warnings, ...policyWeakenings(clusterWideSpec(terms.orgs), parsed)];
+  const others = new Map(terms.policies.map((one) => [one.name, parsePolicySpec(one.spec, terms.appVersion)]));
+  const handed = isWhole ? handover(standard, parsed, others, terms.orgs) : undefined;
+  const reference = handed?.before ?? { ...standard, match: parsed.match, exclude: [] };
   return [
     ...(isWhole
       ? [
@@ -43,6 +59,7 @@ export function policyGaps(terms: Terms, { name, spec }: Named): readonly string
       'objects that exist when the policy is first enforced are adopted as the baseline without a review, and the first release may be rolled back to them',
     ),
     ...zoneNotes(terms.clusters, parsed).warnings,
+    ...(handed?.weakenings ?? []),
     ...policyWeakenings(reference, parsed),
     ...when(
       !terms.clusters.some((one) => matchesAnyGlob(parsed.clusters, one.name)),

@@ -18,6 +18,7 @@ export const INDIRECT: Selector = {
   scopes: ['Cluster'],
 };
 
+export const MUTATORS_TEXT = 'mutating webhooks and admission policies';
 export const INDIRECT_TEXT = 'changes of CRDs and APIServices, and the proxy of Nodes';
 
 export const isForMutators = ({ resources }: Selector): boolean =>

@@ -3,8 +3,8 @@ import { allOf } from '../../../codec/english.ts';
 import { matchesAnyGlob } from '../../../governance/pattern.ts';
 import type { PolicySpec } from '../../../governance/policy.ts';
 import { ownedNamespaces } from '../../../governance/teams/owners.ts';
-import { when } from '../change-review.ts';
-import { CLUSTER_WIDE, INDIRECT_TEXT, isForMutators } from './cluster-wide.ts';
+import { missingIn, when } from '../change-review.ts';
+import { CLUSTER_WIDE, INDIRECT_TEXT, isForMutators, MUTATORS_TEXT } from './cluster-wide.ts';
 import { selectorText, uncovered } from './policy-weakenings.ts';
 import { teamOfRule, type Electorate } from './required-votes.ts';
 
@@ -24,22 +24,15 @@ export function handover(
   others: ReadonlyMap<string, PolicySpec>,
   orgs: Electorate,
 ): Handover {
-  const holds = (other: PolicySpec): boolean =>
-    (other.mode !== 'warn' || after.mode === 'warn') &&
-    after.clusters.every((cluster) => matchesAnyGlob(other.clusters, cluster));
-  const heir = [others.get(CLUSTER_WIDE) ?? []].flat().find(holds);
-  const lost = uncovered(before?.match ?? [], after.match);
-  const moved = lost.filter((entry) => uncovered([entry], heir?.match ?? []).length === 0);
+  const kept = before && withoutMoved(before, after, others);
+  const moved = missingIn(kept?.match ?? [], before?.match ?? []);
   const isNewOwner = before?.owner !== after.owner;
   const swapsRule = before !== undefined && isNewOwner && isUsual(before) && isUsual(after);
   const places = allOf(ownedNamespaces(after));
-  const isUnguarded = places !== '' && ![...others.values()].some((one) => one.indirectChanges && holds(one));
+  const isUnguarded =
+    places !== '' && ![...others.values()].some((one) => one.indirectChanges && holdsWhere(one, after));
   return {
-    before: before && {
-      ...before,
-      match: before.match.filter((entry) => !moved.includes(entry)),
-      ...(swapsRule && { require: withReasonOf(before, after.require) }),
-    },
+    before: kept && { ...kept, ...(swapsRule && { require: withReasonOf(kept, after.require) }) },
     weakenings: [
       ...(swapsRule && before.mode !== 'warn' ? fewerVotes(before, after, orgs) : []),
       ...when(
@@ -58,10 +51,22 @@ export function handover(
       ),
       ...moved.map(
         (entry) =>
-          `policy ${CLUSTER_WIDE} takes over: ${isForMutators(entry) ? 'mutating webhooks and admission policies' : selectorText(entry)}`,
+          `policy ${CLUSTER_WIDE} takes over: ${isForMutators(entry) ? MUTATORS_TEXT : selectorText(entry)}; a change of these that is not applied yet must be proposed again`,
       ),
     ],
   };
+}
+
+const holdsWhere = (other: PolicySpec, { mode, clusters }: PolicySpec): boolean =>
+  (other.mode !== 'warn' || mode === 'warn') && clusters.every((cluster) => matchesAnyGlob(other.clusters, cluster));
+
+/** `before`, without the entries of `match` that `after` leaves to the policy `cluster-wide`. */
+function withoutMoved(before: PolicySpec, after: PolicySpec, others: ReadonlyMap<string, PolicySpec>): PolicySpec {
+  const heir = others.get(CLUSTER_WIDE);
+  if (heir === undefined || heir.when !== undefined || !holdsWhere(heir, after)) return before;
+  const lost = uncovered(before.match, after.match);
+  const moved = missingIn(uncovered(lost, heir.match), lost);
+  return { ...before, match: missingIn(moved, before.match) };
 }
 
 /** Whether it needs the team's rule, or the votes of any members. */

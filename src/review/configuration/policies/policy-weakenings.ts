@@ -128,12 +128,7 @@ const SPEC: Checks<PolicySpec> = {
 export function policyWeakenings(old: PolicySpec, next: PolicySpec | undefined): readonly string[] {
   if (old.mode === 'warn') return [];
   if (next !== undefined) return Object.values(SPEC).flatMap((check) => check(old, next));
-  const { approvals, approvers } = old.require;
-  const needs = [
-    ...when(approvals > 0, `its ${counted(approvals, 'approval')}`),
-    ...(approvers ? [approversText(approvers)] : []),
-  ];
-  return [`a change that the policy matches no longer needs ${needs.join(' and ')}`];
+  return ['a change that the policy matches no longer needs its votes'];
 }
 
 type Entry<Field extends keyof Selector> = NonNullable<Selector[Field]>[number];

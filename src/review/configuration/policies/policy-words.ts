@@ -25,9 +25,10 @@ const voters = ({ members }: Voting): Voting['members'] => members.filter(({ rol
 
 /** `shop`, `parts of bank`. The mutators that the policy of a namespace also governs only serve to protect it. */
 function placesOf(specs: readonly PolicySpec[]): readonly string[] {
-  const places = specs.flatMap(({ match, clusters, when: condition }) => {
+  const places = specs.flatMap(({ match, clusters, require, when: condition }) => {
     const own = match.filter((selector) => !isForMutators(selector));
     const where = clusters.includes('*') ? '' : ` (cluster ${clusters.join(', ')})`;
+    if (own.length === 0 && require.committee) return { place: `the cluster's mutators${where}`, isPart: false };
     return (own.length === 0 ? match : own).flatMap(({ namespaces = ['the cluster'], ...narrowing }) => {
       const isPart = condition !== undefined || Object.keys(narrowing).length > 0;
       return namespaces.map((name) => ({ place: `${name === '*' ? 'all namespaces' : name}${where}`, isPart }));

@@ -35,7 +35,7 @@ export function votesText(require: PolicySpec['require'], [first, ...others]: El
   const { approvals, approvers, committee, excludeAuthor, requiredOrgs, veto, signedAuthor } = require;
   const isSole = first !== undefined && others.length === 0;
   const orgs = isSole
-    ? `${counted(first.votesRequired, 'member')} of ${committee ? 'the committee' : first.name}`
+    ? counted(first.votesRequired, committee ? 'committee member' : 'member')
     : counted(approvals, 'organisation');
   return [
     `the approval of ${[...when(approvals > 0, orgs), ...(approvers ? [approversText(approvers)] : [])].join(' and ')}`,

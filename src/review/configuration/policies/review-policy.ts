@@ -16,12 +16,13 @@ import type { ReviewContext } from '../review-context.ts';
 import { withStandIns } from '../../who-can/stand-in-review.ts';
 import { againstStandard } from './against-standard.ts';
 import { baselineNotes } from './baseline-notes.ts';
-import { governsAll } from './namespace-policy.ts';
+import { governsAll, MUTATORS } from './namespace-policy.ts';
+import { isOutsideNamespaces } from '../../coverage/selectors.ts';
 import { policyWeakenings, selectorText, uncovered } from './policy-weakenings.ts';
 import { neededVotes, placesText } from './policy-words.ts';
 import { votesText } from './required-votes.ts';
 import { nearestStandard } from './standard-spec.ts';
-import { INDIRECT_TEXT } from './cluster-wide.ts';
+import { concerns, INDIRECT_TEXT, MUTATORS_TEXT } from './cluster-wide.ts';
 import { handover } from './handover.ts';
 import { reopened, zoneNotes } from './zone-notes.ts';
 import { withApprovers } from '../committee/review-team.ts';
@@ -96,11 +97,16 @@ export async function reviewPolicy(
   const showsApprovals = context.isPending && inForce === undefined && after?.require.approvals === 1;
   const brief = after && committee && briefly(committee, name, replaced, after, review.diff ?? []);
   const notes = brief?.notes ?? (isSole && showsApprovals ? await approvalsNotes(context, orgs) : []);
+  const leavesMutators = brief !== undefined && ![...policies.values()].some(governsMutators);
+  const unguarded = when(leavesMutators, `no policy governs ${MUTATORS_TEXT}, which can rewrite new Pods`);
   const kept =
     after && inForce && context.isPending
       ? await keptHelmSecrets(context.sources, after, lostPlaces(placedDeployers(inForce), placedDeployers(after)))
       : [];
-  const whole = { ...withRemarks(staffed, { notes: [...kept, ...notes] }), ...(brief && { briefDiff: brief.diff }) };
+  const whole = {
+    ...withRemarks(staffed, { warnings: unguarded, notes: [...kept, ...notes] }),
+    ...(brief && { briefDiff: brief.diff }),
+  };
   return withStandIns(context, whole, exempted, after?.clusters ?? []);
 }
 
@@ -119,9 +125,11 @@ function briefly(
   return diff && { diff, notes: [`${start}${subjectOf(name, after)} ${votesText(after.require, orgs)}`] };
 }
 
+const governsMutators = ({ match }: PolicySpec): boolean => concerns(MUTATORS, match.filter(isOutsideNamespaces));
+
 function subjectOf(name: string, spec: PolicySpec): string {
   if (governsAll(spec, name)) return spec.owner === undefined ? `changes in ${name} need` : `a change in ${name} needs`;
-  return `mutating webhooks and admission policies${spec.indirectChanges ? `, ${INDIRECT_TEXT}` : ''} need`;
+  return `${MUTATORS_TEXT}${spec.indirectChanges ? `, ${INDIRECT_TEXT}` : ''} need`;
 }
 
 function reasonNotes(before: PolicySpec | undefined, after: PolicySpec | undefined): readonly string[] {

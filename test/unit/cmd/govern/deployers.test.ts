@@ -67,7 +67,7 @@ test('--deployer gives a deployer of a released policy the right between compani
   const exclude = [...(spec as { exclude: object[] }).exclude, deployerEntry(NS, FLUX, true)];
   const { chain, decide } = begin({ policies: [{ name, spec: { ...spec, exclude } }] });
   expect(await decide(`govern ${NS} --deployer ${FLUX}`)).toContain(`whoever impersonates it, ${UNDOES}`);
-  expect(chain.policies()[0]?.spec.deployers).toEqual([{ user: FLUX, impersonation: true, anyCompany: true }]);
+  expect(chain.policies().at(-1)?.spec.deployers).toEqual([{ user: FLUX, impersonation: true, anyCompany: true }]);
 });
 
 test.each(['enforce', 'warn'])('P1: the review of a new policy file in mode %s names that right too', async (mode) => {
@@ -95,9 +95,9 @@ test('P1: so does the review of a wider policy, and that of a mapping says whose
 });
 
 test.each([10, 11])(
-  'P9: a released file or script asks for no vote on a policy written under rules %i',
+  'P9: a released file or script asks for no vote before the upgrade, on a policy written under rules %i',
   async (rules) => {
-    const { world, propose } = begin({ ...ONE_COMPANY, policies: [governed(rules, 'ann', FLUX)] });
+    const { world, propose } = begin({ ...ONE_COMPANY, appVersion: 11, policies: [governed(rules, 'ann', FLUX)] });
     world.stdin = fileOf(governed(10, 'ann', FLUX));
     for (const line of ['policy -f -', `govern ${NS} --deployer ann --deployer ${FLUX}`])
       expect((await propose(line)).err).toContain('nothing to do');

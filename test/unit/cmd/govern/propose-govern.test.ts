@@ -19,6 +19,7 @@ test('one proposal governs each namespace by a policy with its name, and says wh
   );
   expect(chain.policies().map(({ name, spec }) => [name, spec.baseline])).toEqual([
     ['bank', 'adopt'],
+    ['cluster-wide', 'adopt'],
     ['shop', 'adopt'],
   ]);
   expect((await world.run('policies')).out).toMatch(/^shop .* shop /m);
@@ -27,15 +28,15 @@ test('one proposal governs each namespace by a policy with its name, and says wh
 test('the review shows how the policy differs from the standard one, and --full shows all of it', async () => {
   const { propose } = begin();
   const { err } = await propose('shop --mode warn --dry-run');
-  expect(err).toMatch(/changes in shop need the approval of 2 organisations[^]*, except for:\n\+ mode: warn\n[^+]*$/);
+  expect(err).toMatch(/changes in shop need the approval of 2 organisations[^+]*, except for:\n\+ mode: warn\n(?!\+)/);
   expect((await propose('shop --mode warn --dry-run --full')).err).toContain('+ baseline: adopt');
 });
 
 test('a new policy enforces templates only in the store, and a repetition keeps the choice', async () => {
   const onEtcd = begin();
   expect(await onEtcd.decide('shop')).not.toContain('template');
-  const { chain, decide } = begin({ hooks: 2 }, () => ({ store: { cluster: 'prod' } }));
-  const chosen = () => chain.policies()[0]?.spec.templates;
+  const { decide, specOf } = begin({ hooks: 2 }, () => ({ store: { cluster: 'prod' } }));
+  const chosen = () => specOf('shop')?.templates;
   expect(await decide('shop')).toContain('The store refuses a Pod in shop');
   expect(chosen()).toBe('enforce');
   expect(await decide('shop --templates observe')).toContain('templates are no longer enforced');
@@ -97,7 +98,7 @@ test('the step from warn to enforce keeps exemptions and edits, and a repetition
     { namespaces: ['shop'], traits: ['status-report'] },
     { traits: ['harmless-mutator'] },
   ];
-  const { chain, propose, decide } = begin({ policies: [{ name, spec: { ...spec, exclude } }] });
+  const { chain, propose, decide } = begin({ appVersion: 11, policies: [{ name, spec: { ...spec, exclude } }] });
   const before = chain.policies()[0]?.spec;
   expect(await decide('shop --mode warn')).toContain(
     'These need no votes in shop:\n  - users [ci]\n  - status reports\n  - changes to mutating webhooks and policies that do not affect governed objects\n  - writes by built-in',
@@ -122,15 +123,15 @@ test('the same vote extends a gate for chosen namespaces', async () => {
 });
 
 test('with several clusters it names them, and --cluster-name chooses and adds', async () => {
-  const { world, chain, propose, decide } = begin({}, ({ clusters }) => ({
+  const { world, propose, decide, specOf } = begin({}, ({ clusters }) => ({
     clusters: [...clusters, { ...clusters[0], name: 'test' }],
   }));
   expect((await propose('shop --dry-run')).err).toContain('applies to the clusters prod, test');
   expect((await world.run('proposals')).out).toBe('');
   await decide('shop --cluster-name test');
-  expect(chain.policies()[0]?.spec.clusters).toEqual(['test']);
+  expect(specOf('shop')?.clusters).toEqual(['test']);
   await decide('shop --cluster-name prod');
-  expect(chain.policies()[0]?.spec.clusters.toSorted()).toEqual(['prod', 'test']);
+  expect(specOf('shop')?.clusters.toSorted()).toEqual(['prod', 'test']);
 });
 
 test('with several clusters it also inspects a kube context that is tied to none of them', async () => {
@@ -151,7 +152,7 @@ test.each([
 ])(
   "P1: the proposer of %s becomes its deployer, and a colleague's repetition asks for no vote",
   async (_what, policies, words) => {
-    const { world, chain, propose, decide } = begin({ policies, orgs: ['alpha'], votesRequired: 2 });
+    const { world, propose, decide, specOf } = begin({ policies, orgs: ['alpha'], votesRequired: 2 });
     const answer = { kind: 'List', items: [], status: { userInfo: { username: 'ann' } } };
     world.kubectl = (args) => ({
       code: 0,
@@ -161,15 +162,15 @@ test.each([
     expect(await decide(`${words} --server=https://api.example`)).toContain(
       "the deployer ann can write Helm's release Secrets in shop",
     );
-    expect(chain.policies()[0]?.spec.exclude.filter(({ secretTypes }) => secretTypes)).toEqual([]);
-    expect(chain.policies()[0]?.spec.deployers).toEqual([{ user: 'ann' }]);
+    expect(specOf('shop')?.exclude.filter(({ secretTypes }) => secretTypes)).toEqual([]);
+    expect(specOf('shop')?.deployers).toEqual([{ user: 'ann' }]);
     answer.status.userInfo.username = 'bob';
     expect((await propose('shop --server=https://api.example')).err).toContain('nothing to do');
   },
 );
 
 test('a repetition leaves a policy of an older release as it is, with or without --keep-rules', async () => {
-  const { propose } = begin({ policies: [storedPolicy('shop', { approvals: 2 }, 8)] });
+  const { propose } = begin({ appVersion: 11, policies: [storedPolicy('shop', { approvals: 2 }, 8)] });
   for (const line of ['shop', 'shop --keep-rules']) expect((await propose(line)).err).toContain('nothing to do');
 });
 
@@ -233,5 +234,5 @@ test('propose ungovern deletes only the policy of the namespace, and refuses one
   expect(err).not.toContain('stays in force');
   for (const org of ['alpha', 'beta', 'gamma']) chain.vote(org, Number(out));
   chain.advance(1_000).block();
-  expect(chain.policies().map(({ name }) => name)).toEqual(['bank']);
+  expect(chain.policies().map(({ name }) => name)).toEqual(['bank', 'cluster-wide']);
 });
