@@ -208,6 +208,7 @@ test('no other command has --dry-run', () => {
     'propose engine',
     'propose govern',
     'propose ungovern',
+    'propose step-in',
     'propose tariff',
     'propose team',
     'propose correction',

@@ -419,9 +419,9 @@ export class TestChain {
     return read<string[]>(KEY.policies).map((name) => read<Policy>(policyKey(name)));
   }
 
-  configure(org: string, config: readonly ConfigChange[], member = 'ann'): string {
+  configure(org: string, config: readonly ConfigChange[], member = 'ann', reason = ''): string {
     this.#reviews += 1;
-    return this.verdict({ ...configProposal(config, `nonce-${this.#reviews}`), org: org as OrgId, member });
+    return this.verdict({ ...configProposal(config, `nonce-${this.#reviews}`, reason), org: org as OrgId, member });
   }
 
   vote(

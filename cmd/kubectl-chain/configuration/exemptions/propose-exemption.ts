@@ -8,6 +8,8 @@ import { matchesAnyGlob } from '../../../../src/governance/pattern.ts';
 import { parsePolicySpec } from '../../../../src/governance/policy-parse.ts';
 import type { Policy, Selector } from '../../../../src/governance/policy.ts';
 import { HELM_RELEASE } from '../../../../src/governance/rights.ts';
+import { ownerOf } from '../../../../src/governance/teams/owners.ts';
+import { missingIn } from '../../../../src/review/configuration/change-review.ts';
 import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
 import { withExemptions } from '../../../../src/modules/committee/exemptions.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
@@ -102,12 +104,16 @@ const reachesInside = (entry: Selector): boolean => isCopied(entry) && entry.nam
 async function addition(
   request: Request,
   configuration: Configuration,
-  { withoutQuorum }: ExemptionOptions,
+  { withoutQuorum, allow }: ExemptionOptions,
 ): Promise<readonly ConfigChange[]> {
   const { policies } = configuration;
   const wanted = await wantedEntries(request);
   const writes = targetsOf(request).flatMap((target) => target.writes);
   const namespaces = targetsOf(request).map(({ namespace }) => namespace);
+  // A team decides on an exemption only if it stays in its namespaces, so the rest must be asked for.
+  const staysInside =
+    allow === undefined && namespaces.every((one) => ownerOf(policies, configuration.cluster.name, one) !== undefined);
+  const isIndirect = (entry: Selector): boolean => reachesInside(entry) && concerns(entry, [INDIRECT]);
   // A policy also refuses a write for what it does to other objects, such as the deletion of their namespace.
   const isGoverned = (entry: Selector, { spec }: Policy): boolean =>
     spec.match.some((selector) =>
@@ -116,12 +122,19 @@ async function addition(
         reachesInside(entry) && spec.owner === undefined ? { namespaces } : { namespaces: [''], ...entry },
       ),
     ) ||
-    (spec.indirectChanges === true && reachesInside(entry) && concerns(entry, [INDIRECT])) ||
+    (spec.indirectChanges === true && !staysInside && isIndirect(entry)) ||
     writes.some((write) => isAbout({ ...spec, exclude: [] }, write) && !isAbout({ ...spec, exclude: [entry] }, write));
   const governed = wanted.filter((entry) => policies.some((policy) => isGoverned(entry, policy)));
   if (governed.length === 0 && withoutQuorum !== true)
     throw usageError(
       `no policy requires votes for these writes, so check -n and --resource: ${wanted.map(writesText).join('; ')}`,
+    );
+  const leftOut = missingIn(governed, wanted).filter(isIndirect);
+  const shared = policies.find(({ spec }) => spec.indirectChanges && uncovered(leftOut, spec.exclude).length > 0);
+  if (shared !== undefined)
+    warn(
+      request.session.terminal,
+      `this leaves out the writes to CRDs and APIServices, which only the committee can exempt; for those, repeat this command with --policy ${shared.name}`,
     );
   const changes = [
     ...policies.flatMap((policy) => {
@@ -171,11 +184,6 @@ function removal(
     })),
   );
   const users = usersIn(taken);
-  // One entry for CRDs serves a controller in the namespaces of all teams.
-  const staysExemptElsewhere = policies
-    .flatMap(({ spec }) => spec.exclude)
-    .filter((entry) => entry.namespaces !== undefined && entry.users?.some((user) => users.includes(user)))
-    .some((entry) => !taken.some((one) => overlaps(entry, one)));
   const changes = (options.withoutQuorum === true ? [] : policies).flatMap((policy) => {
     const fitting = policy.spec.exclude.filter(
       (entry) => entry.users !== undefined && taken.some((one) => overlaps(entry, one)),
@@ -188,10 +196,14 @@ function removal(
       removed,
     );
     const isReached =
-      entries.length === 0 &&
-      (policy.spec.indirectChanges === true
-        ? !staysExemptElsewhere
-        : policy.spec.match.some((selector) => taken.some((one) => overlaps(selector, one))));
+      entries.length === 0 && policy.spec.match.some((selector) => taken.some((one) => overlaps(selector, one)));
+    // These entries serve the controller in the namespaces of all teams.
+    const isShared = policy.spec.indirectChanges === true && !isEverywhere;
+    if (isShared && usersIn(policy.spec.exclude.filter(reachesInside)).some((user) => users.includes(user)))
+      warn(
+        session.terminal,
+        `policy ${policy.name} still exempts writes to CRDs or APIServices; to remove that too, leave out -n`,
+      );
     const outside = policy.spec.exclude.filter(
       (entry) => isReached && reachesInside(entry) && entry.users?.every((user) => users.includes(user)),
     );

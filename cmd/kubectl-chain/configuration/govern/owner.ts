@@ -21,7 +21,7 @@ export async function existingTeam(session: Session, name: string, appVersion: n
   if (team !== undefined) return team;
   const known = teams.map((one) => one.name);
   throw usageError(
-    `there is no team ${name}${didYouMean(name, known)}. \`kubectl chain teams\` lists the teams, and \`kubectl chain propose team\` creates one`,
+    `there is no team ${name}${didYouMean(name, known)}. To create it, run \`kubectl chain propose team ${name} --add NAME\``,
   );
 }
 

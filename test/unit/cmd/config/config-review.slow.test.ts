@@ -35,8 +35,10 @@ beforeEach(() => {
 const asBob = (...words: string[]) => world.run(...words, '--key', keyFile(world, 'bob of gamma'));
 const voted = async (id: number): Promise<string> => (await asBob('vote', `${id}`, '--approve', '--dry-run')).err;
 const shown = async (id: number): Promise<string> => (await asBob('show', `proposal/${id}`)).out;
-const propose = (...changes: ConfigChange[]): void =>
-  expect(made.chain.configure(made.chain.genesis.orgs[0]!.name, changes)).toBe('DONE OK');
+function propose(...changes: ConfigChange[]): void {
+  const reason = changes.some(({ type }) => type === 'step-in') ? 'nobody answers' : '';
+  expect(made.chain.configure(made.chain.genesis.orgs[0]!.name, changes, 'ann', reason)).toBe('DONE OK');
+}
 
 /** The confirmation of `propose`, also for changes that the chain would refuse. */
 async function reviewed(change: unknown): Promise<string> {

@@ -5,9 +5,11 @@ import { begin } from './begin.ts';
 cleanUp();
 
 test('the committee steps in for a team, and ends that earlier', async () => {
-  const { propose, decide } = begin({ orgs: ['alpha', 'beta'] });
+  const { world, propose, decide } = begin({ orgs: ['alpha', 'beta'] });
   await decide('pay --add ann,bob', 'team');
   await decide('pay --team pay');
+  expect(await propose('pay --for 4h --reason night --dry-run', 'step-in')).toMatchObject({ code: 0 });
+  expect((await world.run('proposals')).out).not.toContain('step in');
   const said = (await decide('pay --for 4h --reason night', 'step-in')).replaceAll(/\s+/g, ' ');
   expect(said).toContain("for 4h after the deciding vote, the committee's members count as members of team pay");
   expect(said).toContain('beta/ann and beta/bob can then approve changes under policy pay');
