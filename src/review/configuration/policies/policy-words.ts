@@ -23,9 +23,15 @@ interface Voting {
 
 const voters = ({ members }: Voting): Voting['members'] => members.filter(({ roles }) => roles.includes('member'));
 
+/** Leaves out the committee's policy for mutators, which only serves the others, unless it is the only one. */
+function withoutServing(specs: readonly PolicySpec[]): readonly PolicySpec[] {
+  const own = specs.filter(({ match, require }) => !(require.committee && match.every(isForMutators)));
+  return own.length === 0 ? specs : own;
+}
+
 /** `shop`, `parts of bank`. The mutators that the policy of a namespace also governs only serve to protect it. */
 function placesOf(specs: readonly PolicySpec[]): readonly string[] {
-  const places = specs.flatMap(({ match, clusters, require, when: condition }) => {
+  const places = withoutServing(specs).flatMap(({ match, clusters, require, when: condition }) => {
     const own = match.filter((selector) => !isForMutators(selector));
     const where = clusters.includes('*') ? '' : ` (cluster ${clusters.join(', ')})`;
     if (own.length === 0 && require.committee) return { place: `the cluster's mutators${where}`, isPart: false };
@@ -71,10 +77,9 @@ function votesNeeded(require: PolicySpec['require'], orgs: readonly Voting[]): s
   return team === undefined ? `the approval of ${neededVotes(require, orgs, 'names')}` : teamRuleText(team);
 }
 
-/** One sentence for all policies that need the same votes. The committee's policy for mutators gets none, since it only serves the others. */
+/** One sentence for all policies that need the same votes. */
 export function ruleSentences(specs: readonly PolicySpec[], orgs: readonly Voting[]): readonly string[] {
-  const own = specs.filter(({ match, require }) => !(require.committee && match.every(isForMutators)));
-  const byRule = Map.groupBy(own.length === 0 ? specs : own, ({ mode, require }) =>
+  const byRule = Map.groupBy(withoutServing(specs), ({ mode, require }) =>
     mode === 'warn'
       ? 'passes without votes, and gets a warning'
       : `needs ${votesNeeded(require, orgs)}${require.reason === undefined ? '' : `, and ${reasonText([require.reason])}`}`,
